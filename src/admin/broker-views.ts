@@ -31,11 +31,10 @@ export interface PartitionView {
  */
 export class BrokerViews {
   private readonly cluster: KnownBrokers;
-  private readonly links: Map<number, BrokerLink>;
+  private readonly links = new Map<number, BrokerLink>();
 
   constructor(cluster: KnownBrokers) {
     this.cluster = cluster;
-    this.links = new Map();
   }
 
   /** Returns the brokers that are neither down nor paused. */

@@ -108,19 +108,14 @@ const MAX_KEPT_EVENTS = 10_000;
  */
 export class EventLog {
   private readonly cluster: RunningCluster;
-  private keptEvents: HoldfastEvent[];
-  private lastSeq: number;
-  private subscription: Promise<() => void> | null;
-  private readonly listeners: Set<(event: HoldfastEvent | null) => void>;
-  private isClosed: boolean;
+  private keptEvents: HoldfastEvent[] = [];
+  private lastSeq = 0;
+  private subscription: Promise<() => void> | null = null;
+  private readonly listeners = new Set<(event: HoldfastEvent | null) => void>();
+  private isClosed = false;
 
   constructor(cluster: RunningCluster) {
     this.cluster = cluster;
-    this.keptEvents = [];
-    this.lastSeq = 0;
-    this.subscription = null;
-    this.listeners = new Set();
-    this.isClosed = false;
   }
 
   /** Sequence number of the newest event; 0 if there is none. */

@@ -154,15 +154,13 @@ export class Wait<N extends StateName> {
   private readonly match: WaitMatches[N];
   private readonly access: ClusterAccess;
   /** Description of the last observed state, for the timeout message. */
-  private lastState: string;
-  private replicas: number;
+  private lastState = "no events or responses so far";
+  private replicas = 0;
 
   constructor(name: N, match: WaitMatches[N], access: ClusterAccess) {
     this.name = name;
     this.match = match;
     this.access = access;
-    this.lastState = "no events or responses so far";
-    this.replicas = 0;
   }
 
   /**

@@ -3,32 +3,18 @@ import type { WorldParts } from "./world.js";
 
 /** Summarizes the results of all seeds in a batch. */
 export class BatchSummary {
-  seeds: number;
-  counted: number;
-  simulatedMs: number;
-  acknowledged: number;
-  faults: number;
-  events: number;
-  readonly counters: Map<string, number>;
+  seeds = 0;
+  counted = 0;
+  simulatedMs = 0;
+  acknowledged = 0;
+  faults = 0;
+  events = 0;
+  readonly counters = new Map<string, number>();
   /** Number of seeds in which each kind of event occurred. */
-  readonly seedsMet: Map<string, number>;
-  readonly failures: SeedResult[];
-  readonly notDeterministic: number[];
-  readonly notCounted: number[];
-
-  constructor() {
-    this.seeds = 0;
-    this.counted = 0;
-    this.simulatedMs = 0;
-    this.acknowledged = 0;
-    this.faults = 0;
-    this.events = 0;
-    this.counters = new Map();
-    this.seedsMet = new Map();
-    this.failures = [];
-    this.notDeterministic = [];
-    this.notCounted = [];
-  }
+  readonly seedsMet = new Map<string, number>();
+  readonly failures: SeedResult[] = [];
+  readonly notDeterministic: number[] = [];
+  readonly notCounted: number[] = [];
 
   add(result: SeedResult & { deterministic: boolean }): void {
     this.seeds++;

@@ -26,25 +26,20 @@ export interface ClusterPlan {
 export abstract class SimCluster {
   readonly simulation: Simulation;
   readonly network: SimNetwork;
-  readonly machines: Machine[];
-  readonly nodes: SimNode[];
-  readonly clientMachines: Machine[];
+  readonly machines: Machine[] = [];
+  readonly nodes: SimNode[] = [];
+  readonly clientMachines: Machine[] = [];
   readonly ring: LogRing;
   /** Time that was skipped on the clocks of all nodes. */
-  readonly skipped: SkippedTime;
+  readonly skipped = new SkippedTime();
   /** Program that runs on each node. */
   abstract readonly program: Program;
-  private readonly stopWatchers: Map<SimNode, (() => void)[]>;
+  private readonly stopWatchers = new Map<SimNode, (() => void)[]>();
 
   constructor(plan: ClusterPlan, verbose: boolean) {
     this.simulation = new Simulation(plan.seed);
     this.network = new SimNetwork(this.simulation, plan.network);
-    this.machines = [];
-    this.nodes = [];
-    this.clientMachines = [];
     this.ring = new LogRing(this.simulation, verbose ? 50_000 : 400, verbose);
-    this.skipped = new SkippedTime();
-    this.stopWatchers = new Map();
     const random = new SeededRandom(plan.seed + 7).fork();
     for (let i = 0; i < plan.nodeCount; i++) {
       const machine = this.addMachine(`node-${i + 1}`, `10.0.0.${i + 1}`, random);

@@ -11,11 +11,10 @@ import type { World } from "./world.js";
 export class DamageInjector {
   private readonly world: World;
   /** An older version of each node's disk, for each fault that may need one. */
-  private readonly backups: Map<Fault, readonly Directory[]>;
+  private readonly backups = new Map<Fault, readonly Directory[]>();
 
   constructor(world: World) {
     this.world = world;
-    this.backups = new Map();
   }
 
   /** Schedules the backup that a fault needs. */

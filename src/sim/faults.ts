@@ -22,19 +22,15 @@ const DUE_WORK_TIMEOUT_MS = 15_000;
 export class FaultInjector {
   private readonly world: World;
   private readonly damage: DamageInjector;
-  applied: number;
-  skipped: number;
-  private isHealed: boolean;
+  applied = 0;
+  skipped = 0;
+  private isHealed = false;
   /** Nodes that are shutting down, with their processes. */
-  private readonly stopping: Map<SimNode, SimProcess>;
+  private readonly stopping = new Map<SimNode, SimProcess>();
 
   constructor(world: World) {
     this.world = world;
     this.damage = new DamageInjector(world);
-    this.applied = 0;
-    this.skipped = 0;
-    this.isHealed = false;
-    this.stopping = new Map();
   }
 
   schedule(fault: Fault, index: number): void {

@@ -13,16 +13,14 @@ export interface LogLine {
 export class LogRing {
   private readonly simulation: Simulation;
   private readonly capacity: number;
-  private readonly lines: LogLine[];
-  private nextIndex: number;
+  private readonly lines: LogLine[] = [];
+  private nextIndex = 0;
   /** Whether debug lines are kept. */
   readonly verbose: boolean;
 
   constructor(simulation: Simulation, capacity: number, verbose: boolean) {
     this.simulation = simulation;
     this.capacity = capacity;
-    this.lines = [];
-    this.nextIndex = 0;
     this.verbose = verbose;
   }
 

@@ -27,13 +27,11 @@ interface WorldSnapshot {
  */
 export class Restorer {
   private readonly world: World;
-  private readonly floors: MetadataFloors;
-  private snapshot: WorldSnapshot | null;
+  private readonly floors = new MetadataFloors();
+  private snapshot: WorldSnapshot | null = null;
 
   constructor(world: World) {
     this.world = world;
-    this.floors = new MetadataFloors();
-    this.snapshot = null;
   }
 
   /** Takes the snapshot, unless the cluster has no topics yet. */

@@ -40,38 +40,31 @@ export class SimNode {
   readonly id: number;
   readonly machine: Machine;
   readonly disk: SimDisk;
-  process: SimProcess | null;
-  program: RunningProgram | null;
+  process: SimProcess | null = null;
+  program: RunningProgram | null = null;
   /** Reason why the node last stopped. */
-  stopReason: string;
+  stopReason = "not started";
   /**
    * Whether the node lost data that it may have acknowledged, and has not caught up on all
    * partitions since then.
    */
-  damaged: boolean;
+  damaged = false;
   /** Whether the latest damage rolled back a whole log directory, which the node cannot notice. */
   wasRolledBack = false;
   /** Whether the node has ever lost power, and may have lost unsynced data. */
-  hasLostPower: boolean;
-  starts: number;
+  hasLostPower = false;
+  starts = 0;
   /**
    * Incremented whenever the node starts or a restart is scheduled, which cancels any restart
    * scheduled earlier.
    */
-  restartTicket: number;
+  restartTicket = 0;
 
   constructor(index: number, machine: Machine, disk: SimDisk) {
     this.index = index;
     this.id = index + 1;
     this.machine = machine;
     this.disk = disk;
-    this.process = null;
-    this.program = null;
-    this.stopReason = "not started";
-    this.damaged = false;
-    this.hasLostPower = false;
-    this.starts = 0;
-    this.restartTicket = 0;
   }
 
   get running(): boolean {

@@ -34,14 +34,13 @@ export class SimWorker implements Worker {
   private readonly process: SimProcess;
   private readonly codecs: SimCodecs;
   private readonly plan: WorkerPlan & WorkerObserver;
-  private random: SeededRandom | null;
+  private random: SeededRandom | null = null;
 
   constructor(simulation: Simulation, process: SimProcess, codecs: SimCodecs, plan: WorkerPlan & WorkerObserver) {
     this.simulation = simulation;
     this.process = process;
     this.codecs = codecs;
     this.plan = plan;
-    this.random = null;
   }
 
   takes(load: number): boolean {

@@ -20,9 +20,9 @@ class Counter implements ListenHandler, ConnectionHandler {
   private readonly counts: Map<number, number>;
   private readonly node: SimNode;
   private readonly file: DiskFile;
-  private readonly links: Connection[];
+  private readonly links: Connection[] = [];
   private count: number;
-  received: number;
+  received = 0;
 
   constructor(ports: Ports, node: SimNode, counts: Map<number, number>) {
     this.ports = ports;
@@ -33,8 +33,6 @@ class Counter implements ListenHandler, ConnectionHandler {
     this.file.readSync(bytes, 0, 4, 0);
     this.count = readInt32(bytes, 0);
     assert.ok(this.count >= (counts.get(node.id) ?? 0), "synced data survives");
-    this.links = [];
-    this.received = 0;
     ports.network.listen(node.machine.address, 1, this);
     for (let i = 1; i <= 3; i++) {
       if (i !== node.id) this.links.push(ports.network.connect(`10.0.0.${i}`, 1, this));

@@ -39,16 +39,14 @@ export class World extends SimCluster implements SimulationObserver {
    * Number of occurrences of each kind of event. The summary of a batch of seeds prints these
    * counts, and the batch fails if a required event never occurred.
    */
-  readonly counters: Map<string, number>;
-  violation: Violation | null;
+  readonly counters = new Map<string, number>();
+  violation: Violation | null = null;
   private readonly recorder: Recorder | null;
   private readonly parts: WorldParts;
 
   constructor(scenario: Scenario, parts: WorldParts, verbose: boolean) {
     super({ ...scenario, clientCount: 2 }, verbose);
     this.scenario = scenario;
-    this.counters = new Map();
-    this.violation = null;
     this.recorder = parts.recorder ?? null;
     this.parts = parts;
     this.simulation.observer = this;

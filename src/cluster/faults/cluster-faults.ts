@@ -28,9 +28,9 @@ type FaultTarget = Pick<BrokerPlan, "id" | "port" | "controllerPort">;
 export class ClusterFaults {
   private readonly brokers: readonly FaultTarget[];
   private readonly apply: (broker: number, state: FaultState) => Promise<void>;
-  private readonly active: Map<number, ClusterFault>;
-  private lastId: number;
-  private isSuspended: boolean;
+  private readonly active = new Map<number, ClusterFault>();
+  private lastId = 0;
+  private isSuspended = false;
 
   /**
    * `apply` sends a broker its complete fault state. A stopped broker receives the state when it
@@ -39,9 +39,6 @@ export class ClusterFaults {
   constructor(brokers: readonly FaultTarget[], apply: (broker: number, state: FaultState) => Promise<void>) {
     this.brokers = brokers;
     this.apply = apply;
-    this.active = new Map();
-    this.lastId = 0;
-    this.isSuspended = false;
   }
 
   /** Adds a fault. Once the fault is in effect, resolves to a function that heals it. */

@@ -14,13 +14,8 @@ import type { GateResource, ProcessGate } from "./process-gate.js";
  * behind.
  */
 export class OpenSockets {
-  private count: number;
-  private waiting: (() => void)[];
-
-  constructor() {
-    this.count = 0;
-    this.waiting = [];
-  }
+  private count = 0;
+  private waiting: (() => void)[] = [];
 
   onOpened(): void {
     this.count++;

@@ -73,12 +73,11 @@ class GatedTimer implements Timer, TimerTask, GateResource {
 export class GatedLoop implements Loop, TurnTask {
   private readonly inner: Loop;
   private readonly gate: ProcessGate;
-  private tasks: TurnTask[];
+  private tasks: TurnTask[] = [];
 
   constructor(inner: Loop, gate: ProcessGate) {
     this.inner = inner;
     this.gate = gate;
-    this.tasks = [];
   }
 
   atTurnEnd(task: TurnTask): void {

@@ -54,28 +54,22 @@ export interface InProcessBrokerOptions {
 
 /** Event loop, timers, network and other services of this process, which all its brokers share. */
 export class SharedPorts {
-  readonly clock: SkippingClock;
+  readonly clock = new SkippingClock();
   readonly timers: NodeTimers;
   readonly loop: NodeLoop;
   readonly network: NodeNetwork;
-  readonly random: NodeRandom;
-  readonly compression: NodeCompression;
-  readonly secrets: NodeSecrets;
-  readonly worker: NodeWorker;
+  readonly random = new NodeRandom();
+  readonly compression = new NodeCompression();
+  readonly secrets = new NodeSecrets();
+  readonly worker = new NodeWorker();
   readonly digest: ReturnType<typeof loadDigest>;
-  readonly sockets: OpenSockets;
+  readonly sockets = new OpenSockets();
 
   constructor() {
-    this.clock = new SkippingClock();
     this.timers = new NodeTimers(this.clock);
     this.loop = new NodeLoop(this.clock);
     this.network = new NodeNetwork(this.loop, this.timers);
-    this.random = new NodeRandom();
-    this.compression = new NodeCompression();
     this.digest = loadDigest();
-    this.secrets = new NodeSecrets();
-    this.worker = new NodeWorker();
-    this.sockets = new OpenSockets();
     this.loop.startProbe();
   }
 
@@ -88,50 +82,34 @@ export class SharedPorts {
 export class InProcessBroker implements RunningBroker {
   readonly plan: BrokerPlan;
   /** Always null, because the broker has no separate process. */
-  readonly pid: null;
+  readonly pid: null = null;
   /** Events of the broker, across restarts. */
-  readonly events: EventFeed;
-  readonly stateListeners: RunningBroker["stateListeners"];
-  state: BrokerState;
-  node: HoldfastNode | null;
+  readonly events = new EventFeed();
+  readonly stateListeners: RunningBroker["stateListeners"] = new Set();
+  state: BrokerState = "stopped";
+  node: HoldfastNode | null = null;
   /** Reason why the broker stopped unexpectedly; "" if it did not, or has been restarted. */
-  lastEnd: string;
+  lastEnd = "";
   /** Latest metadata of the previous run; null if there was none. */
-  private lastImage: MetadataImage | null;
+  private lastImage: MetadataImage | null = null;
   private readonly options: InProcessBrokerOptions;
   private readonly shared: SharedPorts;
-  private gate: ProcessGate | null;
-  private faults: NodeFaults | null;
-  private faultState: FaultState;
+  private gate: ProcessGate | null = null;
+  private faults: NodeFaults | null = null;
+  private faultState: FaultState = NO_FAULTS;
   /** Disk of the current run; null if the broker is down. */
-  private volatileDisk: VolatileDisk | null;
-  private isLosingPower: boolean;
-  private recentLines: RecentLines;
+  private volatileDisk: VolatileDisk | null = null;
+  private isLosingPower = false;
+  private recentLines = new RecentLines();
   /** Whether time was skipped while the broker was paused. */
-  private hasMissedDueChecks: boolean;
-  private onStopped: (() => void) | null;
-  private readyWaiters: { resolve(): void; reject(error: Failure): void }[];
+  private hasMissedDueChecks = false;
+  private onStopped: (() => void) | null = null;
+  private readyWaiters: { resolve(): void; reject(error: Failure): void }[] = [];
 
   constructor(options: InProcessBrokerOptions, shared: SharedPorts) {
     this.plan = options.plan;
-    this.pid = null;
-    this.events = new EventFeed();
-    this.stateListeners = new Set();
-    this.state = "stopped";
-    this.node = null;
-    this.lastEnd = "";
-    this.lastImage = null;
     this.options = options;
     this.shared = shared;
-    this.gate = null;
-    this.faults = null;
-    this.faultState = NO_FAULTS;
-    this.volatileDisk = null;
-    this.isLosingPower = false;
-    this.recentLines = new RecentLines();
-    this.hasMissedDueChecks = false;
-    this.onStopped = null;
-    this.readyWaiters = [];
   }
 
   /**

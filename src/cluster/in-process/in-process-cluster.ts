@@ -97,11 +97,11 @@ export class InProcessCluster implements RunningCluster {
   /** Data directory; null if all data is in memory. */
   private readonly directory: string | null;
   private readonly readyTimeoutMs: number;
-  private readonly floors: MetadataFloors;
+  private readonly floors = new MetadataFloors();
   private readonly powerLosses: PowerLosses;
   /** Power losses in progress, which must end before the disks are replaced or released. */
   private powerCuts: Promise<unknown>;
-  private stopping: Promise<void> | null;
+  private stopping: Promise<void> | null = null;
 
   private constructor(
     plan: ClusterPlan,
@@ -120,10 +120,8 @@ export class InProcessCluster implements RunningCluster {
     this.disks = disks;
     this.directory = directory;
     this.readyTimeoutMs = readyTimeoutMs;
-    this.floors = new MetadataFloors();
     this.powerLosses = new PowerLosses(directory, brokers);
     this.powerCuts = Promise.resolve();
-    this.stopping = null;
   }
 
   /**

@@ -6,24 +6,19 @@ import { performance } from "../../runtime/time/real-time.js";
  * released immediately.
  */
 export class ProcessGate {
-  private state: "running" | "paused" | "dead";
-  private backlog: (() => void)[];
-  private readonly resources: Set<GateResource>;
+  private state: "running" | "paused" | "dead" = "running";
+  private backlog: (() => void)[] = [];
+  private readonly resources = new Set<GateResource>();
   private readonly onUncaughtError: (error: unknown) => void;
-  private pausedSinceMs: number;
-  private pausedTotalMs: number;
+  private pausedSinceMs = 0;
+  private pausedTotalMs = 0;
 
   /**
    * `onUncaughtError` is called after the gate has killed the broker because the broker's code
    * threw an error.
    */
   constructor(onUncaughtError: (error: unknown) => void) {
-    this.state = "running";
-    this.backlog = [];
-    this.resources = new Set();
     this.onUncaughtError = onUncaughtError;
-    this.pausedSinceMs = 0;
-    this.pausedTotalMs = 0;
   }
 
   get isDead(): boolean {

@@ -38,12 +38,12 @@ const PROPERTIES = {
 export class SimulatedCluster extends SimCluster implements RunningCluster {
   readonly program: BrokerProgram;
   readonly brokers: readonly SimulatedBroker[];
-  readonly plan: RunningCluster["plan"];
+  readonly plan: RunningCluster["plan"] = { host: "", clusterId: CLUSTER_ID, ephemeral: true, properties: PROPERTIES };
   readonly faults: ClusterFaults;
   readonly engine = { name: "holdfast" } as const;
   /** Called when something has happened that the console's code may be waiting for. */
   onNews: () => void;
-  private diskUs: number;
+  private diskUs: number = DISK.writeUs;
 
   constructor(seed: number) {
     super({ seed, nodeCount: BROKER_COUNT, clientCount: 1, network: { ...NETWORK }, disk: DISK }, false);
@@ -52,13 +52,11 @@ export class SimulatedCluster extends SimCluster implements RunningCluster {
       properties: PROPERTIES,
       feedOf: (node) => this.brokers[node.index].events,
     });
-    this.plan = { host: "", clusterId: CLUSTER_ID, ephemeral: true, properties: PROPERTIES };
     // All brokers use the same port, because each one has its own machine. Network faults identify
     // a broker by its port, so use the broker's id as its port here.
     const ports = this.brokers.map(({ plan: { id } }) => ({ id, port: id, controllerPort: id }));
     this.faults = new ClusterFaults(ports, async (id, state) => this.applyFaults(this.broker(id), state));
     this.onNews = () => undefined;
-    this.diskUs = DISK.writeUs;
   }
 
   subscribe(listener: (broker: number, event: BrokerEvent) => void): () => void {
@@ -133,10 +131,10 @@ class SimulatedBroker implements RunningBroker {
   /** Process id; always null, because a simulated broker has no process. */
   readonly pid = null;
   readonly node: SimNode;
-  readonly events: EventFeed;
-  readonly stateListeners: RunningBroker["stateListeners"];
-  state: BrokerState;
-  lastEnd: string;
+  readonly events = new EventFeed();
+  readonly stateListeners: RunningBroker["stateListeners"] = new Set();
+  state: BrokerState = "running";
+  lastEnd = "";
   private readonly cluster: SimulatedCluster;
 
   constructor(cluster: SimulatedCluster, node: SimNode) {
@@ -144,10 +142,6 @@ class SimulatedBroker implements RunningBroker {
     this.node = node;
     const { address: host } = node.machine;
     this.plan = { id: node.id, host, port: BROKER_PORT, httpPort: null, dataDir: "/data", logFile: "" };
-    this.events = new EventFeed();
-    this.stateListeners = new Set();
-    this.state = "running";
-    this.lastEnd = "";
   }
 
   get isUp(): boolean {

@@ -37,7 +37,7 @@ export interface ClusterOptions {
 
 /** Serves the pages and routes of one cluster. */
 export class ClusterPages {
-  readonly app: Hono;
+  readonly app = new Hono();
   private readonly target: Target;
   private readonly feed: ConsoleFeed;
   private readonly scratch: Scratch;
@@ -59,7 +59,6 @@ export class ClusterPages {
     this.target = target;
     this.feed = new ConsoleFeed(target);
     this.scratch = new Scratch(target);
-    this.app = new Hono();
     const { app, feed, scratch } = this;
     app.use(guard(options.guard));
     before(app);

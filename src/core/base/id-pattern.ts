@@ -45,10 +45,10 @@ const CONTROLS: Readonly<Record<string, number>> = { t: 9, n: 10, f: 12, r: 13 }
  * broker's only thread. Supports RE2's syntax except for flags, named classes and `\b`.
  */
 export class IdPattern {
-  private readonly steps: Step[];
+  private readonly steps: Step[] = [];
   private readonly text: string;
-  private at: number;
-  private depth: number;
+  private at = 0;
+  private depth = 0;
 
   /**
    * Compiles a pattern. Unlike the constructor, returns the error message if the pattern is
@@ -65,10 +65,7 @@ export class IdPattern {
 
   /** Throws PatternError if the pattern is invalid. */
   constructor(text: string) {
-    this.steps = [];
     this.text = text;
-    this.at = 0;
-    this.depth = 0;
     const whole = this.parseChoice();
     if (this.at < text.length) this.fail("a ) without a matching (");
     whole();

@@ -7,14 +7,12 @@ import type { Random } from "../ports/random.js";
 export class SeededRandom implements Random {
   private a: number;
   private b: number;
-  private c: number;
-  private counter: number;
+  private c: number = 0xb7e15162;
+  private counter = 1;
 
   constructor(seed: number) {
     this.a = 0x9e3779b9 ^ (seed | 0);
     this.b = 0x243f6a88 ^ Math.floor(seed / 4294967296);
-    this.c = 0xb7e15162;
-    this.counter = 1;
     for (let i = 0; i < 15; i++) this.next();
   }
 

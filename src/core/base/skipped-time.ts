@@ -19,13 +19,11 @@ const CLOCK_SKEW_MS = 5000;
  * The time that was skipped on the brokers' wall clocks. Cluster time is real time plus the skips.
  */
 export class SkippedTime {
-  private skipList: readonly TimeSkip[];
+  private skipList: readonly TimeSkip[] = [];
   /** Sum of all skips, in ms. */
-  totalMs: number;
+  totalMs = 0;
 
   constructor(skips: readonly TimeSkip[] = []) {
-    this.skipList = [];
-    this.totalMs = 0;
     this.skips = skips;
   }
 

@@ -31,13 +31,12 @@ export class Contact {
   /** Time of the last response that the peer is known to have received. */
   confirmedAt: Moment;
   /** Time of the last response, measured by `AwakeClock`; infinite while a response is pending. */
-  respondedMs: number;
+  respondedMs: number = Number.POSITIVE_INFINITY;
   private respondedAt: Moment;
 
   constructor(clock: Clock) {
     this.confirmedAt = currentMoment(clock);
     this.respondedAt = this.confirmedAt;
-    this.respondedMs = Number.POSITIVE_INFINITY;
   }
 
   onRequest(): void {

@@ -26,7 +26,7 @@ const FORWARDED_GRACE_MS = 1000;
  */
 export class ControllerChannel {
   /** Broker epoch; −1 before this broker registers. Set by `BrokerLifecycle`. */
-  brokerEpoch: number;
+  brokerEpoch = -1;
   /**
    * Connection for heartbeats only. When it breaks, the controller checks whether this broker died.
    */
@@ -36,7 +36,6 @@ export class ControllerChannel {
   private readonly timeoutMs: number;
 
   constructor(ports: Ports, config: NodeConfig, controller: ControllerLocation) {
-    this.brokerEpoch = -1;
     this.timeoutMs = config.number("request.timeout.ms");
     this.heartbeats = new ControllerLink(ports, controller, `broker-${config.nodeId}-heartbeat`);
     this.requests = new ControllerLink(ports, controller, `broker-${config.nodeId}-controller`);

@@ -27,16 +27,16 @@ export class ControllerLink implements TimerTask {
   private readonly location: ControllerLocation;
   private readonly clientId: string;
   private readonly graceMs: number;
-  private peer: PeerLink | null;
+  private peer: PeerLink | null = null;
   /** The previous connection, kept while its calls may still get responses. */
-  private previous: PeerLink | null;
+  private previous: PeerLink | null = null;
   /** Calls that have not been sent yet, oldest first. */
-  private waiting: ControllerCall[];
-  private timer: Timer | null;
-  private retryMs: number;
-  private isClosed: boolean;
+  private waiting: ControllerCall[] = [];
+  private timer: Timer | null = null;
+  private retryMs: number = RETRY_MIN_MS;
+  private isClosed = false;
   /** Whether the quorum has lost its leader since `onLeaderChanged` last reported a leader. */
-  private hasLostLeader: boolean;
+  private hasLostLeader = false;
 
   /**
    * Creates a link. After a reconnection to the same controller, calls in flight are resent unless
@@ -48,13 +48,6 @@ export class ControllerLink implements TimerTask {
     this.location = location;
     this.clientId = clientId;
     this.graceMs = graceMs;
-    this.peer = null;
-    this.previous = null;
-    this.waiting = [];
-    this.timer = null;
-    this.retryMs = RETRY_MIN_MS;
-    this.isClosed = false;
-    this.hasLostLeader = false;
   }
 
   /**

@@ -17,27 +17,22 @@ export class LivenessProbe implements PeerLinkListener {
   readonly host: string;
   readonly port: number;
   /** Time of the last response; −∞ if there was none. */
-  respondedMs: number;
+  respondedMs: number = Number.NEGATIVE_INFINITY;
   /** Time at which the pending probe was sent; null if none is pending. */
-  sentMs: number | null;
-  readonly slowestResponse: SlowestResponse;
+  sentMs: number | null = null;
+  readonly slowestResponse = new SlowestResponse();
   /** Names of the features in the last response. */
-  features: readonly string[];
+  features: readonly string[] = [];
   private readonly ports: Ports;
   private readonly clientId: string;
   /** Open connections, starting with the connection that delivered the latest response. */
-  private links: PeerLink[];
+  private links: PeerLink[] = [];
 
   constructor(ports: Ports, clientId: string, host: string, port: number) {
     this.ports = ports;
     this.clientId = clientId;
     this.host = host;
     this.port = port;
-    this.respondedMs = Number.NEGATIVE_INFINITY;
-    this.sentMs = null;
-    this.slowestResponse = new SlowestResponse();
-    this.features = [];
-    this.links = [];
   }
 
   start(nowMs: number): void {

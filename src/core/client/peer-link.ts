@@ -93,14 +93,14 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
   listener: PeerLinkListener | null;
   private readonly ports: Ports;
   private readonly options: PeerLinkOptions;
-  private session: Session<PendingCall> | null;
-  private queued: QueuedCall[];
+  private session: Session<PendingCall> | null = null;
+  private queued: QueuedCall[] = [];
   /** Time at which connecting began or data last arrived. Only used on links with `isUrgent`. */
-  private receivedMs: number;
-  private timer: Timer | null;
+  private receivedMs = 0;
+  private timer: Timer | null = null;
   /** Time at which the timer is due, and the value of `loop.stalledMs()` when the timer was set. */
-  private timerDueMs: number;
-  private timerStalledMs: number;
+  private timerDueMs = 0;
+  private timerStalledMs = 0;
 
   constructor(ports: Ports, options: PeerLinkOptions, listener: PeerLinkListener | null = null) {
     this.ports = ports;
@@ -108,12 +108,6 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
     this.host = options.host;
     this.port = options.port;
     this.listener = listener;
-    this.session = null;
-    this.queued = [];
-    this.receivedMs = 0;
-    this.timer = null;
-    this.timerDueMs = 0;
-    this.timerStalledMs = 0;
   }
 
   get isOpen(): boolean {

@@ -54,26 +54,21 @@ export class Session<R extends SentRequest> implements ConnectionHandler {
    * Whether the connection was ever established. Stays true after the connection breaks;
    * `onSessionClosed` reports the break.
    */
-  isOpen: boolean;
+  isOpen = false;
   /** Requests in flight by correlation id, in the order in which they were sent. */
-  readonly pending: Map<number, R>;
+  readonly pending = new Map<number, R>();
   private readonly owner: SessionOwner<R>;
   private readonly clientId: string;
   private readonly reader: FrameReader;
   private readonly connection: Connection;
-  private versions: Map<number, { min: number; max: number }> | null;
-  private nextCorrelationId: number;
-  private isClosed: boolean;
+  private versions: Map<number, { min: number; max: number }> | null = null;
+  private nextCorrelationId = 0;
+  private isClosed = false;
 
   constructor(network: Network, peer: Peer, owner: SessionOwner<R>) {
-    this.isOpen = false;
-    this.pending = new Map();
     this.owner = owner;
     this.clientId = peer.clientId;
     this.reader = new FrameReader(peer.maxResponseBytes);
-    this.versions = null;
-    this.nextCorrelationId = 0;
-    this.isClosed = false;
     this.connection = network.connect(peer.host, peer.port, this);
   }
 

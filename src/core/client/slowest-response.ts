@@ -7,13 +7,8 @@ const TIMEOUT_FACTOR = 4;
  * timeout is a multiple of that time.
  */
 export class SlowestResponse {
-  private longestMs: number;
-  private expiresMs: number;
-
-  constructor() {
-    this.longestMs = 0;
-    this.expiresMs = Number.NEGATIVE_INFINITY;
-  }
+  private longestMs = 0;
+  private expiresMs: number = Number.NEGATIVE_INFINITY;
 
   add(tookMs: number, nowMs: number): void {
     if (nowMs < this.expiresMs && tookMs < this.longestMs) return;

@@ -13,15 +13,9 @@ interface DeferredEvent {
  */
 export class DeferredEventQueue {
   /** Lower bound on the earliest deadline, in ms on the monotonic clock. */
-  nextDeadlineMs: number;
-  private waiting: DeferredEvent[];
-  private head: number;
-
-  constructor() {
-    this.nextDeadlineMs = Number.POSITIVE_INFINITY;
-    this.waiting = [];
-    this.head = 0;
-  }
+  nextDeadlineMs: number = Number.POSITIVE_INFINITY;
+  private waiting: DeferredEvent[] = [];
+  private head = 0;
 
   get isEmpty(): boolean {
     return this.head === this.waiting.length;

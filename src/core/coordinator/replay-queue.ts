@@ -17,16 +17,13 @@ interface Replay {
  */
 export class ReplayQueue implements TimerTask, TurnTask {
   private readonly ports: Ports;
-  private readonly waiting: Replay[];
-  private isScheduled: boolean;
+  private readonly waiting: Replay[] = [];
+  private isScheduled = false;
   /** Time already spent replaying in this turn of the event loop, in ms. */
-  private spentMs: number;
+  private spentMs = 0;
 
   constructor(ports: Ports) {
     this.ports = ports;
-    this.waiting = [];
-    this.isScheduled = false;
-    this.spentMs = 0;
   }
 
   /**

@@ -16,20 +16,15 @@ import { TestCoordinatorLogs } from "./testing/coordinator-logs.js";
 /** A shard whose state is a list of the numbers in its log. */
 class Ledger implements CoordinatorShard {
   readonly context: ShardContext;
-  readonly entries: number[];
-  readonly offsets: number[];
-  readonly ended: string[];
+  readonly entries: number[] = [];
+  readonly offsets: number[] = [];
+  readonly ended: string[] = [];
   /** Names of the created topics that `onMetadata` reported. */
-  readonly created: string[];
-  isUnloaded: boolean;
+  readonly created: string[] = [];
+  isUnloaded = false;
 
   constructor(context: ShardContext) {
     this.context = context;
-    this.entries = [];
-    this.offsets = [];
-    this.ended = [];
-    this.created = [];
-    this.isUnloaded = false;
   }
 
   replay(record: ReplayedRecord): void {
@@ -60,14 +55,12 @@ function entry(value: number, padding = 0): CoordinatorRecord {
 }
 
 class Lab {
-  readonly logs: TestCoordinatorLogs;
+  readonly logs = new TestCoordinatorLogs("__ledger");
   runtime: CoordinatorRuntime<Ledger>;
-  epoch: number;
+  epoch = 0;
 
   constructor() {
-    this.logs = new TestCoordinatorLogs("__ledger");
     this.runtime = this.start();
-    this.epoch = 0;
     this.lead();
   }
 

@@ -26,8 +26,8 @@ export class CoordinatorRuntime<S extends CoordinatorShard> implements Coordinat
   private readonly logs: CoordinatorPort;
   private readonly options: HostOptions<S>;
   /** Shard hosts by partition. */
-  private readonly hosts: Map<number, ShardHost<S>>;
-  private isStopped: boolean;
+  private readonly hosts = new Map<number, ShardHost<S>>();
+  private isStopped = false;
 
   constructor(ports: Ports, logs: CoordinatorPort, options: HostOptions<S>) {
     this.ports = ports;
@@ -36,8 +36,6 @@ export class CoordinatorRuntime<S extends CoordinatorShard> implements Coordinat
     this.image = emptyImage();
     this.slicedWork = new SlicedWork(ports);
     this.replayQueue = new ReplayQueue(ports);
-    this.hosts = new Map();
-    this.isStopped = false;
   }
 
   start(image: MetadataImage): void {

@@ -69,7 +69,7 @@ export class ShardHost<S extends CoordinatorShard>
   readonly ports: Ports;
   readonly partition: number;
   readonly timers: ShardTimers;
-  state: "loading" | "active" | "closed";
+  state: "loading" | "active" | "closed" = "loading";
   shard: S;
   leaderEpoch: number;
   readonly log: Log;
@@ -77,20 +77,26 @@ export class ShardHost<S extends CoordinatorShard>
   private readonly logs: CoordinatorPort;
   private readonly options: HostOptions<S>;
   private readonly shared: SharedState;
-  private readonly queue: DeferredEventQueue;
-  private readonly replayed: ReplayedRecord;
+  private readonly queue = new DeferredEventQueue();
+  private readonly replayed: ReplayedRecord = {
+    key: NOTHING,
+    value: null,
+    offset: -1,
+    producerId: -1,
+    producerEpoch: -1,
+  };
   private loader: ShardLoader;
-  private batch: RecordInput[];
-  private batchBytes: number;
-  private maxBatchBytes: number;
+  private batch: RecordInput[] = [];
+  private batchBytes = 0;
+  private maxBatchBytes = 0;
   /** Offset of the next record. Includes the records in `batch`. */
-  private nextOffset: number;
+  private nextOffset = 0;
   private highWatermark: number;
   /** Offset after the last record written by a check (see `runCheck`). */
-  private checkEndOffset: number;
-  private isFlushScheduled: boolean;
-  private timer: Timer | null;
-  private timerDueMs: number;
+  private checkEndOffset = 0;
+  private isFlushScheduled = false;
+  private timer: Timer | null = null;
+  private timerDueMs = 0;
 
   constructor(
     ports: Ports,
@@ -108,18 +114,7 @@ export class ShardHost<S extends CoordinatorShard>
     this.partition = partition;
     this.leaderEpoch = epoch;
     this.log = log;
-    this.state = "loading";
-    this.queue = new DeferredEventQueue();
-    this.replayed = { key: NOTHING, value: null, offset: -1, producerId: -1, producerEpoch: -1 };
-    this.batch = [];
-    this.batchBytes = 0;
-    this.maxBatchBytes = 0;
-    this.nextOffset = 0;
     this.highWatermark = logs.highWatermark(options.topic, partition);
-    this.checkEndOffset = 0;
-    this.isFlushScheduled = false;
-    this.timer = null;
-    this.timerDueMs = 0;
     this.timers = new ShardTimers(ports, (decide) => this.runTimedOperation(decide));
     this.shard = options.newShard(this);
     this.loader = new ShardLoader(ports, log, this.shard, shared.replayQueue, this);

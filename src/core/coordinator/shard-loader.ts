@@ -33,17 +33,23 @@ export interface LoaderListener {
  */
 export class ShardLoader extends LogRead implements TimerTask {
   /** Number of records replayed so far. */
-  recordCount: number;
+  recordCount = 0;
   private readonly ports: Ports;
   private readonly log: Log;
   private readonly shard: CoordinatorShard;
   private readonly queue: ReplayQueue;
   private readonly listener: LoaderListener;
   private readonly cursor: RecordCursor;
-  private readonly record: ReplayedRecord;
+  private readonly record: ReplayedRecord = {
+    key: NOTHING,
+    value: null,
+    offset: -1,
+    producerId: -1,
+    producerEpoch: -1,
+  };
   /** Position of the next batch in the first of `chunks`. */
-  private batchAt: number;
-  private isStopped: boolean;
+  private batchAt = 0;
+  private isStopped = false;
 
   constructor(ports: Ports, log: Log, shard: CoordinatorShard, queue: ReplayQueue, listener: LoaderListener) {
     super();
@@ -53,10 +59,6 @@ export class ShardLoader extends LogRead implements TimerTask {
     this.queue = queue;
     this.listener = listener;
     this.cursor = new RecordCursor(ports.compression);
-    this.record = { key: NOTHING, value: null, offset: -1, producerId: -1, producerEpoch: -1 };
-    this.recordCount = 0;
-    this.batchAt = 0;
-    this.isStopped = false;
     this.startOffset = log.logStartOffset;
     this.maxBytes = SLICE_BYTES;
   }

@@ -13,12 +13,11 @@ export type TimedOperation = () => CoordinatorResult;
 export class ShardTimers {
   private readonly ports: Ports;
   private readonly run: (decide: TimedOperation) => void;
-  private readonly byKey: Map<string, ShardTimer>;
+  private readonly byKey = new Map<string, ShardTimer>();
 
   constructor(ports: Ports, run: (decide: TimedOperation) => void) {
     this.ports = ports;
     this.run = run;
-    this.byKey = new Map();
   }
 
   /** Sets the timer for `key`, replacing any previous timer. */
@@ -54,31 +53,24 @@ export class ShardTimers {
 
 class ShardTimer implements TimerTask, TurnTask {
   readonly key: string;
-  decide: TimedOperation;
+  decide: TimedOperation = UNSET;
   private readonly owner: ShardTimers;
   private readonly ports: Ports;
-  private deadlineMs: number;
-  private longStallsMs: number;
+  private deadlineMs = 0;
+  private longStallsMs = 0;
   /**
    * Underlying timer. It fires at or before the deadline and is rescheduled if time remains, so
    * extending the deadline does not require a new timer.
    */
-  private timer: Timer | null;
-  private timerDueMs: number;
-  private isAwaitingTurnEnd: boolean;
-  private isCancelled: boolean;
+  private timer: Timer | null = null;
+  private timerDueMs = 0;
+  private isAwaitingTurnEnd = false;
+  private isCancelled = false;
 
   constructor(owner: ShardTimers, key: string, ports: Ports) {
     this.owner = owner;
     this.key = key;
     this.ports = ports;
-    this.decide = UNSET;
-    this.deadlineMs = 0;
-    this.longStallsMs = 0;
-    this.timer = null;
-    this.timerDueMs = 0;
-    this.isAwaitingTurnEnd = false;
-    this.isCancelled = false;
   }
 
   set(delayMs: number, decide: TimedOperation): void {

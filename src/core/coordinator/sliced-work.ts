@@ -20,13 +20,11 @@ interface PendingWork {
  */
 export class SlicedWork implements TimerTask {
   private readonly ports: Ports;
-  private readonly pending: PendingWork[];
-  private isScheduled: boolean;
+  private readonly pending: PendingWork[] = [];
+  private isScheduled = false;
 
   constructor(ports: Ports) {
     this.ports = ports;
-    this.pending = [];
-    this.isScheduled = false;
   }
 
   /** Schedules a task to start in a later turn of the event loop. */

@@ -53,8 +53,8 @@ const GROUPS_PER_SLICE = 500;
  */
 export class GroupShard implements CoordinatorShard {
   /** Groups of all types, keyed by id. */
-  readonly groups: Map<string, Group>;
-  readonly offsets: GroupOffsets;
+  readonly groups = new Map<string, Group>();
+  readonly offsets = new GroupOffsets();
   private readonly context: ShardContext;
   private readonly settings: GroupSettings;
   private readonly rebalance: ClassicRebalance;
@@ -65,8 +65,6 @@ export class GroupShard implements CoordinatorShard {
   constructor(context: ShardContext, settings: GroupSettings, configs: GroupConfigs, events: EventFeed) {
     this.context = context;
     this.settings = settings;
-    this.groups = new Map();
-    this.offsets = new GroupOffsets();
     this.rebalance = new ClassicRebalance(context, settings, this.groups, events);
     this.joins = new ClassicJoin(context, settings, this.rebalance);
     this.syncs = new ClassicSync(context, this.rebalance);

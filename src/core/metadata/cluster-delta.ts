@@ -10,15 +10,13 @@ import { brokerFromRecord, controllerFromRecord, mergeBrokerChange } from "./reg
  */
 export class ClusterDelta {
   readonly image: ClusterImage;
-  readonly brokersChanged: Set<number>;
-  readonly controllersChanged: Set<number>;
+  readonly brokersChanged = new Set<number>();
+  readonly controllersChanged = new Set<number>();
   private brokers: PersistentMap<number, BrokerRegistration>;
   private controllers: PersistentMap<number, ControllerRegistration>;
 
   constructor(image: ClusterImage) {
     this.image = image;
-    this.brokersChanged = new Set();
-    this.controllersChanged = new Set();
     this.brokers = image.brokers as PersistentMap<number, BrokerRegistration>;
     this.controllers = image.controllers as PersistentMap<number, ControllerRegistration>;
   }

@@ -17,12 +17,12 @@ export class MetadataDelta {
   readonly topics: TopicsDelta;
   readonly cluster: ClusterDelta;
   /** Keys of the resources whose overrides changed, as returned by `configKey`: "type:name". */
-  readonly configsChanged: Set<string>;
-  featuresChanged: boolean;
+  readonly configsChanged = new Set<string>();
+  featuresChanged = false;
   /** Ids of the ACLs that were added or removed. */
-  readonly aclsChanged: Set<Uuid>;
+  readonly aclsChanged = new Set<Uuid>();
 
-  private readonly configEdits: Map<string, Map<string, string | null>>;
+  private readonly configEdits = new Map<string, Map<string, string | null>>();
   private metadataVersion: number;
   private finalized: ReadonlyMap<string, number>;
   private kraftVersion: number;
@@ -36,10 +36,6 @@ export class MetadataDelta {
     this.image = image;
     this.topics = new TopicsDelta(image.topics);
     this.cluster = new ClusterDelta(image.cluster);
-    this.configsChanged = new Set();
-    this.featuresChanged = false;
-    this.aclsChanged = new Set();
-    this.configEdits = new Map();
     this.metadataVersion = image.features.metadataVersion;
     this.finalized = image.features.finalized;
     this.kraftVersion = image.features.kraftVersion;

@@ -37,18 +37,14 @@ export interface MetadataPublisher {
  */
 export class MetadataLoader {
   private current: MetadataImage;
-  private appendTimestamp: number;
-  private readonly publishers: MetadataPublisher[];
+  private appendTimestamp = -1;
+  private readonly publishers: MetadataPublisher[] = [];
   /** Records of the open metadata transaction; null if there is none. */
-  private transaction: MetadataRecord[] | null;
-  private transactionStart: number;
+  private transaction: MetadataRecord[] | null = null;
+  private transactionStart = -1;
 
   constructor() {
     this.current = emptyImage();
-    this.appendTimestamp = -1;
-    this.publishers = [];
-    this.transaction = null;
-    this.transactionStart = -1;
   }
 
   get image(): MetadataImage {

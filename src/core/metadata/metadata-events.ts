@@ -22,12 +22,11 @@ export interface NodeIncarnation {
 export class MetadataEvents implements MetadataPublisher {
   private readonly events: EventFeed;
   private readonly run: NodeIncarnation;
-  private hasRegistered: boolean;
+  private hasRegistered = false;
 
   constructor(events: EventFeed, run: NodeIncarnation) {
     this.events = events;
     this.run = run;
-    this.hasRegistered = false;
   }
 
   onMetadata(delta: MetadataDelta, image: MetadataImage): void {

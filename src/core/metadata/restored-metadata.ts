@@ -11,13 +11,8 @@ import { snapshotRecords } from "./snapshot.js";
  */
 export class MetadataFloors {
   /** Highest leader epochs by topic id and partition. */
-  private readonly leaderEpochs: Map<string, number>;
-  private nextProducerId: number;
-
-  constructor() {
-    this.leaderEpochs = new Map();
-    this.nextProducerId = 0;
-  }
+  private readonly leaderEpochs = new Map<string, number>();
+  private nextProducerId = 0;
 
   /**
    * Raises the remembered leader epochs and producer id to those in `image`. Must be called with

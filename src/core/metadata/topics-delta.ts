@@ -18,20 +18,17 @@ export interface TopicDelta {
 /** Topics that were created, changed or deleted since the previous image (Kafka: TopicsDelta). */
 export class TopicsDelta {
   readonly image: TopicsImage;
-  readonly changed: Map<Uuid, TopicDelta>;
+  readonly changed = new Map<Uuid, TopicDelta>();
   /**
    * Names of the deleted topics, by id. Contains only topics that were in the previous image. A
    * recreated topic has a new id.
    */
-  readonly deleted: Map<Uuid, string>;
+  readonly deleted = new Map<Uuid, string>();
   /** Ids of the topics created since the previous image, by name. */
-  private readonly created: Map<string, Uuid>;
+  private readonly created = new Map<string, Uuid>();
 
   constructor(image: TopicsImage) {
     this.image = image;
-    this.changed = new Map();
-    this.deleted = new Map();
-    this.created = new Map();
   }
 
   create(topicId: Uuid, name: string): void {

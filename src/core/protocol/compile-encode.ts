@@ -56,12 +56,7 @@ const LENGTH_ROOM = 5;
 
 /** Generated source code that can refer to the schema's fields. */
 class EncodeSource extends Source {
-  readonly fields: Field[];
-
-  constructor() {
-    super();
-    this.fields = [];
-  }
+  readonly fields: Field[] = [];
 
   /** Returns the source of an expression for the `Field` object. */
   field(field: Field): string {

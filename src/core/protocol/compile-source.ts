@@ -1,12 +1,7 @@
 /** Collects generated source code and creates unique variable names. */
 export class Source {
-  private readonly lines: string[];
-  private names: number;
-
-  constructor() {
-    this.lines = [];
-    this.names = 0;
-  }
+  private readonly lines: string[] = [];
+  private names = 0;
 
   add(...lines: string[]): void {
     for (const line of lines) this.lines.push(line);

@@ -140,26 +140,20 @@ export class FrameReader {
   /** Maximum size of a frame, excluding its length prefix. */
   maxBytes: number;
   /** Received data that has not been returned in a frame yet. The first piece starts at `at`. */
-  private pieces: Uint8Array[];
-  private at: number;
-  private buffered: number;
+  private pieces: Uint8Array[] = [];
+  private at = 0;
+  private buffered = 0;
   /** Length of the next frame; −1 until it is known. */
-  private frameBytes: number;
+  private frameBytes = -1;
   /**
    * Buffer for the incoming frame, with `gatheredBytes` bytes filled so far; null unless `gather`
    * was called.
    */
-  private gathered: Uint8Array | null;
-  private gatheredBytes: number;
+  private gathered: Uint8Array | null = null;
+  private gatheredBytes = 0;
 
   constructor(maxBytes: number) {
     this.maxBytes = maxBytes;
-    this.pieces = [];
-    this.at = 0;
-    this.buffered = 0;
-    this.frameBytes = -1;
-    this.gathered = null;
-    this.gatheredBytes = 0;
   }
 
   /**

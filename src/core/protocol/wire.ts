@@ -144,22 +144,17 @@ export class EncodedElements {
 export class Writer {
   bytes: Uint8Array;
   /** Start of the current message. The bytes before it belong to earlier messages. */
-  start: number;
-  at: number;
+  start = 0;
+  at = 0;
   /**
    * Views of records, which belong at the positions in `viewPositions`; null if records are copied.
    */
-  views: Uint8Array[] | null;
-  readonly viewPositions: number[];
-  viewBytes: number;
+  views: Uint8Array[] | null = null;
+  readonly viewPositions: number[] = [];
+  viewBytes = 0;
 
   constructor(capacity: number) {
     this.bytes = new Uint8Array(capacity);
-    this.start = 0;
-    this.at = 0;
-    this.views = null;
-    this.viewPositions = [];
-    this.viewBytes = 0;
   }
 
   /** Size of the current message, including views. */

@@ -39,19 +39,19 @@ export class CommitDelivery extends LogRead {
   private readonly cursor: RecordCursor;
   private readonly control: ControlRecordReader;
   /** Offset of the next record to deliver. */
-  nextDelivery: number;
+  nextDelivery = 0;
   /** Total size of the delivered batches, in bytes. */
-  deliveredBytes: number;
-  private isReading: boolean;
+  deliveredBytes = 0;
+  private isReading = false;
   /** Batches that have been read but not yet delivered. */
-  private pending: Uint8Array[];
-  private pendingAt: number;
-  private generation: number;
-  private readGeneration: number;
-  private kraftVersionLevel: number;
+  private pending: Uint8Array[] = [];
+  private pendingAt = 0;
+  private generation = 0;
+  private readGeneration = 0;
+  private kraftVersionLevel = 0;
   /** Records decoded so far from the batch at `pendingAt`; null if decoding has not started. */
-  private records: MetadataRecord[] | null;
-  private sliceEndMs: number;
+  private records: MetadataRecord[] | null = null;
+  private sliceEndMs = 0;
 
   constructor(ports: Ports, log: Log, listener: RaftListener, owner: DeliveryOwner) {
     super();
@@ -61,16 +61,6 @@ export class CommitDelivery extends LogRead {
     this.owner = owner;
     this.cursor = new RecordCursor(ports.compression);
     this.control = new ControlRecordReader(ports);
-    this.nextDelivery = 0;
-    this.deliveredBytes = 0;
-    this.isReading = false;
-    this.pending = [];
-    this.pendingAt = 0;
-    this.generation = 0;
-    this.readGeneration = 0;
-    this.kraftVersionLevel = 0;
-    this.records = null;
-    this.sliceEndMs = 0;
   }
 
   /** Resumes delivery after a snapshot that ends at `offset`. */

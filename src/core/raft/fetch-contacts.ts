@@ -14,11 +14,10 @@ const MAX_NODES = 10_000;
  */
 export class FetchContacts {
   private readonly clock: Clock;
-  private readonly byNode: Map<number, Contact>;
+  private readonly byNode = new Map<number, Contact>();
 
   constructor(clock: Clock) {
     this.clock = clock;
-    this.byNode = new Map();
   }
 
   find(nodeId: number): Contact | null {

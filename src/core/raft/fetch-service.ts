@@ -60,21 +60,18 @@ export interface HighWatermarkListener {
  */
 export class FetchService {
   readonly contacts: FetchContacts;
-  listener: HighWatermarkListener | null;
+  listener: HighWatermarkListener | null = null;
   private readonly node: FetchServiceOwner;
-  private waiting: DelayedFetch[];
+  private waiting: DelayedFetch[] = [];
   /**
    * Whether the log has grown, or the high watermark has advanced, since the waiting fetches were
    * last checked.
    */
-  private hasLogAdvanced: boolean;
+  private hasLogAdvanced = false;
 
   constructor(node: FetchServiceOwner, contacts: FetchContacts) {
     this.contacts = contacts;
-    this.listener = null;
     this.node = node;
-    this.waiting = [];
-    this.hasLogAdvanced = false;
   }
 
   serve(request: FetchRequest): void {

@@ -63,33 +63,27 @@ export class FollowerFetch {
    * Ticket (sequence number) of the fetch in flight. A response with a different ticket belongs to
    * a fetch that was abandoned because the leader changed.
    */
-  private ticketInFlight: number;
+  private ticketInFlight: number = NONE;
   /** Node that the last fetch was sent to. */
-  private fetchPeer: Peer | null;
-  private lastTicket: number;
+  private fetchPeer: Peer | null = null;
+  private lastTicket: number = NONE;
   /** Earliest time of the next fetch, measured by `AwakeClock`. */
-  private notBeforeMs: number;
+  private notBeforeMs = 0;
   private readonly search: LeaderSearch;
   private readonly history: HistoryCheck;
-  private download: SnapshotDownload | null;
+  private download: SnapshotDownload | null = null;
   private readonly voterUpdate: VoterUpdate;
   private readonly autoJoin: AutoJoin;
-  private polledState: QuorumRole | null;
+  private polledState: QuorumRole | null = null;
 
   constructor(node: FollowerFetchOwner, fetchTimeoutMs: number) {
     this.node = node;
     this.maxFetchBytes = node.options.config.number("controller.quorum.fetch.max.bytes");
     this.maxSnapshotBytes = node.options.config.number("controller.quorum.fetch.snapshot.max.bytes");
-    this.ticketInFlight = NONE;
-    this.fetchPeer = null;
-    this.lastTicket = NONE;
-    this.notBeforeMs = 0;
     this.search = new LeaderSearch(node);
     this.history = new HistoryCheck(node);
-    this.download = null;
     this.voterUpdate = new VoterUpdate(node, fetchTimeoutMs * UPDATE_RETRY_FACTOR);
     this.autoJoin = new AutoJoin(node, fetchTimeoutMs);
-    this.polledState = null;
   }
 
   /** Sends the requests that are due. Returns the time of the next poll. */

@@ -27,16 +27,13 @@ export interface CommittedBatch {
  */
 export class HistoryCheck extends LogRead {
   private readonly node: HistoryCheckOwner;
-  private checkedEpoch: number;
-  private batch: CommittedBatch | null;
-  private isReading: boolean;
+  private checkedEpoch = -1;
+  private batch: CommittedBatch | null = null;
+  private isReading = false;
 
   constructor(node: HistoryCheckOwner) {
     super();
     this.node = node;
-    this.checkedEpoch = -1;
-    this.batch = null;
-    this.isReading = false;
   }
 
   /** Returns whether the leader of `epoch` has yet to show this node's last committed batch. */

@@ -13,13 +13,12 @@ export class MajorityGate {
   private readonly quorum: Quorum;
   private readonly clock: AwakeClock;
   private readonly silenceMs: number;
-  private waiting: GateTask[];
+  private waiting: GateTask[] = [];
 
   constructor(quorum: Quorum, clock: AwakeClock, silenceMs: number) {
     this.quorum = quorum;
     this.clock = clock;
     this.silenceMs = silenceMs;
-    this.waiting = [];
   }
 
   isOpen(nowMs: number): boolean {

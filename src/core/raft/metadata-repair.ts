@@ -15,20 +15,17 @@ const CHECK_INTERVAL_MS = 5000;
  */
 export class MetadataRepair implements TimerTask {
   /** Offset that the next snapshot must reach; −1 if nothing is damaged. */
-  neededOffset: number;
+  neededOffset = -1;
   private readonly ports: Ports;
   private readonly log: Log;
   private readonly onUnrepaired: () => void;
-  private timer: Timer | null;
-  private lastDownload: { readonly path: string; checkAtMs: number } | null;
+  private timer: Timer | null = null;
+  private lastDownload: { readonly path: string; checkAtMs: number } | null = null;
 
   constructor(ports: Ports, log: Log, onUnrepaired: () => void) {
-    this.neededOffset = -1;
     this.ports = ports;
     this.log = log;
     this.onUnrepaired = onUnrepaired;
-    this.timer = null;
-    this.lastDownload = null;
   }
 
   /** Requests a snapshot that covers every damaged segment. */

@@ -22,18 +22,15 @@ export class Peer implements PeerLinkListener {
   readonly endpoint: HostPort;
   readonly link: PeerLink;
   /** Earliest time of the next request after a failure, measured by `AwakeClock`. */
-  notBeforeMs: number;
+  notBeforeMs = 0;
   private readonly listener: PeersListener;
-  private readonly inFlight: Set<RequestKind>;
+  private readonly inFlight = new Set<RequestKind>();
   /** Reason why the last call failed; null once the connection is reported as closed. */
-  private lastFailure: NoResponse | null;
+  private lastFailure: NoResponse | null = null;
 
   constructor(ports: Ports, endpoint: HostPort, clientId: string, requestTimeoutMs: number, listener: PeersListener) {
     this.endpoint = endpoint;
     this.listener = listener;
-    this.notBeforeMs = 0;
-    this.inFlight = new Set();
-    this.lastFailure = null;
     const { host, port } = endpoint;
     this.link = new PeerLink(
       ports,
@@ -87,14 +84,13 @@ export class Peers {
   private readonly clientId: string;
   private readonly requestTimeoutMs: number;
   private readonly listener: PeersListener;
-  private readonly byEndpoint: Map<string, Peer>;
+  private readonly byEndpoint = new Map<string, Peer>();
 
   constructor(ports: Ports, clientId: string, requestTimeoutMs: number, listener: PeersListener) {
     this.ports = ports;
     this.clientId = clientId;
     this.requestTimeoutMs = requestTimeoutMs;
     this.listener = listener;
-    this.byEndpoint = new Map();
   }
 
   at(endpoint: HostPort): Peer {

@@ -28,14 +28,13 @@ export class QuorumContact {
   private readonly listener: RaftListener;
   private contactAt: Moment;
   /** Voters whose processes are down, with the time when each was last found to be down. */
-  private readonly downVoters: Map<number, Moment>;
+  private readonly downVoters = new Map<number, Moment>();
 
   constructor(clock: Clock, quorum: Quorum, fetchContacts: FetchContacts, listener: RaftListener) {
     this.clock = clock;
     this.quorum = quorum;
     this.fetchContacts = fetchContacts;
     this.listener = listener;
-    this.downVoters = new Map();
     this.contactAt = currentMoment(clock);
   }
 

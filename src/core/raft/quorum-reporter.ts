@@ -27,23 +27,18 @@ export class QuorumReporter implements DeliveryOwner {
   private readonly listener: RaftListener;
   private readonly delivery: CommitDelivery;
   /** Leader and epoch last reported to the listener. */
-  private reportedLeaderId: number | null;
-  private reportedEpoch: number;
+  private reportedLeaderId: number | null = null;
+  private reportedEpoch = -1;
   /** Latest epoch in which the listener was notified of this node's leadership; −1 if none. */
-  private leadingEpoch: number;
+  private leadingEpoch = -1;
   /** Leader state of this node at the time of the last report; null if it was not the leader. */
-  private reportedLeaderState: Leader | null;
-  private bytesAtSnapshot: number;
+  private reportedLeaderState: Leader | null = null;
+  private bytesAtSnapshot = 0;
 
   constructor(owner: QuorumReporterOwner, listener: RaftListener) {
     this.owner = owner;
     this.listener = listener;
     this.delivery = new CommitDelivery(owner.ports, owner.log, listener, this);
-    this.reportedLeaderId = null;
-    this.reportedEpoch = -1;
-    this.leadingEpoch = -1;
-    this.reportedLeaderState = null;
-    this.bytesAtSnapshot = 0;
   }
 
   /** Total size of the batches delivered since the latest snapshot, in bytes. */

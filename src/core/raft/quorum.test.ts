@@ -12,7 +12,7 @@ const WITH_RESPONSE_TIMEOUT = { ...TIMES, responseTimeoutMs: 1000 };
 /** Runs scripts with one event per line. The expected state after the event follows the arrow. */
 class Script {
   readonly quorum: Quorum;
-  now: number;
+  now = 0;
 
   constructor(
     id: number,
@@ -36,7 +36,6 @@ class Script {
       () => voters,
       (of) => voters.endpointsOf(of),
     );
-    this.now = 0;
     this.quorum.initialize(stored, 0, 0);
   }
 

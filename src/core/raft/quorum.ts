@@ -70,7 +70,7 @@ const EARLY_PRE_VOTE_MS = 250;
  */
 export class Quorum {
   readonly local: ReplicaKey;
-  state: QuorumRole;
+  state: QuorumRole = new Unattached(0, null, null, Number.POSITIVE_INFINITY);
   /** Returns whether this voter may stand for election. If not, it behaves like an observer. */
   mayStand: () => boolean;
   private readonly times: QuorumTimeouts;
@@ -81,14 +81,14 @@ export class Quorum {
    * Id of the leader whose silence made this replica start an election; null if there is none or
    * that leader has responded since.
    */
-  silentLeaderId: number | null;
+  silentLeaderId: number | null = null;
   /** Time at which this replica sent the fetch that the silent leader did not respond to. */
-  silentSinceMs: number;
+  silentSinceMs = 0;
   /** The longest recent response time of a leader. */
-  private readonly slowestResponse: SlowestResponse;
+  private readonly slowestResponse = new SlowestResponse();
   /** Id of the only candidate that gets pre-votes until `reservedUntilMs`. */
-  private reservedFor: number;
-  private reservedUntilMs: number;
+  private reservedFor = -1;
+  private reservedUntilMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(
     local: ReplicaKey,
@@ -103,12 +103,6 @@ export class Quorum {
     this.delays = new ElectionDelays(random, times.electionTimeoutMs);
     this.voterSet = voterSet;
     this.endpointsOf = endpointsOf;
-    this.silentLeaderId = null;
-    this.silentSinceMs = 0;
-    this.slowestResponse = new SlowestResponse();
-    this.reservedFor = -1;
-    this.reservedUntilMs = Number.NEGATIVE_INFINITY;
-    this.state = new Unattached(0, null, null, Number.POSITIVE_INFINITY);
   }
 
   get epoch(): number {

@@ -44,7 +44,7 @@ export class RaftLog implements ControlRecordSink {
   readonly history: VoterHistory;
   readonly snapshots: SnapshotStore;
   /** End offset of the committed records (exclusive); 0 if unknown. */
-  highWatermark: number;
+  highWatermark = 0;
   private readonly ports: Ports;
   private readonly log: Log;
   private readonly control: ControlRecordReader;
@@ -53,7 +53,6 @@ export class RaftLog implements ControlRecordSink {
   constructor(ports: Ports, log: Log, history: VoterHistory, snapshots: SnapshotStore, owner: RaftLogOwner) {
     this.history = history;
     this.snapshots = snapshots;
-    this.highWatermark = 0;
     this.ports = ports;
     this.log = log;
     this.control = new ControlRecordReader(ports);

@@ -77,14 +77,14 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   private readonly voterPoll: VoterPoll;
   private readonly follower: FollowerFetch;
   private readonly reporter: QuorumReporter;
-  private phase: "new" | "loading" | "running" | "stopped";
+  private phase: "new" | "loading" | "running" | "stopped" = "new";
   /** Requests that arrived while the log was loading. */
-  private earlyRequests: RaftRequest[];
-  private timer: Timer | null;
-  private timerAtMs: number;
-  private isPollScheduled: boolean;
-  private stopListener: RaftStopListener | null;
-  private stopAtMs: number;
+  private earlyRequests: RaftRequest[] = [];
+  private timer: Timer | null = null;
+  private timerAtMs = 0;
+  private isPollScheduled = false;
+  private stopListener: RaftStopListener | null = null;
+  private stopAtMs: number = Number.POSITIVE_INFINITY;
 
   constructor(ports: Ports, options: RaftOptions, log: Log, listener: RaftListener) {
     const { config } = options;
@@ -128,14 +128,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.gate = new MajorityGate(this.quorum, this.clock, times.responseTimeoutMs ?? times.fetchTimeoutMs);
     this.fetches = new FetchService(this, fetchContacts);
     this.reporter = new QuorumReporter(this, listener);
-    this.phase = "new";
-    this.earlyRequests = [];
     this.keeper = new SnapshotKeeper(ports, config, log, this.snapshots, this.history, (error) => this.fail(error));
-    this.timer = null;
-    this.timerAtMs = 0;
-    this.isPollScheduled = false;
-    this.stopListener = null;
-    this.stopAtMs = Number.POSITIVE_INFINITY;
   }
 
   get isRunning(): boolean {

@@ -45,7 +45,7 @@ export interface StandingOwner {
 /** Keeps a node that has lost its vote or a part of its log from breaking what it promised. */
 export class Standing implements VoterFileOwner {
   /** Whether the log is damaged. It is replaced, and set aside, once a leader can send it again. */
-  isLogDamaged: boolean;
+  isLogDamaged = false;
   private readonly node: StandingOwner;
   private readonly file: VoterFile;
   private readonly memory: VoterMemory;
@@ -58,11 +58,10 @@ export class Standing implements VoterFileOwner {
   private claim: LogPosition | null;
   /** Highest epoch in which this node may have cast a vote that it has forgotten. */
   private votedUpTo: number;
-  private isSaving: boolean;
+  private isSaving = false;
 
   constructor(node: StandingOwner, memory: VoterMemory) {
     this.memory = memory;
-    this.isLogDamaged = false;
     this.node = node;
     this.file = new VoterFile(node.ports.disk, node.log.parentDirectory, this);
     this.stored = memory.record ?? EMPTY_VOTER_RECORD;
@@ -72,7 +71,6 @@ export class Standing implements VoterFileOwner {
     this.isAmnesiac = this.stored.isAmnesiac;
     this.claim = this.stored.claim;
     this.votedUpTo = this.stored.votedUpTo;
-    this.isSaving = false;
   }
 
   get state(): StandingState {

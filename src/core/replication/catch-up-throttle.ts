@@ -21,19 +21,12 @@ const BUSY_MS = 1000;
  */
 export class CatchUpThrottle {
   /** Maximum bytes to fetch for each partition that is catching up. */
-  partitionBytes: number;
+  partitionBytes: number = Number.POSITIVE_INFINITY;
   /** Maximum size of a fetch response, in bytes. */
-  responseBytes: number;
-  private busyUntilMs: number;
+  responseBytes: number = Number.POSITIVE_INFINITY;
+  private busyUntilMs: number = Number.NEGATIVE_INFINITY;
   /** Start of the current catch-up, in monotonic ms; −1 if no partition is catching up. */
-  private startedMs: number;
-
-  constructor() {
-    this.partitionBytes = Number.POSITIVE_INFINITY;
-    this.responseBytes = Number.POSITIVE_INFINITY;
-    this.busyUntilMs = Number.NEGATIVE_INFINITY;
-    this.startedMs = -1;
-  }
+  private startedMs = -1;
 
   /** Called when an in-sync partition receives records. */
   onBusy(nowMs: number): void {

@@ -40,15 +40,17 @@ interface Notification {
  */
 export class CoordinatorAccess implements CoordinatorPort {
   private readonly manager: CoordinatorAccessOwner;
-  private readonly observers: Map<string, CoordinatorObserver>;
-  private notifications: Notification[];
-  private readonly result: { error: number; message: string | null; firstOffset: number; endOffset: number };
+  private readonly observers = new Map<string, CoordinatorObserver>();
+  private notifications: Notification[] = [];
+  private readonly result: { error: number; message: string | null; firstOffset: number; endOffset: number } = {
+    error: 0,
+    message: null,
+    firstOffset: -1,
+    endOffset: -1,
+  };
 
   constructor(manager: CoordinatorAccessOwner) {
     this.manager = manager;
-    this.observers = new Map();
-    this.notifications = [];
-    this.result = { error: 0, message: null, firstOffset: -1, endOffset: -1 };
   }
 
   observe(topic: string, observer: CoordinatorObserver): void {

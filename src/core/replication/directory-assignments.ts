@@ -26,19 +26,14 @@ interface AssignmentsOwner extends ReplicaContext {
  */
 export class DirectoryAssignments implements TurnTask, TimerTask, CallHandler<AssignReplicasToDirs> {
   private readonly manager: AssignmentsOwner;
-  private waiting: Map<Partition, Uuid>;
-  private inFlight: Map<Partition, Uuid>;
-  private isScheduled: boolean;
-  private timer: Timer | null;
-  private isStopped: boolean;
+  private waiting = new Map<Partition, Uuid>();
+  private inFlight = new Map<Partition, Uuid>();
+  private isScheduled = false;
+  private timer: Timer | null = null;
+  private isStopped = false;
 
   constructor(manager: AssignmentsOwner) {
     this.manager = manager;
-    this.waiting = new Map();
-    this.inFlight = new Map();
-    this.isScheduled = false;
-    this.timer = null;
-    this.isStopped = false;
   }
 
   assign(partition: Partition, directory: Uuid): void {

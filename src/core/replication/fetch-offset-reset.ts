@@ -19,13 +19,12 @@ export class FetchOffsetReset implements CallHandler<ListOffsets> {
   private readonly fetcher: ReplicaFetcher;
   private readonly fetchState: PartitionFetchState;
   private readonly leaderEpoch: number;
-  private leaderEndOffset: number;
+  private leaderEndOffset = -1;
 
   constructor(fetcher: ReplicaFetcher, fetchState: PartitionFetchState) {
     this.fetcher = fetcher;
     this.fetchState = fetchState;
     this.leaderEpoch = fetchState.partition.leaderEpoch;
-    this.leaderEndOffset = -1;
   }
 
   start(): void {

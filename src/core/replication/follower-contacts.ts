@@ -45,21 +45,17 @@ const MIN_OVERDUE_FOLLOWERS = 2;
 export class FollowerContacts implements TimerTask, TurnTask {
   private readonly manager: FollowerContactsOwner;
   private readonly isProbingDisabled: boolean;
-  private readonly followers: Map<number, Follower>;
+  private readonly followers = new Map<number, Follower>();
   private readonly stalls: StallDetector;
   /** Result of `silentBrokers` at the last `onSilentBrokers` call, as comma-separated ids. */
-  private reported: string;
-  private timer: Timer | null;
-  private isStopped: boolean;
+  private reported = "";
+  private timer: Timer | null = null;
+  private isStopped = false;
 
   constructor(manager: FollowerContactsOwner) {
     this.manager = manager;
     this.isProbingDisabled = manager.options.config.properties.has("replica.lag.time.max.ms");
-    this.followers = new Map();
     this.stalls = new StallDetector(manager.ports.loop);
-    this.reported = "";
-    this.timer = null;
-    this.isStopped = false;
   }
 
   /**
@@ -247,18 +243,15 @@ class Follower {
   readonly contact: Contact;
   /** Time of the last fetch, measured with `ReplicaManager.activeMs`. */
   contactMs: number;
-  probe: LivenessProbe | null;
+  probe: LivenessProbe | null = null;
   /** Whether the follower did not respond to a probe and has not fetched since. */
-  isSilent: boolean;
+  isSilent = false;
   /** Time at which the last probe timed out, in ms. */
-  silentMs: number;
+  silentMs = 0;
 
   constructor(manager: FollowerContactsOwner) {
     this.contact = new Contact(manager.ports.clock);
     this.contactMs = manager.activeMs();
-    this.probe = null;
-    this.isSilent = false;
-    this.silentMs = 0;
   }
 
   /** Whether the follower is silent and has not responded to a later probe either. */

@@ -35,18 +35,14 @@ interface PendingRepair {
 export class HoleRepairs implements TimerTask {
   private readonly manager: HoleRepairsOwner;
   private readonly peers: PeerBatches;
-  private readonly pending: Map<Partition, PendingRepair>;
-  private timer: Timer | null;
-  private isBusy: boolean;
-  private isStopped: boolean;
+  private readonly pending = new Map<Partition, PendingRepair>();
+  private timer: Timer | null = null;
+  private isBusy = false;
+  private isStopped = false;
 
   constructor(manager: HoleRepairsOwner) {
     this.manager = manager;
     this.peers = new PeerBatches(manager);
-    this.pending = new Map();
-    this.timer = null;
-    this.isBusy = false;
-    this.isStopped = false;
   }
 
   /** Starts repairing the partition's log. */

@@ -15,7 +15,7 @@ export class IsrProposal {
    * Union of the current and the proposed ISR. The high watermark waits for all of these replicas.
    */
   readonly maximalIsr: readonly number[];
-  readonly leaderRecoveryState: number;
+  readonly leaderRecoveryState: number = RECOVERED;
 
   constructor(partition: Partition, isr: readonly number[], maximalIsr: readonly number[]) {
     this.partition = partition;
@@ -23,7 +23,6 @@ export class IsrProposal {
     this.partitionEpoch = partition.partitionEpoch;
     this.isr = isr;
     this.maximalIsr = maximalIsr;
-    this.leaderRecoveryState = RECOVERED;
   }
 
   get isCurrent(): boolean {

@@ -17,19 +17,14 @@ const RETRY_MS = 50;
  */
 export class IsrProposals implements TurnTask, TimerTask, CallHandler<AlterPartition> {
   private readonly manager: ReplicaContext;
-  private waiting: IsrProposal[];
-  private inFlight: IsrProposal[];
-  private isScheduled: boolean;
-  private timer: Timer | null;
-  private isStopped: boolean;
+  private waiting: IsrProposal[] = [];
+  private inFlight: IsrProposal[] = [];
+  private isScheduled = false;
+  private timer: Timer | null = null;
+  private isStopped = false;
 
   constructor(manager: ReplicaContext) {
     this.manager = manager;
-    this.waiting = [];
-    this.inFlight = [];
-    this.isScheduled = false;
-    this.timer = null;
-    this.isStopped = false;
   }
 
   add(proposal: IsrProposal): void {

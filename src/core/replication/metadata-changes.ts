@@ -37,24 +37,18 @@ const CHECK_EVERY = 16;
 export class MetadataChanges implements TimerTask {
   private readonly manager: MetadataChangesOwner;
   private readonly partitionSet: PartitionSet;
-  private queue: Change[];
-  private head: number;
-  private isWaiting: boolean;
-  private isStopped: boolean;
+  private queue: Change[] = [];
+  private head = 0;
+  private isWaiting = false;
+  private isStopped = false;
   /** Whether the partitions of the first metadata image are still being applied. */
-  private isStarting: boolean;
+  private isStarting = false;
   /** Functions to call when all changes are applied. */
-  private afterApplyTasks: (() => void)[];
+  private afterApplyTasks: (() => void)[] = [];
 
   constructor(manager: MetadataChangesOwner, set: PartitionSet) {
     this.manager = manager;
     this.partitionSet = set;
-    this.queue = [];
-    this.head = 0;
-    this.isWaiting = false;
-    this.isStopped = false;
-    this.isStarting = false;
-    this.afterApplyTasks = [];
   }
 
   stop(): void {

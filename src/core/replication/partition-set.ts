@@ -3,15 +3,9 @@ import type { Partition } from "./partition.js";
 
 /** The partitions with a replica on this broker, by topic id and by name. */
 export class PartitionSet {
-  private readonly byId: Map<Uuid, (Partition | undefined)[]>;
-  private readonly byName: Map<string, (Partition | undefined)[]>;
-  private list: readonly Partition[] | null;
-
-  constructor() {
-    this.byId = new Map();
-    this.byName = new Map();
-    this.list = NONE;
-  }
+  private readonly byId = new Map<Uuid, (Partition | undefined)[]>();
+  private readonly byName = new Map<string, (Partition | undefined)[]>();
+  private list: readonly Partition[] | null = NONE;
 
   find(topic: string, index: number): Partition | null {
     return this.byName.get(topic)?.[index] ?? null;

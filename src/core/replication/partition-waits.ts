@@ -10,11 +10,7 @@ export interface AppendWait {
 
 /** Appended batches that wait until an offset is written or committed, sorted by that offset. */
 export class AppendWaits {
-  private readonly waits: AppendWait[];
-
-  constructor() {
-    this.waits = [];
-  }
+  private readonly waits: AppendWait[] = [];
 
   get length(): number {
     return this.waits.length;

@@ -54,48 +54,48 @@ export class Partition implements LogListener {
   readonly index: number;
   readonly stats: TopicStats;
   /** The partition's log; null while its data directory is offline. */
-  log: Log | null;
+  log: Log | null = null;
   /** The partition's state in the metadata. */
   image: PartitionImage;
-  isLeader: boolean;
-  leaderId: number;
-  leaderEpoch: number;
-  partitionEpoch: number;
+  isLeader = false;
+  leaderId: number = NO_LEADER;
+  leaderEpoch = -1;
+  partitionEpoch = -1;
   /** Whether the replica was moved away or the topic was deleted. */
-  isRemoved: boolean;
+  isRemoved = false;
 
   /** Start offset of the current leader epoch. Only set on the leader. */
-  epochStartOffset: number;
+  epochStartOffset = 0;
   /** The committed ISR, from the metadata or a newer response from the controller. */
   isr: readonly number[];
-  recoveryState: LeaderRecoveryState;
+  recoveryState: LeaderRecoveryState = RECOVERED;
   /** Requested ISR change that has no result yet; null if there is none. */
-  proposal: IsrProposal | null;
+  proposal: IsrProposal | null = null;
   /** The leader's view of the other replicas. Empty if this broker is not the leader. */
-  replicas: readonly RemoteReplica[];
+  replicas: readonly RemoteReplica[] = [];
   /** `min.insync.replicas` of the topic. */
-  minInsyncReplicas: number;
+  minInsyncReplicas = 1;
 
   /** Damage that forced the log's truncation, kept until the data is refetched; null if none. */
-  truncatedDamage: LogDamage | null;
+  truncatedDamage: LogDamage | null = null;
   /** Whether the last report to the controller said that the log is damaged. */
-  hasReportedDamage: boolean;
+  hasReportedDamage = false;
   /** Whether this replica has shared the ISR with another since the broker started. */
-  private isConfirmed: boolean;
+  private isConfirmed = false;
   /** The partition's entry in the fetcher; null if this broker does not follow a leader. */
-  fetchState: FetcherPart | null;
+  fetchState: FetcherPart | null = null;
   /** Batches with acks=all that are not committed yet. */
-  readonly commitWaits: AppendWaits;
+  readonly commitWaits = new AppendWaits();
   /** Batches with acks=1 that the leader has yet to write (or sync, if `ack.after=fsync`). */
-  readonly writeWaits: AppendWaits;
-  readonly deleteWaits: DeleteWait[];
+  readonly writeWaits = new AppendWaits();
+  readonly deleteWaits: DeleteWait[] = [];
   /** Waiting fetches from consumers, and from followers without a fetch session. */
-  readonly followerFetches: WaitingFetch[];
-  readonly consumerFetches: WaitingFetch[];
+  readonly followerFetches: WaitingFetch[] = [];
+  readonly consumerFetches: WaitingFetch[] = [];
   /** Entries in the followers' fetch sessions, updated even while no fetch is waiting. */
-  readonly followerParts: FollowerPart[];
+  readonly followerParts: FollowerPart[] = [];
   /** Whether the coordinator will be notified of the high watermark at the end of this turn. */
-  hasPendingNotice: boolean;
+  hasPendingNotice = false;
   readonly manager: PartitionOwner;
 
   constructor(manager: PartitionOwner, topic: string, topicId: Uuid, image: PartitionImage) {
@@ -104,30 +104,8 @@ export class Partition implements LogListener {
     this.topicId = topicId;
     this.index = image.index;
     this.stats = manager.topicStats.of(topic);
-    this.log = null;
     this.image = image;
-    this.isLeader = false;
-    this.leaderId = NO_LEADER;
-    this.leaderEpoch = -1;
-    this.partitionEpoch = -1;
-    this.isRemoved = false;
-    this.epochStartOffset = 0;
     this.isr = image.isr;
-    this.recoveryState = RECOVERED;
-    this.proposal = null;
-    this.replicas = [];
-    this.minInsyncReplicas = 1;
-    this.truncatedDamage = null;
-    this.hasReportedDamage = false;
-    this.isConfirmed = false;
-    this.fetchState = null;
-    this.commitWaits = new AppendWaits();
-    this.writeWaits = new AppendWaits();
-    this.deleteWaits = [];
-    this.followerFetches = [];
-    this.consumerFetches = [];
-    this.followerParts = [];
-    this.hasPendingNotice = false;
   }
 
   get highWatermark(): number {

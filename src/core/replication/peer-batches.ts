@@ -38,14 +38,12 @@ export interface PeerBatchesOwner extends ReplicaContext {
 /** Fetches the batches of a hole from other replicas, whether they lead or not. */
 export class PeerBatches {
   private readonly manager: PeerBatchesOwner;
-  private readonly links: Map<string, PeerLink>;
+  private readonly links = new Map<string, PeerLink>();
   /** Offset at which the last answer ended; −1 if it completed its hole. */
-  private nextOffset: number;
+  private nextOffset = -1;
 
   constructor(manager: PeerBatchesOwner) {
     this.manager = manager;
-    this.links = new Map();
-    this.nextOffset = -1;
   }
 
   /** Requests the offsets `[from, to)` of `log` from a broker. Calls `done` in a later turn. */

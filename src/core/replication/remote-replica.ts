@@ -5,36 +5,28 @@ export class RemoteReplica {
    * End offset of the records that the follower has written (or synced, if `ack.after=fsync`); −1
    * if it has not fetched in this leader epoch.
    */
-  endOffset: number;
-  logStartOffset: number;
+  endOffset = -1;
+  logStartOffset = -1;
   /**
    * Time when the follower last had all of the leader's records, measured with
    * `ReplicaManager.activeMs`, which excludes stalls of the event loop.
    */
-  lastCaughtUpMs: number;
-  lastFetchMs: number;
+  lastCaughtUpMs = 0;
+  lastFetchMs = 0;
   /** The leader's end offset at the follower's last fetch. */
-  lastFetchLeaderEnd: number;
+  lastFetchLeaderEnd = 0;
   /** Broker epoch of the follower's last fetch; −1 if the follower sent none. */
-  brokerEpoch: number;
+  brokerEpoch = -1;
   /**
    * Whether the follower is in the ISR or in the proposed ISR. The high watermark must not pass the
    * follower's end offset.
    */
-  inMaximalIsr: boolean;
+  inMaximalIsr = false;
   /** The `FetchPart` that last reported the follower's offset. */
-  lastFetchPart: object | null;
+  lastFetchPart: object | null = null;
 
   constructor(brokerId: number) {
     this.brokerId = brokerId;
-    this.endOffset = -1;
-    this.logStartOffset = -1;
-    this.lastCaughtUpMs = 0;
-    this.lastFetchMs = 0;
-    this.lastFetchLeaderEnd = 0;
-    this.brokerEpoch = -1;
-    this.inMaximalIsr = false;
-    this.lastFetchPart = null;
   }
 
   /**

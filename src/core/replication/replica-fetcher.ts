@@ -34,42 +34,31 @@ export class PartitionFetchState {
    * The partition's fields in the leader's fetch session. They are only valid if `isInSession` is
    * true.
    */
-  isInSession: boolean;
-  sentOffset: number;
-  sentLeaderEpoch: number;
-  sentLastEpoch: number;
-  sentLogStart: number;
+  isInSession = false;
+  sentOffset = -1;
+  sentLeaderEpoch = -1;
+  sentLastEpoch = -1;
+  sentLogStart = -1;
   /** End of the partition's backoff after an error, in monotonic ms. */
-  pausedUntilMs: number;
-  errors: number;
+  pausedUntilMs = 0;
+  errors = 0;
   /**
    * Whether appended data is still being written (or synced, if `ack.after=fsync`). Meanwhile, the
    * partition is not fetched, because the fetch offset would report the data as written.
    */
-  isWriting: boolean;
+  isWriting = false;
   /** Whether `FetchOffsetReset` is requesting the start and end of the leader's log. */
-  isResetting: boolean;
-  isCaughtUp: boolean;
+  isResetting = false;
+  isCaughtUp = false;
   /**
    * High watermark that the leader has asked this follower to truncate below; −1 otherwise. The
    * follower then fetches at that offset as a witness, to show the leader what it lacks.
    */
-  witnessOffset: number;
+  witnessOffset = -1;
 
   constructor(partition: Partition, fetcher: ReplicaFetcher) {
     this.partition = partition;
     this.fetcher = fetcher;
-    this.isInSession = false;
-    this.sentOffset = -1;
-    this.sentLeaderEpoch = -1;
-    this.sentLastEpoch = -1;
-    this.sentLogStart = -1;
-    this.pausedUntilMs = 0;
-    this.errors = 0;
-    this.isWriting = false;
-    this.isResetting = false;
-    this.isCaughtUp = false;
-    this.witnessOffset = -1;
   }
 
   nextOffset(log: Log): number {
@@ -113,46 +102,46 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   /**
    * Whether the last connection attempt was refused, meaning that the leader's process has ended.
    */
-  isRefused: boolean;
+  isRefused = false;
   /** The leader's broker epoch when this fetcher was created. */
   readonly leaderBrokerEpoch: number;
   readonly manager: FetcherOwner;
   private readonly settings: FetcherSettings;
-  private readonly byTopic: Map<string, Map<number, PartitionFetchState>>;
+  private readonly byTopic = new Map<string, Map<number, PartitionFetchState>>();
   /**
    * Partitions that are outdated in the leader's session or could not be fetched. The next request
    * checks only these partitions.
    */
-  private stale: Set<PartitionFetchState>;
-  private count: number;
-  private writingCount: number;
-  private sessionId: number;
-  private sessionEpoch: number;
+  private stale = new Set<PartitionFetchState>();
+  private count = 0;
+  private writingCount = 0;
+  private sessionId = 0;
+  private sessionEpoch = 0;
   /** Partitions in the session that were removed since the last request. */
-  private forgotten: PartitionFetchState[];
+  private forgotten: PartitionFetchState[] = [];
   /**
    * Logs that received records in recent responses. Their in-memory records still reference the
    * response buffers.
    */
-  private received: { readonly log: Log; readonly reads: number }[];
-  private readonly catchUpThrottle: CatchUpThrottle;
+  private received: { readonly log: Log; readonly reads: number }[] = [];
+  private readonly catchUpThrottle = new CatchUpThrottle();
   /** Whether an in-sync partition received records since the last fetch. */
-  private isBusy: boolean;
-  private isInFlight: boolean;
-  private sentMs: number;
+  private isBusy = false;
+  private isInFlight = false;
+  private sentMs = 0;
   /** Whether a partition was added after the current fetch was sent. */
-  private hasUnfetchedPartition: boolean;
+  private hasUnfetchedPartition = false;
   /** Whether the current fetch includes new partitions. If so, the leader responds quickly. */
-  private includesNewPartition: boolean;
-  private isInterrupting: boolean;
-  private isScheduled: boolean;
-  private isClosed: boolean;
-  private failures: number;
+  private includesNewPartition = false;
+  private isInterrupting = false;
+  private isScheduled = false;
+  private isClosed = false;
+  private failures = 0;
   /** The number of consecutive fetches that timed out. */
-  private timeouts: number;
-  private timer: Timer | null;
-  private timerDueMs: number;
-  private writeWaitUntilMs: number;
+  private timeouts = 0;
+  private timer: Timer | null = null;
+  private timerDueMs = 0;
+  private writeWaitUntilMs = 0;
 
   constructor(
     manager: FetcherOwner,
@@ -173,29 +162,6 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       requestTimeoutMs: settings.requestTimeoutMs,
       isUrgent: !settings.isTimeoutSet,
     });
-    this.isRefused = false;
-    this.byTopic = new Map();
-    this.stale = new Set();
-    this.count = 0;
-    this.writingCount = 0;
-    this.sessionId = 0;
-    this.sessionEpoch = 0;
-    this.forgotten = [];
-    this.received = [];
-    this.catchUpThrottle = new CatchUpThrottle();
-    this.isBusy = false;
-    this.isInFlight = false;
-    this.sentMs = 0;
-    this.hasUnfetchedPartition = false;
-    this.includesNewPartition = false;
-    this.isInterrupting = false;
-    this.isScheduled = false;
-    this.isClosed = false;
-    this.failures = 0;
-    this.timeouts = 0;
-    this.timer = null;
-    this.timerDueMs = 0;
-    this.writeWaitUntilMs = 0;
   }
 
   get isEmpty(): boolean {

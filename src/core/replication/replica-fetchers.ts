@@ -7,15 +7,13 @@ import { type FetcherOwner, ReplicaFetcher } from "./replica-fetcher.js";
 export class ReplicaFetchers {
   private readonly manager: FetcherOwner;
   private readonly settings: FetcherSettings;
-  private readonly fetchers: Map<number, ReplicaFetcher>;
+  private readonly fetchers = new Map<number, ReplicaFetcher>();
   /** Partitions whose leader's address is unknown. */
-  private readonly withoutFetcher: Set<Partition>;
+  private readonly withoutFetcher = new Set<Partition>();
 
   constructor(manager: FetcherOwner) {
     this.manager = manager;
     this.settings = fetcherSettings(manager.options.config);
-    this.fetchers = new Map();
-    this.withoutFetcher = new Set();
   }
 
   /** Starts, restarts or stops following the partition's leader after the partition has changed. */

@@ -103,7 +103,7 @@ class TestDeletion extends DeleteRecordsOperation {
  * whose replicas are on brokers 1, 2 and 3. The test simulates the other brokers.
  */
 export class TestReplicas {
-  readonly ports: TestPorts;
+  readonly ports = new TestPorts();
   readonly logs: LogManager;
   readonly controller = new TestController();
   manager: ReplicaManager;
@@ -124,7 +124,6 @@ export class TestReplicas {
       readonly network?: Network;
     } = {},
   ) {
-    this.ports = new TestPorts();
     this.network = options.network ?? null;
     if (this.network !== null) Object.assign(this.ports, { network: this.network });
     this.logs = openManager(this.ports, { flushAfterWrite: options.flushAfterWrite ?? false });

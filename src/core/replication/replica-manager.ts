@@ -52,16 +52,16 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   readonly isRackAware: boolean;
   readonly sessions: FetchSessions;
   readonly followers: FollowerContacts;
-  readonly topicStats: TopicStatsTable;
+  readonly topicStats = new TopicStatsTable();
   /** Value of `replica.lag.time.max.ms`. */
   readonly maxLagMs: number;
   /** The last published metadata image. Partitions may not have applied all of it yet. */
   image: MetadataImage;
-  isStopped: boolean;
+  isStopped = false;
 
   /** Operations that wait for replicas. */
   readonly operations: Operations;
-  private readonly partitionSet: PartitionSet;
+  private readonly partitionSet = new PartitionSet();
   private readonly changes: MetadataChanges;
   readonly fetchers: ReplicaFetchers;
   readonly proposals: IsrProposals;
@@ -69,11 +69,11 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   readonly repairs: HoleRepairs;
   readonly uncleanElections = new UncleanElections();
   readonly coordinators: CoordinatorAccess;
-  private isStarted: boolean;
-  private isFirstImageApplied: boolean;
-  private hasNotifiedStarted: boolean;
-  private isTurnScheduled: boolean;
-  private hasNewReports: boolean;
+  private isStarted = false;
+  private isFirstImageApplied = false;
+  private hasNotifiedStarted = false;
+  private isTurnScheduled = false;
+  private hasNewReports = false;
   private readonly lagCheck: LagTimer;
 
   constructor(ports: Ports, options: ReplicationOptions) {
@@ -88,23 +88,15 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.isRackAware = isRackAwareSelector(config.optionalText("replica.selector.class"));
     this.sessions = new FetchSessions(ports, config.number("max.incremental.fetch.session.cache.slots"));
     this.followers = new FollowerContacts(this);
-    this.topicStats = new TopicStatsTable();
     this.maxLagMs = config.number("replica.lag.time.max.ms");
     this.image = emptyImage();
-    this.isStopped = false;
     this.operations = new Operations(this);
-    this.partitionSet = new PartitionSet();
     this.changes = new MetadataChanges(this, this.partitionSet);
     this.fetchers = new ReplicaFetchers(this);
     this.proposals = new IsrProposals(this);
     this.assignments = new DirectoryAssignments(this);
     this.repairs = new HoleRepairs(this);
     this.coordinators = new CoordinatorAccess(this);
-    this.isStarted = false;
-    this.isFirstImageApplied = false;
-    this.hasNotifiedStarted = false;
-    this.isTurnScheduled = false;
-    this.hasNewReports = false;
     this.lagCheck = new LagTimer(this);
   }
 
@@ -444,11 +436,10 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
 
 class LagTimer implements TimerTask {
   private readonly manager: ReplicaManager;
-  private timer: Timer | null;
+  private timer: Timer | null = null;
 
   constructor(manager: ReplicaManager) {
     this.manager = manager;
-    this.timer = null;
   }
 
   schedule(): void {

@@ -4,36 +4,25 @@
  */
 export class TopicStats {
   readonly topic: string;
-  recordsIn: number;
-  bytesIn: number;
+  recordsIn = 0;
+  bytesIn = 0;
   /** Bytes sent to consumers. Replication traffic is not counted. */
-  bytesOut: number;
+  bytesOut = 0;
   /** Appends to partitions, and how many of them failed. */
-  produceRequests: number;
-  failedProduceRequests: number;
+  produceRequests = 0;
+  failedProduceRequests = 0;
   /** Consumer fetches from partitions, and how many of them failed. */
-  fetchRequests: number;
-  failedFetchRequests: number;
+  fetchRequests = 0;
+  failedFetchRequests = 0;
 
   constructor(topic: string) {
     this.topic = topic;
-    this.recordsIn = 0;
-    this.bytesIn = 0;
-    this.bytesOut = 0;
-    this.produceRequests = 0;
-    this.failedProduceRequests = 0;
-    this.fetchRequests = 0;
-    this.failedFetchRequests = 0;
   }
 }
 
 /** The statistics of all topics. Deleted topics are kept, because a counter must not decrease. */
 export class TopicStatsTable {
-  private readonly byTopic: Map<string, TopicStats>;
-
-  constructor() {
-    this.byTopic = new Map();
-  }
+  private readonly byTopic = new Map<string, TopicStats>();
 
   of(topic: string): TopicStats {
     let stats = this.byTopic.get(topic);

@@ -35,16 +35,10 @@ function toAclEntry({ id, principal, host, operation, permissionType }: AccessCo
 
 /** ACLs for resources of one type. */
 class TypeIndex {
-  readonly literal: Map<string, AclEntry[]>;
-  readonly prefixed: Map<string, AclEntry[]>;
+  readonly literal = new Map<string, AclEntry[]>();
+  readonly prefixed = new Map<string, AclEntry[]>();
   /** Number of prefixes in `prefixed` by their length. A lookup tries only these lengths. */
-  private readonly prefixLengths: Map<number, number>;
-
-  constructor() {
-    this.literal = new Map();
-    this.prefixed = new Map();
-    this.prefixLengths = new Map();
-  }
+  private readonly prefixLengths = new Map<number, number>();
 
   add(acl: AccessControlEntryRecord): void {
     const byName = this.mapForPatternType(acl);
@@ -93,11 +87,7 @@ const NO_ENTRIES: ReadonlyMap<string, readonly AclEntry[]> = new Map();
 
 /** All ACLs, indexed by resource type and name. */
 export class AclIndex {
-  private readonly types: Map<number, TypeIndex>;
-
-  constructor() {
-    this.types = new Map();
-  }
+  private readonly types = new Map<number, TypeIndex>();
 
   add(acl: AccessControlEntryRecord): void {
     let index = this.types.get(acl.resourceType);

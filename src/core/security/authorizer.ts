@@ -62,25 +62,19 @@ type Decisions = Map<string, number>[];
 export class StandardAuthorizer implements MetadataPublisher {
   private readonly options: AuthorizerOptions;
   private readonly superUsers: ReadonlySet<string>;
-  private isLoaded: boolean;
-  private readonly index: AclIndex;
+  private isLoaded = false;
+  private readonly index = new AclIndex();
   /** Cached decisions by principal and host. */
-  private decisions: Map<string, Decisions>;
+  private decisions = new Map<string, Decisions>();
   /** The maps in `decisions`, keyed by client object for faster lookup. */
-  private decisionsByClient: WeakMap<AuthorizedClient, Decisions>;
+  private decisionsByClient = new WeakMap<AuthorizedClient, Decisions>();
   /** Cached results of `allowsOnAny`, by operation, resource type and client. */
-  private decisionsByResourceType: Map<string, boolean>;
-  private cacheBytes: number;
+  private decisionsByResourceType = new Map<string, boolean>();
+  private cacheBytes = 0;
 
   constructor(options: AuthorizerOptions) {
     this.options = options;
     this.superUsers = new Set(options.superUsers);
-    this.isLoaded = false;
-    this.index = new AclIndex();
-    this.decisions = new Map();
-    this.decisionsByClient = new WeakMap();
-    this.decisionsByResourceType = new Map();
-    this.cacheBytes = 0;
   }
 
   onMetadata(delta: MetadataDelta, image: MetadataImage): void {

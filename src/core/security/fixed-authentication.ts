@@ -10,13 +10,11 @@ const NO_TOKEN = new Uint8Array(0);
  */
 export class FixedAuthentication implements Authentication {
   readonly principal: KafkaPrincipal;
-  readonly isComplete: boolean;
-  readonly deadlineMs: number;
+  readonly isComplete: boolean = true;
+  readonly deadlineMs: number = Number.POSITIVE_INFINITY;
 
   constructor(principal: KafkaPrincipal) {
     this.principal = principal;
-    this.isComplete = true;
-    this.deadlineMs = Number.POSITIVE_INFINITY;
   }
 
   allows(_apiKey: number): boolean {

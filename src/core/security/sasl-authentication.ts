@@ -25,26 +25,20 @@ export interface OfferedMechanism {
  * the last two steps before its session expires (KIP-368).
  */
 export class SaslAuthentication implements Authentication {
-  principal: KafkaPrincipal;
-  isComplete: boolean;
+  principal: KafkaPrincipal = ANONYMOUS;
+  isComplete = false;
   readonly deadlineMs: number;
   private readonly offered: readonly OfferedMechanism[];
-  private mechanism: OfferedMechanism | null;
+  private mechanism: OfferedMechanism | null = null;
   /** Current SASL exchange; null unless SaslAuthenticate is expected. */
-  private exchange: SaslServer | null;
+  private exchange: SaslServer | null = null;
   /** End of the session, in ms on the monotonic clock. */
-  private sessionEndMs: number;
-  private loggedInMs: number;
+  private sessionEndMs: number = Number.POSITIVE_INFINITY;
+  private loggedInMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(offered: readonly OfferedMechanism[], nowMs: number) {
-    this.principal = ANONYMOUS;
-    this.isComplete = false;
     this.deadlineMs = nowMs + LOGIN_TIMEOUT_MS;
     this.offered = offered;
-    this.mechanism = null;
-    this.exchange = null;
-    this.sessionEndMs = Number.POSITIVE_INFINITY;
-    this.loggedInMs = Number.NEGATIVE_INFINITY;
   }
 
   get claim(): Authentication["claim"] {

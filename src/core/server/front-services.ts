@@ -14,12 +14,12 @@ import { ClientQuotas } from "./quotas/client-quotas.js";
 
 /** Services shared by all handlers on a node. */
 export class FrontServices {
-  readonly metrics: ServerMetrics;
+  readonly metrics = new ServerMetrics();
   readonly bufferedResponses: BufferedResponses;
   readonly topicCreation: TopicCreation;
   readonly producerIds: ProducerIdPool;
   readonly loggers: LogLevels;
-  readonly encodedTopics: EncodedTopics;
+  readonly encodedTopics = new EncodedTopics();
   readonly quotas: ClientQuotas;
   /** Rate-limited log for denied requests. */
   readonly denials: RateLimitedLogger;
@@ -28,7 +28,7 @@ export class FrontServices {
   /**
    * Dispatcher for requests within envelopes. Set by the `ServerFront` that uses these services.
    */
-  dispatcher: Dispatcher | null;
+  dispatcher: Dispatcher | null = null;
 
   constructor(
     ports: Ports,
@@ -39,14 +39,11 @@ export class FrontServices {
     auditSink: AuditSink | null = null,
   ) {
     this.audit = auditSink === null ? null : new AuditLog(auditSink, ports.clock, config.nodeId);
-    this.metrics = new ServerMetrics();
     this.bufferedResponses = new BufferedResponses(maxBufferedResponseBytes(config));
     this.topicCreation = new TopicCreation(ports, config, channel, this.metrics);
     this.producerIds = producerIds;
     this.loggers = loggers;
-    this.encodedTopics = new EncodedTopics();
     this.quotas = new ClientQuotas(ports.clock, config);
     this.denials = new RateLimitedLogger(ports.clock, ports.logger.child({ component: "authorizer" }));
-    this.dispatcher = null;
   }
 }

@@ -25,16 +25,13 @@ const DELAYED_KINDS: ReadonlySet<MetadataRecordKind> = new Set([
 export class MetadataDelay implements TimerTask {
   private readonly ports: Ports;
   private readonly apply: (batch: CommittedRecords) => void;
-  private readonly queue: { readonly batch: CommittedRecords; readonly dueMs: number }[];
-  private timer: Timer | null;
-  private isStarted: boolean;
+  private readonly queue: { readonly batch: CommittedRecords; readonly dueMs: number }[] = [];
+  private timer: Timer | null = null;
+  private isStarted = false;
 
   constructor(ports: Ports, apply: (batch: CommittedRecords) => void) {
     this.ports = ports;
     this.apply = apply;
-    this.queue = [];
-    this.timer = null;
-    this.isStarted = false;
   }
 
   start(): void {

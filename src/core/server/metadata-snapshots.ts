@@ -14,7 +14,7 @@ export class MetadataSnapshots {
   private readonly maxBytes: number;
   private readonly intervalMs: number;
   private lastMs: number;
-  private lastOffset: number;
+  private lastOffset = -1;
 
   constructor(ports: Ports, config: NodeConfig, loader: MetadataLoader) {
     this.ports = ports;
@@ -22,7 +22,6 @@ export class MetadataSnapshots {
     this.maxBytes = config.number("metadata.log.max.record.bytes.between.snapshots");
     this.intervalMs = config.number("metadata.log.max.snapshot.interval.ms");
     this.lastMs = ports.clock.monotonicMs();
-    this.lastOffset = -1;
   }
 
   /** Called after a snapshot from another node has been loaded. */

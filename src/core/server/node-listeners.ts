@@ -12,12 +12,11 @@ export interface NodeListenersHost {
 /** The ports that a node is bound to, and the addresses that it advertises. */
 export class NodeListeners implements ListenObserver {
   /** Bound ports, by listener name. */
-  readonly ports: Map<string, number>;
+  readonly ports = new Map<string, number>();
   private readonly config: NodeConfig;
   private readonly host: NodeListenersHost;
 
   constructor(config: NodeConfig, host: NodeListenersHost) {
-    this.ports = new Map();
     this.config = config;
     this.host = host;
   }

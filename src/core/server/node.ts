@@ -150,15 +150,15 @@ export class HoldfastNode
   private readonly ports: Ports;
   private readonly loggers: LogLevels;
   private readonly options: NodeOptions;
-  private readonly loader: MetadataLoader;
+  private readonly loader = new MetadataLoader();
   private readonly delay: MetadataDelay;
   private readonly snapshots: MetadataSnapshots;
   private readonly listeners: NodeListeners;
-  private parts: NodeParts | null;
-  private phase: Phase;
+  private parts: NodeParts | null = null;
+  private phase: Phase = "new";
   /** Reason for stopping the node at the end of this turn; null if there is no failure. */
-  private failure: string | null;
-  private hasNotifiedReady: boolean;
+  private failure: string | null = null;
+  private hasNotifiedReady = false;
 
   constructor(basePorts: Ports, options: NodeOptions) {
     this.loggers = new LogLevels(options.logLevel ?? "TRACE");
@@ -166,14 +166,9 @@ export class HoldfastNode
     this.ports = ports;
     this.options = options;
     this.config = options.config;
-    this.loader = new MetadataLoader();
     this.delay = new MetadataDelay(ports, (batch) => this.applyBatch(batch));
     this.snapshots = new MetadataSnapshots(ports, options.config, this.loader);
     this.listeners = new NodeListeners(options.config, this);
-    this.parts = null;
-    this.phase = "new";
-    this.failure = null;
-    this.hasNotifiedReady = false;
   }
 
   /**

@@ -15,15 +15,12 @@ const SHARE = 5;
 export class EarlySyncs {
   private readonly clock: Clock;
   /** Log that is being synced; null if no sync is in progress. */
-  private log: Log | null;
-  private startedMs: number;
-  private idleUntilMs: number;
+  private log: Log | null = null;
+  private startedMs = 0;
+  private idleUntilMs = 0;
 
   constructor(clock: Clock) {
     this.clock = clock;
-    this.log = null;
-    this.startedMs = 0;
-    this.idleUntilMs = 0;
   }
 
   /**

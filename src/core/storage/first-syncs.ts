@@ -14,12 +14,11 @@ import type { Segment } from "./segment.js";
 export class RecoverySync implements DiskCompletion {
   private readonly log: Log;
   private readonly segment: Segment;
-  private isDirectorySynced: boolean;
+  private isDirectorySynced = false;
 
   constructor(log: Log) {
     this.log = log;
     this.segment = log.activeSegment;
-    this.isDirectorySynced = false;
   }
 
   start(): void {
@@ -51,11 +50,10 @@ export class RecoverySync implements DiskCompletion {
 /** Makes a new log's directory durable before anything is written to the log. */
 export class PartitionMetadataTask implements DiskCompletion {
   private readonly log: Log;
-  private isFileWritten: boolean;
+  private isFileWritten = false;
 
   constructor(log: Log) {
     this.log = log;
-    this.isFileWritten = false;
   }
 
   start(): void {

@@ -17,17 +17,14 @@ export interface EpochEndOffset {
  */
 export class LeaderEpochs {
   /** Whether there are changes that have not been written to the checkpoint file. */
-  dirty: boolean;
+  dirty = false;
   /** Number of changes so far. */
-  version: number;
+  version = 0;
   /** Whether the checkpoint file is being written. */
-  isSaving: boolean;
+  isSaving = false;
   private list: EpochEntry[];
 
   constructor(entries: readonly EpochEntry[] = []) {
-    this.dirty = false;
-    this.version = 0;
-    this.isSaving = false;
     this.list = [...entries];
   }
 

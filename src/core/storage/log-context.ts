@@ -19,7 +19,7 @@ export class LogContext {
   config: StorageConfig;
   readonly files: FilePool;
   readonly tail: MemoryTail;
-  readonly readBuffers: ReadBuffers;
+  readonly readBuffers = new ReadBuffers();
   readonly earlySyncs: EarlySyncs;
   readonly validator: BatchValidator;
   readonly cursor: RecordCursor;
@@ -29,28 +29,28 @@ export class LogContext {
    * Buffer for reading logs at startup and during truncations. Its contents are valid only until
    * the calling function returns.
    */
-  scanBuffer: Uint8Array;
+  scanBuffer: Uint8Array = new Uint8Array(0);
   /** Initial `flushAfterWrite` of new logs. `LogManager.setFlushAfterWrite` changes it. */
   flushAfterWrite: boolean;
   /** Number of new logs whose directories are being synced. */
-  logsBeingCreated: number;
+  logsBeingCreated = 0;
   /** Feed for events about validated client batches and compactions; null if there is none. */
-  events: EventFeed | null;
-  readonly repairStats: RepairStats;
+  events: EventFeed | null = null;
+  readonly repairStats = new RepairStats();
   /** Compares the wall clock with those of the other brokers. */
-  clockCheck: { readonly isTrusted: boolean };
+  clockCheck: { readonly isTrusted: boolean } = { isTrusted: true };
   /** Called after records have been set aside. */
-  onSetAside: (() => void) | null;
+  onSetAside: (() => void) | null = null;
   /**
    * Called before any other callback when a log fails, so that the other logs in its directory fail
    * too.
    */
-  onLogFailed: ((log: Log, error: DiskError, duringSync: boolean) => void) | null;
+  onLogFailed: ((log: Log, error: DiskError, duringSync: boolean) => void) | null = null;
   /**
    * Called before files of a log are removed, truncated or replaced. Calls `done` once the
    * inventory and the checkpoint files no longer expect the old files.
    */
-  onTruncated: ((log: Log, done: () => void) => void) | null;
+  onTruncated: ((log: Log, done: () => void) => void) | null = null;
 
   constructor(ports: Ports, config: StorageConfig) {
     this.ports = ports;
@@ -58,19 +58,10 @@ export class LogContext {
     this.files = new FilePool(ports.disk, config.maxOpenFiles);
     this.earlySyncs = new EarlySyncs(ports.clock);
     this.tail = new MemoryTail(config.memoryTailBytes);
-    this.readBuffers = new ReadBuffers();
     this.validator = new BatchValidator(ports, config.decompressedBatchBytes);
     this.cursor = new RecordCursor(ports.compression, config.decompressedBatchBytes);
     this.jobs = new JobQueue(ports);
-    this.scanBuffer = new Uint8Array(0);
     this.flushAfterWrite = config.flushAfterWrite;
-    this.logsBeingCreated = 0;
-    this.events = null;
-    this.repairStats = new RepairStats();
-    this.clockCheck = { isTrusted: true };
-    this.onSetAside = null;
-    this.onLogFailed = null;
-    this.onTruncated = null;
   }
 
   /**

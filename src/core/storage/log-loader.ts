@@ -104,32 +104,32 @@ export class LogLoader {
    * Offset of the damage that an earlier run recorded in `DAMAGE_FILE`; 0 if the file is
    * unreadable, −1 if it does not exist.
    */
-  private damagedFrom: number;
+  private damagedFrom = -1;
   /**
    * Checksum of the batch header that an earlier run rejected there; −1 if none. The inventory no
    * longer has the evidence against that batch.
    */
-  private rejectedHeader: number;
+  private rejectedHeader = -1;
   /** Leader epoch of the last checked batch; −1 if there is none. */
-  private lastEpoch: number;
+  private lastEpoch = -1;
   /** Offset at which the previous run is known to have left the log; −1 if its files may go further. */
   private exactEnd: number;
-  private mustRebuildEpochs: boolean;
+  private mustRebuildEpochs = false;
   private isClean: boolean;
-  private isOpen: boolean;
+  private isOpen = false;
   /** Index of the current segment. The fields below track the progress of reading it. */
-  private index: number;
-  private recoverIndex: number;
-  private scan: SegmentScan | null;
-  private fileBytes: number;
-  private replayFrom: number;
-  private nextOffset: number;
+  private index = 0;
+  private recoverIndex = 0;
+  private scan: SegmentScan | null = null;
+  private fileBytes = 0;
+  private replayFrom = 0;
+  private nextOffset = 0;
   /** Last offset of the batch at which a partial recovery starts; −1 once that batch is read. */
-  private indexedOffset: number;
-  private isPartial: boolean;
-  private startPosition: number;
-  private truncatedBytes: number;
-  private truncatedFrom: number;
+  private indexedOffset = -1;
+  private isPartial = false;
+  private startPosition = -1;
+  private truncatedBytes = 0;
+  private truncatedFrom = -1;
   private needsSync: boolean;
 
   constructor(context: LogContext, identity: LogIdentity, config: LogConfig, options: LoadOptions) {
@@ -139,24 +139,8 @@ export class LogLoader {
     this.durableEnd = Math.max(options.recoveryPoint, options.writtenPoint, options.knownEnd?.offset ?? 0);
     // After a failed sync, any page above the recovery point may revert to the version on disk.
     this.savedEnd = Math.max(options.recoveryPoint, options.mustRewrite ? 0 : options.writtenPoint);
-    this.damagedFrom = -1;
-    this.rejectedHeader = -1;
-    this.lastEpoch = -1;
     this.exactEnd = options.isEmpty === true ? 0 : -1;
-    this.mustRebuildEpochs = false;
     this.isClean = options.clean;
-    this.isOpen = false;
-    this.index = 0;
-    this.recoverIndex = 0;
-    this.scan = null;
-    this.fileBytes = 0;
-    this.replayFrom = 0;
-    this.nextOffset = 0;
-    this.indexedOffset = -1;
-    this.isPartial = false;
-    this.startPosition = -1;
-    this.truncatedBytes = 0;
-    this.truncatedFrom = -1;
     this.needsSync = options.mustRewrite && !options.clean;
   }
 

@@ -65,11 +65,11 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
   private readonly lookup: OffsetLookup;
   private readonly timestamp: number;
   /** Chunk of the read that is being searched. */
-  private chunkIndex: number;
-  private at: number;
+  private chunkIndex = 0;
+  private at = 0;
   /** Value of `log.truncations` when the worker job started. */
-  private truncations: number;
-  private restart: typeof offsetForTimestamp;
+  private truncations = 0;
+  private restart: typeof offsetForTimestamp = offsetForTimestamp;
 
   constructor(log: Log, lookup: OffsetLookup, timestamp: number, from: number) {
     super();
@@ -78,10 +78,6 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
     this.timestamp = timestamp;
     this.startOffset = from;
     this.maxBytes = STEP_BYTES;
-    this.chunkIndex = 0;
-    this.at = 0;
-    this.truncations = 0;
-    this.restart = offsetForTimestamp;
   }
 
   /**

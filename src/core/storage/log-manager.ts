@@ -83,25 +83,25 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   readonly nodeId: number;
   readonly context: LogContext;
   readonly openDirectories: LogDirectory[];
-  isLoaded: boolean;
+  isLoaded = false;
   /** Whether the shutdown has begun. */
-  isClosed: boolean;
+  isClosed = false;
   private readonly ports: Ports;
   private readonly listener: LogManagerListener;
-  private readonly byName: Map<string, Log>;
+  private readonly byName = new Map<string, Log>();
   private readonly byDirectory: Map<LogDirectory, Map<string, Log>>;
-  private readonly metadataLogs: Log[];
+  private readonly metadataLogs: Log[] = [];
   private readonly checkpointer: LogCheckpointer;
   readonly cleaner: LogCleaner;
   private readonly scrubber: Scrubber;
   private readonly setAsideKeeper: SetAsideKeeper;
-  private loadTask: LoadTask | null;
-  private retentionTimer: Timer | null;
-  private retentionQueue: Log[];
-  private nextExpirationMs: number;
+  private loadTask: LoadTask | null = null;
+  private retentionTimer: Timer | null = null;
+  private retentionQueue: Log[] = [];
+  private nextExpirationMs = 0;
   /** Whether every write of this run was followed by a sync. */
   private alwaysFlushed: boolean;
-  private brokerEpoch: number;
+  private brokerEpoch = -1;
 
   private constructor(
     ports: Ports,
@@ -120,22 +120,13 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     this.clusterId = first.clusterId;
     this.nodeId = first.nodeId;
     this.context = context;
-    this.isLoaded = false;
-    this.byName = new Map();
     this.byDirectory = new Map(directories.map((directory) => [directory, new Map()]));
-    this.metadataLogs = [];
     this.checkpointer = new LogCheckpointer(this, context);
     this.cleaner = new LogCleaner(this, context);
     this.scrubber = new Scrubber(context, () => [...this.logs(), ...this.metadataLogs]);
     this.setAsideKeeper = new SetAsideKeeper(context, () => this.onlineDirectories.map(({ path }) => path));
-    this.loadTask = null;
-    this.retentionTimer = null;
-    this.retentionQueue = [];
-    this.nextExpirationMs = 0;
-    this.isClosed = false;
     this.updateCordoned();
     this.alwaysFlushed = config.flushAfterWrite;
-    this.brokerEpoch = -1;
     context.onTruncated = (log, done) => {
       if (this.log(log.topic, log.partition) === log) this.checkpointer.onTruncated(log, done);
       else done();

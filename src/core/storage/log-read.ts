@@ -9,55 +9,40 @@ const NO_LOANS: Loan[] = [];
  */
 export abstract class LogRead {
   /** First offset to read. The first batch contains this offset, but may start before it. */
-  startOffset: number;
+  startOffset = 0;
   /**
    * End of the readable part of the log: the high watermark, last stable offset or log end offset.
    * Batches that end at or above this offset are not returned.
    */
-  maxOffset: number;
+  maxOffset = 0;
   /** Maximum number of bytes to return. Only whole batches are returned. */
-  maxBytes: number;
+  maxBytes = 0;
   /** Whether the first batch is returned even if it is larger than `maxBytes`. */
-  minOneBatch: boolean;
+  minOneBatch = true;
   /**
    * Whether the read only checks the files. It then ignores the batches in memory, and if the disk
    * fails it, the log's directory stays online.
    */
-  isBackground: boolean;
+  isBackground = false;
 
   /** Error code of the read: 0, OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR or CORRUPT_MESSAGE. */
-  error: number;
+  error = 0;
   /** The batches that were read, in order. A chunk contains one or more whole batches. */
-  chunks: Uint8Array[];
-  bytes: number;
+  chunks: Uint8Array[] = [];
+  bytes = 0;
   /**
    * Reusable memory that holds some of the `chunks`. It must be released when the chunks are no
    * longer needed.
    */
-  loans: Loan[];
+  loans: Loan[] = NO_LOANS;
   /** Offset after the last returned batch, or `startOffset` if nothing was returned. */
-  nextOffset: number;
+  nextOffset = 0;
   /**
    * Base offset of the segment that holds the first returned batch, and the batch's position in
    * that segment; −1 if nothing was returned.
    */
-  segmentBaseOffset: number;
-  position: number;
-
-  constructor() {
-    this.startOffset = 0;
-    this.maxOffset = 0;
-    this.maxBytes = 0;
-    this.minOneBatch = true;
-    this.isBackground = false;
-    this.error = 0;
-    this.chunks = [];
-    this.bytes = 0;
-    this.loans = NO_LOANS;
-    this.nextOffset = 0;
-    this.segmentBaseOffset = -1;
-    this.position = -1;
-  }
+  segmentBaseOffset = -1;
+  position = -1;
 
   /** Takes ownership of a loan of memory that holds some of the `chunks`. */
   borrow(loan: Loan): void {
@@ -83,31 +68,20 @@ export abstract class LogRead {
 /** A search for the first record whose timestamp is at or after a given time. */
 export abstract class OffsetLookup {
   /** Timestamp to find, in ms since 1970. Records with a later timestamp match too. */
-  timestamp: number;
-  error: number;
+  timestamp = -1;
+  error = 0;
   /** Offset of the matching record; −1 if there is none. */
-  offset: number;
-  foundTimestamp: number;
-  leaderEpoch: number;
+  offset = -1;
+  foundTimestamp = -1;
+  leaderEpoch = -1;
   /**
    * Client connection that requested the search; null if there is none. The worker thread's time is
    * shared between owners.
    */
-  owner: object | null;
+  owner: object | null = null;
   /** Worker job that searches a large batch; null if there is none. */
-  job: QueuedJob | null;
-  isCancelled: boolean;
-
-  constructor() {
-    this.timestamp = -1;
-    this.error = 0;
-    this.offset = -1;
-    this.foundTimestamp = -1;
-    this.leaderEpoch = -1;
-    this.owner = null;
-    this.job = null;
-    this.isCancelled = false;
-  }
+  job: QueuedJob | null = null;
+  isCancelled = false;
 
   /** Cancels the search, because its result is no longer needed. */
   cancel(): void {

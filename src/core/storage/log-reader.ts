@@ -121,27 +121,22 @@ class DiskReader implements DiskReadCompletion {
   private readonly log: Log;
   private readonly read: LogRead;
   private segment: Segment;
-  private position: number;
+  private position = 0;
   /** Buffer of the last read; null once it has been passed to the caller. */
-  private heldBuffer: ReadBuffer | null;
-  private buffer: Uint8Array;
+  private heldBuffer: ReadBuffer | null = null;
+  private buffer: Uint8Array = NOTHING;
   private truncations: number;
-  private isExact: boolean;
+  private isExact = false;
   private placement: BatchPlacement;
   /** Whether the last read ended early, because the file is shorter than the segment. */
-  private isFileCut: boolean;
+  private isFileCut = false;
 
   constructor(log: Log, read: LogRead) {
     this.log = log;
     this.read = read;
     this.segment = log.activeSegment;
-    this.position = 0;
-    this.heldBuffer = null;
-    this.buffer = NOTHING;
     this.truncations = log.truncations;
-    this.isExact = false;
     this.placement = new BatchPlacement(log, this.segment, -1);
-    this.isFileCut = false;
   }
 
   /** Starts the read. Returns true if it is already complete. */

@@ -14,17 +14,17 @@ export class SegmentScan {
    * Buffer that holds the current batch. It is shared, so the next call to `next()` overwrites it.
    */
   bytes: Uint8Array;
-  at: number;
+  at = 0;
   /** Position of the batch in the file, and the position after it. */
   position: number;
   nextPosition: number;
   /** Reason why there is no valid batch at the current position; null at the end of the file. */
-  flaw: string | null;
+  flaw: string | null = null;
   private readonly context: LogContext;
   private readonly segment: Segment;
   private readonly limit: number;
   private bufferPosition: number;
-  private bufferLength: number;
+  private bufferLength = 0;
 
   /** Starts a scan at `position`. `limit` is the end of the valid part of the file. */
   constructor(context: LogContext, segment: Segment, position: number, limit: number) {
@@ -34,10 +34,7 @@ export class SegmentScan {
     this.position = position;
     this.nextPosition = position;
     this.bytes = context.scanBuffer;
-    this.at = 0;
-    this.flaw = null;
     this.bufferPosition = position;
-    this.bufferLength = 0;
   }
 
   /**

@@ -12,27 +12,21 @@ import type { Segment } from "./segment.js";
  */
 export class LogSyncer implements DiskCompletion {
   /** Called once, when the next segment has been synced. */
-  afterNextSync: (() => void) | null;
+  afterNextSync: (() => void) | null = null;
   private readonly log: Log;
   private readonly context: LogContext;
   /** Offset up to which the log must be synced, exclusive. */
-  private requestedOffset: number;
+  private requestedOffset = 0;
   /** Offset up to which the log will be durable after the current sync. */
-  private target: number;
-  private segment: Segment | null;
+  private target = 0;
+  private segment: Segment | null = null;
   /** Remaining steps to sync `segment`. */
-  private steps: SyncStep[];
-  private extraFile: PooledFile | null;
+  private steps: SyncStep[] = [];
+  private extraFile: PooledFile | null = null;
 
   constructor(log: Log, context: LogContext) {
-    this.afterNextSync = null;
     this.log = log;
     this.context = context;
-    this.requestedOffset = 0;
-    this.target = 0;
-    this.segment = null;
-    this.steps = [];
-    this.extraFile = null;
   }
 
   get isIdle(): boolean {

@@ -143,16 +143,14 @@ export class Truncation implements DiskCompletion {
   private readonly segment: Segment;
   private readonly removed: readonly Segment[];
   private readonly kept: KeptRecords | null;
-  private step: "names" | "file";
-  private mustLowerCheckpoints: boolean;
+  private step: "names" | "file" = "names";
+  private mustLowerCheckpoints = false;
 
   constructor(log: Log, segment: Segment, removed: readonly Segment[], kept: KeptRecords | null) {
     this.kept = kept;
     this.log = log;
     this.segment = segment;
     this.removed = removed;
-    this.step = "names";
-    this.mustLowerCheckpoints = false;
   }
 
   start(mustLowerCheckpoints: boolean): void {

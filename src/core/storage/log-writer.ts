@@ -16,29 +16,22 @@ const MAX_WRITE_BYTES = 8388608;
 export class LogWriter implements TurnTask, DiskCompletion {
   private readonly log: Log;
   private readonly context: LogContext;
-  private waiting: TailEntry[];
-  private writing: TailEntry[];
-  private writingBytes: number;
-  private segment: Segment | null;
-  private isScheduled: boolean;
+  private waiting: TailEntry[] = [];
+  private writing: TailEntry[] = [];
+  private writingBytes = 0;
+  private segment: Segment | null = null;
+  private isScheduled = false;
   /**
    * Number of operations that block writing, such as truncations. Nothing is written while this
    * count is above 0, because the log's files must be changed first.
    */
-  private holdCount: number;
+  private holdCount = 0;
   /** Callbacks to run when the current write has finished. */
-  private idleTasks: (() => void)[];
+  private idleTasks: (() => void)[] = [];
 
   constructor(log: Log, context: LogContext) {
     this.log = log;
     this.context = context;
-    this.waiting = [];
-    this.writing = [];
-    this.writingBytes = 0;
-    this.segment = null;
-    this.isScheduled = false;
-    this.holdCount = 0;
-    this.idleTasks = [];
   }
 
   get isIdle(): boolean {

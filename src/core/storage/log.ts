@@ -72,94 +72,94 @@ export class Log {
   readonly directoryId: Uuid;
   readonly directory: string;
   /** Whether the partition's directory exists. An empty log may not have one yet. */
-  hasDirectory: boolean;
+  hasDirectory = true;
   config: LogConfig;
-  listener: LogListener | null;
-  readonly epochs: LeaderEpochs;
-  readonly producers: ProducerState;
+  listener: LogListener | null = null;
+  readonly epochs = new LeaderEpochs();
+  readonly producers = new ProducerState();
   readonly snapshots: ProducerSnapshots;
-  recovery: LogRecovery;
+  recovery: LogRecovery = { clean: true, truncatedBytes: 0, truncatedFrom: -1, needsSync: false };
   /**
    * Damage that was found on load or by a read; null if there is none. `clearDamage` resets this
    * field after the data has been refetched.
    */
-  damage: LogDamage | null;
+  damage: LogDamage | null = null;
   readonly holes: LogHoles;
   /**
    * Whether the machine has restarted uncleanly since this replica was last in sync. The log should
    * be complete, but nothing on this disk would show if its newest records were lost.
    */
-  isUnverified: boolean;
+  isUnverified = false;
   /** Error that made the log fail, such as a failed write; null if the log has not failed. */
-  failure: DiskError | null;
+  failure: DiskError | null = null;
   /** Whether every write is followed by a sync. Several writes can share a sync. */
   flushAfterWrite: boolean;
 
-  logStartOffset: number;
+  logStartOffset = 0;
   /** End offset of the appended records, some of which may be only in memory. */
-  appendEndOffset: number;
+  appendEndOffset = 0;
   /** End offset of the written records. */
-  logEndOffset: number;
+  logEndOffset = 0;
   /** End offset of the synced records. */
-  flushedOffset: number;
-  highWatermark: number;
+  flushedOffset = 0;
+  highWatermark = 0;
 
   /**
    * The segments, ordered by base offset. There is at least one, and the last one is active. For
    * use within this folder only.
    */
-  segmentList: Segment[];
-  readonly tail: LogTail;
+  segmentList: Segment[] = [];
+  readonly tail = new LogTail();
   readonly writer: LogWriter;
   readonly syncer: LogSyncer;
   readonly context: LogContext;
   /** Number of truncations so far. If it changes during a read, the read starts again. */
-  truncations: number;
+  truncations = 0;
   /**
    * Truncations that have not finished on disk. Nothing is written to the log's files until they
    * have finished.
    */
-  readonly pendingTruncations: Truncation[];
+  readonly pendingTruncations: Truncation[] = [];
   /**
    * Offset, position and segment at which the last disk read ended. A read that continues there
    * needs no index lookup.
    */
-  readHintOffset: number;
-  readHintPosition: number;
-  readHintSegment: Segment | null;
+  readHintOffset = -1;
+  readHintPosition = 0;
+  readHintSegment: Segment | null = null;
   /**
    * Value of `appendEndOffset` when indexes and snapshots were last saved; −1 if they have never
    * been saved or the log has since been truncated.
    */
-  checkpointedOffset: number;
+  checkpointedOffset = -1;
   /** Offsets for the checkpoint files. Set by the checkpointer. */
-  recoveryPoint: number;
-  writtenPoint: number;
+  recoveryPoint = 0;
+  writtenPoint = 0;
   /** Offset below which the leader epoch checkpoint file is complete. */
-  epochsSavedOffset: number;
+  epochsSavedOffset = 0;
   /**
    * Monotonic time at which the checkpointer first saw the current unsynced data, in ms; −1 if all
    * data is synced.
    */
-  unflushedSinceMs: number;
+  unflushedSinceMs = -1;
   /** Number of bytes written since the last early sync started. */
-  unsyncedBytes: number;
-  isClosing: boolean;
+  unsyncedBytes = 0;
+  isClosing = false;
   /** Offset up to which the log has been compacted. */
-  cleanedOffset: number;
+  cleanedOffset = 0;
   /** Offset from which the batches have consecutive offsets. Compaction leaves gaps below it. */
-  gapsEnd: number;
+  gapsEnd = 0;
   /**
    * Offset from which the inventory has followed the log. Below it, the records come from Apache
    * Kafka or an earlier release, so their gaps and leader epochs are less certain.
    */
-  checkedFrom: number;
+  checkedFrom = 0;
   /** Place in which each write is noted; null for the metadata log. */
-  endSlot: LogSlots | null;
+  endSlot: LogSlots | null = null;
   /** Cleaning in progress; null if there is none. */
-  compaction: RunningCompaction | null;
+  compaction: RunningCompaction | null = null;
   /** Result of the last append. The next append overwrites it. */
-  readonly appendResult: AppendResult;
+  readonly appendResult = new AppendResult();
   readonly pendingFlushes: PendingFlushes;
 
   constructor(context: LogContext, identity: LogIdentity, config: LogConfig) {
@@ -169,46 +169,13 @@ export class Log {
     this.parentDirectory = identity.parentDirectory;
     this.directoryId = identity.directoryId;
     this.directory = identity.directory;
-    this.hasDirectory = true;
     this.config = config;
-    this.listener = null;
-    this.epochs = new LeaderEpochs();
-    this.producers = new ProducerState();
     this.snapshots = new ProducerSnapshots(context, identity);
-    this.recovery = { clean: true, truncatedBytes: 0, truncatedFrom: -1, needsSync: false };
-    this.damage = null;
     this.holes = new LogHoles(this);
-    this.isUnverified = false;
-    this.failure = null;
     this.flushAfterWrite = context.flushAfterWrite;
-    this.logStartOffset = 0;
-    this.appendEndOffset = 0;
-    this.logEndOffset = 0;
-    this.flushedOffset = 0;
-    this.highWatermark = 0;
-    this.segmentList = [];
-    this.tail = new LogTail();
     this.writer = new LogWriter(this, context);
     this.syncer = new LogSyncer(this, context);
     this.context = context;
-    this.truncations = 0;
-    this.pendingTruncations = [];
-    this.readHintOffset = -1;
-    this.readHintPosition = 0;
-    this.readHintSegment = null;
-    this.checkpointedOffset = -1;
-    this.recoveryPoint = 0;
-    this.writtenPoint = 0;
-    this.epochsSavedOffset = 0;
-    this.unflushedSinceMs = -1;
-    this.unsyncedBytes = 0;
-    this.isClosing = false;
-    this.cleanedOffset = 0;
-    this.gapsEnd = 0;
-    this.checkedFrom = 0;
-    this.endSlot = null;
-    this.compaction = null;
-    this.appendResult = new AppendResult();
     this.pendingFlushes = new PendingFlushes(this);
   }
 

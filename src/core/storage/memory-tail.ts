@@ -13,20 +13,20 @@ export class TailEntry {
    * Memory block that contains the bytes; null if they were allocated separately or are still in
    * the receive buffer.
    */
-  slab: Slab | null;
+  slab: Slab | null = null;
   readonly baseOffset: number;
   endOffset: number;
   /** Whether the entry is part of a write in progress. If so, its bytes must not be moved. */
-  isWriting: boolean;
+  isWriting = false;
   /**
    * Whether the bytes are no longer needed for a write, because they were written or truncated, or
    * because the log failed.
    */
-  isWritten: boolean;
+  isWritten = false;
   /** Whether the entry was truncated or evicted. */
-  isDropped: boolean;
+  isDropped = false;
   /** Whether the entry is overdue for eviction and must be evicted as soon as it is written. */
-  mustEvictWhenWritten: boolean;
+  mustEvictWhenWritten = false;
   readonly age: number;
 
   constructor(
@@ -42,26 +42,16 @@ export class TailEntry {
     this.segment = segment;
     this.position = position;
     this.bytes = bytes;
-    this.slab = null;
     this.baseOffset = baseOffset;
     this.endOffset = endOffset;
-    this.isWriting = false;
-    this.isWritten = false;
-    this.isDropped = false;
-    this.mustEvictWhenWritten = false;
     this.age = age;
   }
 }
 
 /** A queue that supports cheap removal from the front. */
 class Fifo<T> {
-  items: T[];
-  head: number;
-
-  constructor() {
-    this.items = [];
-    this.head = 0;
-  }
+  items: T[] = [];
+  head = 0;
 
   get length(): number {
     return this.items.length - this.head;
@@ -79,22 +69,14 @@ class Fifo<T> {
 /** The newest entries of a log, which extend without gaps to `appendEndOffset`. */
 export class LogTail {
   /** Number of times that entries were passed to readers. */
-  reads: number;
+  reads = 0;
   /** Value of `MemoryTail.age` when the log was last read, from memory or disk. */
-  readAge: number;
+  readAge: number = -KEPT_TICKS;
   /** Total size of the unwritten entries, in bytes. */
-  unwrittenBytes: number;
+  unwrittenBytes = 0;
   /** The part of `unwrittenBytes` that counts towards `MemoryTail.occupiedBytes`. */
-  occupiedBytes: number;
-  private readonly queue: Fifo<TailEntry>;
-
-  constructor() {
-    this.reads = 0;
-    this.readAge = -KEPT_TICKS;
-    this.unwrittenBytes = 0;
-    this.occupiedBytes = 0;
-    this.queue = new Fifo();
-  }
+  occupiedBytes = 0;
+  private readonly queue = new Fifo<TailEntry>();
 
   /** First offset in memory; −1 if no records are in memory. */
   get startOffset(): number {
@@ -170,37 +152,29 @@ const FREE_DIVISOR = 64;
 export class MemoryTail {
   readonly limit: number;
   /** Size of all entries, and of the unwritten ones, in bytes. */
-  bytes: number;
-  unwrittenBytes: number;
+  bytes = 0;
+  unwrittenBytes = 0;
   /** Number of ticks so far, which serves as a clock for evicting old entries. */
-  age: number;
+  age = 0;
   /**
    * Whether new entries will soon be released by `releaseWritten`. Until then, they can stay in
    * their receive buffer.
    */
-  isReceiving: boolean;
+  isReceiving = false;
   /** Number of times that records stayed in their receive buffer. */
-  keptCount: number;
+  keptCount = 0;
   /**
    * Like `unwrittenBytes`, but each append counts as at most half of the remaining room, so that
    * large batches for a hung disk cannot use up all the memory.
    */
-  private occupiedBytes: number;
+  private occupiedBytes = 0;
   private readonly maxWrittenBytes: number;
-  private readonly queue: Fifo<TailEntry>;
-  private readonly slabs: Slabs;
+  private readonly queue = new Fifo<TailEntry>();
+  private readonly slabs = new Slabs();
 
   constructor(limit: number) {
     this.limit = limit;
     this.maxWrittenBytes = Math.min(limit, MAX_WRITTEN_BYTES);
-    this.bytes = 0;
-    this.unwrittenBytes = 0;
-    this.occupiedBytes = 0;
-    this.age = 0;
-    this.isReceiving = false;
-    this.keptCount = 0;
-    this.queue = new Fifo();
-    this.slabs = new Slabs();
   }
 
   /** Whether there is no room left for unwritten entries. */

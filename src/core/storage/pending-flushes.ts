@@ -8,13 +8,11 @@ export interface LogCompletion {
 /** The callers of `Log.flush` that are waiting for the log to become durable up to an offset. */
 export class PendingFlushes implements TurnTask {
   private readonly log: Log;
-  private flushes: { readonly target: number; readonly completion: LogCompletion }[];
-  private isScheduled: boolean;
+  private flushes: { readonly target: number; readonly completion: LogCompletion }[] = [];
+  private isScheduled = false;
 
   constructor(log: Log) {
     this.log = log;
-    this.flushes = [];
-    this.isScheduled = false;
   }
 
   add(target: number, completion: LogCompletion): void {

@@ -41,18 +41,18 @@ export class Segment {
   readonly offsetIndex: OffsetIndex;
   readonly timeIndex: TimeIndex;
   readonly transactionIndex: TransactionIndex;
-  size: number;
-  writtenBytes: number;
+  size = 0;
+  writtenBytes = 0;
   /**
    * Newest timestamp, and the last offset of its batch; −2 if they have not been read from the time
    * index yet.
    */
-  maxTimestamp: number;
+  maxTimestamp = -1;
   offsetOfMaxTimestamp: number;
   /** Maximum timestamp of the first batch; −1 if there is none, −2 if it has not been read yet. */
-  firstTimestamp: number;
+  firstTimestamp = -1;
   /** CRC of the first batch; −1 if there is none. */
-  firstCrc: number;
+  firstCrc = -1;
   /**
    * An early data batch other than the first; null if none is known. Two logs can start with the
    * same batch, such as the marker of one transaction.
@@ -64,33 +64,33 @@ export class Segment {
    */
   nextOffset: number;
   /** Whether the transaction index must be built again once the log has no more holes. */
-  needsReplay: boolean;
+  needsReplay = false;
   /** The segment that a `SegmentSwap` is putting in place of this one and the next `mergedCount`. */
-  replacement: { readonly segment: Segment; readonly mergedCount: number } | null;
+  replacement: { readonly segment: Segment; readonly mergedCount: number } | null = null;
   createdMs: number;
   modifiedMs: number;
-  bytesSinceIndexEntry: number;
+  bytesSinceIndexEntry = 0;
   rollJitterMs: number;
   /** Whether the file contains bytes that were written but not yet synced. */
-  dirty: boolean;
+  dirty = false;
   /** Whether the file's directory entry still needs to be synced. */
-  nameDirty: boolean;
+  nameDirty = true;
   /**
    * Whether the indexes have changed since they were last synced. They are synced on roll and on
    * close.
    */
-  indexesDirty: boolean;
+  indexesDirty = true;
   /** Target size of a truncation that is waiting for the current write; −1 if there is none. */
-  pendingSize: number;
+  pendingSize = -1;
   /**
    * Whether the file has truncated or damaged bytes after `writtenBytes`, which must be removed
    * before the next write.
    */
-  hasExcessBytes: boolean;
+  hasExcessBytes = false;
   /**
    * Whether the segment was removed from its log. Reads and writes in progress then have no effect.
    */
-  isRemoved: boolean;
+  isRemoved = false;
   private readonly pool: FilePool;
   private readonly pathPrefix: string;
 
@@ -102,25 +102,11 @@ export class Segment {
     this.offsetIndex = new OffsetIndex(pool.disk, this.pathPrefix + INDEX_SUFFIX, baseOffset);
     this.timeIndex = new TimeIndex(pool.disk, this.pathPrefix + TIME_INDEX_SUFFIX, baseOffset);
     this.transactionIndex = new TransactionIndex(pool.disk, this.pathPrefix + TRANSACTION_INDEX_SUFFIX);
-    this.size = 0;
-    this.writtenBytes = 0;
-    this.maxTimestamp = -1;
     this.offsetOfMaxTimestamp = baseOffset;
-    this.firstTimestamp = -1;
-    this.firstCrc = -1;
     this.nextOffset = baseOffset;
-    this.needsReplay = false;
-    this.replacement = null;
     this.createdMs = nowMs;
     this.modifiedMs = nowMs;
-    this.bytesSinceIndexEntry = 0;
     this.rollJitterMs = Math.floor(Math.min(config.segmentJitterMs, config.segmentMs) * random);
-    this.dirty = false;
-    this.nameDirty = true;
-    this.indexesDirty = true;
-    this.pendingSize = -1;
-    this.hasExcessBytes = false;
-    this.isRemoved = false;
   }
 
   /**

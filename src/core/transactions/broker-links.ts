@@ -18,12 +18,11 @@ export interface BrokerLinkOptions {
 export class BrokerLinks {
   private readonly ports: Ports;
   private readonly options: BrokerLinkOptions;
-  private readonly links: Map<number, { readonly link: PeerLink; readonly brokerEpoch: number }>;
+  private readonly links = new Map<number, { readonly link: PeerLink; readonly brokerEpoch: number }>();
 
   constructor(ports: Ports, options: BrokerLinkOptions) {
     this.ports = ports;
     this.options = options;
-    this.links = new Map();
   }
 
   /**

@@ -25,13 +25,13 @@ export class Ending {
    * Whether this broker has lost leadership of `partition`. If so, the new coordinator writes the
    * remaining markers.
    */
-  isCancelled: boolean;
+  isCancelled = false;
   private readonly fields: TransactionFields;
   private readonly context: ShardContext;
   private readonly onEnded: () => void;
   private readonly onStalled: () => void;
   /** Coordinator epoch in which a partition fenced the marker; −1 if none did. */
-  private fencedEpoch: number;
+  private fencedEpoch = -1;
 
   constructor(
     { id, fields }: Transaction,
@@ -41,12 +41,10 @@ export class Ending {
     this.transactionalId = id;
     this.partition = context.partition;
     this.remainingPartitions = copyPartitions(fields.partitions);
-    this.isCancelled = false;
     this.fields = fields;
     this.context = context;
     this.onEnded = onEnded;
     this.onStalled = onStalled;
-    this.fencedEpoch = -1;
   }
 
   /** Whether the transaction cannot end until the coordinator's epoch increases. */

@@ -36,17 +36,17 @@ export class MarkerSender implements TurnTask, TimerTask {
   private readonly links: BrokerLinks;
   private readonly writer: MarkerWriter;
   private image: MetadataImage;
-  private readonly outboxes: Map<number, Outbox>;
+  private readonly outboxes = new Map<number, Outbox>();
   /** Markers to retry soon, because their partition has no leader or its leader rejected them. */
-  private delayed: PendingMarker[];
+  private delayed: PendingMarker[] = [];
   /**
    * Markers that were rejected by partitions that have seen a higher coordinator epoch. They are
    * resent when this coordinator's epoch increases.
    */
-  private fenced: PendingMarker[];
-  private isTimerSet: boolean;
-  private isTurnScheduled: boolean;
-  private isStopped: boolean;
+  private fenced: PendingMarker[] = [];
+  private isTimerSet = false;
+  private isTurnScheduled = false;
+  private isStopped = false;
 
   constructor(ports: Ports, nodeId: number, links: BrokerLinks, writer: MarkerWriter) {
     this.ports = ports;
@@ -54,12 +54,6 @@ export class MarkerSender implements TurnTask, TimerTask {
     this.links = links;
     this.writer = writer;
     this.image = emptyImage();
-    this.outboxes = new Map();
-    this.delayed = [];
-    this.fenced = [];
-    this.isTimerSet = false;
-    this.isTurnScheduled = false;
-    this.isStopped = false;
   }
 
   send(ending: Ending): void {
@@ -223,15 +217,13 @@ function hasEpochIncreased({ ending, coordinatorEpoch }: PendingMarker): boolean
 /** The markers for one broker, and the in-flight request to that broker. */
 class Outbox implements CallHandler<typeof Apis.WriteTxnMarkers> {
   readonly brokerId: number;
-  waiting: PendingMarker[];
-  inFlight: PendingMarker[];
+  waiting: PendingMarker[] = [];
+  inFlight: PendingMarker[] = [];
   private readonly sender: MarkerSender;
 
   constructor(sender: MarkerSender, brokerId: number) {
     this.sender = sender;
     this.brokerId = brokerId;
-    this.waiting = [];
-    this.inFlight = [];
   }
 
   onResponse({ markers }: ResponseOf<typeof Apis.WriteTxnMarkers>): void {

@@ -268,9 +268,9 @@ class PendingRequest implements TimerTask {
   private readonly rule: Rule;
   private readonly reply: (response: TransactionResponse) => void;
   private readonly waitMs: number;
-  private timer: { cancel(): void } | null;
+  private timer: { cancel(): void } | null = null;
   private canWait: boolean;
-  private hasResponded: boolean;
+  private hasResponded = false;
 
   constructor(
     coordinator: TransactionCoordinator,
@@ -284,9 +284,7 @@ class PendingRequest implements TimerTask {
     this.rule = rule;
     this.reply = reply;
     this.waitMs = waitMs;
-    this.timer = null;
     this.canWait = waitMs > 0;
-    this.hasResponded = false;
   }
 
   run(freshProducerId: number): void {

@@ -45,24 +45,19 @@ export interface TransactionHost {
  * and TransactionCoordinator).
  */
 export class TransactionShard implements CoordinatorShard, TurnTask {
-  readonly transactions: Map<string, Transaction>;
+  readonly transactions = new Map<string, Transaction>();
   private readonly context: ShardContext;
   private readonly host: TransactionHost;
-  private readonly endings: Map<string, Ending>;
+  private readonly endings = new Map<string, Ending>();
   /** Callbacks of requests that are waiting for a transaction to end, by transactional id. */
-  private waiting: Map<string, (() => void)[]>;
+  private waiting = new Map<string, (() => void)[]>();
   /** Callbacks of waiting requests that resume at the end of this turn of the event loop. */
-  private resumed: (() => void)[];
-  private isUnloaded: boolean;
+  private resumed: (() => void)[] = [];
+  private isUnloaded = false;
 
   constructor(context: ShardContext, host: TransactionHost) {
     this.context = context;
     this.host = host;
-    this.transactions = new Map();
-    this.endings = new Map();
-    this.waiting = new Map();
-    this.resumed = [];
-    this.isUnloaded = false;
   }
 
   replay({ key, value }: ReplayedRecord): void {

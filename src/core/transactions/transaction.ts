@@ -61,15 +61,13 @@ export class Transaction {
    * Previous epoch, which a producer may still use to retry its request; −1 if no retry is allowed.
    * This epoch is not stored in the log, so a new coordinator does not know it.
    */
-  lastEpoch: number;
+  lastEpoch = -1;
   /** Whether a producer was given a new epoch that is not committed yet. */
-  isInitializing: boolean;
+  isInitializing = false;
 
   constructor(id: string, fields: TransactionFields) {
     this.id = id;
     this.fields = fields;
-    this.lastEpoch = -1;
-    this.isInitializing = false;
   }
 
   /** Whether the transaction was committed or aborted, but some partitions have no marker yet. */

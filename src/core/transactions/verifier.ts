@@ -73,14 +73,13 @@ export class Verifier implements TurnTask {
   private readonly nodeId: number;
   private readonly links: BrokerLinks;
   private readonly coordinator: TransactionCoordinator;
-  private waiting: Map<number, VerificationRequest[]>;
+  private waiting = new Map<number, VerificationRequest[]>();
 
   constructor(ports: Ports, nodeId: number, links: BrokerLinks, coordinator: TransactionCoordinator) {
     this.ports = ports;
     this.nodeId = nodeId;
     this.links = links;
     this.coordinator = coordinator;
-    this.waiting = new Map();
   }
 
   verify(request: VerificationRequest): void {

@@ -26,7 +26,7 @@ export class TabWorld {
   readonly seed: number;
   readonly feed: ConsoleFeed;
   private readonly world: ClientWorld;
-  private readonly app: Hono;
+  private readonly app = new Hono();
   private readonly executedActions: Action[] = [];
   private readonly scriptTrace = new TraceHash();
   private planned: readonly Action[];
@@ -38,7 +38,6 @@ export class TabWorld {
     this.world = new ClientWorld(seed, turn);
     const { cluster, target } = this.world;
     this.feed = new ConsoleFeed(target, true);
-    this.app = new Hono();
     this.app.post("/api/delays", async (context) => {
       const { networkUs, diskUs } = await context.req.json<{ networkUs: number; diskUs: number }>();
       if (!isDelay(networkUs) || !isDelay(diskUs))

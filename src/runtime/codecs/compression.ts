@@ -51,15 +51,9 @@ type Lazy<M> = M | null | undefined;
 
 /** Codecs based on native modules, loaded on first use because most brokers need at most one. */
 export class NodeCompression implements Compression {
-  private snappy: Lazy<Snappy>;
-  private lz4: Lazy<Lz4>;
-  private zstd: Zstd | null;
-
-  constructor() {
-    this.snappy = undefined;
-    this.lz4 = undefined;
-    this.zstd = null;
-  }
+  private snappy: Lazy<Snappy> = undefined;
+  private lz4: Lazy<Lz4> = undefined;
+  private zstd: Zstd | null = null;
 
   /**
    * Resolves when all codecs are fully loaded. Until then, zstd output is uncompressed on Node

@@ -76,7 +76,7 @@ export function findLongestMatches(input: Uint8Array, from: number, to: number, 
 /** Searches for matches at increasing positions. */
 class ChainSearch {
   /** Distance of the last match that `longestAt` found. */
-  distance: number;
+  distance = 0;
   private readonly input: Uint8Array;
   private readonly from: number;
   private readonly end: number;
@@ -88,7 +88,6 @@ class ChainSearch {
   private indexedUntil: number;
 
   constructor(input: Uint8Array, from: number, to: number, tries: number) {
-    this.distance = 0;
     this.input = input;
     this.from = from;
     this.end = to - LITERAL_TAIL;
@@ -134,12 +133,11 @@ function wordAt(b: Uint8Array, at: number): number {
 export class OutputBuffer {
   private bytes: Uint8Array;
   private readonly maxBytes: number;
-  length: number;
+  length = 0;
 
   constructor(expectedBytes: number, maxBytes: number) {
     this.bytes = new Uint8Array(Math.min(expectedBytes, maxBytes));
     this.maxBytes = maxBytes;
-    this.length = 0;
   }
 
   result(): Uint8Array {

@@ -35,20 +35,15 @@ interface Task {
  */
 export class NodeWorker implements Worker {
   /** Number of jobs started so far. */
-  started: number;
+  started = 0;
   private readonly program: URL;
-  private thread: Thread | null;
-  private current: Task | null;
-  private readonly queue: Task[];
-  private idleTimer: NodeJS.Timeout | null;
+  private thread: Thread | null = null;
+  private current: Task | null = null;
+  private readonly queue: Task[] = [];
+  private idleTimer: NodeJS.Timeout | null = null;
 
   constructor(program: URL = threadProgram()) {
-    this.started = 0;
     this.program = program;
-    this.thread = null;
-    this.current = null;
-    this.queue = [];
-    this.idleTimer = null;
   }
 
   takes(load: number): boolean {

@@ -48,13 +48,8 @@ function builtInZstd(): Zstd | null {
  * blocks, which are valid zstd but uncompressed.
  */
 export class PortableZstd implements Zstd {
-  private writer: ((bytes: Uint8Array, level?: number) => Uint8Array) | null;
-  private loading: Promise<void> | null;
-
-  constructor() {
-    this.writer = null;
-    this.loading = null;
-  }
+  private writer: ((bytes: Uint8Array, level?: number) => Uint8Array) | null = null;
+  private loading: Promise<void> | null = null;
 
   /** Resolves when the compressor is loaded. */
   prepare(): Promise<void> {

@@ -11,13 +11,13 @@ import { retryWhileHeldAsync } from "./held-files.js";
  */
 export class AtomicWrite implements DiskCompletion {
   /** Next write to the same file, which waits for the current write; null if there is none. */
-  next: AtomicWrite | null;
+  next: AtomicWrite | null = null;
   private readonly path: string;
   private readonly bytes: Uint8Array;
   private readonly completion: DiskCompletion;
   private readonly current: Map<string, AtomicWrite>;
   private readonly needsSync: () => boolean;
-  private fd: number;
+  private fd = -1;
 
   /** `current` holds the latest write for each path. */
   constructor(
@@ -32,8 +32,6 @@ export class AtomicWrite implements DiskCompletion {
     this.completion = completion;
     this.current = current;
     this.needsSync = needsSync;
-    this.next = null;
-    this.fd = -1;
   }
 
   start(): void {

@@ -25,26 +25,21 @@ export class Descriptors {
    * Whether file descriptors are scarce. If so, files are read and written synchronously, so that
    * no open file waits for the thread pool.
    */
-  isShort: boolean;
+  isShort = false;
   /** Maximum number of files and connections that this process can have open. */
   readonly limit: number;
   /** Number of open files. */
-  openCount: number;
+  openCount = 0;
   private readonly maxFiles: number;
   private readonly shortageThreshold: number;
-  private tasks: number;
-  private readonly waiting: (() => void)[];
-  private readonly spares: number[];
+  private tasks = 0;
+  private readonly waiting: (() => void)[] = [];
+  private readonly spares: number[] = [];
 
   constructor(limit: number) {
-    this.isShort = false;
     this.limit = limit;
     this.maxFiles = Math.max(1, Math.floor(limit / 2));
     this.shortageThreshold = this.maxFiles + Math.floor(limit / 16);
-    this.openCount = 0;
-    this.tasks = 0;
-    this.waiting = [];
-    this.spares = [];
     this.refillSpares();
   }
 

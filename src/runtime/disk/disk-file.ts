@@ -20,10 +20,10 @@ export class NodeFile implements DiskFile {
   private readonly inlineWrites: InlineWrites | null;
   private readonly descriptors: Descriptors;
   private readonly needsSync: () => boolean;
-  private pending: number;
+  private pending = 0;
   /** Bytes written since the last sync started. */
-  private unsyncedBytes: number;
-  private isClosed: boolean;
+  private unsyncedBytes = 0;
+  private isClosed = false;
 
   constructor(
     path: string,
@@ -38,9 +38,6 @@ export class NodeFile implements DiskFile {
     this.descriptors = descriptors;
     this.needsSync = needsSync;
     descriptors.onOpened();
-    this.pending = 0;
-    this.unsyncedBytes = 0;
-    this.isClosed = false;
   }
 
   size(): number {
@@ -205,19 +202,14 @@ const NO_READER: DiskReadCompletion = { onDiskRead() {} };
 const NO_WRITER: DiskCompletion = { onDiskDone() {} };
 
 class ReadOperation {
-  private file: NodeFile;
-  private position: number;
-  private into: Uint8Array;
-  private count: number;
-  private completion: DiskReadCompletion;
+  private file: NodeFile = NO_FILE;
+  private position = 0;
+  private into: Uint8Array = NO_BYTES;
+  private count = 0;
+  private completion: DiskReadCompletion = NO_READER;
   private readonly onRead: (error: NodeJS.ErrnoException | null, count: number) => void;
 
   constructor() {
-    this.file = NO_FILE;
-    this.position = 0;
-    this.into = NO_BYTES;
-    this.count = 0;
-    this.completion = NO_READER;
     this.onRead = (error, count) => this.read(error, count);
   }
 
@@ -253,17 +245,13 @@ class ReadOperation {
 }
 
 class WriteOperation {
-  private file: NodeFile;
-  private position: number;
-  private chunks: readonly Uint8Array[];
-  private completion: DiskCompletion;
+  private file: NodeFile = NO_FILE;
+  private position = 0;
+  private chunks: readonly Uint8Array[] = NO_CHUNKS;
+  private completion: DiskCompletion = NO_WRITER;
   private readonly onWritten: (error: NodeJS.ErrnoException | null, count: number) => void;
 
   constructor() {
-    this.file = NO_FILE;
-    this.position = 0;
-    this.chunks = NO_CHUNKS;
-    this.completion = NO_WRITER;
     this.onWritten = (error, count) => this.onWriteDone(error, count);
   }
 

@@ -17,10 +17,10 @@ import { unlinkNow } from "./unlink-now.js";
 
 /** Implements the Disk port using the machine's file system. */
 export class NodeDisk implements Disk {
-  private readonly atomicWrites: Map<string, AtomicWrite>;
+  private readonly atomicWrites = new Map<string, AtomicWrite>();
   private readonly inlineWrites: InlineWrites | null;
   private readonly descriptors: Descriptors;
-  private readonly shortageHandlers: (() => boolean)[];
+  private readonly shortageHandlers: (() => boolean)[] = [];
   private readonly closeIdleFile: () => boolean;
   private readonly needsSync: () => boolean;
 
@@ -30,10 +30,8 @@ export class NodeDisk implements Disk {
    * machine crash, so syncs complete immediately.
    */
   constructor(loop: NodeLoop | null = null, needsSync: () => boolean = () => true) {
-    this.atomicWrites = new Map();
     this.inlineWrites = loop === null ? null : new InlineWrites(loop);
     this.descriptors = processDescriptors();
-    this.shortageHandlers = [];
     this.needsSync = needsSync;
     this.closeIdleFile = () => this.shortageHandlers.some((closeOne) => closeOne());
   }

@@ -30,15 +30,12 @@ const POOL_ONLY_MS = 250;
  */
 export class InlineWrites implements TurnTask {
   private readonly loop: NodeLoop;
-  private completions: DiskCompletion[];
-  private suspicion: number;
-  private poolOnlyUntilMs: number;
+  private completions: DiskCompletion[] = [];
+  private suspicion = 0;
+  private poolOnlyUntilMs = 0;
 
   constructor(loop: NodeLoop) {
     this.loop = loop;
-    this.completions = [];
-    this.suspicion = 0;
-    this.poolOnlyUntilMs = 0;
   }
 
   /**

@@ -17,14 +17,12 @@ import { captureDiskError } from "./disk-error.js";
  */
 export class MemoryDisk implements Disk {
   readonly maxIdleFiles = Number.MAX_SAFE_INTEGER;
-  private tree: MemoryTree;
+  private tree = new MemoryTree();
   private readonly currentBootId: string;
-  private waiting: (() => void)[];
+  private waiting: (() => void)[] = [];
 
   constructor(currentBootId: string) {
-    this.tree = new MemoryTree();
     this.currentBootId = currentBootId;
-    this.waiting = [];
   }
 
   /** Releases all locks, so that a killed broker can restart. */

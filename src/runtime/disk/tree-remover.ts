@@ -16,13 +16,12 @@ export class TreeRemover {
   private readonly root: string;
   private readonly completion: DiskCompletion;
   /** Directories from the root to the current one, with the names left in each. */
-  private readonly path: { readonly directory: string; readonly names: fs.Dirent[] }[];
+  private readonly path: { readonly directory: string; readonly names: fs.Dirent[] }[] = [];
   private readonly onRemoved: (error: NodeJS.ErrnoException | null) => void;
 
   constructor(root: string, completion: DiskCompletion) {
     this.root = root;
     this.completion = completion;
-    this.path = [];
     this.onRemoved = (error) => {
       if (error !== null && error.code !== "ENOENT") this.finish(error);
       else this.removeNext();

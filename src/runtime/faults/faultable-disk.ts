@@ -4,12 +4,11 @@ import { ForwardingDisk, ForwardingFile } from "./forwarding-disk.js";
 /** A disk whose writes and syncs can be delayed. */
 export class FaultableDisk extends ForwardingDisk {
   /** Delay added to each write and sync, in ms. */
-  msPerWrite: number;
+  msPerWrite = 0;
   private readonly timers: Timers;
 
   constructor(inner: Disk, timers: Timers) {
     super(inner);
-    this.msPerWrite = 0;
     this.timers = timers;
   }
 

@@ -31,14 +31,12 @@ const CONNECT_TIMEOUT_MS = 10_000;
 export class FaultableNetwork implements Network {
   private readonly inner: Network;
   private readonly timers: Timers;
-  private readonly connections: Set<FaultableConnection>;
-  private cuts: readonly LinkCut[];
+  private readonly connections = new Set<FaultableConnection>();
+  private cuts: readonly LinkCut[] = [];
 
   constructor(inner: Network, timers: Timers) {
     this.inner = inner;
     this.timers = timers;
-    this.connections = new Set();
-    this.cuts = [];
   }
 
   /** Replaces the set of blocked links. */
@@ -81,14 +79,14 @@ class FaultableConnection extends ForwardingConnection {
    * Network to connect through once the link is restored; null if the link was up when this
    * connection was opened.
    */
-  private inner: Network | null;
-  private timer: Timer | null;
+  private inner: Network | null = null;
+  private timer: Timer | null = null;
   /** Events that arrived over the link while it was blocked. */
-  private heldEvents: (() => void)[];
-  private queued: Uint8Array[];
-  private endsAfterQueue: boolean;
-  private isDestroyed: boolean;
-  private isClosed: boolean;
+  private heldEvents: (() => void)[] = [];
+  private queued: Uint8Array[] = [];
+  private endsAfterQueue = false;
+  private isDestroyed = false;
+  private isClosed = false;
 
   constructor(
     network: FaultableNetwork,
@@ -102,13 +100,6 @@ class FaultableConnection extends ForwardingConnection {
     this.host = host;
     this.port = port;
     this.tls = tls;
-    this.inner = null;
-    this.timer = null;
-    this.heldEvents = [];
-    this.queued = [];
-    this.endsAfterQueue = false;
-    this.isDestroyed = false;
-    this.isClosed = false;
   }
 
   start(inner: Network): void {

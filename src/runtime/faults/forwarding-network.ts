@@ -7,12 +7,11 @@ import type { Connection, ConnectionHandler, NetworkError } from "../../core/por
  */
 export abstract class ForwardingConnection implements Connection, ConnectionHandler {
   /** The underlying socket; null until it is created. */
-  protected socket: Connection | null;
+  protected socket: Connection | null = null;
   /** Receiver of the events; null until the connection is accepted. */
   protected handler: ConnectionHandler | null;
 
   constructor(handler: ConnectionHandler | null) {
-    this.socket = null;
     this.handler = handler;
   }
 

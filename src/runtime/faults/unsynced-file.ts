@@ -5,17 +5,11 @@ const PAGE_BYTES = 4096;
 /** The changes to one file that have not been synced yet. */
 export class UnsyncedFile {
   /** Length of the file at the last sync; −1 if the file has not been written since. */
-  private syncedLength: number;
+  private syncedLength = -1;
   /** Synced contents of the pages that have been overwritten, by page number; null if there are none. */
-  private oldPages: Map<number, Uint8Array> | null;
+  private oldPages: Map<number, Uint8Array> | null = null;
   /** Length of the file, including pending writes; −1 until the file is first changed. */
-  private length: number;
-
-  constructor() {
-    this.syncedLength = -1;
-    this.oldPages = null;
-    this.length = -1;
-  }
+  private length = -1;
 
   get isDirty(): boolean {
     return this.syncedLength >= 0;

@@ -26,20 +26,16 @@ class KnownDirectory {
  */
 export class VolatileDisk extends ForwardingDisk {
   /** Whether the power is off. Asynchronous changes are then dropped, and never complete. */
-  isOff: boolean;
+  isOff = false;
   private readonly powerLosses: number;
-  private readonly root: KnownDirectory;
-  private pendingCount: number;
-  private onIdle: (() => void) | null;
+  private readonly root = new KnownDirectory();
+  private pendingCount = 0;
+  private onIdle: (() => void) | null = null;
 
   /** `powerLosses` is the number of earlier power losses, each of which changes the boot id. */
   constructor(inner: Disk, powerLosses: number) {
     super(inner);
-    this.isOff = false;
     this.powerLosses = powerLosses;
-    this.root = new KnownDirectory();
-    this.pendingCount = 0;
-    this.onIdle = null;
   }
 
   override bootId(): string {

@@ -40,15 +40,15 @@ export class EventStream implements EventSubscriber {
   private readonly feed: EventFeed;
   private readonly timers: Timers;
   private readonly clock: EventClock;
-  private readonly watchers: Set<ServerResponse>;
+  private readonly watchers = new Set<ServerResponse>();
   /**
    * Ring buffer of events, indexed by sequence number modulo `MAX_KEPT_EVENTS`. `sequence` is the
    * number of the latest event.
    */
-  private kept: KeptEvent[];
-  private sequence: number;
+  private kept: KeptEvent[] = [];
+  private sequence = 0;
   /** Sequence number of the first event since recording last started. */
-  private firstRecorded: number;
+  private firstRecorded = 1;
   private isSubscribed: boolean;
   private idleTimer: Timer | null;
 
@@ -56,10 +56,6 @@ export class EventStream implements EventSubscriber {
     this.feed = feed;
     this.timers = timers;
     this.clock = clock;
-    this.watchers = new Set();
-    this.kept = [];
-    this.sequence = 0;
-    this.firstRecorded = 1;
     // Clients that were connected before a restart reconnect quickly and need the startup events.
     this.isSubscribed = true;
     feed.subscribe(this);

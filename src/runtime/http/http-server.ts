@@ -31,8 +31,8 @@ export class HttpServer {
   private readonly clock: EventClock;
   private readonly host: string;
   private readonly server: Server;
-  private faults: FaultControl | null;
-  private metrics: Promise<SharedRuns<Uint8Array>> | null;
+  private faults: FaultControl | null = null;
+  private metrics: Promise<SharedRuns<Uint8Array>> | null = null;
 
   constructor(ports: NodePorts, node: HoldfastNode, events: EventFeed, host: string, clock = machineClock) {
     this.ports = ports;
@@ -40,8 +40,6 @@ export class HttpServer {
     this.clock = clock;
     this.stream = new EventStream(events, ports.timers, clock);
     this.host = host;
-    this.faults = null;
-    this.metrics = null;
     this.server = createServer((request, response) => {
       try {
         this.handle(request, response);

@@ -5,16 +5,10 @@ type Labels = Readonly<Record<string, string | number>>;
  * because writing one line per partition must be fast.
  */
 export class Exposition {
-  private readonly parts: string[];
-  private name: string;
+  private readonly parts: string[] = [];
+  private name = "";
   /** Cached label prefix for each topic, up to the partition index. */
-  private readonly topics: Map<string, string>;
-
-  constructor() {
-    this.parts = [];
-    this.name = "";
-    this.topics = new Map();
-  }
+  private readonly topics = new Map<string, string>();
 
   /** Starts a metric family. Subsequent samples belong to it. */
   family(name: string, type: "gauge" | "counter", help: string): this {

@@ -4,13 +4,11 @@
  */
 export class SharedRuns<T> {
   private readonly task: () => Promise<T>;
-  private running: Promise<T> | null;
-  private next: Promise<T> | null;
+  private running: Promise<T> | null = null;
+  private next: Promise<T> | null = null;
 
   constructor(task: () => Promise<T>) {
     this.task = task;
-    this.running = null;
-    this.next = null;
   }
 
   /** Returns the result of a run that starts now or later. */

@@ -45,14 +45,13 @@ export function networkSettings(config: NodeConfig): NetworkSettings {
 export class NodeNetwork implements Network {
   private readonly loop: NodeLoop;
   private readonly timers: NodeTimers;
-  private readonly buffers: ReceiveBuffers;
+  private readonly buffers = new ReceiveBuffers();
   private readonly settings: NetworkSettings;
 
   constructor(loop: NodeLoop, timers: NodeTimers, settings: NetworkSettings = DEFAULT_NETWORK) {
     this.settings = settings;
     this.loop = loop;
     this.timers = timers;
-    this.buffers = new ReceiveBuffers();
   }
 
   listen(host: string, port: number, handler: ListenHandler, tls?: string): NetworkListener {
@@ -87,7 +86,7 @@ interface SecuredListener {
 class Listener implements NetworkListener {
   private readonly server: Server;
   private readonly handshakes: Handshakes;
-  private isClosed: boolean;
+  private isClosed = false;
 
   constructor(
     loop: NodeLoop,
@@ -96,7 +95,6 @@ class Listener implements NetworkListener {
     tls: SecuredListener | null,
     handler: ListenHandler,
   ) {
-    this.isClosed = false;
     this.handshakes = new Handshakes(handler);
     const options = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
     const accept = (socket: Socket): void => acceptSocket(loop, buffers, socket, handler);

@@ -33,14 +33,12 @@ const MAX_OWN_BUFFERS = 32;
 export class ReceiveBuffers {
   readonly shared: Uint8Array;
   private slab: Uint8Array;
-  private slabOffset: number;
-  private ownBufferCount: number;
+  private slabOffset = 0;
+  private ownBufferCount = 0;
 
   constructor() {
     this.shared = allocate(READ_BYTES);
     this.slab = allocate(SLAB_BYTES);
-    this.slabOffset = 0;
-    this.ownBufferCount = 0;
   }
 
   reader(): SocketReader {
@@ -78,33 +76,27 @@ export class SocketReader {
   private readonly buffers: ReceiveBuffers;
   /** Buffer for the next read: the shared one, or the rest of the socket's own buffer. */
   private buffer: Uint8Array;
-  private hasOwnBuffer: boolean;
-  private ownBufferReads: number;
+  private hasOwnBuffer = false;
+  private ownBufferReads = 0;
   /** The whole of the socket's own buffer, which is being filled and holds the latest message. */
   private ownBuffer: Uint8Array;
   /**
    * Whether the receiver keeps some of the bytes in the socket's own buffer, in which case the
    * buffer cannot be reused.
    */
-  private isOwnBufferRetained: boolean;
+  private isOwnBufferRetained = false;
   /**
    * The socket's previous own buffer, which holds earlier messages; null if it cannot be reused.
    */
-  private previousBuffer: Uint8Array | null;
-  private bytesSinceRecycled: number;
+  private previousBuffer: Uint8Array | null = null;
+  private bytesSinceRecycled = 0;
   /** Buffer for the next read; undefined if the buffer has not changed. */
-  private next: Uint8Array | undefined;
+  private next: Uint8Array | undefined = undefined;
 
   constructor(buffers: ReceiveBuffers) {
     this.buffers = buffers;
     this.buffer = buffers.shared;
-    this.hasOwnBuffer = false;
-    this.ownBufferReads = 0;
     this.ownBuffer = buffers.shared;
-    this.isOwnBufferRetained = false;
-    this.previousBuffer = null;
-    this.bytesSinceRecycled = 0;
-    this.next = undefined;
   }
 
   get current(): Uint8Array {

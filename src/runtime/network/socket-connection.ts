@@ -36,47 +36,31 @@ type State = "connecting" | "open" | "closed";
  * at the end of that turn. Socket events after `onClose` or `end` are dropped.
  */
 export class SocketConnection implements Connection, TurnTask, TimerTask {
-  remoteAddress: string;
-  remotePort: number;
-  localAddress: string;
-  localPort: number;
-  peerCertificate: Uint8Array | null;
+  remoteAddress = "";
+  remotePort = 0;
+  localAddress = "";
+  localPort = 0;
+  peerCertificate: Uint8Array | null = null;
   private readonly loop: NodeLoop;
   private readonly reader: SocketReader;
   private handler: ConnectionHandler;
-  private socket: Socket | null;
-  private state: State;
-  private outbox: Uint8Array[];
-  private outboxBytes: number;
-  private isFlushScheduled: boolean;
-  private isEnding: boolean;
-  private isPaused: boolean;
-  private isReceiving: boolean;
-  private hasPassedDrainMark: boolean;
-  private error: NetworkError | null;
-  private deadline: Timer | null;
+  private socket: Socket | null = null;
+  private state: State = "connecting";
+  private outbox: Uint8Array[] = [];
+  private outboxBytes = 0;
+  private isFlushScheduled = false;
+  private isEnding = false;
+  private isPaused = false;
+  private isReceiving = false;
+  private hasPassedDrainMark = false;
+  private error: NetworkError | null = null;
+  private deadline: Timer | null = null;
   private readonly onWritten: () => void;
 
   constructor(loop: NodeLoop, buffers: ReceiveBuffers, handler: ConnectionHandler) {
-    this.remoteAddress = "";
-    this.remotePort = 0;
-    this.localAddress = "";
-    this.localPort = 0;
-    this.peerCertificate = null;
     this.loop = loop;
     this.reader = buffers.reader();
     this.handler = handler;
-    this.socket = null;
-    this.state = "connecting";
-    this.outbox = [];
-    this.outboxBytes = 0;
-    this.isFlushScheduled = false;
-    this.isEnding = false;
-    this.isPaused = false;
-    this.isReceiving = false;
-    this.hasPassedDrainMark = false;
-    this.error = null;
-    this.deadline = null;
     this.onWritten = () => this.onChunksWritten();
   }
 

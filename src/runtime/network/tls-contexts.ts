@@ -28,12 +28,11 @@ export class TlsContexts implements TlsStores {
   private readonly config: NodeConfig | null;
   private contexts: Contexts;
   /** Servers in use, by listener name. */
-  private readonly running: Map<string, Server>;
+  private readonly running = new Map<string, Server>();
 
   private constructor(config: NodeConfig | null, contexts: Contexts) {
     this.config = config;
     this.contexts = contexts;
-    this.running = new Map();
   }
 
   /**

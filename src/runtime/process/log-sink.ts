@@ -20,20 +20,15 @@ const MAX_BLOCK_MS = 1_000;
  */
 export class LogSink {
   private readonly fd: number;
-  private waiting: string;
-  private dropped: number;
+  private waiting = "";
+  private dropped = 0;
   /** Bytes being written; null if none. */
-  private writing: Buffer | null;
-  private writtenBytes: number;
-  private onEmpty: (() => void) | null;
+  private writing: Buffer | null = null;
+  private writtenBytes = 0;
+  private onEmpty: (() => void) | null = null;
 
   constructor(fd: number) {
     this.fd = fd;
-    this.waiting = "";
-    this.dropped = 0;
-    this.writing = null;
-    this.writtenBytes = 0;
-    this.onEmpty = null;
   }
 
   /**

@@ -49,13 +49,13 @@ export class NodeProcess {
   private readonly ports: NodePorts;
   private readonly config: NodeConfig;
   private readonly node: HoldfastNode;
-  private readonly events: EventFeed;
+  private readonly events = new EventFeed();
   private readonly permit: FaultPermit | null;
   private readonly faults: NodeFaults | null;
   private readonly volatileDisk: VolatileDisk | null;
   private readonly audit: AuditFile | undefined;
-  private http: HttpServer | null;
-  private isStopping: boolean;
+  private http: HttpServer | null = null;
+  private isStopping = false;
   private readonly onReady: () => void;
 
   /**
@@ -96,9 +96,6 @@ export class NodeProcess {
     const audit = AuditFile.open(this.config);
     if (typeof audit === "string") throw new StartFailure(audit, ExitCode.usage);
     this.audit = audit;
-    this.events = new EventFeed();
-    this.http = null;
-    this.isStopping = false;
     this.node = new HoldfastNode(this.faults?.wrap(this.ports) ?? this.ports, {
       config: this.config,
       clusterId: options.clusterId ?? null,

@@ -12,11 +12,10 @@ const RANGE = 281474976710656;
  */
 export class NodeRandom implements Random {
   private readonly pool: Buffer;
-  private at: number;
+  private at: number = POOL_BYTES;
 
   constructor() {
     this.pool = Buffer.allocUnsafeSlow(POOL_BYTES);
-    this.at = POOL_BYTES;
   }
 
   below(bound: number): number {

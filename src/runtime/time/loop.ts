@@ -30,35 +30,25 @@ export class NodeLoop implements Loop {
   readonly watch: TurnWatch;
   private readonly clock: MonotonicClock;
   private readonly usage: LoopUsage;
-  private tasks: TurnTask[];
-  private spareTasks: TurnTask[];
-  private flushes: TurnTask[];
-  private spareFlushes: TurnTask[];
-  private isArmed: boolean;
+  private tasks: TurnTask[] = [];
+  private spareTasks: TurnTask[] = [];
+  private flushes: TurnTask[] = [];
+  private spareFlushes: TurnTask[] = [];
+  private isArmed = false;
   private readonly onCheck: () => void;
-  private probe: NodeJS.Timeout | null;
-  private probeMs: number;
+  private probe: NodeJS.Timeout | null = null;
+  private probeMs: number = PROBE_MS;
   private lastProbeMs: number;
-  private stalledTotalMs: number;
-  private longStallsTotalMs: number;
-  private turnCount: number;
+  private stalledTotalMs = 0;
+  private longStallsTotalMs = 0;
+  private turnCount = 0;
 
   constructor(clock: MonotonicClock, usage: LoopUsage = new ThreadUsage()) {
     this.clock = clock;
     this.usage = usage;
     this.watch = new TurnWatch(clock, this.usage);
-    this.tasks = [];
-    this.spareTasks = [];
-    this.flushes = [];
-    this.spareFlushes = [];
-    this.isArmed = false;
     this.onCheck = () => this.endTurn();
-    this.probe = null;
-    this.probeMs = PROBE_MS;
     this.lastProbeMs = clock.monotonicMs();
-    this.stalledTotalMs = 0;
-    this.longStallsTotalMs = 0;
-    this.turnCount = 0;
   }
 
   /** Whether `endTurn` will run in this turn's check phase. */

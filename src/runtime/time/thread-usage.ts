@@ -21,11 +21,10 @@ export class ThreadUsage implements LoopUsage {
    * Descriptor for `SCHEDSTAT`, kept open because the file is read several times a second; −1 if
    * the file is closed or does not exist.
    */
-  private descriptor: number;
+  private descriptor = -1;
 
   constructor() {
     this.text = Buffer.alloc(MAX_SCHEDSTAT_BYTES);
-    this.descriptor = -1;
   }
 
   busyMs(): number {

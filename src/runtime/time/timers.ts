@@ -17,12 +17,12 @@ const MAX_SLEEP_MS = 1_000_000_000;
 export class NodeTimers implements Timers {
   private readonly clock: MonotonicClock;
   private readonly loop: NodeLoop | null;
-  private readonly heap: TimerEntry[];
-  private sequence: number;
-  private timeout: NodeJS.Timeout | null;
+  private readonly heap: TimerEntry[] = [];
+  private sequence = 0;
+  private timeout: NodeJS.Timeout | null = null;
   /** Monotonic time of the next wake-up, in ms; infinite if there is none. */
-  private wakeMs: number;
-  private isRunScheduled: boolean;
+  private wakeMs: number = Number.POSITIVE_INFINITY;
+  private isRunScheduled = false;
   private readonly onWake: () => void;
   private readonly onRun: () => void;
 
@@ -30,11 +30,6 @@ export class NodeTimers implements Timers {
   constructor(clock: MonotonicClock, loop: NodeLoop | null = null) {
     this.clock = clock;
     this.loop = loop;
-    this.heap = [];
-    this.sequence = 0;
-    this.timeout = null;
-    this.wakeMs = Number.POSITIVE_INFINITY;
-    this.isRunScheduled = false;
     this.onWake = () => this.wake();
     this.onRun = () => this.runDue();
   }
@@ -152,7 +147,7 @@ class TimerEntry implements Timer {
   readonly sequence: number;
   readonly task: TimerTask;
   /** Index in the heap; −1 if removed. */
-  index: number;
+  index = -1;
   private readonly timers: NodeTimers;
 
   constructor(timers: NodeTimers, deadlineMs: number, sequence: number, task: TimerTask) {
@@ -160,7 +155,6 @@ class TimerEntry implements Timer {
     this.deadlineMs = deadlineMs;
     this.sequence = sequence;
     this.task = task;
-    this.index = -1;
   }
 
   cancel(): void {

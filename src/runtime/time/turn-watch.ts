@@ -61,51 +61,34 @@ export interface LongTurnObserver {
  */
 export class TurnWatch {
   /** Duration of the longest turn so far, in ms. */
-  longestMs: number;
+  longestMs = 0;
   /** Highest CPU time of any turn, in ms. Turns shorter than 20 ms are not measured. */
-  longestCpuMs: number;
+  longestCpuMs = 0;
   /** Number of turns longer than `LONG_TURN_MS`, by cause. */
-  readonly longTurns: Record<TurnCause, number>;
-  private observer: LongTurnObserver | null;
-  private state: "off" | "starting" | "on";
+  readonly longTurns: Record<TurnCause, number> = { work: 0, pause: 0, unknown: 0 };
+  private observer: LongTurnObserver | null = null;
+  private state: "off" | "starting" | "on" = "off";
   private readonly clock: MonotonicClock;
   private readonly usage: LoopUsage;
   /** Busy time when the last turn ended. */
-  private busyMsAtTurnEnd: number;
+  private busyMsAtTurnEnd = 0;
   /** Busy time at the last probe. */
-  private busyMsAtProbe: number;
-  private cpuMsAtProbe: number | null;
+  private busyMsAtProbe = 0;
+  private cpuMsAtProbe: number | null = null;
   /** The current piece of work; null between turns. An object is reported by its class name. */
-  private subject: string | object | null;
-  private kind: string;
-  private clientId: string | null;
-  private workStartMs: number;
-  private pieces: number;
-  private longestSubject: string | object | null;
-  private longestKind: string;
-  private longestClientId: string | null;
-  private longestWorkMs: number;
+  private subject: string | object | null = null;
+  private kind = "";
+  private clientId: string | null = null;
+  private workStartMs = 0;
+  private pieces = 0;
+  private longestSubject: string | object | null = null;
+  private longestKind = "";
+  private longestClientId: string | null = null;
+  private longestWorkMs = -1;
 
   constructor(clock: MonotonicClock, usage: LoopUsage) {
-    this.longestMs = 0;
-    this.longestCpuMs = 0;
-    this.longTurns = { work: 0, pause: 0, unknown: 0 };
-    this.observer = null;
-    this.state = "off";
     this.clock = clock;
     this.usage = usage;
-    this.busyMsAtTurnEnd = 0;
-    this.busyMsAtProbe = 0;
-    this.cpuMsAtProbe = null;
-    this.subject = null;
-    this.kind = "";
-    this.clientId = null;
-    this.workStartMs = 0;
-    this.pieces = 0;
-    this.longestSubject = null;
-    this.longestKind = "";
-    this.longestClientId = null;
-    this.longestWorkMs = -1;
   }
 
   /** Starts measuring with the next turn, because no client is waiting during startup. */

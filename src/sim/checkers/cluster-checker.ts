@@ -34,13 +34,13 @@ export class ClusterChecker {
   private readonly world: World;
   readonly states: readonly NodeState[];
   private readonly images: ImageChecker;
-  private readonly partitions: Map<string, PartitionChecker>;
+  private readonly partitions = new Map<string, PartitionChecker>();
   readonly metadata: MetadataChecker;
-  readonly replay: ReplayChecker;
+  readonly replay = new ReplayChecker();
   readonly groups: GroupChecker;
   readonly markers: MarkerChecker;
-  private readonly pendingMemberChecks: TrackedReplica[];
-  private eventsUntilSweep: number;
+  private readonly pendingMemberChecks: TrackedReplica[] = [];
+  private eventsUntilSweep = 2000;
 
   constructor(world: World) {
     this.world = world;
@@ -55,14 +55,10 @@ export class ClusterChecker {
       lostPower: false,
       damage: new DamageChecker(node),
     }));
-    this.partitions = new Map();
     this.images = new ImageChecker(world, this);
     this.metadata = new MetadataChecker(world);
-    this.replay = new ReplayChecker();
     this.groups = new GroupChecker(world, this);
     this.markers = new MarkerChecker(this);
-    this.pendingMemberChecks = [];
-    this.eventsUntilSweep = 2000;
   }
 
   /** Returns a copy of each partition's checker, for `restorePartitions`. */

@@ -16,22 +16,19 @@ interface ConsumingMember {
 export class ConsumerGroupChecker {
   private readonly world: World;
   /** Assignments in the committed log, as "group/member/epoch/partitions". */
-  private readonly committed: Set<string>;
+  private readonly committed = new Set<string>();
   /** Consuming members by group and member id. */
-  private readonly consuming: Map<string, Map<string, ConsumingMember>>;
+  private readonly consuming = new Map<string, Map<string, ConsumingMember>>();
   /**
    * Members that were removed from their group, or got an assignment from a deposed coordinator,
    * and have not received a current assignment since, as "group/member". They keep consuming until
    * they learn of it. A classic member may even be back in the group by then, because JoinGroup
    * accepts its old member id, as in Kafka.
    */
-  private readonly removed: Set<string>;
+  private readonly removed = new Set<string>();
 
   constructor(world: World) {
     this.world = world;
-    this.committed = new Set();
-    this.consuming = new Map();
-    this.removed = new Set();
   }
 
   /** Checks a committed record against the group's state before that record. */

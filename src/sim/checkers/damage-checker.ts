@@ -20,17 +20,13 @@ interface Removal {
 export class DamageChecker {
   private readonly node: SimNode;
   /** Names of the folders in which a fault has changed files. */
-  private readonly hitFolders: Set<string>;
-  private isEverythingHit: boolean;
-  private wasEverHit: boolean;
-  private removals: Removal[];
+  private readonly hitFolders = new Set<string>();
+  private isEverythingHit = false;
+  private wasEverHit = false;
+  private removals: Removal[] = [];
 
   constructor(node: SimNode) {
     this.node = node;
-    this.hitFolders = new Set();
-    this.isEverythingHit = false;
-    this.wasEverHit = false;
-    this.removals = [];
   }
 
   onDamaged(paths: readonly string[]): void {

@@ -48,19 +48,15 @@ export interface FetchTicket {
 class OffsetsLog {
   readonly index: number;
   /** Records of each batch, keyed by base offset and leader epoch. */
-  readonly batches: Map<string, readonly GroupLogRecord[]>;
-  readonly committed: GroupReplay;
+  readonly batches = new Map<string, readonly GroupLogRecord[]>();
+  readonly committed = new GroupReplay();
   /** End offset of the committed records that were applied to `committed`. */
-  appliedTo: number;
+  appliedTo = 0;
   /** Replay of each node's whole log, by node id. */
-  readonly replays: Map<number, NodeReplay>;
+  readonly replays = new Map<number, NodeReplay>();
 
   constructor(index: number) {
     this.index = index;
-    this.batches = new Map();
-    this.committed = new GroupReplay();
-    this.appliedTo = 0;
-    this.replays = new Map();
   }
 
   recordsOf(batch: { readonly base: number; readonly epoch: number }): readonly GroupLogRecord[] {
@@ -95,20 +91,16 @@ class ExpectedGroupState {
   readonly name: string;
   readonly log: OffsetsLog;
   /** Commits that members sent, by partition and stamp. */
-  readonly sent: Map<string, SentCommit>;
+  readonly sent = new Map<string, SentCommit>();
   /** Stamps of the committed offsets in log order, by partition. */
-  readonly committedStamps: Map<string, string[]>;
-  readonly generations: Map<number, GroupMetadataValue>;
+  readonly committedStamps = new Map<string, string[]>();
+  readonly generations = new Map<number, GroupMetadataValue>();
   /** Owner of each partition, by generation. */
-  readonly owners: Map<number, Map<string, string>>;
+  readonly owners = new Map<number, Map<string, string>>();
 
   constructor(name: string, log: OffsetsLog) {
     this.name = name;
     this.log = log;
-    this.sent = new Map();
-    this.committedStamps = new Map();
-    this.generations = new Map();
-    this.owners = new Map();
   }
 }
 
@@ -121,14 +113,13 @@ export class GroupChecker {
   private readonly world: World;
   private readonly cluster: ClusterChecker;
   private readonly logs: OffsetsLog[];
-  private readonly groups: Map<string, ExpectedGroupState>;
+  private readonly groups = new Map<string, ExpectedGroupState>();
   readonly consumers: ConsumerGroupChecker;
 
   constructor(world: World, cluster: ClusterChecker) {
     this.world = world;
     this.cluster = cluster;
     this.logs = Array.from({ length: OFFSETS_PARTITIONS }, (_, i) => new OffsetsLog(i));
-    this.groups = new Map();
     this.consumers = new ConsumerGroupChecker(world);
   }
 

@@ -99,20 +99,14 @@ export interface LoggedGroup {
  * coordinator's replay.
  */
 export class GroupReplay {
-  readonly groups: Map<string, LoggedGroup>;
+  readonly groups = new Map<string, LoggedGroup>();
   /** Offset commits in open transactions, by producer id. */
-  private readonly pending: Map<number, (GroupRecord & { readonly kind: "offset" })[]>;
+  private readonly pending = new Map<number, (GroupRecord & { readonly kind: "offset" })[]>();
   /**
    * Groups for which a transaction has ever committed offsets. A coordinator may know about such a
    * group even if the log has no other records for it.
    */
-  readonly groupsOfTransactions: Set<string>;
-
-  constructor() {
-    this.groups = new Map();
-    this.pending = new Map();
-    this.groupsOfTransactions = new Set();
-  }
+  readonly groupsOfTransactions = new Set<string>();
 
   apply(record: GroupLogRecord): void {
     if (record.kind === "end") {

@@ -21,17 +21,15 @@ export interface ImageCheckerOwner {
  */
 export class ImageChecker {
   /** The latest committed image that any node has published. */
-  committed: MetadataImage | null;
+  committed: MetadataImage | null = null;
   private readonly world: World;
   private readonly owner: ImageCheckerOwner;
   /** Log end offset of each leader when it was elected, by partition and leader epoch. */
-  private readonly epochStarts: Map<string, number>;
+  private readonly epochStarts = new Map<string, number>();
 
   constructor(world: World, owner: ImageCheckerOwner) {
-    this.committed = null;
     this.world = world;
     this.owner = owner;
-    this.epochStarts = new Map();
   }
 
   onBecameLeader(partition: PartitionProbe, end: number): void {

@@ -54,23 +54,17 @@ interface WrittenMarker {
 export class MarkerChecker {
   private readonly cluster: ClusterChecker;
   /** Decisions for each transactional id, in the order in which they were appended. */
-  private readonly decisions: Map<string, Decision[]>;
-  private readonly transactionalIdByProducerId: Map<number, string>;
+  private readonly decisions = new Map<string, Decision[]>();
+  private readonly transactionalIdByProducerId = new Map<number, string>();
   /** Producers that have written group offsets in a transaction, as "partition/producer id". */
-  private readonly offsetWriters: Set<string>;
-  private writtenMarkers: WrittenMarker[];
-  private completedTransactions: { readonly id: string; readonly at: BatchPosition }[];
+  private readonly offsetWriters = new Set<string>();
+  private writtenMarkers: WrittenMarker[] = [];
+  private completedTransactions: { readonly id: string; readonly at: BatchPosition }[] = [];
   /** Number of markers checked. */
-  checkedCount: number;
+  checkedCount = 0;
 
   constructor(cluster: ClusterChecker) {
     this.cluster = cluster;
-    this.decisions = new Map();
-    this.transactionalIdByProducerId = new Map();
-    this.offsetWriters = new Set();
-    this.writtenMarkers = [];
-    this.completedTransactions = [];
-    this.checkedCount = 0;
   }
 
   /** Called when a leader appends complete batches. */

@@ -14,35 +14,29 @@ const QUORUM_STATE = `${METADATA_FOLDER}/quorum-state`;
  * (invariants 25 to 28).
  */
 export class MetadataChecker {
-  readonly log: PartitionChecker;
+  readonly log = new PartitionChecker("__cluster_metadata-0");
   private readonly world: World;
-  private readonly leaders: Map<number, number>;
-  private latestLeaderEpoch: number;
+  private readonly leaders = new Map<number, number>();
+  private latestLeaderEpoch = 0;
   private readonly lastStates: { epoch: number; isLeader: boolean; highWatermark: number; leaderId: number | null }[];
   private readonly storedVotes: { epoch: number; votedId: number }[];
   /** Candidate that got each vote, by voter and epoch. Unlike a disk, this map forgets nothing. */
-  private readonly grantedVotes: Map<string, number>;
+  private readonly grantedVotes = new Map<string, number>();
   /** End of the records that each node had fsynced when its log was damaged; −1 while it is whole. */
   private readonly endsBeforeDamage: number[];
   private readonly lastRenameCounts: number[];
   private readonly lastQuorumStateFiles: (Inode | null)[];
-  private readonly deletedTopics: Map<string, number>;
-  private readonly liveTopics: Map<string, number>;
+  private readonly deletedTopics = new Map<string, number>();
+  private readonly liveTopics = new Map<string, number>();
   private readonly probes: (RaftProbe | null)[];
 
   constructor(world: World) {
-    this.log = new PartitionChecker("__cluster_metadata-0");
     this.world = world;
-    this.leaders = new Map();
-    this.latestLeaderEpoch = 0;
     this.lastStates = world.nodes.map(() => ({ epoch: 0, isLeader: false, highWatermark: 0, leaderId: null }));
     this.storedVotes = world.nodes.map(() => ({ epoch: 0, votedId: -1 }));
-    this.grantedVotes = new Map();
     this.endsBeforeDamage = world.nodes.map(() => -1);
     this.lastRenameCounts = world.nodes.map(() => 0);
     this.lastQuorumStateFiles = world.nodes.map(() => null);
-    this.deletedTopics = new Map();
-    this.liveTopics = new Map();
     this.probes = world.nodes.map(() => null);
   }
 

@@ -19,37 +19,27 @@ interface SeenBatch {
  */
 export class PartitionChecker {
   readonly name: string;
-  readonly shadows: Map<number, ShadowLog>;
+  readonly shadows = new Map<number, ShadowLog>();
   /** Committed batches, without gaps. */
-  truth: ShadowLog;
+  truth = new ShadowLog(0);
   /** Offset after the last record that a legitimate leader committed. */
-  trueHighWatermark: number;
+  trueHighWatermark = 0;
   /**
    * Whether the partition may lose records, because there were more faults than its replication can
    * tolerate.
    */
-  tainted: boolean;
+  tainted = false;
   /** Whether an operator has given up damaged records, so that other batches replace them. */
-  hasGivenUpRecords: boolean;
-  private readonly seenBatches: Map<string, SeenBatch>;
-  private readonly leaderByEpoch: Map<number, number>;
-  truncations: number;
+  hasGivenUpRecords = false;
+  private readonly seenBatches = new Map<string, SeenBatch>();
+  private readonly leaderByEpoch = new Map<number, number>();
+  truncations = 0;
   /** Virtual time at which a deposed leader last acted as leader, in µs; −1 if none ever did. */
-  deposedAtUs: number;
-  private checkedTruncationCount: number;
+  deposedAtUs = -1;
+  private checkedTruncationCount = -1;
 
   constructor(name: string) {
     this.name = name;
-    this.shadows = new Map();
-    this.truth = new ShadowLog(0);
-    this.trueHighWatermark = 0;
-    this.tainted = false;
-    this.hasGivenUpRecords = false;
-    this.seenBatches = new Map();
-    this.leaderByEpoch = new Map();
-    this.truncations = 0;
-    this.deposedAtUs = -1;
-    this.checkedTruncationCount = -1;
   }
 
   /** Returns a copy of this checker, for use when the cluster is restored to the current state. */

@@ -20,16 +20,10 @@ interface SeenImage {
  * from a snapshot. At the same offset, their states must be equal.
  */
 export class ReplayChecker {
-  private readonly images: Map<number, SeenImage>;
-  private readonly imagesSinceStart: Map<number, number>;
+  private readonly images = new Map<number, SeenImage>();
+  private readonly imagesSinceStart = new Map<number, number>();
   /** Number of comparisons so far. Reported in the run's counters. */
-  compared: number;
-
-  constructor() {
-    this.images = new Map();
-    this.imagesSinceStart = new Map();
-    this.compared = 0;
-  }
+  compared = 0;
 
   onStarting(node: SimNode): void {
     this.imagesSinceStart.set(node.id, 0);

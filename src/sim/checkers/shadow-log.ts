@@ -16,28 +16,21 @@ export interface ShadowBatch {
  */
 export class ShadowLog {
   readonly node: number;
-  batches: ShadowBatch[];
+  batches: ShadowBatch[] = [];
   /** Log start offset. */
-  start: number;
+  start = 0;
   /** End of the log in memory: the offset after the last batch, or `start` if there is none. */
-  end: number;
+  end = 0;
   /** End offset of the records that the broker reported as written. */
-  written: number;
+  written = 0;
   /** End offset of the records that the broker reported as fsynced. */
-  flushed: number;
-  highWatermark: number;
+  flushed = 0;
+  highWatermark = 0;
   /** Number of times that the log was truncated or emptied. */
-  truncationCount: number;
+  truncationCount = 0;
 
   constructor(node: number) {
     this.node = node;
-    this.batches = [];
-    this.start = 0;
-    this.end = 0;
-    this.written = 0;
-    this.flushed = 0;
-    this.highWatermark = 0;
-    this.truncationCount = 0;
   }
 
   copy(): ShadowLog {

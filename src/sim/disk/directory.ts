@@ -20,14 +20,8 @@ interface NameChange {
 
 /** The entries of a directory, both as the running system sees them and as stored on the medium. */
 export class Directory extends FileDirectory<Inode, Directory> {
-  private medium: Map<string, DiskNode>;
-  private pending: NameChange[];
-
-  constructor() {
-    super();
-    this.medium = new Map();
-    this.pending = [];
-  }
+  private medium = new Map<string, DiskNode>();
+  private pending: NameChange[] = [];
 
   override set(name: string, node: DiskNode): void {
     super.set(name, node);

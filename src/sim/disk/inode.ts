@@ -23,27 +23,19 @@ export interface SyncRange {
 export class Inode {
   readonly isDirectory = false;
   readonly identity = (inodeCount++).toString(36).padStart(8, "0");
-  live: Uint8Array;
-  size: number;
-  medium: Uint8Array;
-  mediumSize: number;
-  dirtyFrom: number;
-  dirtyTo: number;
-  readonly syncing: SyncRange[];
+  live: Uint8Array = EMPTY;
+  size = 0;
+  medium: Uint8Array = EMPTY;
+  mediumSize = 0;
+  dirtyFrom: number = Number.POSITIVE_INFINITY;
+  dirtyTo = 0;
+  readonly syncing: SyncRange[] = [];
   modifiedMs: number;
   /** Whether clean pages differ from the medium because a sync failed. */
-  private hasDiverged: boolean;
+  private hasDiverged = false;
 
   constructor(nowMs: number) {
-    this.live = EMPTY;
-    this.size = 0;
-    this.medium = EMPTY;
-    this.mediumSize = 0;
-    this.dirtyFrom = Number.POSITIVE_INFINITY;
-    this.dirtyTo = 0;
-    this.syncing = [];
     this.modifiedMs = nowMs;
-    this.hasDiverged = false;
   }
 
   /** Returns a copy whose contents are fully durable. */

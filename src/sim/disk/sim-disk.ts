@@ -46,12 +46,12 @@ export class SimDisk extends FileTree<Inode, Directory, SimProcess> {
   readonly simulation: Simulation;
   readonly random: SeededRandom;
   readonly behaviour: DiskBehaviour;
-  usedBytes: number;
-  readonly inFlight: Set<FileOperation>;
+  usedBytes = 0;
+  readonly inFlight = new Set<FileOperation>();
   /** Number of renames so far. The checkers reread small files only if this number has changed. */
-  renames: number;
+  renames = 0;
   /** Number of failures injected so far. */
-  injectedFailures: number;
+  injectedFailures = 0;
 
   constructor(simulation: Simulation, machine: Machine, behaviour: DiskBehaviour) {
     super(() => new Directory());
@@ -59,10 +59,6 @@ export class SimDisk extends FileTree<Inode, Directory, SimProcess> {
     this.simulation = simulation;
     this.random = simulation.random.fork();
     this.behaviour = behaviour;
-    this.usedBytes = 0;
-    this.inFlight = new Set();
-    this.renames = 0;
-    this.injectedFailures = 0;
   }
 
   /** Returns the Disk port for one process. */
@@ -268,14 +264,13 @@ class SimFile implements DiskFile {
   private readonly disk: SimDisk;
   private readonly process: SimProcess;
   private readonly inode: Inode;
-  private closed: boolean;
+  private closed = false;
 
   constructor(disk: SimDisk, process: SimProcess, path: string, inode: Inode) {
     this.path = path;
     this.disk = disk;
     this.process = process;
     this.inode = inode;
-    this.closed = false;
   }
 
   size(): number {

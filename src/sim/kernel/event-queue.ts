@@ -6,16 +6,13 @@ import type { SimProcess } from "./process.js";
  */
 export abstract class SimEvent {
   /** Virtual time of the event, in µs since the start of the simulation. Set by the queue. */
-  at: number;
+  at = 0;
   /** Sequence number that orders events at the same virtual time. */
-  seq: number;
-  cancelled: boolean;
+  seq = 0;
+  cancelled = false;
   readonly process: SimProcess | null;
 
   constructor(process: SimProcess | null) {
-    this.at = 0;
-    this.seq = 0;
-    this.cancelled = false;
     this.process = process;
   }
 
@@ -45,15 +42,9 @@ const MIN_CANCELLED_TO_COMPACT = 128;
  * half of the heap.
  */
 export class EventQueue {
-  private readonly heap: SimEvent[];
-  private nextSeq: number;
-  private cancelledCount: number;
-
-  constructor() {
-    this.heap = [];
-    this.nextSeq = 0;
-    this.cancelledCount = 0;
-  }
+  private readonly heap: SimEvent[] = [];
+  private nextSeq = 0;
+  private cancelledCount = 0;
 
   get length(): number {
     return this.heap.length - this.cancelledCount;

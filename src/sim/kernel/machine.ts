@@ -8,29 +8,25 @@ export class Machine {
   /** Index of the machine in the network's tables. */
   readonly index: number;
   /** Disk of the machine; null for a client machine. Set once by `SimCluster`. */
-  disk: SimDisk | null;
+  disk: SimDisk | null = null;
   /**
    * Whether the machine is powered on. A machine without power does not even refuse connections.
    */
-  powered: boolean;
+  powered = true;
   /** Number of the current boot. Each reboot clears the page cache. */
-  boot: number;
+  boot = 1;
   /** Relative speed of the machine's clocks. At 1.0001, they gain 100 µs per second. */
   readonly clockRate: number;
   /** Offset of the wall clock in ms, changed by clock jumps. */
   wallOffsetMs: number;
   /** Time that was skipped on the brokers' clocks; null for a client machine. */
-  skipped: SkippedTime | null;
+  skipped: SkippedTime | null = null;
 
   constructor(name: string, address: string, index: number, clockRate: number, wallOffsetMs: number) {
     this.name = name;
     this.address = address;
     this.index = index;
-    this.disk = null;
-    this.powered = true;
-    this.boot = 1;
     this.clockRate = clockRate;
     this.wallOffsetMs = wallOffsetMs;
-    this.skipped = null;
   }
 }

@@ -11,41 +11,30 @@ export class SimProcess {
   readonly name: string;
   /** Id of the process, starting at 1. */
   readonly id: number;
-  alive: boolean;
+  alive = true;
   /** Whether the event loop is stalled, as if the process were paused. */
-  stalled: boolean;
-  stalledSinceUs: number;
+  stalled = false;
+  stalledSinceUs = 0;
   /** Total time that the event loop has been stalled, in µs. See `Loop.stalledMs`. */
-  stalledTotalUs: number;
+  stalledTotalUs = 0;
   /** Total duration of all long stalls, in µs. See `Loop.longStallsMs`. */
-  longStallsTotalUs: number;
+  longStallsTotalUs = 0;
   /** Events that arrived while the process was stalled. */
-  readonly backlog: SimEvent[];
-  turnTasks: TurnTask[];
+  readonly backlog: SimEvent[] = [];
+  turnTasks: TurnTask[] = [];
   /** Connections that have data to send after the turn's tasks have run. */
-  flushes: TurnTask[];
+  flushes: TurnTask[] = [];
   /** Whether the process is currently running a turn. */
-  inTurn: boolean;
+  inTurn = false;
   /** Whether the current turn is running its end-of-turn tasks. */
-  endingTurn: boolean;
+  endingTurn = false;
   /** Sockets, locks and other resources that are notified when the process dies. */
-  readonly resources: Set<ProcessResource>;
+  readonly resources = new Set<ProcessResource>();
 
   constructor(machine: Machine, name: string, id: number) {
     this.machine = machine;
     this.name = name;
     this.id = id;
-    this.alive = true;
-    this.stalled = false;
-    this.stalledSinceUs = 0;
-    this.stalledTotalUs = 0;
-    this.longStallsTotalUs = 0;
-    this.backlog = [];
-    this.turnTasks = [];
-    this.flushes = [];
-    this.inTurn = false;
-    this.endingTurn = false;
-    this.resources = new Set();
   }
 }
 

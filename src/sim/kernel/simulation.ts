@@ -21,26 +21,19 @@ export const START_WALL_MS = 1_767_225_600_000;
  */
 export class Simulation {
   /** Virtual time in µs since the start of the simulation. */
-  nowUs: number;
-  readonly queue: EventQueue;
+  nowUs = 0;
+  readonly queue = new EventQueue();
   readonly random: SeededRandom;
-  readonly trace: TraceHash;
-  observer: SimulationObserver | null;
-  eventCount: number;
+  readonly trace = new TraceHash();
+  observer: SimulationObserver | null = null;
+  eventCount = 0;
   /** The process whose turn is running; null between turns. */
-  current: SimProcess | null;
-  private processCount: number;
+  current: SimProcess | null = null;
+  private processCount = 0;
   private readonly schedulingRandom: SeededRandom;
 
   constructor(seed: number) {
-    this.nowUs = 0;
-    this.queue = new EventQueue();
     this.random = new SeededRandom(seed);
-    this.trace = new TraceHash();
-    this.observer = null;
-    this.eventCount = 0;
-    this.current = null;
-    this.processCount = 0;
     this.schedulingRandom = this.random.fork();
   }
 

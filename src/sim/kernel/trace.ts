@@ -3,15 +3,9 @@
  * core is not deterministic.
  */
 export class TraceHash {
-  private firstHalf: number;
-  private secondHalf: number;
-  count: number;
-
-  constructor() {
-    this.firstHalf = 0x811c9dc5;
-    this.secondHalf = 0x9e3779b9;
-    this.count = 0;
-  }
+  private firstHalf: number = 0x811c9dc5;
+  private secondHalf: number = 0x9e3779b9;
+  count = 0;
 
   mix(value: number): void {
     const low = value | 0;

@@ -146,34 +146,34 @@ type Packet = { readonly bytes: Uint8Array | null; readonly reset: boolean };
 class Endpoint implements Connection, ProcessResource {
   readonly process: SimProcess;
   handler: ConnectionHandler | null;
-  pair: EndpointPair | null;
-  open: boolean;
-  closed: boolean;
+  pair: EndpointPair | null = null;
+  open = false;
+  closed = false;
   readonly remoteAddress: string;
   readonly remotePort: number;
   readonly localAddress: string;
   readonly localPort: number;
   private readonly network: SimNetwork;
   /** Chunks sent in the current turn. They are transmitted together at the end of the turn. */
-  private outbox: Uint8Array[];
-  private outboxBytes: number;
-  private isFlushScheduled: boolean;
-  private isEnding: boolean;
-  private isPaused: boolean;
-  private readonly unreadPackets: Packet[];
+  private outbox: Uint8Array[] = [];
+  private outboxBytes = 0;
+  private isFlushScheduled = false;
+  private isEnding = false;
+  private isPaused = false;
+  private readonly unreadPackets: Packet[] = [];
   /**
    * Arrival time of the most recently sent data, in µs. Later data never arrives earlier, which
    * preserves the order.
    */
-  private lastArrivalUs: number;
-  private readonly blockedPackets: Packet[];
-  private blockedSinceUs: number;
-  private inTransitBytes: number;
-  private wasFull: boolean;
+  private lastArrivalUs = 0;
+  private readonly blockedPackets: Packet[] = [];
+  private blockedSinceUs = -1;
+  private inTransitBytes = 0;
+  private wasFull = false;
   /** Chunks received since the last call to `recycle`; null if `recycle` was never called. */
-  private latestChunks: Uint8Array[] | null;
+  private latestChunks: Uint8Array[] | null = null;
   /** Chunks received between the last two calls to `recycle`. */
-  private earlierChunks: Uint8Array[];
+  private earlierChunks: Uint8Array[] = [];
 
   constructor(
     network: SimNetwork,
@@ -186,26 +186,10 @@ class Endpoint implements Connection, ProcessResource {
     this.network = network;
     this.process = process;
     this.handler = handler;
-    this.pair = null;
-    this.open = false;
-    this.closed = false;
     this.localAddress = process.machine.address;
     this.localPort = localPort;
     this.remoteAddress = remoteAddress;
     this.remotePort = remotePort;
-    this.outbox = [];
-    this.outboxBytes = 0;
-    this.isFlushScheduled = false;
-    this.isEnding = false;
-    this.isPaused = false;
-    this.unreadPackets = [];
-    this.lastArrivalUs = 0;
-    this.blockedPackets = [];
-    this.blockedSinceUs = -1;
-    this.inTransitBytes = 0;
-    this.wasFull = false;
-    this.latestChunks = null;
-    this.earlierChunks = [];
     process.resources.add(this);
   }
 

@@ -39,35 +39,26 @@ export class SimNetwork {
    * Maximum delay of retransmissions after a link is restored, in µs. On a real network, the delay
    * can be as long as the outage itself.
    */
-  retransmitUsMax: number;
+  retransmitUsMax = 1_000_000;
   private spikeOneOf: number;
-  private readonly machines: Machine[];
-  private readonly listeners: Map<string, Listener>;
-  private readonly connections: Set<EndpointPair>;
+  private readonly machines: Machine[] = [];
+  private readonly listeners = new Map<string, Listener>();
+  private readonly connections = new Set<EndpointPair>();
   /**
    * Number of faults that currently block the link from one machine to another. It is a count
    * because faults can overlap.
    */
-  private readonly blockCounts: number[][];
-  private nextPort: number;
-  private connectionCount: number;
-  private slab: Uint8Array;
-  private slabOffset: number;
+  private readonly blockCounts: number[][] = [];
+  private nextPort = 40000;
+  private connectionCount = 0;
+  private slab: Uint8Array = new Uint8Array(SLAB_BYTES);
+  private slabOffset = 0;
 
   constructor(simulation: Simulation, behaviour: NetworkBehaviour) {
     this.simulation = simulation;
     this.random = simulation.random.fork();
     this.behaviour = behaviour;
-    this.retransmitUsMax = 1_000_000;
     this.spikeOneOf = behaviour.spikeOneOf;
-    this.machines = [];
-    this.listeners = new Map();
-    this.connections = new Set();
-    this.blockCounts = [];
-    this.nextPort = 40000;
-    this.connectionCount = 0;
-    this.slab = new Uint8Array(SLAB_BYTES);
-    this.slabOffset = 0;
   }
 
   addMachine(machine: Machine): void {

@@ -23,13 +23,11 @@ const ALLOW = 3;
  */
 export class AclWorkload extends AdminWorkload {
   /** Topics whose access control entry must exist. */
-  private readonly expectedTopics: Set<string>;
-  private nextTopic: number;
+  private readonly expectedTopics = new Set<string>();
+  private nextTopic = 0;
 
   constructor(workload: Workload) {
     super(workload, "acl-admin");
-    this.expectedTopics = new Set();
-    this.nextTopic = 0;
   }
 
   protected get endMs(): number {

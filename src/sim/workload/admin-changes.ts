@@ -10,16 +10,14 @@ export abstract class AdminWorkload {
   protected readonly world: World;
   private readonly workload: Workload;
   private readonly name: string;
-  private process: SimProcess | null;
-  private isBusy: boolean;
+  private process: SimProcess | null = null;
+  private isBusy = false;
 
   /** Creates an administrator whose client id is `name`. */
   constructor(workload: Workload, name: string) {
     this.workload = workload;
     this.world = workload.world;
     this.name = name;
-    this.process = null;
-    this.isBusy = false;
   }
 
   get isStarted(): boolean {

@@ -25,21 +25,18 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   readonly port: number;
   private readonly ports: Ports;
   private readonly clientId: string;
-  private session: Session<PendingRequest> | null;
-  private timer: Timer | null;
+  private session: Session<PendingRequest> | null = null;
+  private timer: Timer | null = null;
   /**
    * Time at which the timer is due, in ms. It is never later than the earliest request deadline.
    */
-  private timerDueMs: number;
+  private timerDueMs = 0;
 
   constructor(ports: Ports, clientId: string, host: string, port: number) {
     this.ports = ports;
     this.clientId = clientId;
     this.host = host;
     this.port = port;
-    this.session = null;
-    this.timer = null;
-    this.timerDueMs = 0;
   }
 
   send<A extends Api>(
@@ -155,17 +152,14 @@ export class ClusterClient {
   readonly ports: Ports;
   readonly links: readonly BrokerLink[];
   private readonly topics: readonly string[];
-  private readonly partitions: Map<string, PartitionInfo>;
-  private isRefreshing: boolean;
-  private lastRefreshMs: number;
+  private readonly partitions = new Map<string, PartitionInfo>();
+  private isRefreshing = false;
+  private lastRefreshMs = -1000;
 
   constructor(ports: Ports, clientId: string, addresses: readonly string[], port: number, topics: readonly string[]) {
     this.ports = ports;
     this.links = addresses.map((address) => new BrokerLink(ports, clientId, address, port));
     this.topics = topics;
-    this.partitions = new Map();
-    this.isRefreshing = false;
-    this.lastRefreshMs = -1000;
   }
 
   partitionInfo(topic: string, partition: number): PartitionInfo | null {

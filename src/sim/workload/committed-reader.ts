@@ -14,27 +14,22 @@ import { LEDGER } from "./transactional-producer.js";
  */
 export class CommittedReader {
   readonly partition: number;
-  readonly values: string[];
-  position: number;
+  readonly values: string[] = [];
+  position = 0;
   /** Last stable offset in the latest response. */
-  lastStableOffset: number;
+  lastStableOffset = -1;
   /** High watermark in the latest response. */
-  highWatermark: number;
+  highWatermark = -1;
   private readonly client: ClusterClient;
   private readonly ledger: Ledger;
   private readonly cursor: RecordCursor;
-  private isStopped: boolean;
+  private isStopped = false;
 
   constructor(client: ClusterClient, ledger: Ledger, partition: number) {
     this.client = client;
     this.ledger = ledger;
     this.cursor = new RecordCursor(client.ports.compression);
     this.partition = partition;
-    this.values = [];
-    this.position = 0;
-    this.lastStableOffset = -1;
-    this.highWatermark = -1;
-    this.isStopped = false;
   }
 
   stop(): void {

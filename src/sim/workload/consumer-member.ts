@@ -30,9 +30,9 @@ interface OwnedPartition {
  * commits its offsets.
  */
 export class ConsumerProtocolMember {
-  phase: "join" | "run";
+  phase: "join" | "run" = "join";
   /** Member epoch. */
-  generation: number;
+  generation = 0;
   private readonly workload: Workload;
   private readonly client: ClusterClient;
   private readonly plan: GroupPlan;
@@ -40,24 +40,24 @@ export class ConsumerProtocolMember {
   private readonly instanceId: string | null;
   private memberId: string;
   /** Link to the group's coordinator; null until the member has found the coordinator. */
-  private link: BrokerLink | null;
+  private link: BrokerLink | null = null;
   /** Broker id of the group's coordinator. */
-  private coordinatorId: number;
-  private isFindingCoordinator: boolean;
-  private isHeartbeatPending: boolean;
-  private isCommitPending: boolean;
-  private isFetchPending: boolean;
-  private isLeaving: boolean;
+  private coordinatorId = -1;
+  private isFindingCoordinator = false;
+  private isHeartbeatPending = false;
+  private isCommitPending = false;
+  private isFetchPending = false;
+  private isLeaving = false;
   /**
    * Whether the next heartbeat must contain all fields, for example because a response was lost.
    */
-  private needsFullHeartbeat: boolean;
+  private needsFullHeartbeat = true;
   /** Whether the member's partitions have changed since its last heartbeat. */
-  private hasAssignmentChanged: boolean;
+  private hasAssignmentChanged = false;
   /** Partitions that the member owns, by "topic id:partition". */
-  private readonly owned: Map<string, OwnedPartition>;
-  private heartbeatCount: number;
-  private commitCount: number;
+  private readonly owned = new Map<string, OwnedPartition>();
+  private heartbeatCount = 0;
+  private commitCount = 0;
 
   constructor(workload: Workload, client: ClusterClient, plan: GroupPlan, name: string, instanceId: string | null) {
     this.workload = workload;
@@ -65,21 +65,7 @@ export class ConsumerProtocolMember {
     this.plan = plan;
     this.name = name;
     this.instanceId = instanceId;
-    this.phase = "join";
-    this.generation = 0;
     this.memberId = randomUuid(client.ports.random);
-    this.link = null;
-    this.coordinatorId = -1;
-    this.isFindingCoordinator = false;
-    this.isHeartbeatPending = false;
-    this.isCommitPending = false;
-    this.isFetchPending = false;
-    this.isLeaving = false;
-    this.needsFullHeartbeat = true;
-    this.hasAssignmentChanged = false;
-    this.owned = new Map();
-    this.heartbeatCount = 0;
-    this.commitCount = 0;
   }
 
   private get checker() {

@@ -23,15 +23,15 @@ export class PartitionReader {
   readonly partition: number;
   private readonly kind: ReaderKind;
   private readonly history: PartitionHistory;
-  position: number;
+  position = 0;
   /** Log start offset in the leader's last response. */
-  logStart: number;
+  logStart = 0;
   /** High watermark in the leader's last response; −1 before the first response. */
-  highWatermark: number;
-  private isBusy: boolean;
-  private isStopped: boolean;
+  highWatermark = -1;
+  private isBusy = false;
+  private isStopped = false;
   /** Number of responses from the partition's leader. */
-  responseCount: number;
+  responseCount = 0;
 
   constructor(workload: Workload, client: ClusterClient, topic: string, partition: number, kind: ReaderKind) {
     this.workload = workload;
@@ -40,12 +40,6 @@ export class PartitionReader {
     this.partition = partition;
     this.kind = kind;
     this.history = workload.history.of(topic, partition);
-    this.position = 0;
-    this.logStart = 0;
-    this.highWatermark = -1;
-    this.isBusy = false;
-    this.isStopped = false;
-    this.responseCount = 0;
   }
 
   stop(): void {

@@ -43,29 +43,29 @@ export class GroupMember {
   private readonly partitionCounts: ReadonlyMap<string, number>;
   private readonly protocolName: string;
   /** Link to the group's coordinator; null until the member has found the coordinator. */
-  private link: BrokerLink | null;
+  private link: BrokerLink | null = null;
   /** Broker id of the group's coordinator. */
-  private coordinatorId: number;
-  phase: Phase;
-  private memberId: string;
-  generation: number;
+  private coordinatorId = -1;
+  phase: Phase = "join";
+  private memberId = "";
+  generation = -1;
   /** Whether a request for the current phase is pending. */
-  private isBusy: boolean;
-  private isHeartbeatPending: boolean;
-  private isCommitPending: boolean;
-  private isLeaving: boolean;
-  private assignments: { memberId: string; assignment: Uint8Array }[];
+  private isBusy = false;
+  private isHeartbeatPending = false;
+  private isCommitPending = false;
+  private isLeaving = false;
+  private assignments: { memberId: string; assignment: Uint8Array }[] = [];
   /** Partitions that the member owns, by name. */
-  private readonly owned: Map<string, TopicPartition>;
+  private readonly owned = new Map<string, TopicPartition>();
   /** Readers of the owned partitions whose committed offset is known, by partition name. */
-  private readonly readers: Map<string, PartitionReader>;
-  private readonly committed: Map<string, number>;
+  private readonly readers = new Map<string, PartitionReader>();
+  private readonly committed = new Map<string, number>();
   /**
    * Whether the member must rejoin, because it revoked partitions that will move to other members.
    */
-  private mustRejoin: boolean;
-  private heartbeatCount: number;
-  private commitCount: number;
+  private mustRejoin = false;
+  private heartbeatCount = 0;
+  private commitCount = 0;
 
   constructor(
     workload: Workload,
@@ -82,22 +82,6 @@ export class GroupMember {
     this.instanceId = instanceId;
     this.partitionCounts = counts;
     this.protocolName = plan.cooperative ? "cooperative-sticky" : "roundrobin";
-    this.link = null;
-    this.coordinatorId = -1;
-    this.phase = "join";
-    this.memberId = "";
-    this.generation = -1;
-    this.isBusy = false;
-    this.isHeartbeatPending = false;
-    this.isCommitPending = false;
-    this.isLeaving = false;
-    this.assignments = [];
-    this.owned = new Map();
-    this.readers = new Map();
-    this.committed = new Map();
-    this.mustRejoin = false;
-    this.heartbeatCount = 0;
-    this.commitCount = 0;
   }
 
   private get checker() {

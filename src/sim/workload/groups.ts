@@ -47,12 +47,11 @@ export class GroupWorkload {
   private readonly world: World;
   private readonly workload: Workload;
   private readonly groups: GroupSlots[];
-  private healedAtUs: number;
+  private healedAtUs = -1;
 
   constructor(workload: Workload) {
     this.workload = workload;
     this.world = workload.world;
-    this.healedAtUs = -1;
     const { groups, topics } = this.world.scenario;
     this.groups = groups.map((plan) => {
       const consumed = topics.filter(({ name }) => plan.topics.includes(name));

@@ -12,19 +12,19 @@ export class PartitionHistory {
   readonly partition: number;
   readonly name: string;
   /** Checker for the partition; null until the topic exists. */
-  truth: PartitionChecker | null;
+  truth: PartitionChecker | null = null;
   /** Values that consumers have read, by offset. */
-  readonly valueByOffset: Map<number, string>;
+  readonly valueByOffset = new Map<number, string>();
   /** Offset at which consumers have read each value. */
-  readonly offsetByValue: Map<string, number>;
+  readonly offsetByValue = new Map<string, number>();
   /** Offset of each acknowledged value; −1 if the broker did not return it. */
-  readonly acknowledged: Map<string, number>;
+  readonly acknowledged = new Map<string, number>();
   /** Time at which each value was sent, in ms since 1970, excluding skipped time. */
-  readonly sent: Map<string, number>;
+  readonly sent = new Map<string, number>();
   /** Offset below which records may have been deleted. */
-  deletedBelow: number;
+  deletedBelow = 0;
   /** Offset below which a client has requested the deletion of records. */
-  requestedBelow: number;
+  requestedBelow = 0;
 
   copy(): PartitionHistory {
     const copy = new PartitionHistory(this.topic, this.partition);
@@ -40,13 +40,6 @@ export class PartitionHistory {
     this.topic = topic;
     this.partition = partition;
     this.name = `${topic}-${partition}`;
-    this.truth = null;
-    this.valueByOffset = new Map();
-    this.offsetByValue = new Map();
-    this.acknowledged = new Map();
-    this.sent = new Map();
-    this.deletedBelow = 0;
-    this.requestedBelow = 0;
   }
 }
 
@@ -56,11 +49,10 @@ export class PartitionHistory {
  */
 export class History {
   private readonly world: World;
-  private readonly partitions: Map<string, PartitionHistory>;
+  private readonly partitions = new Map<string, PartitionHistory>();
 
   constructor(world: World) {
     this.world = world;
-    this.partitions = new Map();
   }
 
   /** Returns a copy for the clients of a restored cluster. */

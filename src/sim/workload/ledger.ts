@@ -20,11 +20,7 @@ export interface LedgerEntry {
  * (invariants 16, 17, 19 and 21).
  */
 export class Ledger {
-  private readonly entries: Map<string, LedgerEntry>;
-
-  constructor() {
-    this.entries = new Map();
-  }
+  private readonly entries = new Map<string, LedgerEntry>();
 
   get committedCount(): number {
     let count = 0;

@@ -22,12 +22,11 @@ export class ProduceRequests {
   private readonly world: World;
   private readonly client: ClusterClient;
   /** Requests that will be sent at the end of this turn, in order. */
-  private waiting: { readonly link: BrokerLink; readonly batches: OutgoingBatch[] }[];
+  private waiting: { readonly link: BrokerLink; readonly batches: OutgoingBatch[] }[] = [];
 
   constructor(world: World, client: ClusterClient) {
     this.world = world;
     this.client = client;
-    this.waiting = [];
   }
 
   add(link: BrokerLink, batch: OutgoingBatch): void {

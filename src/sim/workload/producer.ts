@@ -37,20 +37,20 @@ export class ProducerLane {
   private readonly partition: number;
   readonly name: string;
   private readonly history: PartitionHistory;
-  private producerId: number;
-  private producerEpoch: number;
-  private nextSequence: number;
-  private nextValue: number;
-  private nextBatchNumber: number;
-  private readonly queue: Batch[];
-  private inFlightCount: number;
+  private producerId = -1;
+  private producerEpoch = -1;
+  private nextSequence = 0;
+  private nextValue = 0;
+  private nextBatchNumber = 0;
+  private readonly queue: Batch[] = [];
+  private inFlightCount = 0;
   /**
    * Whether a batch has failed. If so, nothing is sent until all pending requests have completed.
    */
-  private isDraining: boolean;
-  private backoffUntilMs: number;
-  private consecutiveFailures: number;
-  private isRequestingId: boolean;
+  private isDraining = false;
+  private backoffUntilMs = 0;
+  private consecutiveFailures = 0;
+  private isRequestingId = false;
 
   constructor(
     workload: Workload,
@@ -67,17 +67,6 @@ export class ProducerLane {
     this.partition = partition;
     this.name = name;
     this.history = workload.history.of(topic, partition);
-    this.producerId = -1;
-    this.producerEpoch = -1;
-    this.nextSequence = 0;
-    this.nextValue = 0;
-    this.nextBatchNumber = 0;
-    this.queue = [];
-    this.inFlightCount = 0;
-    this.isDraining = false;
-    this.backoffUntilMs = 0;
-    this.consecutiveFailures = 0;
-    this.isRequestingId = false;
   }
 
   get tainted(): boolean {

@@ -16,13 +16,11 @@ const THROTTLED = ["producer-0", "consumer-0"];
  */
 export class QuotaWorkload extends AdminWorkload {
   /** Users whose quota must exist. */
-  private readonly expectedUsers: string[];
-  private nextUser: number;
+  private readonly expectedUsers: string[] = [];
+  private nextUser = 0;
 
   constructor(workload: Workload) {
     super(workload, "quota-admin");
-    this.expectedUsers = [];
-    this.nextUser = 0;
   }
 
   protected get endMs(): number {

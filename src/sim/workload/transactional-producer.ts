@@ -33,29 +33,29 @@ type Step = () => void;
 export class TransactionalProducer {
   readonly plan: ProducerPlan;
   /** Whether the producer was fenced or has finished its work. */
-  isOver: boolean;
+  isOver = false;
   private readonly world: World;
   private readonly client: ClusterClient;
   private readonly ledger: Ledger;
   /** Number of earlier producers with the same transactional id. */
   readonly incarnation: number;
   private readonly random: SeededRandom;
-  private coordinatorId: number;
-  private groupCoordinatorId: number;
-  private producerId: number;
-  private producerEpoch: number;
-  private sequences: Map<number, number>;
-  private transactionCount: number;
-  private entry: LedgerEntry | null;
-  private startedAtUs: number;
+  private coordinatorId = -1;
+  private groupCoordinatorId = -1;
+  private producerId = -1;
+  private producerEpoch = -1;
+  private sequences = new Map<number, number>();
+  private transactionCount = 0;
+  private entry: LedgerEntry | null = null;
+  private startedAtUs = 0;
   /** Total skipped time when the transaction began, in ms. */
-  private skippedMsAtStart: number;
+  private skippedMsAtStart = 0;
   /**
    * Whether a response was lost, in which case its request may still take effect. For producers
    * without KIP-890, only a new epoch prevents that.
    */
-  private isUncertain: boolean;
-  private isStopping: boolean;
+  private isUncertain = false;
+  private isStopping = false;
 
   constructor(world: World, client: ClusterClient, ledger: Ledger, plan: ProducerPlan, incarnation: number) {
     this.world = world;
@@ -63,19 +63,7 @@ export class TransactionalProducer {
     this.ledger = ledger;
     this.plan = plan;
     this.incarnation = incarnation;
-    this.isOver = false;
     this.random = new SeededRandom(client.ports.random.below(1 << 30));
-    this.coordinatorId = -1;
-    this.groupCoordinatorId = -1;
-    this.producerId = -1;
-    this.producerEpoch = -1;
-    this.sequences = new Map();
-    this.transactionCount = 0;
-    this.entry = null;
-    this.startedAtUs = 0;
-    this.skippedMsAtStart = 0;
-    this.isUncertain = false;
-    this.isStopping = false;
   }
 
   start(): void {

@@ -22,7 +22,7 @@ const READ_BEFORE_MS = 5_000;
  * successors that fence the producers.
  */
 export class TransactionWorkload {
-  readonly ledger: Ledger;
+  readonly ledger = new Ledger();
   private readonly world: World;
   private readonly workload: Workload;
   /**
@@ -30,20 +30,15 @@ export class TransactionWorkload {
    * one may continue.
    */
   private readonly producers: TransactionalProducer[][];
-  private readers: CommittedReader[];
-  private verifiers: CommittedReader[];
-  private readonly committedOffsets: Map<string, number>;
-  private process: SimProcess | null;
+  private readers: CommittedReader[] = [];
+  private verifiers: CommittedReader[] = [];
+  private readonly committedOffsets = new Map<string, number>();
+  private process: SimProcess | null = null;
 
   constructor(workload: Workload) {
     this.workload = workload;
     this.world = workload.world;
-    this.ledger = new Ledger();
     this.producers = this.world.scenario.transactions?.producers.map(() => []) ?? [];
-    this.readers = [];
-    this.verifiers = [];
-    this.committedOffsets = new Map();
-    this.process = null;
   }
 
   start(): void {

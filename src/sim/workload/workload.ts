@@ -50,21 +50,21 @@ export class Workload {
   private readonly admin: ClusterClient;
   private readonly adminProcess: SimProcess;
   private readonly clientProcess: SimProcess;
-  private readonly lanes: ProducerLane[];
-  private readonly readers: PartitionReader[];
-  private verifiers: PartitionReader[];
+  private readonly lanes: ProducerLane[] = [];
+  private readonly readers: PartitionReader[] = [];
+  private verifiers: PartitionReader[] = [];
   private readonly producerIds: Set<number>;
   /** Prefix of the producers' names, which must be unique in a run. */
   private readonly producerNamePrefix: string;
-  private topicsReady: boolean;
-  private extraTopicCount: number;
-  private readonly clients: ClusterClient[];
+  private topicsReady = false;
+  private extraTopicCount = 0;
+  private readonly clients: ClusterClient[] = [];
   /**
    * Number of batches that had been acknowledged shortly after healing; −1 until then. More batches
    * must be acknowledged afterwards.
    */
-  private acknowledgedAfterHealing: number;
-  private isProducing: boolean;
+  private acknowledgedAfterHealing = -1;
+  private isProducing = true;
 
   constructor(world: World, earlier?: EarlierClients) {
     this.world = world;
@@ -76,15 +76,7 @@ export class Workload {
     this.inFlight = world.scenario.inFlight;
     this.acknowledged = earlier?.workload.acknowledged ?? 0;
     this.producerNamePrefix = earlier === undefined ? "" : "restored/";
-    this.lanes = [];
-    this.readers = [];
-    this.verifiers = [];
     this.producerIds = earlier?.workload.producerIds ?? new Set();
-    this.topicsReady = false;
-    this.extraTopicCount = 0;
-    this.clients = [];
-    this.acknowledgedAfterHealing = -1;
-    this.isProducing = true;
     this.adminProcess = world.simulation.startProcess(world.clientMachines[0], "admin");
     this.clientProcess = world.simulation.startProcess(world.clientMachines[1], "client");
     this.admin = this.newClient(this.adminProcess, "admin");

@@ -21,31 +21,24 @@ export class TestCoordinatorLogs implements CoordinatorPort {
    * Whether appended records are committed at the end of each turn of the event loop. If false, the
    * test must call `commit`.
    */
-  autoCommits: boolean;
+  autoCommits = true;
   /** Error that `appendError` returns for all partitions that this broker leads; 0 for none. */
-  appendErrorCode: number;
+  appendErrorCode = 0;
   /** Error that the next `append` returns, even if `appendError` returned none; 0 for none. */
-  nextAppendError: number;
+  nextAppendError = 0;
   /** Value of the topic's `max.message.bytes`. */
-  maxMessageBytes: number;
+  maxMessageBytes = 1048588;
   /** Sizes of the appended batches in bytes. */
-  readonly batches: number[];
+  readonly batches: number[] = [];
   private readonly manager: LogManager;
   private readonly topic: string;
-  private readonly ledPartitions: Map<number, number>;
-  private observer: CoordinatorObserver | null;
+  private readonly ledPartitions = new Map<number, number>();
+  private observer: CoordinatorObserver | null = null;
 
   constructor(topic: string, ports = new TestPorts()) {
     this.ports = ports;
     this.topic = topic;
     this.manager = openManager(ports);
-    this.ledPartitions = new Map();
-    this.observer = null;
-    this.autoCommits = true;
-    this.appendErrorCode = 0;
-    this.nextAppendError = 0;
-    this.maxMessageBytes = 1048588;
-    this.batches = [];
   }
 
   observe(topic: string, observer: CoordinatorObserver): void {

@@ -4,16 +4,13 @@
  */
 export class LoadOrder<T> {
   private readonly loads: Map<T, number>;
-  private readonly byLoad: Set<T>[];
-  private low: number;
-  private high: number;
+  private readonly byLoad: Set<T>[] = [];
+  private low = 0;
+  private high = 0;
 
   /** `loads` is shared with other `LoadOrder` instances, so change it only through `changeLoad`. */
   constructor(members: readonly T[], loads: Map<T, number>) {
     this.loads = loads;
-    this.byLoad = [];
-    this.low = 0;
-    this.high = 0;
     for (const member of members) this.add(member);
   }
 

@@ -44,50 +44,38 @@ export class ClassicGroup implements Group {
   readonly type = "classic";
   readonly groupId: string;
   state: ClassicState;
-  previousState: ClassicState;
+  previousState: ClassicState = "Dead";
   /** Time at which the group entered its state, in ms since 1970; −1 if unknown. */
   stateTimestampMs: number;
   /**
    * Protocol type of the members, such as "consumer"; null until a member joins. A group that has
    * only offsets and never had members is a simple group.
    */
-  protocolType: string | null;
+  protocolType: string | null = null;
   /** Assignment strategy that was chosen for the current generation; null if there is none. */
-  protocolName: string | null;
-  generationId: number;
-  leaderId: string | null;
+  protocolName: string | null = null;
+  generationId = 0;
+  leaderId: string | null = null;
   /** Members by id, in the order in which they joined. */
-  readonly members: Map<string, ClassicMember>;
+  readonly members = new Map<string, ClassicMember>();
   /** Ids of static members by instance id. */
-  readonly staticMembers: Map<string, string>;
+  readonly staticMembers = new Map<string, string>();
   /** Member ids that were given to new members but have not been used to join yet (KIP-394). */
-  readonly pendingJoins: Set<string>;
+  readonly pendingJoins = new Set<string>();
   /** Ids of the members that have not sent SyncGroup for this generation yet. */
-  readonly pendingSyncs: Set<string>;
-  awaitingJoinCount: number;
+  readonly pendingSyncs = new Set<string>();
+  awaitingJoinCount = 0;
   /**
    * Whether a member has joined during the initial rebalance delay. If so, the delay is extended.
    */
-  newMemberAdded: boolean;
+  newMemberAdded = false;
   /** Topics that the members subscribe to; null if unknown. */
-  subscribedTopics: ReadonlySet<string> | null;
+  subscribedTopics: ReadonlySet<string> | null = null;
 
   constructor(groupId: string, state: ClassicState, stateTimestampMs: number) {
     this.groupId = groupId;
     this.state = state;
-    this.previousState = "Dead";
     this.stateTimestampMs = stateTimestampMs;
-    this.protocolType = null;
-    this.protocolName = null;
-    this.generationId = 0;
-    this.leaderId = null;
-    this.members = new Map();
-    this.staticMembers = new Map();
-    this.pendingJoins = new Set();
-    this.pendingSyncs = new Set();
-    this.awaitingJoinCount = 0;
-    this.newMemberAdded = false;
-    this.subscribedTopics = null;
   }
 
   get isEmpty(): boolean {

@@ -29,14 +29,14 @@ export class ClassicMember {
    * Pending JoinGroup request. Set it with `ClassicGroup.setAwaitingJoin`, which counts such
    * requests.
    */
-  awaitingJoin: Reply<JoinResponse> | null;
+  awaitingJoin: Reply<JoinResponse> | null = null;
   /** Pending SyncGroup request, which waits for the leader's assignment. */
-  awaitingSync: Reply<SyncResponse> | null;
+  awaitingSync: Reply<SyncResponse> | null = null;
   /**
    * Whether the member is still waiting for its first JoinGroup response. Until then, it cannot
    * send heartbeats.
    */
-  isNew: boolean;
+  isNew = false;
 
   constructor(
     memberId: string,
@@ -58,9 +58,6 @@ export class ClassicMember {
     this.sessionTimeoutMs = sessionTimeoutMs;
     this.protocols = protocols;
     this.assignment = assignment;
-    this.awaitingJoin = null;
-    this.awaitingSync = null;
-    this.isNew = false;
   }
 
   get isStatic(): boolean {

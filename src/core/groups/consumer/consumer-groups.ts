@@ -44,7 +44,7 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
   readonly classic: ClassicMembers;
   private readonly settings: GroupSettings;
   private readonly rebalance: ClassicRebalance;
-  private isLoaded: boolean;
+  private isLoaded = false;
 
   constructor(
     context: ShardContext,
@@ -66,7 +66,6 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
     this.classic = new ClassicMembers(context, settings, this.heartbeats, this.timeouts, (plan, joined) =>
       this.finish(plan, joined),
     );
-    this.isLoaded = false;
   }
 
   /**

@@ -62,54 +62,41 @@ export class ConsumerGroup implements Group {
   /**
    * Group epoch, which increases when the members, their topics or the topics' partitions change.
    */
-  epoch: number;
+  epoch: number = FIRST_EPOCH;
   /** Hash of the partitions of all subscribed topics at `epoch`. */
-  metadataHash: string;
+  metadataHash: string = NO_METADATA;
   /** Group epoch for which the target assignment was computed. */
-  assignmentEpoch: number;
+  assignmentEpoch: number = FIRST_EPOCH;
   /**
    * Time at which the target assignment was computed, in ms since 1970; 0 if unknown. For an empty
    * group, this is the time at which the last member left.
    */
-  assignmentTimestampMs: number;
+  assignmentTimestampMs = 0;
   /** Members by id, in the order in which they joined. */
-  readonly members: Map<string, ConsumerMember>;
+  readonly members = new Map<string, ConsumerMember>();
   /** Ids of static members by instance id. */
-  readonly staticMembers: Map<string, string>;
+  readonly staticMembers = new Map<string, string>();
   /** Target assignments by member id. Members without partitions are omitted. */
-  readonly targets: Map<string, Partitions>;
-  readonly regexes: Map<string, ResolvedRegex>;
+  readonly targets = new Map<string, Partitions>();
+  readonly regexes = new Map<string, ResolvedRegex>();
   /**
    * Whether topics may have changed since `metadataHash` was last checked. This flag is not stored
    * in the log, so it is true after a failover.
    */
-  isMetadataStale: boolean;
+  isMetadataStale = true;
   /**
    * Progress of matching regular expressions. It is not stored in the log, so a new coordinator
    * starts over.
    */
-  regexProgress: RegexProgress;
+  regexProgress: RegexProgress = { isRunning: false, startedMs: Number.NEGATIVE_INFINITY, hasNewTopics: false };
   /** State that was last published to the event feed. */
-  publishedState: ConsumerState | null;
+  publishedState: ConsumerState | null = null;
   /** Member id of each partition's owner, by topic id and partition. */
-  private readonly owners: Map<Uuid, Map<number, string>>;
-  private topics: ReadonlySet<string> | null;
+  private readonly owners = new Map<Uuid, Map<number, string>>();
+  private topics: ReadonlySet<string> | null = null;
 
   constructor(groupId: string) {
     this.groupId = groupId;
-    this.epoch = FIRST_EPOCH;
-    this.metadataHash = NO_METADATA;
-    this.assignmentEpoch = FIRST_EPOCH;
-    this.assignmentTimestampMs = 0;
-    this.members = new Map();
-    this.staticMembers = new Map();
-    this.targets = new Map();
-    this.regexes = new Map();
-    this.isMetadataStale = true;
-    this.regexProgress = { isRunning: false, startedMs: Number.NEGATIVE_INFINITY, hasNewTopics: false };
-    this.publishedState = null;
-    this.owners = new Map();
-    this.topics = null;
   }
 
   get state(): ConsumerState {

@@ -22,25 +22,21 @@ import { computeTargets, preferredAssignor } from "./target-assignment.js";
  */
 export class GroupPlan {
   readonly group: ConsumerGroup;
-  readonly records: CoordinatorRecord[];
+  readonly records: CoordinatorRecord[] = [];
   epoch: number;
   assignmentEpoch: number;
   /** Reason for increasing the group epoch; null if the epoch stays the same. */
-  reason: string | null;
+  reason: string | null = null;
   private regexes: ReadonlyMap<string, ResolvedRegex>;
   /** Members after the change; null if they are unchanged. */
-  private changed: Map<string, ConsumerMember> | null;
-  private readonly targets: Map<string, Partitions>;
+  private changed: Map<string, ConsumerMember> | null = null;
+  private readonly targets = new Map<string, Partitions>();
 
   constructor(group: ConsumerGroup) {
     this.group = group;
-    this.records = [];
     this.epoch = group.epoch;
     this.assignmentEpoch = group.assignmentEpoch;
-    this.reason = null;
     this.regexes = group.regexes;
-    this.changed = null;
-    this.targets = new Map();
   }
 
   get members(): ReadonlyMap<string, ConsumerMember> {

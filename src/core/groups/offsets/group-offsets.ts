@@ -6,19 +6,13 @@ import { type CommittedOffset, OffsetTable } from "./table.js";
  * OffsetMetadataManager). They change only when records are replayed.
  */
 export class GroupOffsets {
-  readonly committed: OffsetTable<CommittedOffset>;
+  readonly committed = new OffsetTable<CommittedOffset>();
   /** Offsets in open transactions, by producer id. */
-  private readonly pending: Map<number, OffsetTable<CommittedOffset>>;
+  private readonly pending = new Map<number, OffsetTable<CommittedOffset>>();
   /**
    * Ids of the producers whose open transactions contain an offset, by group, topic and partition.
    */
-  private readonly openProducers: OffsetTable<Set<number>>;
-
-  constructor() {
-    this.committed = new OffsetTable();
-    this.pending = new Map();
-    this.openProducers = new OffsetTable();
-  }
+  private readonly openProducers = new OffsetTable<Set<number>>();
 
   /** Returns whether an open transaction may change the offset. */
   isUnstable(group: string, topic: string, partition: number): boolean {

@@ -23,13 +23,8 @@ type ByTopic<T> = Map<string, ByPartition<T>>;
 
 /** Stores values by group, topic and partition. Removes maps that become empty. */
 export class OffsetTable<T> {
-  private readonly byGroup: Map<string, ByTopic<T>>;
-  private count: number;
-
-  constructor() {
-    this.byGroup = new Map();
-    this.count = 0;
-  }
+  private readonly byGroup = new Map<string, ByTopic<T>>();
+  private count = 0;
 
   get size(): number {
     return this.count;

@@ -24,13 +24,13 @@ export interface PendingResponse<T> {
  * a client.
  */
 export class GroupLab {
-  readonly logs: TestCoordinatorLogs;
+  readonly logs = new TestCoordinatorLogs(GROUP_COORDINATOR.topic);
   /** Events that the coordinator has published. */
-  readonly published: BrokerEvent[];
+  readonly published: BrokerEvent[] = [];
   coordinator: GroupCoordinator;
-  private readonly events: EventFeed;
+  private readonly events = new EventFeed();
   private readonly properties: Record<string, string>;
-  private epoch: number;
+  private epoch = 0;
 
   constructor(properties: Record<string, string> = {}) {
     this.properties = {
@@ -38,10 +38,6 @@ export class GroupLab {
       "group.initial.rebalance.delay.ms": "3000",
       ...properties,
     };
-    this.logs = new TestCoordinatorLogs(GROUP_COORDINATOR.topic);
-    this.epoch = 0;
-    this.published = [];
-    this.events = new EventFeed();
     this.events.subscribe({ onEvent: (event) => this.published.push(event) });
     this.coordinator = this.start();
     this.lead();
@@ -168,8 +164,8 @@ const DEFAULT_MEMBER: MemberOptions = {
 
 /** A member of a group, as its client sees it. */
 export class LabMember {
-  memberId: string;
-  generation: number;
+  memberId = "";
+  generation = -1;
   options: MemberOptions;
   readonly clientId: string;
   private readonly lab: GroupLab;
@@ -178,8 +174,6 @@ export class LabMember {
     this.lab = lab;
     this.clientId = clientId;
     this.options = options;
-    this.memberId = "";
-    this.generation = -1;
   }
 
   /**

@@ -26,13 +26,11 @@ const MAX_DELETED_ACLS = 10_000;
 
 /** The ACLs as the active controller sees them, including uncommitted changes. */
 export class AclState {
-  readonly byId: Map<Uuid, AccessControlEntryRecord>;
+  readonly byId = new Map<Uuid, AccessControlEntryRecord>();
   /** Keys of all ACLs (see `aclKey`). */
-  private readonly keys: Set<string>;
+  private readonly keys = new Set<string>();
 
   constructor(acls: Iterable<AccessControlEntryRecord>) {
-    this.byId = new Map();
-    this.keys = new Set();
     for (const acl of acls) this.add(acl);
   }
 

@@ -19,12 +19,11 @@ export function comparableTimeMs(clock: Clock): number {
 export class BrokerClocks {
   private readonly clock: Clock;
   /** Each broker's time minus this node's monotonic time; null if the broker reports none. */
-  private readonly offsets: Map<number, number | null>;
+  private readonly offsets = new Map<number, number | null>();
   private readonly activatedMs: number;
 
   constructor(clock: Clock) {
     this.clock = clock;
-    this.offsets = new Map();
     this.activatedMs = clock.monotonicMs();
   }
 

@@ -13,18 +13,15 @@ export class BrokerSessions {
   readonly clocks: BrokerClocks;
   private readonly ports: Ports;
   private readonly timeoutMs: number;
-  private readonly sessions: Map<number, Session>;
-  private readonly brokers: Map<number, BrokerContact>;
+  private readonly sessions = new Map<number, Session>();
+  private readonly brokers = new Map<number, BrokerContact>();
   /** Monotonic times of the registrations that this controller has accepted. */
-  private readonly registeredMs: Map<number, number>;
+  private readonly registeredMs = new Map<number, number>();
 
   constructor(ports: Ports, timeoutMs: number) {
     this.clocks = new BrokerClocks(ports.clock);
     this.ports = ports;
     this.timeoutMs = timeoutMs;
-    this.sessions = new Map();
-    this.brokers = new Map();
-    this.registeredMs = new Map();
   }
 
   /**

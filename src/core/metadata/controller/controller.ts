@@ -44,41 +44,30 @@ export class Controller implements TimerTask {
   private readonly ports: Ports;
   private readonly options: ControllerOptions;
   private readonly log: ControllerLog;
-  private scope: HandlerScope | null;
-  private epoch: number;
+  private scope: HandlerScope | null = null;
+  private epoch = -1;
   /** Last offset appended since the activation, or the image's offset if there is none. */
-  private lastOffset: number;
-  private committedOffset: number;
+  private lastOffset = -1;
+  private committedOffset = -1;
   /** Responses that are waiting for a commit, in offset order. */
-  private waiting: WaitingReply[];
+  private waiting: WaitingReply[] = [];
   /**
    * The task whose records are being written, which can take several turns of the event loop. No
    * other task starts until this one finishes, because the state may reflect only some of its
    * records.
    */
-  private work: Work | null;
+  private work: Work | null = null;
   /** Tasks that are waiting for `work` to finish. */
-  private queuedWork: Work[];
-  private isWorking: boolean;
-  private nextRebalanceMs: number;
-  private nextUncleanElectionMs: number;
-  private nextNoOpMs: number;
+  private queuedWork: Work[] = [];
+  private isWorking = false;
+  private nextRebalanceMs = 0;
+  private nextUncleanElectionMs = 0;
+  private nextNoOpMs = 0;
 
   constructor(ports: Ports, options: ControllerOptions, log: ControllerLog) {
     this.ports = ports;
     this.options = options;
     this.log = log;
-    this.scope = null;
-    this.epoch = -1;
-    this.lastOffset = -1;
-    this.committedOffset = -1;
-    this.waiting = [];
-    this.work = null;
-    this.queuedWork = [];
-    this.isWorking = false;
-    this.nextRebalanceMs = 0;
-    this.nextUncleanElectionMs = 0;
-    this.nextNoOpMs = 0;
   }
 
   get active(): boolean {

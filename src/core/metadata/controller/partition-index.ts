@@ -7,11 +7,7 @@ export interface PartitionKey {
 
 /** Sets of partitions by broker or directory. A key without partitions uses no memory. */
 export class PartitionIndex<K> {
-  private readonly sets: Map<K, PartitionSet>;
-
-  constructor() {
-    this.sets = new Map();
-  }
+  private readonly sets = new Map<K, PartitionSet>();
 
   add(key: K, topicId: Uuid, partition: number): void {
     let set = this.sets.get(key);
@@ -48,11 +44,7 @@ export class PartitionIndex<K> {
 }
 
 export class PartitionSet {
-  private readonly byTopic: Map<Uuid, Set<number>>;
-
-  constructor() {
-    this.byTopic = new Map();
-  }
+  private readonly byTopic = new Map<Uuid, Set<number>>();
 
   get isEmpty(): boolean {
     return this.byTopic.size === 0;

@@ -43,7 +43,7 @@ class Racks {
   private readonly random: Random;
   private readonly racks: Rack[];
   private readonly unfencedCount: number;
-  private epoch: number;
+  private epoch = 0;
   private offset: number;
 
   constructor(random: Random, brokers: readonly UsableBroker[]) {
@@ -57,7 +57,6 @@ class Racks {
     const names = [...byName.keys()].sort(compareRacks);
     this.racks = names.map((name) => new Rack(random, byName.get(name) as UsableBroker[]));
     this.unfencedCount = brokers.filter((broker) => !broker.fenced).length;
-    this.epoch = 0;
     this.offset = random.below(this.racks.length);
   }
 
@@ -133,15 +132,13 @@ class Rack {
  */
 class BrokerRing {
   private readonly brokers: number[];
-  private index: number;
+  private index = 0;
   private offset: number;
-  private epoch: number;
+  private epoch = 0;
 
   constructor(random: Random, brokers: number[]) {
     this.brokers = brokers.sort((a, b) => a - b);
-    this.index = 0;
     this.offset = brokers.length === 0 ? 0 : random.below(brokers.length);
-    this.epoch = 0;
   }
 
   next(epoch: number): number {

@@ -10,11 +10,7 @@ export type ReplicaReport = NonNullable<BrokerHeartbeatRequest["replicaReports"]
  */
 export class ReplicaEvidence {
   /** Reports by broker and partition; null for a broker that has sent this controller no heartbeat. */
-  private readonly brokers: Map<number, Map<string, ReplicaReport> | null>;
-
-  constructor() {
-    this.brokers = new Map();
-  }
+  private readonly brokers = new Map<number, Map<string, ReplicaReport> | null>();
 
   /** Notes a broker that has just registered, or may have reported to an earlier controller. */
   expect(brokerId: number): void {

@@ -41,8 +41,8 @@ const NO_CONFIGS: ReadonlyMap<string, string> = new Map();
  * partitions.
  */
 export class ControllerState {
-  readonly topics: Map<Uuid, TopicState>;
-  readonly topicsByName: Map<string, TopicState>;
+  readonly topics = new Map<Uuid, TopicState>();
+  readonly topicsByName = new Map<string, TopicState>();
   readonly brokers: Map<number, BrokerRegistration>;
   readonly controllers: Map<number, ControllerRegistration>;
   readonly configs: Map<string, ReadonlyMap<string, string>>;
@@ -60,35 +60,32 @@ export class ControllerState {
    * Topic names by collision key. Names that differ only in "." and "_" have the same key. Names
    * without either character are omitted.
    */
-  readonly namesByCollisionKey: Map<string, Set<string>>;
+  readonly namesByCollisionKey = new Map<string, Set<string>>();
   /**
    * Offset of each broker's registration. For a broker in the initial image, this is the image's
    * offset.
    */
-  readonly registrationOffsets: Map<number, number>;
+  readonly registrationOffsets = new Map<number, number>();
   /**
    * Offset at which each broker was last fenced by this controller. The broker must apply the log
    * up to this offset before it is unfenced.
    */
-  readonly fencingOffsets: Map<number, number>;
-  readonly directoryOwners: Map<Uuid, number>;
+  readonly fencingOffsets = new Map<number, number>();
+  readonly directoryOwners = new Map<Uuid, number>();
   /** Partitions, indexed by the id of each broker in their ISR. */
-  readonly inIsr: PartitionIndex<number>;
-  readonly inElr: PartitionIndex<number>;
-  readonly leads: PartitionIndex<number>;
+  readonly inIsr = new PartitionIndex<number>();
+  readonly inElr = new PartitionIndex<number>();
+  readonly leads = new PartitionIndex<number>();
   /** Partitions by directory id. Reserved ids are omitted. */
-  readonly inDirectory: PartitionIndex<Uuid>;
-  readonly leaderless: PartitionSet;
+  readonly inDirectory = new PartitionIndex<Uuid>();
+  readonly leaderless = new PartitionSet();
   /** Partitions that are not led by their first replica, which is the preferred leader. */
-  readonly imbalanced: PartitionSet;
-  readonly reassigning: PartitionSet;
+  readonly imbalanced = new PartitionSet();
+  readonly reassigning = new PartitionSet();
   /** Reports from the brokers. Unlike the rest of the state, they do not come from records. */
-  readonly evidence: ReplicaEvidence;
+  readonly evidence = new ReplicaEvidence();
 
   constructor(image: MetadataImage) {
-    this.evidence = new ReplicaEvidence();
-    this.topics = new Map();
-    this.topicsByName = new Map();
     this.brokers = new Map(image.cluster.brokers);
     this.controllers = new Map(image.cluster.controllers);
     this.configs = new Map(image.configs.byResource);
@@ -98,17 +95,6 @@ export class ControllerState {
     this.nextProducerId = image.producerIds.nextProducerId;
     this.acls = new AclState(image.acls.values());
     this.clientQuotas = new Map(image.clientQuotas);
-    this.namesByCollisionKey = new Map();
-    this.registrationOffsets = new Map();
-    this.fencingOffsets = new Map();
-    this.directoryOwners = new Map();
-    this.inIsr = new PartitionIndex();
-    this.inElr = new PartitionIndex();
-    this.leads = new PartitionIndex();
-    this.inDirectory = new PartitionIndex();
-    this.leaderless = new PartitionSet();
-    this.imbalanced = new PartitionSet();
-    this.reassigning = new PartitionSet();
     for (const broker of this.brokers.values()) {
       this.registrationOffsets.set(broker.id, image.offset);
       for (const id of broker.directories) this.directoryOwners.set(id, broker.id);

@@ -10,83 +10,55 @@ import { DECOMPRESSED_MAX_CONFIG, decompressRecords, MAX_DECOMPRESSED_BYTES } fr
  */
 export class RecordCursor {
   /** Bytes that the positions refer to: the batch itself, or its decompressed records. */
-  bytes: Uint8Array;
-  offset: number;
-  offsetDelta: number;
-  timestamp: number;
+  bytes: Uint8Array = NOTHING;
+  offset = 0;
+  offsetDelta = 0;
+  timestamp = 0;
   /** Original timestamp of the record, even if LogAppendTime replaces it in `timestamp`. */
-  createTimestamp: number;
-  attributes: number;
+  createTimestamp = 0;
+  attributes = 0;
   /**
    * Position of the key's length. From here to `end`, the encoded record is the same at any offset
    * and in any batch.
    */
-  keyLengthAt: number;
-  keyAt: number;
-  keyLength: number;
-  valueAt: number;
-  valueLength: number;
-  headerCount: number;
-  headersAt: number;
+  keyLengthAt = 0;
+  keyAt = 0;
+  keyLength = -1;
+  valueAt = 0;
+  valueLength = -1;
+  headerCount = 0;
+  headersAt = 0;
   /** Start and end of the record, including its length prefix. */
-  start: number;
-  end: number;
+  start = 0;
+  end = 0;
   /** Index of the record in the batch. */
-  index: number;
+  index = -1;
   /**
    * Reason why the batch is invalid; null if it is valid. `next()` returns false for an invalid
    * batch.
    */
-  flaw: string | null;
+  flaw: string | null = null;
   /** Whether decompression failed. If false, any `flaw` refers to the records themselves. */
-  isCompressionInvalid: boolean;
+  isCompressionInvalid = false;
   /** Whether the decompressed records exceed the size limit. */
-  isTooLarge: boolean;
+  isTooLarge = false;
   /** Whether there was not enough memory to decompress the records. */
-  isOutOfMemory: boolean;
+  isOutOfMemory = false;
 
   private readonly compression: Compression;
   private readonly maxDecompressedBytes: number;
-  private position: number;
-  private limit: number;
-  private count: number;
-  private baseOffset: number;
-  private baseTimestamp: number;
-  private batch: Uint8Array;
-  private batchAt: number;
-  private logAppendTime: number;
+  private position = 0;
+  private limit = 0;
+  private count = 0;
+  private baseOffset = 0;
+  private baseTimestamp = 0;
+  private batch: Uint8Array = NOTHING;
+  private batchAt = 0;
+  private logAppendTime = -1;
 
   constructor(compression: Compression, maxDecompressedBytes: number = MAX_DECOMPRESSED_BYTES) {
-    this.bytes = NOTHING;
-    this.offset = 0;
-    this.offsetDelta = 0;
-    this.timestamp = 0;
-    this.createTimestamp = 0;
-    this.attributes = 0;
-    this.keyLengthAt = 0;
-    this.keyAt = 0;
-    this.keyLength = -1;
-    this.valueAt = 0;
-    this.valueLength = -1;
-    this.headerCount = 0;
-    this.headersAt = 0;
-    this.start = 0;
-    this.end = 0;
-    this.index = -1;
-    this.flaw = null;
-    this.isCompressionInvalid = false;
-    this.isTooLarge = false;
-    this.isOutOfMemory = false;
     this.compression = compression;
     this.maxDecompressedBytes = maxDecompressedBytes;
-    this.position = 0;
-    this.limit = 0;
-    this.count = 0;
-    this.baseOffset = 0;
-    this.baseTimestamp = 0;
-    this.batch = NOTHING;
-    this.batchAt = 0;
-    this.logAppendTime = -1;
   }
 
   /**

@@ -69,29 +69,22 @@ const MAX_RECORD_ERRORS = 1000;
  */
 export class BatchValidator {
   /** Error code from the validation. If it is 0, `bytes` is the batch to append. */
-  error: number;
-  message: string | null;
-  recordErrors: readonly RecordError[];
+  error = 0;
+  message: string | null = null;
+  recordErrors: readonly RecordError[] = NO_ERRORS;
   /** The validated batch, without any trailing bytes. */
-  bytes: Uint8Array;
-  recordCount: number;
+  bytes: Uint8Array = NOTHING;
+  recordCount = 0;
   /** Latest timestamp of the records; −1 if they have none. */
-  maxTimestamp: number;
+  maxTimestamp: number = NO_TIMESTAMP;
   /** Time at which the batch was appended; −1 if the topic uses CreateTime. */
-  logAppendTime: number;
+  logAppendTime = -1;
 
   private readonly digest: Digest;
   private readonly compression: Compression;
   private readonly cursor: RecordCursor;
 
   constructor(ports: { digest: Digest; compression: Compression }, maxDecompressedBytes?: number) {
-    this.error = 0;
-    this.message = null;
-    this.recordErrors = NO_ERRORS;
-    this.bytes = NOTHING;
-    this.recordCount = 0;
-    this.maxTimestamp = NO_TIMESTAMP;
-    this.logAppendTime = -1;
     this.digest = ports.digest;
     this.compression = ports.compression;
     this.cursor = new RecordCursor(ports.compression, maxDecompressedBytes);

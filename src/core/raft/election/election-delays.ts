@@ -18,12 +18,11 @@ export class ElectionDelays {
   private readonly random: Random;
   private readonly electionTimeoutMs: number;
   /** Number of election rounds lost since this replica last had a leader or was elected. */
-  private lostRounds: number;
+  private lostRounds = 0;
 
   constructor(random: Random, electionTimeoutMs: number) {
     this.random = random;
     this.electionTimeoutMs = electionTimeoutMs;
-    this.lostRounds = 0;
   }
 
   onRoundLost(): void {

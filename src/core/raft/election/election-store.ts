@@ -37,28 +37,20 @@ export class ElectionStore {
   private readonly disk: Disk;
   private readonly path: string;
   private readonly owner: ElectionStoreOwner;
-  private current: ElectionState;
-  private version: number;
+  private current: ElectionState = INITIAL_ELECTION_STATE;
+  private version = 0;
   /** Version of the last state change that affected the epoch or the vote. */
-  private bindingVersion: number;
-  private durableVersion: number;
-  private isStale: boolean;
-  private isWriting: boolean;
-  private isStopped: boolean;
-  private pending: PendingCallback[];
+  private bindingVersion = 0;
+  private durableVersion = 0;
+  private isStale = false;
+  private isWriting = false;
+  private isStopped = false;
+  private pending: PendingCallback[] = [];
 
   constructor(disk: Disk, directory: string, owner: ElectionStoreOwner) {
     this.disk = disk;
     this.path = `${directory}/${QUORUM_STATE}`;
     this.owner = owner;
-    this.current = INITIAL_ELECTION_STATE;
-    this.version = 0;
-    this.bindingVersion = 0;
-    this.durableVersion = 0;
-    this.isStale = false;
-    this.isWriting = false;
-    this.isStopped = false;
-    this.pending = [];
   }
 
   /** Latest state, even if it is not on disk yet. */

@@ -40,11 +40,10 @@ export class Elections {
    * Whether this node is still starting, which it is until it first has a leader or connects to a
    * majority of the voters.
    */
-  private isStarting: boolean;
+  private isStarting = true;
 
   constructor(node: ElectionsOwner) {
     this.node = node;
-    this.isStarting = true;
   }
 
   /** Sends the requests that are due. Returns the time of the next poll. */

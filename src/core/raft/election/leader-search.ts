@@ -29,11 +29,10 @@ export interface LeaderSearchOwner {
 export class LeaderSearch {
   private readonly node: LeaderSearchOwner;
   /** Number of fetches that did not reach the leader. */
-  private attempts: number;
+  private attempts = 0;
 
   constructor(node: LeaderSearchOwner) {
     this.node = node;
-    this.attempts = 0;
   }
 
   /** Directs the next fetch to another node, because the connection to the leader broke. */

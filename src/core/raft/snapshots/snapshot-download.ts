@@ -30,12 +30,12 @@ export class SnapshotDownload implements DiskCompletion {
    */
   readonly round: QuorumRole;
   /** Number of bytes received. */
-  position: number;
+  position = 0;
   private readonly node: SnapshotDownloadOwner;
   private readonly file: DiskFile;
   private readonly onEnd: (download: SnapshotDownload) => void;
-  private step: "idle" | "write" | "sync" | "publish" | "stopped" | "closed";
-  private size: number;
+  private step: "idle" | "write" | "sync" | "publish" | "stopped" | "closed" = "idle";
+  private size = -1;
 
   private constructor(
     node: SnapshotDownloadOwner,
@@ -49,9 +49,6 @@ export class SnapshotDownload implements DiskCompletion {
     this.id = id;
     this.file = file;
     this.onEnd = onEnd;
-    this.position = 0;
-    this.step = "idle";
-    this.size = -1;
   }
 
   /** Starts a download. If the disk fails, reports the error to the node and returns null. */

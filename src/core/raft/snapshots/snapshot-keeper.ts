@@ -20,7 +20,7 @@ export interface SnapshotStamp {
  */
 export class SnapshotKeeper implements SnapshotWriteListener {
   /** Stamp of the latest snapshot; null if there is none. */
-  latestStamp: SnapshotStamp | null;
+  latestStamp: SnapshotStamp | null = null;
   readonly repair: MetadataRepair;
   private readonly ports: Ports;
   private readonly config: NodeConfig;
@@ -28,8 +28,8 @@ export class SnapshotKeeper implements SnapshotWriteListener {
   private readonly store: SnapshotStore;
   private readonly history: VoterHistory;
   private readonly onFailed: (error: Error) => void;
-  private writer: SnapshotWriter | null;
-  private writtenTimestamp: number;
+  private writer: SnapshotWriter | null = null;
+  private writtenTimestamp = -1;
 
   constructor(
     ports: Ports,
@@ -45,9 +45,6 @@ export class SnapshotKeeper implements SnapshotWriteListener {
     this.store = store;
     this.history = history;
     this.onFailed = onFailed;
-    this.writer = null;
-    this.writtenTimestamp = -1;
-    this.latestStamp = null;
     this.repair = new MetadataRepair(ports, log, () => log.listener?.onLogDamaged(log));
   }
 

@@ -22,8 +22,8 @@ export class SnapshotContent implements ControlRecordSink {
   readonly id: SnapshotId;
   readonly lastContainedLogTimestamp: number;
   /** Voters at the end of the snapshot; null under kraft.version 0. */
-  voters: VoterSet | null;
-  kraftVersion: number;
+  voters: VoterSet | null = null;
+  kraftVersion = 0;
   private readonly ports: Ports;
   private readonly bytes: Uint8Array;
 
@@ -32,8 +32,6 @@ export class SnapshotContent implements ControlRecordSink {
     this.id = id;
     this.bytes = bytes;
     this.lastContainedLogTimestamp = lastContainedLogTimestamp;
-    this.voters = null;
-    this.kraftVersion = 0;
   }
 
   addVoters(_offset: number, voters: VoterSet): void {

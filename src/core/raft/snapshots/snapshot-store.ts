@@ -42,13 +42,12 @@ export class SnapshotStore {
   private readonly disk: Disk;
   readonly directory: string;
   /** Snapshots in order of offset and epoch. */
-  private snapshots: StoredSnapshot[];
+  private snapshots: StoredSnapshot[] = [];
 
   constructor(ports: Ports, directory: string) {
     this.ports = ports;
     this.disk = ports.disk;
     this.directory = directory;
-    this.snapshots = [];
   }
 
   /** Reads the directory and removes incomplete files from an earlier run. Throws DiskError. */

@@ -33,12 +33,11 @@ function footerRecord(): RecordInput {
 class SnapshotBatchBuilder {
   private readonly ports: Ports;
   private readonly epoch: number;
-  private next: number;
+  private next = 0;
 
   constructor(ports: Ports, epoch: number) {
     this.ports = ports;
     this.epoch = epoch;
-    this.next = 0;
   }
 
   buildControl(records: readonly RecordInput[]): Uint8Array {
@@ -72,10 +71,10 @@ export class SnapshotWriter implements TimerTask, DiskCompletion {
   private readonly listener: SnapshotWriteListener;
   private readonly chain: SnapshotBatchBuilder;
   private readonly file: DiskFile;
-  private position: number;
-  private step: "header" | "records" | "footer" | "sync" | "publish";
+  private position = 0;
+  private step: "header" | "records" | "footer" | "sync" | "publish" = "header";
   private readonly header: readonly RecordInput[];
-  private isStopped: boolean;
+  private isStopped = false;
 
   /** Creates the partial file. Throws DiskError if that fails. */
   constructor(
@@ -97,10 +96,7 @@ export class SnapshotWriter implements TimerTask, DiskCompletion {
     const path = store.partialPath(id);
     ports.disk.remove(path);
     this.file = ports.disk.open(path, true);
-    this.position = 0;
-    this.step = "header";
     this.header = headerRecords(timestamp, kraftVersion, voters);
-    this.isStopped = false;
   }
 
   start(): void {

@@ -21,14 +21,13 @@ export class Candidate implements EpochState {
   readonly voted: ReplicaKey;
   readonly election: EpochElection;
   readonly timeoutAtMs: number;
-  giveUpAtMs: number;
+  giveUpAtMs: number = Number.POSITIVE_INFINITY;
 
   constructor(epoch: number, local: ReplicaKey, voters: VoterSet, timeoutAtMs: number) {
     this.epoch = epoch;
     this.voted = local;
     this.election = new EpochElection(voters);
     this.timeoutAtMs = timeoutAtMs;
-    this.giveUpAtMs = Number.POSITIVE_INFINITY;
   }
 
   canGrantVote(_candidate: ReplicaKey, isUpToDate: boolean, isPreVote: boolean): boolean {

@@ -3,15 +3,12 @@ import type { VoterSet } from "../voters/voter-set.js";
 /** The votes or pre-votes in one round of an election (Kafka: EpochElection). */
 export class EpochElection {
   readonly voters: VoterSet;
-  private readonly granted: Set<number>;
-  private readonly rejected: Set<number>;
-  private readonly unreachable: Set<number>;
+  private readonly granted = new Set<number>();
+  private readonly rejected = new Set<number>();
+  private readonly unreachable = new Set<number>();
 
   constructor(voters: VoterSet) {
     this.voters = voters;
-    this.granted = new Set();
-    this.rejected = new Set();
-    this.unreachable = new Set();
   }
 
   grant(id: number): void {

@@ -20,24 +20,24 @@ export class Follower implements EpochState {
    * Whether a fetch has succeeded since the connection to the leader opened. If so, the replica
    * rejects pre-votes.
    */
-  hasFetched: boolean;
+  hasFetched = false;
   /** Time at which a voter starts a pre-vote unless the leader responds. */
   fetchTimeoutAtMs: number;
   /**
    * Time at which the in-flight fetch was sent or last received response bytes; null if no fetch is
    * in flight.
    */
-  waitingSinceMs: number | null;
+  waitingSinceMs: number | null = null;
   /**
    * Whether the connection to the leader broke or the leader resigned. Reset by a successful fetch.
    */
-  hasLostLeader: boolean;
+  hasLostLeader = false;
   /**
    * Whether the leader has this voter's current endpoints. If not, they are sent at
    * `updateVoterAtMs`.
    */
-  hasUpdatedVoter: boolean;
-  updateVoterAtMs: number;
+  hasUpdatedVoter = false;
+  updateVoterAtMs = 0;
 
   constructor(
     epoch: number,
@@ -50,12 +50,7 @@ export class Follower implements EpochState {
     this.leaderId = leaderId;
     this.leaderEndpoints = leaderEndpoints;
     this.voted = voted;
-    this.hasFetched = false;
     this.fetchTimeoutAtMs = fetchTimeoutAtMs;
-    this.waitingSinceMs = null;
-    this.hasLostLeader = false;
-    this.hasUpdatedVoter = false;
-    this.updateVoterAtMs = 0;
   }
 
   /** Called when a fetch is sent. The leader must respond by `fetchTimeoutAtMs`. */

@@ -17,23 +17,18 @@ export class ReplicaProgress {
   readonly id: number;
   directoryId: Uuid;
   /** End offset of the replica's log on disk (exclusive); −1 if unknown. */
-  endOffset: number;
+  endOffset = -1;
   /** Time of the last fetch on the `AwakeClock`, used for timeouts; −∞ if there was none. */
-  lastFetchMs: number;
+  lastFetchMs: number = Number.NEGATIVE_INFINITY;
   /** Wall-clock time of the last fetch, used for DescribeQuorum; −1 if there was none. */
-  lastFetchTimestamp: number;
-  lastCaughtUpTimestamp: number;
+  lastFetchTimestamp = -1;
+  lastCaughtUpTimestamp = -1;
   /** End offset of the leader's log at the time of the last fetch. */
-  leaderEndAtFetch: number;
+  leaderEndAtFetch = -1;
 
   constructor(id: number, directoryId: Uuid) {
     this.id = id;
     this.directoryId = directoryId;
-    this.endOffset = -1;
-    this.lastFetchMs = Number.NEGATIVE_INFINITY;
-    this.lastFetchTimestamp = -1;
-    this.lastCaughtUpTimestamp = -1;
-    this.leaderEndAtFetch = -1;
   }
 }
 
@@ -58,22 +53,22 @@ export class Leader implements EpochState {
   /**
    * End offset of the committed records (exclusive); −1 until a record of this epoch is committed.
    */
-  highWatermark: number;
+  highWatermark = -1;
   voters: VoterSet;
   /** Progress of the other voters, by id. */
-  readonly followers: Map<number, ReplicaProgress>;
-  readonly observers: Map<string, ReplicaProgress>;
+  readonly followers = new Map<number, ReplicaProgress>();
+  readonly observers = new Map<string, ReplicaProgress>();
   /** End offset of this replica's log on disk. */
-  localEndOffset: number;
+  localEndOffset = -1;
   /**
    * Endpoints and versions that voters have sent to this leader, by id. Under kraft.version 0, the
    * log cannot store them.
    */
-  readonly volatileVoters: Map<number, Voter>;
+  readonly volatileVoters = new Map<number, Voter>();
   checkQuorumAtMs: number;
   beginEpochAtMs: number;
   private readonly fetchTimeoutMs: number;
-  private readonly votersInContact: Set<number>;
+  private readonly votersInContact = new Set<number>();
 
   constructor(
     epoch: number,
@@ -91,16 +86,10 @@ export class Leader implements EpochState {
     this.local = local;
     this.epochStartOffset = epochStartOffset;
     this.grantingVoters = granting;
-    this.highWatermark = -1;
     this.voters = voters;
-    this.followers = new Map();
-    this.observers = new Map();
-    this.localEndOffset = -1;
-    this.volatileVoters = new Map();
     this.fetchTimeoutMs = fetchTimeoutMs;
     this.checkQuorumAtMs = nowMs + fetchTimeoutMs * CHECK_QUORUM_FACTOR;
     this.beginEpochAtMs = nowMs;
-    this.votersInContact = new Set();
     for (const voter of voters.voters) {
       if (voter.id !== local.id) this.followers.set(voter.id, new ReplicaProgress(voter.id, voter.directoryId));
     }

@@ -25,7 +25,7 @@ export class Prospective implements EpochState {
   readonly election: EpochElection;
   readonly timeoutAtMs: number;
   /** Time at which to abandon a round that cannot be won; infinite while a majority is possible. */
-  giveUpAtMs: number;
+  giveUpAtMs: number = Number.POSITIVE_INFINITY;
 
   constructor(
     epoch: number,
@@ -43,7 +43,6 @@ export class Prospective implements EpochState {
     this.election = new EpochElection(voters);
     this.election.grant(localId);
     this.timeoutAtMs = timeoutAtMs;
-    this.giveUpAtMs = Number.POSITIVE_INFINITY;
   }
 
   canGrantVote(candidate: ReplicaKey, isUpToDate: boolean, isPreVote: boolean): boolean {

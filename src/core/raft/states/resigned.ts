@@ -24,7 +24,7 @@ export class Resigned implements EpochState {
    * Whether a majority of the voters is connected but has no leader. If they do not elect one, this
    * replica starts an election as early as allowed.
    */
-  isAwaited: boolean;
+  isAwaited = false;
 
   constructor(
     epoch: number,
@@ -40,7 +40,6 @@ export class Resigned implements EpochState {
     this.unackedVoters = new Set(unackedVoters);
     this.preferred = preferred;
     this.electionAtMs = electionAtMs;
-    this.isAwaited = false;
   }
 
   scheduleElection(electionAtMs: number): void {

@@ -30,14 +30,13 @@ export class AutoJoin {
   private readonly node: AutoJoinOwner;
   private readonly isEnabled: boolean;
   private readonly periodMs: number;
-  private nextAttemptMs: number;
+  private nextAttemptMs = 0;
 
   constructor(node: AutoJoinOwner, periodMs: number) {
     const { config } = node.options;
     this.node = node;
     this.isEnabled = config.isController && config.boolean("controller.quorum.auto.join.enable");
     this.periodMs = periodMs;
-    this.nextAttemptMs = 0;
   }
 
   /**

@@ -53,11 +53,10 @@ export interface VoterChangesOwner {
  */
 export class VoterChanges {
   private readonly node: VoterChangesOwner;
-  private pending: PendingChange | null;
+  private pending: PendingChange | null = null;
 
   constructor(node: VoterChangesOwner) {
     this.node = node;
-    this.pending = null;
   }
 
   add(request: AddRequest): void {

@@ -121,32 +121,24 @@ export interface VoterFileOwner {
  */
 export class VoterFile implements DiskCompletion {
   /** The record that is on disk. */
-  durable: VoterRecord;
+  durable: VoterRecord = EMPTY_VOTER_RECORD;
   private readonly disk: Disk;
   private readonly path: string;
   private readonly owner: VoterFileOwner;
-  private file: DiskFile | null;
-  private identity: string;
-  private sequence: number;
+  private file: DiskFile | null = null;
+  private identity = "";
+  private sequence = 0;
   /** The record that is being synced; null if there is none. */
-  private syncing: VoterRecord | null;
+  private syncing: VoterRecord | null = null;
   /** Callbacks that wait for the current sync, and for the one after it. */
-  private inProgress: (() => void)[];
-  private waiting: (() => void)[];
-  private isClosed: boolean;
+  private inProgress: (() => void)[] = [];
+  private waiting: (() => void)[] = [];
+  private isClosed = false;
 
   constructor(disk: Disk, directory: string, owner: VoterFileOwner) {
-    this.durable = EMPTY_VOTER_RECORD;
     this.disk = disk;
     this.path = `${directory}/${VOTER_FILE}`;
     this.owner = owner;
-    this.file = null;
-    this.identity = "";
-    this.sequence = 0;
-    this.syncing = null;
-    this.inProgress = [];
-    this.waiting = [];
-    this.isClosed = false;
   }
 
   /** Replaces the file with a new one, so that a backup of the old one is recognized as a copy. */

@@ -11,8 +11,8 @@ interface Entry<T> {
  * truncated.
  */
 export class VoterHistory {
-  private voterSets: Entry<VoterSet>[];
-  private levels: Entry<number>[];
+  private voterSets: Entry<VoterSet>[] = [];
+  private levels: Entry<number>[] = [];
   private readonly staticVoters: VoterSet;
 
   /**
@@ -21,8 +21,6 @@ export class VoterHistory {
    */
   constructor(staticVoters: VoterSet) {
     this.staticVoters = staticVoters;
-    this.voterSets = [];
-    this.levels = [];
   }
 
   get voters(): VoterSet {

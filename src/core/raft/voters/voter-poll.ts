@@ -29,14 +29,12 @@ interface Answer {
  */
 export class VoterPoll {
   private readonly node: VoterPollOwner;
-  private readonly answers: Map<number, Answer>;
+  private readonly answers = new Map<number, Answer>();
   /** Time at which to report the missing answers; NaN before the poll begins. */
-  private reportAtMs: number;
+  private reportAtMs: number = Number.NaN;
 
   constructor(node: VoterPollOwner) {
     this.node = node;
-    this.answers = new Map();
-    this.reportAtMs = Number.NaN;
   }
 
   /** Sends the requests that are due. Returns the time of the next poll. */

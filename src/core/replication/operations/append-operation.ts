@@ -23,28 +23,28 @@ export class AppendPart implements AppendWait, BatchToAppend {
   readonly producerEpoch: number;
   readonly baseSequence: number;
   /** Guard obtained by verifying the batch's transaction. It allows the batch into the log. */
-  guard: BatchGuard;
+  guard: BatchGuard = undefined;
   /**
    * Leader epoch in which this broker verified the batch's transaction; −1 if it did not lead the
    * partition.
    */
-  verifiedEpoch: number;
+  verifiedEpoch = -1;
   /** Result of the batch's validation in a worker thread; null for a small batch. */
-  checked: CheckedBatch | null;
+  checked: CheckedBatch | null = null;
 
-  error: number;
-  message: string | null;
-  recordErrors: readonly RecordError[];
-  baseOffset: number;
-  logAppendTime: number;
-  logStartOffset: number;
+  error: number = ErrorCode.NONE;
+  message: string | null = null;
+  recordErrors: readonly RecordError[] = NO_ERRORS;
+  baseOffset = -1;
+  logAppendTime = -1;
+  logStartOffset = -1;
   /** Current leader to return with NOT_LEADER_OR_FOLLOWER; −1 if unknown. */
-  leaderId: number;
-  leaderEpoch: number;
+  leaderId = -1;
+  leaderEpoch = -1;
   /** Operation and wait list while this part waits for replicas; null otherwise. */
-  operation: AppendOperation | null;
-  waits: AppendWaits | null;
-  endOffset: number;
+  operation: AppendOperation | null = null;
+  waits: AppendWaits | null = null;
+  endOffset = -1;
 
   constructor(topic: string, topicId: Uuid, index: number, records: Uint8Array) {
     this.topic = topic;
@@ -55,20 +55,6 @@ export class AppendPart implements AppendWait, BatchToAppend {
     this.producerId = isBatch ? producerId(records, 0) : -1;
     this.producerEpoch = isBatch ? producerEpoch(records, 0) : -1;
     this.baseSequence = isBatch ? baseSequence(records, 0) : -1;
-    this.guard = undefined;
-    this.verifiedEpoch = -1;
-    this.checked = null;
-    this.error = ErrorCode.NONE;
-    this.message = null;
-    this.recordErrors = NO_ERRORS;
-    this.baseOffset = -1;
-    this.logAppendTime = -1;
-    this.logStartOffset = -1;
-    this.leaderId = -1;
-    this.leaderEpoch = -1;
-    this.operation = null;
-    this.waits = null;
-    this.endOffset = -1;
   }
 
   setOutcome(outcome: AppendOutcome): void {
@@ -117,19 +103,19 @@ export abstract class AppendOperation implements DelayedOperation, AppendOptions
   readonly requestVersion: number;
   /** The client's `transaction.version`; only used for transaction markers. */
   readonly transactionVersion: number;
-  readonly parts: AppendPart[];
+  readonly parts: AppendPart[] = [];
   /** Batches rejected on the same connection; null for the broker's own appends. */
   readonly rejectedBatches: RejectedBatches | null;
 
   /** Receiver of the results of waiting parts. Set when the operation starts. */
-  completion: AppendCompletion | null;
+  completion: AppendCompletion | null = null;
   /** Number of parts that are still waiting for replicas. */
-  waitingParts: number;
-  deadlineMs: number;
-  watchIndex: number;
+  waitingParts = 0;
+  deadlineMs = 0;
+  watchIndex = -1;
   /** Whether the logs have copied all records, so that the request's memory can be reused. */
-  isCopied: boolean;
-  isDone: boolean;
+  isCopied = false;
+  isDone = false;
 
   constructor(
     acks: number,
@@ -144,14 +130,7 @@ export abstract class AppendOperation implements DelayedOperation, AppendOptions
     this.origin = origin;
     this.requestVersion = requestVersion;
     this.transactionVersion = transactionVersion;
-    this.parts = [];
     this.rejectedBatches = rejectedBatches;
-    this.completion = null;
-    this.waitingParts = 0;
-    this.deadlineMs = 0;
-    this.watchIndex = -1;
-    this.isCopied = false;
-    this.isDone = false;
   }
 
   add(topic: string, index: number, records: Uint8Array, topicId: Uuid = ""): AppendPart {

@@ -25,16 +25,13 @@ export interface DelayedOperation {
  */
 export class Deadlines implements TimerTask {
   private readonly ports: Ports;
-  private readonly operations: DelayedOperation[];
-  private timer: Timer | null;
+  private readonly operations: DelayedOperation[] = [];
+  private timer: Timer | null = null;
   /** Time at which the timer fires, in monotonic ms. */
-  private nextCheckMs: number;
+  private nextCheckMs = 0;
 
   constructor(ports: Ports) {
     this.ports = ports;
-    this.operations = [];
-    this.timer = null;
-    this.nextCheckMs = 0;
   }
 
   /**

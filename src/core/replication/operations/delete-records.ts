@@ -12,11 +12,11 @@ export class DeleteRecordsPart {
   readonly index: number;
   /** Requested offset. A value of −1 is replaced with the high watermark. */
   offset: number;
-  error: number;
+  error: number = ErrorCode.NONE;
   /** The lowest log start offset of the replicas, or −1 after an error. */
-  lowWatermark: number;
-  partition: Partition | null;
-  isWaiting: boolean;
+  lowWatermark = -1;
+  partition: Partition | null = null;
+  isWaiting = false;
   private readonly operation: DeleteRecordsOperation;
 
   constructor(operation: DeleteRecordsOperation, topic: string, index: number, offset: number) {
@@ -24,10 +24,6 @@ export class DeleteRecordsPart {
     this.topic = topic;
     this.index = index;
     this.offset = offset;
-    this.error = ErrorCode.NONE;
-    this.lowWatermark = -1;
-    this.partition = null;
-    this.isWaiting = false;
   }
 
   /** Deletes the leader's records, then waits for the followers if needed. */
@@ -75,19 +71,14 @@ export class DeleteRecordsPart {
 /** A DeleteRecords request for several partitions. Pass it to `Operations.deleteRecords`. */
 export abstract class DeleteRecordsOperation implements DelayedOperation {
   readonly timeoutMs: number;
-  readonly parts: DeleteRecordsPart[];
-  isDone: boolean;
-  deadlineMs: number;
-  watchIndex: number;
-  private waiting: number;
+  readonly parts: DeleteRecordsPart[] = [];
+  isDone = false;
+  deadlineMs = 0;
+  watchIndex = -1;
+  private waiting = 0;
 
   constructor(timeoutMs: number) {
     this.timeoutMs = timeoutMs;
-    this.parts = [];
-    this.isDone = false;
-    this.deadlineMs = 0;
-    this.watchIndex = -1;
-    this.waiting = 0;
   }
 
   add(topic: string, index: number, offset: number): DeleteRecordsPart {

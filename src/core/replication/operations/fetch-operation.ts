@@ -18,88 +18,61 @@ export class FetchPart extends LogRead {
   /** Topic id. Empty if the client sent a name. */
   readonly topicId: Uuid;
   readonly index: number;
-  fetchOffset: number;
+  fetchOffset = 0;
   /**
    * Maximum bytes for this partition, from the request. `maxBytes` may be lower, because the whole
    * fetch has a limit too.
    */
-  partitionMaxBytes: number;
+  partitionMaxBytes = 0;
   /** Leader epoch known to the reader; −1 if it sent none. */
-  currentLeaderEpoch: number;
-  lastFetchedEpoch: number;
-  followerLogStart: number;
+  currentLeaderEpoch = -1;
+  lastFetchedEpoch = -1;
+  followerLogStart = -1;
   /** Whether the follower states that all its records below the fetch offset are committed. */
-  isWitness: boolean;
+  isWitness = false;
 
-  errorCode: number;
+  errorCode: number = ErrorCode.NONE;
   /** Whether the topic or partition is unknown and was also unknown in earlier fetches. */
-  isUnknown: boolean;
-  highWatermark: number;
-  lastStableOffset: number;
-  logStart: number;
+  isUnknown = false;
+  highWatermark = -1;
+  lastStableOffset = -1;
+  logStart = -1;
   /** Epoch after which the reader's log diverges from the leader's; −1 if it does not diverge. */
-  divergingEpoch: number;
-  divergingEndOffset: number;
+  divergingEpoch = -1;
+  divergingEndOffset = -1;
   /** Current leader to return with NOT_LEADER_OR_FOLLOWER or FENCED_LEADER_EPOCH; −1 if unknown. */
-  leaderId: number;
-  leaderEpoch: number;
+  leaderId = -1;
+  leaderEpoch = -1;
   /** Broker from which the consumer should fetch instead; −1 for this broker. */
-  preferredReadReplica: number;
-  aborted: readonly AbortedTransaction[] | null;
+  preferredReadReplica = -1;
+  aborted: readonly AbortedTransaction[] | null = null;
 
   /** Values that were last sent to the session's client. */
-  sentHighWatermark: number;
-  sentLogStart: number;
-  sentError: number;
+  sentHighWatermark = -1;
+  sentLogStart = -1;
+  sentError: number = ErrorCode.NONE;
 
   /** The partition, and its leader epoch when the read was prepared. */
-  partition: Partition | null;
-  readEpoch: number;
-  operation: FetchOperation | null;
+  partition: Partition | null = null;
+  readEpoch = -1;
+  operation: FetchOperation | null = null;
 
   /**
    * The partitions of the follower's session; null for consumers and for fetches without a session.
    */
-  watched: WatchedParts | null;
+  watched: WatchedParts | null = null;
   /** Whether `watched.due` contains this part. */
-  isDue: boolean;
+  isDue = false;
   /** Whether the partition has changed since it was last checked. */
-  isStale: boolean;
+  isStale = false;
   /** The leader's view of the follower's state; null for a consumer. */
-  replica: RemoteReplica | null;
+  replica: RemoteReplica | null = null;
 
   constructor(topic: string, topicId: Uuid, index: number) {
     super();
     this.topic = topic;
     this.topicId = topicId;
     this.index = index;
-    this.fetchOffset = 0;
-    this.partitionMaxBytes = 0;
-    this.currentLeaderEpoch = -1;
-    this.lastFetchedEpoch = -1;
-    this.followerLogStart = -1;
-    this.isWitness = false;
-    this.errorCode = ErrorCode.NONE;
-    this.isUnknown = false;
-    this.highWatermark = -1;
-    this.lastStableOffset = -1;
-    this.logStart = -1;
-    this.divergingEpoch = -1;
-    this.divergingEndOffset = -1;
-    this.leaderId = -1;
-    this.leaderEpoch = -1;
-    this.preferredReadReplica = -1;
-    this.aborted = null;
-    this.sentHighWatermark = -1;
-    this.sentLogStart = -1;
-    this.sentError = ErrorCode.NONE;
-    this.partition = null;
-    this.readEpoch = -1;
-    this.operation = null;
-    this.watched = null;
-    this.isDue = false;
-    this.isStale = false;
-    this.replica = null;
   }
 
   /** Marks the partition as changed, so that the waiting fetch or the next fetch checks it. */
@@ -211,39 +184,39 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   readonly readCommitted: boolean;
   readonly rackId: string;
   /** Whether another replica wants batches for a hole in its log. Any replica may serve them. */
-  isRepair: boolean;
+  isRepair = false;
   /** Partitions to check, in the order in which they are read. */
-  parts: readonly FetchPart[];
+  parts: readonly FetchPart[] = NO_PARTS;
   /**
    * All partitions of the follower's session; null for consumers and for fetches without a session.
    */
-  watched: WatchedParts | null;
+  watched: WatchedParts | null = null;
 
   /** Bytes read from all partitions. */
-  bytes: number;
+  bytes = 0;
   /**
    * Bytes read, plus the incomplete batches that did not fit. Apache Kafka would send them, so
    * `minBytes` is compared with this number.
    */
-  private bytesReadable: number;
+  private bytesReadable = 0;
   /** Maximum number of bytes to read. Less than `maxBytes` if memory is low. */
   private maxReadBytes: number;
   /** Whether the response has room for records that have not been appended yet. */
-  private canGrow: boolean;
+  private canGrow = false;
   /** Whether a partition has more data, but its next batch did not fit into the response. */
-  hasOmittedBatch: boolean;
-  isDone: boolean;
-  isWoken: boolean;
-  private manager: FetchReplicaContext | null;
+  hasOmittedBatch = false;
+  isDone = false;
+  isWoken = false;
+  private manager: FetchReplicaContext | null = null;
   /** Number of partitions in this fetch that do not exist. */
-  private unknownCount: number;
-  private next: number;
-  private isReading: boolean;
-  private isWaiting: boolean;
-  private isOverdue: boolean;
-  private mustRespondNow: boolean;
-  private deadlineMs: number;
-  private timer: Timer | null;
+  private unknownCount = 0;
+  private next = 0;
+  private isReading = false;
+  private isWaiting = false;
+  private isOverdue = false;
+  private mustRespondNow = false;
+  private deadlineMs = 0;
+  private timer: Timer | null = null;
 
   constructor(
     version: number,
@@ -263,25 +236,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     this.maxBytes = maxBytes;
     this.readCommitted = readCommitted;
     this.rackId = rackId;
-    this.isRepair = false;
-    this.parts = NO_PARTS;
-    this.watched = null;
-    this.bytes = 0;
-    this.bytesReadable = 0;
     this.maxReadBytes = maxBytes;
-    this.canGrow = false;
-    this.hasOmittedBatch = false;
-    this.isDone = false;
-    this.isWoken = false;
-    this.manager = null;
-    this.unknownCount = 0;
-    this.next = 0;
-    this.isReading = false;
-    this.isWaiting = false;
-    this.isOverdue = false;
-    this.mustRespondNow = false;
-    this.deadlineMs = 0;
-    this.timer = null;
   }
 
   get isFromFollower(): boolean {

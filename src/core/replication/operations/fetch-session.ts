@@ -32,39 +32,33 @@ export class FetchSession {
   readonly isPrivileged: boolean;
   readonly usesTopicIds: boolean;
   /** Expected epoch of the next request. */
-  epoch: number;
+  epoch = 1;
   lastUsedMs: number;
   createdMs: number;
   /** Whether a request in this session is in progress. */
-  isBusy: boolean;
+  isBusy = false;
   /**
    * The follower's partitions; null for a consumer, because each of its fetches reads all
    * partitions.
    */
   readonly watched: WatchedParts | null;
   /** Approximate memory of the session's topics and partitions. */
-  bytes: number;
+  bytes = 0;
   /** Called when the session ends for any reason. */
   onEnded: () => void;
   /** Partitions by topic id or name, then by index. */
-  private readonly topics: Map<string, Map<number, FetchPart>>;
-  private ordered: FetchPart[];
-  private isOrderStale: boolean;
+  private readonly topics = new Map<string, Map<number, FetchPart>>();
+  private ordered: FetchPart[] = [];
+  private isOrderStale = false;
 
   constructor(id: number, isPrivileged: boolean, usesTopicIds: boolean, nowMs: number) {
     this.id = id;
     this.isPrivileged = isPrivileged;
     this.usesTopicIds = usesTopicIds;
-    this.epoch = 1;
     this.lastUsedMs = nowMs;
     this.createdMs = nowMs;
-    this.isBusy = false;
     this.watched = isPrivileged ? new WatchedParts() : null;
-    this.bytes = 0;
     this.onEnded = () => {};
-    this.topics = new Map();
-    this.ordered = [];
-    this.isOrderStale = false;
   }
 
   get size(): number {
@@ -201,17 +195,14 @@ export class FetchContext {
 export class FetchSessions {
   private readonly ports: Ports;
   private readonly slots: number;
-  private readonly sessions: Map<number, FetchSession>;
-  private readonly context: FetchContext;
+  private readonly sessions = new Map<number, FetchSession>();
+  private readonly context = new FetchContext();
   /** Sum of the consumers' `FetchSession.bytes`. */
-  private consumerBytes: number;
+  private consumerBytes = 0;
 
   constructor(ports: Ports, slots: number) {
     this.ports = ports;
     this.slots = slots;
-    this.sessions = new Map();
-    this.context = new FetchContext();
-    this.consumerBytes = 0;
   }
 
   get size(): number {

@@ -11,13 +11,13 @@ class HeldAppend implements DelayedOperation {
   readonly timeoutMs: number;
   readonly sinceMs: number;
   readonly bytes: number;
-  isDone: boolean;
-  deadlineMs: number;
-  watchIndex: number;
+  isDone = false;
+  deadlineMs = 0;
+  watchIndex = -1;
   /** Stops watching the client's connection. */
-  unwatchClient: () => void;
+  unwatchClient: () => void = NOTHING_TO_DO;
   /** Whether the append stays queued although its client has disconnected (acks=0 only). */
-  isOrphaned: boolean;
+  isOrphaned = false;
   private readonly appends: HeldAppends;
 
   constructor(appends: HeldAppends, operation: AppendOperation, nowMs: number) {
@@ -27,11 +27,6 @@ class HeldAppend implements DelayedOperation {
     this.timeoutMs = operation.timeoutMs;
     this.sinceMs = nowMs;
     this.bytes = operation.parts.reduce((sum, { records }) => sum + records.length, 0);
-    this.isDone = false;
-    this.deadlineMs = 0;
-    this.watchIndex = -1;
-    this.unwatchClient = NOTHING_TO_DO;
-    this.isOrphaned = false;
   }
 
   expire(): void {
@@ -45,21 +40,18 @@ class HeldAppend implements DelayedOperation {
  * it fails with REQUEST_TIMED_OUT, which producers retry, or its client has disconnected.
  */
 export class HeldAppends {
-  private readonly queue: Set<HeldAppend>;
+  private readonly queue = new Set<HeldAppend>();
   /** Number of waiting appends per source. */
-  private readonly sources: Map<object | string, number>;
+  private readonly sources = new Map<object | string, number>();
   private readonly deadlines: Deadlines;
   /** Limit for `orphanedBytes`. */
   private readonly maxOrphanedBytes: number;
-  private orphanedBytes: number;
+  private orphanedBytes = 0;
   private readonly onTimedOut: (operation: AppendOperation) => void;
 
   constructor(deadlines: Deadlines, maxOrphanedBytes: number, onTimedOut: (operation: AppendOperation) => void) {
-    this.queue = new Set();
-    this.sources = new Map();
     this.deadlines = deadlines;
     this.maxOrphanedBytes = maxOrphanedBytes;
-    this.orphanedBytes = 0;
     this.onTimedOut = onTimedOut;
   }
 

@@ -31,9 +31,9 @@ export class Operations implements AppendCompletion {
   /** Appends that cannot start because the disk cannot keep up. */
   private readonly held: HeldAppends;
   /** Whether held appends may start at the end of this turn. */
-  private hasProgress: boolean;
-  private completed: AppendOperation[];
-  private woken: WaitingFetch[];
+  private hasProgress = false;
+  private completed: AppendOperation[] = [];
+  private woken: WaitingFetch[] = [];
 
   constructor(manager: OperationsOwner) {
     this.manager = manager;
@@ -41,9 +41,6 @@ export class Operations implements AppendCompletion {
     this.held = new HeldAppends(this.deadlines, manager.options.logs.context.tail.limit, (operation) =>
       this.failHeld(operation),
     );
-    this.hasProgress = false;
-    this.completed = [];
-    this.woken = [];
   }
 
   append(operation: AppendOperation): void {

@@ -50,11 +50,7 @@ const FINAL_ERRORS: ReadonlySet<number> = new Set([
  * sequence 0. After that, the producer sends its batches in order.
  */
 export class RejectedBatches {
-  private readonly rejections: Map<string, Rejection>;
-
-  constructor() {
-    this.rejections = new Map();
-  }
+  private readonly rejections = new Map<string, Rejection>();
 
   /**
    * Returns whether an earlier batch was rejected and the log cannot tell which sequence comes

@@ -7,22 +7,14 @@ import type { FetchOperation, FetchPart } from "./fetch-operation.js";
  */
 export class WatchedParts {
   /** The partitions that the current or next fetch must check. The list may grow during a fetch. */
-  due: FetchPart[];
+  due: FetchPart[] = [];
   /** The fetch in progress; null if there is none. */
-  operation: FetchOperation | null;
+  operation: FetchOperation | null = null;
   /** Time of the last fetch, measured with `ReplicaManager.activeMs`. */
-  fetchedMs: number;
+  fetchedMs = 0;
   /** Broker epoch in the follower's last fetch. */
-  private replicaEpoch: number;
-  private readonly all: Set<FetchPart>;
-
-  constructor() {
-    this.due = [];
-    this.operation = null;
-    this.fetchedMs = 0;
-    this.replicaEpoch = -1;
-    this.all = new Set();
-  }
+  private replicaEpoch = -1;
+  private readonly all = new Set<FetchPart>();
 
   get isEmpty(): boolean {
     return this.all.size === 0;

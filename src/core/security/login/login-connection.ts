@@ -30,26 +30,26 @@ export class LoginConnection implements Connection, ConnectionHandler {
   private readonly clock: Clock;
   private client: SaslClient;
   /** Reader for responses during authentication; null at other times. */
-  private reader: FrameReader | null;
+  private reader: FrameReader | null = new FrameReader(MAX_RESPONSE_BYTES);
   /**
    * Splitter that separates authentication responses from all other responses; null until a session
    * with a limited lifetime has begun.
    */
-  private splitter: ResponseSplitter | null;
-  private isOpen: boolean;
-  private isHandshakeDone: boolean;
+  private splitter: ResponseSplitter | null = null;
+  private isOpen = false;
+  private isHandshakeDone = false;
   /**
    * Correlation id of the authentication requests. It is negative, so it cannot collide with the
    * ids of other requests.
    */
-  private correlationId: number;
-  private reauthenticationMs: number;
+  private correlationId = -1;
+  private reauthenticationMs: number = Number.POSITIVE_INFINITY;
   /** Data that is queued until authentication is complete. */
-  private queued: Uint8Array[];
-  private endsAfterLogin: boolean;
-  private isClosed: boolean;
+  private queued: Uint8Array[] = [];
+  private endsAfterLogin = false;
+  private isClosed = false;
   /** Reason why authentication failed; null if it has not failed. */
-  private error: NetworkError | null;
+  private error: NetworkError | null = null;
 
   constructor(handler: ConnectionHandler, login: PeerLogin, newClient: () => SaslClient, clock: Clock) {
     this.handler = handler;
@@ -57,16 +57,6 @@ export class LoginConnection implements Connection, ConnectionHandler {
     this.newClient = newClient;
     this.clock = clock;
     this.client = newClient();
-    this.reader = new FrameReader(MAX_RESPONSE_BYTES);
-    this.splitter = null;
-    this.isOpen = false;
-    this.isHandshakeDone = false;
-    this.correlationId = -1;
-    this.reauthenticationMs = Number.POSITIVE_INFINITY;
-    this.queued = [];
-    this.endsAfterLogin = false;
-    this.isClosed = false;
-    this.error = null;
   }
 
   get remoteAddress(): string {

@@ -9,18 +9,11 @@ const CORRELATION_ID_BYTES = 4;
  * other responses. Responses can arrive in chunks of any size.
  */
 export class ResponseSplitter {
-  private header: Uint8Array;
-  private headerBytes: number;
+  private header: Uint8Array = new Uint8Array(HEADER_BYTES);
+  private headerBytes = 0;
   /** Number of bytes of the current response that have not arrived yet. */
-  private remainingBytes: number;
-  private isLogin: boolean;
-
-  constructor() {
-    this.header = new Uint8Array(HEADER_BYTES);
-    this.headerBytes = 0;
-    this.remainingBytes = 0;
-    this.isLogin = false;
-  }
+  private remainingBytes = 0;
+  private isLogin = false;
 
   push(bytes: Uint8Array, onLogin: (bytes: Uint8Array) => void, onOther: (bytes: Uint8Array) => void): void {
     for (let at = 0; at < bytes.length; ) {

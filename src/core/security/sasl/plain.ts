@@ -11,11 +11,10 @@ const EMPTY = new Uint8Array(0);
  */
 export class PlainServer implements SaslServer {
   claimedUser = "";
-  user: string | null;
+  user: string | null = null;
   private readonly users: ReadonlyMap<string, string>;
 
   constructor(users: ReadonlyMap<string, string>) {
-    this.user = null;
     this.users = users;
   }
 

@@ -59,7 +59,7 @@ export class ScramClient implements SaslClient {
   private readonly passwords: SaltedPasswords;
   private readonly nonce: string;
   private readonly firstMessage: string;
-  private serverSignature: Uint8Array | null;
+  private serverSignature: Uint8Array | null = null;
 
   constructor(
     mechanism: ScramMechanism,
@@ -75,7 +75,6 @@ export class ScramClient implements SaslClient {
     ports.random.fill(nonce);
     this.nonce = toBase64(nonce);
     this.firstMessage = `n=${login.username.replaceAll("=", "=3D").replaceAll(",", "=2C")},r=${this.nonce}`;
-    this.serverSignature = null;
   }
 
   start(send: SendToken): void {

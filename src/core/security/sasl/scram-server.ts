@@ -23,17 +23,17 @@ const INVALID = "Authentication failed during authentication due to invalid cred
 
 /** Authenticates a client with SCRAM. The server never receives the password. */
 export class ScramServer implements SaslServer {
-  user: string | null;
+  user: string | null = null;
   private readonly mechanism: ScramMechanism;
   private readonly ports: Pick<Ports, "secrets" | "random">;
   private readonly find: FindCredential;
   /** Secret from which the salts for unknown users are derived. */
   private readonly saltKey: Uint8Array;
-  claimedUser: string;
-  private credential: ScramCredential | null;
-  private nonce: string;
-  private firstMessages: string;
-  private channelBinding: string;
+  claimedUser = "";
+  private credential: ScramCredential | null = null;
+  private nonce = "";
+  private firstMessages = "";
+  private channelBinding: string = NO_BINDING;
 
   constructor(
     mechanism: ScramMechanism,
@@ -41,16 +41,10 @@ export class ScramServer implements SaslServer {
     find: FindCredential,
     saltKey: Uint8Array,
   ) {
-    this.user = null;
     this.mechanism = mechanism;
     this.ports = ports;
     this.find = find;
     this.saltKey = saltKey;
-    this.claimedUser = "";
-    this.credential = null;
-    this.nonce = "";
-    this.firstMessages = "";
-    this.channelBinding = NO_BINDING;
   }
 
   evaluate(token: Uint8Array): Uint8Array {

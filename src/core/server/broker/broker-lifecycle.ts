@@ -66,11 +66,11 @@ export interface LifecycleHost {
 
 /** Registers the broker, sends its heartbeats and performs its controlled shutdown. */
 export class BrokerLifecycle implements TimerTask {
-  state: LifecycleState;
+  state: LifecycleState = "registering";
   readonly incarnationId: Uuid;
   readonly clockCheck: ClockCheck;
   /** Monotonic time of the last heartbeat response, in ms. */
-  respondedMs: number;
+  respondedMs = 0;
   private readonly ports: Ports;
   private readonly config: NodeConfig;
   private readonly channel: ControllerChannel;
@@ -78,16 +78,16 @@ export class BrokerLifecycle implements TimerTask {
   private readonly sessionMs: number;
   private readonly intervalMs: number;
   /** State that follows `registering`. */
-  private stateAfterRegistration: LifecycleState;
-  private hasRegistered: boolean;
-  private registrationDeadlineMs: number;
-  private isRequestPending: boolean;
+  private stateAfterRegistration: LifecycleState = "catching-up";
+  private hasRegistered = false;
+  private registrationDeadlineMs = 0;
+  private isRequestPending = false;
   /**
    * Whether the next heartbeat is due immediately, because the state changed while a heartbeat was
    * in flight.
    */
-  private isDue: boolean;
-  private timer: Timer | null;
+  private isDue = false;
+  private timer: Timer | null = null;
 
   constructor(ports: Ports, config: NodeConfig, channel: ControllerChannel, host: LifecycleHost, incarnationId: Uuid) {
     this.ports = ports;
@@ -96,16 +96,8 @@ export class BrokerLifecycle implements TimerTask {
     this.host = host;
     this.incarnationId = incarnationId;
     this.clockCheck = new ClockCheck(ports);
-    this.state = "registering";
-    this.respondedMs = 0;
     this.sessionMs = config.number("broker.session.timeout.ms");
     this.intervalMs = config.number("broker.heartbeat.interval.ms");
-    this.stateAfterRegistration = "catching-up";
-    this.hasRegistered = false;
-    this.registrationDeadlineMs = 0;
-    this.isRequestPending = false;
-    this.isDue = false;
-    this.timer = null;
   }
 
   start(): void {

@@ -69,14 +69,14 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   private readonly ports: Ports;
   private readonly parts: BrokerServiceDependencies;
   private readonly host: BrokerServiceHost;
-  private isCaughtUp: boolean;
-  private isLoaded: boolean;
-  private isServing: boolean;
-  private isReady: boolean;
-  private isStopped: boolean;
-  private leaveTimer: Timer | null;
-  private leaveDeadlineMs: number;
-  private leavingSinceMs: number;
+  private isCaughtUp = false;
+  private isLoaded = false;
+  private isServing = false;
+  private isReady = false;
+  private isStopped = false;
+  private leaveTimer: Timer | null = null;
+  private leaveDeadlineMs = 0;
+  private leavingSinceMs = 0;
 
   constructor(ports: Ports, parts: BrokerServiceDependencies, host: BrokerServiceHost) {
     const { config, logs, events, channel, raft } = parts;
@@ -108,14 +108,6 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     this.coordinators = [this.groups, this.transactions];
     this.lifecycle = new BrokerLifecycle(ports, config, channel, this, parts.incarnationId);
     logs.context.clockCheck = this.lifecycle.clockCheck;
-    this.isCaughtUp = false;
-    this.isLoaded = false;
-    this.isServing = false;
-    this.isReady = false;
-    this.isStopped = false;
-    this.leaveTimer = null;
-    this.leaveDeadlineMs = 0;
-    this.leavingSinceMs = 0;
   }
 
   /** Starts loading the logs while the node joins its quorum. */

@@ -8,15 +8,12 @@ import type { Ports } from "../../ports/index.js";
 export class ClockCheck {
   private readonly ports: Ports;
   /** Wall time minus monotonic time when the controller last confirmed the clock; NaN if it has not. */
-  private confirmedOffsetMs: number;
-  private sentOffsetMs: number;
-  private isAhead: boolean;
+  private confirmedOffsetMs: number = Number.NaN;
+  private sentOffsetMs: number = Number.NaN;
+  private isAhead = false;
 
   constructor(ports: Ports) {
     this.ports = ports;
-    this.confirmedOffsetMs = Number.NaN;
-    this.sentOffsetMs = Number.NaN;
-    this.isAhead = false;
   }
 
   /** Whether the clock was confirmed and has not jumped forward since. */

@@ -41,17 +41,14 @@ class LargeProduce implements ConnectionObserver, TimerTask {
   private readonly request: ProduceRequest;
   private readonly replicas: ReplicaManager;
   private readonly append: () => void;
-  private readonly checks: BatchCheckJob[];
-  private timer: Timer | null;
-  private pendingCount: number;
+  private readonly checks: BatchCheckJob[] = [];
+  private timer: Timer | null = null;
+  private pendingCount = 0;
 
   constructor(request: ProduceRequest, replicas: ReplicaManager, append: () => void) {
     this.request = request;
     this.replicas = replicas;
     this.append = append;
-    this.checks = [];
-    this.timer = null;
-    this.pendingCount = 0;
   }
 
   begin(parts: readonly AppendPart[], jobs: JobQueue): void {
@@ -132,18 +129,14 @@ class LargeProduce implements ConnectionObserver, TimerTask {
 
 /** A job for the worker thread, with enough batches to be worth the transfer. */
 class BatchCheckJob implements JobListener<CheckResult> {
-  load: number;
+  load = 0;
   private readonly produce: LargeProduce;
-  private readonly parts: AppendPart[];
-  private readonly settings: CheckSettings[];
-  private job: QueuedJob | null;
+  private readonly parts: AppendPart[] = [];
+  private readonly settings: CheckSettings[] = [];
+  private job: QueuedJob | null = null;
 
   constructor(produce: LargeProduce) {
-    this.load = 0;
     this.produce = produce;
-    this.parts = [];
-    this.settings = [];
-    this.job = null;
   }
 
   get hasStarted(): boolean {

@@ -27,23 +27,17 @@ export class ProducerIdPool implements CallHandler<typeof Apis.AllocateProducerI
   private readonly config: NodeConfig;
   private readonly channel: ControllerChannel;
   /** Next unused id. The current block ends at `end - 1`. */
-  private next: number;
-  private end: number;
-  private nextBlock: { readonly start: number; readonly length: number } | null;
-  private prefetchAt: number;
-  private isRequesting: boolean;
-  private waiting: ProducerIdReceiver[];
+  private next = 0;
+  private end = 0;
+  private nextBlock: { readonly start: number; readonly length: number } | null = null;
+  private prefetchAt = 0;
+  private isRequesting = false;
+  private waiting: ProducerIdReceiver[] = [];
 
   constructor(ports: Ports, config: NodeConfig, channel: ControllerChannel) {
     this.ports = ports;
     this.config = config;
     this.channel = channel;
-    this.next = 0;
-    this.end = 0;
-    this.nextBlock = null;
-    this.prefetchAt = 0;
-    this.isRequesting = false;
-    this.waiting = [];
   }
 
   take(receiver: ProducerIdReceiver): void {

@@ -30,7 +30,7 @@ export class TopicCreation implements MetadataPublisher {
   private readonly logger: Logger;
   private readonly clock: Clock;
   /** Start time of each pending CreateTopics request in monotonic ms, keyed by topic name. */
-  private readonly pending: Map<string, number>;
+  private readonly pending = new Map<string, number>();
   private readonly waits: TopicWaits;
 
   constructor(ports: Ports, config: NodeConfig, channel: ControllerChannel, metrics: ServerMetrics) {
@@ -39,7 +39,6 @@ export class TopicCreation implements MetadataPublisher {
     this.metrics = metrics;
     this.logger = ports.logger.child({ component: "topic-creation" });
     this.clock = ports.clock;
-    this.pending = new Map();
     this.waits = new TopicWaits(ports);
   }
 

@@ -11,12 +11,11 @@ export const TOPIC_WAIT_MS = 1000;
 export class TopicWaits {
   private readonly loop: Loop;
   private readonly timers: Timers;
-  private waits: TopicWait[];
+  private waits: TopicWait[] = [];
 
   constructor({ loop, timers }: Pick<Ports, "loop" | "timers">) {
     this.loop = loop;
     this.timers = timers;
-    this.waits = [];
   }
 
   /**
@@ -62,7 +61,7 @@ export class TopicWaits {
 class TopicWait implements TimerTask, TurnTask {
   /** Topics that still have partitions without a leader. */
   readonly missing: Set<string>;
-  timer: Timer | null;
+  timer: Timer | null = null;
   private readonly waits: TopicWaits;
   private readonly onFinished: () => void;
 
@@ -70,7 +69,6 @@ class TopicWait implements TimerTask, TurnTask {
     this.waits = waits;
     this.missing = missing;
     this.onFinished = onFinished;
-    this.timer = null;
   }
 
   removeCreated(image: MetadataImage): void {

@@ -37,14 +37,13 @@ export class TransactionalAppends {
   private readonly replicas: ReplicaManager;
   private readonly verifier: Verifier;
   /** Waiting requests per connection. The first request in each queue waits for the coordinator. */
-  private readonly queues: Map<ClientConnection, QueuedAppend[]>;
+  private readonly queues = new Map<ClientConnection, QueuedAppend[]>();
 
   constructor(config: NodeConfig, replicas: ReplicaManager, verifier: Verifier) {
     this.clock = replicas.ports.clock;
     this.configs = new ImageConfigs(config);
     this.replicas = replicas;
     this.verifier = verifier;
-    this.queues = new Map();
   }
 
   append(operation: AppendOperation, transactionalId: string | null, connection: ClientConnection): void {

@@ -52,11 +52,11 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
   private readonly options: ControllerServiceOptions;
   private readonly loader: MetadataLoader;
   private readonly channel: ControllerChannel;
-  private timer: Timer | null;
-  private isStopped: boolean;
-  private canRegister: boolean;
-  private isRegistering: boolean;
-  private isRegistered: boolean;
+  private timer: Timer | null = null;
+  private isStopped = false;
+  private canRegister = false;
+  private isRegistering = false;
+  private isRegistered = false;
 
   constructor(
     ports: Ports,
@@ -97,11 +97,6 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
     this.silenceDetector = new SilenceDetector(portsToBrokers(ports, config), config, this.controller, raft);
     this.propagation = new MetadataPropagation(ports.timers, config.nodeId);
     raft.fetches.listener = this.propagation;
-    this.timer = null;
-    this.isStopped = false;
-    this.canRegister = false;
-    this.isRegistering = false;
-    this.isRegistered = false;
   }
 
   /** Starts registering the controller. Call this method once the listeners are bound. */

@@ -6,12 +6,11 @@ import type { MetadataPublisher } from "../../metadata/loader.js";
  * Counts unclean leader elections that were committed while this node was the active controller.
  */
 export class ElectionCounter implements MetadataPublisher {
-  uncleanElections: number;
+  uncleanElections = 0;
   private readonly raft: { readonly isLeader: boolean };
 
   constructor(raft: { readonly isLeader: boolean }) {
     this.raft = raft;
-    this.uncleanElections = 0;
   }
 
   onMetadata(delta: MetadataDelta, _image: MetadataImage): void {

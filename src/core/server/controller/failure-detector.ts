@@ -28,23 +28,18 @@ export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask 
   private readonly controller: Controller;
   private readonly listenerName: string;
   /** Connection that carried each broker's latest heartbeat, by broker id. */
-  private readonly heartbeats: Map<number, ClientConnection>;
-  private readonly probes: Set<Probe>;
+  private readonly heartbeats = new Map<number, ClientConnection>();
+  private readonly probes = new Set<Probe>();
   /** Epochs of the brokers whose processes are gone, by broker id. */
-  private readonly deadBrokers: Map<number, number>;
-  private timer: Timer | null;
-  private isFencingScheduled: boolean;
+  private readonly deadBrokers = new Map<number, number>();
+  private timer: Timer | null = null;
+  private isFencingScheduled = false;
 
   /** Creates a detector that probes brokers on the inter-broker listener `listenerName`. */
   constructor(ports: Ports, controller: Controller, listenerName: string) {
     this.ports = ports;
     this.controller = controller;
     this.listenerName = listenerName;
-    this.heartbeats = new Map();
-    this.probes = new Set();
-    this.deadBrokers = new Map();
-    this.timer = null;
-    this.isFencingScheduled = false;
   }
 
   /**
@@ -175,14 +170,13 @@ class Probe implements ConnectionHandler {
   readonly brokerId: number;
   readonly brokerEpoch: number;
   /** The connection attempt. Set right after construction, before any event. */
-  connection: Connection | null;
+  connection: Connection | null = null;
   private readonly detector: FailureDetector;
 
   constructor(detector: FailureDetector, brokerId: number, brokerEpoch: number) {
     this.detector = detector;
     this.brokerId = brokerId;
     this.brokerEpoch = brokerEpoch;
-    this.connection = null;
   }
 
   cancel(): void {

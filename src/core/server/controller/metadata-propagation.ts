@@ -30,14 +30,12 @@ export class MetadataPropagation implements HighWatermarkListener {
   private readonly timers: Timers;
   private readonly nodeId: number;
   /** Progress of the other unfenced brokers, by id. */
-  private readonly brokers: Map<number, BrokerProgress>;
-  private readonly waits: Set<Wait>;
+  private readonly brokers = new Map<number, BrokerProgress>();
+  private readonly waits = new Set<Wait>();
 
   constructor(timers: Timers, nodeId: number) {
     this.timers = timers;
     this.nodeId = nodeId;
-    this.brokers = new Map();
-    this.waits = new Set();
   }
 
   /**

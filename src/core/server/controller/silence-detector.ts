@@ -50,17 +50,17 @@ export class SilenceDetector implements TimerTask, TurnTask {
   private readonly listenerName: string;
   private readonly sessionMs: number;
   private readonly isDisabled: boolean;
-  private readonly brokers: Map<number, ProbedBroker>;
+  private readonly brokers = new Map<number, ProbedBroker>();
   /**
    * Brokers that were fenced because they were silent. An entry is removed when the broker is back
    * in service, or when its session would have expired.
    */
-  private readonly fenced: Map<number, Fencing>;
+  private readonly fenced = new Map<number, Fencing>();
   /** End of the grace period during which no fetch counts as overdue, in ms. */
-  private graceEndMs: number;
+  private graceEndMs = 0;
   private readonly stalls: StallDetector;
-  private timer: Timer | null;
-  private isStopped: boolean;
+  private timer: Timer | null = null;
+  private isStopped = false;
 
   constructor(ports: Ports, config: NodeConfig, controller: Controller, raft: RaftNode) {
     this.ports = ports;
@@ -70,12 +70,7 @@ export class SilenceDetector implements TimerTask, TurnTask {
     this.listenerName = config.interBrokerListenerName;
     this.sessionMs = config.number("broker.session.timeout.ms");
     this.isDisabled = config.properties.has("broker.session.timeout.ms");
-    this.brokers = new Map();
-    this.fenced = new Map();
-    this.graceEndMs = 0;
     this.stalls = new StallDetector(ports.loop);
-    this.timer = null;
-    this.isStopped = false;
   }
 
   /** Starts probing unfenced brokers, and stops probing fenced and removed ones. */
@@ -248,13 +243,12 @@ class ProbedBroker {
   readonly id: number;
   readonly epoch: number;
   readonly probe: LivenessProbe;
-  isServing: boolean;
+  isServing = true;
 
   constructor(ports: Ports, nodeId: number, broker: BrokerRegistration, { host, port }: Endpoint) {
     this.id = broker.id;
     this.epoch = broker.epoch;
     this.probe = new LivenessProbe(ports, `controller-${nodeId}-liveness`, host, port);
-    this.isServing = true;
   }
 
   /**

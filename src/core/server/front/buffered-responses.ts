@@ -14,11 +14,10 @@ const FIRST_FETCH_BYTES = 512 * 1024;
  * every client makes progress.
  */
 export class BufferedResponses {
-  bytes: number;
+  bytes = 0;
   private readonly max: number;
 
   constructor(max: number) {
-    this.bytes = 0;
     this.max = max;
   }
 

@@ -4,18 +4,14 @@ import type { ConfigValues } from "../../config/node-config.js";
 export class ConnectionLimits {
   /** Returns the limits in effect, which can change while the node runs. */
   private readonly values: () => ConfigValues;
-  private readonly byAddress: Map<string, number>;
-  private total: number;
-  private overridesText: string;
+  private readonly byAddress = new Map<string, number>();
+  private total = 0;
+  private overridesText = "";
   /** Connection limits for individual addresses (`max.connections.per.ip.overrides`). */
-  private overrides: ReadonlyMap<string, number>;
+  private overrides: ReadonlyMap<string, number> = new Map();
 
   constructor(values: () => ConfigValues) {
     this.values = values;
-    this.byAddress = new Map();
-    this.total = 0;
-    this.overridesText = "";
-    this.overrides = new Map();
   }
 
   /** Whether `max.connections` allows another connection. */

@@ -14,7 +14,7 @@ import { whenCoordinated } from "./when-coordinated.js";
 /** Looks up the handler for an API and listener type, and passes requests to it. */
 export class Dispatcher {
   /** Interceptor that receives requests before their handlers do. Only set when testing clients. */
-  interceptor: RequestInterceptor | null;
+  interceptor: RequestInterceptor | null = null;
   private readonly scope: ServerScope;
   private readonly metrics: ServerMetrics;
   private readonly logger: Logger;
@@ -23,7 +23,6 @@ export class Dispatcher {
   private readonly controllerHandlers: (Handler | null)[];
 
   constructor(scope: ServerScope, handlers: readonly Handler[], metrics: ServerMetrics, logger: Logger) {
-    this.interceptor = null;
     this.scope = scope;
     this.metrics = metrics;
     this.logger = logger;

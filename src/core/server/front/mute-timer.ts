@@ -5,15 +5,13 @@ export class MuteTimer implements TimerTask {
   private readonly clock: Clock;
   private readonly timers: Timers;
   private readonly onEnd: () => void;
-  private timer: Timer | null;
-  private untilMs: number;
+  private timer: Timer | null = null;
+  private untilMs = 0;
 
   constructor(clock: Clock, timers: Timers, onEnd: () => void) {
     this.clock = clock;
     this.timers = timers;
     this.onEnd = onEnd;
-    this.timer = null;
-    this.untilMs = 0;
   }
 
   get isRunning(): boolean {

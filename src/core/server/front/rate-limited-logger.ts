@@ -10,16 +10,13 @@ const MAX_LINES = 10;
 export class RateLimitedLogger {
   private readonly clock: Clock;
   private readonly logger: Logger;
-  private windowEndMs: number;
-  private lines: number;
-  private omitted: number;
+  private windowEndMs = 0;
+  private lines = 0;
+  private omitted = 0;
 
   constructor(clock: Clock, logger: Logger) {
     this.clock = clock;
     this.logger = logger;
-    this.windowEndMs = 0;
-    this.lines = 0;
-    this.omitted = 0;
   }
 
   warn(message: string, fields: LogFields): void {

@@ -58,11 +58,10 @@ const OWN_CLIENT = /^(broker-\d+-|raft-client-\d+$|holdfast-cli$)/;
  */
 export class RequestFaults implements RequestInterceptor {
   private readonly timers: Timers;
-  private active: { readonly fault: RequestFault; remaining: number }[];
+  private active: { readonly fault: RequestFault; remaining: number }[] = [];
 
   constructor(timers: Timers) {
     this.timers = timers;
-    this.active = [];
   }
 
   /** Replaces all current faults. */

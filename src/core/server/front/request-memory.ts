@@ -42,13 +42,12 @@ class Reservation {
   readonly isProduce: boolean;
   readonly isLarge: boolean;
   /** Value of `arrivedBytes` at the previous check; −1 before the first check. */
-  checkedBytes: number;
+  checkedBytes = -1;
 
   constructor(bytes: number, isProduce: boolean) {
     this.bytes = bytes;
     this.isProduce = isProduce;
     this.isLarge = bytes > LARGE_BYTES;
-    this.checkedBytes = -1;
   }
 }
 
@@ -67,31 +66,23 @@ class Reservation {
  */
 export class RequestMemory implements TurnTask, TimerTask {
   /** Total size of the complete requests that are still in use, in bytes. */
-  private heldBytes: number;
-  private reservedBytes: number;
-  private largeCount: number;
+  private heldBytes = 0;
+  private reservedBytes = 0;
+  private largeCount = 0;
   private readonly max: number;
   private readonly loop: Loop;
   private readonly timers: Timers;
-  private readonly reserved: Map<MemoryUser, Reservation>;
+  private readonly reserved = new Map<MemoryUser, Reservation>();
   /** Waiting reservations, in order of arrival. */
-  private readonly waiting: Map<MemoryUser, Reservation>;
-  private isAdmitting: boolean;
-  private timer: Timer | null;
-  private stalledMs: number;
+  private readonly waiting = new Map<MemoryUser, Reservation>();
+  private isAdmitting = false;
+  private timer: Timer | null = null;
+  private stalledMs = 0;
 
   constructor(max: number, loop: Loop, timers: Timers) {
-    this.heldBytes = 0;
-    this.reservedBytes = 0;
-    this.largeCount = 0;
     this.max = max;
     this.loop = loop;
     this.timers = timers;
-    this.reserved = new Map();
-    this.waiting = new Map();
-    this.isAdmitting = false;
-    this.timer = null;
-    this.stalledMs = 0;
   }
 
   get usedBytes(): number {

@@ -107,16 +107,16 @@ export class Request<A extends Api = Api> implements RequestOrigin {
    * How long the client should pause after the response, in ms. Must be set before responding. The
    * response contains this value, and the connection is not read during the pause (KIP-219).
    */
-  throttleMs: number;
+  throttleMs = 0;
   /** Whether the byte arrays of `body` are no longer in use after the handler has returned. */
-  isCopied: boolean;
+  isCopied = false;
   /** Buffers that the response uses. They are released once the response has been sent. */
-  loans: readonly Loan[];
-  isDone: boolean;
+  loans: readonly Loan[] = NO_LOANS;
+  isDone = false;
   /** Whether the request's memory is no longer in use. */
-  isReleased: boolean;
+  isReleased = false;
   /** Tracker that counts the request's memory; null if the request is not counted. */
-  private memory: RequestMemory | null;
+  private memory: RequestMemory | null = null;
   private readonly responder: Responder;
 
   constructor(
@@ -135,12 +135,6 @@ export class Request<A extends Api = Api> implements RequestOrigin {
     this.caller = arrival.caller;
     this.receivedMs = arrival.receivedMs;
     this.size = arrival.size;
-    this.throttleMs = 0;
-    this.isCopied = false;
-    this.loans = NO_LOANS;
-    this.isDone = false;
-    this.isReleased = false;
-    this.memory = null;
     this.responder = responder;
   }
 

@@ -61,40 +61,40 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   readonly localPort: number;
   readonly authentication: Authentication;
   private caller: RequestContext;
-  clientSoftwareName: string;
-  clientSoftwareVersion: string;
-  onToken: ((token: Uint8Array) => void) | null;
-  isOpen: boolean;
-  readonly rejected: RejectedBatches;
-  largestReadBytes: number;
+  clientSoftwareName = "unknown";
+  clientSoftwareVersion = "unknown";
+  onToken: ((token: Uint8Array) => void) | null = null;
+  isOpen = true;
+  readonly rejected = new RejectedBatches();
+  largestReadBytes = 0;
   /** Part of the buffered responses that is counted in `front.bufferedResponses`. */
-  private unreadBytes: number;
+  private unreadBytes = 0;
   /** Monotonic time at which data was last sent or received, in ms. */
   lastActiveMs: number;
   private readonly front: ConnectionFront;
   private readonly socket: Connection;
   private readonly reader: FrameReader;
-  private observers: ConnectionObserver[];
+  private observers: ConnectionObserver[] = [];
   /** Requests in order of arrival. Any request except the first may already have a response. */
-  private inFlight: Request[];
+  private inFlight: Request[] = [];
   /** Responses to `inFlight`, in the same order; an entry is null until its response is ready. */
-  private responses: (readonly Uint8Array[] | null)[];
-  private inFlightBytes: number;
+  private responses: (readonly Uint8Array[] | null)[] = [];
+  private inFlightBytes = 0;
   /** Whether another pipelined request may start now. */
-  private allowsPipelining: boolean;
+  private allowsPipelining = true;
   /** A complete request that cannot start yet; null if there is none. */
-  private nextFrame: Uint8Array | null;
+  private nextFrame: Uint8Array | null = null;
   private readonly muteTimer: MuteTimer;
   private isServed: boolean;
-  private isAdvancing: boolean;
-  private isAdvanceDue: boolean;
-  private isPaused: boolean;
+  private isAdvancing = false;
+  private isAdvanceDue = false;
+  private isPaused = false;
   /** Buffers used by sent responses. They can be released when nothing is left to send. */
-  private loans: Loan[];
+  private loans: Loan[] = [];
   /** Whether a request still uses data that was received since the last call to `recycle`. */
-  private isDataInUse: boolean;
+  private isDataInUse = false;
   /** State of the incomplete request's reservation in `front.memory`. */
-  private memoryState: "none" | "waiting" | "reserved";
+  private memoryState: "none" | "waiting" | "reserved" = "none";
 
   constructor(
     front: ConnectionFront,
@@ -117,29 +117,10 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
       host: javaAddress(this.remoteAddress),
       listener: listener.name,
     };
-    this.clientSoftwareName = "unknown";
-    this.clientSoftwareVersion = "unknown";
-    this.onToken = null;
-    this.isOpen = true;
-    this.rejected = new RejectedBatches();
-    this.largestReadBytes = 0;
-    this.unreadBytes = 0;
     this.lastActiveMs = front.clock.monotonicMs();
     this.reader = new FrameReader(authentication.isComplete ? front.maxRequestBytes : front.maxLoginBytes);
-    this.observers = [];
-    this.inFlight = [];
-    this.responses = [];
-    this.inFlightBytes = 0;
-    this.allowsPipelining = true;
-    this.nextFrame = null;
     this.muteTimer = new MuteTimer(front.clock, front.timers, () => this.advance());
     this.isServed = isServed;
-    this.isAdvancing = false;
-    this.isAdvanceDue = false;
-    this.isPaused = false;
-    this.loans = [];
-    this.isDataInUse = false;
-    this.memoryState = "none";
     if (!isServed) this.setPaused(true);
   }
 

@@ -70,20 +70,20 @@ export class ServerFront implements ConnectionFront, TimerTask {
   private readonly scope: ServerScope;
   private readonly limits: ConnectionLimits;
   private readonly maxIdleMs: number;
-  private readonly acceptors: Acceptor[];
-  private readonly connections: Set<ServerConnection>;
+  private readonly acceptors: Acceptor[] = [];
+  private readonly connections = new Set<ServerConnection>();
   /**
    * Connections above `max.connections`, in order of arrival. They are not read until other
    * connections have closed.
    */
-  private readonly waiting: Set<ServerConnection>;
+  private readonly waiting = new Set<ServerConnection>();
   /** TLS handshakes in progress, which count towards the connection limits. */
-  private readonly handshakes: Set<Handshake>;
-  private readonly served: Set<ListenerKind>;
-  private nextConnectionId: number;
-  private timer: Timer | null;
-  private lastCheckMs: number;
-  private lastStalledMs: number;
+  private readonly handshakes = new Set<Handshake>();
+  private readonly served = new Set<ListenerKind>();
+  private nextConnectionId = 0;
+  private timer: Timer | null = null;
+  private lastCheckMs = 0;
+  private lastStalledMs = 0;
 
   constructor(ports: Ports, config: NodeConfig, scope: ServerScope, handlers: readonly Handler[]) {
     this.ports = ports;
@@ -104,15 +104,6 @@ export class ServerFront implements ConnectionFront, TimerTask {
     const configs = new ImageConfigs(config);
     this.limits = new ConnectionLimits(() => configs.brokerValues(scope.image));
     this.maxIdleMs = config.number("connections.max.idle.ms");
-    this.acceptors = [];
-    this.connections = new Set();
-    this.waiting = new Set();
-    this.handshakes = new Set();
-    this.served = new Set();
-    this.nextConnectionId = 0;
-    this.timer = null;
-    this.lastCheckMs = 0;
-    this.lastStalledMs = 0;
   }
 
   /**
@@ -382,13 +373,13 @@ class Acceptor implements ListenHandler, TimerTask {
   readonly info: ListenerInfo;
   readonly isProtected: boolean;
   readonly authenticator: Authenticator;
-  port: number;
+  port = 0;
   private readonly front: ServerFront;
   private readonly observer: ListenObserver;
-  private host: string;
-  private socket: NetworkListener | null;
+  private host = "";
+  private socket: NetworkListener | null = null;
   /** Whether the port is closed until `serve` is called. */
-  private isPaused: boolean;
+  private isPaused = false;
 
   constructor(
     front: ServerFront,
@@ -402,10 +393,6 @@ class Acceptor implements ListenHandler, TimerTask {
     this.isProtected = isProtected;
     this.authenticator = authenticator;
     this.observer = observer;
-    this.host = "";
-    this.socket = null;
-    this.isPaused = false;
-    this.port = 0;
   }
 
   open(network: Network, { host, port }: ListenerConfig): void {

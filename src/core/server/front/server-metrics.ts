@@ -7,48 +7,29 @@ const API_KEYS = 128;
  */
 export class ServerMetrics {
   /** Requests passed to a handler, by API key. */
-  readonly requests: Float64Array;
+  readonly requests: Float64Array = new Float64Array(API_KEYS);
   /** Responses sent, by API key. */
-  readonly responses: Float64Array;
+  readonly responses: Float64Array = new Float64Array(API_KEYS);
   /** Total time from the last byte of a request to its response, in ms, by API key. */
-  readonly requestMs: Float64Array;
-  bytesIn: number;
-  bytesOut: number;
+  readonly requestMs: Float64Array = new Float64Array(API_KEYS);
+  bytesIn = 0;
+  bytesOut = 0;
   /** Currently open connections. */
-  connections: number;
-  connectionsAccepted: number;
-  connectionsClosed: number;
+  connections = 0;
+  connectionsAccepted = 0;
+  connectionsClosed = 0;
   /** Connections closed immediately because of the per-address or total limit. */
-  connectionsRefused: number;
-  connectionsIdleClosed: number;
+  connectionsRefused = 0;
+  connectionsIdleClosed = 0;
   /** Connections closed because of an invalid request. */
-  protocolErrors: number;
+  protocolErrors = 0;
   /** Exceptions thrown by handlers. Each one is a bug. */
-  handlerFailures: number;
+  handlerFailures = 0;
   /** Requests that are being processed, or whose responses wait for earlier ones. */
-  requestsInFlight: number;
-  requestBytesInFlight: number;
+  requestsInFlight = 0;
+  requestBytesInFlight = 0;
   /** Requests forwarded to the controller. */
-  requestsForwarded: number;
+  requestsForwarded = 0;
   /** Requests that were throttled because of a quota. */
-  requestsThrottled: number;
-
-  constructor() {
-    this.requests = new Float64Array(API_KEYS);
-    this.responses = new Float64Array(API_KEYS);
-    this.requestMs = new Float64Array(API_KEYS);
-    this.bytesIn = 0;
-    this.bytesOut = 0;
-    this.connections = 0;
-    this.connectionsAccepted = 0;
-    this.connectionsClosed = 0;
-    this.connectionsRefused = 0;
-    this.connectionsIdleClosed = 0;
-    this.protocolErrors = 0;
-    this.handlerFailures = 0;
-    this.requestsInFlight = 0;
-    this.requestBytesInFlight = 0;
-    this.requestsForwarded = 0;
-    this.requestsThrottled = 0;
-  }
+  requestsThrottled = 0;
 }

@@ -78,16 +78,14 @@ class ConfigListing implements TimerTask {
   private readonly request: Request<typeof Apis.DescribeConfigs>;
   private readonly scope: ServerScope;
   private readonly image: MetadataImage;
-  private readonly results: Result[];
+  private readonly results: Result[] = [];
   /** Encoded descriptions, keyed by the requested config names and the topic's overrides. */
-  private readonly topicConfigs: Map<string, EncodedElements>;
+  private readonly topicConfigs = new Map<string, EncodedElements>();
 
   constructor(request: Request<typeof Apis.DescribeConfigs>, scope: ServerScope) {
     this.request = request;
     this.scope = scope;
     this.image = scope.image;
-    this.results = [];
-    this.topicConfigs = new Map();
   }
 
   onTimer(): void {

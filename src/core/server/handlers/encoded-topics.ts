@@ -46,13 +46,11 @@ export class EncodedTopics {
    * Encoded lists, keyed by the request properties that affect the response. The least recently
    * used list comes first.
    */
-  private readonly lists: Map<string, TopicList>;
-  private bytes: number;
+  private readonly lists = new Map<string, TopicList>();
+  private bytes = 0;
 
   constructor(maxBytes = MAX_CACHE_BYTES) {
     this.maxBytes = maxBytes;
-    this.lists = new Map();
-    this.bytes = 0;
   }
 
   /** Total size of the cached lists, in bytes. */

@@ -80,9 +80,9 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
   private readonly isIncremental: boolean;
   /** Partitions that the client may not read. */
   private readonly denied: readonly FetchPart[];
-  private isComplete: boolean;
+  private isComplete = false;
   /** Part of the fetched data that is counted in `BufferedResponses`. */
-  private heldBytes: number;
+  private heldBytes = 0;
 
   constructor(request: Request<Fetch>, scope: ServerScope, replicaId: number, context: FetchContext) {
     const { body, version } = request;
@@ -110,8 +110,6 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
     const denied = new Set(this.denied);
     this.parts = denied.size === 0 ? context.parts : context.parts.filter((part) => !denied.has(part));
     this.watched = context.session?.watched ?? null;
-    this.isComplete = false;
-    this.heldBytes = 0;
     if (this.session !== null) this.session.isBusy = true;
     request.connection.observe(this);
   }

@@ -42,14 +42,12 @@ export const listOffsets = handler({
 class OffsetListing implements ConnectionObserver {
   private readonly request: Request<ListOffsets>;
   private readonly scope: ServerScope;
-  private readonly queries: PartitionQuery[];
-  private pendingCount: number;
+  private readonly queries: PartitionQuery[] = [];
+  private pendingCount = 0;
 
   constructor(request: Request<ListOffsets>, scope: ServerScope) {
     this.request = request;
     this.scope = scope;
-    this.queries = [];
-    this.pendingCount = 0;
   }
 
   begin(): void {

@@ -76,14 +76,13 @@ class ProduceOperation extends AppendOperation {
    * All partitions of the request, in order. Unlike `parts`, this includes partitions that were
    * rejected before the append.
    */
-  private readonly allParts: AppendPart[];
+  private readonly allParts: AppendPart[] = [];
 
   constructor(request: Request<Produce>, scope: ServerScope) {
     const { acks, timeoutMs, topicData } = request.body;
     super(acks, timeoutMs, "client", request.version, 0, request.connection.rejected);
     this.request = request;
     this.scope = scope;
-    this.allParts = [];
     const byId = request.version >= TOPIC_IDS_FROM;
     for (const topic of topicData) {
       const topicId = byId ? topic.topicId : "";

@@ -18,13 +18,12 @@ export class TopicViews {
   private readonly scope: ServerScope;
   private readonly operationsOf: (topic: string) => number;
   /** Views, keyed by the operations that the client may perform on the topic. */
-  private readonly views: Map<number, TopicView>;
+  private readonly views = new Map<number, TopicView>();
 
   constructor(request: Request<typeof Apis.Metadata>, scope: ServerScope, operationsOf: (topic: string) => number) {
     this.request = request;
     this.scope = scope;
     this.operationsOf = operationsOf;
-    this.views = new Map();
   }
 
   viewFor(topic: string): TopicView {

@@ -10,13 +10,11 @@ import { MAX_THROTTLE_TIME_MS, type RateWindows } from "./rate.js";
  */
 export class TokenBucket {
   private readonly windows: RateWindows;
-  private tokens: number;
-  private updatedMs: number;
+  private tokens: number = Number.POSITIVE_INFINITY;
+  private updatedMs = 0;
 
   constructor(windows: RateWindows) {
     this.windows = windows;
-    this.tokens = Number.POSITIVE_INFINITY;
-    this.updatedMs = 0;
   }
 
   take(count: number): void {
@@ -40,7 +38,7 @@ export class TokenBucket {
 /** Applies a client's quota to one request that changes topics (Kafka: ControllerMutationQuota). */
 export class ClientMutationQuota implements MutationQuota {
   /** Throttle time of this request, in ms. */
-  throttleTimeMs: number;
+  throttleTimeMs = 0;
   private readonly clock: Clock;
   private readonly bucket: TokenBucket;
   private readonly perSecond: number;
@@ -51,7 +49,6 @@ export class ClientMutationQuota implements MutationQuota {
   private readonly isStrict: boolean;
 
   constructor(clock: Clock, bucket: TokenBucket, perSecond: number, isStrict: boolean) {
-    this.throttleTimeMs = 0;
     this.clock = clock;
     this.bucket = bucket;
     this.perSecond = perSecond;

@@ -33,16 +33,16 @@ export class ClientQuotas {
   private readonly rates: UsageTable<Rate>;
   private readonly buckets: UsageTable<TokenBucket>;
   /** The quotas from which `quotaCache` and `byAddress` were computed. */
-  private quotas: Quotas | null;
+  private quotas: Quotas | null = null;
   /** Quotas of clients that have sent requests, by quota name, client id and user. */
-  private quotaCache: Map<string, ClientQuota | null>;
+  private quotaCache = new Map<string, ClientQuota | null>();
   /**
    * Maximum connections per second, by IP address. The default limit is stored under the empty
    * string.
    */
-  private byAddress: Map<string, number>;
+  private byAddress = new Map<string, number>();
   /** Whether any quota limits request processing time. */
-  private hasTimeQuota: boolean;
+  private hasTimeQuota = false;
 
   constructor(clock: Clock, config: NodeConfig) {
     this.clock = clock;
@@ -53,10 +53,6 @@ export class ClientQuotas {
     );
     this.rates = new UsageTable(() => new Rate(this.windows));
     this.buckets = new UsageTable(() => new TokenBucket(this.mutationWindows));
-    this.quotas = null;
-    this.quotaCache = new Map();
-    this.byAddress = new Map();
-    this.hasTimeQuota = false;
   }
 
   /** Records produced bytes. Returns the client's throttle time, in ms. */
@@ -187,13 +183,11 @@ interface Usage {
 /** Recent usage per client. Idle clients are evicted when the table grows large. */
 class UsageTable<U extends Usage> {
   private readonly create: () => U;
-  private readonly byClient: Map<string, U>;
-  private maxSize: number;
+  private readonly byClient = new Map<string, U>();
+  private maxSize: number = CLIENT_EVICTION_THRESHOLD;
 
   constructor(create: () => U) {
     this.create = create;
-    this.byClient = new Map();
-    this.maxSize = CLIENT_EVICTION_THRESHOLD;
   }
 
   of(key: string, nowMs: number): U {

@@ -16,14 +16,12 @@ export const MAX_THROTTLE_TIME_MS = 2 ** 31 - 1;
 export class Rate {
   private readonly windows: RateWindows;
   /** Windows that have not expired yet, oldest first. */
-  private recent: Window[];
+  private recent: Window[] = [];
   /** Time until which an amount is paid for that was too large for the windows, in ms. */
-  private debtEndMs: number;
+  private debtEndMs = 0;
 
   constructor(windows: RateWindows) {
     this.windows = windows;
-    this.recent = [];
-    this.debtEndMs = 0;
   }
 
   add(amount: number, nowMs: number): void {

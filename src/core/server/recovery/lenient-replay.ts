@@ -10,19 +10,15 @@ import type { MetadataRecord } from "../../protocol/metadata-records.js";
  */
 export class LenientReplay {
   /** Number of records that were dropped. */
-  dropped: number;
+  dropped = 0;
   private readonly delta: MetadataDelta;
-  private readonly topicIds: Map<string, Uuid>;
-  private readonly partitionCounts: Map<Uuid, number>;
+  private readonly topicIds = new Map<string, Uuid>();
+  private readonly partitionCounts = new Map<Uuid, number>();
   /** Records of the open metadata transaction; null if there is none. */
-  private transaction: MetadataRecord[] | null;
+  private transaction: MetadataRecord[] | null = null;
 
   constructor() {
-    this.dropped = 0;
     this.delta = new MetadataDelta(emptyImage());
-    this.topicIds = new Map();
-    this.partitionCounts = new Map();
-    this.transaction = null;
   }
 
   add(record: MetadataRecord): void {

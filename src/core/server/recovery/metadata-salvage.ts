@@ -57,23 +57,18 @@ function initialRecords(ports: Ports, metadataDirectory: string): MetadataRecord
 
 class Salvage implements ControlRecordSink {
   private readonly ports: Ports;
-  private readonly replay: LenientReplay;
+  private readonly replay = new LenientReplay();
   private readonly cursor: RecordCursor;
   private readonly controlRecords: ControlRecordReader;
-  private readonly damage: FileDamage[];
-  private voters: VoterSet | null;
-  private endOffset: number;
-  private lastEpoch: number;
+  private readonly damage: FileDamage[] = [];
+  private voters: VoterSet | null = null;
+  private endOffset = 0;
+  private lastEpoch = 0;
 
   constructor(ports: Ports) {
     this.ports = ports;
-    this.replay = new LenientReplay();
     this.cursor = new RecordCursor(ports.compression);
     this.controlRecords = new ControlRecordReader(ports);
-    this.damage = [];
-    this.voters = null;
-    this.endOffset = 0;
-    this.lastEpoch = 0;
   }
 
   addVoters(_offset: number, voters: VoterSet): void {

@@ -54,15 +54,13 @@ class FileWindow {
   private readonly file: DiskFile;
   private readonly size: number;
   private readonly digest: Digest;
-  private bytes: Uint8Array;
-  private start: number;
+  private bytes: Uint8Array = new Uint8Array(0);
+  private start = 0;
 
   constructor(file: DiskFile, size: number, digest: Digest) {
     this.file = file;
     this.size = size;
     this.digest = digest;
-    this.bytes = new Uint8Array(0);
-    this.start = 0;
   }
 
   view(position: number, length: number): Uint8Array {

@@ -55,21 +55,18 @@ interface KeptRecord {
  */
 export class BatchFilter {
   /** The remaining part of the batch, if `apply` returned "some". */
-  result: Uint8Array;
+  result: Uint8Array = NOTHING;
   /** Why the batch is unreadable; null if it is readable. */
-  flaw: string | null;
+  flaw: string | null = null;
   private readonly ports: { digest: Digest; compression: Compression };
   private readonly settings: FilterSettings;
   private readonly cursor: RecordCursor;
-  private readonly kept: KeptRecord[];
+  private readonly kept: KeptRecord[] = [];
 
   constructor(ports: { digest: Digest; compression: Compression }, settings: FilterSettings, cursor: RecordCursor) {
     this.ports = ports;
     this.settings = settings;
     this.cursor = cursor;
-    this.result = NOTHING;
-    this.flaw = null;
-    this.kept = [];
   }
 
   /**

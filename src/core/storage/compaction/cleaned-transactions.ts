@@ -14,15 +14,12 @@ export class CleanedTransactions {
    * after the current batch.
    */
   private readonly aborted: IndexedTransaction[];
-  private next: number;
-  private readonly ongoingAborted: Map<number, { readonly transaction: IndexedTransaction; hasData: boolean }>;
-  private readonly ongoingCommitted: Set<number>;
+  private next = 0;
+  private readonly ongoingAborted = new Map<number, { readonly transaction: IndexedTransaction; hasData: boolean }>();
+  private readonly ongoingCommitted = new Set<number>();
 
   constructor(aborted: readonly IndexedTransaction[]) {
     this.aborted = [...aborted].sort((a, b) => a.firstOffset - b.firstOffset);
-    this.next = 0;
-    this.ongoingAborted = new Map();
-    this.ongoingCommitted = new Set();
   }
 
   /**

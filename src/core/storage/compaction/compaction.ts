@@ -50,16 +50,16 @@ const ZSTD = 4;
  */
 export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, TimerTask {
   readonly log: Log;
-  readonly result: CompactionResult;
+  readonly result: CompactionResult = { bytesBefore: 0, bytesAfter: 0, segmentsBefore: 0, segmentsAfter: 0 };
   /** Whether the whole plan was completed. */
-  isComplete: boolean;
+  isComplete = false;
   /**
    * Temporary problem that stopped this cleaning, such as a lack of memory; null if it was not
    * interrupted.
    */
-  interruption: string | null;
+  interruption: string | null = null;
   /** Earliest delete horizon that has not passed, in ms since 1970; infinity if there is none. */
-  earliestHorizonMs: number;
+  earliestHorizonMs: number = Number.POSITIVE_INFINITY;
   private readonly owner: CompactionOwner;
   private readonly plan: CleaningPlan;
   private map: OffsetMapMemory;
@@ -69,27 +69,27 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   private readonly walk: SegmentWalk;
   private readonly cursor: RecordCursor;
   /** Batches of the current piece whose records must be read. */
-  private found: MarkedBatch[];
-  private load: number;
-  private job: QueuedJob | null;
+  private found: MarkedBatch[] = [];
+  private load = 0;
+  private job: QueuedJob | null = null;
   /**
    * The last batch of each producer. These batches must be kept, because the producer state is
    * rebuilt from the log.
    */
-  private readonly lastBatches: Map<number, { readonly offset: number; readonly epoch: number }>;
-  private phase: "keys" | "records" | "files" | "swap" | "done";
-  private transactions: CleanedTransactions;
-  private queue: Segment[];
-  private groups: Segment[][];
-  private group: Segment[];
-  private cleaned: Segment | null;
-  private hasChanged: boolean;
-  private pieceBytes: number;
-  private files: DiskFile[];
-  private swap: SegmentSwap | null;
-  private timer: Timer | null;
-  private isSyncing: boolean;
-  private isAborted: boolean;
+  private readonly lastBatches = new Map<number, { readonly offset: number; readonly epoch: number }>();
+  private phase: "keys" | "records" | "files" | "swap" | "done" = "keys";
+  private transactions = new CleanedTransactions([]);
+  private queue: Segment[] = [];
+  private groups: Segment[][] = [];
+  private group: Segment[] = [];
+  private cleaned: Segment | null = null;
+  private hasChanged = false;
+  private pieceBytes = 0;
+  private files: DiskFile[] = [];
+  private swap: SegmentSwap | null = null;
+  private timer: Timer | null = null;
+  private isSyncing = false;
+  private isAborted = false;
 
   /** Creates a cleaning. `nowMs` is the time used to expire tombstones and set delete horizons. */
   constructor(log: Log, plan: CleaningPlan, nowMs: number, owner: CompactionOwner) {
@@ -97,35 +97,14 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     this.log = log;
     this.plan = plan;
     this.owner = owner;
-    this.isComplete = false;
-    this.interruption = null;
-    this.earliestHorizonMs = Number.POSITIVE_INFINITY;
-    this.result = { bytesBefore: 0, bytesAfter: 0, segmentsBefore: 0, segmentsAfter: 0 };
     this.map = OffsetMap.createMemory(ports.random, config.cleaner.keyBytes, ports.worker);
     this.mapEndOffset = plan.end;
     this.nowMs = nowMs;
     this.walk = new SegmentWalk(log, this, log.segmentList[0], config.cleaner.bufferBytes);
     this.cursor = new RecordCursor(ports.compression, config.decompressedBatchBytes);
-    this.found = [];
-    this.load = 0;
-    this.job = null;
-    this.lastBatches = new Map();
     for (const entry of log.producers.producers()) {
       this.lastBatches.set(entry.producerId, { offset: entry.lastOffset, epoch: entry.epoch });
     }
-    this.phase = "keys";
-    this.transactions = new CleanedTransactions([]);
-    this.queue = [];
-    this.groups = [];
-    this.group = [];
-    this.cleaned = null;
-    this.hasChanged = false;
-    this.pieceBytes = 0;
-    this.files = [];
-    this.swap = null;
-    this.timer = null;
-    this.isSyncing = false;
-    this.isAborted = false;
   }
 
   start(): void {

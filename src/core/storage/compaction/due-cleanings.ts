@@ -19,22 +19,18 @@ interface SkippedLog {
  */
 export class DueCleanings {
   private readonly context: LogContext;
-  private logs: WeakMap<Log, SkippedLog>;
+  private logs = new WeakMap<Log, SkippedLog>();
   /** Earliest delete horizon that the last cleaning left in each log, in ms since 1970. */
-  private readonly horizons: WeakMap<Log, number>;
+  private readonly horizons = new WeakMap<Log, number>();
   /** Total skipped time detected so far, in ms. */
   private skippedMs: number;
   /** Start and end of the last skip, in ms since 1970. */
-  private fromMs: number;
-  private toMs: number;
+  private fromMs = 0;
+  private toMs = 0;
 
   constructor(context: LogContext) {
     this.context = context;
-    this.logs = new WeakMap();
-    this.horizons = new WeakMap();
     this.skippedMs = context.ports.clock.skippedMs();
-    this.fromMs = 0;
-    this.toMs = 0;
   }
 
   /**

@@ -26,28 +26,22 @@ interface Cleaning {
  */
 export class LogCleaner implements CompactionOwner, TimerTask {
   /** Number of finished cleanings. */
-  cleanings: number;
+  cleanings = 0;
   readonly due: DueCleanings;
   private readonly owner: CleanerOwner;
   private readonly context: LogContext;
   /** Logs that cannot be cleaned until the next restart. */
-  private readonly uncleanable: WeakSet<Log>;
+  private readonly uncleanable = new WeakSet<Log>();
   /** Logs whose cleaning was interrupted. They are retried after all other logs. */
-  private readonly postponed: Set<Log>;
-  private timer: Timer | null;
-  private running: Compaction | null;
-  private isStopped: boolean;
+  private readonly postponed = new Set<Log>();
+  private timer: Timer | null = null;
+  private running: Compaction | null = null;
+  private isStopped = false;
 
   constructor(owner: CleanerOwner, context: LogContext) {
-    this.cleanings = 0;
     this.due = new DueCleanings(context);
     this.owner = owner;
     this.context = context;
-    this.uncleanable = new WeakSet();
-    this.postponed = new Set();
-    this.timer = null;
-    this.running = null;
-    this.isStopped = false;
   }
 
   start(): void {

@@ -34,13 +34,12 @@ export class OffsetMap {
   /** Memory of the map, which is replaced when the map grows. */
   memory: OffsetMapMemory;
   private readonly allocator: Allocator;
-  private readonly hash: Int32Array;
+  private readonly hash: Int32Array = new Int32Array(4);
   private capacity: number;
 
   constructor(memory: OffsetMapMemory, allocator: Allocator) {
     this.memory = memory;
     this.allocator = allocator;
-    this.hash = new Int32Array(4);
     this.capacity = memory.offsets.length;
   }
 

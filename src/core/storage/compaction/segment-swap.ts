@@ -28,22 +28,19 @@ export interface SwapOwner {
  */
 export class SegmentSwap implements DiskCompletion {
   /** Whether the old segments were removed from the log. If so, the swap must be completed. */
-  isIrrevocable: boolean;
+  isIrrevocable = false;
   private readonly log: Log;
   private readonly sources: readonly Segment[];
   private readonly cleaned: Segment;
   private readonly owner: SwapOwner;
-  private isCancelled: boolean;
-  private step: "swap" | "removal" | "name";
+  private isCancelled = false;
+  private step: "swap" | "removal" | "name" = "swap";
 
   constructor(log: Log, sources: readonly Segment[], cleaned: Segment, owner: SwapOwner) {
-    this.isIrrevocable = false;
     this.log = log;
     this.sources = sources;
     this.cleaned = cleaned;
     this.owner = owner;
-    this.isCancelled = false;
-    this.step = "swap";
   }
 
   start(): void {

@@ -40,16 +40,16 @@ export class SegmentWalk implements DiskReadCompletion, TimerTask {
   private readonly pieceBytes: number;
   private segment: Segment;
   private placement: BatchPlacement;
-  private position: number;
-  private memory: Uint8Array;
+  private position = 0;
+  private memory: Uint8Array = new Uint8Array(0);
   /** The part of `memory` that the current read fills. */
   private buffer: Uint8Array;
-  private bytesRead: number;
+  private bytesRead = 0;
   /** Position in the buffer of the batch that is being checked. */
-  private batchAt: number;
+  private batchAt = 0;
   /** The CRC of the batch up to `checkedTo`. */
-  private partialCrc: number;
-  private checkedTo: number;
+  private partialCrc = 0;
+  private checkedTo = 0;
 
   constructor(log: Log, visitor: WalkVisitor, segment: Segment, pieceBytes: number) {
     this.log = log;
@@ -58,13 +58,7 @@ export class SegmentWalk implements DiskReadCompletion, TimerTask {
     this.visitor = visitor;
     this.pieceBytes = Math.max(1024, pieceBytes);
     this.segment = segment;
-    this.position = 0;
-    this.memory = new Uint8Array(0);
     this.buffer = this.memory;
-    this.bytesRead = 0;
-    this.batchAt = 0;
-    this.partialCrc = 0;
-    this.checkedTo = 0;
   }
 
   begin(segment: Segment): void {

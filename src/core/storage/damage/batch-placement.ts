@@ -17,20 +17,16 @@ export class BatchPlacement {
   private readonly log: Log;
   private readonly segment: Segment;
   /** The epoch that was last looked up, the offsets that it covers, and the epoch after it. */
-  private epoch: number;
-  private epochFrom: number;
-  private epochTo: number;
-  private nextEpoch: number;
+  private epoch = -1;
+  private epochFrom = 0;
+  private epochTo = 0;
+  private nextEpoch = 0;
 
   constructor(log: Log, segment: Segment, nextOffset: number, indexedOffset = -1) {
     this.nextOffset = nextOffset;
     this.indexedOffset = indexedOffset;
     this.log = log;
     this.segment = segment;
-    this.epoch = -1;
-    this.epochFrom = 0;
-    this.epochTo = 0;
-    this.nextEpoch = 0;
   }
 
   /**

@@ -32,11 +32,10 @@ export interface SegmentFlaw {
  */
 export class LogHoles {
   private readonly log: Log;
-  private flaws: Map<Segment, SegmentFlaw> | null;
+  private flaws: Map<Segment, SegmentFlaw> | null = null;
 
   constructor(log: Log) {
     this.log = log;
-    this.flaws = null;
   }
 
   /** The holes above the log start offset, in order. */

@@ -19,22 +19,17 @@ export class Scrubber extends LogRead implements TimerTask {
   private readonly context: LogContext;
   private readonly logs: () => Iterable<Log>;
   /** Logs that remain in this pass. The last one is being read. */
-  private queue: Log[];
+  private queue: Log[] = [];
   /** Offset at which the current log ended when its turn came; −1 before its turn. */
-  private endOffset: number;
-  private passStartMs: number;
-  private timer: Timer | null;
-  private isStopped: boolean;
+  private endOffset = -1;
+  private passStartMs = 0;
+  private timer: Timer | null = null;
+  private isStopped = false;
 
   constructor(context: LogContext, logs: () => Iterable<Log>) {
     super();
     this.context = context;
     this.logs = logs;
-    this.queue = [];
-    this.endOffset = -1;
-    this.passStartMs = 0;
-    this.timer = null;
-    this.isStopped = false;
     this.isBackground = true;
   }
 

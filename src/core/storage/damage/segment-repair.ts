@@ -34,9 +34,9 @@ export class SegmentRepair {
   private readonly segment: Segment;
   private readonly flaw: SegmentFlaw;
   private readonly source: HoleSource;
-  private rewrite: SegmentRewrite | null;
-  private fetchedBytes: number;
-  private lostOffsets: number;
+  private rewrite: SegmentRewrite | null = null;
+  private fetchedBytes = 0;
+  private lostOffsets = 0;
   private correctedBatches = 0;
 
   constructor(log: Log, segment: Segment, source: HoleSource) {
@@ -44,9 +44,6 @@ export class SegmentRepair {
     this.segment = segment;
     this.flaw = log.holes.of(segment) as SegmentFlaw;
     this.source = source;
-    this.rewrite = null;
-    this.fetchedBytes = 0;
-    this.lostOffsets = 0;
   }
 
   /** Starts the repair. Calls `done` in a later turn, with whether the segment is now intact. */

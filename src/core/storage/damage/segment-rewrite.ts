@@ -17,18 +17,15 @@ export class SegmentRewrite implements SwapOwner, RunningCompaction {
   private readonly log: Log;
   private readonly source: Segment;
   private readonly truncations: number;
-  private swap: SegmentSwap | null;
-  private onSwapEnded: ((isSwapped: boolean) => void) | null;
+  private swap: SegmentSwap | null = null;
+  private onSwapEnded: ((isSwapped: boolean) => void) | null = null;
   /** Reason for keeping the old file; null if the new one has all its intact records. */
-  private setAsideReason: string | null;
+  private setAsideReason: string | null = null;
 
   constructor(log: Log, source: Segment) {
     this.log = log;
     this.source = source;
     this.truncations = log.truncations;
-    this.swap = null;
-    this.onSwapEnded = null;
-    this.setAsideReason = null;
     this.target = log.newSegment(source.baseOffset, source.createdMs);
     this.target.setSuffix(CLEANED_FILE_SUFFIX);
     this.removeFiles();

@@ -21,21 +21,20 @@ export interface IntactRun {
  */
 export class SegmentSurvey {
   /** The runs and holes, in the order of their offsets. */
-  readonly parts: (IntactRun | LogHole)[];
+  readonly parts: (IntactRun | LogHole)[] = [];
   private readonly log: Log;
   private readonly segment: Segment;
   private readonly endOffset: number;
   private readonly limit: number;
   private readonly isCut: boolean;
   private placement: BatchPlacement;
-  private position: number;
+  private position = 0;
   /** Offset after the last intact batch. */
   private intactEnd: number;
   /** Why the bytes after the last intact batch are not usable; null if there are none. */
-  private flaw: string | null;
+  private flaw: string | null = null;
 
   constructor(log: Log, segment: Segment, isCut: boolean) {
-    this.parts = [];
     this.log = log;
     this.segment = segment;
     this.endOffset = log.endOffsetOf(segment);
@@ -44,9 +43,7 @@ export class SegmentSurvey {
     this.limit = Math.min(fileBytes, segment.size);
     this.isCut = isCut || fileBytes < segment.size;
     this.placement = new BatchPlacement(log, segment, segment.baseOffset);
-    this.position = 0;
     this.intactEnd = segment.baseOffset;
-    this.flaw = null;
   }
 
   get holes(): LogHole[] {

@@ -7,14 +7,12 @@ import { listSetAside, type SetAsideData } from "./set-aside.js";
 export class SetAsideKeeper {
   private readonly context: LogContext;
   private readonly directories: () => readonly string[];
-  private readonly removed: Set<string>;
-  private cached: readonly SetAsideData[] | null;
+  private readonly removed = new Set<string>();
+  private cached: readonly SetAsideData[] | null = null;
 
   constructor(context: LogContext, directories: () => readonly string[]) {
     this.context = context;
     this.directories = directories;
-    this.removed = new Set();
-    this.cached = null;
   }
 
   /** The data in all online directories, oldest first. */

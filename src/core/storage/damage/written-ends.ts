@@ -33,22 +33,17 @@ export interface WrittenEnd {
  */
 export class WrittenEnds {
   /** Whether the file was written during this boot. */
-  isCurrent: boolean;
+  isCurrent = false;
   private readonly disk: Disk;
   private readonly path: string;
-  private readonly slots: Map<string, EndSlot>;
-  private readonly freePositions: number[];
-  private size: number;
-  private file: DiskFile | null;
+  private readonly slots = new Map<string, EndSlot>();
+  private readonly freePositions: number[] = [];
+  private size: number = SLOT_BYTES;
+  private file: DiskFile | null = null;
 
   constructor(disk: Disk, directory: string) {
-    this.isCurrent = false;
     this.disk = disk;
     this.path = `${directory}/${WRITTEN_ENDS_FILE}`;
-    this.slots = new Map();
-    this.freePositions = [];
-    this.size = SLOT_BYTES;
-    this.file = null;
   }
 
   /** Reads the ends that an earlier process noted during this boot. Throws DiskError. */

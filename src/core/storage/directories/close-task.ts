@@ -14,14 +14,13 @@ export class CloseTask implements LogCompletion, TimerTask {
   private readonly ports: Ports;
   private readonly brokerEpoch: number;
   private readonly completion: CloseCompletion;
-  private waiting: number;
+  private waiting = 0;
 
   constructor(manager: LogManager, ports: Ports, brokerEpoch: number, completion: CloseCompletion) {
     this.manager = manager;
     this.ports = ports;
     this.brokerEpoch = brokerEpoch;
     this.completion = completion;
-    this.waiting = 0;
   }
 
   start(): void {

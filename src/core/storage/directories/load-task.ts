@@ -23,11 +23,12 @@ export class LoadTask implements TimerTask, DiskCompletion {
   private readonly context: LogContext;
   private readonly completion: LoadCompletion;
   private readonly configOf: ((topic: string, topicId: Uuid) => LogConfig) | null;
-  private readonly waiting: { readonly directory: LogDirectory; readonly name: string }[];
-  private current: { readonly directory: LogDirectory; readonly loader: LogLoader; readonly record: LogRecord } | null;
-  private pendingSyncs: number;
+  private readonly waiting: { readonly directory: LogDirectory; readonly name: string }[] = [];
+  private current: { readonly directory: LogDirectory; readonly loader: LogLoader; readonly record: LogRecord } | null =
+    null;
+  private pendingSyncs = 0;
   /** Directories whose first inventory is being written. */
-  private readonly beginning: Set<LogDirectory>;
+  private readonly beginning = new Set<LogDirectory>();
 
   constructor(
     manager: LogManager,
@@ -36,13 +37,9 @@ export class LoadTask implements TimerTask, DiskCompletion {
     configOf: ((topic: string, topicId: Uuid) => LogConfig) | null,
   ) {
     this.configOf = configOf;
-    this.pendingSyncs = 0;
-    this.beginning = new Set();
     this.manager = manager;
     this.context = context;
     this.completion = completion;
-    this.waiting = [];
-    this.current = null;
   }
 
   start(): void {

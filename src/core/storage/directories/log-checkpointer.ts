@@ -25,25 +25,21 @@ const FLUSHES_PER_TICK = 8;
  */
 export class LogCheckpointer implements TimerTask {
   /** Changes that wait for the checkpoint files. */
-  private readonly unrecorded: Set<TruncatedLog>;
+  private readonly unrecorded = new Set<TruncatedLog>();
   private readonly logs: CheckpointerOwner;
   private readonly context: LogContext;
   private readonly ports: Ports;
   private readonly sliceTask: SliceTask;
-  private timer: Timer | null;
-  private changed: Log[];
-  private highWatermarksDueMs: number;
+  private timer: Timer | null = null;
+  private changed: Log[] = [];
+  private highWatermarksDueMs = 0;
   private readonly truncations: PendingTruncations;
 
   constructor(logs: CheckpointerOwner, context: LogContext) {
-    this.unrecorded = new Set();
     this.logs = logs;
     this.context = context;
     this.ports = context.ports;
     this.sliceTask = new SliceTask(this);
-    this.timer = null;
-    this.changed = [];
-    this.highWatermarksDueMs = 0;
     this.truncations = new PendingTruncations(this);
   }
 
@@ -328,11 +324,10 @@ interface TruncatedLog {
  */
 class PendingTruncations implements TurnTask {
   private readonly checkpointer: LogCheckpointer;
-  waiting: TruncatedLog[];
+  waiting: TruncatedLog[] = [];
 
   constructor(checkpointer: LogCheckpointer) {
     this.checkpointer = checkpointer;
-    this.waiting = [];
   }
 
   onTurnEnd(): void {

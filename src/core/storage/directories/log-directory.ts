@@ -85,97 +85,73 @@ export function adoptCopy(disk: Disk, path: string): void {
 /** One of the broker's log directories, with its owner, its lock and its checkpoint files. */
 export class LogDirectory {
   readonly path: string;
-  id: Uuid;
-  clusterId: string;
-  nodeId: number;
+  id: Uuid = "";
+  clusterId = "";
+  nodeId = -1;
   /** Error that took the directory offline; null while it is online. */
-  error: DiskError | null;
-  syncFailed: boolean;
-  cordoned: boolean;
+  error: DiskError | null = null;
+  syncFailed = false;
+  cordoned = false;
   /**
    * Logs in the inventory at startup. An entry is removed when its log is loaded, or when the
    * metadata shows that the log is not needed. Until then, each new inventory repeats it.
    */
-  listedLogs: Map<string, ListedLog>;
+  listedLogs = new Map<string, ListedLog>();
   readonly endsFile: WrittenEnds;
   /** The ends of this directory's logs. If there are several directories, the next one keeps them. */
   ends: WrittenEnds;
   /** Whether this directory has had an inventory and a voter file. */
-  wasListed: boolean;
+  wasListed = false;
   /** Whether the directory is a copy of the one that the node last used. */
-  isCopy: boolean;
+  isCopy = false;
   /** Broker epoch for the inventory. It must match the one in the clean shutdown marker. */
-  brokerEpoch: number;
+  brokerEpoch = -1;
   /** Whether the inventory was usable at startup, and whether its written points were. */
-  private isListed: boolean;
-  private isSameBoot: boolean;
+  private isListed = false;
+  private isSameBoot = false;
   /** Whether the inventory is lost, but the checkpoint file has the start of every log. */
-  private hasAllStarts: boolean;
+  private hasAllStarts = false;
   /** Offsets in the checkpoint files at startup. Empty if the inventory was usable. */
-  private recoveryPoints: OffsetCheckpoint;
-  private startOffsets: OffsetCheckpoint;
-  private highWatermarks: OffsetCheckpoint;
-  private cleanedOffsets: OffsetCheckpoint;
+  private recoveryPoints: OffsetCheckpoint = new Map();
+  private startOffsets: OffsetCheckpoint = new Map();
+  private highWatermarks: OffsetCheckpoint = new Map();
+  private cleanedOffsets: OffsetCheckpoint = new Map();
   /**
    * Offset up to which each log was written, as read from the checkpoint file at startup. Empty if
    * the operating system has restarted since then.
    */
-  private writtenPoints: OffsetCheckpoint;
+  private writtenPoints: OffsetCheckpoint = new Map();
   /**
    * Partitions whose logs were deleted but that may still appear in the checkpoint files. A new log
    * with the same name must not inherit their offsets.
    */
-  readonly staleCheckpoints: Set<string>;
-  isClean: boolean;
+  readonly staleCheckpoints = new Set<string>();
+  isClean = false;
   /**
    * Whether a sync may have failed in the previous run. If so, the operating system may treat pages
    * as written although they are not on disk, so data above the recovery points must be checked and
    * written again.
    */
-  mustRewrite: boolean;
+  mustRewrite = false;
   /** Directories whose new entries are not durable yet. */
-  unsyncedDirectories: string[];
+  unsyncedDirectories: string[] = [];
   /** Broker epoch of the previous run if none of its writes could have been lost; −1 otherwise. */
-  previousBrokerEpoch: number;
+  previousBrokerEpoch = -1;
   /** Whether everything from the previous run was synced. */
-  private isSynced: boolean;
+  private isSynced = false;
   readonly recoveryPointFile: CheckpointWriter;
   readonly startOffsetFile: CheckpointWriter;
   readonly highWatermarkFile: CheckpointWriter;
   readonly cleanedOffsetFile: CheckpointWriter;
   readonly inventoryFile: CheckpointWriter;
   private readonly ports: Ports;
-  private lock: DiskLock | null;
+  private lock: DiskLock | null = null;
 
   constructor(ports: Ports, path: string, onError: (directory: LogDirectory, error: DiskError) => void) {
     this.ports = ports;
     this.path = path;
-    this.id = "";
-    this.clusterId = "";
-    this.nodeId = -1;
-    this.error = null;
-    this.syncFailed = false;
-    this.cordoned = false;
-    this.listedLogs = new Map();
     this.endsFile = new WrittenEnds(ports.disk, path);
     this.ends = this.endsFile;
-    this.wasListed = false;
-    this.isCopy = false;
-    this.brokerEpoch = -1;
-    this.isListed = false;
-    this.isSameBoot = false;
-    this.hasAllStarts = false;
-    this.recoveryPoints = new Map();
-    this.startOffsets = new Map();
-    this.highWatermarks = new Map();
-    this.cleanedOffsets = new Map();
-    this.writtenPoints = new Map();
-    this.staleCheckpoints = new Set();
-    this.isClean = false;
-    this.mustRewrite = false;
-    this.unsyncedDirectories = [];
-    this.previousBrokerEpoch = -1;
-    this.isSynced = false;
     const failed = (error: DiskError): void => onError(this, error);
     this.recoveryPointFile = new CheckpointWriter(ports.disk, `${path}/${RECOVERY_POINTS}`, failed);
     this.startOffsetFile = new CheckpointWriter(ports.disk, `${path}/${START_OFFSETS}`, failed);
@@ -184,7 +160,6 @@ export class LogDirectory {
     this.inventoryFile = new CheckpointWriter(ports.disk, `${path}/${INVENTORY_FILE}`, failed, (text, completion) =>
       writeIdentified(ports.disk, `${path}/${INVENTORY_FILE}`, this.inventoryOf(text, false), completion),
     );
-    this.lock = null;
   }
 
   get online(): boolean {

@@ -13,23 +13,18 @@ export class CheckpointWriter implements DiskCompletion {
   private readonly path: string;
   private readonly onError: (error: DiskError) => void;
   private readonly store: Store;
-  private last: string | null;
-  private next: string | null;
-  private isWriting: boolean;
+  private last: string | null = null;
+  private next: string | null = null;
+  private isWriting = false;
   /** Callbacks to run once the latest content is durable. */
-  private waiting: (() => void)[];
-  private inProgress: (() => void)[];
+  private waiting: (() => void)[] = [];
+  private inProgress: (() => void)[] = [];
 
   constructor(disk: Disk, path: string, onError: (error: DiskError) => void, store?: Store) {
     this.disk = disk;
     this.path = path;
     this.onError = onError;
     this.store = store ?? ((text, completion) => disk.writeFileAtomically(path, asciiBytes(text), completion));
-    this.last = null;
-    this.next = null;
-    this.isWriting = false;
-    this.waiting = [];
-    this.inProgress = [];
   }
 
   writeLines(lines: readonly string[], done: (() => void) | null = null): void {

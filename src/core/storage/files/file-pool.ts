@@ -9,16 +9,13 @@ const MAX_CONCURRENT_SYNCS = 64;
 /** A file that is opened on demand and may be closed while idle. */
 export class PooledFile {
   path: string;
-  file: DiskFile | null;
-  newer: PooledFile | null;
-  older: PooledFile | null;
+  file: DiskFile | null = null;
+  newer: PooledFile | null = null;
+  older: PooledFile | null = null;
   private readonly pool: FilePool;
 
   constructor(pool: FilePool, path: string) {
     this.path = path;
-    this.file = null;
-    this.newer = null;
-    this.older = null;
     this.pool = pool;
   }
 
@@ -87,20 +84,15 @@ class FileSync implements DiskCompletion {
 export class FilePool {
   readonly disk: Disk;
   private readonly max: number;
-  private count: number;
-  private newest: PooledFile | null;
-  private oldest: PooledFile | null;
-  private pendingSyncs: number;
-  private readonly waiting: FileSync[];
+  private count = 0;
+  private newest: PooledFile | null = null;
+  private oldest: PooledFile | null = null;
+  private pendingSyncs = 0;
+  private readonly waiting: FileSync[] = [];
 
   constructor(disk: Disk, max: number) {
     this.disk = disk;
     this.max = max;
-    this.count = 0;
-    this.newest = null;
-    this.oldest = null;
-    this.pendingSyncs = 0;
-    this.waiting = [];
     disk.onShortage(() => this.closeOldest());
   }
 

@@ -8,11 +8,7 @@ export interface FileNode {
 /** The entries of a directory. `D` is this class, or the subclass that a particular disk uses. */
 export class FileDirectory<F extends FileNode, D extends FileDirectory<F, D>> {
   readonly isDirectory = true;
-  live: Map<string, F | D>;
-
-  constructor() {
-    this.live = new Map();
-  }
+  live = new Map<string, F | D>();
 
   set(name: string, node: F | D): void {
     this.live.set(name, node);
@@ -37,12 +33,11 @@ export class FileDirectory<F extends FileNode, D extends FileDirectory<F, D>> {
 export class FileTree<F extends FileNode, D extends FileDirectory<F, D>, O = null> {
   root: D;
   /** Owners of the locked directories. */
-  readonly locks: Map<string, O>;
+  readonly locks = new Map<string, O>();
   private readonly newDirectory: () => D;
 
   constructor(newDirectory: () => D) {
     this.root = newDirectory();
-    this.locks = new Map();
     this.newDirectory = newDirectory;
   }
 

@@ -9,19 +9,16 @@ const SMALL_BYTES = 1024;
  */
 export class FileBytes implements FileNode {
   readonly isDirectory = false;
-  private readonly blocks: Uint8Array[];
+  private readonly blocks: Uint8Array[] = [];
   /**
    * Indexes of the blocks that a fork may share. Each of these blocks is copied before its first
    * write.
    */
-  private readonly shared: Set<number>;
-  length: number;
+  private readonly shared = new Set<number>();
+  length = 0;
   modifiedMs: number;
 
   constructor(modifiedMs: number) {
-    this.blocks = [];
-    this.shared = new Set();
-    this.length = 0;
     this.modifiedMs = modifiedMs;
   }
 

@@ -28,11 +28,7 @@ export class ReadBuffer implements Loan {
  * it.
  */
 export class ReadBuffers {
-  private readonly unused: ReadBuffer[];
-
-  constructor() {
-    this.unused = [];
-  }
+  private readonly unused: ReadBuffer[] = [];
 
   /** Returns a buffer of at least `length` bytes. */
   take(length: number): ReadBuffer {

@@ -13,18 +13,16 @@ const SLAB_BYTES = 262144;
 export class Slab implements Loan {
   readonly memory: Uint8Array;
   private readonly slabs: Slabs;
-  private at: number;
+  private at = 0;
   /**
    * Reference count. Each batch in the block holds a reference, as does each reader of a batch. The
    * block holds one itself while it is being filled.
    */
-  private refCount: number;
+  private refCount = 0;
 
   constructor(slabs: Slabs) {
     this.memory = new Uint8Array(slabs.slabBytes);
     this.slabs = slabs;
-    this.at = 0;
-    this.refCount = 0;
   }
 
   get room(): number {
@@ -59,13 +57,11 @@ export class Slab implements Loan {
  */
 export class Slabs {
   readonly slabBytes: number;
-  private current: Slab | null;
-  private unused: Slab[];
+  private current: Slab | null = null;
+  private unused: Slab[] = [];
 
   constructor(slabBytes = SLAB_BYTES) {
     this.slabBytes = slabBytes;
-    this.current = null;
-    this.unused = [];
   }
 
   /** Returns a block with room for `bytes`, which must be at most `slabBytes`. */

@@ -19,37 +19,29 @@ export class IndexFile {
   path: string;
   readonly entryBytes: number;
   /** The number of entries, saved or not. */
-  count: number;
+  count = 0;
   /** Whether the file was found damaged, so that the entries are incomplete. */
-  isDamaged: boolean;
+  isDamaged = false;
   /** Called when the file is found damaged. */
-  onDamaged: ((index: IndexFile) => void) | null;
+  onDamaged: ((index: IndexFile) => void) | null = null;
   protected readonly disk: Disk;
   /**
    * The entries in memory; null if the memory was released, in which case all `count` entries are
    * in the file.
    */
-  protected bytes: Uint8Array | null;
+  protected bytes: Uint8Array | null = EMPTY;
   /** Number of leading entries that are up to date in the file. */
-  private savedCount: number;
+  private savedCount = 0;
   /** The number of entries in the file. After a truncation it exceeds `savedCount`. */
-  private fileCount: number;
-  private fileExists: boolean;
+  private fileCount = 0;
+  private fileExists = false;
   /** Checksum of the first `savedCount` entries; −1 until the file of an earlier release is read. */
-  private savedChecksum: number;
+  private savedChecksum: number = EMPTY_CHECKSUM;
 
   constructor(disk: Disk, path: string, entryBytes: number) {
     this.disk = disk;
     this.path = path;
     this.entryBytes = entryBytes;
-    this.count = 0;
-    this.bytes = EMPTY;
-    this.savedCount = 0;
-    this.fileCount = 0;
-    this.fileExists = false;
-    this.savedChecksum = EMPTY_CHECKSUM;
-    this.isDamaged = false;
-    this.onDamaged = null;
   }
 
   /** Opens an existing file without reading it. Returns false if the file does not exist. */

@@ -30,7 +30,7 @@ export class QueuedJob {
   readonly load: number;
   /** Position in the order of jobs. The job with the lowest rank runs next. */
   readonly rank: number;
-  hasStarted: boolean;
+  hasStarted = false;
   listener: JobListener<never> | null;
   private readonly queue: JobQueue;
 
@@ -39,7 +39,6 @@ export class QueuedJob {
     this.job = job;
     this.load = load;
     this.rank = rank;
-    this.hasStarted = false;
     this.listener = listener;
   }
 
@@ -66,29 +65,22 @@ export class JobQueue implements WorkerCompletion, TurnTask {
   readonly worker: Worker;
   private readonly loop: Loop;
   private readonly logger: Logger;
-  private readonly waiting: QueuedJob[];
-  private running: QueuedJob | null;
-  private run: WorkerRun | null;
+  private readonly waiting: QueuedJob[] = [];
+  private running: QueuedJob | null = null;
+  private run: WorkerRun | null = null;
   /** Whether the running job was started ahead of jobs with a lower rank. */
-  private isOutOfOrder: boolean;
+  private isOutOfOrder = false;
   /** The rank of the last job that started in order. */
-  private rank: number;
+  private rank = 0;
   /** The rank of the last job of each owner. */
-  private readonly ranks: WeakMap<object, number>;
+  private readonly ranks = new WeakMap<object, number>();
   /** Load of the work that the main thread did in this turn. */
-  private turnLoad: number;
+  private turnLoad = 0;
 
   constructor({ loop, logger, worker }: { loop: Loop; logger: Logger; worker: Worker }) {
     this.loop = loop;
     this.logger = logger;
     this.worker = worker;
-    this.waiting = [];
-    this.running = null;
-    this.run = null;
-    this.isOutOfOrder = false;
-    this.rank = 0;
-    this.ranks = new WeakMap();
-    this.turnLoad = 0;
   }
 
   /**

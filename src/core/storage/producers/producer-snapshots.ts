@@ -19,22 +19,20 @@ import type { ProducerState } from "./producer-state.js";
  */
 export class ProducerSnapshots {
   /** Whether the producer state is incomplete, so that no snapshot may be taken of it. */
-  isSuspended: boolean;
+  isSuspended = false;
   private readonly ports: Ports;
   private readonly directory: string;
   private readonly context: LogContext;
   /** Checksum of the log's name. */
   private readonly owner: number;
   /** End offsets of the existing snapshots, in increasing order. */
-  private offsets: number[];
+  private offsets: number[] = [];
 
   constructor(context: LogContext, { topic, partition, directory }: LogIdentity) {
     this.ports = context.ports;
     this.directory = directory;
     this.context = context;
     this.owner = checksum(asciiBytes(`${topic} ${partition}`));
-    this.offsets = [];
-    this.isSuspended = false;
   }
 
   /** Finds the existing snapshots in a directory listing. */

@@ -33,21 +33,16 @@ export interface ProducedBatch {
 export class ProducerEntry {
   readonly producerId: number;
   /** Producer epoch; −1 if unknown. */
-  epoch: number;
-  coordinatorEpoch: number;
-  lastTimestamp: number;
+  epoch = -1;
+  coordinatorEpoch = -1;
+  lastTimestamp = -1;
   /** First offset of the open transaction; −1 if none is open. */
-  transactionFirstOffset: number;
+  transactionFirstOffset = -1;
   /** The most recent batches in `epoch`, at most five, oldest first. */
-  readonly batches: ProducedBatch[];
+  readonly batches: ProducedBatch[] = [];
 
   constructor(id: number) {
     this.producerId = id;
-    this.epoch = -1;
-    this.coordinatorEpoch = -1;
-    this.lastTimestamp = -1;
-    this.transactionFirstOffset = -1;
-    this.batches = [];
   }
 
   get lastSequence(): number {
@@ -120,33 +115,23 @@ export interface CompletedTransaction {
  */
 export class ProducerState {
   /** Offset below which all batches are included in the state. */
-  endOffset: number;
+  endOffset = 0;
   /**
    * Earlier batch that the last checked batch duplicates; null if the checked batch is not a retry.
    */
-  duplicate: ProducedBatch | null;
+  duplicate: ProducedBatch | null = null;
   /** Error message of the last failed check. */
-  message: string | null;
-  private readonly entries: Map<number, ProducerEntry>;
+  message: string | null = null;
+  private readonly entries = new Map<number, ProducerEntry>();
   /**
    * Verification guards by producer id. Unlike the rest of the state, guards cannot be rebuilt from
    * the log.
    */
-  private readonly guards: Map<number, VerificationGuard>;
+  private readonly guards = new Map<number, VerificationGuard>();
   /** Open transactions, ordered by first offset. */
-  private ongoing: Transaction[];
+  private ongoing: Transaction[] = [];
   /** Completed transactions whose marker is not below the high watermark yet. */
-  private unreplicated: Transaction[];
-
-  constructor() {
-    this.endOffset = 0;
-    this.duplicate = null;
-    this.message = null;
-    this.entries = new Map();
-    this.guards = new Map();
-    this.ongoing = [];
-    this.unreplicated = [];
-  }
+  private unreplicated: Transaction[] = [];
 
   get size(): number {
     return this.entries.size;

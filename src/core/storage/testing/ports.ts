@@ -35,31 +35,26 @@ import { TestDisk } from "./test-disk.js";
  * control.
  */
 export class TestPorts implements Ports {
-  readonly clock: TestClock;
+  readonly clock = new TestClock();
   readonly timers: TestTimers;
-  readonly loop: TestLoop;
+  readonly loop = new TestLoop();
   readonly disk: TestDisk;
-  readonly network: Network;
+  readonly network: Network = new NoNetwork();
   readonly random: Random;
   readonly compression: Compression;
   readonly digest: Digest;
-  readonly patterns: Patterns;
+  readonly patterns: Patterns = IdPattern;
   readonly secrets: Secrets;
-  readonly logger: TestLogger;
+  readonly logger = new TestLogger();
   readonly worker: TestWorker;
 
   constructor(disk: TestDisk = new TestDisk(), compression: Compression = new NoCompression(), seed = 1) {
-    this.clock = new TestClock();
     this.timers = new TestTimers(this.clock);
-    this.loop = new TestLoop();
     this.disk = disk;
-    this.network = new NoNetwork();
     this.random = new SeededRandom(seed);
     this.compression = compression;
     this.digest = { crc32c, crc32cUpdate };
-    this.patterns = IdPattern;
     this.secrets = new PlainSecrets(this.timers);
-    this.logger = new TestLogger();
     this.worker = new TestWorker(this);
   }
 
@@ -94,13 +89,8 @@ export class TestPorts implements Ports {
 }
 
 class TestClock implements Clock {
-  monotonic: number;
-  wall: number;
-
-  constructor() {
-    this.monotonic = 0;
-    this.wall = 1_700_000_000_000;
-  }
+  monotonic = 0;
+  wall = 1_700_000_000_000;
 
   monotonicMs(): number {
     return this.monotonic;
@@ -126,13 +116,11 @@ class TestClock implements Clock {
 
 class TestTimers implements Timers {
   private readonly clock: TestClock;
-  private readonly waiting: { due: number; order: number; task: TimerTask }[];
-  private order: number;
+  private readonly waiting: { due: number; order: number; task: TimerTask }[] = [];
+  private order = 0;
 
   constructor(clock: TestClock) {
     this.clock = clock;
-    this.waiting = [];
-    this.order = 0;
   }
 
   schedule(delayMs: number, task: TimerTask): Timer {
@@ -169,11 +157,7 @@ class TestTimers implements Timers {
 }
 
 class TestLoop implements Loop {
-  private tasks: TurnTask[];
-
-  constructor() {
-    this.tasks = [];
-  }
+  private tasks: TurnTask[] = [];
 
   get hasWork(): boolean {
     return this.tasks.length > 0;
@@ -239,19 +223,15 @@ class TestLogger implements Logger {
 /** A worker that records its jobs and runs them only when the test allows it. */
 export class TestWorker implements Worker {
   /** Maximum load of a job that runs on the main thread. Larger jobs run in this worker. */
-  loopLoad: number;
+  loopLoad = 1;
   /** Whether jobs are held back until the test clears this flag. */
-  isHeld: boolean;
+  isHeld = false;
   /** The kinds of all jobs so far. */
-  readonly kinds: string[];
-  readonly waiting: { readonly job: WorkerJob; readonly completion: WorkerCompletion; isCancelled: boolean }[];
+  readonly kinds: string[] = [];
+  readonly waiting: { readonly job: WorkerJob; readonly completion: WorkerCompletion; isCancelled: boolean }[] = [];
   private readonly codecs: { digest: Digest; compression: Compression };
 
   constructor(codecs: { digest: Digest; compression: Compression }) {
-    this.loopLoad = 1;
-    this.isHeld = false;
-    this.kinds = [];
-    this.waiting = [];
     this.codecs = codecs;
   }
 

@@ -19,28 +19,21 @@ export class TestDisk implements Disk {
   readonly maxIdleFiles = Number.MAX_SAFE_INTEGER;
   private readonly tree: MemoryTree;
   /** Waiting operations, in order. */
-  readonly waiting: { name: string; path: string; run(): void }[];
-  schedule: ((run: () => void, path: string) => void) | null;
+  readonly waiting: { name: string; path: string; run(): void }[] = [];
+  schedule: ((run: () => void, path: string) => void) | null = null;
   /**
    * Hook that is called before each operation. If the hook returns a DiskError, the operation fails
    * with that error.
    */
-  fail: ((name: string, path: string) => DiskError | null) | null;
-  nowMs: number;
-  boot: string;
+  fail: ((name: string, path: string) => DiskError | null) | null = null;
+  nowMs = 0;
+  boot = "boot-1";
   /** Number of operations by name, for tests that assert an upper bound. */
-  readonly counts: Map<string, number>;
-  openFiles: number;
+  readonly counts = new Map<string, number>();
+  openFiles = 0;
 
   constructor(tree = new MemoryTree()) {
     this.tree = tree;
-    this.waiting = [];
-    this.schedule = null;
-    this.fail = null;
-    this.nowMs = 0;
-    this.boot = "boot-1";
-    this.counts = new Map();
-    this.openFiles = 0;
   }
 
   /** Returns the disk as a new process would find it after a crash. */
@@ -199,13 +192,12 @@ class MemoryFile implements DiskFile {
   readonly path: string;
   private readonly disk: TestDisk;
   private readonly node: FileBytes;
-  private isOpen: boolean;
+  private isOpen = true;
 
   constructor(disk: TestDisk, path: string, node: FileBytes) {
     this.path = path;
     this.disk = disk;
     this.node = node;
-    this.isOpen = true;
   }
 
   size(): number {

@@ -34,26 +34,19 @@ function describeMarker(
  * and all partitions that transactions write to.
  */
 export class TransactionLab {
-  readonly logs: TestCoordinatorLogs;
-  readonly markers: string[];
-  readonly events: EventFeed;
+  readonly logs = new TestCoordinatorLogs(TRANSACTION_COORDINATOR.topic);
+  readonly markers: string[] = [];
+  readonly events = new EventFeed();
   /** Error code that partitions return for markers; null if they do not respond. */
-  markerError: number | null;
+  markerError: number | null = 0;
   /** Responses held back while `markerError` was null. */
-  readonly heldResponses: (() => void)[];
-  nextProducerId: number;
-  epoch: number;
+  readonly heldResponses: (() => void)[] = [];
+  nextProducerId = 1000;
+  epoch = 0;
   coordinator: TransactionCoordinator;
   private image: MetadataImage;
 
   constructor(level = 2) {
-    this.logs = new TestCoordinatorLogs(TRANSACTION_COORDINATOR.topic);
-    this.markers = [];
-    this.events = new EventFeed();
-    this.markerError = 0;
-    this.heldResponses = [];
-    this.nextProducerId = 1000;
-    this.epoch = 0;
     const topics = [
       buildTopicImage(TRANSACTION_COORDINATOR.topic, [1]),
       buildTopicImage("orders", [1, 1, 1]),
@@ -197,11 +190,7 @@ export class TransactionLab {
 }
 
 class Reply {
-  value: string | undefined;
-
-  constructor() {
-    this.value = undefined;
-  }
+  value: string | undefined = undefined;
 }
 
 function formatIdentity({ producerId, producerEpoch }: TransactionResponse): string {
