@@ -43,7 +43,7 @@ const SECTIONS = [
   { title: "Clusters", module: "holdfast", names: ["Holdfast"] },
   { title: "Clusters in other programs", module: "connected-cluster", names: ["ConnectedCluster", "ConnectOptions"] },
   { title: "Options", module: "options", names: ["ClusterOptions", "TopicSpec"] },
-  { title: "Security", module: "../cluster/cluster-security", names: ["ClientSettings"] },
+  { title: "Security", module: "../cluster/security/cluster-security", names: ["ClientSettings"] },
   { title: "Users and rights", module: "secure-options", names: ["SecureOptions", "AclSpec", "AclOperation"] },
   { title: "Logins", module: "logins", names: ["Login", "LoginOptions", "LoginProblem"] },
   { title: "Brokers", module: "broker-handle", names: ["BrokerHandle"] },
@@ -55,8 +55,8 @@ const SECTIONS = [
       ...["ResetFault", "RequestMatch", "ApiName", "ErrorName"],
     ],
   },
-  { title: "Damaged logs", module: "../cluster/corruption", names: ["CorruptionSpec", "Damage", "Corruption"] },
-  { title: "Power loss", module: "../cluster/power-losses", names: ["PowerLoss"] },
+  { title: "Damaged logs", module: "../cluster/faults/corruption", names: ["CorruptionSpec", "Damage", "Corruption"] },
+  { title: "Power loss", module: "../cluster/faults/power-losses", names: ["PowerLoss"] },
   { title: "Time", module: "time", names: ["AdvanceSpec"] },
   { title: "Snapshots", module: "snapshot", names: ["Snapshot"] },
   {
@@ -79,7 +79,7 @@ const SECTIONS = [
     },
   },
   { title: "Questions", module: "cluster-client", names: ["WhyQuestion"] },
-  { title: "Explanations", module: "../admin/why-report", names: ["Explanation"] },
+  { title: "Explanations", module: "../admin/why/why-report", names: ["Explanation"] },
   {
     title: "Records",
     module: "records",
