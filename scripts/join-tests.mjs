@@ -8,11 +8,10 @@ import { root } from "./build.mjs";
 const JOINABLE = /^(src\/(?:core|sim|schemas|admin|console|learn|cli)|test\/(?:sim|house|unit))\//;
 
 /**
- * Matches code that would affect the tests of other files in the same process. The simulator's
- * checkers and planted bugs replace methods of the core's classes.
+ * Matches code that would affect the tests of other files in the same process. Planted bugs
+ * replace methods of the core's classes.
  */
-const PROCESS_WIDE =
-  /^(before|after)(Each)?\(|\bmock\.|process\.env|\b(productionParts|listenToLogs|replaceMethod|World)\b|\.plant\(/m;
+const PROCESS_WIDE = /^(before|after)(Each)?\(|\bmock\.|process\.env|\breplaceMethod\b|\.plant\(/m;
 
 /** Returns the test files of each process, by the folder's or the single file's name. */
 export function joinTestFiles(files) {

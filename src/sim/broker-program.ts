@@ -2,6 +2,7 @@ import type { EventFeed } from "../core/base/events.js";
 import type { Uuid } from "../core/base/uuid.js";
 import type { NodeConfig } from "../core/config/node-config.js";
 import { nodeConfigOf } from "../core/config/node-config-from.js";
+import type { Ports } from "../core/ports/index.js";
 import { HoldfastNode } from "../core/server/node.js";
 import { StorageError } from "../core/storage/storage-error.js";
 import type { SimCluster } from "./cluster.js";
@@ -14,7 +15,7 @@ export const CLUSTER_ID: Uuid = "c2ltdWxhdGVkLWNsdXN0ZA";
 export const BROKER_PORT = 9092;
 const CONTROLLER_PORT = 9093;
 
-export interface BrokerOptions {
+export interface BrokerOptions extends Pick<Ports, "observer" | "smallSizes"> {
   /** Broker properties other than the node id and the addresses. */
   readonly properties: Readonly<Record<string, string>>;
   /** Returns the event feed for a broker that is about to start. */
@@ -53,7 +54,7 @@ export class BrokerProgram implements Program {
     const { cluster, options } = this;
     const process = node.process;
     if (process === null) throw new Error("a program must start within its process");
-    const ports = createSimPorts(
+    const simPorts = createSimPorts(
       cluster.simulation,
       cluster.network,
       node.disk,
@@ -62,6 +63,7 @@ export class BrokerProgram implements Program {
       cluster.ring.loggerFor(node.machine.name),
       options.worker,
     );
+    const ports = { ...simPorts, observer: options.observer, smallSizes: options.smallSizes };
     const broker = new HoldfastNode(ports, {
       config: this.nodeConfig(node),
       clusterId: CLUSTER_ID,

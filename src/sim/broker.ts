@@ -1,9 +1,10 @@
 import { EventFeed } from "../core/base/events.js";
+import type { SmallSizes } from "../core/ports/index.js";
 import { BrokerProgram } from "./broker-program.js";
 import { ClusterChecker } from "./checkers/cluster-checker.js";
 import { OFFSETS_PARTITIONS } from "./checkers/group-checker.js";
 import { DATA_DIRECTORIES } from "./data-directories.js";
-import { listenToLogs } from "./hooks.js";
+import { observerFor } from "./observer.js";
 import type { Recorder } from "./recorder.js";
 import type { Scenario } from "./scenario.js";
 import { Workload } from "./workload/workload.js";
@@ -16,6 +17,8 @@ export function productionParts(recorder?: Recorder): WorldParts {
     program: (world) =>
       new BrokerProgram(world, {
         properties: brokerProperties(world.scenario),
+        observer: observerFor(world),
+        smallSizes: smallSizesOf(world.scenario),
         worker: {
           ...world.scenario.worker,
           onJob: (isLost) => world.count(isLost ? "worker job lost" : "worker job done"),
@@ -29,13 +32,17 @@ export function productionParts(recorder?: Recorder): WorldParts {
         },
         onCreated: (node, broker) => world.checker.attach(node, broker),
       }),
-    checker: (world) => {
-      const checker = new ClusterChecker(world);
-      listenToLogs(checker, world.scenario.segmentBytes);
-      return checker;
-    },
+    checker: (world) => new ClusterChecker(world),
     workload: (world, earlier) => new Workload(world, earlier),
   };
+}
+
+/**
+ * With large segments, brokers keep only a small part of each log in memory. They then reuse that
+ * memory often, which exposes code that reads memory after its release.
+ */
+function smallSizesOf({ segmentBytes }: Scenario): SmallSizes {
+  return { segmentBytes, tailBytes: segmentBytes >= 1 << 20 ? 2048 : undefined };
 }
 
 function timeoutProperties(scenario: Scenario): Record<string, string> {

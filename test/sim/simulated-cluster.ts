@@ -4,7 +4,7 @@ import type { CallHandler, NoResponse } from "../../src/core/client/peer-link.js
 import { PeerLink } from "../../src/core/client/peer-link.js";
 import type { HostPort } from "../../src/core/config/node-config.js";
 import { nodeConfigOf } from "../../src/core/config/node-config-from.js";
-import type { Ports } from "../../src/core/ports/index.js";
+import type { Observer, Ports } from "../../src/core/ports/index.js";
 import type { Api, RequestOf, ResponseOf } from "../../src/core/protocol/apis.js";
 import type { Input } from "../../src/core/protocol/schema.js";
 import { formatNode } from "../../src/core/server/format.js";
@@ -46,6 +46,7 @@ interface Host {
  * A simulated cluster of real nodes, without random faults, for tests that run one fixed scenario.
  */
 export class SimulatedCluster {
+  protected readonly observer?: Observer;
   readonly simulation: Simulation;
   readonly network: SimNetwork;
   readonly ring: LogRing;
@@ -176,7 +177,7 @@ export class SimulatedCluster {
     host.process = process;
     host.stopReason = null;
     this.simulation.runAs(process, () => {
-      const ports = createSimPorts(
+      const simPorts = createSimPorts(
         this.simulation,
         this.network,
         host.disk,
@@ -184,6 +185,7 @@ export class SimulatedCluster {
         this.simulation.random.fork(),
         this.ring.loggerFor(machine.name),
       );
+      const ports = { ...simPorts, observer: this.observer };
       const node = new HoldfastNode(ports, {
         config: nodeConfigOf(this.propertiesOf(id)),
         clusterId: CLUSTER_ID,

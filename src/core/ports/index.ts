@@ -4,6 +4,7 @@ import type { Digest } from "./digest.js";
 import type { Disk } from "./disk.js";
 import type { Logger } from "./logger.js";
 import type { Network } from "./network.js";
+import type { Observer, SmallSizes } from "./observer.js";
 import type { Patterns } from "./patterns.js";
 import type { Random } from "./random.js";
 import type { Secrets } from "./secrets.js";
@@ -26,6 +27,9 @@ export interface Ports {
   readonly secrets: Secrets;
   readonly logger: Logger;
   readonly worker: Worker;
+  /** Only the simulator provides these two. */
+  readonly observer?: Observer;
+  readonly smallSizes?: SmallSizes;
 }
 
 export type { AuditSink } from "./audit.js";
@@ -61,6 +65,7 @@ export {
   NetworkError,
   type NetworkListener,
 } from "./network.js";
+export type { Observer, SmallSizes } from "./observer.js";
 export type { Pattern, Patterns } from "./patterns.js";
 export type { Random } from "./random.js";
 export type { HashName, KeyDerivation, Secrets } from "./secrets.js";

@@ -321,6 +321,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
       return;
     }
     if (this.phase === "stopped") return;
+    this.ports.observer?.onRaftRequest?.(request);
     serveRaft(this, request);
     this.pollSoon();
   }

@@ -49,9 +49,8 @@ export class LogLevels {
 
   /** Returns `ports` with a logger that filters by these levels. */
   wrapPorts(ports: Ports): Ports {
-    const { clock, timers, loop, disk, network, random, compression, digest, patterns, secrets, worker } = ports;
     const logger = this.wrap(ports.logger);
-    return { clock, timers, loop, disk, network, random, compression, digest, patterns, secrets, logger, worker };
+    return { ...ports, logger };
   }
 
   /** Wraps `logger` so that it and its child loggers filter by these levels. */

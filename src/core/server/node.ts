@@ -488,6 +488,7 @@ export class HoldfastNode
   }
 
   onLoadSnapshot(snapshot: RaftSnapshot): void {
+    this.ports.observer?.onLoadSnapshot?.();
     this.delay.flush();
     this.ports.loop.beginWork("", "metadata snapshot", null);
     this.loader.onLoadSnapshot(snapshot);

@@ -77,7 +77,7 @@ export function appendAsLeader(
   result.firstOffset = log.appendEndOffset;
   result.logAppendTime = validator.logAppendTime;
   result.recordCount = validator.recordCount;
-  store(log, batch, validator.maxTimestamp, now);
+  store(log, batch, validator.maxTimestamp, now, true);
   return result;
 }
 
@@ -98,7 +98,7 @@ function appendPrepared(log: Log, records: Uint8Array, leaderEpoch: number): App
     result.recordCount += recordCount(records, at);
   }
   result.firstOffset = log.appendEndOffset;
-  store(log, records, newestTimestamp, log.context.ports.clock.wallMs());
+  store(log, records, newestTimestamp, log.context.ports.clock.wallMs(), true);
   return result;
 }
 
@@ -137,6 +137,7 @@ export function appendAsFollower(log: Log, records: Uint8Array, leaderEpoch: num
     at === records.length ? records : records.subarray(0, at),
     newestTimestamp,
     log.context.ports.clock.wallMs(),
+    false,
   );
   return result;
 }
@@ -146,22 +147,24 @@ export function appendAsFollower(log: Log, records: Uint8Array, leaderEpoch: num
  * final. If it fails halfway, the log's memory, indexes and producer state are
  * inconsistent, so the node must stop.
  */
-function store(log: Log, records: Uint8Array, newestTimestamp: number, nowMs: number): void {
+function store(log: Log, records: Uint8Array, newestTimestamp: number, nowMs: number, asLeader: boolean): void {
   try {
-    storeBatches(log, records, newestTimestamp, nowMs);
+    storeBatches(log, records, newestTimestamp, nowMs, asLeader);
   } catch (error) {
     if (!(error instanceof TypeError || error instanceof RangeError)) throw error;
     throw new AssertionError(`an append was interrupted: ${error.stack}`);
   }
 }
 
-function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, nowMs: number): void {
+function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, nowMs: number, asLeader: boolean): void {
   const { context, config } = log;
   log.makeDirectory();
   const first = baseOffset(records, 0);
   let segment = log.activeSegment;
   const end = lastOffsetOf(records) + 1;
-  if (segment.shouldRoll(config, records.length, end - 1, newestTimestamp, context.ports.clock))
+  const { clock, observer, smallSizes } = context.ports;
+  const isFull = smallSizes !== undefined && segment.size > Math.max(0, smallSizes.segmentBytes - records.length);
+  if (isFull || segment.shouldRoll(config, records.length, end - 1, newestTimestamp, clock))
     segment = rollLog(log, nowMs, first);
   const entry = new TailEntry(log, segment, segment.size, records, first, end, context.tail.age);
   let next = log.appendEndOffset;
@@ -187,6 +190,7 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
   log.appendEndOffset = end;
   log.tail.push(entry);
   context.tail.add(entry);
+  observer?.onAppend?.(log, entry.bytes, asLeader);
   log.writer.add(entry);
   const result = log.appendResult;
   result.lastOffset = end - 1;

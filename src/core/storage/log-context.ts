@@ -19,7 +19,7 @@ export class LogContext {
   config: StorageConfig;
   readonly files: FilePool;
   readonly tail: MemoryTail;
-  readonly readBuffers = new ReadBuffers();
+  readonly readBuffers: ReadBuffers;
   readonly earlySyncs: EarlySyncs;
   readonly validator: BatchValidator;
   readonly cursor: RecordCursor;
@@ -57,7 +57,8 @@ export class LogContext {
     this.config = config;
     this.files = new FilePool(ports.disk, config.maxOpenFiles);
     this.earlySyncs = new EarlySyncs(ports.clock);
-    this.tail = new MemoryTail(config.memoryTailBytes);
+    this.tail = new MemoryTail(config.memoryTailBytes, ports);
+    this.readBuffers = new ReadBuffers(ports.observer);
     this.validator = new BatchValidator(ports, config.decompressedBatchBytes);
     this.cursor = new RecordCursor(ports.compression, config.decompressedBatchBytes);
     this.jobs = new JobQueue(ports);

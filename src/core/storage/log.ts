@@ -207,6 +207,7 @@ export class Log {
     assert(offset <= this.appendEndOffset, "the high watermark must not exceed the log's end");
     this.highWatermark = offset;
     this.producers.onHighWatermark(offset);
+    this.context.ports.observer?.onHighWatermark?.(this);
   }
 
   /**
@@ -285,12 +286,16 @@ export class Log {
    * `keepsAll`, the others too.
    */
   truncateTo(offset: number, keepsAll = false): void {
+    const onTruncated = this.context.ports.observer?.onTruncating?.(this, offset, false);
     truncateLog(this, offset, keepsAll);
+    onTruncated?.();
   }
 
   /** Removes all records. The log is then empty and starts at `offset`. */
   truncateFullyAndStartAt(offset: number): void {
+    const onTruncated = this.context.ports.observer?.onTruncating?.(this, offset, true);
     truncateFully(this, offset);
+    onTruncated?.();
   }
 
   /**

@@ -1,3 +1,4 @@
+import type { Ports } from "../ports/index.js";
 import { type Slab, Slabs } from "./files/slabs.js";
 import type { Log } from "./log.js";
 import type { Segment } from "./segment.js";
@@ -170,11 +171,12 @@ export class MemoryTail {
   private occupiedBytes = 0;
   private readonly maxWrittenBytes: number;
   private readonly queue = new Fifo<TailEntry>();
-  private readonly slabs = new Slabs();
+  private readonly slabs: Slabs;
 
-  constructor(limit: number) {
+  constructor(limit: number, { observer, smallSizes }: Partial<Ports> = {}) {
     this.limit = limit;
-    this.maxWrittenBytes = Math.min(limit, MAX_WRITTEN_BYTES);
+    this.maxWrittenBytes = Math.min(limit, smallSizes?.tailBytes ?? MAX_WRITTEN_BYTES);
+    this.slabs = new Slabs(smallSizes?.tailBytes, observer);
   }
 
   /** Whether there is no room left for unwritten entries. */

@@ -28,7 +28,7 @@ const METADATA_TOPIC = "__cluster_metadata";
 
 /**
  * Checks all brokers from the outside. After each event, the checker inspects the node that
- * processed it. The hooks in `hooks.ts` report appends and truncations as they happen.
+ * processed it. The observer in `observer.ts` reports appends and truncations as they happen.
  */
 export class ClusterChecker {
   private readonly world: World;

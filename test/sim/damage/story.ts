@@ -2,13 +2,11 @@ import assert from "node:assert/strict";
 import { crc32c } from "../../../src/core/base/crc32c.js";
 import { SeededRandom } from "../../../src/core/base/random.js";
 import { baseOffset } from "../../../src/core/protocol/records/batch.js";
-import { Dispatcher } from "../../../src/core/server/front/dispatcher.js";
 import { METADATA_TOPIC } from "../../../src/core/storage/files/file-names.js";
 import { DATA_DIRECTORIES } from "../../../src/sim/data-directories.js";
 import { batchPlaces, DiskDamage } from "../../../src/sim/disk/damage.js";
 import type { Directory } from "../../../src/sim/disk/directory.js";
 import type { SimDisk } from "../../../src/sim/disk/sim-disk.js";
-import { replaceMethod } from "../../../src/sim/planted/plant.js";
 import { splitBatches } from "../../../src/sim/workload/records.js";
 import { BAD_BATCH_EVERYWHERE, CLOCK_AHEAD, type DamageCase, ORDERS_OF_RESTART, type Order } from "./cases.js";
 import { awaitFullIsr, requestLeadership } from "./leadership.js";
@@ -33,22 +31,14 @@ export interface CaseResult {
 
 /** Runs one case of the matrix. The same case always runs in the same way. */
 export function runCase(damageCase: DamageCase, verbose = false): CaseResult {
-  // A broker would only close the connection, which would hide the bug behind a retry.
-  const restore = replaceMethod(Dispatcher, "onHandlerFailed", () => (_request: unknown, error: unknown) => {
-    throw error;
-  });
+  const story = new Story(damageCase, verbose);
+  let failure: string | null = null;
   try {
-    const story = new Story(damageCase, verbose);
-    let failure: string | null = null;
-    try {
-      story.run();
-    } catch (error) {
-      failure = verbose ? `${(error as Error).stack}` : (error as Error).message;
-    }
-    return { damage: story.damage, failure, transcript: () => story.cluster.transcript(Number.MAX_SAFE_INTEGER) };
-  } finally {
-    restore();
+    story.run();
+  } catch (error) {
+    failure = verbose ? `${(error as Error).stack}` : (error as Error).message;
   }
+  return { damage: story.damage, failure, transcript: () => story.cluster.transcript(Number.MAX_SAFE_INTEGER) };
 }
 
 /** Writes to a cluster, stops its nodes, damages one, starts them again and reads everything. */

@@ -30,6 +30,12 @@ export class SupervisedCluster extends SimulatedCluster {
   readonly exits = new Map<number, string>();
   /** Nodes that should be running, each with the time of its next start; null while it runs. */
   private readonly supervised = new Map<number, number | null>();
+  protected override readonly observer = {
+    // A broker would only close the connection, which would hide the bug behind a retry.
+    onHandlerFailed(error: unknown): void {
+      throw error;
+    },
+  };
 
   note(text: string): void {
     this.ring.add("story", "note", text, null);

@@ -116,6 +116,7 @@ export class Dispatcher {
   }
 
   private onHandlerFailed(request: Request, error: unknown): void {
+    this.scope.ports.observer?.onHandlerFailed?.(error);
     this.metrics.handlerFailures++;
     const { remoteAddress, remotePort } = request.connection;
     this.logger.error("A request handler failed, which is a bug in Holdfast. Closing the connection.", {

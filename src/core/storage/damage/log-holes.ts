@@ -71,6 +71,7 @@ export class LogHoles {
 
   /** Records a hole in `segment`. Further reports about the same segment add nothing. */
   add(segment: Segment, hole: LogHole, isCut: boolean): void {
+    this.log.context.ports.observer?.onHole?.(this.log, hole.detail);
     const known = this.of(segment);
     if (known !== undefined && known.holes.length > 0) {
       known.isCut ||= isCut;

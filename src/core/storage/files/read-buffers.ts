@@ -1,3 +1,4 @@
+import type { Observer } from "../../ports/index.js";
 import type { Loan } from "./slabs.js";
 
 /** A reused buffer may be larger than requested by up to this factor. */
@@ -29,6 +30,11 @@ export class ReadBuffer implements Loan {
  */
 export class ReadBuffers {
   private readonly unused: ReadBuffer[] = [];
+  private readonly observer: Observer | undefined;
+
+  constructor(observer?: Observer) {
+    this.observer = observer;
+  }
 
   /** Returns a buffer of at least `length` bytes. */
   take(length: number): ReadBuffer {
@@ -43,6 +49,7 @@ export class ReadBuffers {
   }
 
   onUnused(buffer: ReadBuffer): void {
+    this.observer?.onMemoryReleased?.(buffer.memory);
     if (this.unused.push(buffer) > MAX_UNUSED_BUFFERS) this.unused.shift();
   }
 

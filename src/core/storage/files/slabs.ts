@@ -1,3 +1,5 @@
+import type { Observer } from "../../ports/index.js";
+
 /** Reusable memory that must be released after each use. */
 export interface Loan {
   /**
@@ -59,8 +61,10 @@ export class Slabs {
   readonly slabBytes: number;
   private current: Slab | null = null;
   private unused: Slab[] = [];
+  private readonly observer: Observer | undefined;
 
-  constructor(slabBytes = SLAB_BYTES) {
+  constructor(slabBytes = SLAB_BYTES, observer?: Observer) {
+    this.observer = observer;
     this.slabBytes = slabBytes;
   }
 
@@ -76,6 +80,7 @@ export class Slabs {
   }
 
   onUnused(slab: Slab): void {
+    this.observer?.onMemoryReleased?.(slab.memory);
     this.unused.push(slab);
   }
 

@@ -11,11 +11,11 @@ import type { ClusterChecker } from "./checkers/cluster-checker.js";
 import type { LogProbe } from "./checkers/probes.js";
 import type { ShadowBatch } from "./checkers/shadow-log.js";
 import { SimDisk } from "./disk/sim-disk.js";
-import { listenToLogs } from "./hooks.js";
 import { Machine } from "./kernel/machine.js";
 import { Simulation } from "./kernel/simulation.js";
 import { LogRing } from "./log-ring.js";
 import { SimNetwork } from "./network/sim-network.js";
+import { observerFor } from "./observer.js";
 import { createSimPorts } from "./ports.js";
 
 const SILENT = { onLogWritten() {}, onLogFlushed() {}, onLogFailed() {}, onLogDamaged() {} };
@@ -57,9 +57,10 @@ function openWatchedLog() {
     onLogTruncate: (_log: LogProbe, offset: number, why: string) => calls.push(`${why} ${offset}`),
     markers: { onAppended() {} },
   };
-  listenToLogs(checker as unknown as ClusterChecker, 200);
+  const observer = observerFor({ checker: checker as unknown as ClusterChecker });
+  const watchedPorts = { ...ports, observer, smallSizes: { segmentBytes: 200 } };
   const config = { ...DEFAULT_STORAGE_CONFIG, clusterId: METADATA_TOPIC_ID, nodeId: 1 };
-  const manager = LogManager.open(ports, config, ["/data"], { onDirectoryFailed() {} });
+  const manager = LogManager.open(watchedPorts, config, ["/data"], { onDirectoryFailed() {} });
   const log = manager.create("t", "BAAAAAAAAAAAAAAAAAAAAQ", 0, { config: DEFAULT_LOG_CONFIG });
   log.listener = SILENT;
   return { simulation, log, calls };
@@ -86,6 +87,12 @@ test("the checker inspects a log before it is truncated, and then receives the n
   log.truncateTo(9);
   log.truncateFullyAndStartAt(20);
   assert.deepEqual(calls, ["seen with end 6", "truncate 3", "seen with end 3", "seen with end 3", "restart 20"]);
+});
+
+test("a checker sees only the logs of its own world", () => {
+  const [first, second] = [openWatchedLog(), openWatchedLog()];
+  first.log.appendAsLeader(batchOf(["a"]), 0);
+  assert.deepEqual([first.calls, second.calls], [["leader 0..0 of 0"], []]);
 });
 
 test("segments have the size that the scenario specifies", () => {
