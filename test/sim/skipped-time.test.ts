@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { RecordPorts } from "../../src/admin/client/client-runtime.js";
 import { recordsIn } from "../../src/admin/records/fetch-records.js";
-import type { RecordPorts } from "../../src/admin/records/record-sender.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { ErrorCode } from "../../src/core/protocol/errors.js";
 import { buildBatch } from "../../src/core/protocol/records/builder.js";

@@ -1,5 +1,9 @@
-import type { Network } from "../../core/ports/index.js";
-import type { RecordPorts } from "../records/record-sender.js";
+import type { Compression, Digest, Network } from "../../core/ports/index.js";
+
+export interface RecordPorts {
+  readonly digest: Digest;
+  readonly compression: Compression;
+}
 
 /**
  * Services that a cluster client uses: network, codecs, time and random numbers. A simulated

@@ -1,6 +1,6 @@
 import { loadCompression } from "../../runtime/codecs/compression.js";
 import { loadDigest } from "../../runtime/codecs/digest.js";
-import type { RecordPorts } from "../records/record-sender.js";
+import type { RecordPorts } from "./client-runtime.js";
 
 /** Returns this machine's codecs for record batches. */
 export async function recordPorts(): Promise<RecordPorts> {

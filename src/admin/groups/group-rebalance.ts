@@ -4,10 +4,10 @@ import { ProtocolError } from "../../core/protocol/protocol-error.js";
 import { baseOffset, batchBytes, lastOffset, maxTimestamp, recordCount } from "../../core/protocol/records/batch.js";
 import { onTopic } from "../access/rights.js";
 import { type Admin, throwIfError } from "../admin.js";
+import type { RecordPorts } from "../client/client-runtime.js";
 import { Failure } from "../failure.js";
 import { fetchPartition, recordsIn } from "../records/fetch-records.js";
 import { logOffsets } from "../records/partition-offsets.js";
-import type { RecordPorts } from "../records/record-sender.js";
 import { findLastRebalance, type GroupBatch, parseGroupChange } from "./group-log.js";
 import type { RebalanceReport } from "./group-rebalance-report.js";
 

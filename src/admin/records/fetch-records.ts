@@ -10,10 +10,10 @@ import type { Input } from "../../core/protocol/schema.js";
 import { onTopic } from "../access/rights.js";
 import { type Admin, throwIfError } from "../admin.js";
 import type { BrokerLink } from "../client/broker-link.js";
+import type { RecordPorts } from "../client/client-runtime.js";
 import { Failure } from "../failure.js";
 import { DamagedBatchFailure } from "./damaged-batch.js";
 import { type Isolation, isolationLevel } from "./isolation.js";
-import type { RecordPorts } from "./record-sender.js";
 
 /**
  * Last version of Fetch that identifies topics by name. From version 11 on, followers also serve

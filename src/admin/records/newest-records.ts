@@ -1,11 +1,11 @@
 import { nameOf } from "../../core/base/topic-partition.js";
 import type { Admin } from "../admin.js";
+import type { RecordPorts } from "../client/client-runtime.js";
 import { Failure } from "../failure.js";
 import { describeTopics } from "../topics/topics.js";
 import type { Isolation } from "./isolation.js";
 import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
 import { type ReadRecord, RecordReader } from "./record-reader.js";
-import type { RecordPorts } from "./record-sender.js";
 
 export interface NewestRecords {
   /** Records, oldest first: ordered by timestamp, and within a partition by offset. */

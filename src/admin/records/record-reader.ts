@@ -4,6 +4,7 @@ import { baseOffset, batchBytes, isControl, lastOffset, recordCount } from "../.
 import { RecordCursor } from "../../core/protocol/records/cursor.js";
 import { DeniedFailure, onTopic } from "../access/rights.js";
 import type { Admin } from "../admin.js";
+import type { RecordPorts } from "../client/client-runtime.js";
 import { METADATA_REFRESH_MS } from "../client/metadata-refresh.js";
 import { ThrottledFailure } from "../client/throttle.js";
 import { errorFailure } from "../error-failure.js";
@@ -13,7 +14,6 @@ import { DamagedBatchFailure } from "./damaged-batch.js";
 import { type FetchedPartition, fetchFrom } from "./fetch-records.js";
 import type { Isolation } from "./isolation.js";
 import { EARLIEST, LATEST, listOffsets } from "./partition-offsets.js";
-import type { RecordPorts } from "./record-sender.js";
 
 export interface ReadRecord {
   readonly topic: string;

@@ -1,9 +1,9 @@
 import type { CodecId } from "../../core/ports/compression.js";
-import type { Compression, Digest } from "../../core/ports/index.js";
 import { ErrorCode, errorMessage, isRetriable } from "../../core/protocol/errors.js";
 import { buildBatch, type RecordInput } from "../../core/protocol/records/builder.js";
 import { DeniedFailure, deniedRight, onTopic, onTransactionalId } from "../access/rights.js";
 import type { Admin } from "../admin.js";
+import type { RecordPorts } from "../client/client-runtime.js";
 import { METADATA_REFRESH_MS } from "../client/metadata-refresh.js";
 import { ThrottledFailure } from "../client/throttle.js";
 import { Failure, messageOf } from "../failure.js";
@@ -16,11 +16,6 @@ import {
   rejectionReason,
 } from "./produce-batch.js";
 import type { ProducerTransaction } from "./producer-transaction.js";
-
-export interface RecordPorts {
-  readonly digest: Digest;
-  readonly compression: Compression;
-}
 
 export interface SentBatch {
   readonly partition: number;

@@ -17,6 +17,7 @@ import {
 import { CODEC_NAMES } from "../../core/protocol/records/compression.js";
 import { RecordCursor } from "../../core/protocol/records/cursor.js";
 import type { Admin } from "../admin.js";
+import type { RecordPorts } from "../client/client-runtime.js";
 import { describeConfigs } from "../configs.js";
 import { Failure, messageOf } from "../failure.js";
 import { committedOffsets, listGroups } from "../groups/groups.js";
@@ -25,7 +26,6 @@ import { fetchEligibleReplicas, fetchReplicaEndOffset } from "../topics/replica-
 import { describeTopics } from "../topics/topics.js";
 import { fetchFrom } from "./fetch-records.js";
 import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
-import type { RecordPorts } from "./record-sender.js";
 
 /** State of one replica and, if a record is traced, the replica's copy of the record's batch. */
 export interface ReplicaTrace {

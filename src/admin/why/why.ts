@@ -1,5 +1,5 @@
 import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../records/record-sender.js";
+import type { RecordPorts } from "../client/client-runtime.js";
 import { CAUSES, type Cause } from "./why-causes.js";
 import { GroupInquiry } from "./why-group.js";
 import { LeaderFailure, LogInquiry } from "./why-log.js";

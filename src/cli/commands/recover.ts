@@ -1,36 +1,12 @@
 import { Command, Option } from "commander";
 import { ExitCode, Failure } from "../../admin/failure.js";
-import { ISOLATIONS, type Isolation } from "../../admin/records/isolation.js";
+import { ISOLATIONS } from "../../admin/records/isolation.js";
 import { each, jsonOption, nonEmpty, topicName, wholeNumber } from "../options.js";
-import { keyFormatOption, keySeparatorOption, type RecordFormat } from "../output/record-output.js";
-import { addCommonOptions, type CommonOptions } from "../with-admin.js";
+import { keyFormatOption, keySeparatorOption } from "../output/record-output.js";
+import type { ExportOptions, QuorumOptions, RecoverOptions } from "../recovery/recover-options.js";
+import { addCommonOptions } from "../with-admin.js";
 
 const MAX_NODE_ID = 2_147_483_647;
-
-/** The options that select the directories of nodes. */
-export interface NodeChoice {
-  readonly config: readonly string[];
-  readonly dataDir: readonly string[];
-}
-
-export interface Confirmation {
-  readonly yes?: boolean;
-  readonly dryRun?: boolean;
-}
-
-export interface RecoverOptions extends CommonOptions, NodeChoice, Confirmation {
-  readonly topic: readonly string[];
-  readonly without: readonly number[];
-}
-
-export interface QuorumOptions extends NodeChoice, Confirmation {
-  readonly from: number;
-  readonly json?: boolean;
-}
-
-export interface ExportOptions extends RecordFormat {
-  readonly isolation: Isolation;
-}
 
 export function define(): Command {
   const command = new Command("recover")

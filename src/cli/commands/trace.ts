@@ -1,8 +1,8 @@
 import { Command } from "commander";
 import type { Admin } from "../../admin/admin.js";
+import type { RecordPorts } from "../../admin/client/client-runtime.js";
 import { ExitCode, Failure } from "../../admin/failure.js";
 import { withFormerNames } from "../../admin/former-names.js";
-import type { RecordPorts } from "../../admin/records/record-sender.js";
 import type { PartitionTrace } from "../../admin/records/trace.js";
 import { formatTimestampIso } from "../../console/moment.js";
 import { addresses, nonEmpty } from "../options.js";

@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import type { Admin } from "../../admin/admin.js";
 import type { HttpAddress } from "../../admin/client/broker-link.js";
+import type { RecordPorts } from "../../admin/client/client-runtime.js";
 import type { EventSource, StreamedEvent } from "../../admin/event-source.js";
 import { Failure } from "../../admin/failure.js";
-import type { RecordPorts } from "../../admin/records/record-sender.js";
 import type { ConsoleEvent } from "../../console/event.js";
 import type { Journey, JourneyStop } from "../../learn/story/journey.js";
 

@@ -7,12 +7,12 @@ import { splitUnreadable } from "../../admin/recovery/recovery-plan.js";
 import { brokersText } from "../../admin/recovery/unclean-election.js";
 import type { PartitionRecovery, RecoveryReport } from "../../admin/reports.js";
 import { nameOf } from "../../core/base/topic-partition.js";
-import type { RecoverOptions } from "../commands/recover.js";
 import { confirmPlan } from "../confirm.js";
 import { withCommandPrefix } from "../invocation.js";
 import { indent, printable, setAsideText } from "../output/damage-text.js";
 import { bold, counted, print, printJson, table } from "../output/output.js";
 import { connectToChosen } from "../which-cluster.js";
+import type { RecoverOptions } from "./recover-options.js";
 
 type Outcome = "nothing-to-do" | "recovered" | "needs-decision" | "waiting";
 

@@ -9,11 +9,11 @@ import type { Disk } from "../../core/ports/index.js";
 import { segmentFiles } from "../../core/server/recovery/log-walk.js";
 import { storedRecords } from "../../core/server/recovery/stored-records.js";
 import { parsePartitionDirectoryName } from "../../core/storage/files/file-names.js";
-import type { ExportOptions } from "../commands/recover.js";
 import { printable } from "../output/damage-text.js";
 import { fileDamageText } from "../output/node-text.js";
 import { counted, note, printBytes } from "../output/output.js";
 import { recordFormatter } from "../output/record-output.js";
+import type { ExportOptions } from "./recover-options.js";
 import { corePath, readOnlyPorts, withFileFailures } from "./stopped-nodes.js";
 
 /** Amount of output that is collected for one write, in bytes. */

@@ -5,11 +5,11 @@ import type { Ports } from "../../core/ports/index.js";
 import { type NodeFiles, readNode } from "../../core/server/recovery/node-contents.js";
 import { type CheckedLog, checkLog, listStoredLogs } from "../../core/server/recovery/stored-logs.js";
 import { listSetAside } from "../../core/storage/damage/set-aside.js";
-import type { NodeChoice } from "../commands/recover.js";
 import { withCommandPrefix } from "../invocation.js";
 import { indent, printable, setAsideText } from "../output/damage-text.js";
 import { fileDamageText, type MetadataReport, metadataLines, metadataReport } from "../output/node-text.js";
 import { bold, print, printJson, table } from "../output/output.js";
+import type { NodeChoice } from "./recover-options.js";
 import { chooseNodes, readOnlyPorts, withFileFailures } from "./stopped-nodes.js";
 
 interface NodeReport {

@@ -10,12 +10,12 @@ import { followSurvivor, rebuildFrom, rebuiltVoters } from "../../core/server/re
 import { listStoredLogs } from "../../core/server/recovery/stored-logs.js";
 import { readVersionStamp, STORAGE_FORMAT } from "../../core/storage/directories/meta-properties.js";
 import { RELEASE } from "../../runtime/release.js";
-import type { QuorumOptions } from "../commands/recover.js";
 import { confirmPlan } from "../confirm.js";
 import { withCommandPrefix } from "../invocation.js";
 import { indent, printable } from "../output/damage-text.js";
 import { type MetadataReport, metadataLines, metadataReport, namesText } from "../output/node-text.js";
 import { bold, print, printJson } from "../output/output.js";
+import type { QuorumOptions } from "./recover-options.js";
 import { type ChosenNodes, chooseNodes, filePorts, readOnlyPorts, withFileFailures } from "./stopped-nodes.js";
 
 /** The effect of the rebuild on one node. */

@@ -12,7 +12,7 @@ import { ReadOnlyDisk } from "../../runtime/disk/read-only-disk.js";
 import { createNodePorts } from "../../runtime/process/ports.js";
 import { loadConfig } from "../../runtime/process/properties-file.js";
 import { StartFailure } from "../../runtime/process/start-failure.js";
-import type { NodeChoice } from "../commands/recover.js";
+import type { NodeChoice } from "./recover-options.js";
 
 export interface ChosenNodes {
   /** The nodes, ordered by id. */

@@ -1,9 +1,8 @@
 import { Admin } from "../../admin/admin.js";
 import type { HttpAddress } from "../../admin/client/broker-link.js";
-import type { ClientRuntime } from "../../admin/client/client-runtime.js";
+import type { ClientRuntime, RecordPorts } from "../../admin/client/client-runtime.js";
 import { THIS_PROCESS } from "../../admin/client/this-process.js";
 import { Failure } from "../../admin/failure.js";
-import type { RecordPorts } from "../../admin/records/record-sender.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 
 const RETRY_PAUSE_MS = 50;

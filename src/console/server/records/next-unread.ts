@@ -1,9 +1,9 @@
 import type { Admin } from "../../../admin/admin.js";
+import type { RecordPorts } from "../../../admin/client/client-runtime.js";
 import { Failure } from "../../../admin/failure.js";
 import type { PartitionLag } from "../../../admin/groups/group-lags.js";
 import { fetchGroupProgress } from "../../../admin/groups/group-reading.js";
 import { fetchPartition, recordsIn } from "../../../admin/records/fetch-records.js";
-import type { RecordPorts } from "../../../admin/records/record-sender.js";
 import { nameOf } from "../../../core/base/topic-partition.js";
 import type { Reading } from "../../shapes.js";
 

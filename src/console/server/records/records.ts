@@ -1,4 +1,5 @@
 import type { Admin } from "../../../admin/admin.js";
+import type { RecordPorts } from "../../../admin/client/client-runtime.js";
 import { Failure } from "../../../admin/failure.js";
 import {
   type FetchedRecord,
@@ -6,7 +7,6 @@ import {
   fetchPartition,
   recordsIn,
 } from "../../../admin/records/fetch-records.js";
-import type { RecordPorts } from "../../../admin/records/record-sender.js";
 import { describeTopics } from "../../../admin/topics/topics.js";
 import type { TopicPartition } from "../../../core/base/topic-partition.js";
 import type { RecordInput } from "../../../core/protocol/records/builder.js";

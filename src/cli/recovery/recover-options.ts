@@ -1,0 +1,28 @@
+import type { Isolation } from "../../admin/records/isolation.js";
+import type { RecordFormat } from "../output/record-output.js";
+import type { CommonOptions } from "../with-admin.js";
+
+/** The options that select the directories of nodes. */
+export interface NodeChoice {
+  readonly config: readonly string[];
+  readonly dataDir: readonly string[];
+}
+
+export interface Confirmation {
+  readonly yes?: boolean;
+  readonly dryRun?: boolean;
+}
+
+export interface RecoverOptions extends CommonOptions, NodeChoice, Confirmation {
+  readonly topic: readonly string[];
+  readonly without: readonly number[];
+}
+
+export interface QuorumOptions extends NodeChoice, Confirmation {
+  readonly from: number;
+  readonly json?: boolean;
+}
+
+export interface ExportOptions extends RecordFormat {
+  readonly isolation: Isolation;
+}
