@@ -7,6 +7,7 @@ import { countWork } from "./limits/work-counter.js";
 // Sends every API that a node serves with each array long and each value at its limits.
 
 // Only code that is loaded after the counter has started is counted.
+const { listenersOf } = await import("../../src/core/server/front/handler.js");
 const { HANDLERS } = await import("../../src/core/server/handlers/registry.js");
 const { fieldsOf, LIMITS } = await import("./limits/requests.js");
 const { Target } = await import("./limits/target.js");
@@ -16,7 +17,7 @@ const LARGE = 10 * SMALL;
 /** Ten times the entries may cost ten times the work, and a little more for sorting and trees. */
 const MAX_GROWTH = 14;
 
-const served = HANDLERS.map(({ api, listeners = api.listeners }): [Api, ListenerKind] => [api, listeners[0]]);
+const served = HANDLERS.map((handler): [Api, ListenerKind] => [handler.api, listenersOf(handler)[0]]);
 
 for (const [api, listener] of served) {
   for (const version of sample([...new Set([api.maxVersion, api.minVersion])])) {

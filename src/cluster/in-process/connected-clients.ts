@@ -55,9 +55,9 @@ export class ConnectedClients {
       } else request.abort("the client has disconnected");
     };
     return {
-      intercept: (handler, request, proceed, topics) => {
-        if (!STATEFUL_APIS.has(request.api.key)) return faults.intercept(handler, request, proceed, topics);
-        if (!faults.intercept(handler, request, (later) => admit(later, proceed), topics)) admit(request, proceed);
+      intercept: (request, proceed, topics) => {
+        if (!STATEFUL_APIS.has(request.api.key)) return faults.intercept(request, proceed, topics);
+        if (!faults.intercept(request, (later) => admit(later, proceed), topics)) admit(request, proceed);
         return true;
       },
     };

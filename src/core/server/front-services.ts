@@ -5,7 +5,6 @@ import { AuditLog } from "./audit/audit-log.js";
 import { ProducerIdPool } from "./broker/producer-id-pool.js";
 import { TopicCreation } from "./broker/topic-creation.js";
 import { BufferedResponses, maxBufferedResponseBytes } from "./front/buffered-responses.js";
-import type { Dispatcher } from "./front/dispatcher.js";
 import { RateLimitedLogger } from "./front/rate-limited-logger.js";
 import { ServerMetrics } from "./front/server-metrics.js";
 import { EncodedTopics } from "./handlers/encoded-topics.js";
@@ -25,10 +24,6 @@ export class FrontServices {
   readonly denials: RateLimitedLogger;
   /** The audit log; null if it is off. */
   readonly audit: AuditLog | null;
-  /**
-   * Dispatcher for requests within envelopes. Set by the `ServerFront` that uses these services.
-   */
-  dispatcher: Dispatcher | null = null;
 
   constructor(
     ports: Ports,

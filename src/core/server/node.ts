@@ -37,7 +37,7 @@ import { TransactionalAppends } from "./broker/transactional-appends.js";
 import { ControllerService } from "./controller/controller-service.js";
 import { ElectionCounter } from "./controller/election-counter.js";
 import type { RequestInterceptor } from "./front/request-faults.js";
-import type { ServerScope } from "./front/scope.js";
+import type { BrokerScope, ControllerScope, NodeScopes, ServerScope } from "./front/scope.js";
 import { ServerFront } from "./front/server-front.js";
 import type { ServerMetrics } from "./front/server-metrics.js";
 import { FrontServices } from "./front-services.js";
@@ -420,20 +420,13 @@ export class HoldfastNode
       authorizer,
       tlsStores,
       raft,
-      replicas: broker?.replicas ?? null,
-      groups: broker?.groups ?? null,
-      transactions: broker?.transactions ?? null,
-      appends: broker === null ? null : new TransactionalAppends(config, broker.replicas, broker.transactions.verifier),
-      controller: controllerService?.controller ?? null,
-      failureDetector: controllerService?.failureDetector ?? null,
-      propagation: controllerService?.propagation ?? null,
       channel,
       services: new FrontServices(ports, config, channel, this.loggers, producerIds, this.options.audit),
     };
     // This publisher is added after the broker, because requests waiting for a topic must not
     // resume until this broker serves the topic.
     loader.addPublisher(scope.services.topicCreation);
-    const front = new ServerFront(ports, config, scope, HANDLERS);
+    const front = new ServerFront(nodeScopes(scope, broker, controllerService), HANDLERS);
     front.dispatcher.interceptor = this.options.interceptor ?? null;
     const { services } = scope;
     return {
@@ -645,6 +638,21 @@ export class HoldfastNode
 }
 
 const NO_PARTITIONS: readonly Partition[] = [];
+
+/** Adds the parts of each role to `server`. The scopes are one object, so shared code stays monomorphic. */
+function nodeScopes(
+  server: ServerScope,
+  broker: BrokerService | null,
+  controller: ControllerService | null,
+): NodeScopes {
+  const brokerScope = ({ replicas, groups, transactions }: BrokerService): BrokerScope => {
+    const appends = new TransactionalAppends(server.config, replicas, transactions.verifier);
+    return Object.assign(server, { replicas, groups, transactions, appends });
+  };
+  const controllerScope = ({ controller, failureDetector, propagation }: ControllerService): ControllerScope =>
+    Object.assign(server, { controller, failureDetector, propagation });
+  return { server, broker: broker && brokerScope(broker), controller: controller && controllerScope(controller) };
+}
 
 /** Reads the bootstrap file. Once the metadata log has begun, a damaged file does not matter. */
 function readNeededBootstrap(directory: string, ports: Ports, isNeeded: boolean): readonly MetadataRecord[] | null {

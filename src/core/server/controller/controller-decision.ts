@@ -1,12 +1,12 @@
 import type { ControllerHandler } from "../../metadata/controller/handler.js";
+import type { ApiError } from "../../metadata/controller/options.js";
 import type { Api } from "../../protocol/apis.js";
 import { errorResponse } from "../../protocol/error-response.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { Input } from "../../protocol/schema.js";
-import { forward } from "../front/forwarding.js";
 import { type Handler, handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { ControllerScope } from "../front/scope.js";
 
 /** Time limit for committing a decision if the request has no timeout, in ms. */
 const TIMEOUT_MS = 30_000;
@@ -40,7 +40,9 @@ interface Rules<A extends Api> extends Pick<ControllerApi, "expiresImmediately" 
    * Reduces the request to the part that its client is authorized for. Only called if there is an
    * authorizer.
    */
-  readonly restrict?: (request: Request<A>, scope: ServerScope) => Restriction<A>;
+  readonly restrict?: (request: Request<A>, scope: ControllerScope) => Restriction<A>;
+  /** Returns the error for the whole request if the API is disabled on this controller, or null. */
+  readonly disabledError?: (request: Request<A>, scope: ControllerScope) => ApiError | null;
 }
 
 /** Declares an API so that the compiler checks its fields against each other. */
@@ -48,24 +50,20 @@ export function controllerApi<A extends Api>(declaration: ControllerApi<A>): Con
   return declaration as unknown as ControllerApi;
 }
 
-/**
- * Returns the handler of an API that is handled by the active controller. On a broker's listener,
- * requests are forwarded to the active controller. On a controller's listener, they are passed to
- * this node's controller.
- */
+/** Returns the handler of an API that is handled by the active controller. */
 export function handledByController<A extends Api>(
   api: A,
   decide: ControllerApi<A>["decide"],
-  { restrict, ...rules }: Rules<A> = {},
+  { restrict, disabledError, ...rules }: Rules<A> = {},
 ): Handler {
   const decided = controllerApi({ api, decide, ...rules });
   return handler<A>({
     api,
-    isForwarded: true,
-    handle(request, scope) {
+    onController(request, scope) {
       const untyped = request as unknown as Request;
-      if (request.connection.listener.kind === "broker") forward(untyped, scope);
-      else if (restrict === undefined || scope.authorizer === null || scope.controller?.active !== true) {
+      const error = disabledError?.(request, scope) ?? null;
+      if (error !== null) request.respondWithError(error.code, error.message ?? undefined);
+      else if (restrict === undefined || scope.authorizer === null || !scope.controller.active) {
         handleLocally(decided, untyped, untyped.body, scope, (response) => untyped.respond(response));
       } else {
         const { body, complete } = restrict(request, scope);
@@ -85,15 +83,11 @@ export function handleLocally(
   decided: ControllerApi,
   request: Request,
   body: unknown,
-  scope: ServerScope,
+  scope: ControllerScope,
   reply: (response: Input<Api["response"]>) => void,
 ): void {
   const { controller } = scope;
   const { version } = request;
-  if (controller === null) {
-    reply(errorResponse(decided.api, version, body, ErrorCode.NOT_CONTROLLER));
-    return;
-  }
   const { timeoutMs } = body as { timeoutMs?: number };
   if (timeoutMs !== undefined && timeoutMs <= 0 && decided.expiresImmediately === true) {
     reply(errorResponse(decided.api, version, body, ErrorCode.REQUEST_TIMED_OUT));

@@ -4,10 +4,10 @@ import { type Api, Apis, type ListenerKind } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { ProtocolError } from "../../protocol/protocol-error.js";
 import { unmetRule } from "./access.js";
-import type { Handler } from "./handler.js";
+import { type Handler, listenersOf } from "./handler.js";
 import type { Request } from "./request.js";
 import type { RequestInterceptor } from "./request-faults.js";
-import type { ServerScope } from "./scope.js";
+import type { NodeScopes, ServerScope } from "./scope.js";
 import type { ServerMetrics } from "./server-metrics.js";
 import { whenCoordinated } from "./when-coordinated.js";
 
@@ -16,14 +16,16 @@ export class Dispatcher {
   /** Interceptor that receives requests before their handlers do. Only set when testing clients. */
   interceptor: RequestInterceptor | null = null;
   private readonly scope: ServerScope;
+  private readonly scopes: NodeScopes;
   private readonly metrics: ServerMetrics;
   private readonly logger: Logger;
   /** Handlers by API key. */
   private readonly brokerHandlers: (Handler | null)[];
   private readonly controllerHandlers: (Handler | null)[];
 
-  constructor(scope: ServerScope, handlers: readonly Handler[], metrics: ServerMetrics, logger: Logger) {
-    this.scope = scope;
+  constructor(scopes: NodeScopes, handlers: readonly Handler[], metrics: ServerMetrics, logger: Logger) {
+    this.scope = scopes.server;
+    this.scopes = scopes;
     this.metrics = metrics;
     this.logger = logger;
     this.brokerHandlers = buildHandlerTable(handlers, "broker");
@@ -66,27 +68,33 @@ export class Dispatcher {
   }
 
   private intercept(interceptor: RequestInterceptor, handler: Handler, request: Request): boolean {
-    return interceptor.intercept(
-      handler,
-      request,
-      (later) => this.callHandler(handler, later),
-      this.scope.image.topics,
-    );
+    return interceptor.intercept(request, (later) => this.callHandler(handler, later), this.scope.image.topics);
   }
 
   private callHandler(handler: Handler, request: Request): void {
     try {
       if (this.scope.authorizer !== null && !this.authorizeOrReject(handler, request)) return;
-      const { coordinator } = handler;
-      if (coordinator === undefined || this.scope.groups === null) {
-        handler.handle(request, this.scope);
-        return;
-      }
-      const handle = request.wrapCallback(() => handler.handle(request, this.scope));
-      whenCoordinated(coordinator, this.scope, handle);
+      if (request.connection.listener.kind === "broker") this.callOnBroker(handler, request);
+      else this.callOnController(handler, request);
     } catch (error) {
       request.fail(error);
     }
+  }
+
+  private callOnBroker({ onBroker, coordinator }: Handler, request: Request): void {
+    const scope = this.scopes.broker;
+    assert(scope !== null && onBroker !== undefined, "only a broker handles requests on a broker's listener");
+    if (coordinator === undefined) onBroker(request, scope);
+    else {
+      const handle = request.wrapCallback(() => onBroker(request, scope));
+      whenCoordinated(coordinator, scope, handle);
+    }
+  }
+
+  private callOnController({ onController }: Handler, request: Request): void {
+    const scope = this.scopes.controller;
+    assert(scope !== null && onController !== undefined, "only a controller handles requests on its listener");
+    onController(request, scope, this);
   }
 
   /** Returns whether the client may send this request at all. If not, responds with an error. */
@@ -99,7 +107,7 @@ export class Dispatcher {
     const isElsewhere =
       request.connection.listener.kind === "controller" &&
       handler.isQuorumApi !== true &&
-      this.scope.controller?.active === false;
+      this.scopes.controller?.controller.active === false;
     request.respondWithError(isElsewhere ? ErrorCode.NOT_CONTROLLER : rule.errorCode);
     return false;
   }
@@ -150,7 +158,7 @@ function buildHandlerTable(handlers: readonly Handler[], kind: ListenerKind): (H
   const keyMax = handlers.reduce((max, { api }) => Math.max(max, api.key), 0);
   const table: (Handler | null)[] = new Array(keyMax + 1).fill(null);
   for (const handler of handlers) {
-    if (!(handler.listeners ?? handler.api.listeners).includes(kind)) continue;
+    if (!listenersOf(handler).includes(kind)) continue;
     assert(table[handler.api.key] === null, `two handlers of ${handler.api.name} on one listener`);
     table[handler.api.key] = handler;
   }

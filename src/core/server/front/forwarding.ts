@@ -34,22 +34,13 @@ export interface ForwardedCall<A extends Api = Api> {
  * Forwards a client's request to the active controller, in an Envelope with the client's identity
  * (KIP-590), and returns the response to the client.
  */
-export function forward<A extends Api>(request: Request<A>, scope: ServerScope): void {
-  const receiver = new ForwardedRequest(request as unknown as Request);
-  const { api, version, body } = request as unknown as Request;
-  forwardAs(request as unknown as Request, api, version, body as RequestOf<Api>, scope, receiver);
+export function forward(request: Request, scope: ServerScope): void {
+  forwardAs(request, request.body as RequestOf<Api>, scope, new ForwardedRequest(request));
 }
 
 /** Like `forward`, but sends `body` and passes the response to `call`. */
-export function forwardAs<A extends Api>(
-  request: Request,
-  api: A,
-  version: number,
-  body: Input<A["request"]>,
-  scope: ServerScope,
-  call: ForwardedCall<A>,
-): void {
-  send(request, api, version, body, scope.channel, scope.services.metrics, call);
+export function forwardAs(request: Request, body: RequestOf<Api>, scope: ServerScope, call: ForwardedCall): void {
+  send(request, request.api, request.version, body, scope.channel, scope.services.metrics, call);
 }
 
 /** Sends this broker's own request on behalf of a client. */

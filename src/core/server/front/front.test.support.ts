@@ -31,9 +31,9 @@ import { Transactions } from "../../transactions/transactions.js";
 import { TransactionalAppends } from "../broker/transactional-appends.js";
 import { FrontServices } from "../front-services.js";
 import { HANDLERS } from "../handlers/registry.js";
-import type { Handler } from "./handler.js";
+import { type Handler, sharedHandler } from "./handler.js";
 import type { Request } from "./request.js";
-import type { ServerScope } from "./scope.js";
+import type { BrokerScope, ControllerScope } from "./scope.js";
 import { ServerFront } from "./server-front.js";
 
 /** The broker's end of a connection. It keeps sent data until the test reads it. */
@@ -179,6 +179,12 @@ class TestCall {
   }
 }
 
+/** Stub for tests that do not call `startReplicas`. */
+const NO_REPLICAS: Partial<ReplicaManager> = {
+  mayReportOtherLeaders: false,
+  effectiveLeader: (_topicId, { leader }) => leader,
+};
+
 const PORTS = { broker: 9092, controller: 9093 };
 
 const PROPERTIES = {
@@ -291,7 +297,7 @@ export class FrontBench {
         handle: (request: Request) => request.respond(this.raftResponse as never),
       },
       get replicas() {
-        return bench.replicas;
+        return bench.replicas ?? NO_REPLICAS;
       },
       get groups() {
         return bench.groups;
@@ -303,12 +309,12 @@ export class FrontBench {
         return bench.appends;
       },
       controller,
-      failureDetector: null,
-      propagation: null,
+      failureDetector: { onHeartbeat: () => undefined },
+      propagation: { wait: (_offset: number, _limitMs: number, onDone: () => void) => onDone() },
       channel,
       services: this.services,
-    } as unknown as ServerScope;
-    this.front = new ServerFront(this.ports, config, scope, handlers);
+    } as unknown as BrokerScope & ControllerScope;
+    this.front = new ServerFront({ server: scope, broker: scope, controller: scope }, handlers);
     const observer = { onListening: () => undefined, onListenFailed: () => assert(false, "listening failed") };
     for (const kind of ["broker", "controller"] as const) {
       this.front.listen(kind, observer);
@@ -374,7 +380,7 @@ export class FrontBench {
 }
 
 /** A handler that keeps requests pending until the test responds to them. */
-export class Keeper<A extends Api> implements Handler<A> {
+export class Keeper<A extends Api> {
   readonly api: A;
   readonly pipelined: boolean;
   readonly requests: Request<A>[] = [];
@@ -383,12 +389,8 @@ export class Keeper<A extends Api> implements Handler<A> {
     this.api = api;
     this.pipelined = pipelined;
   }
-
-  handle(request: Request<A>): void {
-    this.requests.push(request);
-  }
 }
 
-export function asHandler<A extends Api>(keeper: Keeper<A>): Handler {
-  return keeper as unknown as Handler;
+export function asHandler<A extends Api>({ api, pipelined, requests }: Keeper<A>): Handler {
+  return { ...sharedHandler({ api, handle: (request) => requests.push(request) }), pipelined };
 }

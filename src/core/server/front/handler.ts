@@ -1,13 +1,15 @@
 import type { CoordinatorType } from "../../metadata/coordinator-types.js";
-import type { Api } from "../../protocol/apis.js";
+import type { Api, ListenerKind } from "../../protocol/apis.js";
+import type { Dispatcher } from "./dispatcher.js";
 import type { Request } from "./request.js";
-import type { ServerScope } from "./scope.js";
+import type { BrokerScope, ControllerScope, ServerScope } from "./scope.js";
 
-/** The handler of one API. `handlers/registry.ts` lists all handlers. */
+/**
+ * The handler of one API. `handlers/registry.ts` lists all handlers. `onBroker` and `onController`
+ * respond now, or keep the request and respond later. They throw only for programming errors.
+ */
 export interface Handler<A extends Api = Api> {
   readonly api: A;
-  /** Listeners that serve the API; by default the same as in Kafka (`Api.listeners`). */
-  readonly listeners?: readonly ("broker" | "controller")[];
   /**
    * Whether a request may start while earlier pipelined requests on its connection still await
    * their responses. Otherwise, a request starts only after the previous response, as in Kafka. On
@@ -29,11 +31,27 @@ export interface Handler<A extends Api = Api> {
    * broker's metadata contains the coordinator's topic.
    */
   readonly coordinator?: CoordinatorType;
-  /** Responds now, or keeps the request and responds later. Throws only for programming errors. */
-  handle(request: Request<A>, scope: ServerScope): void;
+  /** Handles a request on a broker's listener. */
+  readonly onBroker?: (request: Request<A>, scope: BrokerScope) => void;
+  /** Handles a request on a controller's listener. `dispatcher` takes any embedded request. */
+  readonly onController?: (request: Request<A>, scope: ControllerScope, dispatcher: Dispatcher) => void;
 }
 
 /** Declares a handler so that the compiler checks its fields against each other. */
 export function handler<A extends Api>(declaration: Handler<A>): Handler {
   return declaration as unknown as Handler;
+}
+
+/** Declares a handler that is the same for brokers and controllers. */
+export function sharedHandler<A extends Api>(declaration: {
+  readonly api: A;
+  readonly handle: (request: Request<A>, scope: ServerScope) => void;
+}): Handler {
+  const { api, handle } = declaration;
+  return handler({ api, onBroker: handle, onController: handle });
+}
+
+/** Returns the types of listeners on which Kafka serves the API and the handler implements it. */
+export function listenersOf({ api, onBroker, onController }: Handler): ListenerKind[] {
+  return api.listeners.filter((kind) => (kind === "broker" ? onBroker : onController) !== undefined);
 }

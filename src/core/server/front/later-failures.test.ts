@@ -23,7 +23,7 @@ function failLater(bench: FrontBench, error: () => Error): { readonly count: num
     throw error();
   };
   bench.front.dispatcher.interceptor = {
-    intercept(_handler, request, proceed): boolean {
+    intercept(request, proceed): boolean {
       proceed(request);
       if (!request.isDone) Object.assign(request, { respond: fail });
       return true;

@@ -5,7 +5,6 @@ import { decode, encode } from "../../protocol/codec.js";
 import { ErrorCode, errorName } from "../../protocol/errors.js";
 import { MetadataResponse } from "../../protocol/messages/03-metadata.js";
 import type { Input } from "../../protocol/schema.js";
-import type { Handler } from "./handler.js";
 import type { Request, Responder } from "./request.js";
 import {
   failTopic,
@@ -22,7 +21,7 @@ export interface RequestInterceptor {
    * Returns whether the interceptor takes over the request. If so, it either calls `proceed` or
    * responds itself, now or later.
    */
-  intercept(handler: Handler, request: Request, proceed: (request: Request) => void, topics: TopicsImage): boolean;
+  intercept(request: Request, proceed: (request: Request) => void, topics: TopicsImage): boolean;
 }
 
 /** An injected fault for client requests on the brokers' listeners. */
@@ -72,7 +71,7 @@ export class RequestFaults implements RequestInterceptor {
     });
   }
 
-  intercept(handler: Handler, request: Request, proceed: (request: Request) => void, topics: TopicsImage): boolean {
+  intercept(request: Request, proceed: (request: Request) => void, topics: TopicsImage): boolean {
     if (this.active.length === 0) return false;
     const candidates = this.active.filter(({ fault, remaining }) => remaining > 0 && affects(fault, request));
     // A fetch in a session omits its unchanged topics, so the client must fetch without a session.
@@ -87,7 +86,7 @@ export class RequestFaults implements RequestInterceptor {
       const isTopic = fault.topic === undefined ? null : topicTest(fault.topic, topics);
       if (isTopic !== null && !involvesTopic(request, isTopic)) continue;
       candidate.remaining--;
-      this.inject(fault, isTopic, handler, admitted, proceed);
+      this.inject(fault, isTopic, admitted, proceed);
       return true;
     }
     if (needsTopics) proceed(admitted);
@@ -97,7 +96,6 @@ export class RequestFaults implements RequestInterceptor {
   private inject(
     fault: RequestFault,
     isTopic: TopicTest | null,
-    handler: Handler,
     request: Request,
     proceed: (request: Request) => void,
   ): void {
@@ -111,7 +109,7 @@ export class RequestFaults implements RequestInterceptor {
         this.timers.schedule(fault.ms, { onTimer: () => proceed(request) });
         break;
       case "error":
-        respondWithFault(handler, request, fault.errorCode, isTopic, proceed);
+        respondWithFault(request, fault.errorCode, isTopic, proceed);
     }
   }
 }
@@ -123,13 +121,12 @@ function affects(fault: RequestFault, request: Request): boolean {
 }
 
 function respondWithFault(
-  handler: Handler,
   request: Request,
   errorCode: number,
   isTopic: TopicTest | null,
   proceed: (request: Request) => void,
 ): void {
-  if (handler.api.key === Apis.Metadata.key) {
+  if (request.api.key === Apis.Metadata.key) {
     // Clients need the list of brokers even if the topics have errors.
     proceed(request.withResponder(new MetadataErrorInjector(request, errorCode, isTopic ?? (() => true))));
   } else if (isTopic !== null) {

@@ -14,7 +14,7 @@ import type { FailureDetector } from "../controller/failure-detector.js";
 import type { MetadataPropagation } from "../controller/metadata-propagation.js";
 import type { FrontServices } from "../front-services.js";
 
-/** The parts of one node that handlers use. */
+/** The parts of one node that handlers on any listener may use. */
 export interface ServerScope {
   readonly ports: Ports;
   readonly config: NodeConfig;
@@ -30,24 +30,32 @@ export interface ServerScope {
   /** Key and trust stores of the TLS listeners; null if they cannot change. */
   readonly tlsStores: TlsStores | null;
   readonly raft: RaftNode;
-  /** The replicas of this broker; null if the node is only a controller. */
-  readonly replicas: ReplicaManager | null;
-  /** The group coordinator; null if the node is only a controller. */
-  readonly groups: GroupCoordinator | null;
-  /** The transaction services of this broker; null if the node is only a controller. */
-  readonly transactions: Transactions | null;
-  /**
-   * Service that verifies and appends producers' batches; null if the node is only a controller.
-   */
-  readonly appends: TransactionalAppends | null;
-  /** This node's controller; null if the node is only a broker. */
-  readonly controller: Controller | null;
-  /** The controller's failure detector; null if the node is only a broker. */
-  readonly failureDetector: FailureDetector | null;
-  /** Waits until the brokers have applied a change; null if the node is only a broker. */
-  readonly propagation: MetadataPropagation | null;
   /** Channel for this broker's requests to the active controller. */
   readonly channel: ControllerChannel;
   /** Shared services: metrics, topic creation, producer ids. */
   readonly services: FrontServices;
+}
+
+/** The scope of handlers on a broker's listener. */
+export interface BrokerScope extends ServerScope {
+  readonly replicas: ReplicaManager;
+  readonly groups: GroupCoordinator;
+  readonly transactions: Transactions;
+  /** Service that verifies and appends producers' batches. */
+  readonly appends: TransactionalAppends;
+}
+
+/** The scope of handlers on a controller's listener. */
+export interface ControllerScope extends ServerScope {
+  readonly controller: Controller;
+  readonly failureDetector: FailureDetector;
+  /** Waits until the brokers have applied a change. */
+  readonly propagation: MetadataPropagation;
+}
+
+/** The scopes of a node. The scope of a role that the node does not have is null. */
+export interface NodeScopes {
+  readonly server: ServerScope;
+  readonly broker: BrokerScope | null;
+  readonly controller: ControllerScope | null;
 }

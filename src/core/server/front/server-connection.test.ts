@@ -9,7 +9,7 @@ import type { Handler } from "./handler.js";
 const PRODUCE = { acks: -1, timeoutMs: 1000, topicData: [] };
 
 function bench(...keepers: Keeper<never>[]): FrontBench {
-  return new FrontBench({}, keepers as unknown as Handler[]);
+  return new FrontBench({}, keepers.map(asHandler));
 }
 
 /**
@@ -205,11 +205,12 @@ test("an unknown ApiVersions version gets a version 0 UNSUPPORTED_VERSION respon
 });
 
 function throwing(error: Error): Handler {
-  const keeper = new Keeper(Apis.Heartbeat);
-  keeper.handle = () => {
-    throw error;
+  return {
+    api: Apis.Heartbeat,
+    onBroker: () => {
+      throw error;
+    },
   };
-  return asHandler(keeper);
 }
 
 test("a handler exception closes only the connection, but a failed assertion stops the node", () => {

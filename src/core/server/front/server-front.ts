@@ -28,7 +28,7 @@ import type { Handler } from "./handler.js";
 import { RateLimitedLogger } from "./rate-limited-logger.js";
 import type { ListenerInfo } from "./request.js";
 import { RequestMemory } from "./request-memory.js";
-import type { ServerScope } from "./scope.js";
+import type { NodeScopes, ServerScope } from "./scope.js";
 import { ServerConnection } from "./server-connection.js";
 import type { ServerMetrics } from "./server-metrics.js";
 
@@ -85,7 +85,9 @@ export class ServerFront implements ConnectionFront, TimerTask {
   private lastCheckMs = 0;
   private lastStalledMs = 0;
 
-  constructor(ports: Ports, config: NodeConfig, scope: ServerScope, handlers: readonly Handler[]) {
+  constructor(scopes: NodeScopes, handlers: readonly Handler[]) {
+    const scope = scopes.server;
+    const { ports, config } = scope;
     this.ports = ports;
     this.config = config;
     this.scope = scope;
@@ -95,8 +97,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
     this.metrics = scope.services.metrics;
     this.bufferedResponses = scope.services.bufferedResponses;
     const logger = ports.logger.child({ component: "server" });
-    this.dispatcher = new Dispatcher(scope, handlers, this.metrics, logger);
-    scope.services.dispatcher = this.dispatcher;
+    this.dispatcher = new Dispatcher(scopes, handlers, this.metrics, logger);
     this.rateLimitedLogger = new RateLimitedLogger(ports.clock, logger);
     this.maxRequestBytes = config.number("socket.request.max.bytes");
     this.maxLoginBytes = config.number("sasl.server.max.receive.size");

@@ -1,18 +1,19 @@
 import { type Acl, aclText, filterError, matchesAcl } from "../../metadata/acls.js";
 import { createAcls as decideCreation, deleteAcls as decideDeletion } from "../../metadata/controller/acls.js";
+import type { ApiError } from "../../metadata/controller/options.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { DescribeAclsResponse } from "../../protocol/messages/29-describe-acls.js";
 import { principalText } from "../../security/principal.js";
 import { handledByController } from "../controller/controller-decision.js";
-import { type Handler, handler } from "../front/handler.js";
+import { sharedHandler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
 import type { ServerScope } from "../front/scope.js";
 
 type Resource = DescribeAclsResponse["resources"][number];
 
 /** DescribeAcls (key 29): returns the ACLs that match a filter, grouped by resource. */
-export const describeAcls = handler({
+export const describeAcls = sharedHandler({
   api: Apis.DescribeAcls,
   handle(request, scope) {
     if (scope.authorizer === null) {
@@ -52,37 +53,33 @@ function addToResource(resources: Map<string, Resource>, acl: Acl): void {
 }
 
 /** CreateAcls (key 30): adds ACLs and logs them. */
-export const createAcls = withAuthorizer(
-  handledByController(Apis.CreateAcls, decideCreation, {
-    isSplittable: true,
-    restrict: (request, scope) => ({
-      body: request.body,
-      complete: (response) => {
-        const created = request.body.creations.filter((_, i) => response.results?.[i]?.errorCode === ErrorCode.NONE);
-        const acls = created.map(({ resourcePatternType: patternType, ...acl }) => ({ ...acl, patternType }));
-        logChange("Created access control entries.", acls, request, scope);
-        return response;
-      },
-    }),
+export const createAcls = handledByController(Apis.CreateAcls, decideCreation, {
+  disabledError,
+  isSplittable: true,
+  restrict: (request, scope) => ({
+    body: request.body,
+    complete: (response) => {
+      const created = request.body.creations.filter((_, i) => response.results?.[i]?.errorCode === ErrorCode.NONE);
+      const acls = created.map(({ resourcePatternType: patternType, ...acl }) => ({ ...acl, patternType }));
+      logChange("Created access control entries.", acls, request, scope);
+      return response;
+    },
   }),
-);
+});
 
 /** DeleteAcls (key 31): deletes the ACLs that match a filter and logs them. */
-export const deleteAcls = withAuthorizer(
-  handledByController(Apis.DeleteAcls, decideDeletion, {
-    isSplittable: true,
-    restrict: (request, scope) => ({
-      body: request.body,
-      complete: (response) => {
-        const acls = (response.filterResults ?? []).flatMap(
-          ({ matchingAcls }) => (matchingAcls ?? []) as readonly Acl[],
-        );
-        logChange("Deleted access control entries.", acls, request, scope);
-        return response;
-      },
-    }),
+export const deleteAcls = handledByController(Apis.DeleteAcls, decideDeletion, {
+  disabledError,
+  isSplittable: true,
+  restrict: (request, scope) => ({
+    body: request.body,
+    complete: (response) => {
+      const acls = (response.filterResults ?? []).flatMap(({ matchingAcls }) => (matchingAcls ?? []) as readonly Acl[]);
+      logChange("Deleted access control entries.", acls, request, scope);
+      return response;
+    },
   }),
-);
+});
 
 /** Maximum number of entries that one log line shows. */
 const MAX_LOGGED_ENTRIES = 10;
@@ -103,14 +100,6 @@ function logChange(
   });
 }
 
-/** Returns a handler that rejects the request on controllers without an authorizer. */
-function withAuthorizer(inner: Handler): Handler {
-  return {
-    ...inner,
-    handle(request, scope) {
-      if (request.connection.listener.kind === "controller" && scope.authorizer === null) {
-        request.respondWithError(ErrorCode.SECURITY_DISABLED, "No Authorizer is configured.");
-      } else inner.handle(request, scope);
-    },
-  };
+function disabledError(_request: unknown, { authorizer }: ServerScope): ApiError | null {
+  return authorizer === null ? { code: ErrorCode.SECURITY_DISABLED, message: "No Authorizer is configured." } : null;
 }

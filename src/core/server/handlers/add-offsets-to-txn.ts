@@ -1,6 +1,5 @@
 import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.js";
 import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
 import { handler } from "../front/handler.js";
 import { producerError } from "./producer-error.js";
 
@@ -12,13 +11,9 @@ const FENCED_FROM = 2;
  */
 export const addOffsetsToTxn = handler({
   api: Apis.AddOffsetsToTxn,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { version, body } = request;
     const { transactions, groups } = scope;
-    if (transactions === null || groups === null) {
-      request.respond({ errorCode: ErrorCode.NOT_COORDINATOR });
-      return;
-    }
     const partitions = new Map([[GROUP_COORDINATOR.topic, new Set([groups.partitionFor(body.groupId)])]]);
     const reply = request.wrapCallback((error: number) => {
       request.respond({ errorCode: producerError(error, version, FENCED_FROM) });

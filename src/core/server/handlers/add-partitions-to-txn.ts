@@ -9,7 +9,7 @@ import type { PartitionErrorLookup } from "../../transactions/verifier.js";
 import { authorize } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 import { producerError } from "./producer-error.js";
 
 type AddPartitionsToTxn = typeof Apis.AddPartitionsToTxn;
@@ -33,7 +33,7 @@ export const addPartitionsToTxn = handler({
   api: Apis.AddPartitionsToTxn,
   // A transaction that waits for the previous one must not block other requests on the connection.
   pipelined: true,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { version, body } = request;
     if (version >= BROKER_REQUESTS_FROM) {
       respondToBroker(request, scope);
@@ -61,7 +61,7 @@ export const addPartitionsToTxn = handler({
   },
 });
 
-function respondToBroker(request: Request<AddPartitionsToTxn>, scope: ServerScope): void {
+function respondToBroker(request: Request<AddPartitionsToTxn>, scope: BrokerScope): void {
   const { transactions } = request.body;
   const results = transactions.map(({ transactionalId }) => ({ transactionalId, topicResults: NO_RESULTS }));
   let pendingCount = transactions.length;
@@ -89,14 +89,10 @@ const NO_RESULTS: TopicResults = [];
 function checkOrAddPartitions(
   transaction: Transaction,
   mayWrite: ((topic: string) => boolean) | null,
-  scope: ServerScope,
+  scope: BrokerScope,
   reply: (errorOf: PartitionErrorLookup) => void,
 ): void {
   const { transactionalId, topics } = transaction;
-  if (scope.transactions === null) {
-    reply(() => ErrorCode.NOT_COORDINATOR);
-    return;
-  }
   const { coordinator } = scope.transactions;
   if (transactionalId === "") {
     reply(() => ErrorCode.INVALID_REQUEST);

@@ -13,7 +13,7 @@ import { authorize } from "../front/access.js";
 import { type ForwardedCall, forwardAs } from "../front/forwarding.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { ControllerScope, ServerScope } from "../front/scope.js";
 import { configRule } from "./describe-configs.js";
 import { nodeIdError } from "./node-resource.js";
 
@@ -35,35 +35,49 @@ const SUCCESS: Outcome = { code: ErrorCode.NONE, message: null };
 const LEGACY = controllerApi({ api: Apis.AlterConfigs, decide: decideLegacy, isSplittable: true });
 const INCREMENTAL = controllerApi({ api: Apis.IncrementalAlterConfigs, decide, isSplittable: true });
 
-export const alterConfigs = handler({ api: Apis.AlterConfigs, handle: changeConfigs });
-export const incrementalAlterConfigs = handler({ api: Apis.IncrementalAlterConfigs, handle: changeConfigs });
+export const alterConfigs = handler({ api: Apis.AlterConfigs, onBroker, onController });
+export const incrementalAlterConfigs = handler({ api: Apis.IncrementalAlterConfigs, onBroker, onController });
+
+function onBroker(request: Request<LegacyApi> | Request<IncrementalApi>, scope: ServerScope): void {
+  changeConfigs(request, scope, (untyped, body, merger) => {
+    if (scope.events.active && !body.validateOnly) emitRequested(untyped, body.resources, scope);
+    forwardAs(untyped, body as RequestOf<Api>, scope, merger as unknown as ForwardedCall);
+  });
+}
+
+function onController(request: Request<LegacyApi> | Request<IncrementalApi>, scope: ControllerScope): void {
+  changeConfigs(request, scope, (untyped, body, merger) => {
+    const decided = request.api.key === LEGACY.api.key ? LEGACY : INCREMENTAL;
+    const isWhole = body.resources.length === request.body.resources.length;
+    handleLocally(decided, untyped, body, scope, (response) => {
+      if (isWhole) untyped.respond(response);
+      else merger.onForwarded(response as unknown as Response);
+    });
+  });
+}
 
 /**
  * Handles AlterConfigs and IncrementalAlterConfigs (Kafka: ConfigAdminManager). This node validates
  * the configs that only it can check, and changes its own log levels. The controller decides on all
  * other changes. The response lists the resources in request order.
  */
-function changeConfigs(request: Request<LegacyApi> | Request<IncrementalApi>, scope: ServerScope): void {
+function changeConfigs(
+  request: Request<LegacyApi> | Request<IncrementalApi>,
+  scope: ServerScope,
+  passToController: (
+    request: Request,
+    body: { resources: Resource[]; validateOnly: boolean },
+    merger: ResultMerger,
+  ) => void,
+): void {
   const isController = request.connection.listener.kind === "controller";
   const { resources, validateOnly } = request.body;
   const outcomes = localOutcomes(request, isController, scope);
   const rest = (resources as Resource[]).filter((_resource, i) => outcomes[i] === null);
   const untyped = request as unknown as Request;
   const merger = new ResultMerger(untyped, resources, outcomes);
-  const body = { resources: rest, validateOnly };
-  if (rest.length === 0) {
-    merger.onForwarded({ throttleTimeMs: 0, responses: [] });
-  } else if (!isController) {
-    if (scope.events.active && !validateOnly) emitRequested(untyped, rest, scope);
-    forwardAs(untyped, untyped.api, untyped.version, body as RequestOf<Api>, scope, merger as unknown as ForwardedCall);
-  } else {
-    const decided = request.api.key === LEGACY.api.key ? LEGACY : INCREMENTAL;
-    const isWhole = rest.length === resources.length;
-    handleLocally(decided, untyped, body, scope, (response) => {
-      if (isWhole) untyped.respond(response);
-      else merger.onForwarded(response as unknown as Response);
-    });
-  }
+  if (rest.length === 0) merger.onForwarded({ throttleTimeMs: 0, responses: [] });
+  else passToController(untyped, { resources: rest, validateOnly }, merger);
 }
 
 /**

@@ -4,7 +4,7 @@ import { ErrorCode } from "../../protocol/errors.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import { authorize } from "../front/access.js";
 import { handler } from "../front/handler.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 
 type Result = ResponseOf<typeof Apis.AlterReplicaLogDirs>["results"][number];
 
@@ -15,7 +15,7 @@ type Result = ResponseOf<typeof Apis.AlterReplicaLogDirs>["results"][number];
  */
 export const alterReplicaLogDirs = handler({
   api: Apis.AlterReplicaLogDirs,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const isAllowed = authorize(request, scope, API_RULES.AlterReplicaLogDirs.cluster, CLUSTER_NAME);
     const results = new Map<string, Result>();
     const addResult = (name: string, partitionIndex: number, errorCode: number): void => {
@@ -50,21 +50,21 @@ export const alterReplicaLogDirs = handler({
   },
 });
 
-function acceptLoss(topic: string, index: number, scope: ServerScope, done: (errorCode: number) => void): void {
-  const partition = scope.replicas?.partition(topic, index) ?? null;
+function acceptLoss(topic: string, index: number, scope: BrokerScope, done: (errorCode: number) => void): void {
+  const partition = scope.replicas.partition(topic, index);
   if (partition === null) done(missingReplicaError(topic, index, scope));
   else if (partition.log === null) done(ErrorCode.KAFKA_STORAGE_ERROR);
-  else scope.replicas?.repairs.acceptLoss(partition, done);
+  else scope.replicas.repairs.acceptLoss(partition, done);
 }
 
-function missingReplicaError(topic: string, index: number, scope: ServerScope): number {
+function missingReplicaError(topic: string, index: number, scope: BrokerScope): number {
   const isKnown = scope.image.topics.byName.get(topic)?.partitions[index] !== undefined;
   return isKnown ? ErrorCode.REPLICA_NOT_AVAILABLE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
-function moveError(path: string, topic: string, index: number, scope: ServerScope): number {
+function moveError(path: string, topic: string, index: number, scope: BrokerScope): number {
   if (!scope.config.logDirs.includes(path)) return ErrorCode.LOG_DIR_NOT_FOUND;
-  const partition = scope.replicas?.partition(topic, index) ?? null;
+  const partition = scope.replicas.partition(topic, index);
   if (partition === null) return missingReplicaError(topic, index, scope);
   if (partition.log === null) return ErrorCode.KAFKA_STORAGE_ERROR;
   return partition.log.parentDirectory === path ? ErrorCode.NONE : ErrorCode.UNSUPPORTED_VERSION;

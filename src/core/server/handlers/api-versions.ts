@@ -4,7 +4,7 @@ import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { STEPS_DOWN_FEATURES } from "../controller/silence-detector.js";
 import { toAdvertisedApi } from "../front/advertised.js";
-import { handler } from "../front/handler.js";
+import { sharedHandler } from "../front/handler.js";
 
 type Feature = ResponseOf<typeof Apis.ApiVersions>["finalizedFeatures"][number];
 
@@ -19,7 +19,7 @@ const SOFTWARE_FROM = 3;
 /** Client software name of this cluster's nodes. */
 const PEER_SOFTWARE = "holdfast";
 
-export const apiVersions = handler({
+export const apiVersions = sharedHandler({
   api: Apis.ApiVersions,
   handle(request, scope) {
     const { version, body, connection } = request;

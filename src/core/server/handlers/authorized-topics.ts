@@ -8,7 +8,7 @@ import { API_RULES } from "../../security/authorizer-rules.js";
 import type { Restriction } from "../controller/controller-decision.js";
 import { authorize, isAuthorized } from "../front/access.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { ControllerScope } from "../front/scope.js";
 
 // Splits the topics of a controller request into authorized and unauthorized ones. Duplicate topics
 // are left to the controller, which rejects them.
@@ -25,7 +25,7 @@ function uniqueNames<T extends string | null>(names: readonly T[]): Set<T> {
 
 export function restrictCreation(
   request: Request<typeof Apis.CreateTopics>,
-  scope: ServerScope,
+  scope: ControllerScope,
 ): Restriction<typeof Apis.CreateTopics> {
   const { body } = request;
   const rules = API_RULES.CreateTopics;
@@ -49,7 +49,7 @@ export function restrictCreation(
 
 export function restrictPartitionCreation(
   request: Request<typeof Apis.CreatePartitions>,
-  scope: ServerScope,
+  scope: ControllerScope,
 ): Restriction<typeof Apis.CreatePartitions> {
   const { body } = request;
   const denied = new Set<string>();
@@ -66,11 +66,11 @@ export function restrictPartitionCreation(
 
 export function restrictDeletion(
   request: Request<typeof Apis.DeleteTopics>,
-  scope: ServerScope,
+  scope: ControllerScope,
 ): Restriction<typeof Apis.DeleteTopics> {
   const { body } = request;
   const rules = API_RULES.DeleteTopics;
-  const state = scope.controller?.state;
+  const state = scope.controller.state;
   const rejected: DeleteResult[] = [];
   const reject = (name: string | null, topicId: Uuid, errorCode: number): void => {
     rejected.push({ name, topicId, errorCode, errorMessage: errorMessage(errorCode) });

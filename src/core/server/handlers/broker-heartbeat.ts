@@ -10,13 +10,12 @@ const HEARTBEAT_API = controllerApi({ api: Apis.BrokerHeartbeat, decide });
 
 export const brokerHeartbeat = handler({
   api: Apis.BrokerHeartbeat,
-  listeners: ["controller"],
-  handle(request, scope) {
+  onController(request, scope) {
     const { connection, body } = request;
     handleLocally(HEARTBEAT_API, request as unknown as Request, body, scope, (result) => {
       const response = result as Partial<BrokerHeartbeatResponse>;
       if (response.errorCode === ErrorCode.NONE) {
-        scope.failureDetector?.onHeartbeat(body.brokerId, connection, response.shouldShutDown === true);
+        scope.failureDetector.onHeartbeat(body.brokerId, connection, response.shouldShutDown === true);
       }
       // An isolated controller does not know whether it is still active, so it must confirm its
       // leadership first.

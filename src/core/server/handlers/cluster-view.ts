@@ -1,7 +1,7 @@
-import type { BrokerRegistration, MetadataImage, PartitionImage, TopicImage } from "../../metadata/image.js";
+import type { BrokerRegistration, MetadataImage, PartitionImage } from "../../metadata/image.js";
 import { directoryOf } from "../../metadata/partition.js";
 import { hasOnlineDirectory } from "../../metadata/registration.js";
-import type { ServerScope } from "../front/scope.js";
+import type { Random } from "../../ports/index.js";
 
 /** A broker with its address on one listener. */
 export interface BrokerNode {
@@ -44,10 +44,10 @@ function toBrokerNode(broker: BrokerRegistration, listener: string): BrokerNode 
  * Returns a random live broker to report as the controller, because clients must not connect to the
  * real controller (KIP-590). Returns −1 if no broker is alive.
  */
-export function randomAliveBrokerId(scope: ServerScope): number {
+export function randomAliveBrokerId(image: MetadataImage, random: Random): number {
   const alive: number[] = [];
-  for (const broker of scope.image.cluster.brokers.values()) if (!broker.fenced) alive.push(broker.id);
-  return alive.length === 0 ? -1 : alive[scope.ports.random.below(alive.length)];
+  for (const broker of image.cluster.brokers.values()) if (!broker.fenced) alive.push(broker.id);
+  return alive.length === 0 ? -1 : alive[random.below(alive.length)];
 }
 
 /** Returns whether the replica's broker is unfenced and has the listener. */
@@ -75,12 +75,4 @@ export function offlineReplicas(image: MetadataImage, partition: PartitionImage,
     offline.push(id);
   }
   return offline ?? NONE;
-}
-
-/**
- * Returns the leader to report to clients. While there is no controller, an in-sync replica may
- * serve in place of a dead leader.
- */
-export function leaderToReport(scope: ServerScope, topic: TopicImage, partition: PartitionImage): number {
-  return scope.replicas === null ? partition.leader : scope.replicas.effectiveLeader(topic.id, partition);
 }

@@ -15,7 +15,7 @@ const RULES = API_RULES.ConsumerGroupDescribe;
 export const consumerGroupDescribe = handler({
   api: Apis.ConsumerGroupDescribe,
   coordinator: GROUP_COORDINATOR,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { groupIds, includeAuthorizedOperations } = request.body;
     const failed = (ids: readonly string[], errorCode: number): Group[] =>
       ids.map((groupId) => ({ groupId, errorCode }));
@@ -26,7 +26,7 @@ export const consumerGroupDescribe = handler({
       (!isSupported || authorize(request, scope, RULES.group, id) ? allowed : denied).push(id);
     }
     const groups: readonly Group[] = isSupported
-      ? (scope.groups?.describeConsumerGroups(allowed) ?? failed(allowed, ErrorCode.NOT_COORDINATOR))
+      ? scope.groups.describeConsumerGroups(allowed)
       : failed(allowed, ErrorCode.UNSUPPORTED_VERSION);
     const isVisible = (topic: string): boolean => isAuthorized(request, scope, RULES.topic, topic);
     const visible = groups.map((group): Group => {

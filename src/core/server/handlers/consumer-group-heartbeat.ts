@@ -6,16 +6,15 @@ import { API_RULES } from "../../security/authorizer-rules.js";
 import { authorize, isAuthorized } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 import { groupClient } from "./group-client.js";
 import { supportsConsumerGroups } from "./group-features.js";
 
 export const consumerGroupHeartbeat = handler({
   api: Apis.ConsumerGroupHeartbeat,
   coordinator: GROUP_COORDINATOR,
-  handle(request, scope) {
+  onBroker(request, scope) {
     if (!supportsConsumerGroups(scope)) request.respond({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
-    else if (scope.groups === null) request.respond({ errorCode: ErrorCode.NOT_COORDINATOR });
     else if (!mayDescribeTopics(request, scope)) {
       request.respond({ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED });
     } else {
@@ -28,7 +27,7 @@ export const consumerGroupHeartbeat = handler({
 });
 
 /** Returns whether the member may describe all topics that it subscribes to by name. */
-function mayDescribeTopics(request: Request<typeof Apis.ConsumerGroupHeartbeat>, scope: ServerScope): boolean {
+function mayDescribeTopics(request: Request<typeof Apis.ConsumerGroupHeartbeat>, scope: BrokerScope): boolean {
   const rule = API_RULES.ConsumerGroupHeartbeat.topic;
   return (request.body.subscribedTopicNames ?? []).every((topic) => authorize(request, scope, rule, topic));
 }

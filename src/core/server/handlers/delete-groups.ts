@@ -8,7 +8,7 @@ import { handler } from "../front/handler.js";
 export const deleteGroups = handler({
   api: Apis.DeleteGroups,
   coordinator: GROUP_COORDINATOR,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const all = [...new Set(request.body.groupsNames)];
     const names = all.filter((groupId) => authorize(request, scope, API_RULES.DeleteGroups.group, groupId));
     const allowed = new Set(names);
@@ -19,11 +19,9 @@ export const deleteGroups = handler({
       request.respond({
         results: [...names.map((groupId) => ({ groupId, errorCode: errorOf(groupId) })), ...denied],
       });
-    if (scope.groups === null) respond(() => ErrorCode.NOT_COORDINATOR);
-    else
-      scope.groups.deleteGroups(
-        names,
-        request.wrapCallback((errors) => respond((groupId) => errors.get(groupId) ?? ErrorCode.NONE)),
-      );
+    scope.groups.deleteGroups(
+      names,
+      request.wrapCallback((errors) => respond((groupId) => errors.get(groupId) ?? ErrorCode.NONE)),
+    );
   },
 });

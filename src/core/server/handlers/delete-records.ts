@@ -3,21 +3,20 @@ import { ErrorCode } from "../../protocol/errors.js";
 import type { DeleteRecordsResponse } from "../../protocol/messages/21-delete-records.js";
 import type { Input } from "../../protocol/schema.js";
 import { DeleteRecordsOperation } from "../../replication/operations/delete-records.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import type { AuditLog } from "../audit/audit-log.js";
 import { authorize } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 
 type TopicResponse = NonNullable<Input<typeof DeleteRecordsResponse>["topics"]>[number];
 
 /** DeleteRecords (key 21): advances the log start offset on all live replicas. */
 export const deleteRecords = handler({
   api: Apis.DeleteRecords,
-  handle(request, scope) {
-    (scope.replicas as ReplicaManager).operations.deleteRecords(new RecordDeletion(request, scope));
+  onBroker(request, scope) {
+    scope.replicas.operations.deleteRecords(new RecordDeletion(request, scope));
   },
 });
 
@@ -26,7 +25,7 @@ class RecordDeletion extends DeleteRecordsOperation {
   private readonly denied: ReadonlySet<string>;
   private readonly audit: AuditLog | null;
 
-  constructor(request: Request<typeof Apis.DeleteRecords>, scope: ServerScope) {
+  constructor(request: Request<typeof Apis.DeleteRecords>, scope: BrokerScope) {
     super(request.body.timeoutMs);
     this.request = request;
     this.audit = scope.services.audit;

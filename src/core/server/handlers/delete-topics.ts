@@ -2,15 +2,8 @@ import { deleteTopics as decide } from "../../metadata/controller/topics.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";
 import { handledByController } from "../controller/controller-decision.js";
-import { handler } from "../front/handler.js";
 import { restrictDeletion } from "./authorized-topics.js";
 
-const decided = handledByController(Apis.DeleteTopics, decide, {
-  isSplittable: true,
-  expiresImmediately: true,
-  quotaErrorFrom: 5,
-  restrict: restrictDeletion,
-});
 /** First version whose clients support TOPIC_DELETION_DISABLED. */
 const DISABLED_ERROR_FROM = 3;
 
@@ -18,17 +11,15 @@ const DISABLED_ERROR_FROM = 3;
  * DeleteTopics (key 20): deletes topics. As in Apache Kafka, only the controller's
  * `delete.topic.enable` applies, not that of the brokers.
  */
-export const deleteTopics = handler({
-  api: Apis.DeleteTopics,
-  isForwarded: true,
-  handle(request, scope) {
-    const { version, connection } = request;
-    if (connection.listener.kind === "broker" || scope.config.boolean("delete.topic.enable")) {
-      decided.handle(request as never, scope);
-      return;
-    }
+export const deleteTopics = handledByController(Apis.DeleteTopics, decide, {
+  isSplittable: true,
+  expiresImmediately: true,
+  quotaErrorFrom: 5,
+  restrict: restrictDeletion,
+  disabledError({ version }, { config }) {
+    if (config.boolean("delete.topic.enable")) return null;
     const { INVALID_REQUEST, TOPIC_DELETION_DISABLED } = ErrorCode;
     const code = version < DISABLED_ERROR_FROM ? INVALID_REQUEST : TOPIC_DELETION_DISABLED;
-    request.respondWithError(code, errorMessage(TOPIC_DELETION_DISABLED));
+    return { code, message: errorMessage(TOPIC_DELETION_DISABLED) };
   },
 });

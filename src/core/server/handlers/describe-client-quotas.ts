@@ -13,7 +13,7 @@ const SPECIFIED = 2;
 
 export const describeClientQuotas = handler({
   api: Apis.DescribeClientQuotas,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { components, strict } = request.body;
     const error = filterError(components);
     if (error !== null) {

@@ -1,7 +1,7 @@
 import { supportsControllerRegistration } from "../../metadata/feature-levels.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import { handler } from "../front/handler.js";
+import { sharedHandler } from "../front/handler.js";
 import type { ServerScope } from "../front/scope.js";
 import { clusterOperations, NO_OPERATIONS } from "./authorized-operations.js";
 import { brokerNodes, randomAliveBrokerId } from "./cluster-view.js";
@@ -12,7 +12,7 @@ type Node = ResponseOf<typeof Apis.DescribeCluster>["brokers"][number];
 const BROKERS = 1;
 const CONTROLLERS = 2;
 
-export const describeCluster = handler({
+export const describeCluster = sharedHandler({
   api: Apis.DescribeCluster,
   handle(request, scope) {
     const { version, body, connection } = request;
@@ -42,7 +42,8 @@ export const describeCluster = handler({
     }
     const nodes =
       kind === "broker" ? brokers(listener, body.includeFencedBrokers, scope) : controllers(listener, scope);
-    const controllerId = kind === "broker" ? randomAliveBrokerId(scope) : controllerToReport(scope);
+    const controllerId =
+      kind === "broker" ? randomAliveBrokerId(scope.image, scope.ports.random) : controllerToReport(scope);
     request.respond({
       endpointType: expected,
       clusterId: scope.clusterId,

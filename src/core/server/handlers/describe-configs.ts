@@ -17,7 +17,7 @@ import { elementSchema, type Input, type Value } from "../../protocol/schema.js"
 import type { EncodedElements } from "../../protocol/wire.js";
 import { API_RULES, type Rule } from "../../security/authorizer-rules.js";
 import { authorize } from "../front/access.js";
-import { handler } from "../front/handler.js";
+import { sharedHandler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
 import type { ServerScope } from "../front/scope.js";
 import { nodeIdError } from "./node-resource.js";
@@ -51,7 +51,7 @@ const DISTINCT_PER_TURN = 50;
 
 const CONFIG = elementSchema(Apis.DescribeConfigs.response, "results", "configs");
 
-export const describeConfigs = handler({
+export const describeConfigs = sharedHandler({
   api: Apis.DescribeConfigs,
   handle(request, scope) {
     if (request.body.resources.some(({ resourceType }) => !TYPES.has(resourceType))) {

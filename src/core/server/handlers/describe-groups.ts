@@ -13,7 +13,7 @@ const MESSAGE_VERSION = 6;
 export const describeGroups = handler({
   api: Apis.DescribeGroups,
   coordinator: GROUP_COORDINATOR,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { version, body } = request;
     const allowed: string[] = [];
     const denied: string[] = [];
@@ -22,8 +22,7 @@ export const describeGroups = handler({
     }
     const groups = [
       ...denied.map((groupId) => errorDescription(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED)),
-      ...(scope.groups?.describe(allowed, version) ??
-        allowed.map((groupId) => errorDescription(groupId, ErrorCode.NOT_COORDINATOR))),
+      ...scope.groups.describe(allowed, version),
     ];
     const includesOperations = version >= OPERATIONS_VERSION && body.includeAuthorizedOperations;
     request.respond({

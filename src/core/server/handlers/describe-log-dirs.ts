@@ -2,7 +2,6 @@ import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describe-log-dirs.js";
 import type { Input } from "../../protocol/schema.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
 import { handler } from "../front/handler.js";
 import { brokerHealth } from "./broker-health.js";
 
@@ -13,8 +12,8 @@ type DirectoryPartition = NonNullable<DirectoryTopic["partitions"]>[number];
 /** DescribeLogDirs (key 35): lists the data directories and the requested replicas. */
 export const describeLogDirs = handler({
   api: Apis.DescribeLogDirs,
-  handle(request, scope) {
-    const replicas = scope.replicas as ReplicaManager;
+  onBroker(request, scope) {
+    const { replicas } = scope;
     const requested = request.body.topics === null ? null : new Map<string, Set<number>>();
     for (const { topic, partitions } of request.body.topics ?? []) {
       const indexes = requested?.get(topic) ?? new Set();

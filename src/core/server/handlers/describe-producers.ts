@@ -15,8 +15,8 @@ type PartitionResponse = NonNullable<TopicResponse["partitions"]>[number];
 /** DescribeProducers (key 61): returns the producer states of a partition's replica. */
 export const describeProducers = handler({
   api: Apis.DescribeProducers,
-  handle(request, scope) {
-    const replicas = scope.replicas as ReplicaManager;
+  onBroker(request, scope) {
+    const { replicas } = scope;
     request.respond({
       topics: request.body.topics.map(({ name, partitionIndexes }) => {
         let error: number = ErrorCode.NONE;

@@ -8,9 +8,9 @@ import { API_RULES } from "../../security/authorizer-rules.js";
 import { authorize, isAuthorized } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 import { NO_OPERATIONS, topicOperations } from "./authorized-operations.js";
-import { brokerNode, leaderToReport, offlineReplicas } from "./cluster-view.js";
+import { brokerNode, offlineReplicas } from "./cluster-view.js";
 
 type Response = ResponseOf<typeof Apis.DescribeTopicPartitions>;
 type Topic = Response["topics"][number];
@@ -28,7 +28,7 @@ const DESCRIBE_TOPIC = API_RULES.DescribeTopicPartitions.topic;
  */
 export const describeTopicPartitions = handler({
   api: Apis.DescribeTopicPartitions,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { topics, cursor, responsePartitionLimit } = request.body;
     const isForAllTopics = topics.length === 0;
     const startTopic = cursor?.topicName ?? "";
@@ -69,7 +69,7 @@ function buildPage(
   limit: number,
   isForAllTopics: boolean,
   request: DescribeRequest,
-  scope: ServerScope,
+  scope: BrokerScope,
 ): Pick<Response, "topics" | "nextCursor"> {
   const { listener } = request.caller;
   const topics: Topic[] = [];
@@ -101,9 +101,9 @@ function buildPage(
   return { topics, nextCursor: null };
 }
 
-function describePartition(topic: TopicImage, index: number, listener: string, scope: ServerScope): Partition {
+function describePartition(topic: TopicImage, index: number, listener: string, scope: BrokerScope): Partition {
   const partition = topic.partitions[index];
-  const leader = leaderToReport(scope, topic, partition);
+  const leader = scope.replicas.effectiveLeader(topic.id, partition);
   return {
     errorCode: ErrorCode.NONE,
     partitionIndex: index,

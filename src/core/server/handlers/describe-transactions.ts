@@ -17,14 +17,13 @@ const RULES = API_RULES.DescribeTransactions;
  */
 export const describeTransactions = handler({
   api: Apis.DescribeTransactions,
-  handle(request, scope) {
-    const coordinator = scope.transactions?.coordinator;
+  onBroker(request, scope) {
+    const { coordinator } = scope.transactions;
     const showsTopic = (topic: string): boolean => isAuthorized(request, scope, RULES.topic, topic);
     const transactionStates = request.body.transactionalIds.map((transactionalId) => {
       if (!authorize(request, scope, RULES.transaction, transactionalId)) {
         return { transactionalId, errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED };
       }
-      if (coordinator === undefined) return { transactionalId, errorCode: ErrorCode.NOT_COORDINATOR };
       return describe(coordinator, transactionalId, showsTopic);
     });
     request.respond({ transactionStates });

@@ -1,11 +1,11 @@
 import { repeatedValues } from "../../base/repeats.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
-import { handler } from "../front/handler.js";
+import { sharedHandler } from "../front/handler.js";
 
 type Result = ResponseOf<typeof Apis.DescribeUserScramCredentials>["results"][number];
 
-export const describeUserScramCredentials = handler({
+export const describeUserScramCredentials = sharedHandler({
   api: Apis.DescribeUserScramCredentials,
   handle(request, scope) {
     const credentials = new Map<string, Result["credentialInfos"]>();

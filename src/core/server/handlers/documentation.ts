@@ -1,5 +1,6 @@
 import { type Api, type ApiName, Apis } from "../../protocol/apis.js";
 import { API_RULES, type Rule } from "../../security/authorizer-rules.js";
+import { listenersOf } from "../front/handler.js";
 import { API_REGISTRY, type ServedApi } from "./registry.js";
 
 const START = "<!-- written by scripts/supported.mjs -->";
@@ -49,7 +50,7 @@ function missingApis(): string[] {
 }
 
 function servedBy(api: Api): string {
-  const kinds = new Set(getServedApi(api).handlers.flatMap((handler) => handler.listeners ?? api.listeners));
+  const kinds = new Set(getServedApi(api).handlers.flatMap(listenersOf));
   return (["broker", "controller"] as const)
     .filter((kind) => kinds.has(kind))
     .map((kind) => (kind === "broker" ? "clients and brokers" : "controllers' listeners"))

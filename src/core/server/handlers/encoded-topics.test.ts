@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { testUuid } from "../../metadata/controller.test.support.js";
 import type { TopicImage } from "../../metadata/image.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
+import type { ReplicaManager } from "../../replication/replica-manager.js";
 import { FrontBench, type TestClient } from "../front/front.test.support.js";
-import type { ServerScope } from "../front/scope.js";
 import { NO_OPERATIONS } from "./authorized-operations.js";
 import { EncodedTopics } from "./encoded-topics.js";
 import { TopicView } from "./topic-view.js";
@@ -81,8 +81,8 @@ function countingCluster() {
   for (const id of [1, 2, 3]) bench.cluster.join(id);
   for (const name of ["a", "b", "c"]) bench.cluster.createTopicWithReplicas(name, [1, 2, 3], [2, 3, 1]);
   const { cluster } = bench;
-  const view = (version = 12, replicas: unknown = null) =>
-    new CountingView({ image: cluster.image, replicas } as unknown as ServerScope, version, "PLAINTEXT", NO_OPERATIONS);
+  const view = (version = 12, replicas: unknown = { mayReportOtherLeaders: false }) =>
+    new CountingView(cluster.image, replicas as ReplicaManager, version, "PLAINTEXT", NO_OPERATIONS);
   return { cluster, view };
 }
 

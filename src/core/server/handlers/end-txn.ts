@@ -1,5 +1,4 @@
 import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
 import { handler } from "../front/handler.js";
 import { producerError } from "./producer-error.js";
 
@@ -11,12 +10,8 @@ const NEXT_EPOCH_FROM = 5;
 /** EndTxn (key 26): responds once the outcome is committed. The markers are written later. */
 export const endTxn = handler({
   api: Apis.EndTxn,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { version, body } = request;
-    if (scope.transactions === null) {
-      request.respond({ errorCode: ErrorCode.NOT_COORDINATOR });
-      return;
-    }
     const { transactionalId, producerId, producerEpoch, committed: isCommit } = body;
     const end = { producerId, producerEpoch, isCommit, isV2: version >= NEXT_EPOCH_FROM };
     scope.transactions.coordinator.endTransaction(

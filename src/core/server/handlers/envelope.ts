@@ -7,11 +7,12 @@ import { type DecodedRequestHeader, decodeRequestHeader } from "../../protocol/f
 import { ProtocolError } from "../../protocol/protocol-error.js";
 import type { Value } from "../../protocol/schema.js";
 import { PROPAGATION_WAIT_MS } from "../controller/metadata-propagation.js";
+import type { Dispatcher } from "../front/dispatcher.js";
 import { encodeOrFail } from "../front/encoded-response.js";
 import { type Handler, handler } from "../front/handler.js";
 import { decodePrincipal } from "../front/principal.js";
 import { Request, type Responder } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { ControllerScope } from "../front/scope.js";
 
 type EnvelopeApi = typeof Apis.Envelope;
 
@@ -29,10 +30,10 @@ const NOT_LEADING: readonly number[] = [ErrorCode.NOT_CONTROLLER, ErrorCode.NOT_
 export function envelope(isForwardable: (api: Api) => boolean): Handler {
   return handler({
     api: Apis.Envelope,
-    handle(request, scope) {
-      const inner = unpack(request, scope, isForwardable);
+    onController(request, scope, dispatcher) {
+      const inner = unpack(request, scope, dispatcher, isForwardable);
       if (typeof inner === "number") request.respond({ errorCode: inner });
-      else scope.services.dispatcher?.dispatch(inner.handler, inner.request);
+      else dispatcher.dispatch(inner.handler, inner.request);
     },
   });
 }
@@ -40,7 +41,8 @@ export function envelope(isForwardable: (api: Api) => boolean): Handler {
 /** Returns the embedded request, or the error code of the envelope. */
 function unpack(
   request: Request<EnvelopeApi>,
-  scope: ServerScope,
+  scope: ControllerScope,
+  dispatcher: Dispatcher,
   isForwardable: (api: Api) => boolean,
 ): { readonly handler: Handler; readonly request: Request } | number {
   const { body, connection } = request;
@@ -54,7 +56,7 @@ function unpack(
   if (header === null) return ErrorCode.UNSUPPORTED_VERSION;
   const api = apiByKey(header.apiKey);
   if (api === undefined || !isForwardable(api)) return ErrorCode.INVALID_REQUEST;
-  const innerHandler = scope.services.dispatcher?.getHandler(connection.listener.kind, header.apiKey) ?? null;
+  const innerHandler = dispatcher.getHandler(connection.listener.kind, header.apiKey);
   const innerBody = innerHandler === null ? null : readBody(api, header, body.requestData);
   if (innerHandler === null || innerBody === null) return ErrorCode.UNSUPPORTED_VERSION;
   const { receivedMs, size } = request;
@@ -64,7 +66,7 @@ function unpack(
     header,
     innerBody,
     { connection, caller, receivedMs, size },
-    new EnvelopeResponder(request, scope, innerHandler.isQuorumApi === true),
+    new EnvelopeResponder(request, scope, dispatcher, innerHandler.isQuorumApi === true),
   );
   return { handler: innerHandler, request: inner };
 }
@@ -88,12 +90,19 @@ function decodeOrNull<T>(decodeValue: () => T): T | null {
 /** A responder that wraps the response to the embedded request in the Envelope response. */
 class EnvelopeResponder implements Responder {
   private readonly envelope: Request<EnvelopeApi>;
-  private readonly scope: ServerScope;
+  private readonly scope: ControllerScope;
+  private readonly dispatcher: Dispatcher;
   private readonly isQuorumApi: boolean;
 
-  constructor(envelopeRequest: Request<EnvelopeApi>, scope: ServerScope, isQuorumApi: boolean) {
+  constructor(
+    envelopeRequest: Request<EnvelopeApi>,
+    scope: ControllerScope,
+    dispatcher: Dispatcher,
+    isQuorumApi: boolean,
+  ) {
     this.envelope = envelopeRequest;
     this.scope = scope;
+    this.dispatcher = dispatcher;
     this.isQuorumApi = isQuorumApi;
   }
 
@@ -114,7 +123,7 @@ class EnvelopeResponder implements Responder {
     const responseData = concatBytes(chunks).subarray(4);
     const send = this.envelope.wrapCallback(() => this.envelope.respond({ responseData }));
     const { propagation, image, config } = this.scope;
-    if (propagation === null || this.isQuorumApi || config.boolean("holdfast.strict")) send();
+    if (this.isQuorumApi || config.boolean("holdfast.strict")) send();
     else propagation.wait(image.offset, propagationLimitMs(request.body as { timeoutMs?: number }), send);
   }
 
@@ -127,7 +136,7 @@ class EnvelopeResponder implements Responder {
   }
 
   onThrown(request: Request, error: unknown): void {
-    this.scope.services.dispatcher?.onThrown(request, error);
+    this.dispatcher.onThrown(request, error);
   }
 }
 

@@ -6,13 +6,12 @@ import type { FetchResponse } from "../../protocol/messages/01-fetch.js";
 import type { Input } from "../../protocol/schema.js";
 import { FetchOperation, type FetchPart } from "../../replication/operations/fetch-operation.js";
 import type { FetchContext, FetchSession } from "../../replication/operations/fetch-session.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import type { Loan } from "../../storage/files/slabs.js";
 import { authorize } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { ClientConnection, ConnectionObserver, Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 import { nodeEndpoints } from "./node-endpoints.js";
 
 type Fetch = typeof Apis.Fetch;
@@ -38,15 +37,14 @@ const STORAGE_ERROR_FROM = 6;
  */
 export const fetch = handler({
   api: Apis.Fetch,
-  listeners: ["broker"],
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { body, version } = request;
     const replicaId = version >= 15 ? body.replicaState.replicaId : body.replicaId;
     if (replicaId >= 0 && !authorize(request, scope, API_RULES.Fetch.follower, CLUSTER_NAME)) {
       request.respondWithError(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
       return;
     }
-    const replicas = scope.replicas as ReplicaManager;
+    const { replicas } = scope;
     if (body.isolationLevel !== READ_UNCOMMITTED && body.isolationLevel !== READ_COMMITTED) {
       // The protocol has no error for an invalid isolation level. Apache Kafka returns the same
       // generic error.
@@ -74,7 +72,7 @@ export const fetch = handler({
 
 class ClientFetch extends FetchOperation implements ConnectionObserver {
   private readonly request: Request<Fetch>;
-  private readonly scope: ServerScope;
+  private readonly scope: BrokerScope;
   private readonly session: FetchSession | null;
   private readonly sessionId: number;
   private readonly isIncremental: boolean;
@@ -84,7 +82,7 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
   /** Part of the fetched data that is counted in `BufferedResponses`. */
   private heldBytes = 0;
 
-  constructor(request: Request<Fetch>, scope: ServerScope, replicaId: number, context: FetchContext) {
+  constructor(request: Request<Fetch>, scope: BrokerScope, replicaId: number, context: FetchContext) {
     const { body, version } = request;
     const quotaBytes =
       replicaId >= 0
@@ -118,7 +116,7 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
     if (this.isComplete) return;
     this.isComplete = true;
     this.cancel();
-    if (this.session !== null) this.scope.replicas?.sessions.end(this.session);
+    if (this.session !== null) this.scope.replicas.sessions.end(this.session);
     for (const part of this.parts) part.operation = null;
     this.request.finish();
   }
@@ -166,7 +164,7 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
       request.throttle(waitMs);
       if (!isAdmitted) {
         // Clients do not accept a new session from a response that lacks its partitions (KIP-219).
-        if (this.session !== null && !this.isIncremental) scope.replicas?.sessions.end(this.session);
+        if (this.session !== null && !this.isIncremental) scope.replicas.sessions.end(this.session);
         request.respond({ sessionId: this.isIncremental ? this.sessionId : 0, responses: [] });
         return;
       }
@@ -246,7 +244,7 @@ const NO_PARTS: readonly FetchPart[] = [];
  * Returns the partitions that the client may not read, each with its error. Called for every
  * request in a session, because rights may have changed.
  */
-function deniedParts(request: Request<Fetch>, scope: ServerScope, parts: readonly FetchPart[]): readonly FetchPart[] {
+function deniedParts(request: Request<Fetch>, scope: BrokerScope, parts: readonly FetchPart[]): readonly FetchPart[] {
   const { topics } = scope.image;
   return parts.filter((part) => {
     const name = part.topicId === "" ? part.topic : findTopic(topics, part.topic, part.topicId)?.name;

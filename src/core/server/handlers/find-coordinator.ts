@@ -5,7 +5,7 @@ import { API_RULES, type Rule } from "../../security/authorizer-rules.js";
 import { authorize } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 import { brokerNode } from "./cluster-view.js";
 
 /** Authorization rules by key type. */
@@ -32,7 +32,7 @@ const KEYS_FROM = 4;
  */
 export const findCoordinator = handler({
   api: Apis.FindCoordinator,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { keyType, key, coordinatorKeys } = request.body;
     const rule = RULES[keyType];
     const type = COORDINATOR_TYPES.find((known) => known.keyType === keyType);
@@ -55,7 +55,7 @@ export const findCoordinator = handler({
 
 type FindCoordinatorRequest = Request<typeof Apis.FindCoordinator>;
 
-function respond(request: FindCoordinatorRequest, scope: ServerScope, denied: ReadonlySet<string>): void {
+function respond(request: FindCoordinatorRequest, scope: BrokerScope, denied: ReadonlySet<string>): void {
   const { version, body, caller } = request;
   const coordinator = (key: string): Coordinator =>
     denied.has(key)
@@ -69,7 +69,7 @@ function respond(request: FindCoordinatorRequest, scope: ServerScope, denied: Re
   request.respond({ coordinators });
 }
 
-function lookUpCoordinator(keyType: number, key: string, listener: string, scope: ServerScope): Coordinator {
+function lookUpCoordinator(keyType: number, key: string, listener: string, scope: BrokerScope): Coordinator {
   const type = COORDINATOR_TYPES.find((known) => known.keyType === keyType);
   if (type === undefined) return noCoordinator(ErrorCode.INVALID_REQUEST, `Unknown coordinator type ${keyType}.`);
   if (!type.isServed)

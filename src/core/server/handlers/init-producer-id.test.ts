@@ -47,7 +47,10 @@ test("a producer gets a retriable error while no block of producer ids is availa
 });
 
 test("InitProducerId rejects an empty transactional id, or a producer id without an epoch", () => {
-  const client = new FrontBench().connect();
+  // A strict broker responds without waiting for the coordinators' topic.
+  const bench = new FrontBench({ "holdfast.strict": "true" });
+  bench.startReplicas();
+  const client = bench.connect();
   const error = (body: object) => client.call(Apis.InitProducerId, 4, { ...IDEMPOTENT, ...body }).errorCode;
   assert.equal(error({ producerId: 5 }), 42);
   assert.equal(error({ producerEpoch: 5 }), 42);

@@ -9,7 +9,7 @@ import type { ProducerIdReceiver } from "../broker/producer-id-pool.js";
 import { authorize, logDenial } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 import { whenCoordinated } from "../front/when-coordinated.js";
 import { producerError } from "./producer-error.js";
 
@@ -26,7 +26,7 @@ const FENCED_FROM = 4;
  */
 export const initProducerId = handler({
   api: Apis.InitProducerId,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { transactionalId, producerId, producerEpoch } = request.body;
     const denial = scope.authorizer === null ? ErrorCode.NONE : authorizationError(request, scope, scope.authorizer);
     if (denial !== ErrorCode.NONE) respondWithError(request, denial);
@@ -45,7 +45,7 @@ export const initProducerId = handler({
  */
 function authorizationError(
   request: Request<InitProducerIdApi>,
-  scope: ServerScope,
+  scope: BrokerScope,
   authorizer: StandardAuthorizer,
 ): number {
   const { transactionalId } = request.body;
@@ -60,12 +60,8 @@ function authorizationError(
   return RULES.idempotence.errorCode;
 }
 
-function initTransactional(request: Request<InitProducerIdApi>, id: string, scope: ServerScope): void {
+function initTransactional(request: Request<InitProducerIdApi>, id: string, scope: BrokerScope): void {
   const { transactions } = scope;
-  if (transactions === null) {
-    respondWithError(request, ErrorCode.NOT_COORDINATOR);
-    return;
-  }
   const { producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = request.body;
   const producer = { producerId, producerEpoch, timeoutMs };
   const begin = request.wrapCallback(() => {

@@ -1,7 +1,6 @@
 import type { JoinResponse } from "../../groups/group-request.js";
 import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.js";
 import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
 import { handler } from "../front/handler.js";
 import { groupClient } from "./group-client.js";
 
@@ -12,13 +11,9 @@ import { groupClient } from "./group-client.js";
 export const joinGroup = handler({
   api: Apis.JoinGroup,
   coordinator: GROUP_COORDINATOR,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { body, version } = request;
     const { groups } = scope;
-    if (groups === null) {
-      request.respond({ errorCode: ErrorCode.NOT_COORDINATOR, protocolName: version >= 7 ? null : "" });
-      return;
-    }
     const join = version === 0 ? { ...body, rebalanceTimeoutMs: body.sessionTimeoutMs } : body;
     const reply = request.wrapCallback((response: JoinResponse) => {
       const protocolName = response.protocolName ?? (version >= 7 ? null : "");

@@ -10,12 +10,8 @@ const MEMBERS_VERSION = 3;
 
 export const leaveGroup = handler({
   api: Apis.LeaveGroup,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { body, version } = request;
-    if (scope.groups === null) {
-      request.respond({ errorCode: ErrorCode.NOT_COORDINATOR });
-      return;
-    }
     if (version >= MEMBERS_VERSION) {
       scope.groups.leave(
         body,

@@ -2,7 +2,7 @@ import { ConfigResource, parseConfigKey } from "../../metadata/image.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { handler } from "../front/handler.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 import { brokerNodes } from "./cluster-view.js";
 
 const { topic, broker, brokerLogger, clientMetrics, group } = ConfigResource;
@@ -11,7 +11,7 @@ const TYPES: readonly number[] = [group, clientMetrics, brokerLogger, broker, to
 
 export const listConfigResources = handler({
   api: Apis.ListConfigResources,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { version, body, caller } = request;
     // Version 0 only lists client metrics.
     const supported = version === 0 ? [clientMetrics] : TYPES;
@@ -31,7 +31,7 @@ export const listConfigResources = handler({
   },
 });
 
-function listResourceNames(type: number, listener: string, scope: ServerScope): string[] {
+function listResourceNames(type: number, listener: string, scope: BrokerScope): string[] {
   const { image } = scope;
   switch (type) {
     case topic:

@@ -1,17 +1,12 @@
 import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import { isAuthorized } from "../front/access.js";
 import { handler } from "../front/handler.js";
 
 export const listGroups = handler({
   api: Apis.ListGroups,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { statesFilter, typesFilter } = request.body;
-    if (scope.groups === null) {
-      request.respond({ errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE });
-      return;
-    }
     const { errorCode, groups } = scope.groups.list(statesFilter, typesFilter);
     const isVisible = ({ groupId }: { readonly groupId: string }): boolean =>
       isAuthorized(request, scope, API_RULES.ListGroups.group, groupId);

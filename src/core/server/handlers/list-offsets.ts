@@ -3,12 +3,11 @@ import { ErrorCode } from "../../protocol/errors.js";
 import type { ListOffsetsResponse } from "../../protocol/messages/02-list-offsets.js";
 import type { Input } from "../../protocol/schema.js";
 import { ListOffsetsQuery, type OffsetReader, OffsetSpec } from "../../replication/operations/list-offsets.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import { authorize } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { ConnectionObserver, Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 
 type ListOffsets = typeof Apis.ListOffsets;
 type TopicResponse = NonNullable<Input<typeof ListOffsetsResponse>["topics"]>[number];
@@ -34,18 +33,18 @@ const SPECIAL_OFFSETS_FROM: ReadonlyMap<number, number> = new Map<number, number
  */
 export const listOffsets = handler({
   api: Apis.ListOffsets,
-  handle(request, scope) {
+  onBroker(request, scope) {
     new OffsetListing(request, scope).begin();
   },
 });
 
 class OffsetListing implements ConnectionObserver {
   private readonly request: Request<ListOffsets>;
-  private readonly scope: ServerScope;
+  private readonly scope: BrokerScope;
   private readonly queries: PartitionQuery[] = [];
   private pendingCount = 0;
 
-  constructor(request: Request<ListOffsets>, scope: ServerScope) {
+  constructor(request: Request<ListOffsets>, scope: BrokerScope) {
     this.request = request;
     this.scope = scope;
   }
@@ -53,7 +52,7 @@ class OffsetListing implements ConnectionObserver {
   begin(): void {
     const { request, scope } = this;
     const { body, version } = request;
-    const replicas = scope.replicas as ReplicaManager;
+    const { replicas } = scope;
     const reader = toOffsetReader(body.replicaId, body.isolationLevel);
     const seen = new Set<string>();
     const duplicates = new Set<string>();

@@ -15,7 +15,7 @@ type Body = Request<typeof Apis.ListTransactions>["body"];
  */
 export const listTransactions = handler({
   api: Apis.ListTransactions,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { body } = request;
     const pattern = compilePattern(body.transactionalIdPattern);
     if (pattern === undefined) {
@@ -24,7 +24,7 @@ export const listTransactions = handler({
     }
     const unknownStateFilters = body.stateFilters.filter((name) => !isTransactionState(name));
     const listed: Transaction[] = [];
-    for (const shard of scope.transactions?.coordinator.shards() ?? []) {
+    for (const shard of scope.transactions.coordinator.shards()) {
       if (shard === null) {
         request.respond({ errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS });
         return;

@@ -9,7 +9,7 @@ import { API_RULES } from "../../security/authorizer-rules.js";
 import { authorize, isAuthorized } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 import { clusterOperations, NO_OPERATIONS, topicOperations } from "./authorized-operations.js";
 import { brokerNodes, randomAliveBrokerId } from "./cluster-view.js";
 import type { MetadataTopic } from "./topic-view.js";
@@ -24,7 +24,7 @@ const TOPIC_IDS_FROM = 12;
 
 export const metadata = handler({
   api: Apis.Metadata,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { body, version } = request;
     if (version < TOPIC_IDS_FROM && body.topics?.some(({ name, topicId }) => name === null || topicId !== ZERO_UUID)) {
       request.respond(errorResponse(request, ErrorCode.INVALID_REQUEST));
@@ -50,13 +50,13 @@ export const metadata = handler({
  * Responds to the request. `denied` contains the names of missing topics that the client may not
  * create.
  */
-function respond(request: Request<MetadataApi>, scope: ServerScope, denied: ReadonlySet<string>): void {
+function respond(request: Request<MetadataApi>, scope: BrokerScope, denied: ReadonlySet<string>): void {
   const { body, version, caller } = request;
   const includesOperations = version >= 8 && version <= 10 && body.includeClusterAuthorizedOperations;
   request.respond({
     brokers: brokerNodes(scope.image, caller.listener).filter(({ isFenced }) => !isFenced),
     clusterId: scope.clusterId,
-    controllerId: randomAliveBrokerId(scope),
+    controllerId: randomAliveBrokerId(scope.image, scope.ports.random),
     topics: describeTopics(request, scope, denied),
     clusterAuthorizedOperations: includesOperations ? clusterOperations(request, scope) : NO_OPERATIONS,
   });
@@ -66,7 +66,7 @@ function respond(request: Request<MetadataApi>, scope: ServerScope, denied: Read
  * Returns the names of missing topics that the client may create. Adds the names of missing topics
  * that the client may describe but not create to `denied`.
  */
-function topicsToCreate(request: Request<MetadataApi>, scope: ServerScope, denied: Set<string>): string[] {
+function topicsToCreate(request: Request<MetadataApi>, scope: BrokerScope, denied: Set<string>): string[] {
   const { body } = request;
   const names = new Set<string>();
   if (body.topics === null || !body.allowAutoTopicCreation) return [];
@@ -92,7 +92,7 @@ function errorResponse(request: Request<MetadataApi>, errorCode: number): Partia
 
 function describeTopics(
   request: Request<MetadataApi>,
-  scope: ServerScope,
+  scope: BrokerScope,
   denied: ReadonlySet<string>,
 ): readonly MetadataTopic[] | EncodedElements {
   const { body, version } = request;

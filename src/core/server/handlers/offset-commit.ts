@@ -16,12 +16,8 @@ const TOPIC_ID_VERSION = 10;
 export const offsetCommit = handler({
   api: Apis.OffsetCommit,
   coordinator: GROUP_COORDINATOR,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { body, version } = request;
-    if (scope.groups === null) {
-      request.respond({ topics: failedTopics(body.topics, ErrorCode.NOT_COORDINATOR) });
-      return;
-    }
     const rejected: CommitTopicResult[] = [];
     const mayRead = (topic: string): boolean => authorize(request, scope, API_RULES.OffsetCommit.topic, topic);
     const topics = selectExisting(body.topics, scope.image, version >= TOPIC_ID_VERSION, mayRead, rejected);

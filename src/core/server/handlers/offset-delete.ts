@@ -9,11 +9,7 @@ import { handler } from "../front/handler.js";
 export const offsetDelete = handler({
   api: Apis.OffsetDelete,
   coordinator: GROUP_COORDINATOR,
-  handle(request, scope) {
-    if (scope.groups === null) {
-      request.respond({ errorCode: ErrorCode.NOT_COORDINATOR });
-      return;
-    }
+  onBroker(request, scope) {
     const { groupId, topics } = request.body;
     const missing: OffsetDeleteResult["topics"] = [];
     const existing: OffsetDeleteTopic[] = [];

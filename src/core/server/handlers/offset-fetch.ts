@@ -9,7 +9,7 @@ import { API_RULES } from "../../security/authorizer-rules.js";
 import { authorize, isAuthorized } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 
 /** First version in which a group-level error has its own field. */
 const GROUP_ERROR_VERSION = 2;
@@ -30,7 +30,7 @@ interface RequestedGroup {
 export const offsetFetch = handler({
   api: Apis.OffsetFetch,
   coordinator: GROUP_COORDINATOR,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const groups = requestedGroups(request.body, request.version);
     const results: FetchResult[] = new Array(groups.length);
     let pendingCount = groups.length;
@@ -53,17 +53,13 @@ function requestedGroups(body: OffsetFetchRequest, version: number): RequestedGr
 function fetchGroup(
   group: RequestedGroup,
   request: Request<typeof Apis.OffsetFetch>,
-  scope: ServerScope,
+  scope: BrokerScope,
   reply: (result: FetchResult) => void,
 ): void {
   const { groupId } = group;
   const { version, body } = request;
   if (!authorize(request, scope, RULES.group, groupId)) {
     reply({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED, topics: [] });
-    return;
-  }
-  if (scope.groups === null) {
-    reply({ groupId, errorCode: ErrorCode.NOT_COORDINATOR, topics: [] });
     return;
   }
   const { byId, byName } = scope.image.topics;

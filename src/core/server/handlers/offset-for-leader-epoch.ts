@@ -19,8 +19,8 @@ interface EpochEnd {
  */
 export const offsetForLeaderEpoch = handler({
   api: Apis.OffsetForLeaderEpoch,
-  handle(request, scope) {
-    const replicas = scope.replicas as ReplicaManager;
+  onBroker(request, scope) {
+    const { replicas } = scope;
     request.respond({
       topics: request.body.topics.map(({ topic, partitions }) => {
         const isAllowed = authorize(request, scope, API_RULES.OffsetForLeaderEpoch.topic, topic);

@@ -5,14 +5,13 @@ import { ErrorCode, errorMessage, errorName } from "../../protocol/errors.js";
 import type { ProduceResponse } from "../../protocol/messages/00-produce.js";
 import type { Input } from "../../protocol/schema.js";
 import { AppendOperation, type AppendPart } from "../../replication/operations/append-operation.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import { appendProduced } from "../broker/large-batches.js";
-import { isTransactionalBatch, type TransactionalAppends } from "../broker/transactional-appends.js";
+import { isTransactionalBatch } from "../broker/transactional-appends.js";
 import { authorize } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 import { nodeEndpoints } from "./node-endpoints.js";
 
 const { topic: WRITE_TOPIC, transaction: WRITE_TRANSACTION } = API_RULES.Produce;
@@ -31,7 +30,7 @@ const LEADER_HINTS_FROM = 10;
 export const produce = handler({
   api: Apis.Produce,
   pipelined: true,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { acks } = request.body;
     const operation = new ProduceOperation(request, scope);
     if (scope.events.active) operation.emitReceived();
@@ -52,9 +51,9 @@ export const produce = handler({
       operation.failAll(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
       return;
     }
-    const appends = scope.appends as TransactionalAppends;
+    const { appends } = scope;
     const append = (): void => appends.append(operation, transactionalId, request.connection);
-    appendProduced(operation, request, scope.replicas as ReplicaManager, append);
+    appendProduced(operation, request, scope.replicas, append);
     request.isCopied = operation.isCopied;
   },
 });
@@ -71,14 +70,14 @@ function hasTransactionalRecords(topics: Request<Produce>["body"]["topicData"]):
 
 class ProduceOperation extends AppendOperation {
   private readonly request: Request<Produce>;
-  private readonly scope: ServerScope;
+  private readonly scope: BrokerScope;
   /**
    * All partitions of the request, in order. Unlike `parts`, this includes partitions that were
    * rejected before the append.
    */
   private readonly allParts: AppendPart[] = [];
 
-  constructor(request: Request<Produce>, scope: ServerScope) {
+  constructor(request: Request<Produce>, scope: BrokerScope) {
     const { acks, timeoutMs, topicData } = request.body;
     super(acks, timeoutMs, "client", request.version, 0, request.connection.rejected);
     this.request = request;
@@ -214,7 +213,7 @@ class ProduceOperation extends AppendOperation {
 
   private rejectionReason(part: AppendPart): string {
     const { error, message } = part;
-    const partition = TOO_FEW.has(error) ? this.scope.replicas?.partitionOf(part) : null;
+    const partition = TOO_FEW.has(error) ? this.scope.replicas.partitionOf(part) : null;
     if (partition) {
       const { isr, effectiveMinIsr: needed } = partition;
       const count = isr.length === 1 ? "1 replica is" : `${isr.length} replicas are`;

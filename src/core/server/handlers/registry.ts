@@ -13,6 +13,7 @@ import { createTopics } from "../../metadata/controller/topics.js";
 import { type ApiName, Apis } from "../../protocol/apis.js";
 import { handledByController } from "../controller/controller-decision.js";
 import { servedByQuorum } from "../controller/quorum-handler.js";
+import { forward } from "../front/forwarding.js";
 import type { Handler } from "../front/handler.js";
 import { createAcls, deleteAcls, describeAcls } from "./acls.js";
 import { addOffsetsToTxn } from "./add-offsets-to-txn.js";
@@ -82,7 +83,7 @@ const USER_REQUEST_RULES = { isSplittable: true, expiresImmediately: true };
  */
 export const API_REGISTRY: Readonly<Record<ApiName, ServedApi>> = {
   Produce: served(produce),
-  Fetch: served(fetch, servedByQuorum(Apis.Fetch, ["controller"])),
+  Fetch: served(fetch, servedByQuorum(Apis.Fetch)),
   ListOffsets: served(listOffsets),
   Metadata: served(metadata),
   OffsetCommit: served(offsetCommit),
@@ -192,8 +193,11 @@ function served(...handlers: readonly Handler[]): ServedApi {
   return { handlers, isForwardable: false };
 }
 
+/** Declares a forwardable API. Unless its handler has `onBroker`, a broker forwards the whole request. */
 function forwarded(...handlers: readonly Handler[]): ServedApi {
-  return { handlers, isForwardable: true };
+  const withForwarding = (handler: Handler): Handler =>
+    handler.onBroker === undefined ? { ...handler, isForwarded: true, onBroker: forward } : handler;
+  return { handlers: handlers.map(withForwarding), isForwardable: true };
 }
 
 export const HANDLERS: readonly Handler[] = Object.values(API_REGISTRY).flatMap(({ handlers }) => handlers);

@@ -2,7 +2,7 @@ import { javaAddress } from "../../base/network-address.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { userPrincipal } from "../../security/principal.js";
-import { handler } from "../front/handler.js";
+import { sharedHandler } from "../front/handler.js";
 import type { ClientConnection } from "../front/request.js";
 import type { ServerScope } from "../front/scope.js";
 
@@ -12,7 +12,7 @@ import type { ServerScope } from "../front/scope.js";
  */
 const FRAMED_TOKENS_FROM = 1;
 
-export const saslHandshake = handler({
+export const saslHandshake = sharedHandler({
   api: Apis.SaslHandshake,
   handle(request, scope) {
     const { connection, body, version } = request;
@@ -53,7 +53,7 @@ function onToken(received: Uint8Array, connection: ClientConnection, scope: Serv
 
 const IGNORE_TOKEN = (): void => undefined;
 
-export const saslAuthenticate = handler({
+export const saslAuthenticate = sharedHandler({
   api: Apis.SaslAuthenticate,
   handle(request, scope) {
     const { connection, body } = request;

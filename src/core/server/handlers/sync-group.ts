@@ -7,12 +7,8 @@ const PROTOCOL_VERSION = 5;
 
 export const syncGroup = handler({
   api: Apis.SyncGroup,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { body, version } = request;
-    if (scope.groups === null) {
-      request.respond({ errorCode: ErrorCode.NOT_COORDINATOR });
-      return;
-    }
     if (version >= PROTOCOL_VERSION && (body.protocolType === null || body.protocolName === null)) {
       request.respond({ errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL });
       return;

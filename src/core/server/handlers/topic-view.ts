@@ -2,8 +2,8 @@ import { isInternalTopic } from "../../metadata/coordinator-types.js";
 import type { MetadataImage, PartitionImage, TopicImage } from "../../metadata/image.js";
 import type { Apis, ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
-import type { ServerScope } from "../front/scope.js";
-import { isAvailable, leaderToReport, offlineReplicas } from "./cluster-view.js";
+import type { ReplicaManager } from "../../replication/replica-manager.js";
+import { isAvailable, offlineReplicas } from "./cluster-view.js";
 
 export type MetadataTopic = ResponseOf<typeof Apis.Metadata>["topics"][number];
 type MetadataPartition = MetadataTopic["partitions"][number];
@@ -28,17 +28,23 @@ export class TopicView {
   readonly version: number;
   readonly listener: string;
   readonly topicOperations: number;
-  /** Whether the reported leaders may differ from those in the image. See `leaderToReport`. */
+  /** Whether the reported leaders may differ from those in the image. See `effectiveLeader`. */
   readonly mayReportOtherLeaders: boolean;
-  private readonly scope: ServerScope;
+  private readonly replicas: ReplicaManager;
 
-  constructor(scope: ServerScope, version: number, listener: string, topicOperations: number) {
-    this.image = scope.image;
+  constructor(
+    image: MetadataImage,
+    replicas: ReplicaManager,
+    version: number,
+    listener: string,
+    topicOperations: number,
+  ) {
+    this.image = image;
     this.version = version;
     this.listener = listener;
     this.topicOperations = topicOperations;
-    this.mayReportOtherLeaders = scope.replicas?.mayReportOtherLeaders ?? false;
-    this.scope = scope;
+    this.mayReportOtherLeaders = replicas.mayReportOtherLeaders;
+    this.replicas = replicas;
   }
 
   /**
@@ -49,7 +55,7 @@ export class TopicView {
     let leaders: number[] | null = null;
     for (let i = 0; i < topic.partitions.length; i++) {
       const partition = topic.partitions[i];
-      const leader = leaderToReport(this.scope, topic, partition);
+      const leader = this.replicas.effectiveLeader(topic.id, partition);
       if (leader === partition.leader) continue;
       leaders ??= topic.partitions.map((each) => each.leader);
       leaders[i] = leader;

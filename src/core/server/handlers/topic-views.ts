@@ -3,7 +3,7 @@ import type { TopicImage } from "../../metadata/image.js";
 import type { Apis } from "../../protocol/apis.js";
 import { EncodedElements } from "../../protocol/wire.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 import { type MetadataTopic, TopicView } from "./topic-view.js";
 
 /** Minimum number of partitions for which a response uses the shared cache of encoded topics. */
@@ -15,12 +15,12 @@ const MANY_PARTITIONS = 1000;
  */
 export class TopicViews {
   private readonly request: Request<typeof Apis.Metadata>;
-  private readonly scope: ServerScope;
+  private readonly scope: BrokerScope;
   private readonly operationsOf: (topic: string) => number;
   /** Views, keyed by the operations that the client may perform on the topic. */
   private readonly views = new Map<number, TopicView>();
 
-  constructor(request: Request<typeof Apis.Metadata>, scope: ServerScope, operationsOf: (topic: string) => number) {
+  constructor(request: Request<typeof Apis.Metadata>, scope: BrokerScope, operationsOf: (topic: string) => number) {
     this.request = request;
     this.scope = scope;
     this.operationsOf = operationsOf;
@@ -30,7 +30,8 @@ export class TopicViews {
     const operations = this.operationsOf(topic);
     let view = this.views.get(operations);
     if (view === undefined) {
-      view = new TopicView(this.scope, this.request.version, this.request.caller.listener, operations);
+      const { image, replicas } = this.scope;
+      view = new TopicView(image, replicas, this.request.version, this.request.caller.listener, operations);
       this.views.set(operations, view);
     }
     return view;

@@ -5,12 +5,11 @@ import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import type { VerificationGuard } from "../../storage/producers/verification-guard.js";
-import type { Transactions } from "../../transactions/transactions.js";
 import { admit } from "../../transactions/verifier.js";
 import { authorize } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import type { BrokerScope } from "../front/scope.js";
 import { failedTopics, mergeResults, selectExisting } from "./offset-commit.js";
 
 type TxnOffsetCommit = typeof Apis.TxnOffsetCommit;
@@ -31,7 +30,7 @@ const LOADING_FROM = 2;
 export const txnOffsetCommit = handler({
   api: Apis.TxnOffsetCommit,
   coordinator: GROUP_COORDINATOR,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { body } = request;
     const rejected: CommitTopicResult[] = [];
     const mayRead = (topic: string): boolean => authorize(request, scope, API_RULES.TxnOffsetCommit.topic, topic);
@@ -39,19 +38,15 @@ export const txnOffsetCommit = handler({
     const respond = request.wrapCallback((error: number, results: readonly CommitTopicResult[]) => {
       request.respond({ topics: mergeResults(error === 0 ? results : failedTopics(topics, error), rejected) });
     });
-    const { groups, transactions } = scope;
     if (topics.length === 0) respond(0, []);
-    else if (groups === null || transactions === null) respond(ErrorCode.NOT_COORDINATOR, []);
     else if (body.groupId === "") respond(ErrorCode.INVALID_GROUP_ID, []);
     else {
       verify(
         request,
         scope,
-        groups,
-        transactions,
         request.wrapCallback((error, guard) => {
           if (error !== 0) respond(error, []);
-          else commit(request, groups, topics, guard, respond);
+          else commit(request, scope.groups, topics, guard, respond);
         }),
       );
     }
@@ -79,20 +74,18 @@ function commit(
 /** Verifies that the transaction is open, as for a produced batch (see `TransactionalAppends`). */
 function verify(
   { body, version }: Request<TxnOffsetCommit>,
-  scope: ServerScope,
-  groups: GroupCoordinator,
-  transactions: Transactions,
+  { groups, transactions, replicas, ports }: BrokerScope,
   reply: (error: number, guard: VerificationGuard | null) => void,
 ): void {
   const { topic } = GROUP_COORDINATOR;
   const index = groups.partitionFor(body.groupId);
-  const partition = scope.replicas?.partition(topic, index) ?? null;
+  const partition = replicas.partition(topic, index);
   if (partition === null || !partition.isActiveLeader) {
     reply(ErrorCode.NOT_COORDINATOR, null);
     return;
   }
   const addsPartitions = version >= ADDS_PARTITIONS_FROM;
-  const { errorCode, guard, isOpen } = admit(partition, body, 0, addsPartitions, scope.ports.clock.wallMs());
+  const { errorCode, guard, isOpen } = admit(partition, body, 0, addsPartitions, ports.clock.wallMs());
   if (isOpen || errorCode !== 0) {
     reply(errorCode, guard);
     return;

@@ -10,13 +10,13 @@ import { handler } from "../front/handler.js";
  */
 export const writeTxnMarkers = handler({
   api: Apis.WriteTxnMarkers,
-  handle(request, scope) {
+  onBroker(request, scope) {
     const { markers } = request.body;
     if (markers.some(({ producerId }) => !Number.isSafeInteger(producerId))) {
       request.respondWithError(ErrorCode.INVALID_REQUEST);
       return;
     }
-    const writer = scope.transactions?.markers;
+    const writer = scope.transactions.markers;
     let pendingCount = 1;
     const completeOne = request.wrapCallback(() => {
       pendingCount--;
@@ -33,31 +33,29 @@ export const writeTxnMarkers = handler({
       })),
     }));
     const highestEpoch = highestCoordinatorEpoch(scope.image);
-    if (writer !== undefined) {
-      markers.forEach((marker, at) => {
-        const { producerId, producerEpoch, transactionResult: commit, coordinatorEpoch, transactionVersion } = marker;
-        if (coordinatorEpoch > highestEpoch) {
-          scope.ports.logger.warn(
-            "A transaction marker was rejected because its coordinator epoch is higher than that of any coordinator.",
-            { producerId, coordinatorEpoch, highestEpoch },
-          );
-          for (const { partitions } of results[at].topics) {
-            for (const result of partitions) result.errorCode = ErrorCode.REQUEST_TIMED_OUT;
-          }
-          return;
+    markers.forEach((marker, at) => {
+      const { producerId, producerEpoch, transactionResult: commit, coordinatorEpoch, transactionVersion } = marker;
+      if (coordinatorEpoch > highestEpoch) {
+        scope.ports.logger.warn(
+          "A transaction marker was rejected because its coordinator epoch is higher than that of any coordinator.",
+          { producerId, coordinatorEpoch, highestEpoch },
+        );
+        for (const { partitions } of results[at].topics) {
+          for (const result of partitions) result.errorCode = ErrorCode.REQUEST_TIMED_OUT;
         }
-        const end = { producerId, producerEpoch, commit, coordinatorEpoch, transactionVersion };
-        for (const { name, partitions } of results[at].topics) {
-          for (const result of partitions) {
-            pendingCount++;
-            writer.write(end, name, result.partitionIndex, (errorCode) => {
-              result.errorCode = errorCode;
-              completeOne();
-            });
-          }
+        return;
+      }
+      const end = { producerId, producerEpoch, commit, coordinatorEpoch, transactionVersion };
+      for (const { name, partitions } of results[at].topics) {
+        for (const result of partitions) {
+          pendingCount++;
+          writer.write(end, name, result.partitionIndex, (errorCode) => {
+            result.errorCode = errorCode;
+            completeOne();
+          });
         }
-      });
-    }
+      }
+    });
     completeOne();
   },
 });

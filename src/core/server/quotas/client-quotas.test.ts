@@ -3,7 +3,8 @@ import { test } from "node:test";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode, errorName } from "../../protocol/errors.js";
 import { batchOf } from "../../storage/testing/batches.js";
-import { asHandler, FrontBench, Keeper, type TestClient } from "../front/front.test.support.js";
+import { FrontBench, type TestClient } from "../front/front.test.support.js";
+import { handler } from "../front/handler.js";
 
 const ALTER_CLIENT_QUOTAS = 49;
 /** Client id of `TestClient`. */
@@ -154,16 +155,13 @@ test("requests that use too much event loop time are throttled, unless they come
 
 /** Returns a handler that takes 0.6 s to respond. */
 function slowHandler(api: typeof Apis.Heartbeat | typeof Apis.WriteTxnMarkers, bench: () => FrontBench) {
-  const keeper = new Keeper(api);
-  const handler = asHandler(keeper);
-  return {
-    ...handler,
+  return handler({
     api,
-    handle: (request: Parameters<typeof handler.handle>[0]) => {
+    onBroker(request) {
       bench().testPorts.clock.monotonic += 600;
       request.respond({});
     },
-  };
+  });
 }
 
 test("a client that creates too many partitions gets THROTTLING_QUOTA_EXCEEDED", () => {
