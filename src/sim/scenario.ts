@@ -285,8 +285,8 @@ function baseScenario(seed: number): Scenario {
     ].sort((x, y) => x.atMs - y.atMs),
     groups: [
       ...drawGroups(seed, topics, chaosFromMs, chaosToMs),
-      ...drawConsumerGroup(seed, topics, chaosFromMs, chaosToMs),
-      ...drawMixedGroup(seed, topics, chaosFromMs, chaosToMs),
+      ...drawConsumerGroup("consumer", seed, topics, chaosFromMs, chaosToMs),
+      ...drawConsumerGroup("mixed", seed, topics, chaosFromMs, chaosToMs),
     ],
     transactions: drawTransactions(seed, chaosFromMs, chaosToMs),
     hasAuthorizer: new SeededRandom(seed + 6_000_003).fork().chance(0.2),
@@ -326,43 +326,32 @@ function drawGroups(seed: number, topics: readonly TopicPlan[], fromMs: number, 
   return groups;
 }
 
-/**
- * Generates a group that uses the consumer protocol. Like `drawGroups`, it uses a separate random
- * source.
- */
-function drawConsumerGroup(seed: number, topics: readonly TopicPlan[], fromMs: number, toMs: number): GroupPlan[] {
-  const random = new SeededRandom(seed + 7_000_003).fork();
-  if (!random.chance(0.4)) return [];
-  const members = random.between(2, 4);
-  const group: GroupPlan = {
-    name: "c0",
-    protocol: "consumer",
-    topics: drawTopics(random, topics),
-    members,
-    staticMembers: random.chance(0.4) ? random.between(1, members) : 0,
-    cooperative: true,
-    sessionMs: 4000,
-    rebalanceMs: random.pick([3000, 5000]),
-    heartbeatMs: random.pick([300, 500]),
-    faults: drawMemberFaults(random, members, fromMs, toMs),
-  };
-  return [group];
-}
+const CONSUMER_GROUPS = {
+  consumer: { name: "c0", seedOffset: 7_000_003, chance: 0.4 },
+  mixed: { name: "x0", seedOffset: 9_000_003, chance: 0.2 },
+};
 
 /**
- * Generates a group with members of both protocols, so the group's type changes as members come and
- * go. Like `drawGroups`, it uses a separate random source.
+ * Generates a group that uses the consumer protocol. A mixed group also has classic members, so its
+ * type changes as members come and go. Like `drawGroups`, it uses a separate random source.
  */
-function drawMixedGroup(seed: number, topics: readonly TopicPlan[], fromMs: number, toMs: number): GroupPlan[] {
-  const random = new SeededRandom(seed + 9_000_003).fork();
-  if (!random.chance(0.2)) return [];
+function drawConsumerGroup(
+  protocol: "consumer" | "mixed",
+  seed: number,
+  topics: readonly TopicPlan[],
+  fromMs: number,
+  toMs: number,
+): GroupPlan[] {
+  const { name, seedOffset, chance } = CONSUMER_GROUPS[protocol];
+  const random = new SeededRandom(seed + seedOffset).fork();
+  if (!random.chance(chance)) return [];
   const members = random.between(2, 4);
   const group: GroupPlan = {
-    name: "x0",
-    protocol: "mixed",
+    name,
+    protocol,
     topics: drawTopics(random, topics),
     members,
-    staticMembers: 0,
+    staticMembers: protocol === "consumer" && random.chance(0.4) ? random.between(1, members) : 0,
     cooperative: true,
     sessionMs: 4000,
     rebalanceMs: random.pick([3000, 5000]),

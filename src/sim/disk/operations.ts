@@ -2,8 +2,8 @@ import type { SeededRandom } from "../../core/base/random.js";
 import { type DiskCompletion, DiskError, type DiskReadCompletion } from "../../core/ports/index.js";
 import { EVENT_DISK, SimEvent } from "../kernel/event-queue.js";
 import type { SimProcess } from "../kernel/process.js";
-import type { Inode, SyncRange } from "./inode.js";
-import type { SimDisk } from "./sim-disk.js";
+import type { SyncRange } from "./inode.js";
+import type { SimDisk, SimFile } from "./sim-disk.js";
 
 /** A file operation that completes in a later turn. */
 export abstract class FileOperation extends SimEvent {
@@ -29,24 +29,14 @@ export abstract class FileOperation extends SimEvent {
 }
 
 export class WriteOperation extends FileOperation {
-  private readonly path: string;
-  private readonly inode: Inode;
+  private readonly file: SimFile;
   private readonly position: number;
   private readonly chunks: readonly Uint8Array[];
   private readonly completion: DiskCompletion;
 
-  constructor(
-    disk: SimDisk,
-    process: SimProcess,
-    path: string,
-    inode: Inode,
-    position: number,
-    chunks: readonly Uint8Array[],
-    completion: DiskCompletion,
-  ) {
-    super(disk, process);
-    this.path = path;
-    this.inode = inode;
+  constructor(file: SimFile, position: number, chunks: readonly Uint8Array[], completion: DiskCompletion) {
+    super(file.disk, file.process);
+    this.file = file;
     this.position = position;
     this.chunks = chunks;
     this.completion = completion;
@@ -60,10 +50,10 @@ export class WriteOperation extends FileOperation {
     let error: DiskError | null = null;
     if (this.disk.shouldFail()) {
       this.apply(this.disk.random.below(this.length() + 1));
-      error = new DiskError("EIO", this.path, `write failed: ${this.path}`);
+      error = new DiskError("EIO", this.file.path, `write failed: ${this.file.path}`);
     } else {
       try {
-        this.disk.reserveSpace(this.inode, this.position + this.length(), this.path);
+        this.disk.reserveSpace(this.file.inode, this.position + this.length(), this.file.path);
         this.apply(this.length());
       } catch (thrown) {
         if (!(thrown instanceof DiskError)) throw thrown;
@@ -93,7 +83,7 @@ export class WriteOperation extends FileOperation {
     for (const chunk of this.chunks) {
       if (bytes <= 0) return;
       const piece = chunk.length <= bytes ? chunk : chunk.subarray(0, bytes);
-      this.inode.write(piece, position, nowMs);
+      this.file.inode.write(piece, position, nowMs);
       position += piece.length;
       bytes -= piece.length;
     }
@@ -101,54 +91,42 @@ export class WriteOperation extends FileOperation {
 }
 
 export class SyncOperation extends FileOperation {
-  private readonly path: string;
-  private readonly inode: Inode;
+  private readonly file: SimFile;
   private readonly range: SyncRange;
   private readonly completion: DiskCompletion;
 
-  constructor(disk: SimDisk, process: SimProcess, path: string, inode: Inode, completion: DiskCompletion) {
-    super(disk, process);
-    this.path = path;
-    this.inode = inode;
-    this.range = inode.beginSync();
+  constructor(file: SimFile, completion: DiskCompletion) {
+    super(file.disk, file.process);
+    this.file = file;
+    this.range = file.inode.beginSync();
     this.completion = completion;
   }
 
   protected complete(): void {
     if (this.disk.shouldFail(true)) {
-      this.inode.failSync(this.range, this.disk.random);
-      this.completion.onDiskDone(new DiskError("EIO", this.path, `fdatasync failed: ${this.path}`));
+      this.file.inode.failSync(this.range, this.disk.random);
+      this.completion.onDiskDone(new DiskError("EIO", this.file.path, `fdatasync failed: ${this.file.path}`));
       return;
     }
-    this.inode.endSync(this.range);
+    this.file.inode.endSync(this.range);
     this.completion.onDiskDone(null);
   }
 
   /** Marks the range as unsynced again. The next sync of the file by any process covers it. */
   abandon(): void {
-    this.inode.abandonSync(this.range);
+    this.file.inode.abandonSync(this.range);
   }
 }
 
 export class ReadOperation extends FileOperation {
-  private readonly path: string;
-  private readonly inode: Inode;
+  private readonly file: SimFile;
   private readonly position: number;
   private readonly into: Uint8Array;
   private readonly completion: DiskReadCompletion;
 
-  constructor(
-    disk: SimDisk,
-    process: SimProcess,
-    path: string,
-    inode: Inode,
-    position: number,
-    into: Uint8Array,
-    completion: DiskReadCompletion,
-  ) {
-    super(disk, process);
-    this.path = path;
-    this.inode = inode;
+  constructor(file: SimFile, position: number, into: Uint8Array, completion: DiskReadCompletion) {
+    super(file.disk, file.process);
+    this.file = file;
     this.position = position;
     this.into = into;
     this.completion = completion;
@@ -160,10 +138,10 @@ export class ReadOperation extends FileOperation {
 
   protected complete(): void {
     if (this.disk.shouldFail()) {
-      this.completion.onDiskRead(new DiskError("EIO", this.path, `read failed: ${this.path}`), 0);
+      this.completion.onDiskRead(new DiskError("EIO", this.file.path, `read failed: ${this.file.path}`), 0);
       return;
     }
-    this.completion.onDiskRead(null, this.inode.read(this.position, this.into, 0, this.into.length));
+    this.completion.onDiskRead(null, this.file.inode.read(this.position, this.into, 0, this.into.length));
   }
 
   abandon(): void {}

@@ -259,11 +259,11 @@ class SimDiskPort implements Disk, ProcessResource {
   }
 }
 
-class SimFile implements DiskFile {
+export class SimFile implements DiskFile {
   readonly path: string;
-  private readonly disk: SimDisk;
-  private readonly process: SimProcess;
-  private readonly inode: Inode;
+  readonly disk: SimDisk;
+  readonly process: SimProcess;
+  readonly inode: Inode;
   private closed = false;
 
   constructor(disk: SimDisk, process: SimProcess, path: string, inode: Inode) {
@@ -316,19 +316,19 @@ class SimFile implements DiskFile {
 
   read(position: number, into: Uint8Array, completion: DiskReadCompletion): void {
     this.checkOpen();
-    const operation = new ReadOperation(this.disk, this.process, this.path, this.inode, position, into, completion);
+    const operation = new ReadOperation(this, position, into, completion);
     startOperation(this.disk, operation, this.disk.behaviour.readUs);
   }
 
   write(position: number, chunks: readonly Uint8Array[], completion: DiskCompletion): void {
     this.checkOpen();
-    const operation = new WriteOperation(this.disk, this.process, this.path, this.inode, position, chunks, completion);
+    const operation = new WriteOperation(this, position, chunks, completion);
     startOperation(this.disk, operation, this.disk.behaviour.writeUs);
   }
 
   sync(completion: DiskCompletion): void {
     this.checkOpen();
-    const operation = new SyncOperation(this.disk, this.process, this.path, this.inode, completion);
+    const operation = new SyncOperation(this, completion);
     startOperation(this.disk, operation, this.disk.behaviour.syncUs);
   }
 
