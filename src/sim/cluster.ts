@@ -49,7 +49,6 @@ export abstract class SimCluster {
         failOneOf: 0,
         frozenUntilUs: 0,
       });
-      machine.disk = disk;
       machine.skipped = this.skipped;
       this.nodes.push(new SimNode(i, machine, disk));
     }

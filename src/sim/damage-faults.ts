@@ -1,19 +1,19 @@
 import type { SeededRandom } from "../core/base/random.js";
+import type { CheckedCluster } from "./checkers/cluster-checker.js";
 import { DATA_DIRECTORIES } from "./data-directories.js";
 import type { Directory } from "./disk/directory.js";
 import { type Damage, damageAtRandom, flipInSegment } from "./random-damage.js";
 import type { Fault } from "./scenario.js";
 import { backupAgeMs } from "./scenario-damage.js";
 import type { SimNode } from "./sim-node.js";
-import type { World } from "./world.js";
 
 /** Damages the disks of a world's nodes, within the fault model: one node at a time. */
 export class DamageInjector {
-  private readonly world: World;
+  private readonly world: CheckedCluster;
   /** An older version of each node's disk, for each fault that may need one. */
   private readonly backups = new Map<Fault, readonly Directory[]>();
 
-  constructor(world: World) {
+  constructor(world: CheckedCluster) {
     this.world = world;
   }
 

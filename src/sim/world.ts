@@ -1,7 +1,6 @@
 import type { ClusterChecker } from "./checkers/cluster-checker.js";
 import type { PartitionChecker } from "./checkers/partition-checker.js";
 import { Violation } from "./checkers/violation.js";
-import { SimCluster } from "./cluster.js";
 import { FaultInjector } from "./faults.js";
 import type { SimEvent } from "./kernel/event-queue.js";
 import type { SimProcess } from "./kernel/process.js";
@@ -9,6 +8,7 @@ import type { SimulationObserver } from "./kernel/simulation.js";
 import type { Recorder } from "./recorder.js";
 import { Restorer } from "./restore.js";
 import { describeScenario, type Scenario } from "./scenario.js";
+import { ScenarioCluster } from "./scenario-cluster.js";
 import type { Program, SimNode } from "./sim-node.js";
 import type { History } from "./workload/history.js";
 import type { EarlierClients, Workload } from "./workload/workload.js";
@@ -28,25 +28,18 @@ export interface WorldParts {
 }
 
 /** A simulated cluster with its clients, faults and checkers, all driven by one seed. */
-export class World extends SimCluster implements SimulationObserver {
-  readonly scenario: Scenario;
+export class World extends ScenarioCluster implements SimulationObserver {
   readonly faults: FaultInjector;
   readonly program: Program;
   /** The invariant checker. Like `workload`, it is replaced when the cluster is restored. */
   checker: ClusterChecker;
   workload: Workload;
-  /**
-   * Number of occurrences of each kind of event. The summary of a batch of seeds prints these
-   * counts, and the batch fails if a required event never occurred.
-   */
-  readonly counters = new Map<string, number>();
   violation: Violation | null = null;
   private readonly recorder: Recorder | null;
   private readonly parts: WorldParts;
 
   constructor(scenario: Scenario, parts: WorldParts, verbose: boolean) {
-    super({ ...scenario, clientCount: 2 }, verbose);
-    this.scenario = scenario;
+    super(scenario, verbose);
     this.recorder = parts.recorder ?? null;
     this.parts = parts;
     this.simulation.observer = this;
@@ -145,10 +138,6 @@ export class World extends SimCluster implements SimulationObserver {
 
   followerNode(choice: number): SimNode | null {
     return this.checker.followerNode(choice);
-  }
-
-  count(name: string, times = 1): void {
-    this.counters.set(name, (this.counters.get(name) ?? 0) + times);
   }
 
   afterEvent(event: SimEvent): void {

@@ -188,7 +188,6 @@ export class RaftWorld implements SimulationObserver {
         failOneOf: 0,
         frozenUntilUs: 0,
       });
-      machine.disk = disk;
       const node = new RaftSimNode(this, i + 1, i < options.voters, machine, disk);
       this.nodes.push(node);
       this.format(node);

@@ -79,7 +79,6 @@ export class SimulatedCluster {
         failOneOf: 0,
         frozenUntilUs: 0,
       });
-      machine.disk = disk;
       machine.skipped = this.skipped;
       this.hosts.push({ machine, disk, process: null, node: null, stopReason: null });
     }

@@ -2,9 +2,9 @@ import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../core/metadata/
 import type { MetadataImage } from "../../core/metadata/image.js";
 import { DATA_DIRECTORIES } from "../data-directories.js";
 import type { SimEvent } from "../kernel/event-queue.js";
+import type { ScenarioCluster } from "../scenario-cluster.js";
 import type { SimNode } from "../sim-node.js";
-import { LEDGER } from "../workload/transactional-producer.js";
-import type { World } from "../world.js";
+import { LEDGER } from "../workload/ledger.js";
 import { DamageChecker } from "./damage-checker.js";
 import { GroupChecker } from "./group-checker.js";
 import { ImageChecker } from "./image-checker.js";
@@ -26,12 +26,15 @@ import { Violation } from "./violation.js";
 const UNLISTED_TOPICS: ReadonlySet<string> = new Set([GROUP_COORDINATOR.topic, TRANSACTION_COORDINATOR.topic, LEDGER]);
 const METADATA_TOPIC = "__cluster_metadata";
 
+/** A cluster with its current checker, which a restore replaces. */
+export type CheckedCluster = ScenarioCluster & { readonly checker: ClusterChecker };
+
 /**
  * Checks all brokers from the outside. After each event, the checker inspects the node that
  * processed it. The observer in `observer.ts` reports appends and truncations as they happen.
  */
 export class ClusterChecker {
-  private readonly world: World;
+  private readonly world: ScenarioCluster;
   readonly states: readonly NodeState[];
   private readonly images: ImageChecker;
   private readonly partitions = new Map<string, PartitionChecker>();
@@ -42,7 +45,7 @@ export class ClusterChecker {
   private readonly pendingMemberChecks: TrackedReplica[] = [];
   private eventsUntilSweep = 2000;
 
-  constructor(world: World) {
+  constructor(world: ScenarioCluster) {
     this.world = world;
     this.states = world.nodes.map((node) => ({
       node,

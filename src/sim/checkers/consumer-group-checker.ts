@@ -1,4 +1,4 @@
-import type { World } from "../world.js";
+import type { ScenarioCluster } from "../scenario-cluster.js";
 import type { ConsumerChange, LoggedConsumerGroup } from "./consumer-group-log.js";
 import type { SentCommit } from "./group-checker.js";
 import { Violation } from "./violation.js";
@@ -14,7 +14,7 @@ interface ConsumingMember {
  * reassigned one by one while the members keep their other partitions.
  */
 export class ConsumerGroupChecker {
-  private readonly world: World;
+  private readonly world: ScenarioCluster;
   /** Assignments in the committed log, as "group/member/epoch/partitions". */
   private readonly committed = new Set<string>();
   /** Consuming members by group and member id. */
@@ -27,7 +27,7 @@ export class ConsumerGroupChecker {
    */
   private readonly removed = new Set<string>();
 
-  constructor(world: World) {
+  constructor(world: ScenarioCluster) {
     this.world = world;
   }
 

@@ -6,7 +6,7 @@ import { offsetRecord } from "../../core/groups/group-records.js";
 import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import { buildBatch } from "../../core/protocol/records/builder.js";
 import { SIM_CODECS } from "../ports.js";
-import type { World } from "../world.js";
+import type { ScenarioCluster } from "../scenario-cluster.js";
 import type { ClusterChecker } from "./cluster-checker.js";
 import { ConsumerGroupChecker } from "./consumer-group-checker.js";
 import { type ConsumerChange, LoggedConsumerGroup } from "./consumer-group-log.js";
@@ -25,7 +25,7 @@ function checkCommit(generation: number): void {
   const log = new PartitionChecker("offsets");
   const committed = { topics: { byName: new Map([["orders", { id: TOPIC_ID }]]) } };
   const cluster = { committed, checkerNamed: () => log } as unknown as ClusterChecker;
-  const checker = new GroupChecker({ count() {} } as unknown as World, cluster);
+  const checker = new GroupChecker({ count() {} } as unknown as ScenarioCluster, cluster);
   const [memberId, partition, stamp] = ["a", "orders-1", "first"];
   checker.onCommitSent({ group: GROUP, partition, stamp, offset: 7, memberId, generation });
   const assigned = new Map([[TOPIC_ID, new Map([[1, 4]])]]);
@@ -58,7 +58,7 @@ test("a member may commit with an older epoch if it has owned the partition sinc
 function assignAll(
   ...steps: readonly { memberId: string; since: number; partitions: string[]; epoch?: number; instanceId?: string }[]
 ): LoggedConsumerGroup {
-  const checker = new ConsumerGroupChecker({ count() {} } as unknown as World);
+  const checker = new ConsumerGroupChecker({ count() {} } as unknown as ScenarioCluster);
   const group = new LoggedConsumerGroup();
   const changes: ConsumerChange[] = [
     { what: "epoch", epoch: 5 },
@@ -88,7 +88,7 @@ test("a partition's epoch must increase with each new owner unless a static memb
 });
 
 test("a removed member that rejoins with its old id may consume until it gets its next assignment", () => {
-  const checker = new ConsumerGroupChecker({ count() {} } as unknown as World);
+  const checker = new ConsumerGroupChecker({ count() {} } as unknown as ScenarioCluster);
   const group = new LoggedConsumerGroup();
   const commit = (memberId: string, exists: boolean) => {
     const change: ConsumerChange = { what: "member", memberId, exists, instanceId: null };

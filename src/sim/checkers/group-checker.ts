@@ -1,7 +1,7 @@
 import { equalBytes } from "../../core/base/bytes.js";
 import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import type { GroupMetadataValue } from "../../core/protocol/group-records/02-group-metadata.js";
-import type { World } from "../world.js";
+import type { ScenarioCluster } from "../scenario-cluster.js";
 import type { ClusterChecker } from "./cluster-checker.js";
 import { ConsumerGroupChecker } from "./consumer-group-checker.js";
 import { type GroupLogRecord, type GroupRecord, GroupReplay, type LoggedGroup, readGroupBatches } from "./group-log.js";
@@ -110,13 +110,13 @@ class ExpectedGroupState {
  * state.
  */
 export class GroupChecker {
-  private readonly world: World;
+  private readonly world: ScenarioCluster;
   private readonly cluster: ClusterChecker;
   private readonly logs: OffsetsLog[];
   private readonly groups = new Map<string, ExpectedGroupState>();
   readonly consumers: ConsumerGroupChecker;
 
-  constructor(world: World, cluster: ClusterChecker) {
+  constructor(world: ScenarioCluster, cluster: ClusterChecker) {
     this.world = world;
     this.cluster = cluster;
     this.logs = Array.from({ length: OFFSETS_PARTITIONS }, (_, i) => new OffsetsLog(i));

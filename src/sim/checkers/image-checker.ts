@@ -1,7 +1,7 @@
 import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import type { BrokerRegistration, MetadataImage, PartitionImage, TopicImage } from "../../core/metadata/image.js";
+import type { ScenarioCluster } from "../scenario-cluster.js";
 import type { SimNode } from "../sim-node.js";
-import type { World } from "../world.js";
 import type { NodeState } from "./node-state.js";
 import type { PartitionChecker } from "./partition-checker.js";
 import type { PartitionProbe } from "./probes.js";
@@ -22,12 +22,12 @@ export interface ImageCheckerOwner {
 export class ImageChecker {
   /** The latest committed image that any node has published. */
   committed: MetadataImage | null = null;
-  private readonly world: World;
+  private readonly world: ScenarioCluster;
   private readonly owner: ImageCheckerOwner;
   /** Log end offset of each leader when it was elected, by partition and leader epoch. */
   private readonly epochStarts = new Map<string, number>();
 
-  constructor(world: World, owner: ImageCheckerOwner) {
+  constructor(world: ScenarioCluster, owner: ImageCheckerOwner) {
     this.world = world;
     this.owner = owner;
   }

@@ -1,4 +1,4 @@
-import type { World } from "../world.js";
+import type { ScenarioCluster } from "../scenario-cluster.js";
 import { folderOf } from "./damage-checker.js";
 import { readLogDirectory } from "./disk-log.js";
 import type { NodeState } from "./node-state.js";
@@ -6,7 +6,12 @@ import type { PartitionChecker } from "./partition-checker.js";
 import type { LogProbe } from "./probes.js";
 
 /** Compares a log that was just loaded with the checker's copy, and then updates the copy. */
-export function reconcileLoadedLog(world: World, state: NodeState, log: LogProbe, checker: PartitionChecker): void {
+export function reconcileLoadedLog(
+  world: ScenarioCluster,
+  state: NodeState,
+  log: LogProbe,
+  checker: PartitionChecker,
+): void {
   const shadow = checker.shadow(state.node.id);
   const { end, flushed } = shadow;
   if (shadow.batches.length > 0) world.count("log recovered");

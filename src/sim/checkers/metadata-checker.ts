@@ -1,8 +1,8 @@
 import type { MetadataImage } from "../../core/metadata/image.js";
 import { METADATA_FOLDER } from "../data-directories.js";
 import type { Inode } from "../disk/inode.js";
+import type { ScenarioCluster } from "../scenario-cluster.js";
 import type { SimNode } from "../sim-node.js";
-import type { World } from "../world.js";
 import { PartitionChecker } from "./partition-checker.js";
 import type { RaftProbe } from "./probes.js";
 import { Violation } from "./violation.js";
@@ -15,7 +15,7 @@ const QUORUM_STATE = `${METADATA_FOLDER}/quorum-state`;
  */
 export class MetadataChecker {
   readonly log = new PartitionChecker("__cluster_metadata-0");
-  private readonly world: World;
+  private readonly world: ScenarioCluster;
   private readonly leaders = new Map<number, number>();
   private latestLeaderEpoch = 0;
   private readonly lastStates: { epoch: number; isLeader: boolean; highWatermark: number; leaderId: number | null }[];
@@ -30,7 +30,7 @@ export class MetadataChecker {
   private readonly liveTopics = new Map<string, number>();
   private readonly probes: (RaftProbe | null)[];
 
-  constructor(world: World) {
+  constructor(world: ScenarioCluster) {
     this.world = world;
     this.lastStates = world.nodes.map(() => ({ epoch: 0, isLeader: false, highWatermark: 0, leaderId: null }));
     this.storedVotes = world.nodes.map(() => ({ epoch: 0, votedId: -1 }));

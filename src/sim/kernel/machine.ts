@@ -1,5 +1,4 @@
 import type { SkippedTime } from "../../core/base/skipped-time.js";
-import type { SimDisk } from "../disk/sim-disk.js";
 
 /** A simulated computer. Its address, clocks and disk outlive its processes. */
 export class Machine {
@@ -7,8 +6,6 @@ export class Machine {
   readonly address: string;
   /** Index of the machine in the network's tables. */
   readonly index: number;
-  /** Disk of the machine; null for a client machine. Set once by `SimCluster`. */
-  disk: SimDisk | null = null;
   /**
    * Whether the machine is powered on. A machine without power does not even refuse connections.
    */

@@ -1,9 +1,9 @@
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import { Violation } from "../checkers/violation.js";
 import { AdminWorkload } from "./admin-changes.js";
 import type { ClusterClient } from "./client.js";
-import type { Workload } from "./workload.js";
 
 /** Length of the period at the end of a run in which no changes are sent, in ms. */
 const STOP_BEFORE_MS = 8_000;
@@ -26,8 +26,8 @@ export class AclWorkload extends AdminWorkload {
   private readonly expectedTopics = new Set<string>();
   private nextTopic = 0;
 
-  constructor(workload: Workload) {
-    super(workload, "acl-admin");
+  constructor(world: CheckedCluster) {
+    super(world, "acl-admin");
   }
 
   protected get endMs(): number {

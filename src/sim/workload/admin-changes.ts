@@ -1,22 +1,19 @@
+import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import type { SimProcess } from "../kernel/process.js";
-import type { World } from "../world.js";
-import type { ClusterClient } from "./client.js";
-import type { Workload } from "./workload.js";
+import { type ClusterClient, clientFor } from "./client.js";
 
 const INTERVAL_US = 700_000;
 
 /** An administrator that keeps changing the cluster's metadata, one change at a time. */
 export abstract class AdminWorkload {
-  protected readonly world: World;
-  private readonly workload: Workload;
+  protected readonly world: CheckedCluster;
   private readonly name: string;
   private process: SimProcess | null = null;
   private isBusy = false;
 
   /** Creates an administrator whose client id is `name`. */
-  constructor(workload: Workload, name: string) {
-    this.workload = workload;
-    this.world = workload.world;
+  constructor(world: CheckedCluster, name: string) {
+    this.world = world;
     this.name = name;
   }
 
@@ -28,7 +25,7 @@ export abstract class AdminWorkload {
     const { world } = this;
     const process = world.simulation.startProcess(world.clientMachines[0], this.name);
     this.process = process;
-    const client = this.workload.clientFor(process, this.name, []);
+    const client = clientFor(world, process, this.name, []);
     const change = (): void => {
       this.isBusy = true;
       this.change(client, () => {

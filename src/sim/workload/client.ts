@@ -4,6 +4,10 @@ import type { Api, RequestOf, ResponseOf } from "../../core/protocol/apis.js";
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode, isRetriable } from "../../core/protocol/errors.js";
 import type { MetadataResponse } from "../../core/protocol/messages/03-metadata.js";
+import { BROKER_PORT } from "../broker-program.js";
+import type { SimProcess } from "../kernel/process.js";
+import { createSimPorts } from "../ports.js";
+import type { ScenarioCluster } from "../scenario-cluster.js";
 
 /** The reason why a request got no response. The request may have taken effect anyway. */
 export type NoResponse = "refused" | "disconnected" | "timeout";
@@ -237,4 +241,31 @@ export class ClusterClient {
       }
     }
   }
+}
+
+/**
+ * Creates a client that looks up the leaders of `topics` (by default, those of the scenario) once
+ * they exist.
+ */
+export function clientFor(
+  world: ScenarioCluster,
+  process: SimProcess,
+  name: string,
+  topics?: readonly string[],
+): ClusterClient {
+  const ports = createSimPorts(
+    world.simulation,
+    world.network,
+    null,
+    process,
+    world.simulation.random.fork(),
+    world.ring.loggerFor(name),
+  );
+  return new ClusterClient(
+    ports,
+    name,
+    world.nodes.map((node) => node.machine.address),
+    BROKER_PORT,
+    topics ?? world.scenario.topics.map((topic) => topic.name),
+  );
 }

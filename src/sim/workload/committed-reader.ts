@@ -4,9 +4,8 @@ import { lastOffset } from "../../core/protocol/records/batch.js";
 import { RecordCursor } from "../../core/protocol/records/cursor.js";
 import { Violation } from "../checkers/violation.js";
 import { buildFetchRequest, type ClusterClient, FETCH_VERSION } from "./client.js";
-import type { Ledger } from "./ledger.js";
+import { LEDGER, type Ledger } from "./ledger.js";
 import { readRecords, splitBatches } from "./records.js";
-import { LEDGER } from "./transactional-producer.js";
 
 /**
  * Reads one partition of the `ledger` topic like a consumer with isolation.level=read_committed,

@@ -6,7 +6,7 @@ import { Violation } from "../checkers/violation.js";
 import type { GroupPlan } from "../scenario.js";
 import { BrokerLink, type ClusterClient } from "./client.js";
 import { PartitionReader } from "./consumer.js";
-import type { Workload } from "./workload.js";
+import type { GroupWorkload } from "./groups.js";
 
 const REQUEST_TIMEOUT_MS = 4000;
 /** Possible durations, in ms, for which a consumer keeps working on revoked partitions. */
@@ -33,7 +33,7 @@ export class ConsumerProtocolMember {
   phase: "join" | "run" = "join";
   /** Member epoch. */
   generation = 0;
-  private readonly workload: Workload;
+  private readonly workload: GroupWorkload;
   private readonly client: ClusterClient;
   private readonly plan: GroupPlan;
   private readonly name: string;
@@ -59,7 +59,13 @@ export class ConsumerProtocolMember {
   private heartbeatCount = 0;
   private commitCount = 0;
 
-  constructor(workload: Workload, client: ClusterClient, plan: GroupPlan, name: string, instanceId: string | null) {
+  constructor(
+    workload: GroupWorkload,
+    client: ClusterClient,
+    plan: GroupPlan,
+    name: string,
+    instanceId: string | null,
+  ) {
     this.workload = workload;
     this.client = client;
     this.plan = plan;
@@ -209,7 +215,7 @@ export class ConsumerProtocolMember {
   private updatePhase(): void {
     const isRunning = this.generation > 0 && [...this.owned.values()].every(({ reader }) => reader !== null);
     this.phase = isRunning ? "run" : "join";
-    if (isRunning) this.workload.groups.onRunning(this.plan);
+    if (isRunning) this.workload.onRunning(this.plan);
   }
 
   private fetchOffsets(): void {
@@ -255,7 +261,8 @@ export class ConsumerProtocolMember {
   }
 
   private startReader(owned: OwnedPartition, offset: number): void {
-    const reader = new PartitionReader(this.workload, this.client, owned.topic, owned.partition, "member");
+    const { world, history } = this.workload;
+    const reader = new PartitionReader(world, history, this.client, owned.topic, owned.partition, "member");
     reader.position = Math.max(offset, 0);
     owned.committed = offset;
     owned.reader = reader;

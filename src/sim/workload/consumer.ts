@@ -1,10 +1,10 @@
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode, errorName } from "../../core/protocol/errors.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import { Violation } from "../checkers/violation.js";
 import { buildFetchRequest, type ClusterClient, FETCH_VERSION } from "./client.js";
-import type { PartitionHistory } from "./history.js";
+import type { History, PartitionHistory } from "./history.js";
 import { type ReadRecord, readRecords } from "./records.js";
-import type { Workload } from "./workload.js";
 
 const LIST_OFFSETS_VERSION = 7;
 
@@ -17,7 +17,8 @@ export type ReaderKind = "leader" | "anywhere" | "verifies" | "member";
 
 /** Reads one partition, from offset 0 unless `position` is changed. */
 export class PartitionReader {
-  private readonly workload: Workload;
+  private readonly world: CheckedCluster;
+  private readonly histories: History;
   private readonly client: ClusterClient;
   readonly topic: string;
   readonly partition: number;
@@ -33,13 +34,21 @@ export class PartitionReader {
   /** Number of responses from the partition's leader. */
   responseCount = 0;
 
-  constructor(workload: Workload, client: ClusterClient, topic: string, partition: number, kind: ReaderKind) {
-    this.workload = workload;
+  constructor(
+    world: CheckedCluster,
+    histories: History,
+    client: ClusterClient,
+    topic: string,
+    partition: number,
+    kind: ReaderKind,
+  ) {
+    this.world = world;
+    this.histories = histories;
     this.client = client;
     this.topic = topic;
     this.partition = partition;
     this.kind = kind;
-    this.history = workload.history.of(topic, partition);
+    this.history = histories.of(topic, partition);
   }
 
   stop(): void {
@@ -73,7 +82,7 @@ export class PartitionReader {
       buildFetchRequest(info, this.partition, this.position, 0, this.kind === "verifies" ? 0 : 500),
       5000,
       (response) => {
-        if (response.throttleTimeMs > 0) this.workload.world.count("client throttled");
+        if (response.throttleTimeMs > 0) this.world.count("client throttled");
         this.isBusy = false;
         if (response.errorCode !== 0) {
           this.pollAgain(200);
@@ -102,7 +111,7 @@ export class PartitionReader {
       return;
     }
     if (error !== 0) {
-      this.workload.world.count(`fetch: ${errorName(error)}`);
+      this.world.count(`fetch: ${errorName(error)}`);
       this.client.refresh();
       this.pollAgain(100);
       return;
@@ -115,7 +124,7 @@ export class PartitionReader {
       this.logStart = partition.logStartOffset;
       this.highWatermark = partition.highWatermark;
     }
-    if (advanced) this.workload.onRead();
+    if (advanced) this.world.count("fetch with records");
     if (this.kind === "verifies") this.pollAgain(advanced ? 0 : 200);
     else if (this.kind === "member") this.pollAgain(400);
     else this.pollAgain(advanced ? 100 : 150);
@@ -133,16 +142,13 @@ export class PartitionReader {
         );
       }
       // These topics have neither compaction nor markers, so their offsets have no gaps.
-      if (
-        record.offset > this.position &&
-        !this.workload.world.checker.checkerNamed(this.topic, this.partition)?.tainted
-      ) {
+      if (record.offset > this.position && !this.world.checker.checkerNamed(this.topic, this.partition)?.tainted) {
         throw new Violation(
           30,
           `${this.topic}-${this.partition}: broker ${broker} skipped from offset ${this.position} to ${record.offset}`,
         );
       }
-      this.workload.history.onRead(this.history, record.offset, record.value, broker);
+      this.histories.onRead(this.history, record.offset, record.value, broker);
       this.position = record.offset + 1;
       advanced = true;
     }
@@ -155,7 +161,7 @@ export class PartitionReader {
    * partition may have lost records.
    */
   private onOutOfRange(broker: number, fromLeader: boolean): void {
-    const truth = this.workload.world.checker.checkerNamed(this.topic, this.partition);
+    const truth = this.world.checker.checkerNamed(this.topic, this.partition);
     if (!fromLeader || truth === null || truth.tainted) {
       this.client.refresh();
       if (truth?.tainted) this.position = 0;
@@ -184,7 +190,7 @@ export class PartitionReader {
         const result = response.topics[0]?.partitions[0];
         if (result !== undefined && result.errorCode === 0) {
           if (result.offset > this.position) this.position = result.offset;
-          this.workload.history.onDeletedBelow(this.topic, this.partition, result.offset);
+          this.histories.onDeletedBelow(this.topic, this.partition, result.offset);
         }
         this.pollAgain(100);
       },

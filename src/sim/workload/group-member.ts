@@ -10,7 +10,7 @@ import type { GroupPlan } from "../scenario.js";
 import { assign } from "./assignor.js";
 import { BrokerLink, type ClusterClient } from "./client.js";
 import { PartitionReader } from "./consumer.js";
-import type { Workload } from "./workload.js";
+import type { GroupWorkload } from "./groups.js";
 
 const RETRY_MS = 200;
 const REQUEST_TIMEOUT_MS = 4000;
@@ -34,7 +34,7 @@ type Phase = "join" | "sync" | "offsets" | "run";
  * group, consumes its partitions and commits its offsets.
  */
 export class GroupMember {
-  private readonly workload: Workload;
+  private readonly workload: GroupWorkload;
   private readonly client: ClusterClient;
   private readonly plan: GroupPlan;
   readonly name: string;
@@ -68,7 +68,7 @@ export class GroupMember {
   private commitCount = 0;
 
   constructor(
-    workload: Workload,
+    workload: GroupWorkload,
     client: ClusterClient,
     plan: GroupPlan,
     name: string,
@@ -336,7 +336,8 @@ export class GroupMember {
 
   private startReader({ topic, partition }: TopicPartition, position: number): void {
     const name = nameOf({ topic, partition });
-    const reader = new PartitionReader(this.workload, this.client, topic, partition, "member");
+    const { world, history } = this.workload;
+    const reader = new PartitionReader(world, history, this.client, topic, partition, "member");
     reader.position = Math.max(position, 0);
     this.committed.set(name, position);
     this.readers.set(name, reader);
@@ -345,7 +346,7 @@ export class GroupMember {
 
   private onRunning(): void {
     this.phase = "run";
-    this.workload.groups.onRunning(this.plan);
+    this.workload.onRunning(this.plan);
     if (this.mustRejoin) this.rejoin();
   }
 

@@ -1,12 +1,13 @@
 import { nameOf } from "../../core/base/topic-partition.js";
 import { allPartitions } from "../../core/client/assignors.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import { Violation } from "../checkers/violation.js";
 import type { SimProcess } from "../kernel/process.js";
 import type { GroupPlan, MemberFault } from "../scenario.js";
-import type { World } from "../world.js";
+import { clientFor } from "./client.js";
 import { ConsumerProtocolMember } from "./consumer-member.js";
 import { GroupMember } from "./group-member.js";
-import type { Workload } from "./workload.js";
+import type { History } from "./history.js";
 
 /** A group member that uses either protocol and lives as long as its process. */
 interface Member {
@@ -44,14 +45,14 @@ interface GroupSlots {
  * progress after healing (invariant 31).
  */
 export class GroupWorkload {
-  private readonly world: World;
-  private readonly workload: Workload;
+  readonly world: CheckedCluster;
+  readonly history: History;
   private readonly groups: GroupSlots[];
   private healedAtUs = -1;
 
-  constructor(workload: Workload) {
-    this.workload = workload;
-    this.world = workload.world;
+  constructor(world: CheckedCluster, history: History) {
+    this.world = world;
+    this.history = history;
     const { groups, topics } = this.world.scenario;
     this.groups = groups.map((plan) => {
       const consumed = topics.filter(({ name }) => plan.topics.includes(name));
@@ -90,13 +91,13 @@ export class GroupWorkload {
     if (slot.process !== null) return;
     const { simulation, clientMachines } = this.world;
     const process = simulation.startProcess(clientMachines[slot.changeCount % 2], slot.name);
-    const client = this.workload.clientFor(process, slot.name);
+    const client = clientFor(this.world, process, slot.name);
     const { plan, partitionCounts } = slot.group;
     const isConsumer =
       plan.protocol === "consumer" || (plan.protocol === "mixed" && slot.group.slots.indexOf(slot) % 2 === 0);
     const member: Member = isConsumer
-      ? new ConsumerProtocolMember(this.workload, client, plan, slot.name, slot.instanceId)
-      : new GroupMember(this.workload, client, plan, slot.name, slot.instanceId, partitionCounts);
+      ? new ConsumerProtocolMember(this, client, plan, slot.name, slot.instanceId)
+      : new GroupMember(this, client, plan, slot.name, slot.instanceId, partitionCounts);
     slot.process = process;
     slot.member = member;
     slot.changeCount++;

@@ -1,7 +1,7 @@
+import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import type { PartitionChecker } from "../checkers/partition-checker.js";
 import { Violation } from "../checkers/violation.js";
 import { START_WALL_MS } from "../kernel/simulation.js";
-import type { World } from "../world.js";
 
 /** Upper bound for the difference between the clocks of two machines, in ms. */
 const MAX_CLOCK_DIFFERENCE_MS = 1000;
@@ -48,10 +48,10 @@ export class PartitionHistory {
  * observe (1, 10, 16 and 30).
  */
 export class History {
-  private readonly world: World;
+  private readonly world: CheckedCluster;
   private readonly partitions = new Map<string, PartitionHistory>();
 
-  constructor(world: World) {
+  constructor(world: CheckedCluster) {
     this.world = world;
   }
 

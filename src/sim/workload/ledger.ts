@@ -1,5 +1,8 @@
 import { Violation } from "../checkers/violation.js";
 
+/** Name of the topic that transactional producers write to. */
+export const LEDGER = "ledger";
+
 /** A transaction from its producer's point of view. */
 export interface LedgerEntry {
   readonly name: string;

@@ -1,5 +1,5 @@
 import { Apis } from "../../core/protocol/apis.js";
-import type { World } from "../world.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import type { ClusterClient } from "./client.js";
 
 const INTERVAL_MS = 500;
@@ -10,10 +10,10 @@ const UNCLEAN = 1;
  * does. It never touches another partition, because those must recover without an operator.
  */
 export class Operator {
-  private readonly world: World;
+  private readonly world: CheckedCluster;
   private readonly admin: ClusterClient;
 
-  constructor(world: World, admin: ClusterClient) {
+  constructor(world: CheckedCluster, admin: ClusterClient) {
     this.world = world;
     this.admin = admin;
   }

@@ -1,5 +1,5 @@
 import { Apis } from "../../core/protocol/apis.js";
-import type { World } from "../world.js";
+import type { ScenarioCluster } from "../scenario-cluster.js";
 import type { BrokerLink, ClusterClient, NoResponse } from "./client.js";
 
 const PRODUCE_VERSION = 11;
@@ -19,12 +19,12 @@ export interface OutgoingBatch {
  * each with at most one batch per partition, as in Kafka's clients.
  */
 export class ProduceRequests {
-  private readonly world: World;
+  private readonly world: ScenarioCluster;
   private readonly client: ClusterClient;
   /** Requests that will be sent at the end of this turn, in order. */
   private waiting: { readonly link: BrokerLink; readonly batches: OutgoingBatch[] }[] = [];
 
-  constructor(world: World, client: ClusterClient) {
+  constructor(world: ScenarioCluster, client: ClusterClient) {
     this.world = world;
     this.client = client;
   }

@@ -1,9 +1,9 @@
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import { Violation } from "../checkers/violation.js";
 import { AdminWorkload } from "./admin-changes.js";
 import type { ClusterClient } from "./client.js";
-import type { Workload } from "./workload.js";
 
 const TIMEOUT_MS = 4000;
 /** Client ids of the producers and consumers that are throttled. */
@@ -19,8 +19,8 @@ export class QuotaWorkload extends AdminWorkload {
   private readonly expectedUsers: string[] = [];
   private nextUser = 0;
 
-  constructor(workload: Workload) {
-    super(workload, "quota-admin");
+  constructor(world: CheckedCluster) {
+    super(world, "quota-admin");
   }
 
   protected get endMs(): number {

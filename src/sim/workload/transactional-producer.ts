@@ -2,12 +2,12 @@ import { SeededRandom } from "../../core/base/random.js";
 import { type Api, Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.js";
 import { ErrorCode, errorName } from "../../core/protocol/errors.js";
 import { Violation } from "../checkers/violation.js";
-import type { World } from "../world.js";
+import type { ScenarioCluster } from "../scenario-cluster.js";
 import { type ClusterClient, shouldRetry } from "./client.js";
-import type { Ledger, LedgerEntry } from "./ledger.js";
+import { LEDGER, type Ledger, type LedgerEntry } from "./ledger.js";
 import { writeBatch } from "./records.js";
+import type { TransactionWorkload } from "./transactions.js";
 
-export const LEDGER = "ledger";
 const REQUEST_TIMEOUT_MS = 4000;
 const BACKOFF_MS = 50;
 
@@ -34,7 +34,8 @@ export class TransactionalProducer {
   readonly plan: ProducerPlan;
   /** Whether the producer was fenced or has finished its work. */
   isOver = false;
-  private readonly world: World;
+  private readonly workload: TransactionWorkload;
+  private readonly world: ScenarioCluster;
   private readonly client: ClusterClient;
   private readonly ledger: Ledger;
   /** Number of earlier producers with the same transactional id. */
@@ -57,10 +58,11 @@ export class TransactionalProducer {
   private isUncertain = false;
   private isStopping = false;
 
-  constructor(world: World, client: ClusterClient, ledger: Ledger, plan: ProducerPlan, incarnation: number) {
-    this.world = world;
+  constructor(workload: TransactionWorkload, client: ClusterClient, plan: ProducerPlan, incarnation: number) {
+    this.workload = workload;
+    this.world = workload.world;
     this.client = client;
-    this.ledger = ledger;
+    this.ledger = workload.ledger;
     this.plan = plan;
     this.incarnation = incarnation;
     this.random = new SeededRandom(client.ports.random.below(1 << 30));
@@ -323,7 +325,7 @@ export class TransactionalProducer {
    * too many faults.
    */
   private get mayFail(): boolean {
-    return this.world.workload.transactions.mayFail(this, this.startedAtUs);
+    return this.workload.mayFail(this, this.startedAtUs);
   }
 
   private end(isCommit: boolean): void {
@@ -351,7 +353,7 @@ export class TransactionalProducer {
   /** Reinitializes the producer with a new epoch, unless another producer took over. */
   private reinitialize(error: number): void {
     this.entry = null;
-    if (this.world.workload.transactions.hasSuccessor(this)) {
+    if (this.workload.hasSuccessor(this)) {
       this.world.count("transactional producer fenced");
       this.isOver = true;
     } else if (this.isStopping) this.isOver = true;

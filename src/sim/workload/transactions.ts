@@ -1,13 +1,12 @@
 import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import { Apis } from "../../core/protocol/apis.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import { Violation } from "../checkers/violation.js";
 import type { SimProcess } from "../kernel/process.js";
-import type { World } from "../world.js";
-import type { ClusterClient } from "./client.js";
+import { type ClusterClient, clientFor } from "./client.js";
 import { CommittedReader } from "./committed-reader.js";
-import { Ledger } from "./ledger.js";
-import { LEDGER, TransactionalProducer } from "./transactional-producer.js";
-import type { Workload } from "./workload.js";
+import { LEDGER, Ledger } from "./ledger.js";
+import { TransactionalProducer } from "./transactional-producer.js";
 
 /** How long before the end of a run producers stop starting transactions, in ms. */
 const STOP_BEFORE_MS = 13_000;
@@ -23,8 +22,7 @@ const READ_BEFORE_MS = 5_000;
  */
 export class TransactionWorkload {
   readonly ledger = new Ledger();
-  private readonly world: World;
-  private readonly workload: Workload;
+  readonly world: CheckedCluster;
   /**
    * Producers of each planned transactional id, in the order in which they started. Only the last
    * one may continue.
@@ -35,9 +33,8 @@ export class TransactionWorkload {
   private readonly committedOffsets = new Map<string, number>();
   private process: SimProcess | null = null;
 
-  constructor(workload: Workload) {
-    this.workload = workload;
-    this.world = workload.world;
+  constructor(world: CheckedCluster) {
+    this.world = world;
     this.producers = this.world.scenario.transactions?.producers.map(() => []) ?? [];
   }
 
@@ -68,7 +65,7 @@ export class TransactionWorkload {
   }
 
   private newClient(name: string): ClusterClient {
-    return this.workload.clientFor(this.process as SimProcess, name, [LEDGER]);
+    return clientFor(this.world, this.process as SimProcess, name, [LEDGER]);
   }
 
   private newReaders(name: string): CommittedReader[] {
@@ -111,7 +108,7 @@ export class TransactionWorkload {
     const { name, isV2 } = plan.producers[index];
     const client = this.newClient(`${name}.${incarnations.length}`);
     const own = { name, isV2, timeoutMs: plan.timeoutMs, partitions: plan.partitions };
-    const producer = new TransactionalProducer(this.world, client, this.ledger, own, incarnations.length);
+    const producer = new TransactionalProducer(this, client, own, incarnations.length);
     incarnations.push(producer);
     producer.start();
   }

@@ -1,12 +1,10 @@
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode, errorName } from "../../core/protocol/errors.js";
-import { BROKER_PORT } from "../broker-program.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import { Violation } from "../checkers/violation.js";
 import type { SimProcess } from "../kernel/process.js";
-import { createSimPorts } from "../ports.js";
-import type { World } from "../world.js";
 import { AclWorkload } from "./acls.js";
-import { ClusterClient } from "./client.js";
+import { type ClusterClient, clientFor } from "./client.js";
 import { PartitionReader } from "./consumer.js";
 import { GroupWorkload } from "./groups.js";
 import { History } from "./history.js";
@@ -39,7 +37,7 @@ export interface EarlierClients {
  * machines.
  */
 export class Workload {
-  readonly world: World;
+  readonly world: CheckedCluster;
   readonly history: History;
   readonly groups: GroupWorkload;
   readonly transactions: TransactionWorkload;
@@ -66,13 +64,13 @@ export class Workload {
   private acknowledgedAfterHealing = -1;
   private isProducing = true;
 
-  constructor(world: World, earlier?: EarlierClients) {
+  constructor(world: CheckedCluster, earlier?: EarlierClients) {
     this.world = world;
     this.history = earlier?.history ?? new History(world);
-    this.groups = new GroupWorkload(this);
-    this.transactions = new TransactionWorkload(this);
-    this.acls = new AclWorkload(this);
-    this.quotas = new QuotaWorkload(this);
+    this.groups = new GroupWorkload(world, this.history);
+    this.transactions = new TransactionWorkload(world);
+    this.acls = new AclWorkload(world);
+    this.quotas = new QuotaWorkload(world);
     this.inFlight = world.scenario.inFlight;
     this.acknowledged = earlier?.workload.acknowledged ?? 0;
     this.producerNamePrefix = earlier === undefined ? "" : "restored/";
@@ -83,32 +81,9 @@ export class Workload {
   }
 
   private newClient(process: SimProcess, name: string): ClusterClient {
-    const client = this.clientFor(process, name);
+    const client = clientFor(this.world, process, name);
     this.clients.push(client);
     return client;
-  }
-
-  /**
-   * Creates a client that looks up the leaders of `topics` (by default, those of the scenario) once
-   * they exist.
-   */
-  clientFor(process: SimProcess, name: string, topics?: readonly string[]): ClusterClient {
-    const { world } = this;
-    const ports = createSimPorts(
-      world.simulation,
-      world.network,
-      null,
-      process,
-      world.simulation.random.fork(),
-      world.ring.loggerFor(name),
-    );
-    return new ClusterClient(
-      ports,
-      name,
-      world.nodes.map((node) => node.machine.address),
-      BROKER_PORT,
-      topics ?? world.scenario.topics.map((topic) => topic.name),
-    );
   }
 
   start(): void {
@@ -139,7 +114,9 @@ export class Workload {
     for (let i = 0; i < scenario.consumers; i++) {
       const client = this.newClient(this.clientProcess, `consumer-${i}`);
       for (const { topic, partition } of partitions) {
-        this.readers.push(new PartitionReader(this, client, topic, partition, i > 0 ? "anywhere" : "leader"));
+        this.readers.push(
+          new PartitionReader(this.world, this.history, client, topic, partition, i > 0 ? "anywhere" : "leader"),
+        );
       }
     }
     this.world.later(500_000, () => {
@@ -350,7 +327,7 @@ export class Workload {
     for (const reader of this.readers) reader.stop();
     const client = this.newClient(this.clientProcess, "verifier");
     this.verifiers = partitions.map(
-      ({ topic, partition }) => new PartitionReader(this, client, topic, partition, "verifies"),
+      ({ topic, partition }) => new PartitionReader(this.world, this.history, client, topic, partition, "verifies"),
     );
     this.run(() => {
       for (const reader of this.verifiers) reader.poll();
@@ -397,10 +374,6 @@ export class Workload {
 
   onAcknowledged(): void {
     this.acknowledged++;
-  }
-
-  onRead(): void {
-    this.world.count("fetch with records");
   }
 
   onProducerId(id: number): void {
