@@ -1,6 +1,6 @@
 import { SeededRandom } from "../../core/base/random.js";
 import { LONG_STALL_MS } from "../../core/ports/index.js";
-import { EVENT_TURN, EVENT_WORLD, EventQueue, SimEvent } from "./event-queue.js";
+import { EVENT_TURN, EVENT_WORLD, type EventKind, EventQueue, SimEvent } from "./event-queue.js";
 import type { Machine } from "./machine.js";
 import { SimProcess } from "./process.js";
 import { TraceHash } from "./trace.js";
@@ -64,7 +64,7 @@ export class Simulation {
 
   /** Runs `body` immediately as a turn of the process, for example to start its program. */
   runAs(process: SimProcess, body: () => void): void {
-    const event = new BodyEvent(process, body);
+    const event = new CallbackEvent(EVENT_TURN, process, body);
     event.at = this.nowUs;
     this.runTurn(process, event);
     this.observer?.afterEvent(event);
@@ -189,27 +189,20 @@ export class TurnEvent extends SimEvent {
   run(): void {}
 }
 
-class BodyEvent extends SimEvent {
-  readonly kind = EVENT_TURN;
-  private readonly body: () => void;
-  constructor(process: SimProcess, body: () => void) {
+/** An event that calls a function. */
+export class CallbackEvent extends SimEvent {
+  readonly kind: EventKind;
+  readonly run: () => void;
+  constructor(kind: EventKind, process: SimProcess | null, body: () => void) {
     super(process);
-    this.body = body;
-  }
-  run(): void {
-    this.body();
+    this.kind = kind;
+    this.run = body;
   }
 }
 
 /** An event that belongs to no process, such as a fault. */
-export class WorldEvent extends SimEvent {
-  readonly kind = EVENT_WORLD;
-  private readonly body: () => void;
+export class WorldEvent extends CallbackEvent {
   constructor(body: () => void) {
-    super(null);
-    this.body = body;
-  }
-  run(): void {
-    this.body();
+    super(EVENT_WORLD, null, body);
   }
 }

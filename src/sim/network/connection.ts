@@ -2,6 +2,7 @@ import { type Connection, type ConnectionHandler, NetworkError } from "../../cor
 import { EVENT_CONNECTION, EVENT_DATA, type EventKind, SimEvent } from "../kernel/event-queue.js";
 import type { Machine } from "../kernel/machine.js";
 import type { ProcessResource, SimProcess } from "../kernel/process.js";
+import { CallbackEvent } from "../kernel/simulation.js";
 import type { SimNetwork } from "./sim-network.js";
 
 /**
@@ -19,16 +20,10 @@ const CONNECT_TIMEOUT_US = 12_000_000;
 /** Time after which a connection fails if sent data is not acknowledged, in µs. */
 const RETRANSMIT_TIMEOUT_US = 20_000_000;
 
-/** An event that calls a function in a process. */
-export class CallbackEvent extends SimEvent {
-  readonly kind = EVENT_CONNECTION;
-  private readonly body: () => void;
+/** An event of a connection that calls a function in a process. */
+export class ConnectionEvent extends CallbackEvent {
   constructor(process: SimProcess | null, body: () => void) {
-    super(process);
-    this.body = body;
-  }
-  run(): void {
-    this.body();
+    super(EVENT_CONNECTION, process, body);
   }
 }
 
@@ -50,7 +45,7 @@ export class ConnectionAttempt {
   }
 
   private runAfter(delayUs: number, body: () => void): void {
-    this.network.simulation.schedule(new CallbackEvent(null, body), delayUs);
+    this.network.simulation.schedule(new ConnectionEvent(null, body), delayUs);
   }
 
   private arrive(): void {
@@ -87,14 +82,14 @@ export class ConnectionAttempt {
     accepted.pair = pair;
     accepted.open = true;
     this.network.simulation.schedule(
-      new CallbackEvent(listener.process, () => {
+      new ConnectionEvent(listener.process, () => {
         if (accepted.closed) return;
         accepted.handler = listener.handler.onAccept(accepted);
       }),
       1,
     );
     this.network.simulation.schedule(
-      new CallbackEvent(endpoint.process, () => endpoint.onOpened()),
+      new ConnectionEvent(endpoint.process, () => endpoint.onOpened()),
       this.network.latencyUs(),
     );
   }
@@ -255,7 +250,7 @@ class Endpoint implements Connection, ProcessResource {
     this.isFlushScheduled = true;
     const process = this.process;
     if (process.inTurn) process.flushes.push(this);
-    else this.network.simulation.schedule(new CallbackEvent(process, () => this.onTurnEnd()), 1);
+    else this.network.simulation.schedule(new ConnectionEvent(process, () => this.onTurnEnd()), 1);
   }
 
   /** Transmits all chunks of the turn together. */
@@ -319,7 +314,7 @@ class Endpoint implements Connection, ProcessResource {
     const since = simulation.nowUs;
     this.blockedSinceUs = since;
     simulation.schedule(
-      new CallbackEvent(null, () => {
+      new ConnectionEvent(null, () => {
         if (this.closed || this.blockedPackets.length === 0 || this.blockedSinceUs !== since) return;
         this.blockedPackets.length = 0;
         this.fail(new NetworkError("ETIMEDOUT", "sent data was never acknowledged"), 1);
@@ -361,7 +356,7 @@ class Endpoint implements Connection, ProcessResource {
     if (!this.wasFull || this.inTransitBytes > 0 || this.closed) return;
     this.wasFull = false;
     this.network.simulation.schedule(
-      new CallbackEvent(this.process, () => {
+      new ConnectionEvent(this.process, () => {
         if (!this.closed) this.handler?.onDrain();
       }),
       1,
@@ -398,7 +393,7 @@ class Endpoint implements Connection, ProcessResource {
     this.closed = true;
     process.resources.delete(this);
     this.pair?.onEndClosed();
-    this.network.simulation.schedule(new CallbackEvent(process, () => this.handler?.onClose(error)), delayUs);
+    this.network.simulation.schedule(new ConnectionEvent(process, () => this.handler?.onClose(error)), delayUs);
   }
 
   private close(error: NetworkError | null): void {

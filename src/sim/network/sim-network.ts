@@ -11,7 +11,7 @@ import {
 import type { Machine } from "../kernel/machine.js";
 import type { ProcessResource, SimProcess } from "../kernel/process.js";
 import type { Simulation } from "../kernel/simulation.js";
-import { CallbackEvent, ConnectionAttempt, type EndpointPair } from "./connection.js";
+import { ConnectionAttempt, ConnectionEvent, type EndpointPair } from "./connection.js";
 
 /** Behaviour of the simulated network. */
 export interface NetworkBehaviour {
@@ -156,12 +156,12 @@ export class SimNetwork {
     const key = `${process.machine.index}:${actual}`;
     if (this.listeners.has(key)) {
       const error = new NetworkError("EADDRINUSE", `address in use: ${process.machine.address}:${actual}`);
-      this.simulation.schedule(new CallbackEvent(process, () => handler.onListenError(error)), 1);
+      this.simulation.schedule(new ConnectionEvent(process, () => handler.onListenError(error)), 1);
       return listener;
     }
     this.listeners.set(key, listener);
     process.resources.add(listener);
-    this.simulation.schedule(new CallbackEvent(process, () => handler.onListening(actual)), 1);
+    this.simulation.schedule(new ConnectionEvent(process, () => handler.onListening(actual)), 1);
     return listener;
   }
 
