@@ -1,4 +1,4 @@
-import type { ConfigDefinition, ConfigScope } from "./definition.js";
+import type { ConfigDefinition, ConfigScope, ConfigType } from "./definition.js";
 import { brokerGroups } from "./definitions/broker-groups.js";
 import { brokerLog } from "./definitions/broker-log.js";
 import { brokerNetwork } from "./definitions/broker-network.js";
@@ -24,8 +24,7 @@ export interface ConfigSection {
   readonly definitions: readonly ConfigDefinition[];
 }
 
-/** All configs, grouped by documentation section. */
-export const configSections: readonly ConfigSection[] = [
+const SECTIONS = [
   { scope: "broker", title: "Nodes", definitions: brokerNode },
   { scope: "broker", title: "Listeners and connections", definitions: brokerNetwork },
   { scope: "broker", title: "Quorum and metadata", definitions: brokerQuorum },
@@ -42,7 +41,25 @@ export const configSections: readonly ConfigSection[] = [
   { scope: "topic", title: "Topics", definitions: topicConfigs },
   { scope: "group", title: "Groups", definitions: groupConfigs },
   { scope: "client-metrics", title: "Client metrics", definitions: clientMetricsConfigs },
-];
+] as const;
+
+/** All configs, grouped by documentation section. */
+export const configSections: readonly ConfigSection[] = SECTIONS;
+
+/** The names of the configs in one scope, by the method of `ConfigValues` that reads them. */
+export type ConfigNames = Record<"number" | "boolean" | "text" | "list", string>;
+export type BrokerNames = NamesOf<Exclude<DefinitionIn<"broker">, (typeof brokerDynamicOnly)[number]>>;
+export type TopicNames = NamesOf<DefinitionIn<"topic">>;
+export type GroupNames = NamesOf<DefinitionIn<"group">>;
+
+type DefinitionIn<Scope> = Extract<(typeof SECTIONS)[number], { scope: Scope }>["definitions"][number];
+type NameOf<D extends ConfigDefinition, Type extends ConfigType> = Extract<D, { type: Type }>["name"];
+type NamesOf<D extends ConfigDefinition> = {
+  number: NameOf<D, "int" | "short" | "long" | "double">;
+  boolean: NameOf<D, "boolean">;
+  text: NameOf<D, "string" | "class" | "password">;
+  list: NameOf<D, "list">;
+};
 
 /** Configs that a broker's or controller's properties file may set. */
 export const brokerDefinitions: Definitions = byName(

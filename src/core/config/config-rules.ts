@@ -1,11 +1,14 @@
 import { assert } from "../base/assert.js";
 import { ErrorCode } from "../protocol/errors.js";
 import {
+  type BrokerNames,
   brokerDefinitions,
   clientMetricsDefinitions,
   type Definitions,
   dynamicOnlyDefinitions,
+  type GroupNames,
   groupDefinitions,
+  type TopicNames,
   topicDefinitions,
 } from "./catalogue.js";
 import { describeTopic } from "./describe.js";
@@ -161,7 +164,7 @@ export class ConfigRules {
   }
 
   private validateTopic(overrides: Overrides): string | null {
-    const values = new EffectiveResource(topicDefinitions, overrides, this.broker(NO_OVERRIDES));
+    const values = new EffectiveResource<TopicNames>(topicDefinitions, overrides, this.broker(NO_OVERRIDES));
     const lowest = values.number("min.compaction.lag.ms");
     const highest = values.number("max.compaction.lag.ms");
     if (lowest > highest) {
@@ -174,7 +177,7 @@ export class ConfigRules {
   }
 
   private validateGroup(overrides: Overrides): string | null {
-    const values = new EffectiveResource(groupDefinitions, overrides, this.broker(NO_OVERRIDES));
+    const values = new EffectiveResource<GroupNames>(groupDefinitions, overrides, this.broker(NO_OVERRIDES));
     for (const { name, min, max, onlyIfSet } of groupRanges) {
       if (onlyIfSet && !overrides.has(name)) continue;
       const value = values.number(name);
@@ -186,7 +189,7 @@ export class ConfigRules {
         return `${given}: it must be less than or equal to ${max} (${this.node.number(max)}).`;
       }
     }
-    for (const kind of ["consumer", "share", "streams"]) {
+    for (const kind of ["consumer", "share", "streams"] as const) {
       const heartbeat = values.number(`${kind}.heartbeat.interval.ms`);
       const session = values.number(`${kind}.session.timeout.ms`);
       if (heartbeat >= session) {
@@ -278,14 +281,14 @@ function validateBroker(resource: string, overrides: Overrides): string | null {
  * clients. Returns why the first invalid value is rejected, or null if all are valid.
  */
 function validateBounds(broker: EffectiveBroker): string | null {
-  const invalidValue = (name: string, reason: string): string =>
+  const invalidValue = (name: BrokerNames["number"], reason: string): string =>
     `Invalid value ${broker.number(name)} for configuration ${name}: ${reason}.`;
   const bufferSize = "log.cleaner.dedupe.buffer.size";
   const threads = broker.number("log.cleaner.threads");
   if (Math.trunc(broker.number(bufferSize) / Math.max(1, threads)) <= MIB) {
     return invalidValue(bufferSize, "it must be more than 1 MiB per thread (log.cleaner.threads)");
   }
-  for (const name of ["max.connections", "max.connection.creation.rate"]) {
+  for (const name of ["max.connections", "max.connection.creation.rate"] as const) {
     if (broker.number(name) < 1) return invalidValue(name, "it must be at least 1");
   }
   if (broker.number("max.connections.per.ip") === 0 && broker.text(ADDRESS_LIMITS).trim() === "") {

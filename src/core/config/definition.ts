@@ -27,9 +27,10 @@ export interface ConfigLimits {
   readonly patternDescription?: string;
 }
 
-export interface ConfigDefinition extends ConfigLimits {
-  readonly name: string;
-  readonly type: ConfigType;
+export interface ConfigDefinition<Name extends string = string, Type extends ConfigType = ConfigType>
+  extends ConfigLimits {
+  readonly name: Name;
+  readonly type: Type;
   /** Default value as written in a properties file; null if the config has no default. */
   readonly defaultValue: string | null;
   /** Whether the config must be set on nodes whose role uses it. */
@@ -68,25 +69,25 @@ interface DefinitionOptions extends ConfigLimits {
 export const required = Symbol("required");
 type Default<T> = T | null | typeof required;
 
-type Define<T> = (
-  name: string,
+type Define<T, Type extends ConfigType> = <Name extends string>(
+  name: Name,
   defaultValue: Default<T>,
   importance: Importance,
   documentation: string,
   extras?: DefinitionOptions,
-) => ConfigDefinition;
+) => ConfigDefinition<Name, Type>;
 
-export const boolean = definer<boolean>("boolean");
-export const text = definer<string>("string");
-export const int = definer<number>("int");
-export const short = definer<number>("short");
+export const boolean = definer<boolean, "boolean">("boolean");
+export const text = definer<string, "string">("string");
+export const int = definer<number, "int">("int");
+export const short = definer<number, "short">("short");
 /** Defines a 64-bit integer config. Write Kafka's Long.MAX_VALUE as `LONG_MAX`. */
-export const long = definer<number | string>("long");
-export const double = definer<number | string>("double");
+export const long = definer<number | string, "long">("long");
+export const double = definer<number | string, "double">("double");
 /** Defines a config whose value is a comma-separated list of strings. */
-export const list = definer<string>("list");
-export const className = definer<string>("class");
-export const password = definer<string>("password");
+export const list = definer<string, "list">("list");
+export const className = definer<string, "class">("class");
+export const password = definer<string, "password">("password");
 
 export const INT_MAX = 2147483647;
 export const LONG_MAX = "9223372036854775807";
@@ -95,11 +96,11 @@ export const LONG_MAX = "9223372036854775807";
  * Marks a config as accepted only for compatibility. A test scans the source code to check that
  * every other config has an effect.
  */
-export function ignored(definition: ConfigDefinition): ConfigDefinition {
+export function ignored<D extends ConfigDefinition>(definition: D): D {
   return { ...definition, isIgnored: true };
 }
 
-function definer<T>(type: ConfigType): Define<T> {
+function definer<T, Type extends ConfigType>(type: Type): Define<T, Type> {
   return (name, defaultValue, importance, documentation, extras = {}) => ({
     updateMode: "read-only",
     synonyms: [],

@@ -1,17 +1,19 @@
+import type { BrokerNames, GroupNames } from "./catalogue.js";
+
 /** A group config whose range is set by broker configs. */
 export interface GroupRange {
-  readonly name: string;
+  readonly name: GroupNames["number"];
   /** Broker config that provides the default for groups. */
-  readonly synonym: string;
+  readonly synonym: BrokerNames["number"];
   /** Broker configs with the lowest and highest allowed value; null for no limit. */
-  readonly min: string | null;
-  readonly max: string | null;
+  readonly min: BrokerNames["number"] | null;
+  readonly max: BrokerNames["number"] | null;
   /** Whether the limits apply only to a value that the group itself sets, as in Kafka. */
   readonly onlyIfSet: boolean;
 }
 
 export const groupRanges: readonly GroupRange[] = [
-  ...["consumer", "share", "streams"].flatMap((kind) => [
+  ...(["consumer", "share", "streams"] as const).flatMap((kind) => [
     range(kind, "session.timeout.ms"),
     range(kind, "heartbeat.interval.ms"),
     { ...range(kind, "assignment.interval.ms"), onlyIfSet: true },
@@ -28,12 +30,12 @@ export const groupRanges: readonly GroupRange[] = [
   },
 ];
 
-function range(kind: string, name: string): GroupRange {
+function range<Kind extends string, Name extends string>(kind: Kind, name: Name) {
   return {
     name: `${kind}.${name}`,
     synonym: `group.${kind}.${name}`,
     min: `group.${kind}.min.${name}`,
     max: `group.${kind}.max.${name}`,
     onlyIfSet: false,
-  };
+  } as const;
 }

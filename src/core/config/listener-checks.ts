@@ -1,4 +1,4 @@
-import { brokerDefinitions } from "./catalogue.js";
+import { type BrokerNames, brokerDefinitions } from "./catalogue.js";
 import { ListenerValues } from "./listener-values.js";
 import type { NodeConfig } from "./node-config.js";
 import type { Problems } from "./problems.js";
@@ -34,7 +34,7 @@ export function checkListenerSettings(config: NodeConfig, problems: Problems): v
     else if (usesTls(securityProtocol)) checkMapping(new ListenerValues(config, name), onProblem);
   }
   const { interBrokerListenerName: brokers, controllerListenerNames } = config;
-  const peers: [string, string][] = [[controllerListenerNames[0], "sasl.mechanism.controller.protocol"]];
+  const peers: [string, BrokerNames["text"]][] = [[controllerListenerNames[0], "sasl.mechanism.controller.protocol"]];
   if (config.isBroker) peers.push([brokers, "sasl.mechanism.inter.broker.protocol"]);
   for (const [listener, property] of peers) {
     if (!usesSasl(config.protocols.get(listener) ?? 0)) continue;

@@ -1,4 +1,4 @@
-import { brokerDefinitions } from "./catalogue.js";
+import { type BrokerNames, brokerDefinitions } from "./catalogue.js";
 import type { ConfigDefinition } from "./definition.js";
 import type { ConfigValues, NodeConfig } from "./node-config.js";
 import { type ConfigValue, DefinedValues, parseValue } from "./values.js";
@@ -9,7 +9,7 @@ export interface NamedValues extends ConfigValues {
    * Returns the name of the property that sets this config. If the config is not set, returns the
    * most specific property name for it.
    */
-  nameOf(name: string): string;
+  nameOf(name: BrokerNames[keyof BrokerNames]): string;
 }
 
 /**

@@ -165,7 +165,7 @@ function checkLogs(config: NodeConfig, problems: Problems): void {
 
 function checkReplication(config: NodeConfig, problems: Problems): void {
   const wait = config.number("replica.fetch.wait.max.ms");
-  for (const limit of ["replica.socket.timeout.ms", "replica.lag.time.max.ms"]) {
+  for (const limit of ["replica.socket.timeout.ms", "replica.lag.time.max.ms"] as const) {
     if (wait > config.number(limit)) problems.error("replica.fetch.wait.max.ms", `it must not be more than ${limit}`);
   }
 }
@@ -210,9 +210,9 @@ function checkGroups(config: NodeConfig, problems: Problems): void {
     if (min !== null && value < config.number(min)) problems.error(synonym, `it must be at least ${min}`);
     if (max !== null && value > config.number(max)) problems.error(synonym, `it must be at most ${max}`);
   }
-  for (const kind of ["consumer", "share", "streams"]) {
-    const heartbeat = `group.${kind}.heartbeat.interval.ms`;
-    const session = `group.${kind}.session.timeout.ms`;
+  for (const kind of ["consumer", "share", "streams"] as const) {
+    const heartbeat = `group.${kind}.heartbeat.interval.ms` as const;
+    const session = `group.${kind}.session.timeout.ms` as const;
     if (config.number(heartbeat) >= config.number(session))
       problems.error(heartbeat, `it must be less than ${session}`);
   }

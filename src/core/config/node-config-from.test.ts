@@ -297,7 +297,9 @@ test("reading an unknown config, or reading a config as the wrong type, fails an
   const config = nodeConfigOf(
     Object.fromEntries([...parseProperties(CONTROLLER)].map(([name, { value }]) => [name, value])),
   );
+  // @ts-expect-error: no config has this name.
   assert.throws(() => config.number("no.such.config"), /no config is named no\.such\.config/);
+  // @ts-expect-error: the config is a number.
   assert.throws(() => config.boolean("num.partitions"), /not a boolean/);
   assert.throws(() => nodeConfigOf({}), /process\.roles/);
 });

@@ -1,3 +1,5 @@
+import type { BrokerNames, ConfigNames } from "./catalogue.js";
+
 /** SecurityProtocol ids: 0 PLAINTEXT, 1 SSL, 2 SASL_PLAINTEXT, 3 SASL_SSL. */
 export type SecurityProtocol = 0 | 1 | 2 | 3;
 
@@ -18,20 +20,20 @@ export interface VoterConfig extends HostPort {
 
 /**
  * Typed, validated config values, by Kafka config name. Reading an unknown name, or reading a value
- * as the wrong type, fails an assertion.
+ * as the wrong type, does not compile.
  */
-export interface ConfigValues {
+export interface ConfigValues<Names extends ConfigNames = BrokerNames> {
   /**
    * Returns the value of an int, long, short or double. Returns Number.MAX_SAFE_INTEGER for Kafka's
    * Long.MAX_VALUE.
    */
-  number(name: string): number;
+  number(name: Names["number"]): number;
   /** Like `number`, but returns null if the config has no value. */
-  optionalNumber(name: string): number | null;
-  boolean(name: string): boolean;
-  text(name: string): string;
-  optionalText(name: string): string | null;
-  list(name: string): readonly string[];
+  optionalNumber(name: Names["number"]): number | null;
+  boolean(name: Names["boolean"]): boolean;
+  text(name: Names["text"]): string;
+  optionalText(name: Names["text"]): string | null;
+  list(name: Names["list"]): readonly string[];
 }
 
 /**

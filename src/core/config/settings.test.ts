@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DEFAULT_LOG_CONFIG } from "../storage/log-config.js";
+import { ListenerValues } from "./listener-values.js";
 import { nodeConfigOf } from "./node-config-from.js";
 import { brokerSettings, groupSettings, NO_BROKER_OVERRIDES, NO_OVERRIDES, topicSettings } from "./settings.js";
 
@@ -88,4 +89,21 @@ test("a group's configs override the broker's", () => {
   assert.equal(settings.number("consumer.session.timeout.ms"), 50000);
   assert.equal(settings.number("consumer.heartbeat.interval.ms"), 6000);
   assert.equal(settings.text("share.auto.offset.reset"), "latest");
+});
+
+test("a misspelled name, or a name from another scope, does not compile", () => {
+  const config = node();
+  const reads = [
+    // @ts-expect-error: the name is num.partitions.
+    () => brokerSettings(NO_BROKER_OVERRIDES, config).number("num.partition"),
+    // @ts-expect-error: this is a topic config.
+    () => config.optionalNumber("retention.ms"),
+    // @ts-expect-error: this is a broker config.
+    () => topic({}).list("log.cleanup.policy"),
+    // @ts-expect-error: the name ends with .ms.
+    () => groupSettings(NO_OVERRIDES, NO_BROKER_OVERRIDES, config).number("consumer.session.timeout"),
+    // @ts-expect-error: the name is ssl.client.auth.
+    () => new ListenerValues(config, "PLAINTEXT").text("ssl.clients.auth"),
+  ];
+  for (const read of reads) assert.throws(read, /no config is named/);
 });

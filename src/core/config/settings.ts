@@ -1,5 +1,12 @@
 import { assert } from "../base/assert.js";
-import { brokerDefinitions, groupDefinitions, topicDefinitions } from "./catalogue.js";
+import {
+  brokerDefinitions,
+  type ConfigNames,
+  type GroupNames,
+  groupDefinitions,
+  type TopicNames,
+  topicDefinitions,
+} from "./catalogue.js";
 import { defaultText } from "./defaults.js";
 import type { ConfigDefinition } from "./definition.js";
 import type { ConfigValues, NodeConfig } from "./node-config.js";
@@ -51,7 +58,7 @@ export interface LogSettings {
  * Effective configs of one topic on one node. Each value comes from the topic itself if it is set
  * there, then from the synonymous broker config, then from the default.
  */
-export interface TopicSettings extends ConfigValues {
+export interface TopicSettings extends ConfigValues<TopicNames> {
   readonly log: LogSettings;
   /**
    * Value of `min.insync.replicas`. It may exceed the topic's number of replicas, so callers must
@@ -82,7 +89,7 @@ export function topicSettings(topic: Overrides, broker: BrokerOverrides, node: N
 }
 
 /** Returns the effective configs of a group, as this node applies them. */
-export function groupSettings(group: Overrides, broker: BrokerOverrides, node: NodeConfig): ConfigValues {
+export function groupSettings(group: Overrides, broker: BrokerOverrides, node: NodeConfig): ConfigValues<GroupNames> {
   return new EffectiveResource(groupDefinitions, group, latestSettings(broker, node).broker);
 }
 
@@ -166,7 +173,7 @@ export class EffectiveBroker extends DefinedValues {
  * Effective configs of a topic or group. Each value comes from the resource itself if it is set
  * there, then from the synonymous broker config, then from the default.
  */
-export class EffectiveResource extends DefinedValues {
+export class EffectiveResource<Names extends ConfigNames = never> extends DefinedValues<Names> {
   private readonly overrides: Overrides;
   private readonly broker: EffectiveBroker;
 
@@ -224,7 +231,7 @@ export function findInvalidTopicDefault(
   return null;
 }
 
-class EffectiveTopic extends EffectiveResource implements TopicSettings {
+class EffectiveTopic extends EffectiveResource<TopicNames> implements TopicSettings {
   readonly log: LogSettings;
   readonly minInsyncReplicas: number;
   readonly uncleanLeaderElection: boolean;
@@ -237,7 +244,7 @@ class EffectiveTopic extends EffectiveResource implements TopicSettings {
   }
 }
 
-function logSettings(values: ConfigValues): LogSettings {
+function logSettings(values: ConfigValues<TopicNames>): LogSettings {
   const policy = values.list("cleanup.policy");
   const compressionType = values.text("compression.type") as LogSettings["compressionType"];
   return {
@@ -271,7 +278,7 @@ const LZ4_FAST = 9;
 /**
  * Returns the compression level, or null for a codec that has no levels or uses its own default.
  */
-function compressionLevel(values: ConfigValues, type: LogSettings["compressionType"]): number | null {
+function compressionLevel(values: ConfigValues<TopicNames>, type: LogSettings["compressionType"]): number | null {
   if (type === "zstd") return values.number("compression.zstd.level");
   if (type === "lz4") {
     // As in Apache Kafka, the default of 9 selects LZ4's fast mode, not level 9 of its

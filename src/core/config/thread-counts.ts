@@ -16,7 +16,7 @@ const THREAD_COUNTS = [
   "remote.log.manager.copier.thread.pool.size",
   "remote.log.manager.expiration.thread.pool.size",
   "remote.log.manager.follower.thread.pool.size",
-];
+] as const;
 
 /**
  * Returns why a running broker rejects a change to its overrides, or null if the change is allowed.

@@ -20,7 +20,7 @@ const POLICY_CLASSES = [
   "alter.config.policy.class.name",
   "client.quota.callback.class",
   "create.topic.policy.class.name",
-];
+] as const;
 
 /** Configs that Apache Kafka removed in 4.0. They have no effect. */
 const REMOVED = new Set([

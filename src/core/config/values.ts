@@ -1,5 +1,5 @@
 import { assert } from "../base/assert.js";
-import type { Definitions } from "./catalogue.js";
+import type { BrokerNames, ConfigNames, Definitions } from "./catalogue.js";
 import type { ConfigDefinition, ConfigType } from "./definition.js";
 import type { ConfigValues } from "./node-config.js";
 
@@ -158,7 +158,7 @@ function javaDouble(value: number): string {
 }
 
 /** Typed access to the configs of one scope. */
-export abstract class DefinedValues implements ConfigValues {
+export abstract class DefinedValues<Names extends ConfigNames = BrokerNames> implements ConfigValues<Names> {
   private readonly definitions: Definitions;
 
   constructor(definitions: Definitions) {
@@ -168,37 +168,37 @@ export abstract class DefinedValues implements ConfigValues {
   /** Returns the effective value, parsed as the definition's type. */
   protected abstract value(definition: ConfigDefinition): ConfigValue;
 
-  number(name: string): number {
+  number(name: Names["number"]): number {
     const value = this.optionalNumber(name);
     assert(value !== null, `${name} has no value`);
     return value;
   }
 
-  optionalNumber(name: string): number | null {
+  optionalNumber(name: Names["number"]): number | null {
     const value = this.value(this.definition(name));
     assert(value === null || typeof value === "number", `${name} is not a number`);
     return value;
   }
 
-  boolean(name: string): boolean {
+  boolean(name: Names["boolean"]): boolean {
     const value = this.value(this.definition(name));
     assert(typeof value === "boolean", `${name} is not a boolean`);
     return value;
   }
 
-  text(name: string): string {
+  text(name: Names["text"]): string {
     const value = this.optionalText(name);
     assert(value !== null, `${name} has no value`);
     return value;
   }
 
-  optionalText(name: string): string | null {
+  optionalText(name: Names["text"]): string | null {
     const value = this.value(this.definition(name));
     assert(value === null || typeof value === "string", `${name} is not a string`);
     return value;
   }
 
-  list(name: string): readonly string[] {
+  list(name: Names["list"]): readonly string[] {
     const value = this.value(this.definition(name));
     assert(value === null || typeof value === "object", `${name} is not a list`);
     return value ?? [];

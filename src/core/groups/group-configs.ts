@@ -1,3 +1,4 @@
+import type { BrokerNames, GroupNames } from "../config/catalogue.js";
 import type { NodeConfig } from "../config/node-config.js";
 import type { MetadataImage } from "../metadata/image.js";
 import { ImageConfigs } from "../metadata/image-configs.js";
@@ -24,7 +25,7 @@ export class GroupConfigs {
     const values = this.configs.groupValues(groupId, image);
     // The broker's limits may have changed after the group's config was set, so apply the limits
     // again.
-    const limited = (name: string, min: string, max: string) =>
+    const limited = (name: GroupNames["number"], min: BrokerNames["number"], max: BrokerNames["number"]) =>
       Math.min(Math.max(values.number(name), this.node.number(min)), this.node.number(max));
     return {
       sessionTimeoutMs: limited(

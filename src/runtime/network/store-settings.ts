@@ -1,6 +1,7 @@
 import type { KeyObject, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { SecureContextOptions } from "node:tls";
+import type { BrokerNames } from "../../core/config/catalogue.js";
 import { decodeTextFile } from "../../core/config/file-text.js";
 import type { NamedValues } from "../../core/config/listener-values.js";
 import { readProblem } from "../process/config-files.js";
@@ -66,11 +67,11 @@ export function trustOptions(values: NamedValues): SecureContextOptions {
 }
 
 function openKeyStore(values: NamedValues): NamedStore | null {
-  const [key, chain] = [KEY, CHAIN].map((name) => values.optionalText(name));
+  const [key, chain] = [values.optionalText(KEY), values.optionalText(CHAIN)];
   if (key === null && chain === null) return openFile(values, KEY_STORE, STORE_PASSWORD);
   const store = openInline(values, KEY, `${key}\n${chain}`);
   if (key !== null && chain !== null) return store;
-  const [missing, other] = key === null ? [KEY, CHAIN] : [CHAIN, KEY];
+  const [missing, other] = key === null ? ([KEY, CHAIN] as const) : ([CHAIN, KEY] as const);
   throw new TlsSettingError(values.nameOf(missing), null, `it is required, because ${values.nameOf(other)} is set`);
 }
 
@@ -88,7 +89,11 @@ function openInline(values: NamedValues, setting: typeof KEY | typeof TRUSTED, t
   }
 }
 
-function openFile(values: NamedValues, setting: string, passwordSetting: string): NamedStore | null {
+function openFile(
+  values: NamedValues,
+  setting: BrokerNames["text"],
+  passwordSetting: BrokerNames["text"],
+): NamedStore | null {
   const location = values.optionalText(setting);
   if (location === null) return null;
   const error = (reason: string): TlsSettingError => new TlsSettingError(values.nameOf(setting), location, reason);

@@ -1,7 +1,7 @@
-import { type ConfigDefinition, INT_MAX, ignored, int, list, long, short, text } from "../definition.js";
+import { INT_MAX, ignored, int, list, long, short, text } from "../definition.js";
 
 /** Configs for classic groups, consumer groups, streams groups and the offsets topic. */
-export const brokerGroups: readonly ConfigDefinition[] = [
+export const brokerGroups = [
   list(
     "group.coordinator.rebalance.protocols",
     "classic,consumer,streams",
@@ -230,4 +230,4 @@ export const brokerGroups: readonly ConfigDefinition[] = [
       { min: 0 },
     ),
   ),
-];
+] as const;

@@ -1,7 +1,7 @@
-import { boolean, type ConfigDefinition, double, ignored, int, LONG_MAX, list, long, text } from "../definition.js";
+import { boolean, double, ignored, int, LONG_MAX, list, long, text } from "../definition.js";
 
 /** Configs for log directories, segments, retention and compaction, including topic defaults. */
-export const brokerLog: readonly ConfigDefinition[] = [
+export const brokerLog = [
   list("log.dirs", null, "high", "Log directories, comma-separated. Default: log.dir.", {
     nonEmpty: true,
   }),
@@ -278,4 +278,4 @@ export const brokerLog: readonly ConfigDefinition[] = [
       updateMode: "cluster-wide",
     },
   ),
-];
+] as const;

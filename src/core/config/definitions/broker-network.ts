@@ -1,7 +1,7 @@
-import { type ConfigDefinition, INT_MAX, ignored, int, list, long, required, text } from "../definition.js";
+import { INT_MAX, ignored, int, list, long, required, text } from "../definition.js";
 
 /** Configs for listeners, sockets, connections and request limits. */
-export const brokerNetwork: readonly ConfigDefinition[] = [
+export const brokerNetwork = [
   list(
     "listeners",
     "PLAINTEXT://:9092",
@@ -172,4 +172,4 @@ export const brokerNetwork: readonly ConfigDefinition[] = [
       "How often completed deletions are removed from the purgatory. Holdfast removes them immediately.",
     ),
   ),
-];
+] as const;

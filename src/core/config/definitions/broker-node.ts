@@ -1,18 +1,7 @@
-import {
-  boolean,
-  type ConfigDefinition,
-  className,
-  ignored,
-  int,
-  LONG_MAX,
-  list,
-  long,
-  required,
-  text,
-} from "../definition.js";
+import { boolean, className, ignored, int, LONG_MAX, list, long, required, text } from "../definition.js";
 
 /** General node and topic configs, and Holdfast's own configs. */
-export const brokerNode: readonly ConfigDefinition[] = [
+export const brokerNode = [
   list("process.roles", required, "high", "Roles of this node: broker, controller or both.", {
     oneOf: ["broker", "controller"],
     nonEmpty: true,
@@ -255,4 +244,4 @@ export const brokerNode: readonly ConfigDefinition[] = [
     { oneOf: ["debug", "info", "warn", "error"] },
   ),
   text("http.listeners", null, "medium", "HOST:PORT of the HTTP server for health, metrics and events. Default: none."),
-];
+] as const;

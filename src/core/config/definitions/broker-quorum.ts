@@ -1,7 +1,7 @@
-import { boolean, type ConfigDefinition, ignored, int, list, long, text } from "../definition.js";
+import { boolean, ignored, int, list, long, text } from "../definition.js";
 
 /** Configs for the controller quorum and the metadata log. */
-export const brokerQuorum: readonly ConfigDefinition[] = [
+export const brokerQuorum = [
   list("controller.quorum.voters", "", "high", "The voters of a static quorum: ID@HOST:PORT, comma-separated.", {
     pattern: /^\d+@([0-9a-zA-Z\-%._]*:\/\/)?\[?[0-9a-zA-Z\-%._:]*\]?:\d+$/,
     patternDescription: "ID@HOST:PORT",
@@ -125,4 +125,4 @@ export const brokerQuorum: readonly ConfigDefinition[] = [
       isInternal: true,
     }),
   ),
-];
+] as const;

@@ -1,7 +1,7 @@
-import { type ConfigDefinition, className, ignored, int, LONG_MAX, list, long, text } from "../definition.js";
+import { className, ignored, int, LONG_MAX, list, long, text } from "../definition.js";
 
 /** Configs for quotas and metrics. */
-export const brokerQuotas: readonly ConfigDefinition[] = [
+export const brokerQuotas = [
   int("quota.window.num", 11, "low", "Number of time windows over which a client's rate is measured.", { min: 1 }),
   int("quota.window.size.seconds", 1, "low", "Length of each time window (see quota.window.num).", { min: 1 }),
   ignored(
@@ -83,10 +83,10 @@ export const brokerQuotas: readonly ConfigDefinition[] = [
       },
     ),
   ),
-];
+] as const;
 
 /** Configs that can be set only dynamically, not in a properties file. */
-export const brokerDynamicOnly: readonly ConfigDefinition[] = [
+export const brokerDynamicOnly = [
   ignored(
     long(
       "leader.replication.throttled.rate",
@@ -117,4 +117,4 @@ export const brokerDynamicOnly: readonly ConfigDefinition[] = [
       { min: 0, updateMode: "cluster-wide" },
     ),
   ),
-];
+] as const;

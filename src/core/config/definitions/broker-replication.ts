@@ -1,7 +1,7 @@
-import { boolean, type ConfigDefinition, ignored, int, long, text } from "../definition.js";
+import { boolean, ignored, int, long, text } from "../definition.js";
 
 /** Configs for replication, such as how followers fetch from leaders. */
-export const brokerReplication: readonly ConfigDefinition[] = [
+export const brokerReplication = [
   ignored(
     int(
       "num.replica.fetchers",
@@ -68,4 +68,4 @@ export const brokerReplication: readonly ConfigDefinition[] = [
       { updateMode: "cluster-wide" },
     ),
   ),
-];
+] as const;

@@ -1,19 +1,7 @@
-import {
-  boolean,
-  type ConfigDefinition,
-  className,
-  double,
-  ignored,
-  int,
-  list,
-  long,
-  password,
-  short,
-  text,
-} from "../definition.js";
+import { boolean, className, double, ignored, int, list, long, password, short, text } from "../definition.js";
 
 /** SASL configs. */
-export const brokerSasl: readonly ConfigDefinition[] = [
+export const brokerSasl = [
   list("sasl.enabled.mechanisms", "GSSAPI", "medium", "SASL mechanisms that clients may use.", {
     updateMode: "per-broker",
   }),
@@ -262,4 +250,4 @@ export const brokerSasl: readonly ConfigDefinition[] = [
       },
     ),
   ),
-];
+] as const;

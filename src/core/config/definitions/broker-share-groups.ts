@@ -1,7 +1,7 @@
-import { type ConfigDefinition, ignored, int, list, short, text } from "../definition.js";
+import { ignored, int, list, short, text } from "../definition.js";
 
 /** Configs for share groups and their state. */
-export const brokerShareGroups: readonly ConfigDefinition[] = [
+export const brokerShareGroups = [
   ignored(
     int(
       "group.share.session.timeout.ms",
@@ -236,4 +236,4 @@ export const brokerShareGroups: readonly ConfigDefinition[] = [
       { min: 1, isInternal: true },
     ),
   ),
-];
+] as const;

@@ -1,10 +1,10 @@
-import { boolean, type ConfigDefinition, double, ignored, int, LONG_MAX, long, text } from "../definition.js";
+import { boolean, double, ignored, int, LONG_MAX, long, text } from "../definition.js";
 
 /**
  * Configs for tiered storage, which Holdfast does not support. They are defined so that Apache
  * Kafka's properties files are accepted.
  */
-export const brokerTieredStorage: readonly ConfigDefinition[] = [
+export const brokerTieredStorage = [
   boolean("remote.log.storage.system.enable", false, "medium", "Enables tiered storage. Not supported."),
   ignored(
     text("remote.log.storage.manager.class.name", null, "medium", "Java class that implements remote storage.", {
@@ -249,4 +249,4 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
       { min: -2, updateMode: "cluster-wide" },
     ),
   ),
-];
+] as const;

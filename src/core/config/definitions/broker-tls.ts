@@ -1,7 +1,7 @@
-import { boolean, type ConfigDefinition, className, ignored, list, long, password, text } from "../definition.js";
+import { boolean, className, ignored, list, long, password, text } from "../definition.js";
 
 /** Configs for TLS, principals and delegation tokens. */
-export const brokerTls: readonly ConfigDefinition[] = [
+export const brokerTls = [
   ignored(text("ssl.protocol", "TLSv1.3", "medium", "Preferred version of TLS.", { updateMode: "per-broker" })),
   ignored(text("ssl.provider", null, "medium", "Java security provider for TLS.", { updateMode: "per-broker" })),
   list("ssl.cipher.suites", "", "medium", "Allowed cipher suites. If empty, the runtime's defaults apply.", {
@@ -126,4 +126,4 @@ export const brokerTls: readonly ConfigDefinition[] = [
       { min: 1 },
     ),
   ),
-];
+] as const;

@@ -1,7 +1,7 @@
-import { boolean, type ConfigDefinition, ignored, int, short } from "../definition.js";
+import { boolean, ignored, int, short } from "../definition.js";
 
 /** Configs for transactions and producer ids. */
-export const brokerTransactions: readonly ConfigDefinition[] = [
+export const brokerTransactions = [
   int("transaction.max.timeout.ms", 900000, "high", "Maximum transaction timeout a producer may request.", {
     min: 1,
   }),
@@ -88,4 +88,4 @@ export const brokerTransactions: readonly ConfigDefinition[] = [
     "Maximum time to wait for the producer's previous transaction to complete when adding a partition to a new one.",
     { min: 0 },
   ),
-];
+] as const;

@@ -1,7 +1,7 @@
-import { type ConfigDefinition, ignored, int, list } from "../definition.js";
+import { ignored, int, list } from "../definition.js";
 
 /** Configs for client metrics subscriptions (KIP-714). */
-export const clientMetricsConfigs: readonly ConfigDefinition[] = [
+export const clientMetricsConfigs = [
   ignored(list("metrics", "", "medium", "Prefixes of the metrics that clients push; * means all, empty means none.")),
   ignored(int("interval.ms", 300000, "medium", "How often clients push metrics, in milliseconds.")),
   ignored(
@@ -12,4 +12,4 @@ export const clientMetricsConfigs: readonly ConfigDefinition[] = [
       "Clients that push metrics: NAME=REGEX, comma-separated. All patterns must match. If empty, every client pushes.",
     ),
   ),
-];
+] as const;

@@ -1,7 +1,7 @@
-import { boolean, type ConfigDefinition, ignored, int, text } from "../definition.js";
+import { boolean, ignored, int, text } from "../definition.js";
 
 /** Group-level configs. Their defaults come from the broker configs in `synonyms`. */
-export const groupConfigs: readonly ConfigDefinition[] = [
+export const groupConfigs = [
   int(
     "consumer.session.timeout.ms",
     45000,
@@ -138,4 +138,4 @@ export const groupConfigs: readonly ConfigDefinition[] = [
       { min: 0, synonyms: ["group.streams.initial.rebalance.delay.ms"] },
     ),
   ),
-];
+] as const;

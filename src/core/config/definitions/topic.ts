@@ -1,7 +1,7 @@
-import { boolean, type ConfigDefinition, double, ignored, int, LONG_MAX, list, long, text } from "../definition.js";
+import { boolean, double, ignored, int, LONG_MAX, list, long, text } from "../definition.js";
 
 /** Topic-level configs. Their defaults come from the broker configs in `synonyms`. */
-export const topicConfigs: readonly ConfigDefinition[] = [
+export const topicConfigs = [
   int("segment.bytes", 1073741824, "medium", "Segment size at which a new segment is rolled.", {
     min: 1048576,
     synonyms: ["log.segment.bytes"],
@@ -214,4 +214,4 @@ export const topicConfigs: readonly ConfigDefinition[] = [
   int("internal.segment.bytes", null, "medium", "Segment size without the usual lower limit. For testing only.", {
     isInternal: true,
   }),
-];
+] as const;

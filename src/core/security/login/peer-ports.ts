@@ -1,3 +1,4 @@
+import type { BrokerNames } from "../../config/catalogue.js";
 import type { NodeConfig } from "../../config/node-config.js";
 import { peerLogin, usesSasl, usesTls } from "../../config/security/login-settings.js";
 import type { Ports } from "../../ports/index.js";
@@ -19,7 +20,12 @@ export function portsToControllers(ports: Ports, config: NodeConfig): Ports {
   return portsForListener(config.controllerListenerNames[0], "sasl.mechanism.controller.protocol", ports, config);
 }
 
-function portsForListener(listener: string, mechanismConfig: string, ports: Ports, config: NodeConfig): Ports {
+function portsForListener(
+  listener: string,
+  mechanismConfig: BrokerNames["text"],
+  ports: Ports,
+  config: NodeConfig,
+): Ports {
   const protocol = config.protocols.get(listener) ?? 0;
   if (protocol === 0) return ports;
   const login = usesSasl(protocol) ? peerLogin(config, listener, config.text(mechanismConfig)) : null;
