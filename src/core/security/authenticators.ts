@@ -4,14 +4,14 @@ import { listenerMechanisms, usesSasl } from "../config/security/login-settings.
 import { PrincipalMapping } from "../config/security/principal-mapping.js";
 import type { MetadataImage } from "../metadata/image.js";
 import type { Connection, Ports } from "../ports/index.js";
+import { PlainServer } from "../protocol/sasl/plain.js";
 import { findScramMechanism } from "../protocol/sasl/scram-mechanisms.js";
+import { type FindCredential, ScramServer } from "../protocol/sasl/scram-server.js";
 import { textBytes } from "../protocol/text.js";
 import type { Authentication } from "./authentication.js";
 import { certificateSubject } from "./certificate-subject.js";
 import { FixedAuthentication } from "./fixed-authentication.js";
 import { ANONYMOUS, userPrincipal } from "./principal.js";
-import { PlainServer } from "./sasl/plain.js";
-import { type FindCredential, ScramServer } from "./sasl/scram-server.js";
 import { type OfferedMechanism, SaslAuthentication } from "./sasl-authentication.js";
 
 /** Authenticates the clients of one listener. */

@@ -1,8 +1,8 @@
 import { Apis } from "../protocol/apis.js";
 import { ErrorCode } from "../protocol/errors.js";
+import { SaslFailure, type SaslServer } from "../protocol/sasl/exchange.js";
 import type { AuthenticateResult, Authentication, HandshakeResult } from "./authentication.js";
 import { ANONYMOUS, type KafkaPrincipal, userPrincipal } from "./principal.js";
-import { SaslFailure, type SaslServer } from "./sasl/exchange.js";
 
 /** Timeout for authenticating on a new connection, in ms. */
 const LOGIN_TIMEOUT_MS = 10_000;

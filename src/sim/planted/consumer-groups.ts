@@ -1,10 +1,10 @@
 import { ConsumerGroups } from "../../core/groups/consumer/consumer-groups.js";
 import { ConsumerGroup } from "../../core/groups/consumer/group.js";
 import { ConsumerHeartbeats } from "../../core/groups/consumer/heartbeat.js";
-import { NO_PARTITIONS, type Partitions } from "../../core/groups/consumer/partitions.js";
 import { GroupPlan } from "../../core/groups/consumer/plan.js";
 import { ConsumerTimeouts } from "../../core/groups/consumer/timeouts.js";
 import { GroupCoordinator } from "../../core/groups/group-coordinator.js";
+import { NO_PARTITIONS, type Partitions } from "../../core/groups/modern/partitions.js";
 import type { Scenario } from "../scenario.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../base/random.js";
-import type { Partitions } from "../consumer/partitions.js";
+import type { Partitions } from "../modern/partitions.js";
 import type { Assignor, AssignorMember, MemberAssignment } from "./assignor.js";
 import { assignRanges } from "./range.js";
 import { assignUniformly } from "./uniform.js";

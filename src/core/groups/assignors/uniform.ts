@@ -1,5 +1,5 @@
 import type { Uuid } from "../../base/uuid.js";
-import { hasPartition } from "../consumer/partitions.js";
+import { hasPartition } from "../modern/partitions.js";
 import {
   type Assignor,
   type AssignorMember,

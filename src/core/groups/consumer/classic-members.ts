@@ -14,12 +14,12 @@ import type {
 } from "../group-request.js";
 import type { GroupSettings } from "../group-settings.js";
 import { newMemberId } from "../member-id.js";
+import { hasPartition } from "../modern/partitions.js";
 import { partitionsById, readSubscription, writeAssignment } from "./embedded-protocol.js";
 import { CONSUMER_PROTOCOL, type ConsumerGroup } from "./group.js";
 import { type ConsumerHeartbeats, isSameList, memberBeforeHeartbeat } from "./heartbeat.js";
 import type { Sender } from "./identity.js";
 import { type ClassicMemberMetadata, type ConsumerMember, MemberState } from "./member.js";
-import { hasPartition } from "./partitions.js";
 import { GroupPlan } from "./plan.js";
 import type { ConsumerTimeouts } from "./timeouts.js";
 

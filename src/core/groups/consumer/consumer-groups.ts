@@ -16,6 +16,7 @@ import type {
   LeaveRequest,
 } from "../group-request.js";
 import type { GroupSettings } from "../group-settings.js";
+import { Rejection } from "../modern/rejection.js";
 import { ClassicMembers } from "./classic-members.js";
 import { toClassicGroup } from "./conversion.js";
 import { leaveGroup, planRemoval } from "./departures.js";
@@ -24,7 +25,6 @@ import { ConsumerHeartbeats } from "./heartbeat.js";
 import { type ConsumerMember, MemberState } from "./member.js";
 import type { GroupPlan } from "./plan.js";
 import { type RegexHost, RegexResolver } from "./regexes.js";
-import { Rejection } from "./rejection.js";
 import { type ConsumerGroupStore, replayConsumerRecord } from "./replay.js";
 import { ConsumerTimeouts } from "./timeouts.js";
 

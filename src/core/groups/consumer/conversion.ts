@@ -4,14 +4,14 @@ import { ErrorCode } from "../../protocol/errors.js";
 import { ClassicGroup } from "../classic/group.js";
 import { ClassicMember } from "../classic/member.js";
 import type { GroupSettings } from "../group-settings.js";
+import { metadataHash } from "../modern/metadata-hash.js";
+import { NO_PARTITIONS, type PartitionsWithEpochs } from "../modern/partitions.js";
+import { Rejection } from "../modern/rejection.js";
 import { partitionsById, readAssignment, readSubscription, writeAssignment } from "./embedded-protocol.js";
 import { CONSUMER_PROTOCOL, ConsumerGroup, FIRST_EPOCH } from "./group.js";
 import { type ConsumerMember, MemberState, newMember } from "./member.js";
-import { metadataHash } from "./metadata-hash.js";
-import { NO_PARTITIONS, type PartitionsWithEpochs } from "./partitions.js";
 import type { GroupPlan } from "./plan.js";
 import { currentAssignmentRecord, groupEpochRecord, memberRecord, targetEpochRecord, targetRecord } from "./records.js";
-import { Rejection } from "./rejection.js";
 
 /** A consumer group, and the records that convert an existing group to it. */
 export interface ConvertedGroup {

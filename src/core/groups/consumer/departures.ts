@@ -2,13 +2,13 @@ import type { TopicsImage } from "../../metadata/image.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { Group } from "../group.js";
 import type { ConsumerHeartbeatRequest } from "../group-request.js";
+import { Rejection } from "../modern/rejection.js";
 import { ConsumerGroup } from "./group.js";
 import type { HeartbeatResult } from "./heartbeat.js";
 import { leavingMember } from "./identity.js";
 import { type ConsumerMember, LEFT_STATIC_EPOCH } from "./member.js";
 import { GroupPlan } from "./plan.js";
 import { assignmentAfterStaticLeave } from "./reconciliation.js";
-import { Rejection } from "./rejection.js";
 
 /**
  * Handles the final heartbeat of a departing member. A static member can also leave temporarily.

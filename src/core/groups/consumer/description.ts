@@ -1,10 +1,10 @@
 import type { TopicsImage } from "../../metadata/image.js";
 import type { ConsumerGroupDescribeResponse } from "../../protocol/messages/69-consumer-group-describe.js";
 import type { Input } from "../../protocol/schema.js";
+import { listPartitions, type Partitions } from "../modern/partitions.js";
+import { preferredAssignor } from "../modern/target-assignment.js";
 import type { ConsumerGroup } from "./group.js";
 import type { ConsumerMember } from "./member.js";
-import { listPartitions, type Partitions } from "./partitions.js";
-import { preferredAssignor } from "./target-assignment.js";
 
 export type DescribedConsumerGroup = NonNullable<Input<typeof ConsumerGroupDescribeResponse>["groups"]>[number];
 

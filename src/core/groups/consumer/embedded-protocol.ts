@@ -6,7 +6,7 @@ import { ConsumerProtocolSubscription } from "../../protocol/consumer-protocol/s
 import { encodePrefixed } from "../../protocol/coordinator-record.js";
 import { ProtocolError } from "../../protocol/protocol-error.js";
 import type { Schema, Value } from "../../protocol/schema.js";
-import { listPartitions, type Partitions } from "./partitions.js";
+import { listPartitions, type Partitions } from "../modern/partitions.js";
 
 /**
  * Encodes and decodes the messages that members of a classic group exchange with their leader. In a

@@ -3,9 +3,9 @@ import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js"
 import { ErrorCode } from "../../protocol/errors.js";
 import type { Group } from "../group.js";
 import type { CommitRequest, FetchRequest } from "../group-request.js";
+import { NO_PARTITIONS, type Partitions, type PartitionsWithEpochs } from "../modern/partitions.js";
 import type { CommittedOffset } from "../offsets/table.js";
 import { type ConsumerMember, MemberState } from "./member.js";
-import { NO_PARTITIONS, type Partitions, type PartitionsWithEpochs } from "./partitions.js";
 import { groupTombstones } from "./records.js";
 
 /**

@@ -6,16 +6,16 @@ import type { Group } from "../group.js";
 import type { GroupConfigs } from "../group-configs.js";
 import type { ConsumerHeartbeatRequest, ConsumerHeartbeatResponse, GroupClient } from "../group-request.js";
 import type { GroupSettings } from "../group-settings.js";
+import { haveSamePartitions, listPartitions, type Partitions, toPartitions } from "../modern/partitions.js";
+import { Rejection } from "../modern/rejection.js";
 import { type ConvertedGroup, toConsumerGroup } from "./conversion.js";
 import { ConsumerGroup } from "./group.js";
 import { identifySender, type Sender } from "./identity.js";
 import { type ConsumerMember, LEFT_STATIC_EPOCH, newMember } from "./member.js";
-import { haveSamePartitions, listPartitions, type Partitions, toPartitions } from "./partitions.js";
 import { GroupPlan } from "./plan.js";
 import { reconcile } from "./reconciliation.js";
 import { groupEpochRecord } from "./records.js";
 import { regexRejection } from "./regexes.js";
-import { Rejection } from "./rejection.js";
 
 /**
  * The result of a heartbeat: the changes to the group, and the response to send once they are

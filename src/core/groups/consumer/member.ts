@@ -1,5 +1,5 @@
 import type { MemberProtocol } from "../classic/member.js";
-import { NO_PARTITIONS, type PartitionsWithEpochs } from "./partitions.js";
+import { NO_PARTITIONS, type PartitionsWithEpochs } from "../modern/partitions.js";
 
 /** States of a member (Kafka: MemberState). */
 export const MemberState = {

@@ -1,9 +1,10 @@
 import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
 import type { TopicsImage } from "../../metadata/image.js";
+import { metadataHash } from "../modern/metadata-hash.js";
+import { haveSamePartitions, type Partitions } from "../modern/partitions.js";
+import { computeTargets, preferredAssignor } from "../modern/target-assignment.js";
 import type { ConsumerGroup, ResolvedRegex } from "./group.js";
 import type { ConsumerMember } from "./member.js";
-import { metadataHash } from "./metadata-hash.js";
-import { haveSamePartitions, type Partitions } from "./partitions.js";
 import {
   currentAssignmentRecord,
   groupEpochRecord,
@@ -14,7 +15,6 @@ import {
   targetEpochRecord,
   targetRecord,
 } from "./records.js";
-import { computeTargets, preferredAssignor } from "./target-assignment.js";
 
 /**
  * The changes that one request makes to a consumer group, both as records and as the resulting

@@ -1,5 +1,4 @@
 import type { Uuid } from "../../base/uuid.js";
-import { type ConsumerMember, type CurrentAssignment, MemberState } from "./member.js";
 import {
   hasPartition,
   haveCommonPartition,
@@ -7,7 +6,8 @@ import {
   NO_PARTITIONS,
   type Partitions,
   type PartitionsWithEpochs,
-} from "./partitions.js";
+} from "../modern/partitions.js";
+import { type ConsumerMember, type CurrentAssignment, MemberState } from "./member.js";
 
 /** The target assignment of a member, and functions that check its partitions. */
 export interface ReconciliationTarget {

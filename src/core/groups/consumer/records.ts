@@ -1,7 +1,7 @@
 import { type CoordinatorRecord, record, tombstone } from "../../coordinator/coordinator-result.js";
 import { GroupRecords } from "../../protocol/group-records.js";
+import { listPartitions, type Partitions, type PartitionsWithEpochs } from "../modern/partitions.js";
 import type { ConsumerMember } from "./member.js";
-import { listPartitions, type Partitions, type PartitionsWithEpochs } from "./partitions.js";
 
 const VERSION = 0;
 

@@ -1,11 +1,11 @@
+import { expandedSize } from "../../base/regex-size.js";
 import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.js";
 import type { ShardContext } from "../../coordinator/shard.js";
 import type { Patterns } from "../../ports/index.js";
 import { ErrorCode } from "../../protocol/errors.js";
+import { Rejection } from "../modern/rejection.js";
 import type { ConsumerGroup, ResolvedRegex } from "./group.js";
 import { GroupPlan } from "./plan.js";
-import { expandedSize } from "./regex-size.js";
-import { Rejection } from "./rejection.js";
 
 /** Minimum interval between matching runs triggered by new topics, in ms. */
 const NEW_TOPICS_INTERVAL_MS = 10_000;

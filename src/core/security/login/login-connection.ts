@@ -4,7 +4,7 @@ import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";
 import { decodeResponse, encodeRequest, FrameReader } from "../../protocol/frames.js";
 import { ProtocolError } from "../../protocol/protocol-error.js";
-import { type SaslClient, SaslFailure } from "../sasl/exchange.js";
+import { type SaslClient, SaslFailure } from "../../protocol/sasl/exchange.js";
 import { ResponseSplitter } from "./response-splitter.js";
 
 const HANDSHAKE_VERSION = 1;

@@ -7,10 +7,10 @@ import type {
   NetworkListener,
   Ports,
 } from "../../ports/index.js";
+import type { SaslClient } from "../../protocol/sasl/exchange.js";
+import { PlainClient } from "../../protocol/sasl/plain.js";
+import { SaltedPasswords, ScramClient } from "../../protocol/sasl/scram-client.js";
 import { findScramMechanism } from "../../protocol/sasl/scram-mechanisms.js";
-import type { SaslClient } from "../sasl/exchange.js";
-import { PlainClient } from "../sasl/plain.js";
-import { SaltedPasswords, ScramClient } from "../sasl/scram-client.js";
 import { LoginConnection } from "./login-connection.js";
 
 /** How connections to other nodes are encrypted and authenticated. */

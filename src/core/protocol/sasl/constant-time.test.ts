@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { textBytes } from "../../protocol/text.js";
+import { textBytes } from "../text.js";
 import { constantTimeEquals } from "./constant-time.js";
 
 test("secrets are equal only if their lengths and all their bytes match", () => {

@@ -3,7 +3,7 @@ import type { TopicsImage } from "../../metadata/image.js";
 import type { Assignor, AssignorMember } from "../assignors/assignor.js";
 import { assignRanges } from "../assignors/range.js";
 import { assignUniformly } from "../assignors/uniform.js";
-import type { ConsumerMember } from "./member.js";
+import type { ConsumerMember } from "../consumer/member.js";
 import type { Partitions } from "./partitions.js";
 
 /** Assignors, keyed by the names that consumers use in `group.remote.assignor`. */

@@ -1,14 +1,9 @@
+import { fromBase64, toBase64 } from "../../base/base64.js";
 import type { Ports } from "../../ports/index.js";
-import {
-  deriveClientKey,
-  deriveScramKeys,
-  MIN_ITERATIONS,
-  type ScramMechanism,
-} from "../../protocol/sasl/scram-mechanisms.js";
-import { readText, textBytes } from "../../protocol/text.js";
-import { fromBase64, toBase64 } from "../base64.js";
+import { readText, textBytes } from "../text.js";
 import { constantTimeEquals } from "./constant-time.js";
 import { type SaslClient, SaslFailure, type SendToken } from "./exchange.js";
+import { deriveClientKey, deriveScramKeys, MIN_ITERATIONS, type ScramMechanism } from "./scram-mechanisms.js";
 
 const SERVER_FIRST = /^r=([\x21-\x2b\x2d-\x7e]+),s=([^,]+),i=(\d{1,9})$/;
 const NONCE_BYTES = 24;

@@ -1,5 +1,5 @@
 import type { TopicsImage } from "../../metadata/image.js";
-import { NO_METADATA } from "./group.js";
+import { NO_METADATA } from "../consumer/group.js";
 
 /**
  * Returns a hash of the topics' ids and partition counts. If the hash changes, the group needs a

@@ -1,4 +1,4 @@
-import { readText, textBytes } from "../../protocol/text.js";
+import { readText, textBytes } from "../text.js";
 import { constantTimeEquals } from "./constant-time.js";
 import { type SaslClient, SaslFailure, type SaslServer, type SendToken } from "./exchange.js";
 import type { Login } from "./scram-client.js";

@@ -1,9 +1,9 @@
+import { fromBase64, toBase64 } from "../../base/base64.js";
 import type { Ports } from "../../ports/index.js";
-import { MIN_ITERATIONS, type ScramKeys, type ScramMechanism } from "../../protocol/sasl/scram-mechanisms.js";
-import { readText, textBytes } from "../../protocol/text.js";
-import { fromBase64, toBase64 } from "../base64.js";
+import { readText, textBytes } from "../text.js";
 import { constantTimeEquals } from "./constant-time.js";
 import { SaslFailure, type SaslServer } from "./exchange.js";
+import { MIN_ITERATIONS, type ScramKeys, type ScramMechanism } from "./scram-mechanisms.js";
 
 export interface ScramCredential extends ScramKeys {
   readonly salt: Uint8Array;

@@ -1,18 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { NodeSecrets } from "../../../runtime/process/secrets.js";
+import { fromBase64, toBase64 } from "../../base/base64.js";
 import { SeededRandom } from "../../base/random.js";
-import {
-  deriveClientKey,
-  deriveScramKeys,
-  SCRAM_MECHANISMS,
-  type ScramMechanism,
-} from "../../protocol/sasl/scram-mechanisms.js";
-import { textBytes } from "../../protocol/text.js";
-import { fromBase64, toBase64 } from "../base64.js";
+import { textBytes } from "../text.js";
 import type { SaslClient, SaslServer } from "./exchange.js";
 import { PlainClient, PlainServer } from "./plain.js";
 import { SaltedPasswords, ScramClient } from "./scram-client.js";
+import { deriveClientKey, deriveScramKeys, SCRAM_MECHANISMS, type ScramMechanism } from "./scram-mechanisms.js";
 import { type ScramCredential, ScramServer } from "./scram-server.js";
 
 const secrets = new NodeSecrets();
