@@ -1,6 +1,6 @@
 import { crc32c, crc32cUpdate } from "../core/base/crc32c.js";
-import { IdPattern } from "../core/base/id-pattern.js";
 import type { SeededRandom } from "../core/base/random.js";
+import { REGEXP_PATTERNS } from "../core/base/regexp-patterns.js";
 import { type Compression, CompressionError, type Digest, type Logger, type Ports } from "../core/ports/index.js";
 import { PlainSecrets } from "../core/security/plain-secrets.js";
 import type { SimDisk } from "./disk/sim-disk.js";
@@ -36,7 +36,7 @@ export function createSimPorts(
     network: network.portFor(process),
     random,
     ...SIM_CODECS,
-    patterns: IdPattern,
+    patterns: REGEXP_PATTERNS,
     secrets: new PlainSecrets(timers),
     logger,
     worker: new SimWorker(simulation, process, SIM_CODECS, worker),

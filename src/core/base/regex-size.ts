@@ -1,3 +1,8 @@
+/** Maximum `expandedSize` of a client's regular expression. */
+export const MAX_REGEX_SIZE = 10_000;
+/** Number of names to match per turn of the event loop, if the expression has at most `USUAL_SIZE`. */
+export const MATCHES_PER_SLICE = 500;
+const USUAL_SIZE = 40;
 /** A Unicode class such as `\pL` has hundreds of ranges, which makes it costly to compile. */
 const UNICODE_CLASS_SIZE = 20;
 /** Matches a quoted run, an escape, a character class, a repetition count or any other character. */
@@ -35,4 +40,9 @@ export function expandedSize(regex: string): number {
     }
   }
   return outer.reduce((sum, each) => sum + each, size);
+}
+
+/** Returns how much of `MATCHES_PER_SLICE` one match uses, for an expression of this size. */
+export function matchCost(size: number): number {
+  return Math.ceil(size / USUAL_SIZE);
 }

@@ -1,4 +1,4 @@
-import { expandedSize } from "../../base/regex-size.js";
+import { expandedSize, MATCHES_PER_SLICE, MAX_REGEX_SIZE, matchCost } from "../../base/regex-size.js";
 import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.js";
 import type { ShardContext } from "../../coordinator/shard.js";
 import type { Patterns } from "../../ports/index.js";
@@ -9,11 +9,6 @@ import { GroupPlan } from "./plan.js";
 
 /** Minimum interval between matching runs triggered by new topics, in ms. */
 const NEW_TOPICS_INTERVAL_MS = 10_000;
-/** Number of topic names to match per turn of the event loop, if the expression has at most `USUAL_SIZE`. */
-const TOPICS_PER_SLICE = 500;
-const USUAL_SIZE = 40;
-/** Maximum `expandedSize` of an expression. */
-export const MAX_REGEX_SIZE = 10_000;
 
 /**
  * Provides groups to the resolver, and converts its plans to results for the coordinator's runtime.
@@ -81,19 +76,19 @@ export class RegexResolver {
     before.regexProgress = { isRunning: true, hasNewTopics: false, startedMs: this.context.ports.clock.monotonicMs() };
     const { topics, offset } = this.context.image;
     const found = new Map<string, ResolvedRegex>();
-    let remaining = TOPICS_PER_SLICE;
+    let remaining = MATCHES_PER_SLICE;
     for (const regex of usedRegexes(before)) {
       const size = expandedSize(regex);
       // An earlier release may have stored an expression that is too large.
       const compiled = size > MAX_REGEX_SIZE ? "too large" : this.context.ports.patterns.compile(regex);
-      const cost = Math.ceil(size / USUAL_SIZE);
+      const cost = matchCost(size);
       const matching: string[] = [];
       for (const name of topics.byName.keys()) {
         if (typeof compiled !== "string" && compiled.matches(name) && mayDescribe(name)) matching.push(name);
         remaining -= cost;
         if (remaining > 0) continue;
         yield EMPTY_RESULT;
-        remaining = TOPICS_PER_SLICE;
+        remaining = MATCHES_PER_SLICE;
       }
       found.set(regex, { topics: matching.sort(), version: offset });
     }

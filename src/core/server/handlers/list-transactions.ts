@@ -1,4 +1,4 @@
-import { IdPattern, PatternError } from "../../base/id-pattern.js";
+import { expandedSize, MATCHES_PER_SLICE, MAX_REGEX_SIZE, matchCost } from "../../base/regex-size.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
@@ -11,19 +11,21 @@ type Body = Request<typeof Apis.ListTransactions>["body"];
 
 /**
  * ListTransactions (key 66): lists the transactional ids that this broker coordinates and that
- * match all filters.
+ * match all filters. Matching many ids against a pattern takes several turns of the event loop.
  */
 export const listTransactions = handler({
   api: Apis.ListTransactions,
   onBroker(request, scope) {
     const { body } = request;
-    const pattern = compilePattern(body.transactionalIdPattern);
-    if (pattern === undefined) {
+    const regex = body.transactionalIdPattern ?? "";
+    const size = expandedSize(regex);
+    const pattern = regex === "" ? null : size > MAX_REGEX_SIZE ? "too large" : scope.ports.patterns.compile(regex);
+    if (typeof pattern === "string") {
       request.respond({ errorCode: ErrorCode.INVALID_REGULAR_EXPRESSION });
       return;
     }
     const unknownStateFilters = body.stateFilters.filter((name) => !isTransactionState(name));
-    const listed: Transaction[] = [];
+    const candidates: Pick<Transaction, "id" | "fields">[] = [];
     for (const shard of scope.transactions.coordinator.shards()) {
       if (shard === null) {
         request.respond({ errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS });
@@ -31,33 +33,26 @@ export const listTransactions = handler({
       }
       const nowMs = scope.ports.clock.wallMs();
       for (const transaction of shard.transactions.values()) {
-        if (!matchesFilters(transaction, body, nowMs) || pattern?.matches(transaction.id) === false) continue;
-        if (isAuthorized(request, scope, API_RULES.ListTransactions.transaction, transaction.id)) {
-          listed.push(transaction);
-        }
+        if (matchesFilters(transaction, body, nowMs))
+          candidates.push({ id: transaction.id, fields: transaction.fields });
       }
     }
-    request.respond({
-      unknownStateFilters,
-      transactionStates: listed.map(({ id, fields }) => ({
-        transactionalId: id,
-        producerId: fields.producerId,
-        transactionState: fields.state,
-      })),
-    });
+    const sliceLength = pattern === null ? candidates.length : Math.ceil(MATCHES_PER_SLICE / matchCost(size));
+    const transactionStates: { transactionalId: string; producerId: number; transactionState: string }[] = [];
+    const listSlice = (from: number): void => {
+      const to = from + sliceLength;
+      for (const { id, fields } of candidates.slice(from, to)) {
+        if (pattern?.matches(id) === false) continue;
+        if (!isAuthorized(request, scope, API_RULES.ListTransactions.transaction, id)) continue;
+        transactionStates.push({ transactionalId: id, producerId: fields.producerId, transactionState: fields.state });
+      }
+      if (to >= candidates.length) request.respond({ unknownStateFilters, transactionStates });
+      else if (!request.connection.isOpen) request.finish();
+      else scope.ports.timers.schedule(0, { onTimer: () => request.run(() => listSlice(to)) });
+    };
+    listSlice(0);
   },
 });
-
-/** Returns the compiled pattern, null if there is none, or undefined if it is invalid. */
-function compilePattern(text: string | null): IdPattern | null | undefined {
-  if (text === null || text === "") return null;
-  try {
-    return new IdPattern(text);
-  } catch (error) {
-    if (error instanceof PatternError) return undefined;
-    throw error;
-  }
-}
 
 function matchesFilters(
   { fields }: Transaction,

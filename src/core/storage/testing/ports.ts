@@ -1,6 +1,6 @@
 import { crc32c, crc32cUpdate } from "../../base/crc32c.js";
-import { IdPattern } from "../../base/id-pattern.js";
 import { SeededRandom } from "../../base/random.js";
+import { REGEXP_PATTERNS } from "../../base/regexp-patterns.js";
 import {
   type Clock,
   type CodecId,
@@ -43,7 +43,7 @@ export class TestPorts implements Ports {
   readonly random: Random;
   readonly compression: Compression;
   readonly digest: Digest;
-  readonly patterns: Patterns = IdPattern;
+  readonly patterns: Patterns = REGEXP_PATTERNS;
   readonly secrets: Secrets;
   readonly logger = new TestLogger();
   readonly worker: TestWorker;
