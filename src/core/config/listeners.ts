@@ -104,7 +104,3 @@ function ipVersion(host: string): number {
   if (/^\d{1,3}(\.\d{1,3}){3}$/.test(host) && host.split(".").every((part) => Number(part) <= 255)) return 4;
   return host.includes(":") ? 6 : 0;
 }
-
-export function protocolName(protocol: SecurityProtocol): string {
-  return Object.keys(PROTOCOLS)[protocol];
-}
