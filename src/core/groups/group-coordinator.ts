@@ -18,20 +18,22 @@ import type { Ports } from "../ports/index.js";
 import type { Random } from "../ports/random.js";
 import { ErrorCode } from "../protocol/errors.js";
 import type { CoordinatorPort } from "../replication/coordinator-port.js";
+import { describeGroup } from "./classic/description.js";
 import type { LeaveResult } from "./classic/leave.js";
 import { joinErrorResponse } from "./classic/rebalance.js";
+import { ConsumerGroups } from "./consumer/consumer-groups.js";
 import { type DescribedConsumerGroup, describeConsumerGroup } from "./consumer/description.js";
-import { ConsumerGroup } from "./consumer/group.js";
 import { heartbeatRejection } from "./consumer/request-checks.js";
+import type { Group } from "./group.js";
 import { GroupConfigs } from "./group-configs.js";
 import {
   type DescribedGroup,
-  describeGroup,
   errorDescription,
   type ListedGroup,
   matches,
   toListedGroup,
 } from "./group-description.js";
+import type { GroupType } from "./group-manager.js";
 import type {
   CommitRequest,
   CommitTopicResult,
@@ -52,6 +54,7 @@ import type {
 } from "./group-request.js";
 import { coordinatorSettings, type GroupSettings } from "./group-settings.js";
 import { GroupShard } from "./group-shard.js";
+import { GROUP_TYPES } from "./group-types.js";
 import { fetchOffsets } from "./offsets/fetch.js";
 
 export interface OffsetDeleteTopic {
@@ -81,14 +84,20 @@ export class GroupCoordinator implements Coordinator {
   private readonly runtime: CoordinatorRuntime<GroupShard>;
 
   /** Creates the coordinator. It publishes each new state or generation of a group to `events`. */
-  constructor(ports: Ports, config: NodeConfig, logs: CoordinatorPort, events: EventFeed = new EventFeed()) {
+  constructor(
+    ports: Ports,
+    config: NodeConfig,
+    logs: CoordinatorPort,
+    events: EventFeed = new EventFeed(),
+    types: readonly GroupType[] = GROUP_TYPES,
+  ) {
     const settings = coordinatorSettings(config);
     const configs = new GroupConfigs(config);
     this.settings = settings;
     this.random = ports.random;
     this.runtime = new CoordinatorRuntime(ports, logs, {
       topic: GROUP_COORDINATOR.topic,
-      newShard: (context) => new GroupShard(context, settings, configs, events),
+      newShard: (context) => new GroupShard(context, settings, configs, events, types),
       commitTimeoutMs: settings.commitTimeoutMs,
       codec: settings.offsetsCodec,
     });
@@ -326,7 +335,7 @@ export class GroupCoordinator implements Coordinator {
     this.write(
       request.groupId,
       (shard) =>
-        shard.consumerHeartbeat(client, identified, (result) => {
+        shard.manager(ConsumerGroups).heartbeat(client, identified, (result) => {
           response = result;
         }),
       () => reply(response),
@@ -336,26 +345,23 @@ export class GroupCoordinator implements Coordinator {
 
   describe(groupIds: readonly string[], version: number): DescribedGroup[] {
     return groupIds.map((groupId) => {
-      const partition = this.partitionFor(groupId);
-      const error = this.runtime.errorOf(partition);
-      if (error !== 0) return errorDescription(groupId, error);
-      return describeGroup(this.runtime.shard(partition)?.groups.get(groupId), groupId, version);
+      const group = this.find(groupId);
+      return typeof group === "number" ? errorDescription(groupId, group) : describeGroup(group, groupId, version);
     });
   }
 
   describeConsumerGroups(groupIds: readonly string[]): DescribedConsumerGroup[] {
     return groupIds.map((groupId) => {
-      if (groupId === "") return { groupId, errorCode: ErrorCode.INVALID_GROUP_ID };
-      const partition = this.partitionFor(groupId);
-      const errorCode = this.runtime.errorOf(partition);
-      if (errorCode !== 0) return { groupId, errorCode };
-      const group = this.runtime.shard(partition)?.groups.get(groupId);
-      if (group instanceof ConsumerGroup) {
-        return describeConsumerGroup(group, this.settings.consumerAssignors[0], this.runtime.image.topics);
-      }
-      const errorMessage = `Group ${groupId} ${group === undefined ? "not found" : "is not a consumer group"}.`;
-      return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage };
+      const group = groupId === "" ? ErrorCode.INVALID_GROUP_ID : this.find(groupId);
+      if (typeof group === "number") return { groupId, errorCode: group };
+      return describeConsumerGroup(group, groupId, this.settings.consumerAssignors[0], this.runtime.image.topics);
     });
+  }
+
+  /** Returns a group's state in memory, undefined if it does not exist, or an ErrorCode if its shard is not loaded. */
+  find(groupId: string): Group | undefined | number {
+    const partition = this.partitionFor(groupId);
+    return this.runtime.errorOf(partition) || this.runtime.shard(partition)?.groups.get(groupId);
   }
 
   /**
@@ -397,7 +403,8 @@ export class GroupCoordinator implements Coordinator {
     return this.runtime.runCheck((shard) => shard.expireNow());
   }
 
-  private write(
+  /** Runs `decide` on the group's shard and writes its records. `shard.manager` gives access to each group type. */
+  write(
     groupId: string,
     decide: (shard: GroupShard) => CoordinatorResult,
     onCommitted: () => void,

@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.js";
 import type { EventFeed } from "../base/events.js";
 import { type Uuid, ZERO_UUID } from "../base/uuid.js";
 import {
@@ -11,21 +12,16 @@ import type { MetadataDelta } from "../metadata/delta.js";
 import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../protocol/coordinator-record.js";
 import { ErrorCode } from "../protocol/errors.js";
 import { GroupRecords } from "../protocol/group-records.js";
-import { ClassicGroup } from "./classic/group.js";
-import { ClassicJoin } from "./classic/join.js";
-import { classicHeartbeat, classicLeave, type LeaveResult } from "./classic/leave.js";
-import { ClassicRebalance, joinErrorResponse } from "./classic/rebalance.js";
-import { ClassicSync } from "./classic/sync.js";
-import { ConsumerGroups } from "./consumer/consumer-groups.js";
-import { ConsumerGroup } from "./consumer/group.js";
+import { ClassicGroups } from "./classic/classic-groups.js";
+import type { LeaveResult } from "./classic/leave.js";
+import { joinErrorResponse } from "./classic/rebalance.js";
 import type { Group } from "./group.js";
 import type { GroupConfigs } from "./group-configs.js";
-import { newGroupRecord, offsetTombstone, restoreGroup } from "./group-records.js";
+import type { GroupHost, GroupManager, GroupType } from "./group-manager.js";
+import { offsetTombstone } from "./group-records.js";
 import type {
   CommitRequest,
   CommitTopicResult,
-  ConsumerHeartbeatRequest,
-  ConsumerHeartbeatResponse,
   FetchRequest,
   GroupClient,
   HeartbeatBody,
@@ -51,24 +47,44 @@ const GROUPS_PER_SLICE = 500;
  * The groups that are stored in one partition of `__consumer_offsets`, with their offsets (Kafka:
  * GroupCoordinatorShard).
  */
-export class GroupShard implements CoordinatorShard {
-  /** Groups of all types, keyed by id. */
+export class GroupShard implements CoordinatorShard, GroupHost {
   readonly groups = new Map<string, Group>();
   readonly offsets = new GroupOffsets();
-  private readonly context: ShardContext;
-  private readonly settings: GroupSettings;
-  private readonly rebalance: ClassicRebalance;
-  private readonly joins: ClassicJoin;
-  private readonly syncs: ClassicSync;
-  private readonly consumers: ConsumerGroups;
+  readonly context: ShardContext;
+  readonly settings: GroupSettings;
+  readonly configs: GroupConfigs;
+  readonly events: EventFeed;
+  private readonly managers = new Map<GroupType, GroupManager>();
+  private readonly byType = new Map<string, GroupManager>();
+  private readonly byRecordType = new Map<number, GroupManager>();
+  /** Manager of the groups that JoinGroup and OffsetCommit create. */
+  private readonly classic: ClassicGroups;
 
-  constructor(context: ShardContext, settings: GroupSettings, configs: GroupConfigs, events: EventFeed) {
+  constructor(
+    context: ShardContext,
+    settings: GroupSettings,
+    configs: GroupConfigs,
+    events: EventFeed,
+    types: readonly GroupType[],
+  ) {
     this.context = context;
     this.settings = settings;
-    this.rebalance = new ClassicRebalance(context, settings, this.groups, events);
-    this.joins = new ClassicJoin(context, settings, this.rebalance);
-    this.syncs = new ClassicSync(context, this.rebalance);
-    this.consumers = new ConsumerGroups(context, settings, configs, this.groups, this.rebalance, events);
+    this.configs = configs;
+    this.events = events;
+    this.classic = this.manager(ClassicGroups);
+    for (const manager of types.map((type) => this.manager(type))) {
+      this.byType.set(manager.type, manager);
+      for (const { type } of manager.recordTypes) {
+        assert(!this.byRecordType.has(type), "a record type must belong to only one group type");
+        this.byRecordType.set(type, manager);
+      }
+    }
+  }
+
+  manager<M extends GroupManager>(type: GroupType<M>): M {
+    // Managers are created on demand, because one manager's constructor may need another manager.
+    if (!this.managers.has(type)) this.managers.set(type, new type(this));
+    return this.managers.get(type) as M;
   }
 
   replay(record: ReplayedRecord): void {
@@ -90,20 +106,9 @@ export class GroupShard implements CoordinatorShard {
         this.offsets.replay(offset, producerId, decoded, committed);
         break;
       }
-      case GroupRecords.GroupMetadata.type: {
-        const { group } = decodeRecordKey(GroupRecords.GroupMetadata, key);
-        // The tombstone may have been written when the group changed from classic to another type,
-        // so remove only a classic group.
-        if (value !== null || this.groups.get(group) instanceof ClassicGroup) this.groups.delete(group);
-        if (value !== null)
-          this.groups.set(group, restoreGroup(group, decodeRecordValue(GroupRecords.GroupMetadata, value).value));
-        break;
-      }
       default:
-        // All other records belong to consumer groups. Share and streams groups are not supported
-        // yet.
-        this.consumers.replay(type, key, value);
-        break;
+        // Records of unsupported group types are skipped, because Apache Kafka may have written the log.
+        this.byRecordType.get(type)?.replay(type, key, value);
     }
   }
 
@@ -112,22 +117,13 @@ export class GroupShard implements CoordinatorShard {
   }
 
   onLoaded(): void {
-    this.consumers.onLoaded();
-    for (const group of this.classicGroups()) {
-      this.rebalance.publishState(group, "this broker is the new coordinator");
-      for (const member of group.members.values()) this.rebalance.restartSessionTimeout(group, member);
-      if (group.members.size > this.settings.maxSize) {
-        this.context.commit(this.rebalance.prepareRebalance(group, "the group has more members than group.max.size"));
-      }
-    }
+    for (const manager of this.byType.values()) manager.onLoaded?.();
     this.scheduleExpiry();
   }
 
-  /**
-   * Deletes the offsets of deleted topics, and marks the consumer groups whose topics have changed.
-   */
+  /** Notifies the managers, and deletes the offsets of deleted topics. */
   onMetadata(delta: MetadataDelta): void {
-    this.consumers.onMetadata(delta);
+    for (const manager of this.byType.values()) manager.onMetadata?.(delta);
     if (delta.topics.deleted.size === 0) return;
     const deleted = new Map<string, Uuid>();
     for (const [id, name] of delta.topics.deleted) deleted.set(name, id);
@@ -135,48 +131,22 @@ export class GroupShard implements CoordinatorShard {
   }
 
   onUnloaded(): void {
-    for (const group of this.classicGroups()) {
-      group.transitionTo("Dead", group.stateTimestampMs);
-      for (const member of group.members.values()) {
-        group.respondToJoin(member, joinErrorResponse(member.memberId, ErrorCode.NOT_COORDINATOR));
-        member.respondToSync({ errorCode: ErrorCode.NOT_COORDINATOR });
-      }
-    }
+    for (const manager of this.byType.values()) manager.onUnloaded?.();
   }
 
   join(client: GroupClient, request: JoinRequest, reply: Reply<JoinResponse>): CoordinatorResult {
-    const existing = this.groups.get(request.groupId);
-    if (existing instanceof ClassicGroup) return this.joins.join(existing, client, request, reply);
-    if (existing instanceof ConsumerGroup && !existing.isEmpty) {
-      return this.consumers.classic.join(existing, client, request, reply);
-    }
-    if (request.memberId !== "") {
-      reply(joinErrorResponse(request.memberId, ErrorCode.UNKNOWN_MEMBER_ID));
-      return EMPTY_RESULT;
-    }
-    // An empty group of another type becomes a classic group. Its offsets are kept.
-    const tombstones = existing?.tombstones() ?? [];
-    const group = this.createGroup(request.groupId);
-    const result = this.joins.join(group, client, request, reply);
-    if (result !== EMPTY_RESULT) return result;
-    // Write the new group to the log even if the member has not completed its join.
-    const completion = {
-      onCommitted: () => {},
-      onFailed: (errorCode: number, isLogged: boolean) => {
-        reply(joinErrorResponse("", errorCode));
-        if (group.generationId > 0 || this.groups.get(request.groupId) !== group) return;
-        this.discardGroup(group);
-        if (isLogged) this.createGroup(request.groupId);
-        else if (existing !== undefined) this.groups.set(request.groupId, existing);
-      },
-    };
-    return { records: [...tombstones, newGroupRecord(group)], shouldReplay: false, isAtomic: true, completion };
+    const group = this.groups.get(request.groupId);
+    if (group === undefined || group.isReplaceable) return this.classic.join(group, client, request, reply);
+    const protocol = this.managerOf(group)?.classicProtocol;
+    if (protocol) return protocol.join(group, client, request, reply);
+    reply(joinErrorResponse(request.memberId, ErrorCode.INCONSISTENT_GROUP_PROTOCOL));
+    return EMPTY_RESULT;
   }
 
   sync(request: SyncRequest, reply: Reply<SyncResponse>): CoordinatorResult {
     const group = this.groups.get(request.groupId);
-    if (group instanceof ClassicGroup) return this.syncs.sync(group, request, reply);
-    if (group instanceof ConsumerGroup) return this.consumers.classic.sync(group, request, reply);
+    const protocol = group && this.managerOf(group)?.classicProtocol;
+    if (protocol) return protocol.sync(group, request, reply);
     reply({ errorCode: ErrorCode.UNKNOWN_MEMBER_ID });
     return EMPTY_RESULT;
   }
@@ -184,29 +154,18 @@ export class GroupShard implements CoordinatorShard {
   /** Handles Heartbeat. Returns an ErrorCode. */
   heartbeat(request: HeartbeatBody): number {
     const group = this.groups.get(request.groupId);
-    if (group instanceof ClassicGroup) return classicHeartbeat(group, request, this.rebalance);
-    return group instanceof ConsumerGroup
-      ? this.consumers.classic.heartbeat(group, request)
-      : ErrorCode.UNKNOWN_MEMBER_ID;
+    const protocol = group && this.managerOf(group)?.classicProtocol;
+    return protocol ? protocol.heartbeat(group, request) : ErrorCode.UNKNOWN_MEMBER_ID;
   }
 
   leave(request: LeaveRequest, results: LeaveResult[]): CoordinatorResult {
     const group = this.groups.get(request.groupId);
-    if (group instanceof ClassicGroup) return classicLeave(group, request, this.rebalance, results);
-    if (group instanceof ConsumerGroup) return this.consumers.leave(group, request, results);
+    const protocol = group && this.managerOf(group)?.classicProtocol;
+    if (protocol) return protocol.leave(group, request, results);
     for (const { memberId, groupInstanceId } of request.members) {
       results.push({ memberId, groupInstanceId, errorCode: ErrorCode.UNKNOWN_MEMBER_ID });
     }
     return EMPTY_RESULT;
-  }
-
-  /** Handles ConsumerGroupHeartbeat (see `ConsumerGroups.heartbeat`). */
-  consumerHeartbeat(
-    client: GroupClient,
-    request: ConsumerHeartbeatRequest,
-    setResponse: (response: ConsumerHeartbeatResponse) => void,
-  ): CoordinatorResult {
-    return this.consumers.heartbeat(client, request, setResponse);
   }
 
   /**
@@ -222,13 +181,8 @@ export class GroupShard implements CoordinatorShard {
       return version >= GROUP_NOT_FOUND_VERSION ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
     }
     const error = group.commitError(request, version, false);
-    if (error !== 0 || !(group instanceof ClassicGroup)) return error;
-    const member = group.members.get(memberId);
-    // A commit proves that the member is alive.
-    if (member !== undefined && (group.state === "Stable" || group.state === "PreparingRebalance")) {
-      this.rebalance.restartSessionTimeout(group, member);
-    }
-    return 0;
+    if (error === 0) this.managerOf(group)?.onCommit?.(group, memberId);
+    return error;
   }
 
   /**
@@ -242,7 +196,7 @@ export class GroupShard implements CoordinatorShard {
   }
 
   commit(request: CommitRequest, results: CommitTopicResult[]): CoordinatorResult {
-    return commitOffsets(request, this.settings.maxOffsetMetadataLength, this.rebalance.nowMs, results);
+    return commitOffsets(request, this.settings.maxOffsetMetadataLength, this.nowMs, results);
   }
 
   /**
@@ -263,7 +217,7 @@ export class GroupShard implements CoordinatorShard {
   /** Appends to `records` the tombstones for an empty group and its offsets. */
   deleteRecords(groupId: string, records: CoordinatorRecord[]): void {
     deleteAllOffsets(groupId, this.offsets, records);
-    this.rebalance.cancelTimers(groupId);
+    for (const manager of this.byType.values()) manager.onDelete?.(groupId);
     records.push(...(this.groups.get(groupId)?.tombstones() ?? []));
   }
 
@@ -290,32 +244,17 @@ export class GroupShard implements CoordinatorShard {
     return exists ? offsetTombstone(groupId, topic, partition) : null;
   }
 
-  private createGroup(groupId: string): ClassicGroup {
-    const group = new ClassicGroup(groupId, "Empty", this.rebalance.nowMs);
-    this.groups.set(groupId, group);
-    return group;
+  private managerOf(group: Group): GroupManager | undefined {
+    return this.byType.get(group.type);
   }
 
-  private *classicGroups(): Generator<ClassicGroup, void> {
-    for (const group of this.groups.values()) if (group instanceof ClassicGroup) yield group;
-  }
-
-  /**
-   * Removes a group whose creation could not be written to the log. Its waiting members must
-   * rejoin.
-   */
-  private discardGroup(group: ClassicGroup): void {
-    for (const memberId of [...group.members.keys()]) {
-      this.rebalance.cancelSessionTimeout(group.groupId, memberId);
-      group.remove(memberId);
-    }
-    this.rebalance.cancelTimers(group.groupId);
-    this.groups.delete(group.groupId);
+  private get nowMs(): number {
+    return this.context.ports.clock.wallMs();
   }
 
   /** Creates a simple group if offsets are replayed for a group that does not exist. */
   private ensureGroupExists(groupId: string): void {
-    if (!this.groups.has(groupId)) this.createGroup(groupId);
+    if (!this.groups.has(groupId)) this.classic.createGroup(groupId);
   }
 
   /**
@@ -351,10 +290,10 @@ export class GroupShard implements CoordinatorShard {
         records = [];
         groupsLeft = GROUPS_PER_SLICE;
       }
-      const { nowMs } = this.rebalance;
+      const { nowMs } = this;
       const hasNoOffsets = expireOffsets(group, this.offsets, nowMs, this.settings.offsetsRetentionMs, records);
       if (hasNoOffsets && group.isRemovable) {
-        this.rebalance.cancelTimers(group.groupId);
+        for (const manager of this.byType.values()) manager.onDelete?.(group.groupId);
         records.push(...group.tombstones());
       }
     }

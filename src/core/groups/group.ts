@@ -2,16 +2,14 @@ import type { CoordinatorRecord } from "../coordinator/coordinator-result.js";
 import type { CommitRequest, FetchRequest } from "./group-request.js";
 import type { CommittedOffset } from "./offsets/table.js";
 
-/** Group types, named as in ListGroups (Kafka: Group.GroupType). */
-export type GroupType = "classic" | "consumer";
-
 /**
  * A group of any type (Kafka: Group). The coordinator's shard stores groups of all types in one
  * map. The code for offsets, deletion and listing uses only this interface, while members' requests
  * are handled separately for each type.
  */
 export interface Group {
-  readonly type: GroupType;
+  /** Name of the type in ListGroups (Kafka: Group.GroupType). */
+  readonly type: string;
   readonly groupId: string;
   readonly state: string;
   /** Protocol type of the members; null if the group has never had members. */
@@ -22,6 +20,8 @@ export interface Group {
   readonly isEmpty: boolean;
   /** Whether the group can be deleted once it has no offsets. */
   readonly isRemovable: boolean;
+  /** Whether a group of another type may take over the id and the offsets. */
+  readonly isReplaceable: boolean;
   /** Returns whether members consume the topic. If so, the topic's offsets must be kept. */
   isSubscribedTo(topic: string): boolean;
   /**

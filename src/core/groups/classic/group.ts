@@ -86,6 +86,10 @@ export class ClassicGroup implements Group {
     return this.isEmpty && this.pendingJoins.size === 0;
   }
 
+  get isReplaceable(): boolean {
+    return this.isEmpty;
+  }
+
   get isConsumerGroup(): boolean {
     return this.protocolType === CONSUMER_PROTOCOL_TYPE;
   }

@@ -3,11 +3,14 @@ import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordina
 import type { ShardContext } from "../../coordinator/shard.js";
 import type { MetadataDelta } from "../../metadata/delta.js";
 import { ErrorCode } from "../../protocol/errors.js";
+import { ClassicGroups } from "../classic/classic-groups.js";
 import { ClassicGroup } from "../classic/group.js";
 import { type LeaveResult, leaveReason } from "../classic/leave.js";
+import type { ClassicProtocol } from "../classic/protocol.js";
 import { type ClassicRebalance, joinErrorResponse } from "../classic/rebalance.js";
 import type { Group } from "../group.js";
 import type { GroupConfigs } from "../group-configs.js";
+import type { GroupHost, GroupManager } from "../group-manager.js";
 import { groupRecord } from "../group-records.js";
 import type {
   ConsumerHeartbeatRequest,
@@ -16,6 +19,7 @@ import type {
   LeaveRequest,
 } from "../group-request.js";
 import type { GroupSettings } from "../group-settings.js";
+import { topicChanges } from "../modern/metadata-hash.js";
 import { Rejection } from "../modern/rejection.js";
 import { ClassicMembers } from "./classic-members.js";
 import { toClassicGroup } from "./conversion.js";
@@ -25,14 +29,22 @@ import { ConsumerHeartbeats } from "./heartbeat.js";
 import { type ConsumerMember, MemberState } from "./member.js";
 import type { GroupPlan } from "./plan.js";
 import { type RegexHost, RegexResolver } from "./regexes.js";
-import { type ConsumerGroupStore, replayConsumerRecord } from "./replay.js";
+import { CONSUMER_RECORDS, type ConsumerGroupStore, replayConsumerRecord } from "./replay.js";
 import { ConsumerTimeouts } from "./timeouts.js";
 
 /**
  * Manages the consumer groups of a shard: their heartbeats, timeouts and records. `groups` also
  * contains groups of other types.
  */
-export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
+export class ConsumerGroups implements GroupManager<ConsumerGroup>, ConsumerGroupStore, RegexHost {
+  readonly type = "consumer";
+  readonly recordTypes = CONSUMER_RECORDS;
+  readonly classicProtocol: ClassicProtocol<ConsumerGroup> = {
+    join: (group, client, request, reply) => this.classic.join(group, client, request, reply),
+    sync: (group, request, reply) => this.classic.sync(group, request, reply),
+    heartbeat: (group, request) => this.classic.heartbeat(group, request),
+    leave: (group, request, results) => this.leave(group, request, results),
+  };
   private readonly context: ShardContext;
   private readonly configs: GroupConfigs;
   private readonly groups: Map<string, Group>;
@@ -41,21 +53,15 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
   private readonly timeouts: ConsumerTimeouts;
   private readonly regexes: RegexResolver;
   /** Handler for requests from members that use the classic protocol. */
-  readonly classic: ClassicMembers;
+  private readonly classic: ClassicMembers;
   private readonly settings: GroupSettings;
   private readonly rebalance: ClassicRebalance;
   private isLoaded = false;
 
-  constructor(
-    context: ShardContext,
-    settings: GroupSettings,
-    configs: GroupConfigs,
-    groups: Map<string, Group>,
-    rebalance: ClassicRebalance,
-    events: EventFeed,
-  ) {
+  constructor(host: GroupHost) {
+    const { context, settings, configs, groups, events } = host;
     this.settings = settings;
-    this.rebalance = rebalance;
+    this.rebalance = host.manager(ClassicGroups).rebalance;
     this.context = context;
     this.configs = configs;
     this.groups = groups;
@@ -101,7 +107,7 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
   /**
    * Handles LeaveGroup. Administrators can use it to remove members that use the consumer protocol.
    */
-  leave(group: ConsumerGroup, request: LeaveRequest, results: LeaveResult[]): CoordinatorResult {
+  private leave(group: ConsumerGroup, request: LeaveRequest, results: LeaveResult[]): CoordinatorResult {
     const removed = new Set<ConsumerMember>();
     for (const { memberId, groupInstanceId } of request.members) {
       const owner = groupInstanceId === null ? memberId : group.staticMembers.get(groupInstanceId);
@@ -140,14 +146,8 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
    * Marks the groups whose topics have changed, so that each group's next heartbeat checks whether
    * a new assignment is needed.
    */
-  onMetadata({ topics }: MetadataDelta): void {
-    const changed = new Set(topics.deleted.values());
-    let hasNewTopics = false;
-    for (const { name, topicId, isNew, changedPartitions } of topics.changed.values()) {
-      hasNewTopics ||= isNew;
-      const before = topics.image.byId.get(topicId)?.partitions.length ?? 0;
-      for (const index of changedPartitions.keys()) if (index >= before) changed.add(name);
-    }
+  onMetadata(delta: MetadataDelta): void {
+    const { changed, hasNewTopics } = topicChanges(delta);
     if (changed.size === 0) return;
     for (const group of this.groups.values()) {
       if (!(group instanceof ConsumerGroup)) continue;

@@ -1,9 +1,11 @@
 import type { TopicsImage } from "../../metadata/image.js";
+import { ErrorCode } from "../../protocol/errors.js";
 import type { ConsumerGroupDescribeResponse } from "../../protocol/messages/69-consumer-group-describe.js";
 import type { Input } from "../../protocol/schema.js";
+import type { Group } from "../group.js";
 import { listPartitions, type Partitions } from "../modern/partitions.js";
-import { preferredAssignor } from "../modern/target-assignment.js";
-import type { ConsumerGroup } from "./group.js";
+import { preferredAssignor } from "./assignors.js";
+import { ConsumerGroup } from "./group.js";
 import type { ConsumerMember } from "./member.js";
 
 export type DescribedConsumerGroup = NonNullable<Input<typeof ConsumerGroupDescribeResponse>["groups"]>[number];
@@ -13,13 +15,18 @@ const CLASSIC_MEMBER = 0;
 const CONSUMER_MEMBER = 1;
 
 export function describeConsumerGroup(
-  group: ConsumerGroup,
+  group: Group | undefined,
+  groupId: string,
   defaultAssignor: string,
   topics: TopicsImage,
 ): DescribedConsumerGroup {
+  if (!(group instanceof ConsumerGroup)) {
+    const errorMessage = `Group ${groupId} ${group === undefined ? "not found" : "is not a consumer group"}.`;
+    return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage };
+  }
   const named = (partitions: Partitions) => ({ topicPartitions: withNames(partitions, topics) });
   return {
-    groupId: group.groupId,
+    groupId,
     groupState: group.state,
     groupEpoch: group.epoch,
     assignmentEpoch: group.assignmentEpoch,

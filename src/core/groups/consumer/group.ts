@@ -3,8 +3,8 @@ import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js"
 import { ErrorCode } from "../../protocol/errors.js";
 import type { Group } from "../group.js";
 import type { CommitRequest, FetchRequest } from "../group-request.js";
+import { ModernGroup } from "../modern/group.js";
 import { NO_PARTITIONS, type Partitions, type PartitionsWithEpochs } from "../modern/partitions.js";
-import type { CommittedOffset } from "../offsets/table.js";
 import { type ConsumerMember, MemberState } from "./member.js";
 import { groupTombstones } from "./records.js";
 
@@ -23,10 +23,6 @@ export type ConsumerState = "Empty" | "Assigning" | "Reconciling" | "Stable";
  * protocol.
  */
 export const CONSUMER_PROTOCOL = "consumer";
-/** Epoch of a new group and of its empty target assignment. */
-export const FIRST_EPOCH = 1;
-/** Metadata hash of a group whose members subscribe to no topics. */
-export const NO_METADATA = "0000000000000000";
 /** First version of OffsetCommit whose clients know the error codes of the consumer protocol. */
 const MEMBER_EPOCH_VERSION = 9;
 
@@ -55,35 +51,12 @@ interface RegexProgress {
  * Invariants: a partition has at most one owner, which is the member that has it in `assigned` or
  * `revoking`; a member's epoch ≤ `assignmentEpoch` ≤ `epoch`.
  */
-export class ConsumerGroup implements Group {
+export class ConsumerGroup extends ModernGroup<ConsumerMember> implements Group {
   readonly type = "consumer";
   readonly protocolType = CONSUMER_PROTOCOL;
-  readonly groupId: string;
-  /**
-   * Group epoch, which increases when the members, their topics or the topics' partitions change.
-   */
-  epoch: number = FIRST_EPOCH;
-  /** Hash of the partitions of all subscribed topics at `epoch`. */
-  metadataHash: string = NO_METADATA;
-  /** Group epoch for which the target assignment was computed. */
-  assignmentEpoch: number = FIRST_EPOCH;
-  /**
-   * Time at which the target assignment was computed, in ms since 1970; 0 if unknown. For an empty
-   * group, this is the time at which the last member left.
-   */
-  assignmentTimestampMs = 0;
-  /** Members by id, in the order in which they joined. */
-  readonly members = new Map<string, ConsumerMember>();
   /** Ids of static members by instance id. */
   readonly staticMembers = new Map<string, string>();
-  /** Target assignments by member id. Members without partitions are omitted. */
-  readonly targets = new Map<string, Partitions>();
   readonly regexes = new Map<string, ResolvedRegex>();
-  /**
-   * Whether topics may have changed since `metadataHash` was last checked. This flag is not stored
-   * in the log, so it is true after a failover.
-   */
-  isMetadataStale = true;
   /**
    * Progress of matching regular expressions. It is not stored in the log, so a new coordinator
    * starts over.
@@ -95,10 +68,6 @@ export class ConsumerGroup implements Group {
   private readonly owners = new Map<Uuid, Map<number, string>>();
   private topics: ReadonlySet<string> | null = null;
 
-  constructor(groupId: string) {
-    this.groupId = groupId;
-  }
-
   get state(): ConsumerState {
     if (this.members.size === 0) return "Empty";
     if (this.assignmentEpoch < this.epoch) return "Assigning";
@@ -106,14 +75,6 @@ export class ConsumerGroup implements Group {
       if (member.epoch !== this.assignmentEpoch || member.state !== MemberState.stable) return "Reconciling";
     }
     return "Stable";
-  }
-
-  get isEmpty(): boolean {
-    return this.members.size === 0;
-  }
-
-  get isRemovable(): boolean {
-    return this.isEmpty;
   }
 
   /** Names of all topics that members subscribe to, whether or not they exist. */
@@ -193,14 +154,6 @@ export class ConsumerGroup implements Group {
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
     if (member.epoch === memberEpoch) return 0;
     return member.classic === null ? ErrorCode.STALE_MEMBER_EPOCH : ErrorCode.ILLEGAL_GENERATION;
-  }
-
-  offsetDeleteError(): number {
-    return 0;
-  }
-
-  retentionStartMs({ commitTimestampMs }: CommittedOffset): number {
-    return this.isEmpty ? Math.max(commitTimestampMs, this.assignmentTimestampMs) : commitTimestampMs;
   }
 
   tombstones(): CoordinatorRecord[] {

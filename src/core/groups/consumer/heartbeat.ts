@@ -107,13 +107,13 @@ export class ConsumerHeartbeats {
     { groupId, memberEpoch }: ConsumerHeartbeatRequest,
   ): ConvertedGroup | Rejection {
     if (existing instanceof ConsumerGroup) return { group: existing, records: [] };
-    if (memberEpoch !== 0) {
+    if (memberEpoch === 0 && existing instanceof ClassicGroup && !existing.isEmpty) {
+      return toConsumerGroup(existing, this.settings, this.context.image.topics);
+    }
+    if (memberEpoch !== 0 || existing?.isReplaceable === false) {
       const reason =
         existing === undefined ? `Consumer group ${groupId} not found.` : `Group ${groupId} is not a consumer group.`;
       return new Rejection(ErrorCode.GROUP_ID_NOT_FOUND, reason);
-    }
-    if (existing instanceof ClassicGroup && !existing.isEmpty) {
-      return toConsumerGroup(existing, this.settings, this.context.image.topics);
     }
     return { group: new ConsumerGroup(groupId), records: existing?.tombstones() ?? [] };
   }

@@ -2,7 +2,8 @@ import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js"
 import type { TopicsImage } from "../../metadata/image.js";
 import { metadataHash } from "../modern/metadata-hash.js";
 import { haveSamePartitions, type Partitions } from "../modern/partitions.js";
-import { computeTargets, preferredAssignor } from "../modern/target-assignment.js";
+import { computeTargets } from "../modern/target-assignment.js";
+import { assignorNamed, preferredAssignor } from "./assignors.js";
 import type { ConsumerGroup, ResolvedRegex } from "./group.js";
 import type { ConsumerMember } from "./member.js";
 import {
@@ -120,7 +121,7 @@ export class GroupPlan {
   assign(defaultAssignor: string, image: TopicsImage, nowMs: number): void {
     const { group, members } = this;
     const targets = computeTargets(
-      preferredAssignor(members.values(), defaultAssignor),
+      assignorNamed(preferredAssignor(members.values(), defaultAssignor)),
       members.values(),
       (member) => group.topicsOf(member),
       (memberId) => this.targetOf(memberId),

@@ -1,9 +1,20 @@
 import { decodeRecordKey, decodeRecordValue } from "../../protocol/coordinator-record.js";
 import { GroupRecords } from "../../protocol/group-records.js";
 import { copyProtocols } from "../classic/member.js";
+import type { GroupManager } from "../group-manager.js";
 import { type PartitionsWithEpochs, toPartitions } from "../modern/partitions.js";
 import type { ConsumerGroup } from "./group.js";
 import { type ConsumerMember, type CurrentAssignment, type MemberState, NO_ASSIGNMENT, newMember } from "./member.js";
+
+export const CONSUMER_RECORDS: GroupManager["recordTypes"] = [
+  GroupRecords.ConsumerGroupMetadata,
+  GroupRecords.ConsumerGroupPartitionMetadata,
+  GroupRecords.ConsumerGroupMemberMetadata,
+  GroupRecords.ConsumerGroupTargetAssignmentMetadata,
+  GroupRecords.ConsumerGroupTargetAssignmentMember,
+  GroupRecords.ConsumerGroupCurrentMemberAssignment,
+  GroupRecords.ConsumerGroupRegularExpression,
+];
 
 /** The store of consumer groups that replayed records are applied to. */
 export interface ConsumerGroupStore {

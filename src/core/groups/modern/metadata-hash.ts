@@ -1,5 +1,8 @@
+import type { MetadataDelta } from "../../metadata/delta.js";
 import type { TopicsImage } from "../../metadata/image.js";
-import { NO_METADATA } from "../consumer/group.js";
+
+/** Metadata hash of a group whose members subscribe to no topics. */
+export const NO_METADATA = "0000000000000000";
 
 /**
  * Returns a hash of the topics' ids and partition counts. If the hash changes, the group needs a
@@ -13,6 +16,18 @@ export function metadataHash(topics: Iterable<string>, image: TopicsImage): stri
     if (topic !== undefined) parts.push(`${topic.id}:${topic.partitions.length}`);
   }
   return parts.length === 0 ? NO_METADATA : hash(parts.sort().join());
+}
+
+/** Returns the topics whose change affects a metadata hash, and whether any topic is new. */
+export function topicChanges({ topics }: MetadataDelta): { changed: Set<string>; hasNewTopics: boolean } {
+  const changed = new Set(topics.deleted.values());
+  let hasNewTopics = false;
+  for (const { name, topicId, isNew, changedPartitions } of topics.changed.values()) {
+    hasNewTopics ||= isNew;
+    const before = topics.image.byId.get(topicId)?.partitions.length ?? 0;
+    for (const index of changedPartitions.keys()) if (index >= before) changed.add(name);
+  }
+  return { changed, hasNewTopics };
 }
 
 /** Returns a 64-bit hash that combines an FNV-1a hash with another 32-bit hash. */

@@ -9,6 +9,7 @@ import { errorName } from "../../protocol/errors.js";
 import { asciiBytes } from "../../storage/files/checkpoint-file.js";
 import { GroupCoordinator } from "../group-coordinator.js";
 import type { JoinResponse, LeaveResponse, SyncResponse } from "../group-request.js";
+import { GROUP_TYPES } from "../group-types.js";
 
 export const TOPIC_ID = "6Vh0P7GgQ0y1bGd0Lk9pzA";
 
@@ -28,6 +29,8 @@ export class GroupLab {
   /** Events that the coordinator has published. */
   readonly published: BrokerEvent[] = [];
   coordinator: GroupCoordinator;
+  /** Group types of the next coordinator that starts. */
+  types = GROUP_TYPES;
   private readonly events = new EventFeed();
   private readonly properties: Record<string, string>;
   private epoch = 0;
@@ -45,7 +48,13 @@ export class GroupLab {
 
   /** Starts a new coordinator with empty state, as if on another broker. */
   start(): GroupCoordinator {
-    const coordinator = new GroupCoordinator(this.logs.ports, brokerConfigOf(this.properties), this.logs, this.events);
+    const coordinator = new GroupCoordinator(
+      this.logs.ports,
+      brokerConfigOf(this.properties),
+      this.logs,
+      this.events,
+      this.types,
+    );
     coordinator.start(emptyImage());
     return coordinator;
   }
