@@ -17,8 +17,7 @@ const REPLACEMENTS = {
   "core/security/certificate-subject": "export const certificateSubject = undefined;",
   "core/security/login/login-network": "export const LoginNetwork = undefined;",
   "core/security/sasl-authentication": "export const SaslAuthentication = undefined;",
-  "core/protocol/sasl/plain": "export const PlainServer = undefined;",
-  "core/protocol/sasl/scram-server": "export const ScramServer = undefined;",
+  "core/config/security/mechanisms/registry": 'export const findMechanism = () => null, MECHANISM_NAMES = "";',
   "core/config/security/principal-mapping": "export const PrincipalMapping = undefined;",
   // The simulated brokers have no authorizer, audit log or config providers.
   "core/security/authorizer": "export const createAuthorizer = () => null;",

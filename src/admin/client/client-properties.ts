@@ -3,7 +3,7 @@ import { parseProperties } from "../../core/config/properties.js";
 import { resolveProviders } from "../../core/config/providers.js";
 import { formatJaas } from "../../core/config/security/jaas.js";
 import { JaasFile } from "../../core/config/security/jaas-file.js";
-import { MECHANISMS, moduleOf } from "../../core/config/security/login-settings.js";
+import { findMechanism } from "../../core/config/security/mechanisms/registry.js";
 
 const JAAS = "sasl.jaas.config";
 /** librdkafka's names for settings that Java has too. */
@@ -54,10 +54,10 @@ export function inJavaForm(
   }
   const identification = "ssl.endpoint.identification.algorithm";
   if (properties.get(identification)?.trim() === "none") properties.set(identification, "");
-  const mechanism = properties.get("sasl.mechanism")?.trim() ?? "";
+  const mechanism = findMechanism(properties.get("sasl.mechanism")?.trim() ?? "");
   const usesSasl = /^\s*SASL/i.test(properties.get("security.protocol") ?? "");
-  if (!usesSasl || properties.has(JAAS) || !MECHANISMS.includes(mechanism)) return properties;
-  const module = moduleOf(mechanism);
+  if (!usesSasl || properties.has(JAAS) || mechanism === null) return properties;
+  const { module } = mechanism;
   const options = new Map<string, string>();
   for (const name of ["username", "password"]) {
     const value = properties.get(`sasl.${name}`);
@@ -69,5 +69,5 @@ export function inJavaForm(
   const line = file?.lineOf(["KafkaClient"], module) ?? null;
   if (line !== null) return properties.set(JAAS, line);
   const alternative = file === null ? "sasl.username and sasl.password" : `a KafkaClient section in ${file.origin}`;
-  throw invalid(`${mechanism} needs ${JAAS}, or ${alternative}.`);
+  throw invalid(`${mechanism.name} needs ${JAAS}, or ${alternative}.`);
 }

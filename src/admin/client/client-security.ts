@@ -3,7 +3,8 @@ import { PropertyValues } from "../../core/config/file-config.js";
 import { decodeTextFile } from "../../core/config/file-text.js";
 import type { NamedValues } from "../../core/config/listener-values.js";
 import { parseJaas } from "../../core/config/security/jaas.js";
-import { MECHANISMS, type PeerLogin } from "../../core/config/security/login-settings.js";
+import type { SaslSettings } from "../../core/config/security/mechanisms/mechanism.js";
+import { findMechanism, MECHANISM_NAMES } from "../../core/config/security/mechanisms/registry.js";
 import { LoginNetwork } from "../../core/security/login/login-network.js";
 import { NodeNetwork } from "../../runtime/network/network.js";
 import { TlsContexts } from "../../runtime/network/tls-contexts.js";
@@ -70,17 +71,14 @@ export function securedRuntime(given: ReadonlyMap<string, string>, source: strin
   return { ...THIS_PROCESS, network, hasCredentials: login !== null || tls?.client("client").key !== undefined };
 }
 
-function parseLogin(properties: ReadonlyMap<string, string>, invalidSetting: (text: string) => Failure): PeerLogin {
-  const mechanism = properties.get("sasl.mechanism")?.trim() ?? "GSSAPI";
-  if (!MECHANISMS.includes(mechanism)) {
-    throw invalidSetting(`sasl.mechanism=${mechanism}: it must be one of ${MECHANISMS.join(", ")}.`);
-  }
+function parseLogin(properties: ReadonlyMap<string, string>, invalidSetting: (text: string) => Failure): SaslSettings {
+  const wanted = properties.get("sasl.mechanism")?.trim() ?? "GSSAPI";
+  const mechanism = findMechanism(wanted);
+  if (mechanism === null) throw invalidSetting(`sasl.mechanism=${wanted}: it must be one of ${MECHANISM_NAMES}.`);
   const name = "sasl.jaas.config";
   const entry = parseJaas(properties.get(name) ?? "");
   if (typeof entry === "string") throw invalidSetting(`${name}: ${entry}.`);
-  const username = entry.options.get("username");
-  const password = entry.options.get("password");
-  if (username === undefined || password === undefined)
-    throw invalidSetting(`${name}: it needs username and password.`);
-  return { mechanism, username, password };
+  if (!mechanism.loginOptions.every((option) => entry.options.has(option)))
+    throw invalidSetting(`${name}: it needs ${mechanism.loginOptions.join(" and ")}.`);
+  return { mechanism, options: entry.options, values: new ClientValues(properties) };
 }

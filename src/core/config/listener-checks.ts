@@ -1,15 +1,9 @@
 import { type BrokerNames, brokerDefinitions } from "./catalogue.js";
 import { ListenerValues } from "./listener-values.js";
 import type { NodeConfig } from "./node-config.js";
-import type { Problems } from "./problems.js";
-import {
-  listenerMechanisms,
-  MECHANISMS,
-  peerLogin,
-  type SettingProblem,
-  usesSasl,
-  usesTls,
-} from "./security/login-settings.js";
+import type { Problems, SettingProblem } from "./problems.js";
+import { listenerMechanisms, peerLogin, usesSasl, usesTls } from "./security/login-settings.js";
+import { findMechanism, MECHANISM_NAMES } from "./security/mechanisms/registry.js";
 import { PrincipalMapping } from "./security/principal-mapping.js";
 import { findSimilarName } from "./similar-name.js";
 import { baseConfigName } from "./synonyms.js";
@@ -38,9 +32,10 @@ export function checkListenerSettings(config: NodeConfig, problems: Problems): v
   if (config.isBroker) peers.push([brokers, "sasl.mechanism.inter.broker.protocol"]);
   for (const [listener, property] of peers) {
     if (!usesSasl(config.protocols.get(listener) ?? 0)) continue;
-    const mechanism = config.text(property);
-    if (MECHANISMS.includes(mechanism)) peerLogin(config, listener, mechanism, onProblem);
-    else onProblem({ name: property, reason: `${mechanism} is not supported; use one of ${MECHANISMS.join(", ")}` });
+    const name = config.text(property);
+    const mechanism = findMechanism(name);
+    if (mechanism !== null) peerLogin(config, listener, mechanism, onProblem);
+    else onProblem({ name: property, reason: `${name} is not supported; use one of ${MECHANISM_NAMES}` });
   }
 }
 

@@ -71,3 +71,12 @@ export class Problems {
 function isSecret(name: string): boolean {
   return brokerDefinitions.get(baseConfigName(name) ?? name)?.isSensitive ?? true;
 }
+
+/**
+ * An error in a property. `reason` continues a sentence that starts with the property's name and
+ * value.
+ */
+export interface SettingProblem {
+  readonly name: string;
+  readonly reason: string;
+}

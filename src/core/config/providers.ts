@@ -1,6 +1,6 @@
 import type { ConfigFiles } from "./config-files.js";
+import type { SettingProblem } from "./problems.js";
 import { parseProperties } from "./properties.js";
-import type { SettingProblem } from "./security/login-settings.js";
 
 const PROVIDERS = "config.providers";
 const PACKAGE = "org.apache.kafka.common.config.provider.";

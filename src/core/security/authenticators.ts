@@ -1,12 +1,10 @@
 import { ListenerValues } from "../config/listener-values.js";
 import type { ListenerConfig, NodeConfig } from "../config/node-config.js";
 import { listenerMechanisms, usesSasl } from "../config/security/login-settings.js";
+import type { SaslHost } from "../config/security/mechanisms/mechanism.js";
 import { PrincipalMapping } from "../config/security/principal-mapping.js";
 import type { MetadataImage } from "../metadata/image.js";
 import type { Connection, Ports } from "../ports/index.js";
-import { PlainServer } from "../protocol/sasl/plain.js";
-import { findScramMechanism } from "../protocol/sasl/scram-mechanisms.js";
-import { type FindCredential, ScramServer } from "../protocol/sasl/scram-server.js";
 import { textBytes } from "../protocol/text.js";
 import type { Authentication } from "./authentication.js";
 import { certificateSubject } from "./certificate-subject.js";
@@ -54,13 +52,16 @@ function offeredMechanisms(
   config: NodeConfig,
   image: () => MetadataImage,
 ): OfferedMechanism[] {
-  const find: FindCredential = (mechanism, user) => image().scram.get(`${mechanism.id}:${user}`) ?? null;
-  return listenerMechanisms(config, listener).map(({ name, users, sessionMs }) => {
-    const scram = findScramMechanism(name);
-    const start = () =>
-      scram === null ? new PlainServer(users) : new ScramServer(scram, ports, find, deriveSaltKey(image(), ports));
-    return { name, sessionMs, start };
-  });
+  const host: SaslHost = {
+    ports,
+    findCredential: (mechanism, user) => image().scram.get(`${mechanism.id}:${user}`) ?? null,
+    saltKey: () => deriveSaltKey(image(), ports),
+  };
+  return listenerMechanisms(config, listener).map((settings) => ({
+    name: settings.mechanism.name,
+    sessionMs: settings.values.number("connections.max.reauth.ms"),
+    start: settings.mechanism.serverFactory(settings, host),
+  }));
 }
 
 /**

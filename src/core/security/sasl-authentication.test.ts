@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { concatBytes } from "../base/bytes.js";
 import { Apis } from "../protocol/apis.js";
+import { ErrorCode } from "../protocol/errors.js";
 import { textBytes } from "../protocol/text.js";
 import { FrontBench, type TestClient } from "../server/front/front.test.support.js";
+import { SaslAuthentication } from "./sasl-authentication.js";
 
 const JAAS = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const PROPERTIES = {
@@ -156,4 +158,29 @@ test("the salt of an unknown user depends on the mechanism and on a secret that 
   assert.notEqual(salts[0], salts[1]);
   assert.deepEqual(saltsOf("b3JpZ2luYWwgZGlyIGlkIQ", [2, 3]), salts);
   assert.notEqual(saltsOf("YW5vdGhlciBkaXIgaWQhIQ", [])[0], salts[0], "the cluster id is the same, and public");
+});
+
+function loginWithExpiry(sessionMs: number, expiresInMs: number) {
+  const start = () => ({ user: "alice", claimedUser: "alice", expiresInMs, evaluate: (token: Uint8Array) => token });
+  const session = new SaslAuthentication([{ name: "TOY", sessionMs, start }], 0);
+  session.handshake("TOY", 0);
+  return { ...session.authenticate(textBytes(""), 0), isOpenAt: (ms: number) => session.allows(Apis.Metadata.key, ms) };
+}
+
+test("a session ends at the credential's expiry or the listener's limit, whichever comes first", () => {
+  for (const { limitMs, endMs } of [
+    { limitMs: 0, endMs: 5000 },
+    { limitMs: 9000, endMs: 5000 },
+    { limitMs: 2000, endMs: 2000 },
+  ]) {
+    const { sessionMs, isOpenAt } = loginWithExpiry(limitMs, 5000.5);
+    assert.deepEqual([sessionMs, isOpenAt(endMs - 1), isOpenAt(endMs)], [endMs, true, false]);
+  }
+});
+
+test("an expired credential is rejected", () => {
+  for (const expiresInMs of [-1, 0, 0.5, Number.NaN]) {
+    const { errorCode, isOpenAt } = loginWithExpiry(0, expiresInMs);
+    assert.deepEqual([errorCode, isOpenAt(0)], [ErrorCode.SASL_AUTHENTICATION_FAILED, false]);
+  }
 });

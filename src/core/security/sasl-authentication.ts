@@ -13,7 +13,7 @@ const NO_TOKEN = new Uint8Array(0);
 /** A SASL mechanism that is enabled on a listener. */
 export interface OfferedMechanism {
   readonly name: string;
-  /** Time until the client must reauthenticate, in ms; 0 if there is no limit. */
+  /** Maximum time until the client must reauthenticate, in ms; 0 if there is no limit. */
   readonly sessionMs: number;
   start(): SaslServer;
 }
@@ -94,12 +94,18 @@ export class SaslAuthentication implements Authentication {
         const errorMessage = "Cannot change principals during re-authentication";
         return rejection(ErrorCode.SASL_AUTHENTICATION_FAILED, errorMessage);
       }
-      sessionMs = mechanism.sessionMs;
+      const { expiresInMs = Number.POSITIVE_INFINITY } = exchange;
+      // Less than 1 ms cannot be granted, because clients read a lifetime of 0 as unlimited.
+      if (!(expiresInMs >= 1)) {
+        return rejection(ErrorCode.SASL_AUTHENTICATION_FAILED, "Authentication failed: the credential has expired");
+      }
+      const lifetimeMs = Math.min(mechanism.sessionMs || Number.POSITIVE_INFINITY, Math.floor(expiresInMs));
+      if (Number.isFinite(lifetimeMs)) sessionMs = lifetimeMs;
       if (!this.isComplete) this.principal = userPrincipal(exchange.user);
       this.isComplete = true;
       this.exchange = null;
       this.loggedInMs = nowMs;
-      this.sessionEndMs = sessionMs === 0 ? Number.POSITIVE_INFINITY : nowMs + sessionMs;
+      this.sessionEndMs = nowMs + lifetimeMs;
     }
     return { errorCode: ErrorCode.NONE, errorMessage: null, token: response, isLast, sessionMs, failure: null };
   }

@@ -1,9 +1,11 @@
 import type { ConfigFiles } from "../config-files.js";
 import { ListenerValues } from "../listener-values.js";
 import type { NodeConfig } from "../node-config.js";
-import { formatJaas } from "./jaas.js";
+import { formatJaas, jaasPropertyName } from "./jaas.js";
 import { JaasFile } from "./jaas-file.js";
-import { jaasPropertyName, MECHANISMS, moduleOf, usesSasl, usesTls } from "./login-settings.js";
+import { usesSasl, usesTls } from "./login-settings.js";
+import type { SaslMechanism } from "./mechanisms/mechanism.js";
+import { findMechanism, MECHANISMS } from "./mechanisms/registry.js";
 
 // The variables with which the images apache/kafka, confluentinc/cp-kafka and bitnami/kafka configure
 // TLS and SASL, although they are not named after a config.
@@ -119,39 +121,42 @@ class Variables {
   deriveLogins(listener: string): void {
     const { config } = this;
     const hasUsers = ["CLIENT_USERS", "INTER_BROKER_USER", "CONTROLLER_USER"].find((name) => this.get(`KAFKA_${name}`));
-    if (hasUsers !== undefined) this.setDefault("sasl.enabled.mechanisms", MECHANISMS.join(), `KAFKA_${hasUsers}`);
+    const withPasswords = MECHANISMS.filter((each) => each.passwordStore !== null).map(({ name }) => name);
+    if (hasUsers !== undefined) this.setDefault("sasl.enabled.mechanisms", withPasswords.join(), `KAFKA_${hasUsers}`);
     const isController = config.controllerListenerNames.includes(listener);
     const role = isController ? "CONTROLLER" : listener === config.interBrokerListenerName ? "INTER_BROKER" : null;
     const mechanisms = new Set(new ListenerValues(config, listener).list("sasl.enabled.mechanisms"));
     const own = config.text(`sasl.mechanism.${isController ? "controller" : "inter.broker"}.protocol`);
     if (role !== null) mechanisms.add(own);
-    for (const mechanism of mechanisms) {
-      const name = jaasPropertyName(listener, mechanism);
-      if (!MECHANISMS.includes(mechanism) || config.properties.has(name)) continue;
+    for (const enabled of mechanisms) {
+      const name = jaasPropertyName(listener, enabled);
+      const mechanism = findMechanism(enabled);
+      if (mechanism === null || config.properties.has(name)) continue;
       this.jaasFile ??= JaasFile.load(this.files);
       const file = this.jaasFile;
       if (typeof file === "string") {
         // A listener needs no JAAS line to accept SCRAM.
-        if (mechanism === "PLAIN" || (role !== null && mechanism === own)) this.out.error(file);
+        if (mechanism.passwordStore === "jaas" || (role !== null && enabled === own)) this.out.error(file);
       } else if (file !== null) {
-        const line = file.lineOf([`${listener.toLowerCase()}.KafkaServer`, "KafkaServer"], moduleOf(mechanism));
+        const line = file.lineOf([`${listener.toLowerCase()}.KafkaServer`, "KafkaServer"], mechanism.module);
         this.setDefault(name, line ?? undefined, file.origin);
-      } else if (hasUsers !== undefined) this.deriveBitnamiLogin(name, mechanism, role, `KAFKA_${hasUsers}`);
+      } else if (hasUsers !== undefined && mechanism.passwordStore !== null)
+        this.deriveBitnamiLogin(name, mechanism, role, `KAFKA_${hasUsers}`);
     }
   }
 
-  private deriveBitnamiLogin(name: string, mechanism: string, role: string | null, variable: string): void {
+  private deriveBitnamiLogin(name: string, mechanism: SaslMechanism, role: string | null, variable: string): void {
     const own = role === null ? [] : this.users(`KAFKA_${role}_USER`, `KAFKA_${role}_PASSWORD`);
     const clients = role === "CONTROLLER" ? [] : this.users("KAFKA_CLIENT_USERS", "KAFKA_CLIENT_PASSWORDS");
     const [first] = own;
     const options = new Map(first === undefined ? [] : Object.entries({ username: first[0], password: first[1] }));
     for (const [user, password] of [...clients, ...own]) {
-      if (mechanism === "PLAIN") options.set(`user_${user}`, password);
-      else this.out.addUser({ mechanism, name: user, password });
+      if (mechanism.passwordStore === "jaas") options.set(`user_${user}`, password);
+      else this.out.addUser({ mechanism: mechanism.name, name: user, password });
     }
     this.out.set(
       name,
-      formatJaas({ module: moduleOf(mechanism), options }),
+      formatJaas({ module: mechanism.module, options }),
       role === null ? variable : `KAFKA_${role}_USER`,
     );
   }

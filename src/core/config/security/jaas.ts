@@ -12,6 +12,9 @@ const MODULES: readonly (readonly [string, JaasModule])[] = [
   ["org.apache.kafka.common.security.scram.ScramLoginModule", "scram"],
   ["org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule", "oauthbearer"],
 ];
+/** Part of the error for missing credentials. */
+export const JAAS_FILE_HINT = "they may also come from a JAAS file in KAFKA_OPTS";
+const JAAS = "sasl.jaas.config";
 const FLAGS = ["required", "requisite", "sufficient", "optional"];
 const FORM = 'CLASS required NAME="VALUE" …;';
 
@@ -116,6 +119,11 @@ function moduleNamed({ text }: Token): JaasModule | undefined {
 
 function isSign({ kind, text }: Token, sign: string): boolean {
   return kind === "sign" && text === sign;
+}
+
+/** As in Apache Kafka, a JAAS line counts only if its property names both the listener and the mechanism. */
+export function jaasPropertyName(listener: string, mechanism: string): string {
+  return `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.${JAAS}`;
 }
 
 /** Formats a `sasl.jaas.config` line. */

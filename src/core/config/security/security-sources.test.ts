@@ -1,4 +1,5 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: this is the syntax of config providers
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../base/random.js";
@@ -7,6 +8,7 @@ import { nodeConfigFrom } from "../node-config-from.js";
 import { parseProperties } from "../properties.js";
 import { formatJaas, parseJaas, parseJaasFile } from "./jaas.js";
 import { listenerMechanisms, peerLogin } from "./login-settings.js";
+import { PLAIN as PLAIN_MECHANISM, plainUsers } from "./mechanisms/passwords.js";
 
 const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const NODE = `
@@ -33,7 +35,7 @@ function load(
 }
 
 const usersOf = (config: NodeConfig, listener: string) =>
-  Object.fromEntries(listenerMechanisms(config, listener)[0].users);
+  Object.fromEntries(plainUsers(listenerMechanisms(config, listener)[0]));
 const USES_PLAIN = "sasl.enabled.mechanisms=PLAIN\nsasl.mechanism.inter.broker.protocol=PLAIN\n";
 
 test("a JAAS file provides the logins of listeners that have no JAAS line", () => {
@@ -45,7 +47,7 @@ test("a JAAS file provides the logins of listeners that have no JAAS line", () =
   const { config, messages } = load("SASL_PLAINTEXT", USES_PLAIN + own, environment, files);
   assert.equal(messages, "");
   assert.deepEqual([usersOf(config, "APPS"), usersOf(config, "INNER")], [{ shop: "own" }, { b: "s3" }]);
-  assert.equal(peerLogin(config, "INNER", "PLAIN")?.password, "s3");
+  assert.equal(peerLogin(config, "INNER", PLAIN_MECHANISM)?.options.get("password"), "s3");
   assert.equal(
     load("SASL_PLAINTEXT", USES_PLAIN, environment).messages,
     "The JAAS file /etc/my kafka/jaas.conf in KAFKA_OPTS: the file does not exist.",
@@ -80,7 +82,7 @@ test("the variables of bitnami/kafka provide users and stores, but no default pa
   const { config, messages, scramUsers } = load("SASL_SSL", "", environment, files);
   assert.equal(messages, "");
   assert.deepEqual(usersOf(config, "APPS"), { shop: 'a"1', billing: "b" });
-  assert.equal(peerLogin(config, "INNER", "PLAIN")?.password, "c");
+  assert.equal(peerLogin(config, "INNER", PLAIN_MECHANISM)?.options.get("password"), "c");
   assert.equal(scramUsers.length, 6);
   const names = [
     "ssl.keystore.location",

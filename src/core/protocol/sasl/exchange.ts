@@ -4,6 +4,8 @@ export interface SaslServer {
   readonly user: string | null;
   /** Name that the client has given; empty until it has. */
   readonly claimedUser: string;
+  /** Time from the end of the exchange until the credential expires, in ms; absent if it never expires. */
+  readonly expiresInMs?: number;
   /** Returns the response to the client's token. Throws SaslFailure if the token is rejected. */
   evaluate(token: Uint8Array): Uint8Array;
 }

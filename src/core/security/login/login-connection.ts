@@ -1,4 +1,4 @@
-import type { PeerLogin } from "../../config/security/login-settings.js";
+import type { SaslSettings } from "../../config/security/mechanisms/mechanism.js";
 import { type Clock, type Connection, type ConnectionHandler, NetworkError } from "../../ports/index.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";
@@ -25,7 +25,7 @@ export class LoginConnection implements Connection, ConnectionHandler {
   /** The underlying connection. It is set before any event arrives. */
   socket!: Connection;
   private readonly handler: ConnectionHandler;
-  private readonly login: PeerLogin;
+  private readonly login: { readonly mechanism: string; readonly username: string };
   private readonly newClient: () => SaslClient;
   private readonly clock: Clock;
   private client: SaslClient;
@@ -51,9 +51,14 @@ export class LoginConnection implements Connection, ConnectionHandler {
   /** Reason why authentication failed; null if it has not failed. */
   private error: NetworkError | null = null;
 
-  constructor(handler: ConnectionHandler, login: PeerLogin, newClient: () => SaslClient, clock: Clock) {
+  constructor(
+    handler: ConnectionHandler,
+    { mechanism, options }: SaslSettings,
+    newClient: () => SaslClient,
+    clock: Clock,
+  ) {
     this.handler = handler;
-    this.login = login;
+    this.login = { mechanism: mechanism.name, username: options.get(mechanism.loginOptions[0]) ?? "this client" };
     this.newClient = newClient;
     this.clock = clock;
     this.client = newClient();

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { concatBytes } from "../../base/bytes.js";
 import { PeerLink } from "../../client/peer-link.js";
+import { ListenerValues } from "../../config/listener-values.js";
+import { PLAIN } from "../../config/security/mechanisms/passwords.js";
 import type { Connection, ConnectionHandler, Network } from "../../ports/index.js";
 import { Apis } from "../../protocol/apis.js";
 import { FrontBench, type TestClient } from "../../server/front/front.test.support.js";
@@ -64,7 +66,8 @@ class BenchNetwork implements Network {
 }
 
 function linkOf(bench: FrontBench, network: BenchNetwork, password: string): PeerLink {
-  const login = { mechanism: "PLAIN", username: "b", password };
+  const options = new Map(Object.entries({ username: "b", password }));
+  const login = { mechanism: PLAIN, options, values: new ListenerValues({ properties: new Map() }, "") };
   const ports = { ...bench.testPorts, network: new LoginNetwork(network, bench.testPorts, { tls: null, login }) };
   return new PeerLink(ports, { host: "", port: 9092, clientId: "tester", requestTimeoutMs: 60_000 });
 }

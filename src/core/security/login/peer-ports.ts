@@ -1,6 +1,7 @@
 import type { BrokerNames } from "../../config/catalogue.js";
 import type { NodeConfig } from "../../config/node-config.js";
 import { peerLogin, usesSasl, usesTls } from "../../config/security/login-settings.js";
+import { findMechanism } from "../../config/security/mechanisms/registry.js";
 import type { Ports } from "../../ports/index.js";
 import { LoginNetwork } from "./login-network.js";
 
@@ -28,7 +29,8 @@ function portsForListener(
 ): Ports {
   const protocol = config.protocols.get(listener) ?? 0;
   if (protocol === 0) return ports;
-  const login = usesSasl(protocol) ? peerLogin(config, listener, config.text(mechanismConfig)) : null;
+  const mechanism = usesSasl(protocol) ? findMechanism(config.text(mechanismConfig)) : null;
+  const login = mechanism && peerLogin(config, listener, mechanism);
   const security = { tls: usesTls(protocol) ? listener : null, login };
   return { ...ports, network: new LoginNetwork(ports.network, ports, security) };
 }

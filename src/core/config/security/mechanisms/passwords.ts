@@ -1,0 +1,51 @@
+import { PlainClient, PlainServer } from "../../../protocol/sasl/plain.js";
+import { type Login, SaltedPasswords, ScramClient } from "../../../protocol/sasl/scram-client.js";
+import type { ScramMechanism } from "../../../protocol/sasl/scram-mechanisms.js";
+import { ScramServer } from "../../../protocol/sasl/scram-server.js";
+import { JAAS_FILE_HINT, jaasPropertyName } from "../jaas.js";
+import type { SaslMechanism, SaslSettings } from "./mechanism.js";
+
+const USER = "user_";
+const LOGIN_OPTIONS = ["username", "password"];
+
+export const PLAIN: SaslMechanism = {
+  name: "PLAIN",
+  module: "plain",
+  passwordStore: "jaas",
+  loginOptions: LOGIN_OPTIONS,
+  checkListener(properties, listener) {
+    const name = jaasPropertyName(listener, "PLAIN");
+    const reason = `PLAIN needs it, with the users as ${USER}NAME="PASSWORD"; ${JAAS_FILE_HINT}, or from KAFKA_CLIENT_USERS`;
+    return properties.has(name) ? null : { name, reason };
+  },
+  serverFactory(settings) {
+    const users = plainUsers(settings);
+    return () => new PlainServer(users);
+  },
+  clientFactory: (settings) => () => new PlainClient(loginOf(settings)),
+};
+
+export function scram(variant: ScramMechanism): SaslMechanism {
+  return {
+    name: variant.name,
+    module: "scram",
+    passwordStore: "metadata",
+    loginOptions: LOGIN_OPTIONS,
+    serverFactory: (_, host) => () => new ScramServer(variant, host.ports, host.findCredential, host.saltKey()),
+    clientFactory(settings, ports) {
+      const passwords = new SaltedPasswords(ports.secrets);
+      return () => new ScramClient(variant, ports, loginOf(settings), passwords);
+    },
+  };
+}
+
+/** Returns the passwords in a listener's JAAS line, by user name. */
+export function plainUsers({ options }: SaslSettings): Map<string, string> {
+  const users = [...options].filter(([option]) => option.startsWith(USER));
+  return new Map(users.map(([option, password]) => [option.slice(USER.length), password]));
+}
+
+function loginOf({ options }: SaslSettings): Login {
+  const [username, password] = LOGIN_OPTIONS.map((name) => options.get(name) as string);
+  return { username, password };
+}
