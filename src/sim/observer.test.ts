@@ -62,7 +62,7 @@ function openWatchedLog() {
   const config = { ...DEFAULT_STORAGE_CONFIG, clusterId: METADATA_TOPIC_ID, nodeId: 1 };
   const manager = LogManager.open(watchedPorts, config, ["/data"], { onDirectoryFailed() {} });
   const log = manager.create("t", "BAAAAAAAAAAAAAAAAAAAAQ", 0, { config: DEFAULT_LOG_CONFIG });
-  log.listener = SILENT;
+  log.setListener(SILENT);
   return { simulation, log, calls };
 }
 
@@ -99,5 +99,5 @@ test("segments have the size that the scenario specifies", () => {
   const { log } = openWatchedLog();
   for (let i = 0; i < 10; i++) log.appendAsLeader(batchOf(["0123456789"]), 0);
   assert.ok(log instanceof Log);
-  assert.ok(log.segments().length >= 4, String(log.segments().length));
+  assert.ok(log.segments.all.length >= 4, String(log.segments.all.length));
 });

@@ -38,7 +38,7 @@ export function observerFor(world: { readonly checker: ClusterChecker }): Requir
 /** Shows the log to the checker before a truncation. Returns a function that reports the result. */
 function watchTruncation(checker: ClusterChecker, log: Log, offset: number, isFull: boolean): () => void {
   const { appendEndOffset: end, damage } = log;
-  const start = log.segmentList[0].baseOffset;
+  const start = log.segments.first.baseOffset;
   checker.beforeTruncation(log, offset);
   return () => {
     if (log.failure !== null) return;

@@ -148,7 +148,7 @@ class CompactedWorld {
     this.run(() => {
       const manager = this.manager as LogManager;
       log = manager.log("t", 0) ?? manager.create("t", "BAAAAAAAAAAAAAAAAAAAAQ", 0, { config: this.config });
-      log.listener = SILENT;
+      log.setListener(SILENT);
     });
     this.log = log as unknown as Log;
     return this.log;
@@ -210,7 +210,7 @@ class CompactedWorld {
     const { log, simulation } = this;
     this.cleanings += this.manager?.cleaner.cleanings ?? 0;
     const durable = powerLost ? log.flushedOffset : log.logEndOffset;
-    const isTruncating = log.pendingTruncations.length > 0;
+    const isTruncating = log.isTruncating;
     simulation.killProcess(this.process as SimProcess, powerLost);
     if (powerLost) {
       this.disk.losePower();

@@ -33,7 +33,7 @@ export class MetadataRepair implements TimerTask {
     const { log } = this;
     const segment = log.holes.segments.at(-1);
     if (segment === undefined) return;
-    this.neededOffset = Math.max(this.neededOffset, log.endOffsetOf(segment));
+    this.neededOffset = Math.max(this.neededOffset, log.segments.endOffsetOf(segment));
     // The hole may have been found in the middle of a read, so the log is rolled in a later turn.
     this.timer?.cancel();
     this.timer = this.ports.timers.schedule(0, {
@@ -67,7 +67,7 @@ export class MetadataRepair implements TimerTask {
     if (this.neededOffset < 0 || latest === null || latest.offset < this.neededOffset) return false;
     // A truncation may have made a damaged segment the active one again.
     const segment = this.log.holes.segments.at(-1);
-    if (segment !== undefined && this.log.endOffsetOf(segment) > latest.offset) {
+    if (segment !== undefined && this.log.segments.endOffsetOf(segment) > latest.offset) {
       this.onHole();
       return false;
     }

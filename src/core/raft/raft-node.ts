@@ -199,7 +199,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   start(): void {
     assert(this.phase === "new", "raft must be started only once");
     this.phase = "loading";
-    this.log.listener = this;
+    this.log.setListener(this);
     const { log, standing } = this;
     const { record } = this.options.memory;
     const content = this.keeper.loadNewest({
@@ -303,7 +303,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.voterChanges.abort();
     this.earlyRequests = [];
     this.peers.close();
-    if (this.log.listener === this) this.log.listener = null;
+    if (this.log.listener === this) this.log.setListener(null);
   }
 
   fail(error: Error): void {
@@ -478,11 +478,12 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.pollSoon();
   }
 
-  onLogFailed(_log: Log, error: DiskError): void {
+  onLogFailed(error: DiskError): void {
     this.fail(error);
   }
 
-  onLogDamaged(log: Log): void {
+  onLogDamaged(): void {
+    const { log } = this;
     const detail = log.damage?.detail ?? log.holes.all[0]?.detail;
     const message = `The metadata log is damaged: ${detail}. Start this node again, and it fetches the log from the other controllers.`;
     this.fail(new StorageError("DAMAGED", log.directory, message));

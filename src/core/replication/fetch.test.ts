@@ -237,7 +237,7 @@ test("DeleteRecords is rejected for a compact-only topic", () => {
   replicas.ports.settle();
   const log = partition.log as NonNullable<typeof partition.log>;
   const errorWith = (compacts: boolean, deletes: boolean, offset: number) => {
-    log.config = { ...log.config, compact: compacts, delete: deletes };
+    log.updateConfig({ ...log.config, compact: compacts, delete: deletes });
     return replicas.deleteRecords(offset).parts[0].error;
   };
   assert.equal(errorWith(true, false, 1), ErrorCode.POLICY_VIOLATION);

@@ -190,7 +190,7 @@ export class HoleRepairs implements TimerTask {
       log.advanceStart(nextOffset);
       return { batches: EMPTY_BYTES, nextOffset };
     }
-    const hole = flaw.holes.find((each) => each.to === to && Math.max(each.from, log.logStartOffset) === from);
+    const hole = flaw.holes.find((each) => each.to === to && Math.max(each.from, log.localLogStartOffset) === from);
     if (isAccepted) {
       let filling: Filling | null = null;
       log.guard(() => {

@@ -145,7 +145,7 @@ export class MetadataChanges implements TimerTask {
       const detail = "the log was damaged before this broker restarted, and has not caught up since";
       log.markDamaged({ offset: log.appendEndOffset, reason: "missing bytes", expectedEnd: 0, detail });
     }
-    if (log !== null) log.listener = partition;
+    if (log !== null) log.setListener(partition);
     if (log !== null && (log.holes.segments.length > 0 || log.holes.needsReplay)) this.manager.repairs.add(partition);
     this.partitionSet.add(partition);
     return partition;
@@ -184,7 +184,7 @@ export class MetadataChanges implements TimerTask {
         directoryId: info?.id,
         missingEnd: isMissing ? missingEnd : undefined,
       });
-      log.isUnverified = this.isStarting && logs.mayHaveLostLogs;
+      log.setUnverified(this.isStarting && logs.mayHaveLostLogs);
       return log;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;

@@ -217,7 +217,7 @@ export class Partition implements LogListener {
   remove(): void {
     this.isRemoved = true;
     this.stopLeading(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    if (this.log !== null) this.log.listener = null;
+    if (this.log !== null) this.log.setListener(null);
     this.wakeAll();
   }
 
@@ -230,7 +230,7 @@ export class Partition implements LogListener {
       if (this.isr.includes(replica.brokerId) && !isr.includes(replica.brokerId)) replica.reset(now, false);
     if (isr.includes(this.manager.nodeId)) {
       // A new process enters the ISR only after it has caught up or won a comparison.
-      if (this.log !== null) this.log.isUnverified = false;
+      if (this.log !== null) this.log.setUnverified(false);
       if (isr.length > 1) this.isConfirmed = true;
     }
     this.isr = isr;
@@ -445,13 +445,13 @@ export class Partition implements LogListener {
 
   // --- called by the log
 
-  onLogWritten(log: Log): void {
-    if (!log.flushAfterWrite) this.onLocalEndMoved();
+  onLogWritten(): void {
+    if (!this.log?.flushAfterWrite) this.onLocalEndMoved();
     this.manager.operations.onLogProgress();
   }
 
-  onLogFlushed(log: Log): void {
-    if (log.flushAfterWrite) this.onLocalEndMoved();
+  onLogFlushed(): void {
+    if (this.log?.flushAfterWrite) this.onLocalEndMoved();
   }
 
   onLogStartMoved(): void {
@@ -474,7 +474,7 @@ export class Partition implements LogListener {
    * Takes the partition offline. This broker stops leading before any response is sent, because
    * records that only followers have written must not be acknowledged.
    */
-  onLogFailed(_log: Log, error: DiskError): void {
+  onLogFailed(error: DiskError): void {
     this.manager.ports.logger.error("A partition is offline because its log failed.", {
       topic: this.topic,
       partition: this.index,

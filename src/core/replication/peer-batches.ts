@@ -112,7 +112,7 @@ function judge(log: Log, from: number, to: number, data: FetchedPartition | unde
     // Two logs with the same epoch at an offset have the same batch there. So do two that have both
     // committed it, but after a gap or in an old log, this one may not know the epoch.
     const isCommitted = last < Math.min(data.highWatermark, log.highWatermark);
-    const isUncertain = first < Math.max(log.gapsEnd, log.checkedFrom);
+    const isUncertain = first < Math.max(log.offsets.gapsEnd, log.offsets.checkedFrom);
     const epoch = log.epochs.epochForOffset(Math.max(first, from));
     if (partitionLeaderEpoch(records, at) !== epoch && !(isCommitted && isUncertain)) {
       isOther = first < to && last < data.highWatermark;
@@ -120,7 +120,7 @@ function judge(log: Log, from: number, to: number, data: FetchedPartition | unde
     }
     if (first >= to) nextOffset = to;
     // Only the log start offset can lie within a batch.
-    else if (last >= to || (first < nextOffset && from > log.logStartOffset)) break;
+    else if (last >= to || (first < nextOffset && from > log.localLogStartOffset)) break;
     else {
       nextOffset = last + 1;
       at += batchBytes(records, at);

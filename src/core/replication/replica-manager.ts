@@ -161,7 +161,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   configure(partition: Partition): void {
     const values = this.options.topics.valuesOf(partition.topic, this.image);
     partition.minInsyncReplicas = values.minInsyncReplicas;
-    if (partition.log !== null) partition.log.config = values.log;
+    if (partition.log !== null) partition.log.updateConfig(values.log);
     partition.onLocalEndMoved();
   }
 
@@ -181,7 +181,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.followers.stop();
     for (const partition of this.partitionSet.all()) {
       partition.stopLeading(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-      if (partition.log !== null) partition.log.listener = null;
+      if (partition.log !== null) partition.log.setListener(null);
     }
     this.operations.stop();
   }

@@ -1,10 +1,11 @@
 import type { Clock } from "../ports/index.js";
-import type { Log } from "./log.js";
 
 /**
  * Background syncs take at most 1/`SHARE` of the time, because a slow disk has other work to do.
  */
 const SHARE = 5;
+
+type Syncer = { readonly isIdle: boolean };
 
 /**
  * Syncs a log when a large amount of its data is only in the page cache, even if no acknowledgement
@@ -14,8 +15,8 @@ const SHARE = 5;
  */
 export class EarlySyncs {
   private readonly clock: Clock;
-  /** Log that is being synced; null if no sync is in progress. */
-  private log: Log | null = null;
+  /** Syncer of the log that is being synced; null if no sync is in progress. */
+  private syncer: Syncer | null = null;
   private startedMs = 0;
   private idleUntilMs = 0;
 
@@ -28,18 +29,18 @@ export class EarlySyncs {
    * sync. Only one background sync runs at a time, because each sync makes the file system write
    * the data of all logs.
    */
-  begin(log: Log): boolean {
-    if (this.log !== null && !this.log.syncer.isIdle) return false;
+  begin(syncer: Syncer): boolean {
+    if (this.syncer !== null && !this.syncer.isIdle) return false;
     const now = this.clock.monotonicMs();
     if (now < this.idleUntilMs) return false;
-    this.log = log;
+    this.syncer = syncer;
     this.startedMs = now;
     return true;
   }
 
-  onFlushed(log: Log): void {
-    if (this.log !== log) return;
-    this.log = null;
+  onFlushed(syncer: Syncer): void {
+    if (this.syncer !== syncer) return;
+    this.syncer = null;
     const now = this.clock.monotonicMs();
     this.idleUntilMs = now + (now - this.startedMs) * (SHARE - 1);
   }

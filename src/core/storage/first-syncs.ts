@@ -2,8 +2,14 @@ import type { DiskCompletion, DiskError } from "../ports/index.js";
 import { claimFolder } from "./damage/folder-owner.js";
 import { encodePartitionMetadata } from "./directories/meta-properties.js";
 import { PARTITION_METADATA, TRUNCATION_FILE } from "./files/file-names.js";
-import type { Log } from "./log.js";
+import type { LocalLog } from "./local-log.js";
+import type { LogWriter } from "./log-writer.js";
 import type { Segment } from "./segment.js";
+
+/** The part of `Log` that the syncs before its first write use. */
+export interface FirstSyncOwner extends LocalLog {
+  readonly writer: LogWriter;
+}
 
 /**
  * Makes the removals and truncations of a recovery durable before anything is written to the log.
@@ -12,13 +18,13 @@ import type { Segment } from "./segment.js";
  * all logs at startup would only delay other writes.
  */
 export class RecoverySync implements DiskCompletion {
-  private readonly log: Log;
+  private readonly log: FirstSyncOwner;
   private readonly segment: Segment;
   private isDirectorySynced = false;
 
-  constructor(log: Log) {
+  constructor(log: FirstSyncOwner) {
     this.log = log;
-    this.segment = log.activeSegment;
+    this.segment = log.segments.active;
   }
 
   start(): void {
@@ -40,7 +46,7 @@ export class RecoverySync implements DiskCompletion {
     } else {
       const marker = `${log.directory}/${TRUNCATION_FILE}`;
       log.guard(() => {
-        if (log.pendingTruncations.length === 0) log.context.ports.disk.remove(marker);
+        if (!log.isTruncating) log.context.ports.disk.remove(marker);
       });
       log.writer.release();
     }
@@ -49,10 +55,10 @@ export class RecoverySync implements DiskCompletion {
 
 /** Makes a new log's directory durable before anything is written to the log. */
 export class PartitionMetadataTask implements DiskCompletion {
-  private readonly log: Log;
+  private readonly log: FirstSyncOwner;
   private isFileWritten = false;
 
-  constructor(log: Log) {
+  constructor(log: FirstSyncOwner) {
     this.log = log;
   }
 

@@ -166,12 +166,12 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
   const isFull = smallSizes !== undefined && segment.size > Math.max(0, smallSizes.segmentBytes - records.length);
   if (isFull || segment.shouldRoll(config, records.length, end - 1, newestTimestamp, clock))
     segment = rollLog(log, nowMs, first);
-  const entry = new TailEntry(log, segment, segment.size, records, first, end, context.tail.age);
+  const entry = new TailEntry(log.tail, segment, segment.size, records, first, end, context.tail.age);
   let next = log.appendEndOffset;
   for (let at = 0; at < records.length; at += batchBytes(records, at)) {
     const epoch = partitionLeaderEpoch(records, at);
     if (epoch !== log.epochs.latestEpoch && epoch >= 0) log.epochs.assign(epoch, baseOffset(records, at));
-    if (baseOffset(records, at) > next) log.gapsEnd = baseOffset(records, at);
+    if (baseOffset(records, at) > next) log.offsets.allowGapsBelow(baseOffset(records, at));
     next = lastOffset(records, at) + 1;
     segment.append(records, at, config);
     if (producerId(records, at) >= 0) {
@@ -187,7 +187,7 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
     }
   }
   log.producers.endOffset = end;
-  log.appendEndOffset = end;
+  log.offsets.onAppended(end);
   log.tail.push(entry);
   context.tail.add(entry);
   observer?.onAppend?.(log, entry.bytes, asLeader);

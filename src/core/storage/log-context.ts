@@ -8,7 +8,6 @@ import { EarlySyncs } from "./early-syncs.js";
 import { FilePool } from "./files/file-pool.js";
 import { ReadBuffers } from "./files/read-buffers.js";
 import { JobQueue } from "./jobs/job-queue.js";
-import type { Log } from "./log.js";
 import type { StorageConfig } from "./log-config.js";
 import { MemoryTail } from "./memory-tail.js";
 
@@ -45,12 +44,12 @@ export class LogContext {
    * Called before any other callback when a log fails, so that the other logs in its directory fail
    * too.
    */
-  onLogFailed: ((log: Log, error: DiskError, duringSync: boolean) => void) | null = null;
+  onLogFailed: ((log: LogIdentity, error: DiskError, duringSync: boolean) => void) | null = null;
   /**
    * Called before files of a log are removed, truncated or replaced. Calls `done` once the
    * inventory and the checkpoint files no longer expect the old files.
    */
-  onTruncated: ((log: Log, done: () => void) => void) | null = null;
+  onTruncated: ((log: LogIdentity, done: () => void) => void) | null = null;
 
   constructor(ports: Ports, config: StorageConfig) {
     this.ports = ports;
@@ -83,4 +82,9 @@ export interface LogIdentity {
   readonly directoryId: Uuid;
   /** Path of the log's own directory. */
   readonly directory: string;
+}
+
+/** A log's folder, and the means to access it. */
+export interface LogFolder extends LogIdentity {
+  readonly context: LogContext;
 }

@@ -1,5 +1,4 @@
 import type { DiskError } from "../ports/index.js";
-import type { Log } from "./log.js";
 
 /**
  * A listener for the events of a log, implemented by a partition or by Raft. Unless stated
@@ -10,26 +9,26 @@ export interface LogListener {
    * Called when `logEndOffset` has advanced. All records below that offset have been passed to the
    * operating system.
    */
-  onLogWritten(log: Log): void;
+  onLogWritten(): void;
   /**
    * Called when `flushedOffset` has advanced. All records below that offset survive a power
    * failure.
    */
-  onLogFlushed(log: Log): void;
+  onLogFlushed(): void;
   /** Called immediately when the log start offset has moved. */
-  onLogStartMoved?(log: Log): void;
+  onLogStartMoved?(): void;
   /**
    * Called when the log can no longer be written or read. The log's directory goes offline, and the
    * listener is never called again.
    */
-  onLogFailed(log: Log, error: DiskError): void;
+  onLogFailed(error: DiskError): void;
   /**
    * Called when durable data is damaged or missing (`log.damage`). The replica must not become
    * leader with this log, and must fetch the data again.
    */
-  onLogDamaged(log: Log): void;
+  onLogDamaged(): void;
   /** Called immediately when a segment must be repaired (`log.holes`). */
-  onLogHole?(log: Log): void;
+  onLogHole?(): void;
 }
 
 /** Location and cause of a loss of durable data. */

@@ -38,6 +38,7 @@ import {
 import { Log } from "./log.js";
 import type { LogConfig } from "./log-config.js";
 import type { LogContext, LogIdentity } from "./log-context.js";
+import type { LogDamage } from "./log-listener.js";
 import { rebuildProducers } from "./log-replay.js";
 import { SegmentScan } from "./log-scan.js";
 import type { Segment } from "./segment.js";
@@ -131,6 +132,7 @@ export class LogLoader {
   private truncatedBytes = 0;
   private truncatedFrom = -1;
   private needsSync: boolean;
+  private damage: LogDamage | null = null;
 
   constructor(context: LogContext, identity: LogIdentity, config: LogConfig, options: LoadOptions) {
     this.log = new Log(context, identity, config);
@@ -151,7 +153,7 @@ export class LogLoader {
       this.isOpen = true;
       return false;
     }
-    if (this.index < this.log.segmentList.length) {
+    if (this.index < this.log.segments.all.length) {
       if (this.index < this.recoverIndex) this.replay();
       else this.recover();
       return false;
@@ -171,9 +173,8 @@ export class LogLoader {
     if (options.listed?.lostEnd !== undefined && !ownsFolder(log))
       this.durableEnd = Math.max(this.durableEnd, options.listed.lostEnd);
     if (present.has(TRUNCATION_FILE) || this.damagedFrom >= 0) this.needsSync = true;
-    log.logStartOffset = options.logStartOffset;
-    log.gapsEnd = Math.max(options.listed?.gapsEnd ?? 0, options.knownEnd?.gapsEnd ?? 0);
-    log.checkedFrom = options.listed?.checkedFrom ?? Number.MAX_SAFE_INTEGER;
+    const gapsEnd = Math.max(options.listed?.gapsEnd ?? 0, options.knownEnd?.gapsEnd ?? 0);
+    log.offsets.restore(options.logStartOffset, gapsEnd, options.listed?.checkedFrom ?? Number.MAX_SAFE_INTEGER);
     this.restoreEpochs();
     log.snapshots.attach(names);
     const listed = options.listed === undefined ? null : new ListedSegments(log, options.listed, this.savedEnd);
@@ -199,13 +200,13 @@ export class LogLoader {
       const segment = log.addSegment(options.logStartOffset, clock.wallMs());
       segment.file.open(true);
     }
-    log.logStartOffset = Math.max(options.logStartOffset, log.segmentList[0].baseOffset);
+    log.offsets.advanceStart(log.segments.first.baseOffset);
     if (lacksStart) {
-      const detail = `the segments before ${log.segmentList[1].path} are missing`;
-      log.holes.add(log.segmentList[0], { from: bases[0], to: bases[1], detail }, true);
+      const detail = `the segments before ${log.segments.all[1].path} are missing`;
+      log.holes.add(log.segments.first, { from: bases[0], to: bases[1], detail }, true);
     }
     const isIndexed = (segment: Segment): boolean => !unindexed.has(segment) || segment.size === 0;
-    this.planRecovery(listed?.compare(isIndexed) ?? log.segmentList.findIndex((segment) => !isIndexed(segment)));
+    this.planRecovery(listed?.compare(isIndexed) ?? log.segments.all.findIndex((segment) => !isIndexed(segment)));
   }
 
   /** Loads the leader epochs. The inventory's come first, because Kafka's file has no checksum. */
@@ -234,27 +235,27 @@ export class LogLoader {
     const { log, options } = this;
     let start: number;
     if (this.isClean) {
-      this.recoverIndex = log.segmentList.length - 1;
+      this.recoverIndex = log.segments.all.length - 1;
       this.isPartial = true;
       start = Number.MAX_SAFE_INTEGER;
     } else {
-      start = Math.max(this.savedEnd, log.segmentList[0].baseOffset);
+      start = Math.max(this.savedEnd, log.segments.first.baseOffset);
       this.isPartial = !options.mustRewrite && options.writtenPoint >= options.recoveryPoint && this.damagedFrom < 0;
       if (this.damagedFrom >= 0) start = Math.min(start, this.damagedFrom);
-      this.recoverIndex = log.segmentIndexFor(start);
+      this.recoverIndex = log.segments.indexFor(start);
     }
     let firstWrong = firstUnindexed >= 0 ? Math.min(firstUnindexed, this.firstOverlap()) : this.firstOverlap();
-    const { offsetIndex, size } = log.segmentList[this.recoverIndex];
+    const { offsetIndex, size } = log.segments.all[this.recoverIndex];
     if (this.isPartial && !offsetIndex.isPlausible(size)) firstWrong = Math.min(firstWrong, this.recoverIndex);
     if (this.isClean && firstWrong <= this.recoverIndex) this.context.repairStats.indexesRebuilt++;
     if (firstWrong <= this.recoverIndex) {
       this.recoverIndex = firstWrong;
       this.isPartial = false;
-      start = Math.min(start, log.segmentList[firstWrong].baseOffset);
+      start = Math.min(start, log.segments.all[firstWrong].baseOffset);
     }
-    const synced = Math.min(this.recoverIndex, log.segmentIndexFor(options.recoveryPoint));
+    const synced = Math.min(this.recoverIndex, log.segments.indexFor(options.recoveryPoint));
     for (let i = 0; i < synced; i++) {
-      const segment = log.segmentList[i];
+      const segment = log.segments.all[i];
       segment.dirty = false;
       segment.indexesDirty = false;
       segment.nameDirty = false;
@@ -264,11 +265,11 @@ export class LogLoader {
     // power failure may have destroyed the transaction index. In that case, the producer state is
     // rebuilt from the start of the segment.
     const isIndexed = this.isClean || this.isPartial;
-    const snapshotMax = isIndexed ? start : Math.min(start, log.segmentList[this.recoverIndex].baseOffset);
-    log.snapshots.load(log.producers, snapshotMax, log.logStartOffset);
+    const snapshotMax = isIndexed ? start : Math.min(start, log.segments.all[this.recoverIndex].baseOffset);
+    log.snapshots.load(log.producers, snapshotMax, log.localLogStartOffset);
     this.replayFrom = log.producers.endOffset;
-    this.nextOffset = log.segmentList[this.recoverIndex].baseOffset;
-    this.index = Math.min(log.segmentIndexFor(this.replayFrom), this.recoverIndex);
+    this.nextOffset = log.segments.all[this.recoverIndex].baseOffset;
+    this.index = Math.min(log.segments.indexFor(this.replayFrom), this.recoverIndex);
   }
 
   /**
@@ -276,7 +277,7 @@ export class LogLoader {
    * none does. An overlap occurs if a power failure undid the removal of some segments.
    */
   private firstOverlap(): number {
-    const segments = this.log.segmentList;
+    const segments = this.log.segments.all;
     if (this.isClean) return segments.length;
     for (let i = 0; i + 1 < segments.length; i++) {
       const next = segments[i + 1].baseOffset;
@@ -291,7 +292,7 @@ export class LogLoader {
   /** Updates the producer state from a segment that needs no recovery. */
   private replay(): void {
     const { log } = this;
-    const segment = log.segmentList[this.index];
+    const segment = log.segments.all[this.index];
     if ((log.holes.of(segment)?.holes.length ?? 0) > 0) {
       // Nothing in the file can be trusted. It is replayed after its repair.
       this.index++;
@@ -308,7 +309,11 @@ export class LogLoader {
       const hasNext = scan.next();
       if (!hasNext || crc(scan.bytes, scan.at) !== computeCrc(this.context.ports.digest, scan.bytes, scan.at)) {
         const flaw = hasNext ? "a batch does not match its CRC" : scan.flaw;
-        const hole = { from: segment.baseOffset, to: log.endOffsetOf(segment), detail: `${flaw}, in ${segment.path}` };
+        const hole = {
+          from: segment.baseOffset,
+          to: log.segments.endOffsetOf(segment),
+          detail: `${flaw}, in ${segment.path}`,
+        };
         if (flaw !== null) log.holes.add(segment, hole, false);
         this.scan = null;
         this.index++;
@@ -342,7 +347,7 @@ export class LogLoader {
    */
   private recover(): void {
     const { log } = this;
-    const segment = log.segmentList[this.index];
+    const segment = log.segments.all[this.index];
     if (this.scan === null) this.scan = this.startRecovery(segment);
     const scan = this.scan;
     const until = scan.nextPosition + STEP_BYTES;
@@ -360,8 +365,8 @@ export class LogLoader {
       const first = baseOffset(bytes, at);
       flaw = this.flawOf(segment, bytes, at);
       if (flaw !== null) break;
-      if (first > this.nextOffset && this.indexedOffset < 0 && first >= log.checkedFrom)
-        log.gapsEnd = Math.max(log.gapsEnd, first);
+      if (first > this.nextOffset && this.indexedOffset < 0 && first >= log.offsets.checkedFrom)
+        log.offsets.allowGapsBelow(first);
       this.indexedOffset = -1;
       this.nextOffset = lastOffset(bytes, at) + 1;
       segment.append(bytes, at, log.config);
@@ -383,7 +388,7 @@ export class LogLoader {
       this.scan = null;
       return;
     }
-    const next = log.segmentList[this.index + 1];
+    const next = log.segments.all[this.index + 1];
     if (next !== undefined && next.baseOffset === this.nextOffset) this.repeatTruncation(segment, flaw);
     else if (!this.skipHole(segment, flaw)) this.endAt(segment, flaw);
   }
@@ -406,14 +411,14 @@ export class LogLoader {
     const isInPlace =
       indexedOffset < 0
         ? first === nextOffset || this.mayHaveGap(first)
-        : last === indexedOffset || (last < indexedOffset && indexedOffset < log.checkedFrom);
+        : last === indexedOffset || (last < indexedOffset && indexedOffset < log.offsets.checkedFrom);
     if (!isInPlace) return `${WRONG_OFFSET} ${first}`;
     if (segment.isForeign(bytes, at, segment.size)) return FOREIGN_FILE;
     if (epoch < this.lastEpoch) return "a leader epoch decreases";
     const isListed =
       listed !== undefined &&
       first < this.savedEnd &&
-      first >= Math.max(log.checkedFrom, log.gapsEnd, log.logStartOffset);
+      first >= Math.max(log.offsets.checkedFrom, log.offsets.gapsEnd, log.localLogStartOffset);
     const isWrong = isListed
       ? epoch !== log.epochs.epochForOffset(first)
       : knownEnd !== undefined && first < knownEnd.offset && epoch > knownEnd.epoch;
@@ -424,7 +429,7 @@ export class LogLoader {
   /** Returns whether the next batch continues this one with a lower epoch, as if a bit had raised this one's. */
   private fallsBack(segment: Segment, bytes: Uint8Array, at: number): boolean {
     const end = segment.size + batchBytes(bytes, at);
-    const following = end < this.fileBytes ? undefined : this.log.segmentList[this.index + 1];
+    const following = end < this.fileBytes ? undefined : this.log.segments.all[this.index + 1];
     const next = following === undefined ? readHeader(segment, end) : readHeader(following, 0);
     if (next === null || baseOffset(next, 0) !== lastOffset(bytes, at) + 1 || next[MAGIC_AT] !== 2) return false;
     const epoch = partitionLeaderEpoch(next, 0);
@@ -435,9 +440,9 @@ export class LogLoader {
   /** Returns whether the offsets from the current one to `offset` may be missing without a loss. */
   private mayHaveGap(offset: number): boolean {
     const { log, nextOffset, options } = this;
-    if (offset <= log.logStartOffset) return true;
+    if (offset <= log.localLogStartOffset) return true;
     if (options.isMetadata === true) return false;
-    return offset <= log.gapsEnd || nextOffset < log.checkedFrom;
+    return offset <= log.offsets.gapsEnd || nextOffset < log.offsets.checkedFrom;
   }
 
   /**
@@ -447,7 +452,7 @@ export class LogLoader {
   private skipHole(segment: Segment, flaw: string): boolean {
     const { log, durableEnd, nextOffset: from } = this;
     if (from >= durableEnd) return false;
-    const nextBase = log.segmentList[this.index + 1]?.baseOffset ?? Number.MAX_SAFE_INTEGER;
+    const nextBase = log.segments.all[this.index + 1]?.baseOffset ?? Number.MAX_SAFE_INTEGER;
     const position = segment.size;
     const search = {
       position,
@@ -577,11 +582,11 @@ export class LogLoader {
   private endSegment(segment: Segment): void {
     this.scan = null;
     this.index++;
-    if (this.index < this.log.segmentList.length) {
+    if (this.index < this.log.segments.all.length) {
       segment.completeTimeIndex();
       segment.saveIndexes();
       segment.releaseIndexes();
-      const next = this.log.segmentList[this.index];
+      const next = this.log.segments.all[this.index];
       if (next.baseOffset < this.nextOffset) this.endAt(segment, "a segment overlaps the next one");
       else if (next.baseOffset > this.nextOffset) this.crossGap(segment, next.baseOffset);
     }
@@ -592,7 +597,7 @@ export class LogLoader {
     const { log, nextOffset: from } = this;
     const flaw = "a segment is missing or ends too early";
     if (from >= this.durableEnd) this.endAt(segment, flaw);
-    else if (this.mayHaveGap(to)) log.gapsEnd = Math.max(log.gapsEnd, from < log.checkedFrom ? 0 : to);
+    else if (this.mayHaveGap(to)) log.offsets.allowGapsBelow(from < log.offsets.checkedFrom ? 0 : to);
     else if (to > this.durableEnd) this.endAt(segment, flaw);
     else log.holes.add(segment, { from, to, detail: `${flaw}, in ${segment.path}` }, true);
   }
@@ -603,8 +608,8 @@ export class LogLoader {
     const { disk, logger } = this.context.ports;
     this.recordTruncation();
     const position = segment.size;
-    const at = log.segmentList.indexOf(segment);
-    const later = log.segmentList.splice(at + 1);
+    const at = log.segments.all.indexOf(segment);
+    const later = log.segments.removeFrom(at + 1);
     const lost = this.fileBytes - position;
     // No torn write leaves an intact batch after a gap. It was moved by damage, or this follower was
     // copying a compacted log and had not listed the gap yet.
@@ -630,7 +635,7 @@ export class LogLoader {
     segment.writtenBytes = position;
     if (isDamage) {
       segment.hasExcessBytes = true;
-      log.damage = {
+      this.damage = {
         offset: this.nextOffset,
         reason: "bad bytes",
         expectedEnd: this.durableEnd,
@@ -642,7 +647,7 @@ export class LogLoader {
         partition: log.partition,
         offset: this.nextOffset,
         durableEnd: this.durableEnd,
-        detail: log.damage.detail,
+        detail: this.damage.detail,
       });
     } else {
       this.truncatedBytes += lost;
@@ -658,7 +663,7 @@ export class LogLoader {
       });
     }
     this.scan = null;
-    this.index = log.segmentList.length;
+    this.index = log.segments.all.length;
   }
 
   private recordDamage(offset: number): void {
@@ -671,12 +676,10 @@ export class LogLoader {
     const { log, options } = this;
     if (options.mustRewrite) rewriteFrom(log, options.recoveryPoint);
     const end = this.nextOffset;
-    log.appendEndOffset = end;
-    log.logEndOffset = end;
-    log.flushedOffset = this.isClean ? end : Math.min(options.recoveryPoint, end);
-    if (end < this.durableEnd && log.logStartOffset < this.durableEnd && log.damage === null) {
+    log.offsets.onLoaded(end, this.isClean ? end : Math.min(options.recoveryPoint, end));
+    if (end < this.durableEnd && log.localLogStartOffset < this.durableEnd && this.damage === null) {
       this.recordDamage(end);
-      log.damage = {
+      this.damage = {
         offset: end,
         reason: "missing bytes",
         expectedEnd: this.durableEnd,
@@ -692,37 +695,28 @@ export class LogLoader {
         },
       );
     }
-    if (this.damagedFrom >= 0 && log.damage === null) removeDamageFile(log);
-    log.checkedFrom = Math.min(log.checkedFrom, end);
-    log.gapsEnd = Math.min(log.gapsEnd, end);
+    if (this.damagedFrom >= 0 && this.damage === null) removeDamageFile(log);
     this.requireReplayAfterHoles();
-    if (log.damage !== null) this.context.repairStats.logsDamaged++;
-    log.recovery = {
-      clean: this.isClean,
-      truncatedBytes: this.truncatedBytes,
-      truncatedFrom: this.truncatedFrom,
-      needsSync: this.needsSync,
-    };
+    if (this.damage !== null) this.context.repairStats.logsDamaged++;
+    const { isClean: clean, truncatedBytes, truncatedFrom, needsSync } = this;
+    log.onLoaded({ clean, truncatedBytes, truncatedFrom, needsSync }, this.damage);
     log.epochs.truncateFromEnd(end);
     log.activeSegment.forgetLandmarkFrom(end);
     // The index may be from before the log lost its end.
-    if (log.damage !== null) log.activeSegment.transactionIndex.truncateTo(end);
+    if (this.damage !== null) log.activeSegment.transactionIndex.truncateTo(end);
     if (log.producers.endOffset > end) rebuildProducers(log);
     log.producers.endOffset = end;
-    log.snapshots.removeStrays(log.segmentList.map((segment) => segment.baseOffset));
-    if (log.logStartOffset > end) log.truncateFullyAndStartAt(log.logStartOffset);
+    log.snapshots.removeStrays(log.segments.baseOffsets());
+    if (log.localLogStartOffset > end) log.truncateFullyAndStartAt(log.localLogStartOffset);
     log.epochs.truncateFromStart(log.logStartOffset);
-    log.highWatermark = log.logStartOffset;
+    log.offsets.setHighWatermark(log.logStartOffset);
     // The next inventory describes the files, so they must have the entries that were rebuilt.
     if (end > log.activeSegment.baseOffset) log.activeSegment.saveIndexes();
-    for (const segment of log.segmentList) {
+    for (const segment of log.segments.all) {
       segment.releaseIndexes();
       segment.closeFile();
     }
-    if (this.isClean && log.damage === null) log.checkpointedOffset = end;
-    log.recoveryPoint = Math.min(options.recoveryPoint, end);
-    log.epochsSavedOffset = log.recoveryPoint;
-    log.writtenPoint = Math.min(Math.max(options.writtenPoint, log.recoveryPoint), end);
+    log.checkpoint.onLoaded(options.recoveryPoint, options.writtenPoint, end, clean && log.damage === null);
   }
 
   /** Keeps the log out of service if its producer state or a transaction index lacks a hole's batches. */
@@ -732,13 +726,13 @@ export class LogLoader {
       log.holes.of(segment)?.holes.some(({ to }) => to > this.replayFrom),
     );
     if (first !== undefined) {
-      for (const segment of log.segmentList.slice(log.segmentList.indexOf(first))) segment.needsReplay = true;
+      for (const segment of log.segments.all.slice(log.segments.all.indexOf(first))) segment.needsReplay = true;
       log.snapshots.isSuspended = true;
     }
-    const stale = log.segmentList.find(({ needsReplay }) => needsReplay);
+    const stale = log.segments.all.find(({ needsReplay }) => needsReplay);
     if (stale === undefined) return;
     const { from: offset, detail } = log.holes.of(stale)?.holes[0] ?? { from: stale.baseOffset, detail: stale.path };
-    log.damage ??= { offset, reason: "holes", expectedEnd: this.durableEnd, detail };
+    this.damage ??= { offset, reason: "holes", expectedEnd: this.durableEnd, detail };
   }
 }
 

@@ -3,18 +3,26 @@ import { batchBytes, lastOffset, maxTimestamp } from "../protocol/records/batch.
 import { estimateBatchLoad } from "../protocol/records/batch-load.js";
 import type { JobListener } from "./jobs/job-queue.js";
 import { type FoundRecord, findByTimestamp, type SearchResult, searchBatch } from "./jobs/search-batch.js";
-import type { Log } from "./log.js";
+import type { LeaderEpochs } from "./leader-epochs.js";
+import type { LocalLog } from "./local-log.js";
 import { LogRead, type OffsetLookup } from "./log-read.js";
+
+/** The part of `Log` that lookups use. */
+export interface LookupOwner extends LocalLog {
+  readonly epochs: LeaderEpochs;
+  readonly truncations: number;
+  read(read: LogRead): boolean;
+}
 
 const STEP_BYTES = 262144;
 
 /** Implements `Log.offsetForTimestamp`. */
-export function offsetForTimestamp(log: Log, lookup: OffsetLookup): boolean {
+export function offsetForTimestamp(log: LookupOwner, lookup: OffsetLookup): boolean {
   clear(lookup);
   if (log.failure !== null) return fail(lookup, ErrorCode.KAFKA_STORAGE_ERROR);
-  for (const segment of log.segmentList) {
+  for (const segment of log.segments.all) {
     if (segment.size === 0 || segment.newestTimestamp() < lookup.timestamp) continue;
-    const from = Math.max(segment.timeIndex.offsetBefore(lookup.timestamp), log.logStartOffset);
+    const from = Math.max(segment.timeIndex.offsetBefore(lookup.timestamp), log.offsets.localLogStartOffset);
     const search = new TimestampSearch(log, lookup, lookup.timestamp, Math.max(from, segment.baseOffset));
     return search.step(offsetForTimestamp);
   }
@@ -22,12 +30,12 @@ export function offsetForTimestamp(log: Log, lookup: OffsetLookup): boolean {
 }
 
 /** Implements `Log.offsetOfMaxTimestamp`. */
-export function offsetOfMaxTimestamp(log: Log, lookup: OffsetLookup): boolean {
+export function offsetOfMaxTimestamp(log: LookupOwner, lookup: OffsetLookup): boolean {
   clear(lookup);
   if (log.failure !== null) return fail(lookup, ErrorCode.KAFKA_STORAGE_ERROR);
   let newest = -1;
   let at = -1;
-  for (const segment of log.segmentList) {
+  for (const segment of log.segments.all) {
     const timestamp = segment.size === 0 ? -1 : segment.newestTimestamp();
     if (timestamp <= newest) continue;
     newest = timestamp;
@@ -35,7 +43,9 @@ export function offsetOfMaxTimestamp(log: Log, lookup: OffsetLookup): boolean {
   }
   if (newest < 0) return true;
   // The batch with the highest timestamp ends at offset `at`, so the search starts with that batch.
-  return new TimestampSearch(log, lookup, newest, Math.max(at, log.logStartOffset)).step(offsetOfMaxTimestamp);
+  return new TimestampSearch(log, lookup, newest, Math.max(at, log.offsets.localLogStartOffset)).step(
+    offsetOfMaxTimestamp,
+  );
 }
 
 function clear(lookup: OffsetLookup): void {
@@ -61,7 +71,7 @@ type Outcome = "complete" | "waiting" | "next";
  * batches.
  */
 class TimestampSearch extends LogRead implements JobListener<SearchResult> {
-  private readonly log: Log;
+  private readonly log: LookupOwner;
   private readonly lookup: OffsetLookup;
   private readonly timestamp: number;
   /** Chunk of the read that is being searched. */
@@ -71,7 +81,7 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
   private truncations = 0;
   private restart: typeof offsetForTimestamp = offsetForTimestamp;
 
-  constructor(log: Log, lookup: OffsetLookup, timestamp: number, from: number) {
+  constructor(log: LookupOwner, lookup: OffsetLookup, timestamp: number, from: number) {
     super();
     this.log = log;
     this.lookup = lookup;
@@ -86,7 +96,7 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
    */
   step(restart = this.restart): boolean {
     this.restart = restart;
-    this.maxOffset = this.log.appendEndOffset;
+    this.maxOffset = this.log.offsets.appendEndOffset;
     while (this.log.read(this)) {
       const outcome = this.searchReadResult();
       if (outcome !== "next") return outcome === "complete";
@@ -105,8 +115,8 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
   private searchReadResult(): Outcome {
     const { log } = this;
     if (this.error !== 0) {
-      if (this.error === ErrorCode.OFFSET_OUT_OF_RANGE && this.startOffset < log.logStartOffset) {
-        this.startOffset = log.logStartOffset;
+      if (this.error === ErrorCode.OFFSET_OUT_OF_RANGE && this.startOffset < log.offsets.localLogStartOffset) {
+        this.startOffset = log.offsets.localLogStartOffset;
         return "next";
       }
       return this.fail(this.error);
@@ -134,7 +144,7 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
   private searchBatchAt(chunk: Uint8Array, at: number): Outcome {
     const { log, lookup, timestamp } = this;
     const { jobs, config, cursor } = log.context;
-    const from = log.logStartOffset;
+    const from = log.offsets.logStartOffset;
     const load = estimateBatchLoad(chunk, at);
     if (!jobs.mustQueue(load)) return this.applyResult(findByTimestamp(cursor, chunk, at, timestamp, from));
     // Do not start a job, because the client that requested the lookup has disconnected.
@@ -154,9 +164,9 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
       // The matching record may have been truncated, so start again.
       if (this.restart(log, lookup)) lookup.onOffsetFound(lookup);
     } else if (result === null) this.continueOrComplete(this.fail(ErrorCode.REQUEST_TIMED_OUT));
-    else if (result.offset >= 0 && result.offset < log.logStartOffset) {
+    else if (result.offset >= 0 && result.offset < log.offsets.logStartOffset) {
       // The matching record was deleted in the meantime, so continue from the new log start offset.
-      this.startOffset = log.logStartOffset;
+      this.startOffset = log.offsets.logStartOffset;
       this.continueOrComplete("next");
     } else {
       let outcome = this.applyResult(result);

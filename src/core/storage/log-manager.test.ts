@@ -228,7 +228,7 @@ test("a failed write takes only its directory offline", () => {
   a.listener = {
     onLogWritten: () => calls.push("written"),
     onLogFlushed: () => {},
-    onLogFailed: (_, error) => calls.push(error.code),
+    onLogFailed: (error) => calls.push(error.code),
     onLogDamaged: () => {},
   };
   ports.disk.fail = (name, path) =>
@@ -312,7 +312,7 @@ test("time-based and size-based retention remove whole segments below the high w
   log.removeOldSegments();
   ports.settle();
   assert.equal(log.logStartOffset, 40);
-  assert.equal(log.segments().length, 1);
+  assert.equal(log.segments.all.length, 1);
   ports.advance(1000);
   const files = ports.disk.list("/data/t-0").map((entry) => entry.name);
   assert.ok(!files.some((name) => name.includes(".deleted")), files.join());
@@ -321,7 +321,7 @@ test("time-based and size-based retention remove whole segments below the high w
   closeCleanly({ ports, manager });
   const again = openLog({ ...config, retentionMs: -1, retentionBytes: 2000 }, {}, ports);
   assert.equal(again.log.logStartOffset, 40);
-  again.log.config = { ...DEFAULT_LOG_CONFIG, segmentBytes: 1000, retentionMs: -1, retentionBytes: 2000 };
+  again.log.updateConfig({ ...DEFAULT_LOG_CONFIG, segmentBytes: 1000, retentionMs: -1, retentionBytes: 2000 });
   for (let i = 0; i < 60; i++) appendTexts(again.log, `record ${i}`);
   ports.settle();
   again.log.setHighWatermark(101);

@@ -127,8 +127,9 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     this.setAsideKeeper = new SetAsideKeeper(context, () => this.onlineDirectories.map(({ path }) => path));
     this.updateCordoned();
     this.alwaysFlushed = config.flushAfterWrite;
-    context.onTruncated = (log, done) => {
-      if (this.log(log.topic, log.partition) === log) this.checkpointer.onTruncated(log, done);
+    context.onTruncated = (truncated, done) => {
+      const log = this.log(truncated.topic, truncated.partition);
+      if (log === truncated) this.checkpointer.onTruncated(log, done);
       else done();
     };
     context.onSetAside = () => this.setAsideKeeper.onChanged();
@@ -212,7 +213,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     if (this.context.flushAfterWrite === flushAfterWrite) return;
     this.context.flushAfterWrite = flushAfterWrite;
     for (const log of this.byName.values()) {
-      log.flushAfterWrite = flushAfterWrite;
+      log.setFlushAfterWrite(flushAfterWrite);
       if (flushAfterWrite && log.failure === null) log.flush();
     }
     if (flushAfterWrite || !this.alwaysFlushed) return;
@@ -249,12 +250,12 @@ export class LogManager implements CheckpointerOwner, TimerTask {
       return;
     }
     const isUnnoted = directory.ends.isCurrent && record.knownEnd === undefined && log.logEndOffset > 0;
-    log.isUnverified = isUnverified || isUnnoted;
-    log.cleanedOffset = Math.min(record.cleanedOffset, log.appendEndOffset);
+    log.setUnverified(isUnverified || isUnnoted);
+    log.offsets.onCleaned(Math.min(record.cleanedOffset, log.appendEndOffset));
     log.setHighWatermark(Math.min(Math.max(record.highWatermark, log.logStartOffset), log.appendEndOffset));
     this.byName.set(key, log);
     this.byDirectory.get(directory)?.set(key, log);
-    log.endSlot = directory.ends.slotsOf(log.topicId, log.partition);
+    log.setEndSlot(directory.ends.slotsOf(log.topicId, log.partition));
     log.noteEnd();
     if (log.recovery.needsSync) new RecoverySync(log).start();
     if (log.flushAfterWrite) log.flush();
@@ -361,10 +362,9 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     assert(this.log(topic, partition) === undefined, "a log must be created only once");
     const directory = this.directoryFor(options.directoryId);
     const identity = this.createIdentity(directory, topic, partition, topicId);
-    const log = new Log(this.context, identity, options.config);
-    log.hasDirectory = false;
+    const log = new Log(this.context, identity, options.config, false);
     log.addSegment(0, this.ports.clock.wallMs());
-    log.endSlot = directory.ends.slotsOf(topicId, partition);
+    log.setEndSlot(directory.ends.slotsOf(topicId, partition));
     const key = partitionDirectoryName(topic, partition);
     const { missingEnd } = options;
     if (missingEnd !== undefined) {
@@ -489,7 +489,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
       knownEnd,
       isMetadata: true,
     });
-    log.flushAfterWrite = true;
+    log.setFlushAfterWrite(true);
     this.metadataLogs.push(log);
     this.scrubber.start();
     log.flush();
@@ -501,7 +501,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     return this.openDirectories.find((one) => one.path === path) ?? this.openDirectories[0];
   }
 
-  private onLogFailed(log: Log, error: DiskError, duringSync: boolean): void {
+  private onLogFailed(log: LogIdentity, error: DiskError, duringSync: boolean): void {
     const directory = this.openDirectories.find((one) => one.path === log.parentDirectory);
     if (directory !== undefined) this.fail(directory, error, duringSync);
   }
@@ -624,8 +624,8 @@ export class LogManager implements CheckpointerOwner, TimerTask {
       if (log.failure !== null || !log.hasDirectory) continue;
       const name = `${log.topic} ${log.partition}`;
       recovery.push(`${name} ${Math.max(log.flushedOffset, log.damage?.expectedEnd ?? 0)}`);
-      if (log.logStartOffset > log.segmentList[0].baseOffset) starts.push(`${name} ${log.logStartOffset}`);
-      if (log.cleanedOffset > 0) cleaned.push(`${name} ${log.cleanedOffset}`);
+      if (log.logStartOffset > log.segments.first.baseOffset) starts.push(`${name} ${log.logStartOffset}`);
+      if (log.offsets.cleanedOffset > 0) cleaned.push(`${name} ${log.offsets.cleanedOffset}`);
       highWatermarks.push(`${name} ${log.highWatermark}`);
       listing += formatListedLog(listLog(log, true));
     }

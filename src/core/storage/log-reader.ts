@@ -11,11 +11,12 @@ import {
   crc,
   lastOffset,
 } from "../protocol/records/batch.js";
-import { BatchPlacement } from "./damage/batch-placement.js";
+import { BatchPlacement, type PlacementOwner } from "./damage/batch-placement.js";
+import type { LogHoles } from "./damage/log-holes.js";
 import type { ReadBuffer } from "./files/read-buffers.js";
-import type { Log } from "./log.js";
+import type { LocalLog } from "./local-log.js";
 import type { LogRead } from "./log-read.js";
-import type { TailEntry } from "./memory-tail.js";
+import type { LogTail, TailEntry } from "./memory-tail.js";
 import type { Segment } from "./segment.js";
 
 /**
@@ -25,35 +26,69 @@ import type { Segment } from "./segment.js";
 const SEEK_BYTES = 16384;
 const LARGEST_READ = 16777216;
 
-/** Implements `Log.read`. */
-export function readLog(log: Log, read: LogRead): boolean {
-  read.clear();
-  if (log.failure !== null) {
-    read.error = ErrorCode.KAFKA_STORAGE_ERROR;
-    return true;
+/** The part of `Log` that reads use. */
+export interface ReaderOwner extends LocalLog, PlacementOwner {
+  readonly tail: LogTail;
+  readonly holes: LogHoles;
+  readonly truncations: number;
+}
+
+/** Reads the records that a log has in memory or on this disk. */
+export class LogReader {
+  /**
+   * Offset, position and segment at which the last disk read ended. A read that continues there
+   * needs no index lookup.
+   */
+  hintOffset = -1;
+  hintPosition = 0;
+  hintSegment: Segment | null = null;
+  private readonly log: ReaderOwner;
+
+  constructor(log: ReaderOwner) {
+    this.log = log;
   }
-  const start = read.startOffset;
-  if (start < log.logStartOffset || start > log.appendEndOffset) {
-    read.error = ErrorCode.OFFSET_OUT_OF_RANGE;
-    return true;
+
+  /** Implements `Log.read`. */
+  read(read: LogRead): boolean {
+    const { log } = this;
+    read.clear();
+    if (log.failure !== null) {
+      read.error = ErrorCode.KAFKA_STORAGE_ERROR;
+      return true;
+    }
+    const start = read.startOffset;
+    if (start < log.offsets.localLogStartOffset || start > log.offsets.appendEndOffset) {
+      read.error = ErrorCode.OFFSET_OUT_OF_RANGE;
+      return true;
+    }
+    if (start >= read.maxOffset || start === log.offsets.appendEndOffset || (read.maxBytes <= 0 && !read.minOneBatch))
+      return true;
+    if (!read.isBackground) log.tail.readAge = log.context.tail.age;
+    const tailStart = tailStartFor(log, read);
+    if (tailStart >= 0 && start >= tailStart) {
+      readTail(log, read);
+      return true;
+    }
+    return new DiskReader(log, read, this).begin();
   }
-  if (start >= read.maxOffset || start === log.appendEndOffset || (read.maxBytes <= 0 && !read.minOneBatch))
-    return true;
-  if (!read.isBackground) log.tail.readAge = log.context.tail.age;
-  const tailStart = tailStartFor(log, read);
-  if (tailStart >= 0 && start >= tailStart) {
-    readTail(log, read);
-    return true;
+
+  forgetHint(): void {
+    this.hintOffset = -1;
+    this.hintSegment = null;
   }
-  return new DiskReader(log, read).begin();
+
+  onSegmentsRemoved(removed: readonly Segment[]): void {
+    // A reader at the end of a removed segment must look for the next segment.
+    if (this.hintSegment !== null && removed.includes(this.hintSegment)) this.forgetHint();
+  }
 }
 
 /** Returns the first offset that `read` takes from memory; −1 if there is none. */
-function tailStartFor(log: Log, read: LogRead): number {
+function tailStartFor(log: ReaderOwner, read: LogRead): number {
   return read.isBackground ? -1 : log.tail.startOffset;
 }
 
-function readTail(log: Log, read: LogRead): void {
+function readTail(log: ReaderOwner, read: LogRead): void {
   log.tail.reads++;
   const first = log.tail.find(read.startOffset);
   if (first < 0) return;
@@ -118,8 +153,9 @@ function readEntry(entry: TailEntry, read: LogRead, remaining: number): number {
  * did not fit.
  */
 class DiskReader implements DiskReadCompletion {
-  private readonly log: Log;
+  private readonly log: ReaderOwner;
   private readonly read: LogRead;
+  private readonly reader: LogReader;
   private segment: Segment;
   private position = 0;
   /** Buffer of the last read; null once it has been passed to the caller. */
@@ -131,26 +167,27 @@ class DiskReader implements DiskReadCompletion {
   /** Whether the last read ended early, because the file is shorter than the segment. */
   private isFileCut = false;
 
-  constructor(log: Log, read: LogRead) {
+  constructor(log: ReaderOwner, read: LogRead, reader: LogReader) {
+    this.reader = reader;
     this.log = log;
     this.read = read;
-    this.segment = log.activeSegment;
+    this.segment = log.segments.active;
     this.truncations = log.truncations;
     this.placement = new BatchPlacement(log, this.segment, -1);
   }
 
   /** Starts the read. Returns true if it is already complete. */
   begin(): boolean {
-    const { log, read } = this;
+    const { log, read, reader } = this;
     this.truncations = log.truncations;
     const start = read.startOffset;
-    if (start === log.readHintOffset && log.readHintSegment !== null) {
-      this.segment = log.readHintSegment;
-      this.position = log.readHintPosition;
+    if (start === reader.hintOffset && reader.hintSegment !== null) {
+      this.segment = reader.hintSegment;
+      this.position = reader.hintPosition;
       this.isExact = true;
       this.placement = new BatchPlacement(log, this.segment, start);
     } else {
-      this.segment = log.segmentList[log.segmentIndexFor(start)];
+      this.segment = log.segments.segmentFor(start);
       try {
         this.seek(start);
       } catch (error) {
@@ -203,11 +240,11 @@ class DiskReader implements DiskReadCompletion {
    */
   private readNextSegment(): boolean {
     const { log, read } = this;
-    const index = log.segmentList.indexOf(this.segment);
+    const index = log.segments.all.indexOf(this.segment);
     const tailStart = tailStartFor(log, read);
-    const next = index < 0 ? undefined : log.segmentList[index + 1];
+    const next = index < 0 ? undefined : log.segments.all[index + 1];
     const endOffset = Math.min(
-      next?.baseOffset ?? log.appendEndOffset,
+      next?.baseOffset ?? log.offsets.appendEndOffset,
       tailStart < 0 ? Number.POSITIVE_INFINITY : tailStart,
     );
     const missing = Math.max(read.startOffset, this.placement.nextOffset);
@@ -256,7 +293,7 @@ class DiskReader implements DiskReadCompletion {
       // The data may have been truncated or overwritten, so restart the read from the log's current
       // state.
       this.releaseHeld();
-      if (readLog(log, read)) read.onLogRead(read);
+      if (this.reader.read(read)) read.onLogRead(read);
       return;
     }
     if (error !== null) {
@@ -282,7 +319,7 @@ class DiskReader implements DiskReadCompletion {
   private takeBatches(length: number): boolean {
     const { log, read, buffer } = this;
     const verify = log.context.config.verifyReads;
-    const endOffset = log.endOffsetOf(this.segment);
+    const endOffset = log.segments.endOffsetOf(this.segment);
     let at = 0;
     let from = -1;
     while (at < length) {
@@ -298,7 +335,7 @@ class DiskReader implements DiskReadCompletion {
           : `a batch header has an invalid ${flaw}`;
       if (problem !== null) {
         // The index of an earlier release has no checksum, so it may be what is wrong.
-        const mayBeIndex = nextOffset < 0 && read.startOffset < log.checkedFrom;
+        const mayBeIndex = nextOffset < 0 && read.startOffset < log.offsets.checkedFrom;
         return mayBeIndex ? this.readFromSegmentStart() : this.reportHole(from, at, problem);
       }
       const size = batchBytes(buffer, at);
@@ -375,7 +412,7 @@ class DiskReader implements DiskReadCompletion {
   }
 
   private returnBatches(from: number, to: number): void {
-    const { log, read, segment } = this;
+    const { reader, read, segment } = this;
     read.chunks.push(this.buffer.subarray(from, to));
     if (this.heldBuffer !== null) read.borrow(this.heldBuffer);
     this.heldBuffer = null;
@@ -383,9 +420,9 @@ class DiskReader implements DiskReadCompletion {
     read.segmentBaseOffset = segment.baseOffset;
     read.position = this.position + from;
     if (read.isBackground) return;
-    log.readHintOffset = read.nextOffset;
-    log.readHintSegment = segment;
-    log.readHintPosition = this.position + to;
+    reader.hintOffset = read.nextOffset;
+    reader.hintSegment = segment;
+    reader.hintPosition = this.position + to;
   }
 
   /** Records a hole, and returns the valid batches before it. */
@@ -395,9 +432,12 @@ class DiskReader implements DiskReadCompletion {
     const detail = `${problem}, in ${segment.path} at ${this.position + at}`;
     if (from >= 0) this.returnBatches(from, at);
     else read.error = ErrorCode.CORRUPT_MESSAGE;
-    log.readHintOffset = -1;
-    log.readHintSegment = null;
-    const hole = { from: nextOffset < 0 ? read.startOffset : nextOffset, to: log.endOffsetOf(segment), detail };
+    this.reader.forgetHint();
+    const hole = {
+      from: nextOffset < 0 ? read.startOffset : nextOffset,
+      to: log.segments.endOffsetOf(segment),
+      detail,
+    };
     log.holes.add(segment, hole, this.isFileCut);
     return true;
   }

@@ -13,10 +13,10 @@ export function rebuildProducers(log: Log): void {
   const end = log.appendEndOffset;
   const { producers, snapshots, context } = log;
   snapshots.removeAbove(end);
-  snapshots.load(producers, end, log.logStartOffset);
+  snapshots.load(producers, end, log.localLogStartOffset);
   const from = producers.endOffset;
-  for (let i = log.segmentIndexFor(from); i < log.segmentList.length; i++) {
-    const segment = log.segmentList[i];
+  for (let i = log.segments.indexFor(from); i < log.segments.all.length; i++) {
+    const segment = log.segments.all[i];
     if (segment.baseOffset >= end) break;
     const isIntact = visitBatches(
       log,
@@ -34,11 +34,11 @@ export function rebuildProducers(log: Log): void {
 
 /** Records that the state from the segment at `index` on lacks batches that could not be read. */
 function requireReplay(log: Log, index: number): void {
-  const segment = log.segmentList[index];
+  const segment = log.segments.all[index];
   const detail = `a batch that the producer state needs is damaged, in ${segment.path}`;
-  for (const each of log.segmentList.slice(index)) each.needsReplay = true;
+  for (const each of log.segments.all.slice(index)) each.needsReplay = true;
   log.snapshots.isSuspended = true;
-  log.holes.add(segment, { from: segment.baseOffset, to: log.endOffsetOf(segment), detail }, false);
+  log.holes.add(segment, { from: segment.baseOffset, to: log.segments.endOffsetOf(segment), detail }, false);
   const offset = segment.baseOffset;
   if (log.damage === null) log.markDamaged({ offset, reason: "holes", expectedEnd: 0, detail });
 }
@@ -50,8 +50,8 @@ function requireReplay(log: Log, index: number): void {
 export function replayRepaired(log: Log): void {
   const state = new ProducerState();
   let hasState = false;
-  for (let index = 0; index < log.segmentList.length; index++) {
-    const segment = log.segmentList[index];
+  for (let index = 0; index < log.segments.all.length; index++) {
+    const segment = log.segments.all[index];
     if (!segment.needsReplay) {
       hasState = false;
       continue;
@@ -59,20 +59,20 @@ export function replayRepaired(log: Log): void {
     segment.needsReplay = false;
     let first = index;
     if (!hasState) {
-      log.snapshots.load(state, segment.baseOffset, log.logStartOffset);
-      first = Math.min(index, log.segmentIndexFor(state.endOffset));
+      log.snapshots.load(state, segment.baseOffset, log.localLogStartOffset);
+      first = Math.min(index, log.segments.indexFor(state.endOffset));
     }
     hasState = true;
     segment.transactionIndex.reset();
     for (let i = first; i <= index; i++) {
-      if (replaySegment(log, log.segmentList[i], state, i === index)) continue;
+      if (replaySegment(log, log.segments.all[i], state, i === index)) continue;
       requireReplay(log, i);
       return;
     }
     segment.saveIndexes();
   }
   log.snapshots.isSuspended = false;
-  log.checkpointedOffset = -1;
+  log.checkpoint.invalidate();
   rebuildProducers(log);
 }
 
@@ -110,7 +110,7 @@ export function visitBatches(
       position === 0
         ? new BatchPlacement(log, segment, segment.baseOffset)
         : new BatchPlacement(log, segment, -1, segment.offsetIndex.offsetAtPosition(position));
-    const endOffset = log.endOffsetOf(segment);
+    const endOffset = log.segments.endOffsetOf(segment);
     while (scan.next()) {
       if (placement.check(scan.bytes, scan.at, scan.position, endOffset) !== null) return false;
       if (crc(scan.bytes, scan.at) !== computeCrc(log.context.ports.digest, scan.bytes, scan.at)) return false;

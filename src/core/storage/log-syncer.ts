@@ -1,9 +1,16 @@
 import { assert } from "../base/assert.js";
 import { type DiskCompletion, DiskError } from "../ports/index.js";
 import { PooledFile } from "./files/file-pool.js";
-import type { Log } from "./log.js";
+import type { LocalLog } from "./local-log.js";
 import type { LogContext } from "./log-context.js";
+import type { ProducerSnapshots } from "./producers/producer-snapshots.js";
 import type { Segment } from "./segment.js";
+
+/** The part of `Log` that the syncer uses. */
+export interface SyncerOwner extends LocalLog {
+  readonly snapshots: ProducerSnapshots;
+  notifyFlushed(): void;
+}
 
 /**
  * Syncs the writes of a log. Only one sync runs at a time, and it covers all waiting writes (group
@@ -13,7 +20,7 @@ import type { Segment } from "./segment.js";
 export class LogSyncer implements DiskCompletion {
   /** Called once, when the next segment has been synced. */
   afterNextSync: (() => void) | null = null;
-  private readonly log: Log;
+  private readonly log: SyncerOwner;
   private readonly context: LogContext;
   /** Offset up to which the log must be synced, exclusive. */
   private requestedOffset = 0;
@@ -23,8 +30,10 @@ export class LogSyncer implements DiskCompletion {
   /** Remaining steps to sync `segment`. */
   private steps: SyncStep[] = [];
   private extraFile: PooledFile | null = null;
+  /** Number of bytes written since the last early sync started. */
+  private unsyncedBytes = 0;
 
-  constructor(log: Log, context: LogContext) {
+  constructor(log: SyncerOwner, context: LogContext) {
     this.log = log;
     this.context = context;
   }
@@ -38,6 +47,18 @@ export class LogSyncer implements DiskCompletion {
     if (this.segment === null) this.start();
   }
 
+  addUnsynced(bytes: number): void {
+    this.unsyncedBytes += bytes;
+  }
+
+  /** Returns whether the caller must request a sync now. See `EarlySyncs`. */
+  isEarlySyncDue(): boolean {
+    const { config, earlySyncs } = this.context;
+    if (this.unsyncedBytes < config.backgroundFlushBytes || !earlySyncs.begin(this)) return false;
+    this.unsyncedBytes = 0;
+    return true;
+  }
+
   onTruncated(end: number): void {
     if (this.requestedOffset > end) this.requestedOffset = end;
     if (this.target > end) this.target = end;
@@ -46,16 +67,16 @@ export class LogSyncer implements DiskCompletion {
   private start(): void {
     const log = this.log;
     if (log.failure !== null) return;
-    const goal = Math.min(this.requestedOffset, log.logEndOffset);
-    const segments = log.segmentList;
+    const goal = Math.min(this.requestedOffset, log.offsets.logEndOffset);
+    const segments = log.segments.all;
     const last = segments.length - 1;
     const first = this.firstUnsynced();
     const isComplete = first === last && !(log.isClosing && segments[last].indexesDirty);
-    if (log.flushedOffset >= goal && isComplete) return;
-    for (let i = Math.min(first, log.segmentIndexFor(log.flushedOffset)); i < segments.length; i++) {
+    if (log.offsets.flushedOffset >= goal && isComplete) return;
+    for (let i = Math.min(first, log.segments.indexFor(log.offsets.flushedOffset)); i < segments.length; i++) {
       const segment = segments[i];
       const isActive = i === segments.length - 1;
-      const end = isActive ? log.logEndOffset : Math.min(log.logEndOffset, segments[i + 1].baseOffset);
+      const end = isActive ? log.offsets.logEndOffset : Math.min(log.offsets.logEndOffset, segments[i + 1].baseOffset);
       let steps: SyncStep[] = [];
       const endOfFiles = isActive ? this.closingEndOffset() : segments[i + 1].baseOffset;
       const isSaved = log.guard(() => {
@@ -72,7 +93,7 @@ export class LogSyncer implements DiskCompletion {
         this.runStep();
         return;
       }
-      log.setFlushed(end);
+      log.offsets.onFlushed(end);
       if (end >= goal && i >= first) break;
     }
     log.notifyFlushed();
@@ -83,7 +104,7 @@ export class LogSyncer implements DiskCompletion {
    * the index of the active segment if there is none.
    */
   private firstUnsynced(): number {
-    const segments = this.log.segmentList;
+    const segments = this.log.segments.all;
     let first = segments.length - 1;
     while (first > 0) {
       const before = segments[first - 1];
@@ -96,7 +117,9 @@ export class LogSyncer implements DiskCompletion {
   /** Offset below which all segments, including their indexes and snapshots, are synced. */
   get syncedSegmentsEnd(): number {
     const first = this.firstUnsynced();
-    return first === this.log.segmentList.length - 1 ? Number.MAX_SAFE_INTEGER : this.log.segmentList[first].baseOffset;
+    return first === this.log.segments.all.length - 1
+      ? Number.MAX_SAFE_INTEGER
+      : this.log.segments.all[first].baseOffset;
   }
 
   /**
@@ -105,7 +128,7 @@ export class LogSyncer implements DiskCompletion {
    */
   private closingEndOffset(): number {
     const { log } = this;
-    return log.isClosing && log.logEndOffset === log.appendEndOffset ? log.appendEndOffset : -1;
+    return log.isClosing && log.offsets.logEndOffset === log.offsets.appendEndOffset ? log.offsets.appendEndOffset : -1;
   }
 
   private stepsFor(segment: Segment, endOffset: number): SyncStep[] {
@@ -113,7 +136,7 @@ export class LogSyncer implements DiskCompletion {
     if (segment.dirty) steps.push({ kind: "data", path: segment.path });
     // The first write creates the file, so until then there is no directory entry to sync.
     if (segment.nameDirty && segment.writtenBytes > 0) steps.push({ kind: "directory", path: this.log.directory });
-    if (endOffset >= 0 && segment.indexesDirty && this.log.pendingTruncations.length === 0) {
+    if (endOffset >= 0 && segment.indexesDirty && !this.log.isTruncating) {
       segment.saveIndexes();
       steps.push({ kind: "file", path: segment.offsetIndex.path }, { kind: "file", path: segment.timeIndex.path });
       if (segment.transactionIndex.count > 0) steps.push({ kind: "file", path: segment.transactionIndex.path });
@@ -172,7 +195,7 @@ export class LogSyncer implements DiskCompletion {
     }
     this.segment = null;
     this.steps = [];
-    this.log.setFlushed(this.target);
+    this.log.offsets.onFlushed(this.target);
     this.log.notifyFlushed();
     const { afterNextSync } = this;
     this.afterNextSync = null;

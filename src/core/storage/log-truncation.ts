@@ -24,35 +24,32 @@ export function truncateLog(log: Log, offset: number, keepsAll: boolean): void {
     if (activeSegment.hasExcessBytes && log.damage !== null) new Truncation(log, activeSegment, [], null).start(false);
     return;
   }
-  if (offset < log.segmentList[0].baseOffset) {
+  if (offset < log.segments.first.baseOffset) {
     truncateFully(log, offset);
     return;
   }
-  const index = log.segmentIndexFor(offset);
-  const segment = log.segmentList[index];
+  const index = log.segments.indexFor(offset);
+  const segment = log.segments.all[index];
   log.guard(() => {
     const point = findTruncationPoint(log, segment, offset);
     const kept = recordsToKeep(log, point.endOffset, point.position < segment.size ? point.position : -1, keepsAll);
-    interruptReads(log);
+    log.interruptReads();
     truncateTail(log, offset, point.endOffset);
-    const removed = log.segmentList.splice(index + 1);
+    const removed = log.segments.removeFrom(index + 1);
     retireSegments(removed);
     markExcessBytes(log, segment, point.position);
     segment.truncate(point.endOffset, point.position, log.context.ports.clock.wallMs());
     log.holes.onTruncated(segment, point.endOffset);
     // The last remaining batch may end before a gap, and the next one must then be indexed.
-    if (point.position > 0 && point.endOffset <= log.gapsEnd) segment.nextOffset = -1;
-    log.appendEndOffset = point.endOffset;
-    log.logEndOffset = Math.min(log.logEndOffset, point.endOffset);
-    log.flushedOffset = Math.min(log.flushedOffset, point.endOffset);
+    if (point.position > 0 && point.endOffset <= log.offsets.gapsEnd) segment.nextOffset = -1;
+    log.offsets.truncateTo(point.endOffset);
     log.syncer.onTruncated(point.endOffset);
     log.epochs.truncateFromEnd(point.endOffset);
-    if (log.logStartOffset > point.endOffset) log.logStartOffset = point.endOffset;
-    if (log.highWatermark > point.endOffset) log.highWatermark = point.endOffset;
     refreshNewestTimestamp(log, segment);
     rebuildProducers(log);
     log.pendingFlushes.lowerTargets(point.endOffset);
-    new Truncation(log, segment, removed, kept).start(lowerCheckpoints(log, point.endOffset));
+    log.offsets.forgetGapsFrom(point.endOffset);
+    new Truncation(log, segment, removed, kept).start(log.checkpoint.lowerTo(point.endOffset));
   });
 }
 
@@ -63,23 +60,20 @@ export function truncateFully(log: Log, offset: number): void {
   if (log.failure !== null) return;
   log.guard(() => {
     const kept = recordsToKeep(log, offset, -1);
-    interruptReads(log);
+    log.interruptReads();
     log.dropTail(0);
-    const removed = log.segmentList.splice(0);
+    const removed = log.segments.removeFrom(0);
     retireSegments(removed);
     const segment = log.addSegment(offset, log.context.ports.clock.wallMs());
-    log.logStartOffset = offset;
-    log.appendEndOffset = offset;
-    log.logEndOffset = offset;
-    log.flushedOffset = offset;
-    log.highWatermark = offset;
+    log.offsets.restartAt(offset);
     log.syncer.onTruncated(offset);
     log.epochs.clear();
     log.producers.clear(offset);
     log.snapshots.removeAbove(-1);
     log.snapshots.isSuspended = false;
     log.pendingFlushes.lowerTargets(offset);
-    lowerCheckpoints(log, 0);
+    log.offsets.forgetGapsFrom(0);
+    log.checkpoint.lowerTo(0);
     new Truncation(log, segment, removed, kept).start(true);
   });
 }
@@ -98,38 +92,13 @@ interface KeptRecords {
  * damaged and so does not know what is committed. Returns null otherwise.
  */
 function recordsToKeep(log: Log, offset: number, position: number, keepsAll = false): KeptRecords | null {
-  const from = Math.max(offset, log.logStartOffset);
+  const from = Math.max(offset, log.localLogStartOffset);
   if (from >= log.logEndOffset || (from >= log.highWatermark && log.damage === null && !keepsAll)) return null;
   if (keepsAll)
     return { from, to: log.logEndOffset, position, reason: "the leader of an unclean election lacks these records" };
   const reason =
     log.damage === null ? "the leader lacks these committed records" : "the log was damaged and is fetched again";
   return { from, to: log.logEndOffset, position, reason };
-}
-
-function interruptReads(log: Log): void {
-  // Abort the compaction before anything is truncated, so that its files cannot reappear after a
-  // restart.
-  log.compaction?.abort();
-  log.truncations++;
-  log.readHintOffset = -1;
-  log.readHintSegment = null;
-  log.checkpointedOffset = -1;
-}
-
-/**
- * Lowers the checkpointed offsets to the new end. Returns whether a checkpoint file may still
- * contain a higher offset.
- */
-function lowerCheckpoints(log: Log, end: number): boolean {
-  log.epochsSavedOffset = Math.min(log.epochsSavedOffset, end);
-  log.cleanedOffset = Math.min(log.cleanedOffset, end);
-  log.gapsEnd = Math.min(log.gapsEnd, end);
-  log.checkedFrom = Math.min(log.checkedFrom, end);
-  if (log.recoveryPoint <= end && log.writtenPoint <= end) return false;
-  log.recoveryPoint = Math.min(log.recoveryPoint, end);
-  log.writtenPoint = Math.min(log.writtenPoint, end);
-  return true;
 }
 
 /**
@@ -217,9 +186,9 @@ export class Truncation implements DiskCompletion {
   private finish(): void {
     const { log } = this;
     log.pendingTruncations.shift();
-    if (log.pendingTruncations.length > 0) log.pendingTruncations[0].run();
+    if (log.isTruncating) log.pendingTruncations[0].run();
     else {
-      for (const segment of log.segmentList) segment.saveIndexes();
+      for (const segment of log.segments.all) segment.saveIndexes();
       log.context.ports.disk.remove(truncationMarkerPath(log));
       if (log.damage === null) removeDamageFile(log);
       log.noteEnd();

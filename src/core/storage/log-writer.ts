@@ -1,9 +1,18 @@
 import { type DiskCompletion, DiskError, type TurnTask } from "../ports/index.js";
+import type { LogSlots } from "./damage/written-ends.js";
 import { TRUNCATION_FILE } from "./files/file-names.js";
-import type { Log } from "./log.js";
+import type { LocalLog } from "./local-log.js";
 import type { LogContext } from "./log-context.js";
+import type { LogSyncer } from "./log-syncer.js";
 import type { TailEntry } from "./memory-tail.js";
 import type { Segment } from "./segment.js";
+
+/** The part of `Log` that the writer uses. */
+export interface WriterOwner extends LocalLog {
+  readonly syncer: LogSyncer;
+  readonly endSlot: LogSlots | null;
+  onWritten(end: number): void;
+}
 
 /** Limits on a single write. The operating system accepts at most 1024 chunks. */
 const MAX_CHUNKS = 1024;
@@ -14,7 +23,7 @@ const MAX_WRITE_BYTES = 8388608;
  * together, unless another write is in progress. `logEndOffset` relies on this order.
  */
 export class LogWriter implements TurnTask, DiskCompletion {
-  private readonly log: Log;
+  private readonly log: WriterOwner;
   private readonly context: LogContext;
   private waiting: TailEntry[] = [];
   private writing: TailEntry[] = [];
@@ -29,7 +38,7 @@ export class LogWriter implements TurnTask, DiskCompletion {
   /** Callbacks to run when the current write has finished. */
   private idleTasks: (() => void)[] = [];
 
-  constructor(log: Log, context: LogContext) {
+  constructor(log: WriterOwner, context: LogContext) {
     this.log = log;
     this.context = context;
   }
@@ -137,7 +146,7 @@ export class LogWriter implements TurnTask, DiskCompletion {
     if (!segment.isRemoved) {
       segment.writtenBytes += this.writingBytes;
       segment.dirty = true;
-      this.log.unsyncedBytes += this.writingBytes;
+      this.log.syncer.addUnsynced(this.writingBytes);
       segment.modifiedMs = this.context.ports.clock.wallMs();
       if (segment.pendingSize >= 0) this.applyTruncation(segment);
     }

@@ -56,12 +56,12 @@ test("the listener is notified of writes and flushes", () => {
   const { ports, log } = openLog({}, { flushAfterWrite: true });
   const calls: string[] = [];
   const listener: LogListener = {
-    onLogWritten: (one) => calls.push(`written ${one.logEndOffset}`),
-    onLogFlushed: (one) => calls.push(`flushed ${one.flushedOffset}`),
+    onLogWritten: () => calls.push(`written ${log.logEndOffset}`),
+    onLogFlushed: () => calls.push(`flushed ${log.flushedOffset}`),
     onLogFailed: () => calls.push("failed"),
     onLogDamaged: () => calls.push("damaged"),
   };
-  log.listener = listener;
+  log.setListener(listener);
   appendTexts(log, "a");
   appendTexts(log, "b");
   ports.settle();
@@ -94,7 +94,7 @@ test("a disk read at any offset, in any segment, starts with the batch that cont
   const opened = openLog({ segmentBytes: 1000, indexIntervalBytes: 300 });
   for (let i = 0; i < 60; i++) appendTexts(opened.log, `a${i}`, `b${i}`, `c${i}`);
   opened.ports.settle();
-  assert.ok(opened.log.segments().length > 3);
+  assert.ok(opened.log.segments.all.length > 3);
   closeCleanly(opened);
   const { ports, log } = openLog({ segmentBytes: 1000, indexIntervalBytes: 300 }, {}, opened.ports);
   assert.equal(log.appendEndOffset, 180);
@@ -206,7 +206,7 @@ test("repairing a log removes the damaged tail, even if the refetched records go
   // This batch is too large for the segment of the first three records, so the log rolls.
   const rest = batchOf(["x".repeat(900), "", ""], { baseOffset: 3, leaderEpoch: 0 });
   assert.equal(again.log.appendAsFollower(rest).error, 0);
-  assert.equal(again.log.segmentList.length, 2);
+  assert.equal(again.log.segments.all.length, 2);
   again.ports.settle();
   again.log.clearDamage();
   closeCleanly(again);

@@ -6,15 +6,19 @@ import { AppendResult } from "./append-result.js";
 import { removeDamageFile, writeDamageFile } from "./damage/damage-file.js";
 import { LogHoles } from "./damage/log-holes.js";
 import type { LogSlots } from "./damage/written-ends.js";
+import { LogCheckpoint } from "./directories/log-checkpoint.js";
 import { PartitionMetadataTask } from "./first-syncs.js";
 import { LeaderEpochs } from "./leader-epochs.js";
+import type { LocalLog, LogRecovery } from "./local-log.js";
 import { type AppendOrigin, appendAsFollower, appendAsLeader } from "./log-append.js";
 import type { LogConfig } from "./log-config.js";
 import type { LogContext, LogIdentity } from "./log-context.js";
 import type { LogDamage, LogListener } from "./log-listener.js";
 import { offsetForTimestamp, offsetOfMaxTimestamp } from "./log-lookup.js";
+import { LogOffsets } from "./log-offsets.js";
 import type { AbortedTransaction, LogRead, OffsetLookup } from "./log-read.js";
-import { readLog } from "./log-reader.js";
+import { LogReader } from "./log-reader.js";
+import { LogSegments } from "./log-segments.js";
 import { LogSyncer } from "./log-syncer.js";
 import { type Truncation, truncateFully, truncateLog } from "./log-truncation.js";
 import { LogWriter } from "./log-writer.js";
@@ -24,7 +28,7 @@ import { ProducerSnapshots } from "./producers/producer-snapshots.js";
 import { ProducerState } from "./producers/producer-state.js";
 import type { BatchGuard } from "./producers/verification-guard.js";
 import { Segment } from "./segment.js";
-import { removeSegments, rollLog } from "./segment-lifecycle.js";
+import { removeSegments, retireSegments, rollLog } from "./segment-lifecycle.js";
 
 /** The part of `Compaction` that the rest of the log uses. */
 export interface RunningCompaction {
@@ -35,44 +39,21 @@ export interface RunningCompaction {
 }
 
 /**
- * Result of loading a log. `truncatedBytes` is the size of the incomplete, unsynced tail that was
- * removed.
+ * The log of a partition. Appended records can be read from memory immediately, and are written at
+ * the end of the turn. After `failure` is set, the log can no longer be read or written. Only this
+ * class assigns its fields. Appends, truncations, rolls and replays change several parts of the log
+ * together, so they use the whole class; the parts themselves do not know it.
  */
-export interface LogRecovery {
-  readonly clean: boolean;
-  readonly truncatedBytes: number;
-  readonly truncatedFrom: number;
-  /**
-   * Whether a truncation from this run or the previous one may not be durable yet. If so, it must
-   * be synced before anything is written.
-   */
-  readonly needsSync: boolean;
-}
-
-export interface SegmentInfo {
-  readonly baseOffset: number;
-  readonly bytes: number;
-  readonly path: string;
-}
-
-/**
- * The log of a partition. Its offsets are ordered: `logStartOffset` ≤ `lastStableOffset` ≤
- * `highWatermark` ≤ `appendEndOffset`, and `flushedOffset` ≤ `logEndOffset` ≤ `appendEndOffset`.
- * Appended records can be read from memory immediately, and are written at the end of the turn.
- * After `failure` is set, the log can no longer be read or written. This class holds the state;
- * most of the logic is in the files that it imports. Longer than 500 lines because it documents
- * all of that state.
- */
-export class Log {
+export class Log implements LocalLog {
   readonly topic: string;
   readonly partition: number;
-  topicId: Uuid;
+  readonly topicId: Uuid;
   /** Path and id of the log directory that contains this log. */
   readonly parentDirectory: string;
   readonly directoryId: Uuid;
   readonly directory: string;
   /** Whether the partition's directory exists. An empty log may not have one yet. */
-  hasDirectory = true;
+  hasDirectory: boolean;
   config: LogConfig;
   listener: LogListener | null = null;
   readonly epochs = new LeaderEpochs();
@@ -95,21 +76,11 @@ export class Log {
   /** Whether every write is followed by a sync. Several writes can share a sync. */
   flushAfterWrite: boolean;
 
-  logStartOffset = 0;
-  /** End offset of the appended records, some of which may be only in memory. */
-  appendEndOffset = 0;
-  /** End offset of the written records. */
-  logEndOffset = 0;
-  /** End offset of the synced records. */
-  flushedOffset = 0;
-  highWatermark = 0;
-
-  /**
-   * The segments, ordered by base offset. There is at least one, and the last one is active. For
-   * use within this folder only.
-   */
-  segmentList: Segment[] = [];
+  readonly offsets = new LogOffsets();
+  readonly segments = new LogSegments(this.offsets);
+  readonly checkpoint = new LogCheckpoint();
   readonly tail = new LogTail();
+  readonly reader = new LogReader(this);
   readonly writer: LogWriter;
   readonly syncer: LogSyncer;
   readonly context: LogContext;
@@ -120,40 +91,7 @@ export class Log {
    * have finished.
    */
   readonly pendingTruncations: Truncation[] = [];
-  /**
-   * Offset, position and segment at which the last disk read ended. A read that continues there
-   * needs no index lookup.
-   */
-  readHintOffset = -1;
-  readHintPosition = 0;
-  readHintSegment: Segment | null = null;
-  /**
-   * Value of `appendEndOffset` when indexes and snapshots were last saved; −1 if they have never
-   * been saved or the log has since been truncated.
-   */
-  checkpointedOffset = -1;
-  /** Offsets for the checkpoint files. Set by the checkpointer. */
-  recoveryPoint = 0;
-  writtenPoint = 0;
-  /** Offset below which the leader epoch checkpoint file is complete. */
-  epochsSavedOffset = 0;
-  /**
-   * Monotonic time at which the checkpointer first saw the current unsynced data, in ms; −1 if all
-   * data is synced.
-   */
-  unflushedSinceMs = -1;
-  /** Number of bytes written since the last early sync started. */
-  unsyncedBytes = 0;
   isClosing = false;
-  /** Offset up to which the log has been compacted. */
-  cleanedOffset = 0;
-  /** Offset from which the batches have consecutive offsets. Compaction leaves gaps below it. */
-  gapsEnd = 0;
-  /**
-   * Offset from which the inventory has followed the log. Below it, the records come from Apache
-   * Kafka or an earlier release, so their gaps and leader epochs are less certain.
-   */
-  checkedFrom = 0;
   /** Place in which each write is noted; null for the metadata log. */
   endSlot: LogSlots | null = null;
   /** Cleaning in progress; null if there is none. */
@@ -162,13 +100,14 @@ export class Log {
   readonly appendResult = new AppendResult();
   readonly pendingFlushes: PendingFlushes;
 
-  constructor(context: LogContext, identity: LogIdentity, config: LogConfig) {
+  constructor(context: LogContext, identity: LogIdentity, config: LogConfig, hasDirectory = true) {
     this.topic = identity.topic;
     this.partition = identity.partition;
     this.topicId = identity.topicId;
     this.parentDirectory = identity.parentDirectory;
     this.directoryId = identity.directoryId;
     this.directory = identity.directory;
+    this.hasDirectory = hasDirectory;
     this.config = config;
     this.snapshots = new ProducerSnapshots(context, identity);
     this.holes = new LogHoles(this);
@@ -179,8 +118,36 @@ export class Log {
     this.pendingFlushes = new PendingFlushes(this);
   }
 
+  get logStartOffset(): number {
+    return this.offsets.logStartOffset;
+  }
+
+  get localLogStartOffset(): number {
+    return this.offsets.localLogStartOffset;
+  }
+
+  get appendEndOffset(): number {
+    return this.offsets.appendEndOffset;
+  }
+
+  get logEndOffset(): number {
+    return this.offsets.logEndOffset;
+  }
+
+  get flushedOffset(): number {
+    return this.offsets.flushedOffset;
+  }
+
+  get highWatermark(): number {
+    return this.offsets.highWatermark;
+  }
+
+  get isTruncating(): boolean {
+    return this.pendingTruncations.length > 0;
+  }
+
   get activeSegment(): Segment {
-    return this.segmentList[this.segmentList.length - 1];
+    return this.segments.active;
   }
 
   /**
@@ -193,9 +160,7 @@ export class Log {
   }
 
   get sizeInBytes(): number {
-    let bytes = 0;
-    for (const segment of this.segmentList) bytes += segment.size;
-    return bytes;
+    return this.segments.sizeInBytes;
   }
 
   /** Epoch of the last batch or election; −1 if there was none. */
@@ -203,9 +168,43 @@ export class Log {
     return this.epochs.latestEpoch;
   }
 
+  /** Records what `LogLoader` has found. */
+  onLoaded(recovery: LogRecovery, damage: LogDamage | null): void {
+    this.recovery = recovery;
+    this.damage = damage;
+  }
+
+  updateConfig(config: LogConfig): void {
+    this.config = config;
+  }
+
+  setListener(listener: LogListener | null): void {
+    this.listener = listener;
+  }
+
+  setUnverified(isUnverified: boolean): void {
+    this.isUnverified = isUnverified;
+  }
+
+  setEndSlot(endSlot: LogSlots): void {
+    this.endSlot = endSlot;
+  }
+
+  setFlushAfterWrite(flushAfterWrite: boolean): void {
+    this.flushAfterWrite = flushAfterWrite;
+  }
+
+  onCompactionStarted(compaction: RunningCompaction): void {
+    this.compaction = compaction;
+  }
+
+  onCompactionEnded(compaction: RunningCompaction): void {
+    if (this.compaction === compaction) this.compaction = null;
+  }
+
   setHighWatermark(offset: number): void {
     assert(offset <= this.appendEndOffset, "the high watermark must not exceed the log's end");
-    this.highWatermark = offset;
+    this.offsets.setHighWatermark(offset);
     this.producers.onHighWatermark(offset);
     this.context.ports.observer?.onHighWatermark?.(this);
   }
@@ -252,33 +251,13 @@ export class Log {
    * in a later turn.
    */
   read(read: LogRead): boolean {
-    return readLog(this, read);
-  }
-
-  /**
-   * Returns the index of the segment that contains `offset`, or 0 if `offset` is below all
-   * segments.
-   */
-  segmentIndexFor(offset: number): number {
-    const segments = this.segmentList;
-    let low = 0;
-    let high = segments.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if (segments[middle].baseOffset <= offset) low = middle;
-      else high = middle - 1;
-    }
-    return low;
-  }
-
-  /** Returns the offset at which the next segment starts, or the end of the log. */
-  endOffsetOf(segment: Segment): number {
-    return this.segmentList[this.segmentIndexFor(segment.baseOffset) + 1]?.baseOffset ?? this.appendEndOffset;
+    return this.reader.read(read);
   }
 
   /** Returns whether compaction may have removed the record at `offset`. */
   mayHaveGapAt(offset: number): boolean {
-    return offset < this.gapsEnd || (offset < this.checkedFrom && (this.config.compact || this.cleanedOffset > 0));
+    const { gapsEnd, checkedFrom, cleanedOffset } = this.offsets;
+    return offset < gapsEnd || (offset < checkedFrom && (this.config.compact || cleanedOffset > 0));
   }
 
   /**
@@ -305,10 +284,10 @@ export class Log {
   advanceStart(offset: number): void {
     assert(offset <= this.appendEndOffset, "a log must not start after its end");
     if (offset <= this.logStartOffset) return;
-    this.logStartOffset = offset;
+    this.offsets.advanceStart(offset);
     this.epochs.truncateFromStart(offset);
     if (this.highWatermark < offset) this.setHighWatermark(offset);
-    this.listener?.onLogStartMoved?.(this);
+    this.listener?.onLogStartMoved?.();
   }
 
   /** Starts a new segment, unless the active one covers no offsets. */
@@ -344,19 +323,7 @@ export class Log {
    * offsets [from, to).
    */
   abortedTransactions(from: number, to: number): AbortedTransaction[] {
-    const found: AbortedTransaction[] = [];
-    for (let i = this.segmentIndexFor(from); i < this.segmentList.length; i++) {
-      if (this.segmentList[i].transactionIndex.collect(from, to, found)) break;
-    }
-    return found;
-  }
-
-  segments(): SegmentInfo[] {
-    return this.segmentList.map((segment) => ({
-      baseOffset: segment.baseOffset,
-      bytes: segment.size,
-      path: segment.path,
-    }));
+    return this.segments.abortedTransactions(from, to);
   }
 
   /** Syncs all records appended so far. `completion` is called in a later turn. */
@@ -368,39 +335,27 @@ export class Log {
 
   /** Records that the log has been written up to `end`. Called by `LogWriter` after each write. */
   onWritten(end: number): void {
-    if (end > this.logEndOffset) this.logEndOffset = end;
+    this.offsets.onWritten(end);
     this.noteEnd();
     if (this.failure !== null) return;
-    this.listener?.onLogWritten(this);
+    this.listener?.onLogWritten();
     if (this.failure !== null) return;
-    this.syncer.request(this.flushAfterWrite || this.isEarlySyncDue() ? this.logEndOffset : 0);
+    this.syncer.request(this.flushAfterWrite || this.syncer.isEarlySyncDue() ? this.logEndOffset : 0);
   }
 
   /** Notes `logEndOffset` outside of the log's own files. See `WrittenEnds`. */
   noteEnd(): void {
     // While a log is being emptied to restart at a higher offset, its files still end below that.
-    const isTruncating = this.pendingTruncations.length > 0;
-    const isRestarting = isTruncating && this.logEndOffset <= this.segmentList[0].baseOffset;
-    this.endSlot?.note(isRestarting ? 0 : this.logEndOffset, this.epochs.latestEpoch, this.gapsEnd);
+    const { isTruncating } = this;
+    const isRestarting = isTruncating && this.logEndOffset <= this.segments.first.baseOffset;
+    this.endSlot?.note(isRestarting ? 0 : this.logEndOffset, this.epochs.latestEpoch, this.offsets.gapsEnd);
     const { baseOffset, firstCrc } = this.activeSegment;
     this.endSlot?.noteFirstBatch(baseOffset, isTruncating || this.logEndOffset <= baseOffset ? -1 : firstCrc);
   }
 
-  private isEarlySyncDue(): boolean {
-    const { config, earlySyncs } = this.context;
-    if (this.unsyncedBytes < config.backgroundFlushBytes || !earlySyncs.begin(this)) return false;
-    this.unsyncedBytes = 0;
-    return true;
-  }
-
-  /** Records that everything below `offset` is durable. */
-  setFlushed(offset: number): void {
-    if (offset > this.flushedOffset) this.flushedOffset = Math.min(offset, this.logEndOffset);
-  }
-
   notifyFlushed(): void {
-    this.context.earlySyncs.onFlushed(this);
-    this.listener?.onLogFlushed(this);
+    this.context.earlySyncs.onFlushed(this.syncer);
+    this.listener?.onLogFlushed();
     this.pendingFlushes.complete();
   }
 
@@ -413,7 +368,7 @@ export class Log {
     this.compaction?.abort();
     this.writer.abandon();
     this.context.onLogFailed?.(this, error, duringSync);
-    this.listener?.onLogFailed(this, error);
+    this.listener?.onLogFailed(error);
     this.pendingFlushes.completeAtTurnEnd();
   }
 
@@ -436,7 +391,12 @@ export class Log {
     // A log without a directory had nothing that a restart could forget.
     if (this.hasDirectory && damage.expectedEnd > 0)
       this.guard(() => writeDamageFile(this, { ...damage, rejectedHeader: -1 }));
-    this.listener?.onLogDamaged(this);
+    this.listener?.onLogDamaged();
+  }
+
+  /** Marks the log as damaged without reporting it, so that a truncation sets its records aside. */
+  presumeDamaged(damage: LogDamage): void {
+    this.damage ??= damage;
   }
 
   /** Clears the damage mark once the data has been refetched. */
@@ -444,7 +404,7 @@ export class Log {
     if (this.damage === null) return;
     this.damage = null;
     // A truncation removes the file when the damaged bytes are gone.
-    if (this.pendingTruncations.length > 0) return;
+    if (this.isTruncating) return;
     this.guard(() => removeDamageFile(this));
   }
 
@@ -464,7 +424,7 @@ export class Log {
   /** Adds a segment at the end of the log. For use within this folder only. */
   addSegment(baseOffset: number, nowMs: number): Segment {
     const segment = this.newSegment(baseOffset, nowMs, this.context.ports.random.below(1048576) / 1048576);
-    this.segmentList.push(segment);
+    this.segments.add(segment);
     return segment;
   }
 
@@ -484,7 +444,7 @@ export class Log {
     segment.saveIndexes();
     segment.indexesDirty = true;
     if (this.snapshots.latestOffset !== this.appendEndOffset) this.snapshots.take(this.producers);
-    this.snapshots.removeStrays(this.segmentList.map((one) => one.baseOffset));
+    this.snapshots.removeStrays(this.segments.baseOffsets());
   }
 
   /**
@@ -495,12 +455,19 @@ export class Log {
     if (this.failure === null) this.failure = new DiskError("ECLOSED", this.directory, why);
     this.compaction?.abort();
     this.writer.abandon();
-    for (const segment of this.segmentList) {
-      segment.isRemoved = true;
-      segment.closeFile();
-    }
+    retireSegments(this.segments.all);
     this.dropTail(0);
     this.pendingFlushes.completeAtTurnEnd();
+  }
+
+  /** Interrupts the work that relies on the log's records. Called before each truncation. */
+  interruptReads(): void {
+    // Abort the compaction before anything is truncated, so that its files cannot reappear after a
+    // restart.
+    this.compaction?.abort();
+    this.truncations++;
+    this.reader.forgetHint();
+    this.checkpoint.invalidate();
   }
 
   /** Drops the entries of the memory tail from `index` onwards. */

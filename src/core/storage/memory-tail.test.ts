@@ -7,7 +7,7 @@ import { appendTexts, openLog, TEST_TOPIC_ID } from "./testing/opened.js";
 const { log } = openLog();
 
 function addEntry(tail: MemoryTail, bytes: Uint8Array): Uint8Array {
-  const entry = new TailEntry(log, log.activeSegment, 0, bytes, 0, 1, tail.age);
+  const entry = new TailEntry(log.tail, log.activeSegment, 0, bytes, 0, 1, tail.age);
   tail.add(entry);
   return entry.bytes;
 }

@@ -1,11 +1,17 @@
-import type { Ports } from "../ports/index.js";
+import type { DiskError, Ports } from "../ports/index.js";
 import { type Slab, Slabs } from "./files/slabs.js";
-import type { Log } from "./log.js";
 import type { Segment } from "./segment.js";
+
+/** The part of `Log` that `MemoryTail` uses. */
+export interface TailOwner {
+  readonly tail: LogTail;
+  readonly failure: DiskError | null;
+  readonly writer: { readonly isIdle: boolean };
+}
 
 /** The batches of one append, in memory. */
 export class TailEntry {
-  readonly log: Log;
+  readonly tail: LogTail;
   readonly segment: Segment;
   /** Position of the entry's first byte in the segment's file. */
   readonly position: number;
@@ -31,7 +37,7 @@ export class TailEntry {
   readonly age: number;
 
   constructor(
-    log: Log,
+    tail: LogTail,
     segment: Segment,
     position: number,
     bytes: Uint8Array,
@@ -39,7 +45,7 @@ export class TailEntry {
     endOffset: number,
     age: number,
   ) {
-    this.log = log;
+    this.tail = tail;
     this.segment = segment;
     this.position = position;
     this.bytes = bytes;
@@ -193,11 +199,11 @@ export class MemoryTail {
   }
 
   /** Returns whether appends to this log must wait for its disk. */
-  isBackedUpFor({ tail }: Log): boolean {
+  isBackedUpFor({ tail }: TailOwner): boolean {
     return tail.unwrittenBytes >= this.limit - this.occupiedBytes;
   }
 
-  private addUnwritten({ tail }: Log, bytes: number): void {
+  private addUnwritten(tail: LogTail, bytes: number): void {
     tail.unwrittenBytes += bytes;
     this.unwrittenBytes += bytes;
     const added = Math.min(bytes, (this.limit - this.occupiedBytes) / 2);
@@ -210,14 +216,14 @@ export class MemoryTail {
     if (!this.isReceiving) this.copyOutOfReceiveBuffer(entry);
     this.queue.items.push(entry);
     this.bytes += entry.bytes.length;
-    this.addUnwritten(entry.log, entry.bytes.length);
+    this.addUnwritten(entry.tail, entry.bytes.length);
     this.evict(-1);
   }
 
   onWritten(entry: TailEntry): void {
     if (entry.isWritten) return;
     entry.isWritten = true;
-    this.addUnwritten(entry.log, -entry.bytes.length);
+    this.addUnwritten(entry.tail, -entry.bytes.length);
     if (entry.isDropped) this.free(entry);
     else if (entry.mustEvictWhenWritten) this.drop(entry);
     else if (this.bytes - this.unwrittenBytes > this.maxWrittenBytes) this.evict(-1);
@@ -237,7 +243,7 @@ export class MemoryTail {
     entry.bytes = entry.bytes.subarray(0, length);
     entry.endOffset = endOffset;
     this.bytes -= removedBytes;
-    if (!entry.isWritten) this.addUnwritten(entry.log, -removedBytes);
+    if (!entry.isWritten) this.addUnwritten(entry.tail, -removedBytes);
   }
 
   /**
@@ -245,7 +251,7 @@ export class MemoryTail {
    * is the value of `log.tail.reads` before the entries were appended. Returns whether the entries'
    * memory is now unused by both the log and its readers.
    */
-  releaseWritten(log: Log, reads: number): boolean {
+  releaseWritten(log: TailOwner, reads: number): boolean {
     const { tail } = log;
     const isRead = tail.reads !== reads || this.age - tail.readAge < KEPT_TICKS;
     if (isRead || log.failure !== null || !log.writer.isIdle) {
@@ -298,7 +304,7 @@ export class MemoryTail {
    */
   drop(entry: TailEntry): void {
     entry.isDropped = true;
-    entry.log.tail.dropFirst();
+    entry.tail.dropFirst();
     this.free(entry);
   }
 

@@ -1,17 +1,17 @@
 import type { DiskError, TurnTask } from "../ports/index.js";
-import type { Log } from "./log.js";
+import type { LocalLog } from "./local-log.js";
 
 export interface LogCompletion {
-  onLogDone(log: Log, error: DiskError | null): void;
+  onLogDone(error: DiskError | null): void;
 }
 
 /** The callers of `Log.flush` that are waiting for the log to become durable up to an offset. */
 export class PendingFlushes implements TurnTask {
-  private readonly log: Log;
+  private readonly log: LocalLog;
   private flushes: { readonly target: number; readonly completion: LogCompletion }[] = [];
   private isScheduled = false;
 
-  constructor(log: Log) {
+  constructor(log: LocalLog) {
     this.log = log;
   }
 
@@ -33,7 +33,7 @@ export class PendingFlushes implements TurnTask {
     const done = this.flushes.filter(({ target }) => this.isDone(target));
     if (done.length === 0) return;
     this.flushes = this.flushes.filter(({ target }) => !this.isDone(target));
-    for (const { completion } of done) completion.onLogDone(this.log, this.log.failure);
+    for (const { completion } of done) completion.onLogDone(this.log.failure);
   }
 
   completeAtTurnEnd(): void {
@@ -48,6 +48,6 @@ export class PendingFlushes implements TurnTask {
   }
 
   private isDone(target: number): boolean {
-    return this.log.failure !== null || this.log.flushedOffset >= target;
+    return this.log.failure !== null || this.log.offsets.flushedOffset >= target;
   }
 }

@@ -15,7 +15,7 @@ export function rollLog(log: Log, nowMs: number, baseOffset: number): Segment {
     old.completeTimeIndex();
     // During a truncation, the index files of removed segments may still exist under these names.
     // In that case, the checkpointer saves the indexes later.
-    if (log.pendingTruncations.length === 0) {
+    if (!log.isTruncating) {
       // Remove damaged data at the end of the file. Usually the next write does this, but this
       // segment will not be written again.
       old.truncateExcess();
@@ -30,7 +30,7 @@ export function rollLog(log: Log, nowMs: number, baseOffset: number): Segment {
   const segment = log.addSegment(baseOffset, nowMs);
   // Create the file immediately, because its name records where the log continues, even while the
   // file is empty.
-  if (log.pendingTruncations.length === 0) log.guard(() => segment.file.open(true));
+  if (!log.isTruncating) log.guard(() => segment.file.open(true));
   log.noteEnd();
   log.syncer.request(baseOffset);
   return segment;
@@ -42,11 +42,11 @@ export function rollLog(log: Log, nowMs: number, baseOffset: number): Segment {
  * segment that extends beyond the high watermark.
  */
 export function removeSegments(log: Log): void {
-  if (log.failure !== null || log.pendingTruncations.length > 0 || log.compaction?.isSwapping === true) return;
+  if (log.failure !== null || log.isTruncating || log.compaction?.isSwapping === true) return;
   const count = countRemovable(log, log.highWatermark);
   if (count === 0) return;
-  if (count === log.segmentList.length) rollLog(log, log.context.ports.clock.wallMs(), log.appendEndOffset);
-  const next = log.segmentList[count];
+  if (count === log.segments.all.length) rollLog(log, log.context.ports.clock.wallMs(), log.appendEndOffset);
+  const next = log.segments.all[count];
   // Afterwards, the snapshot at the new start is the only record of the removed batches' producers.
   if (log.producers.size > 0 && log.syncer.syncedSegmentsEnd < next.baseOffset) {
     log.syncer.afterNextSync = () => {
@@ -59,15 +59,11 @@ export function removeSegments(log: Log): void {
     if (log.failure === null) log.context.ports.disk.syncDirectory(log.directory, new RemovalAfterSync(log, next));
     return;
   }
-  const removed = log.segmentList.splice(0, count);
-  const start = log.segmentList[0].baseOffset;
+  const removed = log.segments.removeFirst(count);
+  const start = log.segments.first.baseOffset;
   log.advanceStart(Math.max(start, log.logStartOffset));
   dropTailBelow(log, start);
-  // A reader at the end of a removed segment must look for the next segment.
-  if (log.readHintSegment !== null && removed.includes(log.readHintSegment)) {
-    log.readHintOffset = -1;
-    log.readHintSegment = null;
-  }
+  log.reader.onSegmentsRemoved(removed);
   log.context.ports.logger.info("Removing old segments.", {
     topic: log.topic,
     partition: log.partition,
@@ -96,12 +92,12 @@ export function countRemovable(log: Log, offset: number): number {
   const nowMs = clock.wallMs();
   let excess = config.retentionBytes < 0 ? -1 : log.sizeInBytes - config.retentionBytes;
   let count = 0;
-  while (count < log.segmentList.length) {
-    const segment = log.segmentList[count];
-    const isActive = count === log.segmentList.length - 1;
-    const end = isActive ? log.appendEndOffset : log.segmentList[count + 1].baseOffset;
+  while (count < log.segments.all.length) {
+    const segment = log.segments.all[count];
+    const isActive = count === log.segments.all.length - 1;
+    const end = isActive ? log.appendEndOffset : log.segments.all[count + 1].baseOffset;
     if (end > offset || (isActive && segment.size === 0)) break;
-    const isBelowStart = !isActive && end <= log.logStartOffset;
+    const isBelowStart = !isActive && end <= log.localLogStartOffset;
     const isTooOld =
       config.delete &&
       config.retentionMs >= 0 &&

@@ -27,11 +27,13 @@ export interface LogProbe {
   readonly damage: { readonly offset: number } | null;
   /** Ranges inside the log that the broker knows to be damaged, and has not repaired yet. */
   readonly holes: { readonly all: readonly { readonly from: number; readonly to: number }[] };
-  readonly segmentList: readonly {
-    readonly transactionIndex: {
-      transactions(): readonly { readonly firstOffset: number; readonly lastOffset: number }[];
-    };
-  }[];
+  readonly segments: {
+    readonly all: readonly {
+      readonly transactionIndex: {
+        transactions(): readonly { readonly firstOffset: number; readonly lastOffset: number }[];
+      };
+    }[];
+  };
   readonly latestEpoch: number;
   readonly producers: { producers(): Iterable<ProducerProbe> };
 }

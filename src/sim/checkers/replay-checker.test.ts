@@ -58,7 +58,7 @@ function logOf(lastSequence: number, logStartOffset = 0): LogProbe {
     parentDirectory: "/data",
     highWatermark: 0,
     holes: { all: [] },
-    segmentList: [],
+    segments: { all: [] },
     latestEpoch: 1,
     producers: { producers: () => entries.filter(({ lastOffset }) => lastOffset >= logStartOffset) },
   };

@@ -92,7 +92,7 @@ export class ReplayChecker {
     const start = Math.max(...logs.map(({ log }) => log.logStartOffset));
     const end = Math.min(...logs.map(({ log }) => log.highWatermark));
     const lists = logs.map(({ log }) =>
-      log.segmentList
+      log.segments.all
         .flatMap(({ transactionIndex }) => transactionIndex.transactions())
         .filter(({ firstOffset, lastOffset }) => firstOffset >= start && lastOffset < end)
         .map(({ firstOffset, lastOffset }) => `${firstOffset}–${lastOffset}`)

@@ -45,7 +45,7 @@ export class SnapshotKeeper implements SnapshotWriteListener {
     this.store = store;
     this.history = history;
     this.onFailed = onFailed;
-    this.repair = new MetadataRepair(ports, log, () => log.listener?.onLogDamaged(log));
+    this.repair = new MetadataRepair(ports, log, () => log.listener?.onLogDamaged());
   }
 
   /**
@@ -84,7 +84,7 @@ export class SnapshotKeeper implements SnapshotWriteListener {
   restartLog(): void {
     const { log, store } = this;
     const offset = store.latest?.offset ?? 0;
-    log.damage ??= { offset, reason: "missing bytes", expectedEnd: 0, detail: "the metadata log is damaged" };
+    log.presumeDamaged({ offset, reason: "missing bytes", expectedEnd: 0, detail: "the metadata log is damaged" });
     log.truncateFullyAndStartAt(offset);
     this.history.truncateTo(offset);
     for (const older of store.all) if (older.offset < offset) store.remove(older);

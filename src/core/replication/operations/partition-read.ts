@@ -93,7 +93,7 @@ function prepareRepair(part: FetchPart, log: Log): Log | null {
   setLogOffsets(part, log);
   part.startOffset = part.fetchOffset;
   part.maxOffset = log.appendEndOffset;
-  return part.fetchOffset < log.logStartOffset || part.fetchOffset >= log.appendEndOffset ? null : log;
+  return part.fetchOffset < log.localLogStartOffset || part.fetchOffset >= log.appendEndOffset ? null : log;
 }
 
 function prepareFollower(operation: FetchOperation, part: FetchPart, partition: Partition, log: Log): Log | null {

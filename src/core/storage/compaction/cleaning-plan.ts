@@ -24,10 +24,10 @@ export function planCleaning(log: Log, nowMs: number, evenIfClean = false): Clea
   if (!log.config.compact || log.failure !== null || log.damage !== null || log.isClosing) return null;
   // A cleaning would drop tombstones by age, and must not merge a segment that is being repaired.
   if (!log.context.isClockTrusted || log.holes.segments.length > 0) return null;
-  if (log.pendingTruncations.length > 0) return null;
+  if (log.isTruncating) return null;
   const end = cleanableEnd(log, nowMs);
-  const first = log.segmentList[0].baseOffset;
-  let firstDirtyOffset = Math.max(log.cleanedOffset, log.logStartOffset);
+  const first = log.segments.first.baseOffset;
+  let firstDirtyOffset = Math.max(log.offsets.cleanedOffset, log.localLogStartOffset);
   if (firstDirtyOffset < first) firstDirtyOffset = first;
   const cleanPlan = evenIfClean && end > first ? { firstDirtyOffset: end, end, dirtyRatio: 0, isOverdue: false } : null;
   if (firstDirtyOffset >= end) return cleanPlan;
@@ -35,9 +35,9 @@ export function planCleaning(log: Log, nowMs: number, evenIfClean = false): Clea
   let dirty = 0;
   let isOverdue = false;
   const { clock } = log.context.ports;
-  for (let i = 0; i < log.segmentList.length && log.segmentList[i].baseOffset < end; i++) {
-    const segment = log.segmentList[i];
-    if (log.segmentList[i + 1].baseOffset <= firstDirtyOffset) {
+  for (let i = 0; i < log.segments.all.length && log.segments.all[i].baseOffset < end; i++) {
+    const segment = log.segments.all[i];
+    if (log.segments.all[i + 1].baseOffset <= firstDirtyOffset) {
       clean += segment.size;
       continue;
     }
@@ -56,17 +56,17 @@ export function planCleaning(log: Log, nowMs: number, evenIfClean = false): Clea
  * recovery accepts only below that point.
  */
 function cleanableEnd(log: Log, nowMs: number): number {
-  const bound = Math.min(log.lastStableOffset, log.highWatermark, log.recoveryPoint, log.flushedOffset);
+  const bound = Math.min(log.lastStableOffset, log.highWatermark, log.checkpoint.recoveryPoint, log.flushedOffset);
   const { minCompactionLagMs } = log.config;
-  const { segmentList } = log;
+  const segments = log.segments.all;
   const { clock } = log.context.ports;
   let i = 0;
-  for (; i + 1 < segmentList.length; i++) {
-    if (segmentList[i + 1].baseOffset > bound) break;
+  for (; i + 1 < segments.length; i++) {
+    if (segments[i + 1].baseOffset > bound) break;
     if (minCompactionLagMs <= 0) continue;
-    if (clock.clusterTimeOf(segmentList[i].newestTimestamp()) > nowMs - minCompactionLagMs) break;
+    if (clock.clusterTimeOf(segments[i].newestTimestamp()) > nowMs - minCompactionLagMs) break;
   }
-  return segmentList[i].baseOffset;
+  return segments[i].baseOffset;
 }
 
 /**
@@ -79,13 +79,13 @@ export function groupSegments(log: Log, end: number): Segment[][] {
   let bytes = 0;
   let entries = 0;
   const entriesMax = Math.floor(log.config.segmentIndexBytes / 12) - 1;
-  for (let i = 0; i + 1 < log.segmentList.length && log.segmentList[i].baseOffset < end; i++) {
-    const segment = log.segmentList[i];
+  for (let i = 0; i + 1 < log.segments.all.length && log.segments.all[i].baseOffset < end; i++) {
+    const segment = log.segments.all[i];
     const count = Math.max(segment.offsetIndex.count, segment.timeIndex.count);
     const isTooLarge =
       bytes + segment.size > log.config.segmentBytes ||
       entries + count > entriesMax ||
-      log.segmentList[i + 1].baseOffset - (group[0] ?? segment).baseOffset > 2147483647;
+      log.segments.all[i + 1].baseOffset - (group[0] ?? segment).baseOffset > 2147483647;
     if (group.length > 0 && isTooLarge) {
       groups.push(group);
       group = [];

@@ -88,7 +88,7 @@ function contents(opened: OpenedLog): string {
 }
 
 function baseOffsets(log: Log): number[] {
-  return log.segments().map((segment) => segment.baseOffset);
+  return log.segments.all.map((segment) => segment.baseOffset);
 }
 
 class Lookup extends OffsetLookup {
@@ -110,7 +110,7 @@ test("compaction keeps only the last record of each key, and leaves the active s
   clean(opened);
   assert.equal(contents(opened), "4:b=2 5:c=2 6:a=3");
   assert.equal(opened.log.logStartOffset, 0);
-  assert.equal(opened.log.cleanedOffset, 7);
+  assert.equal(opened.log.offsets.cleanedOffset, 7);
 });
 
 test("records above the high watermark and records of open transactions are not compacted", () => {
@@ -204,7 +204,7 @@ test("small segments are merged, and the cleaned offset survives a crash", () =>
   assert.equal(String.fromCharCode(...opened.ports.disk.readFile("/data/cleaner-offset-checkpoint")), "0\n1\nt 0 30\n");
   const again = reopenAfterCrash(opened, config, STORAGE, true);
   assert.equal(again.log.damage, null);
-  assert.equal(again.log.cleanedOffset, 30);
+  assert.equal(again.log.offsets.cleanedOffset, 30);
   assert.equal(contents(again), "25:k0=25 26:k1=26 27:k2=27 28:k3=28 29:k4=29");
 });
 
@@ -212,30 +212,30 @@ test("min.cleanable.dirty.ratio, min.compaction.lag.ms and max.compaction.lag.ms
   const ratio = openLog({ ...COMPACT, minCleanableDirtyRatio: 0.5 }, STORAGE);
   for (let i = 0; i < 8; i++) append(ratio, `k${i}=1`);
   clean(ratio);
-  assert.equal(ratio.log.cleanedOffset, 8);
+  assert.equal(ratio.log.offsets.cleanedOffset, 8);
   append(ratio, "k0=2");
   clean(ratio);
-  assert.equal(ratio.log.cleanedOffset, 8);
+  assert.equal(ratio.log.offsets.cleanedOffset, 8);
   const equal = openLog({ ...COMPACT, minCleanableDirtyRatio: 1 }, STORAGE);
   append(equal, "a=1 a=2");
   clean(equal);
-  assert.equal(equal.log.cleanedOffset, 0, "the dirty ratio equals the minimum, but must exceed it");
+  assert.equal(equal.log.offsets.cleanedOffset, 0, "the dirty ratio equals the minimum, but must exceed it");
 
   const young = openLog({ ...COMPACT, minCompactionLagMs: 60000 }, STORAGE);
   append(young, "a=1 a=2");
   clean(young);
-  assert.equal(young.log.cleanedOffset, 0);
+  assert.equal(young.log.offsets.cleanedOffset, 0);
   clean(young, false);
-  assert.equal(young.log.cleanedOffset, 2);
+  assert.equal(young.log.offsets.cleanedOffset, 2);
 
   const late = openLog({ ...COMPACT, minCleanableDirtyRatio: 0.9, maxCompactionLagMs: 60000 }, STORAGE);
   append(late, "a=1");
   clean(late);
   append(late, "a=2");
   clean(late);
-  assert.equal(late.log.cleanedOffset, 1);
+  assert.equal(late.log.offsets.cleanedOffset, 1);
   clean(late, false);
-  assert.equal(late.log.cleanedOffset, 2);
+  assert.equal(late.log.offsets.cleanedOffset, 2);
   // The active segment also rolls after the maximum compaction lag.
   append(late, "a=3");
   late.ports.advance(60001);
@@ -249,7 +249,7 @@ test("a log whose keys do not fit into memory is compacted in several rounds", (
   for (let i = 0; i < 20; i++) append(opened, `k${i % 10}=${i}`);
   clean(opened);
   opened.ports.advance(1000);
-  assert.equal(opened.log.cleanedOffset, 20);
+  assert.equal(opened.log.offsets.cleanedOffset, 20);
   const remaining = contents(opened).split(" ");
   for (let i = 10; i < 20; i++) assert.ok(remaining.includes(`${i}:k${i % 10}=${i}`), `${i}`);
 });
@@ -359,7 +359,7 @@ test("a wrong CRC is detected in a very large batch that is checked in steps", (
     const { ports, log } = opened;
     append(opened, `a=${"x".repeat(9_000_000)}`);
     append(opened, "a=2");
-    if (isDamaged) ports.disk.flip(log.segments()[0].path, 8_000_000);
+    if (isDamaged) ports.disk.flip(log.segments.all[0].path, 8_000_000);
     let longest = 0;
     const { crc32cUpdate } = ports.digest;
     ports.digest.crc32cUpdate = (crc, bytes, start, end) => {

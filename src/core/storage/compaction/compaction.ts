@@ -100,7 +100,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     this.map = OffsetMap.createMemory(ports.random, config.cleaner.keyBytes, ports.worker);
     this.mapEndOffset = plan.end;
     this.nowMs = nowMs;
-    this.walk = new SegmentWalk(log, this, log.segmentList[0], config.cleaner.bufferBytes);
+    this.walk = new SegmentWalk(log, this, log.segments.first, config.cleaner.bufferBytes);
     this.cursor = new RecordCursor(ports.compression, config.decompressedBatchBytes);
     for (const entry of log.producers.producers()) {
       this.lastBatches.set(entry.producerId, { offset: entry.lastOffset, epoch: entry.epoch });
@@ -109,13 +109,13 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
 
   start(): void {
     const { log, plan } = this;
-    log.compaction = this;
+    log.onCompactionStarted(this);
     log.guard(() => {
       this.transactions = new CleanedTransactions(this.findAbortedSince(plan.firstDirtyOffset));
     });
-    const first = log.segmentIndexFor(plan.firstDirtyOffset);
-    const last = log.segmentIndexFor(plan.end);
-    this.queue = log.segmentList.slice(first, last).reverse();
+    const first = log.segments.indexFor(plan.firstDirtyOffset);
+    const last = log.segments.indexFor(plan.end);
+    this.queue = log.segments.all.slice(first, last).reverse();
     this.startNextSegment();
   }
 
@@ -130,8 +130,8 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
    */
   private findAbortedSince(from: number): IndexedTransaction[] {
     const found: IndexedTransaction[] = [];
-    for (let i = this.log.segmentIndexFor(from); i < this.log.segmentList.length; i++) {
-      for (const transaction of this.log.segmentList[i].transactionIndex.transactions()) {
+    for (let i = this.log.segments.indexFor(from); i < this.log.segments.all.length; i++) {
+      for (const transaction of this.log.segments.all[i].transactionIndex.transactions()) {
         if (transaction.lastOffset >= from) found.push(transaction);
       }
     }
@@ -174,7 +174,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   private end(error: string | null): void {
     const { log } = this;
     this.phase = "done";
-    if (log.compaction === this) log.compaction = null;
+    log.onCompactionEnded(this);
     log.context.ports.timers.schedule(0, { onTimer: () => this.owner.onCompacted(log, error) });
   }
 
@@ -347,7 +347,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     if (this.isFinished) return;
     const { log } = this;
     this.interrupt(detail);
-    log.holes.add(segment, { from: segment.baseOffset, to: log.endOffsetOf(segment), detail }, false);
+    log.holes.add(segment, { from: segment.baseOffset, to: log.segments.endOffsetOf(segment), detail }, false);
   }
 
   onSegmentRemoved(): void {
@@ -374,7 +374,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     if (this.isFinished) return;
     const group = this.groups.pop();
     if (group === undefined) {
-      this.log.cleanedOffset = this.mapEndOffset;
+      this.log.offsets.onCleaned(this.mapEndOffset);
       this.isComplete = true;
       this.end(null);
       return;
@@ -460,7 +460,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     const { log } = this;
     const cleaned = this.cleaned as Segment;
     this.phase = "swap";
-    log.gapsEnd = Math.max(log.gapsEnd, log.endOffsetOf(this.group[this.group.length - 1]));
+    log.offsets.allowGapsBelow(log.segments.endOffsetOf(this.group[this.group.length - 1]));
     cleaned.modifiedMs = this.group[this.group.length - 1].modifiedMs;
     this.swap = new SegmentSwap(log, this.group, cleaned, this);
     this.swap.start();

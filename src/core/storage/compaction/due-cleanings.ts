@@ -45,7 +45,7 @@ export class DueCleanings {
     this.skippedMs = clock.skippedMs();
     this.logs = new WeakMap();
     for (const log of logs) {
-      if (!log.config.compact || !isHealthy(log) || log.pendingTruncations.length > 0) continue;
+      if (!log.config.compact || !isHealthy(log) || log.isTruncating) continue;
       const skipped = { end: log.appendEndOffset, rolledAt: -1 };
       this.logs.set(log, skipped);
       log.guard(() => {
@@ -62,7 +62,7 @@ export class DueCleanings {
   needsCheckpoint(log: Log): boolean {
     const skipped = this.logs.get(log);
     if (skipped === undefined || !isHealthy(log)) return false;
-    return log.recoveryPoint < Math.min(skipped.end, log.activeSegment.baseOffset);
+    return log.checkpoint.recoveryPoint < Math.min(skipped.end, log.activeSegment.baseOffset);
   }
 
   /** Returns whether a segment that was rolled because of the skip is not yet fully replicated. */
@@ -83,7 +83,7 @@ export class DueCleanings {
       return { plan, atMs: Math.min(nowMs, Math.max(this.fromMs, this.cleanableSinceMs(log, plan.end))) };
     }
     // The horizons that were written before this broker started are unknown.
-    const horizonMs = this.horizons.get(log) ?? (log.cleanedOffset > 0 ? 0 : Number.POSITIVE_INFINITY);
+    const horizonMs = this.horizons.get(log) ?? (log.offsets.cleanedOffset > 0 ? 0 : Number.POSITIVE_INFINITY);
     const again = horizonMs <= this.toMs ? planCleaning(log, nowMs, true) : null;
     return again === null ? null : { plan: again, atMs: nowMs };
   }
@@ -99,10 +99,10 @@ export class DueCleanings {
   private cleanableSinceMs(log: Log, end: number): number {
     const { clock } = this.context.ports;
     const { minCompactionLagMs } = log.config;
-    const index = log.segmentIndexFor(end);
-    let sinceMs = log.segmentList[index].createdMs;
+    const index = log.segments.indexFor(end);
+    let sinceMs = log.segments.all[index].createdMs;
     for (let i = 0; minCompactionLagMs > 0 && i < index; i++) {
-      sinceMs = Math.max(sinceMs, clock.clusterTimeOf(log.segmentList[i].newestTimestamp()) + minCompactionLagMs);
+      sinceMs = Math.max(sinceMs, clock.clusterTimeOf(log.segments.all[i].newestTimestamp()) + minCompactionLagMs);
     }
     return sinceMs;
   }

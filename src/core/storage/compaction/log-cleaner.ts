@@ -156,7 +156,8 @@ export class LogCleaner implements CompactionOwner, TimerTask {
     } else if (running?.isComplete) {
       this.cleanings++;
       this.due.onCleaned(log, running.earliestHorizonMs);
-      const { topic, partition, cleanedOffset: offset } = log;
+      const { topic, partition } = log;
+      const offset = log.offsets.cleanedOffset;
       const { events } = this.context;
       if (events?.active) events.emit({ kind: "compacted", topic, partition, offset, detail: { ...running.result } });
       logger.info("A log was compacted.", { topic, partition, cleanedOffset: offset, ...running.result });

@@ -114,12 +114,9 @@ export class SegmentSwap implements DiskCompletion {
     cleaned.dirty = false;
     cleaned.nameDirty = false;
     cleaned.indexesDirty = false;
-    const first = log.segmentList.indexOf(sources[0]);
-    log.segmentList.splice(first, sources.length, cleaned);
-    const end = log.segmentList[first + 1].baseOffset;
-    dropTailBelow(log, end);
-    log.readHintOffset = -1;
-    log.readHintSegment = null;
+    log.segments.replace(sources, cleaned);
+    dropTailBelow(log, log.segments.endOffsetOf(cleaned));
+    log.reader.forgetHint();
     log.guard(() => this.owner.onReplacing?.());
     discardSegments(log, sources);
     if (log.failure === null) this.sync();

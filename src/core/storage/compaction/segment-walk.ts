@@ -80,7 +80,7 @@ export class SegmentWalk implements DiskReadCompletion, TimerTask {
     const remaining = this.segment.writtenBytes - this.position;
     if (remaining <= 0) {
       const { log, segment } = this;
-      if (this.placement.isIncomplete(log.endOffsetOf(segment)) || log.holes.of(segment)?.isCut === true) {
+      if (this.placement.isIncomplete(log.segments.endOffsetOf(segment)) || log.holes.of(segment)?.isCut === true) {
         this.visitor.onBadBytes(segment, `${segment.path} is incomplete`);
       } else {
         this.visitor.onSegmentEnd();
@@ -162,7 +162,7 @@ export class SegmentWalk implements DiskReadCompletion, TimerTask {
     const { log, segment, buffer, position } = this;
     let flaw: string | null = null;
     log.guard(() => {
-      flaw = this.placement.check(buffer, at, position + at, log.endOffsetOf(segment));
+      flaw = this.placement.check(buffer, at, position + at, log.segments.endOffsetOf(segment));
     });
     return flaw === null;
   }

@@ -1,6 +1,14 @@
 import { baseOffset, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.js";
-import type { Log } from "../log.js";
+import type { LeaderEpochs } from "../leader-epochs.js";
+import type { LogOffsets } from "../log-offsets.js";
 import type { Segment } from "../segment.js";
+
+/** The part of `Log` that says where its batches belong. */
+export interface PlacementOwner {
+  readonly offsets: LogOffsets;
+  readonly epochs: LeaderEpochs;
+  mayHaveGapAt(offset: number): boolean;
+}
 
 export const FOREIGN_FILE = "the file belongs to another log";
 
@@ -14,7 +22,7 @@ export class BatchPlacement {
   nextOffset: number;
   /** Last offset that the index gives for the next batch; −1 if the index was not used. */
   private indexedOffset: number;
-  private readonly log: Log;
+  private readonly log: PlacementOwner;
   private readonly segment: Segment;
   /** The epoch that was last looked up, the offsets that it covers, and the epoch after it. */
   private epoch = -1;
@@ -22,7 +30,7 @@ export class BatchPlacement {
   private epochTo = 0;
   private nextEpoch = 0;
 
-  constructor(log: Log, segment: Segment, nextOffset: number, indexedOffset = -1) {
+  constructor(log: PlacementOwner, segment: Segment, nextOffset: number, indexedOffset = -1) {
     this.nextOffset = nextOffset;
     this.indexedOffset = indexedOffset;
     this.log = log;
@@ -39,16 +47,16 @@ export class BatchPlacement {
     const last = lastOffset(bytes, at);
     if (position === 0 && segment.isForeign(bytes, at, 0)) return FOREIGN_FILE;
     if (first < Math.max(nextOffset, segment.baseOffset) || last >= endOffset) return misplaced(first);
-    const isChecked = first >= log.checkedFrom;
+    const isChecked = first >= log.offsets.checkedFrom;
     if (nextOffset < 0 && this.indexedOffset >= 0) {
       // An entry from Apache Kafka may have the last offset of a later batch.
-      if (this.indexedOffset >= log.checkedFrom ? last !== this.indexedOffset : last > this.indexedOffset) {
+      if (this.indexedOffset >= log.offsets.checkedFrom ? last !== this.indexedOffset : last > this.indexedOffset) {
         return misplaced(first);
       }
     }
-    const isAfterGap = nextOffset >= 0 && first > nextOffset && first > log.logStartOffset;
+    const isAfterGap = nextOffset >= 0 && first > nextOffset && first > log.offsets.localLogStartOffset;
     if (isAfterGap && !log.mayHaveGapAt(nextOffset)) return misplaced(first);
-    const isCompacted = Math.min(first, nextOffset < 0 ? first : nextOffset) < log.gapsEnd;
+    const isCompacted = Math.min(first, nextOffset < 0 ? first : nextOffset) < log.offsets.gapsEnd;
     if (isCompacted && isChecked && !this.matchesIndex(position, last, isAfterGap)) return misplaced(first);
     if (segment.isForeign(bytes, at, position)) return FOREIGN_FILE;
     const epoch = partitionLeaderEpoch(bytes, at);
@@ -60,7 +68,12 @@ export class BatchPlacement {
   /** Returns whether records are missing if the segment's file ends here. */
   isIncomplete(endOffset: number): boolean {
     const { log, nextOffset } = this;
-    return nextOffset >= 0 && nextOffset < endOffset && endOffset > log.logStartOffset && !log.mayHaveGapAt(nextOffset);
+    return (
+      nextOffset >= 0 &&
+      nextOffset < endOffset &&
+      endOffset > log.offsets.localLogStartOffset &&
+      !log.mayHaveGapAt(nextOffset)
+    );
   }
 
   /** Each batch that follows a gap has an index entry, so an offset cannot move within the gap. */
@@ -73,10 +86,11 @@ export class BatchPlacement {
   private isEpochValid(epoch: number, first: number, isChecked: boolean, isCompacted: boolean): boolean {
     const { log } = this;
     if (epoch < -1) return false;
-    if (!isChecked || first < log.logStartOffset) return epoch <= log.latestEpoch || log.latestEpoch < 0;
+    if (!isChecked || first < log.offsets.localLogStartOffset)
+      return epoch <= log.epochs.latestEpoch || log.epochs.latestEpoch < 0;
     if (first < this.epochFrom || first >= this.epochTo) this.findEpoch(first);
     if (epoch === this.epoch || epoch < 0) return true;
-    if (this.epoch < 0) return log.latestEpoch < 0 || epoch <= this.nextEpoch;
+    if (this.epoch < 0) return log.epochs.latestEpoch < 0 || epoch <= this.nextEpoch;
     // A repair may bring back an epoch whose records this replica had lost to compaction.
     return isCompacted && epoch > this.epoch && epoch < this.nextEpoch;
   }
@@ -87,7 +101,7 @@ export class BatchPlacement {
     this.epoch = entries[index]?.epoch ?? -1;
     this.epochFrom = entries[index]?.startOffset ?? 0;
     // The last epoch ends when the next one is added, so it is looked up again for later appends.
-    this.epochTo = entries[index + 1]?.startOffset ?? this.log.appendEndOffset;
+    this.epochTo = entries[index + 1]?.startOffset ?? this.log.offsets.appendEndOffset;
     this.nextEpoch = entries[index + 1]?.epoch ?? this.epoch + 1;
   }
 }

@@ -1,7 +1,7 @@
 import { readText } from "../directories/meta-properties.js";
 import { asciiBytes } from "../files/checkpoint-file.js";
 import { DAMAGE_FILE } from "../files/file-names.js";
-import type { Log } from "../log.js";
+import type { LogFolder } from "../log-context.js";
 
 /** What a log's folder remembers about a damaged end, so that a restart does not forget it. */
 export interface RecordedDamage {
@@ -13,7 +13,7 @@ export interface RecordedDamage {
 }
 
 /** Reads the damage file, which must exist. Throws DiskError. */
-export function readDamageFile(log: Log): RecordedDamage {
+export function readDamageFile(log: LogFolder): RecordedDamage {
   const match = /^(\d+) (\d+)(?: (\d+))?\n$/.exec(readText(log.context.ports.disk, pathOf(log)) ?? "");
   // Even an unreadable file means that the log is damaged somewhere.
   const [, offset = 0, expectedEnd = 0, rejectedHeader = -1] = match ?? [];
@@ -21,16 +21,16 @@ export function readDamageFile(log: Log): RecordedDamage {
 }
 
 /** Throws DiskError. */
-export function writeDamageFile(log: Log, { offset, expectedEnd, rejectedHeader }: RecordedDamage): void {
+export function writeDamageFile(log: LogFolder, { offset, expectedEnd, rejectedHeader }: RecordedDamage): void {
   const header = rejectedHeader < 0 ? "" : ` ${rejectedHeader}`;
   log.context.ports.disk.writeFileAtomicallySync(pathOf(log), asciiBytes(`${offset} ${expectedEnd}${header}\n`));
 }
 
 /** Throws DiskError. */
-export function removeDamageFile(log: Log): void {
+export function removeDamageFile(log: LogFolder): void {
   log.context.ports.disk.remove(pathOf(log));
 }
 
-function pathOf(log: Log): string {
+function pathOf(log: LogFolder): string {
   return `${log.directory}/${DAMAGE_FILE}`;
 }

@@ -1,6 +1,6 @@
 import { ZERO_UUID } from "../../base/uuid.js";
 import { METADATA_TOPIC, QUORUM_STATE } from "../files/file-names.js";
-import type { Log } from "../log.js";
+import type { LogFolder } from "../log-context.js";
 
 // A partition's folder contains an empty file whose name says which log it belongs to. Kafka's
 // `partition.metadata` names only the topic, and the inventory lags by seconds, so neither shows
@@ -8,17 +8,17 @@ import type { Log } from "../log.js";
 
 const OWNER_PREFIX = "holdfast.owner.";
 
-function ownerName({ topicId, partition }: Log): string {
+function ownerName({ topicId, partition }: LogFolder): string {
   return `${OWNER_PREFIX}${topicId}.${partition}`;
 }
 
 /** Returns whether the log's folder exists and names it as the owner. */
-export function ownsFolder(log: Log): boolean {
+export function ownsFolder(log: LogFolder): boolean {
   return log.context.ports.disk.exists(`${log.directory}/${ownerName(log)}`);
 }
 
 /** Returns whether a folder with these files belongs to another log, as far as that is known. */
-export function isOthersFolder(log: Log, names: readonly string[]): boolean {
+export function isOthersFolder(log: LogFolder, names: readonly string[]): boolean {
   if (log.topicId === ZERO_UUID) return false;
   const own = ownerName(log);
   // The metadata log's folder has no owner file, but only it has the quorum's state.
@@ -27,12 +27,12 @@ export function isOthersFolder(log: Log, names: readonly string[]): boolean {
 }
 
 /** Names the log as the owner of its folder. */
-export function claimFolder(log: Log): void {
+export function claimFolder(log: LogFolder): void {
   if (log.topicId !== ZERO_UUID) log.context.ports.disk.open(`${log.directory}/${ownerName(log)}`, true).close();
 }
 
 /** Claims another log's folder with these files, once that log's segments have been renamed. */
-export function takeOverFolder(log: Log, names: readonly string[]): void {
+export function takeOverFolder(log: LogFolder, names: readonly string[]): void {
   const { disk } = log.context.ports;
   disk.syncDirectorySync(log.directory);
   claimFolder(log);

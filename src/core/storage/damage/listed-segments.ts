@@ -45,7 +45,7 @@ export class ListedSegments {
     }
     listed.forEach(({ baseOffset }, index) => {
       const end = listed[index + 1]?.baseOffset ?? validEnd;
-      if (bases.has(baseOffset) || end <= Math.max(log.logStartOffset, baseOffset)) return;
+      if (bases.has(baseOffset) || end <= Math.max(log.localLogStartOffset, baseOffset)) return;
       const segment = log.newSegment(baseOffset, 0);
       segment.file.open(true);
       segment.closeFile();
@@ -69,7 +69,7 @@ export class ListedSegments {
   /** Returns whether the log has a later segment, or a larger last one, than the inventory lists. */
   isExceeded(): boolean {
     const last = this.listed.at(-1);
-    const found = this.log.segmentList.at(-1);
+    const found = this.log.segments.all.at(-1);
     if (last === undefined || found === undefined) return false;
     return found.baseOffset > last.baseOffset || found.size > last.seal.size;
   }
@@ -82,7 +82,7 @@ export class ListedSegments {
     const { log, listed } = this;
     const positions = new Map(listed.map(({ baseOffset }, index) => [baseOffset, index]));
     let firstUnindexed = -1;
-    log.segmentList.forEach((segment, at) => {
+    log.segments.all.forEach((segment, at) => {
       const index = positions.get(segment.baseOffset) ?? -1;
       const isSealed = index >= 0 && segment.baseOffset < this.validEnd;
       const isUsable = isSealed ? this.compareSegment(segment, index) : isIndexed(segment) || segment.size === 0;
@@ -108,12 +108,12 @@ export class ListedSegments {
         transactionIndex.startsWith(seal.transactionIndex),
       ];
       // If the log rolled exactly at `validEnd`, the loader would start with the next segment.
-      const isSkipped = segment !== log.activeSegment && log.endOffsetOf(segment) <= this.validEnd;
+      const isSkipped = segment !== log.activeSegment && log.segments.endOffsetOf(segment) <= this.validEnd;
       return isSameFile && !matches.includes(false) && !isSkipped;
     }
     const isIntact = segment.size === seal.size && isSameFile;
     if (!isIntact) {
-      if (end <= log.logStartOffset) return true;
+      if (end <= log.localLogStartOffset) return true;
       const problem = segment.size === 0 ? "is missing or empty" : "differs from the file that this broker wrote";
       const hole = { from: segment.baseOffset, to: end, detail: `${segment.path} ${problem}` };
       log.holes.add(segment, hole, segment.size !== seal.size);

@@ -1,5 +1,11 @@
-import type { Log } from "../log.js";
+import type { LocalLog } from "../local-log.js";
+import type { LogListener } from "../log-listener.js";
 import type { Segment } from "../segment.js";
+
+/** The part of `Log` that `LogHoles` uses. */
+export interface HolesOwner extends LocalLog {
+  readonly listener: LogListener | null;
+}
 
 /** Offsets `[from, to)` of a log whose records are damaged or missing on this replica. */
 export interface LogHole {
@@ -31,19 +37,19 @@ export interface SegmentFlaw {
  * still knows its end, so the replica can stay in service.
  */
 export class LogHoles {
-  private readonly log: Log;
+  private readonly log: HolesOwner;
   private flaws: Map<Segment, SegmentFlaw> | null = null;
 
-  constructor(log: Log) {
+  constructor(log: HolesOwner) {
     this.log = log;
   }
 
-  /** The holes above the log start offset, in order. */
+  /** The holes above the local log start offset, in order. */
   get all(): readonly LogHole[] {
-    const { logStartOffset, appendEndOffset } = this.log;
+    const { localLogStartOffset: start, appendEndOffset } = this.log.offsets;
     return this.segments
       .flatMap((segment) => this.of(segment)?.holes ?? [])
-      .map((hole) => ({ ...hole, from: Math.max(hole.from, logStartOffset), to: Math.min(hole.to, appendEndOffset) }))
+      .map((hole) => ({ ...hole, from: Math.max(hole.from, start), to: Math.min(hole.to, appendEndOffset) }))
       .filter(({ from, to }) => from < to);
   }
 
@@ -56,7 +62,7 @@ export class LogHoles {
 
   /** Whether the producer state or a transaction index was built from a log with holes. */
   get needsReplay(): boolean {
-    return this.log.segmentList.some(({ needsReplay }) => needsReplay);
+    return this.log.segments.all.some(({ needsReplay }) => needsReplay);
   }
 
   of(segment: Segment): SegmentFlaw | undefined {
@@ -66,7 +72,7 @@ export class LogHoles {
   /** Returns whether a read at `offset` fails until an operator gives up the damaged records. */
   isIrreparableAt(offset: number): boolean {
     const { log } = this;
-    return this.of(log.segmentList[log.segmentIndexFor(offset)])?.isIrreparable === true;
+    return this.of(log.segments.segmentFor(offset))?.isIrreparable === true;
   }
 
   /** Records a hole in `segment`. Further reports about the same segment add nothing. */
@@ -113,7 +119,7 @@ export class LogHoles {
   private flag(segment: Segment, flaw: SegmentFlaw): void {
     this.flaws ??= new Map();
     this.flaws.set(segment, flaw);
-    this.log.listener?.onLogHole?.(this.log);
+    this.log.listener?.onLogHole?.();
   }
 }
 

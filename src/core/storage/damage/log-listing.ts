@@ -5,11 +5,11 @@ import type { ListedLog, ListedSegment, SegmentSeal } from "./inventory.js";
 
 /** Describes a log for the inventory. `isClosed` means that all its files are complete and synced. */
 export function listLog(log: Log, isClosed: boolean): ListedLog {
-  const recoveryPoint = isClosed ? log.flushedOffset : log.recoveryPoint;
-  const writtenPoint = isClosed ? recoveryPoint : log.writtenPoint;
+  const recoveryPoint = isClosed ? log.flushedOffset : log.checkpoint.recoveryPoint;
+  const writtenPoint = isClosed ? recoveryPoint : log.checkpoint.writtenPoint;
   const end = Math.max(recoveryPoint, writtenPoint);
   const segments: ListedSegment[] = [];
-  for (const segment of log.segmentList) {
+  for (const segment of log.segments.all) {
     if (segment.baseOffset > end) break;
     segments.push(listSegment(log, segment));
   }
@@ -21,9 +21,9 @@ export function listLog(log: Log, isClosed: boolean): ListedLog {
     recoveryPoint,
     writtenPoint,
     highWatermark: log.highWatermark,
-    cleanedOffset: log.cleanedOffset,
-    gapsEnd: log.gapsEnd,
-    checkedFrom: log.checkedFrom,
+    cleanedOffset: log.offsets.cleanedOffset,
+    gapsEnd: log.offsets.gapsEnd,
+    checkedFrom: log.offsets.checkedFrom,
     isUnverified: log.isUnverified,
     ...(log.damage !== null && { lostEnd: log.damage.expectedEnd }),
     epochs: log.epochs.entries.filter(({ startOffset }) => startOffset < end),

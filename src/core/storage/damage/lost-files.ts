@@ -6,17 +6,24 @@ import {
   PARTITION_METADATA,
   parseOffsetName,
 } from "../files/file-names.js";
-import type { Log } from "../log.js";
+import type { LocalLog } from "../local-log.js";
 import type { Segment } from "../segment.js";
 import { claimFolder, isOthersFolder, ownsFolder, takeOverFolder } from "./folder-owner.js";
 import { identityOf } from "./identified-write.js";
+import type { LogHoles } from "./log-holes.js";
+
+/** The part of `Log` that the search for lost files uses. */
+export interface LostFilesOwner extends LocalLog {
+  readonly hasDirectory: boolean;
+  readonly holes: LogHoles;
+}
 
 /**
  * Creates a log's directory again if it was removed while the broker ran, or takes it over if it was
  * replaced with another log's, and has the segments repaired. If the whole data directory is gone,
  * its disk has failed and nothing is created. Throws DiskError.
  */
-export function restoreLostDirectory(log: Log): void {
+export function restoreLostDirectory(log: LostFilesOwner): void {
   const { disk } = log.context.ports;
   if (!log.hasDirectory || log.isClosing || log.failure !== null) return;
   if (log.topic === METADATA_TOPIC) {
@@ -28,7 +35,7 @@ export function restoreLostDirectory(log: Log): void {
   const isMissing = !disk.exists(log.directory);
   const names = isMissing ? [] : disk.list(log.directory).map(({ name }) => name);
   const isForeign = isOthersFolder(log, names);
-  if (isForeign && log.pendingTruncations.length > 0) return;
+  if (isForeign && log.isTruncating) return;
   if (isMissing) disk.makeDirectory(log.directory);
   if (isMissing || isForeign) {
     disk.writeFileAtomicallySync(`${log.directory}/${PARTITION_METADATA}`, encodePartitionMetadata(log.topicId));
@@ -41,18 +48,18 @@ export function restoreLostDirectory(log: Log): void {
 }
 
 /** Has the segments repaired whose files were removed or replaced. Throws DiskError. */
-export function findMissingSegments(log: Log): void {
-  for (const segment of log.segmentList) if (isFileLost(log, segment)) log.holes.addRebuild(segment, segment.path);
+export function findMissingSegments(log: LostFilesOwner): void {
+  for (const segment of log.segments.all) if (isFileLost(log, segment)) log.holes.addRebuild(segment, segment.path);
 }
 
 /**
  * Renames segment files that the running log does not know, such as those of a folder that has
  * replaced its own. The next start would load them. Throws DiskError.
  */
-export function renameUnknownSegments(log: Log): void {
+export function renameUnknownSegments(log: LostFilesOwner): void {
   const { disk } = log.context.ports;
-  if (log.pendingTruncations.length > 0 || !disk.exists(log.directory)) return;
-  const known = new Set(log.segmentList.map(({ baseOffset }) => baseOffset));
+  if (log.isTruncating || !disk.exists(log.directory)) return;
+  const known = new Set(log.segments.baseOffsets());
   for (const { name } of disk.list(log.directory)) {
     const base = parseOffsetName(name, LOG_SUFFIX);
     if (base >= 0 && !known.has(base))
@@ -64,7 +71,7 @@ export function renameUnknownSegments(log: Log): void {
  * Returns whether a segment's file was removed or replaced. It stays readable while it is open, but
  * would be gone after a restart. Throws DiskError.
  */
-export function isFileLost(log: Log, { writtenBytes, path, file }: Segment): boolean {
+export function isFileLost(log: LostFilesOwner, { writtenBytes, path, file }: Segment): boolean {
   const { disk } = log.context.ports;
   if (writtenBytes === 0) return false;
   const identity = file.file?.identity?.();

@@ -24,7 +24,7 @@ import type { Filling } from "./segment-repair.js";
  */
 export function lostFilling(log: Log, from: number, to: number): Filling {
   const leaderEpoch = log.epochs.epochForOffset(from);
-  const { transactionIndex } = log.segmentList[log.segmentIndexFor(from)];
+  const { transactionIndex } = log.segments.segmentFor(from);
   const aborted = [...transactionIndex.transactions()].find(({ lastOffset }) => lastOffset >= from);
   if (aborted?.lastOffset === from) {
     const producer = { producerId: aborted.producerId, producerEpoch: producerEpochOf(log, aborted) };
@@ -47,7 +47,7 @@ export function lostFilling(log: Log, from: number, to: number): Filling {
 /** Returns the producer epoch of a transaction's first batch; 0 if that batch is lost too. */
 function producerEpochOf(log: Log, transaction: IndexedTransaction): number {
   const { firstOffset } = transaction;
-  const segment = log.segmentList[log.segmentIndexFor(firstOffset)];
+  const segment = log.segments.segmentFor(firstOffset);
   if (!log.context.ports.disk.exists(segment.path)) return 0;
   const position = Math.max(0, segment.offsetIndex.positionFor(firstOffset));
   const scan = new SegmentScan(log.context, segment, position, segment.writtenBytes);

@@ -55,7 +55,7 @@ export class Scrubber extends LogRead implements TimerTask {
       this.endOffset = log.logEndOffset;
       this.startOffset = 0;
     }
-    this.startOffset = Math.max(this.startOffset, log.logStartOffset);
+    this.startOffset = Math.max(this.startOffset, log.localLogStartOffset);
     this.maxOffset = Math.min(this.endOffset, log.logEndOffset);
     this.maxBytes = READ_BYTES;
     if (log.failure !== null || this.startOffset >= this.maxOffset) this.finishLog(0);
@@ -76,9 +76,9 @@ export class Scrubber extends LogRead implements TimerTask {
     for (const loan of this.loans) loan.release();
     this.context.repairStats.scrubbedBytes += bytes;
     if (this.isStopped) return;
-    const index = log.segmentIndexFor(this.startOffset);
-    const segment = log.segmentList[index];
-    const segmentEnd = log.endOffsetOf(segment);
+    const index = log.segments.indexFor(this.startOffset);
+    const segment = log.segments.all[index];
+    const segmentEnd = log.segments.endOffsetOf(segment);
     // After an error, the repair checks the rest of the segment.
     this.startOffset = bytes > 0 ? this.nextOffset : Math.max(segmentEnd, this.startOffset + 1);
     this.clear();

@@ -38,13 +38,13 @@ function intactSource(asked: number[][]): HoleSource {
 }
 
 function flipInThirdBatch({ ports, log }: OpenedLog, at: number): void {
-  const [first, second] = log.segmentList;
+  const [first, second] = log.segments.all;
   ports.disk.flip(first.path, (first.size / second.baseOffset) * 2 + at);
 }
 
 test("a bit that is flipped anywhere in a batch costs one fetch of that batch", () => {
   const intact = restartedLog();
-  const [{ path, size }, next] = intact.log.segmentList;
+  const [{ path, size }, next] = intact.log.segments.all;
   for (let at = 0; at < size / next.baseOffset; at++) {
     const opened = restartedLog((closed) => flipInThirdBatch(closed, at));
     const { ports, log } = opened;
@@ -61,7 +61,7 @@ test("a bit that is flipped anywhere in a batch costs one fetch of that batch", 
 for (const others of [[], ["/data/holdfast.inventory"]]) {
   test(`a missing first segment is a hole, not a new start of the log${others.map((path) => `, even without ${path}`)}`, () => {
     const opened = restartedLog(({ ports, log }) => {
-      for (const path of [log.segmentList[0].path, ...others]) ports.disk.remove(path);
+      for (const path of [log.segments.first.path, ...others]) ports.disk.remove(path);
     });
     const { ports, log } = opened;
     assert.equal(log.logStartOffset, 0);
@@ -74,7 +74,7 @@ for (const others of [[], ["/data/holdfast.inventory"]]) {
 test("a hole that nobody can fill changes nothing until its records are given up", () => {
   const opened = restartedLog((closed) => flipInThirdBatch(closed, 70));
   const { ports, log } = opened;
-  const { path } = log.segmentList[0];
+  const { path } = log.segments.first;
   const before = ports.disk.readFile(path);
   readNow(ports, log, 0);
   assert.equal(
@@ -99,7 +99,7 @@ function correctionOf(opened: OpenedLog): Uint8Array | null {
   const { ports, log } = opened;
   readNow(ports, log, 2);
   repair(opened, (_from, _to, done) => done(null));
-  return correctedBatch(log, log.segmentList[0], log.holes.all[0]);
+  return correctedBatch(log, log.segments.first, log.holes.all[0]);
 }
 
 test("any one flipped bit of a batch can be corrected, and two are never mistaken for one", () => {
@@ -107,7 +107,7 @@ test("any one flipped bit of a batch can be corrected, and two are never mistake
   const [batch] = readNow(intact.ports, intact.log, 2, 1).chunks;
   const flipped = (...bits: number[]) =>
     restartedLog(({ ports, log }) => {
-      for (const bit of bits) ports.disk.flip(log.segmentList[0].path, batch.length * 2 + (bit >> 3), 1 << (bit & 7));
+      for (const bit of bits) ports.disk.flip(log.segments.first.path, batch.length * 2 + (bit >> 3), 1 << (bit & 7));
     });
   // A step of 3 reaches every byte, and each position within a byte.
   for (let bit = 0; bit < batch.length * 8; bit += 3) assert.deepEqual(correctionOf(flipped(bit)), batch, `bit ${bit}`);
@@ -121,7 +121,7 @@ test("a clean restart reads the same amount of a log whatever the size of its se
     opened.ports.settle();
     closeCleanly(opened);
     let bytes = 0;
-    for (const { path } of opened.log.segmentList) {
+    for (const { path } of opened.log.segments.all) {
       const node = opened.ports.disk.node(path);
       const read = node.read.bind(node);
       node.read = (...range) => {

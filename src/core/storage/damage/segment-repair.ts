@@ -52,7 +52,7 @@ export class SegmentRepair {
     const steps = this.repair();
     const { truncations } = log;
     const resume = (succeeded: boolean): void => {
-      const isSwapped = this.rewrite !== null && log.segmentList.includes(this.rewrite.target);
+      const isSwapped = this.rewrite !== null && log.segments.all.includes(this.rewrite.target);
       const isCurrent = isSwapped || (!segment.isRemoved && log.truncations === truncations && !log.isClosing);
       let next: IteratorResult<Step, void> | undefined;
       if (succeeded && isCurrent && log.failure === null) log.guard(() => (next = steps.next()));
@@ -75,7 +75,7 @@ export class SegmentRepair {
     restoreLostDirectory(log);
     // Where one file is missing, others may be too.
     if (!log.context.ports.disk.exists(segment.path)) findMissingSegments(log);
-    if (log.pendingTruncations.length > 0) yield (resume) => resume(false);
+    if (log.isTruncating) yield (resume) => resume(false);
     if (segment === log.activeSegment) {
       if (segment.baseOffset === log.appendEndOffset) {
         log.holes.remove(segment);
@@ -83,7 +83,8 @@ export class SegmentRepair {
       }
       log.roll();
     }
-    if (log.flushedOffset < log.endOffsetOf(segment)) yield (resume) => log.flush({ onLogDone: () => resume(true) });
+    if (log.flushedOffset < log.segments.endOffsetOf(segment))
+      yield (resume) => log.flush({ onLogDone: () => resume(true) });
     // The cleaner does not start on a log with holes, but it may still be running.
     log.compaction?.abort();
     if (log.compaction !== null) yield (resume) => resume(false);
@@ -137,15 +138,18 @@ export class SegmentRepair {
       else this.fetchedBytes += batches.length;
       if (batches.length > 0) yield (resume) => rewrite.append(batches, resume);
       // The other replica has compacted these offsets.
-      if (nextOffset > log.logStartOffset && hasGap(batches, Math.max(offset, log.logStartOffset), nextOffset)) {
-        log.gapsEnd = Math.max(log.gapsEnd, nextOffset);
+      if (
+        nextOffset > log.localLogStartOffset &&
+        hasGap(batches, Math.max(offset, log.localLogStartOffset), nextOffset)
+      ) {
+        log.offsets.allowGapsBelow(nextOffset);
       }
       offset = nextOffset;
     }
   }
 
   private *fetch(from: number, to: number): Steps<Filling> {
-    const start = Math.max(from, this.log.logStartOffset);
+    const start = Math.max(from, this.log.localLogStartOffset);
     let filling: Filling | null = { batches: new Uint8Array(0), nextOffset: to };
     if (start < to) {
       yield (resume) =>

@@ -70,7 +70,7 @@ export class SegmentRewrite implements SwapOwner, RunningCompaction {
   private syncFiles(paths: readonly string[], done: (isSwapped: boolean) => void): void {
     const { log } = this;
     if (paths.length === 0) {
-      log.compaction = this;
+      log.onCompactionStarted(this);
       this.onSwapEnded = done;
       this.swap = new SegmentSwap(log, [this.source], this.target, this);
       this.swap.start();
@@ -99,7 +99,7 @@ export class SegmentRewrite implements SwapOwner, RunningCompaction {
   onReplacing(): void {
     const { log, source, setAsideReason } = this;
     if (setAsideReason === null) return;
-    new SetAsideFolder(log, source.baseOffset, log.endOffsetOf(source), setAsideReason).move(source);
+    new SetAsideFolder(log, source.baseOffset, log.segments.endOffsetOf(source), setAsideReason).move(source);
   }
 
   onSwapped(): void {
@@ -117,7 +117,7 @@ export class SegmentRewrite implements SwapOwner, RunningCompaction {
   private removeFiles(): void {
     const { log, target } = this;
     target.closeFile();
-    if (log.failure !== null || log.segmentList.includes(target)) return;
+    if (log.failure !== null || log.segments.all.includes(target)) return;
     log.guard(() => {
       for (const path of target.paths()) log.context.ports.disk.remove(path);
     });
@@ -127,7 +127,7 @@ export class SegmentRewrite implements SwapOwner, RunningCompaction {
     const { log, onSwapEnded } = this;
     this.swap = null;
     this.onSwapEnded = null;
-    if (log.compaction === this) log.compaction = null;
+    log.onCompactionEnded(this);
     if (onSwapEnded !== null) log.context.ports.timers.schedule(0, { onTimer: () => onSwapEnded(isSwapped) });
   }
 }

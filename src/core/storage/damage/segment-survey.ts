@@ -37,7 +37,7 @@ export class SegmentSurvey {
   constructor(log: Log, segment: Segment, isCut: boolean) {
     this.log = log;
     this.segment = segment;
-    this.endOffset = log.endOffsetOf(segment);
+    this.endOffset = log.segments.endOffsetOf(segment);
     const exists = segment.file.file !== null || log.context.ports.disk.exists(segment.path);
     const fileBytes = exists ? segment.file.open(false).size() : 0;
     this.limit = Math.min(fileBytes, segment.size);
@@ -93,7 +93,7 @@ export class SegmentSurvey {
     const scan = new SegmentScan(log.context, segment, position, this.limit);
     if (!scan.next()) return null;
     const first = baseOffset(scan.bytes, scan.at);
-    if (first <= this.placement.nextOffset || first < log.gapsEnd) return null;
+    if (first <= this.placement.nextOffset || first < log.offsets.gapsEnd) return null;
     if (crc(scan.bytes, scan.at) !== computeCrc(log.context.ports.digest, scan.bytes, scan.at)) return null;
     const placement = new BatchPlacement(log, segment, first);
     if (placement.check(scan.bytes, scan.at, position, endOffset) !== null) return null;

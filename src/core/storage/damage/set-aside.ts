@@ -10,7 +10,7 @@ import {
   parsePartitionDirectoryName,
   setAsideName,
 } from "../files/file-names.js";
-import type { Log } from "../log.js";
+import type { LocalLog } from "../local-log.js";
 import type { Segment } from "../segment.js";
 
 /** File that describes records that were set aside: `<from> <to> <time>`, then the reason. */
@@ -65,11 +65,11 @@ export function listSetAside(disk: Disk, directory: string): SetAsideData[] {
  * something committed. Apache Kafka accepts its name as that of a stray log.
  */
 export class SetAsideFolder {
-  private readonly log: Log;
+  private readonly log: LocalLog;
   private readonly path: string;
 
   /** Creates the directory. Throws DiskError. */
-  constructor(log: Log, from: number, to: number, reason: string) {
+  constructor(log: LocalLog, from: number, to: number, reason: string) {
     const { topic, partition, context } = log;
     const { disk, random, clock, logger } = context.ports;
     this.log = log;

@@ -144,7 +144,9 @@ export class LogCheckpointer implements TimerTask {
     let listing = "";
     for (const log of this.logs.logsIn(directory)) {
       if (log.failure !== null || !log.hasDirectory) continue;
-      recovery.push(`${log.topic} ${log.partition} ${Math.max(log.recoveryPoint, log.damage?.expectedEnd ?? 0)}`);
+      recovery.push(
+        `${log.topic} ${log.partition} ${Math.max(log.checkpoint.recoveryPoint, log.damage?.expectedEnd ?? 0)}`,
+      );
       listing += formatListedLog(listLog(log, false));
     }
     directory.recoveryPointFile.writeLines(recovery, done);
@@ -166,10 +168,13 @@ export class LogCheckpointer implements TimerTask {
       for (const log of this.logs.logsIn(directory)) {
         if (log.failure !== null || !log.hasDirectory) continue;
         raiseRecoveryPoint(log);
-        if (!log.snapshots.isSuspended && log.checkpointedOffset <= Math.min(log.logEndOffset, log.epochsSavedOffset)) {
-          log.writtenPoint = Math.max(log.writtenPoint, log.checkpointedOffset);
+        if (
+          !log.snapshots.isSuspended &&
+          log.checkpoint.checkpointedOffset <= Math.min(log.logEndOffset, log.checkpoint.epochsSavedOffset)
+        ) {
+          log.checkpoint.writtenPoint = Math.max(log.checkpoint.writtenPoint, log.checkpoint.checkpointedOffset);
         }
-        if (log.checkpointedOffset !== log.appendEndOffset || log.epochs.dirty) this.changed.push(log);
+        if (log.checkpoint.checkpointedOffset !== log.appendEndOffset || log.epochs.dirty) this.changed.push(log);
         else log.activeSegment.releaseIndexes();
         if (this.isFlushDue(log, now) && flushes-- > 0) log.flush();
       }
@@ -186,7 +191,7 @@ export class LogCheckpointer implements TimerTask {
   }
 
   private writeCleanedOffsets(directory: LogDirectory, done: (() => void) | null): void {
-    const lines = this.checkpointLines(directory, (log) => log.cleanedOffset);
+    const lines = this.checkpointLines(directory, (log) => log.offsets.cleanedOffset);
     if (lines.length > 0 || done !== null) directory.cleanedOffsetFile.writeLines(lines, done);
   }
 
@@ -210,14 +215,15 @@ export class LogCheckpointer implements TimerTask {
 
   private isFlushDue(log: Log, now: number): boolean {
     if (log.flushedOffset >= log.logEndOffset) {
-      log.unflushedSinceMs = -1;
+      log.checkpoint.unflushedSinceMs = -1;
       return false;
     }
-    if (log.unflushedSinceMs < 0) log.unflushedSinceMs = now;
+    if (log.checkpoint.unflushedSinceMs < 0) log.checkpoint.unflushedSinceMs = now;
     const { config } = log;
     const after = Math.min(this.context.config.backgroundFlushMs, config.flushMs);
-    if (now - log.unflushedSinceMs < after && log.logEndOffset - log.flushedOffset < config.flushMessages) return false;
-    log.unflushedSinceMs = now;
+    if (now - log.checkpoint.unflushedSinceMs < after && log.logEndOffset - log.flushedOffset < config.flushMessages)
+      return false;
+    log.checkpoint.unflushedSinceMs = now;
     return true;
   }
 
@@ -240,15 +246,15 @@ export class LogCheckpointer implements TimerTask {
   }
 
   private save(log: Log): void {
-    if (log.failure !== null || log.isClosing || log.pendingTruncations.length > 0) return;
+    if (log.failure !== null || log.isClosing || log.isTruncating) return;
     log.guard(() => {
       restoreLostDirectory(log);
       const end = log.appendEndOffset;
-      if (log.checkpointedOffset !== end) {
-        for (const segment of log.segmentList) segment.saveIndexes();
+      if (log.checkpoint.checkpointedOffset !== end) {
+        for (const segment of log.segments.all) segment.saveIndexes();
         if (log.snapshots.latestOffset !== end) log.snapshots.take(log.producers);
-        log.snapshots.removeStrays([...log.segmentList.map((one) => one.baseOffset), log.writtenPoint]);
-        log.checkpointedOffset = end;
+        log.snapshots.removeStrays([...log.segments.baseOffsets(), log.checkpoint.writtenPoint]);
+        log.checkpoint.checkpointedOffset = end;
       }
     });
     if (log.failure === null && log.epochs.dirty) saveEpochs(log);
@@ -260,10 +266,10 @@ export class LogCheckpointer implements TimerTask {
  * changed.
  */
 function raiseRecoveryPoint(log: Log): boolean {
-  if (!log.epochs.dirty) log.epochsSavedOffset = log.appendEndOffset;
-  const point = Math.min(log.flushedOffset, log.epochsSavedOffset, log.syncer.syncedSegmentsEnd);
-  if (point <= log.recoveryPoint) return false;
-  log.recoveryPoint = point;
+  if (!log.epochs.dirty) log.checkpoint.epochsSavedOffset = log.appendEndOffset;
+  const point = Math.min(log.flushedOffset, log.checkpoint.epochsSavedOffset, log.syncer.syncedSegmentsEnd);
+  if (point <= log.checkpoint.recoveryPoint) return false;
+  log.checkpoint.recoveryPoint = point;
   return true;
 }
 
@@ -272,7 +278,7 @@ function raiseRecoveryPoint(log: Log): boolean {
  * durable.
  */
 export function saveEpochs(log: Log): void {
-  if (log.epochs.isSaving || log.pendingTruncations.length > 0) return;
+  if (log.epochs.isSaving || log.isTruncating) return;
   log.epochs.isSaving = true;
   const path = `${log.directory}/${LEADER_EPOCH_CHECKPOINT}`;
   const task = new EpochSaveCompletion(log, log.epochs.version, log.appendEndOffset);
@@ -301,12 +307,12 @@ class EpochSaveCompletion implements DiskCompletion {
       return;
     }
     if (this.truncations === log.truncations) {
-      log.epochsSavedOffset = Math.max(log.epochsSavedOffset, this.endOffset);
+      log.checkpoint.epochsSavedOffset = Math.max(log.checkpoint.epochsSavedOffset, this.endOffset);
     }
     if (log.epochs.version === this.version) log.epochs.dirty = false;
     // Do not save the epochs during a truncation, because the file would be ahead of the
     // checkpoints.
-    else if (log.pendingTruncations.length === 0) saveEpochs(log);
+    else if (!log.isTruncating) saveEpochs(log);
   }
 }
 

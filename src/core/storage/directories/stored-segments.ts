@@ -98,7 +98,7 @@ export function scannedEndOffset(log: Log, segment: Segment): number {
  */
 export function rewriteFrom(log: Log, offset: number): void {
   const piece = new Uint8Array(REWRITE_BYTES);
-  for (const segment of log.segmentList.slice(log.segmentIndexFor(offset))) {
+  for (const segment of log.segments.all.slice(log.segments.indexFor(offset))) {
     const file = segment.file.open(true);
     const end = Math.min(segment.size, segment.writtenBytes);
     for (let at = 0; at < end; at += piece.length) {

@@ -117,15 +117,15 @@ export class ProducerSnapshots {
   /**
    * Loads the newest valid snapshot at or below `offset` into `state`, and sets `state.endOffset`
    * to the snapshot's offset. If there is no such snapshot, the state is empty and starts at
-   * `logStartOffset`. Damaged snapshots are removed. So are snapshots with a mismatched
+   * `localLogStartOffset`. Damaged snapshots are removed. So are snapshots with a mismatched
    * `.producers` file, because retries of older batches would not be recognized. Snapshots written
    * by Apache Kafka have no such file, and are used without it.
    */
-  load(state: ProducerState, offset: number, logStartOffset: number): void {
+  load(state: ProducerState, offset: number, localLogStartOffset: number): void {
     for (let i = this.offsets.length - 1; i >= 0; i--) {
       const at = this.offsets[i];
       if (at > offset) continue;
-      if (at < logStartOffset) break;
+      if (at < localLogStartOffset) break;
       const snapshot = readBytes(this.ports.disk, this.path(at));
       const entries = snapshot === null ? null : decodeProducerSnapshot(this.ports.digest, snapshot);
       if (snapshot === null || entries === null) {
@@ -150,7 +150,7 @@ export class ProducerSnapshots {
       );
       return;
     }
-    state.clear(logStartOffset);
+    state.clear(localLogStartOffset);
   }
 }
 

@@ -205,7 +205,7 @@ test("aborted transactions are still found if the log rolls at its recovery poin
   for (let i = 0; i < 3; i++) opened.ports.advance(5000);
   produce(opened.log, 0, 0, 2, true);
   mark(opened.log, false);
-  while (opened.log.recoveryPoint < 4) opened.ports.advance(100);
+  while (opened.log.checkpoint.recoveryPoint < 4) opened.ports.advance(100);
   opened.log.roll();
   opened.ports.settle();
   const { log } = reopenAfterCrash(opened, {}, storage);

@@ -1,0 +1,98 @@
+/**
+ * The offsets of a log. They are ordered: `logStartOffset` ≤ `highWatermark` ≤ `appendEndOffset`,
+ * and `flushedOffset` ≤ `logEndOffset` ≤ `appendEndOffset`. Only this class assigns them.
+ */
+export class LogOffsets {
+  /** First offset that clients can read. */
+  logStartOffset = 0;
+  /** End offset of the appended records, some of which may be only in memory. */
+  appendEndOffset = 0;
+  /** End offset of the written records. */
+  logEndOffset = 0;
+  /** End offset of the synced records. */
+  flushedOffset = 0;
+  highWatermark = 0;
+  /** Offset up to which the log has been compacted. */
+  cleanedOffset = 0;
+  /** Offset from which the batches have consecutive offsets. Compaction leaves gaps below it. */
+  gapsEnd = 0;
+  /**
+   * Offset from which the inventory has followed the log. Below it, the records come from Apache
+   * Kafka or an earlier release, so their gaps and leader epochs are less certain.
+   */
+  checkedFrom = 0;
+
+  /**
+   * First offset that this disk must have. It equals `logStartOffset`, because no segments are
+   * stored elsewhere.
+   */
+  get localLogStartOffset(): number {
+    return this.logStartOffset;
+  }
+
+  /** Restores the offsets that are known before the log is read. */
+  restore(logStartOffset: number, gapsEnd: number, checkedFrom: number): void {
+    this.logStartOffset = logStartOffset;
+    this.gapsEnd = gapsEnd;
+    this.checkedFrom = checkedFrom;
+  }
+
+  onLoaded(end: number, flushedOffset: number): void {
+    this.appendEndOffset = end;
+    this.logEndOffset = end;
+    this.flushedOffset = flushedOffset;
+    this.forgetGapsFrom(end);
+  }
+
+  onAppended(end: number): void {
+    this.appendEndOffset = end;
+  }
+
+  onWritten(end: number): void {
+    if (end > this.logEndOffset) this.logEndOffset = end;
+  }
+
+  /** Records that everything below `offset` is durable. */
+  onFlushed(offset: number): void {
+    if (offset > this.flushedOffset) this.flushedOffset = Math.min(offset, this.logEndOffset);
+  }
+
+  onCleaned(offset: number): void {
+    this.cleanedOffset = offset;
+  }
+
+  setHighWatermark(offset: number): void {
+    this.highWatermark = offset;
+  }
+
+  advanceStart(offset: number): void {
+    if (offset > this.logStartOffset) this.logStartOffset = offset;
+  }
+
+  allowGapsBelow(offset: number): void {
+    if (offset > this.gapsEnd) this.gapsEnd = offset;
+  }
+
+  /** Records that the batches from `offset` on will be new, so neither compacted nor unchecked. */
+  forgetGapsFrom(offset: number): void {
+    this.cleanedOffset = Math.min(this.cleanedOffset, offset);
+    this.gapsEnd = Math.min(this.gapsEnd, offset);
+    this.checkedFrom = Math.min(this.checkedFrom, offset);
+  }
+
+  truncateTo(end: number): void {
+    this.logStartOffset = Math.min(this.logStartOffset, end);
+    this.appendEndOffset = end;
+    this.logEndOffset = Math.min(this.logEndOffset, end);
+    this.flushedOffset = Math.min(this.flushedOffset, end);
+    this.highWatermark = Math.min(this.highWatermark, end);
+  }
+
+  restartAt(offset: number): void {
+    this.logStartOffset = offset;
+    this.appendEndOffset = offset;
+    this.logEndOffset = offset;
+    this.flushedOffset = offset;
+    this.highWatermark = offset;
+  }
+}
