@@ -1,6 +1,8 @@
 import { readInt32 } from "./bytes.js";
 
-/** CRC-32C (Castagnoli), reflected polynomial 0x82f63b78, eight bytes per step ("slicing by 8"). */
+export const REFLECTED_POLYNOMIAL = 0x82f63b78;
+
+/** CRC-32C (Castagnoli), eight bytes per step ("slicing by 8"). */
 const TABLES = makeTables();
 
 function makeTables(): Int32Array[] {
@@ -8,7 +10,7 @@ function makeTables(): Int32Array[] {
   for (let k = 0; k < 8; k++) tables.push(new Int32Array(256));
   for (let i = 0; i < 256; i++) {
     let crc = i;
-    for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0x82f63b78 : 0);
+    for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? REFLECTED_POLYNOMIAL : 0);
     tables[0][i] = crc;
   }
   for (let i = 0; i < 256; i++) {

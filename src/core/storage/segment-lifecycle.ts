@@ -2,6 +2,7 @@ import { type DiskCompletion, DiskError, type TimerTask } from "../ports/index.j
 import { restoreLostDirectory } from "./damage/lost-files.js";
 import { DELETED_FILE_SUFFIX } from "./files/file-names.js";
 import type { Log } from "./log.js";
+import type { LogConfig } from "./log-config.js";
 import type { LogContext } from "./log-context.js";
 import type { Segment } from "./segment.js";
 
@@ -90,7 +91,7 @@ export function countRemovable(log: Log, offset: number): number {
   const { config } = log;
   const { clock } = log.context.ports;
   const nowMs = clock.wallMs();
-  let excess = config.retentionBytes < 0 ? -1 : log.sizeInBytes - config.retentionBytes;
+  let laterBytes = log.sizeInBytes;
   let count = 0;
   while (count < log.segments.all.length) {
     const segment = log.segments.all[count];
@@ -98,17 +99,23 @@ export function countRemovable(log: Log, offset: number): number {
     const end = isActive ? log.appendEndOffset : log.segments.all[count + 1].baseOffset;
     if (end > offset || (isActive && segment.size === 0)) break;
     const isBelowStart = !isActive && end <= log.localLogStartOffset;
-    const isTooOld =
-      config.delete &&
-      config.retentionMs >= 0 &&
-      log.context.isClockTrusted &&
-      nowMs - clock.clusterTimeOf(segment.retentionTimestamp()) > config.retentionMs;
-    const exceedsRetentionBytes = config.delete && config.retentionBytes >= 0 && excess - segment.size >= 0;
-    if (!isBelowStart && !isTooOld && !exceedsRetentionBytes) break;
-    excess -= segment.size;
+    const ageMs = (): number =>
+      log.context.isClockTrusted ? nowMs - clock.clusterTimeOf(segment.retentionTimestamp()) : -1;
+    laterBytes -= segment.size;
+    if (!exceedsRetention(config, ageMs, laterBytes) && !isBelowStart) break;
     count++;
   }
   return count;
+}
+
+/**
+ * Returns whether retention deletes the oldest segment. `laterBytes` is the size of the log without
+ * it. `ageMs` may read an index, so it is called only if the age matters.
+ */
+export function exceedsRetention(config: LogConfig, ageMs: () => number, laterBytes: number): boolean {
+  if (!config.delete) return false;
+  const { retentionMs, retentionBytes } = config;
+  return (retentionMs >= 0 && ageMs() > retentionMs) || (retentionBytes >= 0 && laterBytes >= retentionBytes);
 }
 
 /**

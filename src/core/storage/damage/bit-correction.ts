@@ -1,3 +1,4 @@
+import { REFLECTED_POLYNOMIAL } from "../../base/crc32c.js";
 import { batchBytes, batchFlaw, CRC_AT, computeCrc, crc } from "../../protocol/records/batch.js";
 import type { Log } from "../log.js";
 import type { Segment } from "../segment.js";
@@ -7,7 +8,6 @@ import type { LogHole } from "./log-holes.js";
 /** The larger a batch, the likelier it is that other damage looks like one flipped bit. */
 const MAX_BATCH_BYTES = 2097152;
 const CRC_END = CRC_AT + 4;
-const REFLECTED_POLYNOMIAL = 0x82f63b78;
 
 /**
  * Returns the batch of a surveyed hole with one bit flipped back, if exactly one such change makes

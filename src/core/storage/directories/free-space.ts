@@ -10,6 +10,7 @@ import {
   parsePartitionDirectoryName,
 } from "../files/file-names.js";
 import type { LogConfig } from "../log-config.js";
+import { exceedsRetention } from "../segment-lifecycle.js";
 
 /** A disk with less usable space than this, and less than a twentieth of its size, is full. */
 const FULL_BYTES = 4194304;
@@ -68,17 +69,15 @@ function lockIfPossible(disk: Disk, directory: string): DiskLock | null {
 /** Returns how many of the oldest segments retention may delete. The last one always stays. */
 function countExpired({ clock }: Ports, log: ListedLog, config: LogConfig, nowMs: number): number {
   const { segments } = log;
-  const totalBytes = segments.reduce((sum, { seal }) => sum + Math.max(0, seal.size), 0);
-  let excess = config.delete && config.retentionBytes >= 0 ? totalBytes - config.retentionBytes : -1;
+  let laterBytes = segments.reduce((sum, { seal }) => sum + Math.max(0, seal.size), 0);
   let count = 0;
   for (; count + 1 < segments.length; count++) {
     const { seal, swap } = segments[count];
     const end = segments[count + 1].baseOffset;
     if (swap !== undefined || end > log.highWatermark) break;
     const ageMs = seal.maxTimestamp < 0 ? -1 : nowMs - clock.clusterTimeOf(seal.maxTimestamp);
-    const isTooOld = config.delete && config.retentionMs >= 0 && ageMs > config.retentionMs;
-    excess -= Math.max(0, seal.size);
-    if (end > log.logStartOffset && !isTooOld && excess < 0) break;
+    laterBytes -= Math.max(0, seal.size);
+    if (end > log.logStartOffset && !exceedsRetention(config, () => ageMs, laterBytes)) break;
   }
   return count;
 }
