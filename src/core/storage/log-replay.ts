@@ -1,6 +1,7 @@
 import { baseOffset, batchBytes, computeCrc, crc, producerId } from "../protocol/records/batch.js";
 import { BatchPlacement } from "./damage/batch-placement.js";
 import type { Log } from "./log.js";
+import type { LogDamage } from "./log-listener.js";
 import { SegmentScan } from "./log-scan.js";
 import { ProducerState } from "./producers/producer-state.js";
 import type { Segment } from "./segment.js";
@@ -41,6 +42,22 @@ function requireReplay(log: Log, index: number): void {
   log.holes.add(segment, { from: segment.baseOffset, to: log.segments.endOffsetOf(segment), detail }, false);
   const offset = segment.baseOffset;
   if (log.damage === null) log.markDamaged({ offset, reason: "holes", expectedEnd: 0, detail });
+}
+
+/**
+ * Marks the segments whose producer state or transaction index was loaded without a hole's batches.
+ * Returns the damage that keeps the log out of service, or null if no segment needs a replay.
+ */
+export function requireReplayAfterHoles(log: Log, replayFrom: number, expectedEnd: number): LogDamage | null {
+  const first = log.holes.segments.find((segment) => log.holes.of(segment)?.holes.some(({ to }) => to > replayFrom));
+  if (first !== undefined) {
+    for (const segment of log.segments.all.slice(log.segments.all.indexOf(first))) segment.needsReplay = true;
+    log.snapshots.isSuspended = true;
+  }
+  const stale = log.segments.all.find(({ needsReplay }) => needsReplay);
+  if (stale === undefined) return null;
+  const { from: offset, detail } = log.holes.of(stale)?.holes[0] ?? { from: stale.baseOffset, detail: stale.path };
+  return { offset, reason: "holes", expectedEnd, detail };
 }
 
 /**

@@ -121,8 +121,8 @@ export const TRUNCATED_AT_BAD_CRC: PlantedBug = {
     combineRemovals([
       truncateAtHoles(),
       replaceMethod(LogLoader, "endAt", (original) => {
-        return function endAt(this: { durableEnd: number }, ...args: never[]): unknown {
-          this.durableEnd = 0;
+        return function endAt(this: { plan: { durableEnd: number } }, ...args: never[]): unknown {
+          this.plan.durableEnd = 0;
           return original.apply(this, args);
         };
       }),

@@ -14,10 +14,10 @@ import { WrittenEnds } from "../damage/written-ends.js";
 import { asciiBytes, type OffsetCheckpoint, parseOffsets, readOffsetCheckpoint } from "../files/checkpoint-file.js";
 import { CheckpointWriter } from "../files/checkpoint-writer.js";
 import { METADATA_TOPIC, partitionDirectoryName, VOTER_FILE } from "../files/file-names.js";
-import type { LoadOptions } from "../log-loader.js";
 import { StorageError } from "../storage-error.js";
 import { notFormattedError, readOwner } from "./directory-owner.js";
 import { readText } from "./meta-properties.js";
+import type { LoadOptions } from "./recovery-plan.js";
 
 const RECOVERY_POINTS = "recovery-point-offset-checkpoint";
 const START_OFFSETS = "log-start-offset-checkpoint";

@@ -1,0 +1,221 @@
+import { readDamageFile } from "../damage/damage-file.js";
+import { isOthersFolder, ownsFolder, takeOverFolder } from "../damage/folder-owner.js";
+import type { ListedLog } from "../damage/inventory.js";
+import { ListedSegments } from "../damage/listed-segments.js";
+import type { WrittenEnd } from "../damage/written-ends.js";
+import { readEpochCheckpoint } from "../files/checkpoint-file.js";
+import {
+  DAMAGE_FILE,
+  LEADER_EPOCH_CHECKPOINT,
+  LOG_SUFFIX,
+  parseOffsetName,
+  TRUNCATION_FILE,
+} from "../files/file-names.js";
+import type { Log } from "../log.js";
+import type { Segment } from "../segment.js";
+import { attachSegment, removeLeftovers, removeOrphans, scannedEndOffset } from "./stored-segments.js";
+
+/** Information about a log that is available before the log is read. */
+export interface LoadOptions {
+  /** Whether the last shutdown was clean. If so, the log is complete and its indexes are valid. */
+  readonly clean: boolean;
+  /**
+   * Recovery point from the checkpoint file. All data below it was durable and must still exist.
+   */
+  readonly recoveryPoint: number;
+  /**
+   * Written point from the checkpoint file; −1 if unknown. The data, indexes and producer snapshot
+   * up to this offset were written during the current operating system boot, so they must still
+   * exist.
+   */
+  readonly writtenPoint: number;
+  /** Log start offset from the checkpoint file; 0 if there is no entry. */
+  readonly logStartOffset: number;
+  /** Whether, without an inventory, a first segment above `logStartOffset` still proves a loss. */
+  readonly isStartKnown?: boolean;
+  /**
+   * Whether data above the recovery point must be written again, because a failed sync may have
+   * left it only in memory.
+   */
+  readonly mustRewrite: boolean;
+  /** The log's entry in the inventory; absent if there is none. */
+  readonly listed?: ListedLog;
+  /** End that the log is known to have reached, beyond the two points above; absent if unknown. */
+  readonly knownEnd?: WrittenEnd;
+  /** Whether the previous run is known to have written nothing to the log. */
+  readonly isEmpty?: boolean;
+  /** Whether this is the metadata log, which is never compacted and is always read in full. */
+  readonly isMetadata?: boolean;
+}
+
+/**
+ * The first step of `LogLoader`. Compares a log's files with what is known about the log, and
+ * decides which batches must be read again.
+ */
+export class RecoveryPlan {
+  readonly log: Log;
+  readonly options: LoadOptions;
+  /**
+   * Offset below which all data was durable. Invalid data below it means that the log is damaged.
+   */
+  durableEnd: number;
+  /** Offset below which the indexes, the epochs and a producer snapshot were saved. */
+  readonly savedEnd: number;
+  /**
+   * Offset of the damage that an earlier run recorded in `DAMAGE_FILE`; 0 if the file is
+   * unreadable, −1 if it does not exist.
+   */
+  damagedFrom = -1;
+  /**
+   * Checksum of the batch header that an earlier run rejected there; −1 if none. The inventory no
+   * longer has the evidence against that batch.
+   */
+  rejectedHeader = -1;
+  /** Offset at which the previous run is known to have left the log; −1 if its files may go further. */
+  exactEnd: number;
+  isClean: boolean;
+  needsSync: boolean;
+  /** Index of the first segment whose batches are checked. */
+  recoverIndex = 0;
+  /** Whether the check may start at an index entry instead of the start of that segment. */
+  isPartial = false;
+  /** Offset from which the producer state is rebuilt. */
+  replayFrom = 0;
+
+  constructor(log: Log, options: LoadOptions) {
+    this.log = log;
+    this.options = options;
+    this.durableEnd = Math.max(options.recoveryPoint, options.writtenPoint, options.knownEnd?.offset ?? 0);
+    // After a failed sync, any page above the recovery point may revert to the version on disk.
+    this.savedEnd = Math.max(options.recoveryPoint, options.mustRewrite ? 0 : options.writtenPoint);
+    this.exactEnd = options.isEmpty === true ? 0 : -1;
+    this.isClean = options.clean;
+    this.needsSync = options.mustRewrite && !options.clean;
+  }
+
+  /** Attaches the segments to the log, and completes the plan. Throws DiskError. */
+  make(): void {
+    const { log, options } = this;
+    const { disk, clock } = log.context.ports;
+    const names = removeLeftovers(log);
+    let bases = names.map((name) => parseOffsetName(name, LOG_SUFFIX)).filter((base) => base >= 0);
+    bases.sort((a, b) => a - b);
+    const present = new Set(names);
+    if (present.has(DAMAGE_FILE)) this.restoreDamage();
+    if (options.listed?.lostEnd !== undefined && !ownsFolder(log))
+      this.durableEnd = Math.max(this.durableEnd, options.listed.lostEnd);
+    if (present.has(TRUNCATION_FILE) || this.damagedFrom >= 0) this.needsSync = true;
+    const gapsEnd = Math.max(options.listed?.gapsEnd ?? 0, options.knownEnd?.gapsEnd ?? 0);
+    log.offsets.restore(options.logStartOffset, gapsEnd, options.listed?.checkedFrom ?? Number.MAX_SAFE_INTEGER);
+    this.restoreEpochs();
+    log.snapshots.attach(names);
+    const listed = options.listed === undefined ? null : new ListedSegments(log, options.listed, this.savedEnd);
+    const isForeign = isOthersFolder(log, names);
+    bases = listed?.reconcile(bases, isForeign) ?? bases;
+    if (isForeign) takeOverFolder(log, names);
+    const lacksStart = options.isStartKnown === true && bases[0] > options.logStartOffset;
+    if (lacksStart) {
+      bases.unshift(options.logStartOffset);
+      disk.open(log.newSegment(bases[0], 0).path, true).close();
+    }
+    const unindexed = new Set(
+      bases.map((base) => attachSegment(log, base, this.isClean)).filter((segment) => segment !== null),
+    );
+    removeOrphans(log, present, bases);
+    // The inventory of a clean stop is exact, so anything beyond it is not this log's, unless the
+    // inventory is old.
+    if (this.isClean && listed?.isExceeded() === true) {
+      this.isClean = false;
+      this.exactEnd = this.savedEnd;
+    }
+    if (bases.length === 0) {
+      const segment = log.addSegment(options.logStartOffset, clock.wallMs());
+      segment.file.open(true);
+    }
+    log.offsets.advanceStart(log.segments.first.baseOffset);
+    if (lacksStart) {
+      const detail = `the segments before ${log.segments.all[1].path} are missing`;
+      log.holes.add(log.segments.first, { from: bases[0], to: bases[1], detail }, true);
+    }
+    const isIndexed = (segment: Segment): boolean => !unindexed.has(segment) || segment.size === 0;
+    this.planRecovery(listed?.compare(isIndexed) ?? log.segments.all.findIndex((segment) => !isIndexed(segment)));
+  }
+
+  /** Loads the leader epochs. The inventory's come first, because Kafka's file has no checksum. */
+  private restoreEpochs(): void {
+    const { log, options } = this;
+    const { disk, logger } = log.context.ports;
+    const stored = readEpochCheckpoint(disk, `${log.directory}/${LEADER_EPOCH_CHECKPOINT}`);
+    if (stored === null)
+      logger.warn("A leader epoch checkpoint is damaged and will be rebuilt.", { path: log.directory });
+    log.epochs.restore(stored ?? []);
+    if (options.isMetadata === true) log.epochs.clear();
+    else if (options.listed !== undefined)
+      log.epochs.replace(options.listed.epochs.filter(({ startOffset }) => startOffset < this.savedEnd));
+  }
+
+  private restoreDamage(): void {
+    const { offset, expectedEnd, rejectedHeader } = readDamageFile(this.log);
+    this.damagedFrom = offset;
+    this.rejectedHeader = rejectedHeader;
+    this.durableEnd = Math.max(this.durableEnd, expectedEnd);
+    this.isClean = false;
+  }
+
+  /** Determines the offsets from which the log is recovered and the producer state is rebuilt. */
+  private planRecovery(firstUnindexed: number): void {
+    const { log, options } = this;
+    let start: number;
+    if (this.isClean) {
+      this.recoverIndex = log.segments.all.length - 1;
+      this.isPartial = true;
+      start = Number.MAX_SAFE_INTEGER;
+    } else {
+      start = Math.max(this.savedEnd, log.segments.first.baseOffset);
+      this.isPartial = !options.mustRewrite && options.writtenPoint >= options.recoveryPoint && this.damagedFrom < 0;
+      if (this.damagedFrom >= 0) start = Math.min(start, this.damagedFrom);
+      this.recoverIndex = log.segments.indexFor(start);
+    }
+    let firstWrong = firstUnindexed >= 0 ? Math.min(firstUnindexed, this.firstOverlap()) : this.firstOverlap();
+    const { offsetIndex, size } = log.segments.all[this.recoverIndex];
+    if (this.isPartial && !offsetIndex.isPlausible(size)) firstWrong = Math.min(firstWrong, this.recoverIndex);
+    if (this.isClean && firstWrong <= this.recoverIndex) log.context.repairStats.indexesRebuilt++;
+    if (firstWrong <= this.recoverIndex) {
+      this.recoverIndex = firstWrong;
+      this.isPartial = false;
+      start = Math.min(start, log.segments.all[firstWrong].baseOffset);
+    }
+    const synced = Math.min(this.recoverIndex, log.segments.indexFor(options.recoveryPoint));
+    for (let i = 0; i < synced; i++) {
+      const segment = log.segments.all[i];
+      segment.dirty = false;
+      segment.indexesDirty = false;
+      segment.nameDirty = false;
+    }
+    if (!this.isClean) log.snapshots.removeAbove(start);
+    // A snapshot from the middle of a segment does not include earlier aborted transactions, and a
+    // power failure may have destroyed the transaction index. In that case, the producer state is
+    // rebuilt from the start of the segment.
+    const isIndexed = this.isClean || this.isPartial;
+    const snapshotMax = isIndexed ? start : Math.min(start, log.segments.all[this.recoverIndex].baseOffset);
+    log.snapshots.load(log.producers, snapshotMax, log.localLogStartOffset);
+    this.replayFrom = log.producers.endOffset;
+  }
+
+  /**
+   * Returns the index of the first segment that overlaps the next one, or the number of segments if
+   * none does. An overlap occurs if a power failure undid the removal of some segments.
+   */
+  private firstOverlap(): number {
+    const segments = this.log.segments.all;
+    if (this.isClean) return segments.length;
+    for (let i = 0; i + 1 < segments.length; i++) {
+      const next = segments[i + 1].baseOffset;
+      // The inventory has already confirmed the size of this segment.
+      if (this.options.listed !== undefined && next <= this.savedEnd && segments[i].maxTimestamp !== -2) continue;
+      if (segments[i].offsetIndex.lastOffset >= next) return i;
+      if (i + 1 === this.recoverIndex && scannedEndOffset(this.log, segments[i]) > next) return i;
+    }
+    return segments.length;
+  }
+}
