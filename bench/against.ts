@@ -20,15 +20,15 @@ export const THIS_TREE: Build = { name: "this tree", root: ROOT };
 
 /**
  * Builds a commit in a clone that later comparisons reuse. Throws an error with a user-facing
- * message if the build fails.
+ * message if the build fails. `option` is the flag that named the commit.
  */
-export async function buildCommit(commit: string): Promise<Build> {
+export async function buildCommit(commit: string, option = "--against"): Promise<Build> {
   const found = spawnSync("git", ["rev-parse", "--verify", "--quiet", "--end-of-options", `${commit}^{commit}`], {
     cwd: ROOT,
     encoding: "utf8",
   });
-  if (found.error !== undefined) throw new Error(`--against needs git: ${found.error.message}`);
-  if (found.status !== 0) throw new Error(`--against ${commit}: no such commit, branch or tag in this clone`);
+  if (found.error !== undefined) throw new Error(`${option} needs git: ${found.error.message}`);
+  if (found.status !== 0) throw new Error(`${option} ${commit}: no such commit, branch or tag in this clone`);
   const sha = found.stdout.trim();
   const root = join(CACHE, "commits", sha);
   if (!existsSync(join(root, ".git"))) {

@@ -12,7 +12,7 @@ export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
 const BUILD_STAMP = join(root, "dist", ".holdfast-build");
 const WEB_STAMP = join(root, "dist", "web", ".holdfast-build");
-const COMPILED = ["src", "test", "bench"];
+const COMPILED = ["src", "test", "bench", "proof"];
 /** Files that the console's pages import from outside the console and course folders. */
 const IMPORTED_BY_PAGES = [
   "docs/guide/concepts.md",
@@ -44,7 +44,9 @@ export function buildDigest() {
 
 async function buildServer() {
   const wanted = digest(sources());
-  const compiled = ["src/cli/main.js", "src/index.js", "test", "bench"].map((path) => join(root, "dist", path));
+  const compiled = ["src/cli/main.js", "src/index.js", "test", "bench", "proof"].map((path) =>
+    join(root, "dist", path),
+  );
   // tsc does not notice if its output files were deleted, so in that case everything is built
   // again.
   if (!compiled.every((path) => existsSync(path))) rmSync(join(root, "dist"), { recursive: true, force: true });

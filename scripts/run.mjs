@@ -8,6 +8,7 @@
 //   test [suite…] [path…]    the quick suites, or the given ones; CONTRIBUTING.md lists the options
 //   check                    format, lint, types, house rules, quick tests
 //   bench [arguments]        benchmarks, compared with Apache Kafka
+//   proof [arguments]        faults on real processes, with real clients and a checker
 //   sim [arguments]          the simulator
 //   site [--into folder]     the console with simulated brokers, as files for any static host
 import { spawn } from "node:child_process";
@@ -69,6 +70,10 @@ switch (verb) {
     await prepare();
     await runInThisProcess("dist/bench/main.js", words);
     break;
+  case "proof":
+    await prepare();
+    await runInThisProcess("dist/proof/main.js", words);
+    break;
   case "sim":
     await prepare();
     process.exitCode = await node(simulatorArguments(words));
@@ -78,7 +83,9 @@ switch (verb) {
     await site(words);
     break;
   default:
-    process.stderr.write("usage: node scripts/run.mjs start|build|prepare|test|check|bench|sim|site [arguments]\n");
+    process.stderr.write(
+      "usage: node scripts/run.mjs start|build|prepare|test|check|bench|proof|sim|site [arguments]\n",
+    );
     process.exitCode = 2;
 }
 

@@ -25,7 +25,7 @@ test("links within the documentation point to existing files and headings", () =
 test("source files named in the documentation exist", () => {
   const missing: string[] = [];
   for (const path of documents) {
-    for (const [, name] of read(path).matchAll(/`((?:src|test|bench|docs|scripts|examples|\.ci)\/[\w./-]*)`/g)) {
+    for (const [, name] of read(path).matchAll(/`((?:src|test|bench|proof|docs|scripts|examples|\.ci)\/[\w./-]*)`/g)) {
       if (!existsSync(join(root, name))) missing.push(`${path}: ${name}`);
     }
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { filesBelow, read } from "./source.js";
 
-const code = ["src", "test", "bench", "scripts", "examples"].flatMap((folder) =>
+const code = ["src", "test", "bench", "proof", "scripts", "examples"].flatMap((folder) =>
   filesBelow(folder, /\.(ts|tsx|mjs|java|py|sh)$/),
 );
 const prose = [

@@ -1,0 +1,81 @@
+import { parseArgs } from "node:util";
+import type { EngineName } from "../src/cluster/engine.js";
+import { LIBRARY_NAMES, type LibraryName } from "./clients/libraries.js";
+import { CONTROL, FAULTS, type Scenario, selectScenarios } from "./scenarios.js";
+
+/** Longest soak. The history stays in memory until it is checked. */
+const MAX_MINUTES = 180;
+const MAX_SEED = 2 ** 32 - 1;
+
+export const HELP = `Usage: npm run proof -- [options]
+
+Runs three brokers under load, injects faults, and checks what the clients saw.
+
+  --scenarios LIST       faults, pairs such as torn-tail+power-loss, and these sets:
+                         singles, pairs (a sample with every fault), all-pairs (default: singles,pairs)
+  --engine NAME          holdfast or kafka (default: holdfast)
+  --clients LIST         ${LIBRARY_NAMES.join(", ")} (default: those that can run here)
+  --minutes N            soak one cluster in the scenarios, for up to ${MAX_MINUTES} minutes
+  --seed N               chooses the victims, the damage and the pairs (default: 1)
+  --upgrade-from COMMIT  where rolling-upgrade starts (default: the previous tag)
+  --json                 print the report as JSON
+
+Faults:
+${[...FAULTS, { ...CONTROL, description: "power-loss with holdfast.ack.after=write, which must lose records" }]
+  .map(({ name, description }) => `  ${name.padEnd(30)}${description}`)
+  .join("\n")}
+
+The exit code is 0 if all scenarios that ran passed, 1 if one failed or none ran, and 2 for invalid options.`;
+
+export interface ProofArguments {
+  readonly scenarios: readonly Scenario[];
+  readonly engine: EngineName;
+  /** Required libraries; null to use the available ones. */
+  readonly clients: readonly LibraryName[] | null;
+  /** Duration of the soak; null for one cluster per scenario. */
+  readonly minutes: number | null;
+  readonly seed: number;
+  readonly upgradeFrom: string | null;
+  readonly json: boolean;
+}
+
+/** Parses the command line. Throws an error with a user-facing message if it is invalid. */
+export function parseArguments(words: readonly string[]): ProofArguments {
+  const text = { type: "string" } as const;
+  const { values } = parseArgs({
+    args: [...words],
+    options: {
+      scenarios: text,
+      engine: text,
+      clients: text,
+      minutes: text,
+      seed: text,
+      "upgrade-from": text,
+      json: { type: "boolean" },
+    },
+  });
+  const { scenarios = "singles,pairs", engine = "holdfast", seed = "1", clients, json = false } = values;
+  if (!/^\d+$/.test(seed) || Number(seed) > MAX_SEED)
+    throw new Error(`--seed is "${seed}", but must be a whole number from 0 to ${MAX_SEED}.`);
+  const minutes = values.minutes === undefined ? null : Number(values.minutes);
+  if (minutes !== null && !(minutes > 0 && minutes <= MAX_MINUTES))
+    throw new Error(`--minutes is "${values.minutes}", but must be a number above 0 and at most ${MAX_MINUTES}.`);
+  return {
+    scenarios: scenarios.split(",").flatMap((word) => selectScenarios(word, Number(seed))),
+    engine: oneOf("--engine", engine, ["holdfast", "kafka"]),
+    clients:
+      clients === undefined
+        ? null
+        : [...new Set(clients.split(","))].map((name) => oneOf("--clients", name, LIBRARY_NAMES)),
+    minutes,
+    seed: Number(seed),
+    upgradeFrom: values["upgrade-from"] ?? null,
+    json,
+  };
+}
+
+function oneOf<T extends string>(option: string, value: string, allowed: readonly T[]): T {
+  const found = allowed.find((each) => each === value);
+  if (found === undefined) throw new Error(`${option} is "${value}", but must be ${allowed.join(" or ")}.`);
+  return found;
+}

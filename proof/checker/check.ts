@@ -1,0 +1,26 @@
+import type { History } from "../history.js";
+import type { Anomaly } from "./anomaly.js";
+import { checkCompleteness, checkRecords, checkReplicas } from "./logs.js";
+import { checkGroupOffsets, checkTransactionOffsets } from "./offsets.js";
+import { checkDelivery, checkReads } from "./reads.js";
+import { collectWrites } from "./writes.js";
+
+/**
+ * Returns the anomalies of a history. This is a pure function, which knows neither the engine nor
+ * the faults. Throws if the history is invalid.
+ */
+export function check(history: History): Anomaly[] {
+  const { events, logs } = history;
+  if (logs.length === 0) throw new Error("Invalid history: there is no final log.");
+  const writes = collectWrites(events);
+  const anomalies = [
+    ...logs.flatMap((log) => [...checkCompleteness(log, writes), ...checkRecords(log, writes)]),
+    ...checkReplicas(logs),
+    ...checkReads(events, logs[0], writes),
+    ...checkDelivery(events, logs[0]),
+    ...checkGroupOffsets(history),
+    ...checkTransactionOffsets(history, logs[0], writes),
+  ];
+  // An anomaly that several brokers share counts once.
+  return [...new Map(anomalies.map((anomaly) => [anomaly.text, anomaly])).values()];
+}

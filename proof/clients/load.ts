@@ -1,0 +1,80 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, openSync } from "node:fs";
+import { join } from "node:path";
+import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import type { Event, Step } from "../history.js";
+import type { Library } from "./libraries.js";
+import type { ClientSettings } from "./settings.js";
+
+export const PARTITIONS = 3;
+export const CLIENT_TIMEOUT_MS = 6_000;
+const NUMBERS_PER_START = 10_000_000;
+
+/** Runs one client program for each library, and collects their events. */
+export class Load {
+  readonly events: Event[] = [];
+  readonly libraries: readonly Library[];
+  readonly topics: readonly string[];
+  private readonly cluster: LocalCluster;
+  private readonly onProblem: (text: string) => void;
+  private readonly children = new Set<ChildProcess>();
+  private starts = 0;
+
+  constructor(cluster: LocalCluster, libraries: readonly Library[], onProblem: (text: string) => void) {
+    this.cluster = cluster;
+    this.libraries = libraries;
+    this.topics = libraries.map(({ name }) => name);
+    this.onProblem = onProblem;
+  }
+
+  start(servers: string): void {
+    const firstNumber = NUMBERS_PER_START * this.starts++;
+    const common = { servers, topics: this.topics, partitions: PARTITIONS, firstNumber, timeoutMs: CLIENT_TIMEOUT_MS };
+    for (const library of this.libraries) this.startProgram(library, { ...common, topic: library.name });
+  }
+
+  /** Adds a step that this process took. */
+  record(client: string, step: Step): void {
+    this.events.push({ at: Date.now(), client, ...step });
+  }
+
+  /** Makes the producers finish their work. Each then reports "stopped". */
+  stopProducers(): void {
+    for (const child of this.children) child.stdin?.write("stop\n");
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    for (const child of this.children) child.kill(signal);
+  }
+
+  /** Kills the programs. Resolves once all their events have arrived. */
+  async kill(): Promise<void> {
+    const closed = [...this.children].map((child) => once(child, "close"));
+    this.signal("SIGKILL");
+    this.children.clear();
+    await Promise.all(closed);
+  }
+
+  private startProgram({ name, command }: Library, settings: ClientSettings): void {
+    const { guardian, plan } = this.cluster;
+    const { file, args, pipe } = guardian.guard(command.file, [...command.args, JSON.stringify(settings)]);
+    const log = openSync(join(plan.directory, "logs", `${name}.log`), "a");
+    const env = { ...process.env, ...command.env };
+    const child = spawn(file, args, { env, detached: true, stdio: ["pipe", "pipe", log, pipe] });
+    closeSync(log);
+    this.children.add(child);
+    let partialLine = "";
+    child.stdout?.setEncoding("utf8").on("data", (text: string) => {
+      const lines = (partialLine + text).split("\n");
+      partialLine = lines.pop() ?? "";
+      for (const line of lines) this.events.push(JSON.parse(line) as Event);
+    });
+    const onError = (error: Error): void => this.onProblem(`The ${name} program failed: ${error.message}`);
+    child.on("error", onError).stdin?.on("error", onError);
+    child.once("close", (code, signal) => {
+      if (child.pid !== undefined) guardian.forget(child.pid);
+      if (this.children.delete(child)) this.onProblem(`The ${name} program exited with ${signal ?? `code ${code}`}.`);
+    });
+  }
+}

@@ -1,0 +1,117 @@
+import { cpSync, createWriteStream, mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { messageOf } from "../src/admin/failure.js";
+import { topicExists } from "../src/admin/lookups.js";
+import { parseTopicSpec } from "../src/admin/topics/topic-spec.js";
+import { createTopic } from "../src/admin/topics/topics.js";
+import { SeededRandom } from "../src/core/base/random.js";
+import { check } from "./checker/check.js";
+import { PARTITIONS } from "./clients/load.js";
+import { drainGroups, readLog, readOffsets, stopProducers } from "./final-state.js";
+import type { FinalLog, History } from "./history.js";
+import { spreadLeaders } from "./replicas.js";
+import { judge, type Result } from "./result.js";
+import { injectAndHeal, untilProgress } from "./round.js";
+import { CONTROL, type Scenario } from "./scenarios.js";
+import { BROKER_IDS, type Setup, Testbed } from "./testbed.js";
+
+/** The life of one cluster, which yields one history. */
+export interface Experiment {
+  readonly name: string;
+  readonly isControl: boolean;
+  readonly topicConfigs: Readonly<Record<string, string>>;
+  /** Runs before the brokers first start. */
+  prepare(bed: Testbed): Promise<void>;
+  /** Injects and heals the faults, while the clients work. */
+  disturb(bed: Testbed): Promise<void>;
+}
+
+/** Returns the experiment for a scenario. Its choices do not depend on which other scenarios run. */
+export function experimentOf(scenario: Scenario, seed: number): Experiment {
+  const { name, faults } = scenario;
+  const random = new SeededRandom(Buffer.from(name).reduce((hash, byte) => (hash * 31 + byte) >>> 0, seed));
+  const victims = random.shuffle([...BROKER_IDS]);
+  const isControl = scenario === CONTROL;
+  return {
+    name,
+    isControl,
+    // Small segments roll within seconds. But a roll syncs, which could leave the control nothing to lose.
+    topicConfigs: isControl ? {} : { "internal.segment.bytes": "4096" },
+    async prepare(bed) {
+      for (const [index, fault] of faults.entries()) await fault.prepare?.(bed, victims[index]);
+    },
+    async disturb(bed) {
+      // A client may crash or hang once acknowledged records are gone.
+      if (isControl) bed.broker(victims[0]).stateListeners.add(() => void bed.load.kill());
+      await injectAndHeal(bed, faults, victims, random);
+      if (!isControl) await untilProgress(bed);
+    },
+  };
+}
+
+export async function runExperiment(experiment: Experiment, setup: Setup): Promise<Result> {
+  const { name, isControl } = experiment;
+  const bed = await Testbed.create(setup, isControl ? "write" : "fsync");
+  try {
+    const history = await recordHistory(bed, experiment);
+    await bed.killProcesses();
+    const anomalies = history.logs.length === 0 ? null : check(history);
+    const result = judge(name, { events: history.events, anomalies, problems: bed.problems }, isControl);
+    return result.passed ? result : { ...result, evidence: await saveEvidence(bed, history) };
+  } finally {
+    await bed.close();
+  }
+}
+
+/** Runs an experiment. It continues after a problem where it can, because an anomaly may explain the problem. */
+async function recordHistory(bed: Testbed, experiment: Experiment): Promise<History> {
+  const onProblem = (error: unknown): void => void bed.problems.push(messageOf(error));
+  const logs: FinalLog[] = [];
+  let offsets: History["offsets"] = {};
+  try {
+    await start(bed, experiment);
+    await experiment.disturb(bed).catch(onProblem);
+    if (!experiment.isControl) {
+      await stopProducers(bed).catch(onProblem);
+      await drainGroups(bed).catch(onProblem);
+      await bed.load.kill();
+      offsets = await readOffsets(bed);
+    }
+    // The control may leave a transaction open, and the records behind it must not count as lost.
+    const isolation = experiment.isControl ? "read_uncommitted" : "read_committed";
+    for (const id of BROKER_IDS) if (bed.broker(id).isUp) logs.push(await readLog(bed, id, isolation));
+  } catch (error) {
+    onProblem(error);
+  }
+  return { events: bed.load.events, logs, offsets };
+}
+
+async function start(bed: Testbed, experiment: Experiment): Promise<void> {
+  await experiment.prepare(bed);
+  await bed.startBrokers();
+  for (const topic of bed.load.topics) {
+    const spec = parseTopicSpec(`${topic}:${PARTITIONS}:${BROKER_IDS.length}`);
+    await bed.query(`topic ${topic}`, async (admin) => {
+      if (!(await topicExists(admin, topic))) await createTopic(admin, spec, experiment.topicConfigs, false);
+    });
+  }
+  await spreadLeaders(bed);
+  bed.startClients();
+  await untilProgress(bed);
+}
+
+/** Copies the history and the cluster's directory to a new folder, and returns its path. */
+async function saveEvidence(bed: Testbed, { events, ...finalState }: History): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), "proof-evidence-"));
+  cpSync(bed.cluster.plan.directory, folder, { recursive: true, dereference: true });
+  writeFileSync(join(folder, "final-state.json"), JSON.stringify(finalState));
+  await pipeline(
+    function* () {
+      for (const event of events) yield `${JSON.stringify(event)}\n`;
+    },
+    createWriteStream(join(folder, "events.jsonl")),
+  );
+  return folder;
+}

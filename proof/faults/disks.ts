@@ -1,0 +1,107 @@
+import { cpSync, existsSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { LATEST, offsetsAt } from "../../src/admin/records/partition-offsets.js";
+import type { Damage } from "../../src/cluster/faults/corruption.js";
+import type { SeededRandom } from "../../src/core/base/random.js";
+import { tinyDisk } from "../../test/support/tiny-disk.js";
+import { ledBy } from "../replicas.js";
+import { BROKER_IDS } from "../testbed.js";
+import type { Fault } from "./fault.js";
+import { downUntilHealed, stopCleanly } from "./processes.js";
+
+const DISK_MEGABYTES = 32;
+
+/** Returns a fault that stops the victim and damages committed records of a partition that it led. */
+function damageLog(
+  name: string,
+  description: string,
+  damage: Damage,
+  chooseOffset: (end: number, random: SeededRandom) => number,
+): Fault {
+  return {
+    name,
+    description,
+    reach: "victim",
+    losesData: true,
+    async inject(bed, victim, random) {
+      const place = { topic: random.pick(bed.load.topics), partition: victim - 1 };
+      const [end] = (await bed.query("the high watermark", (admin) => offsetsAt(admin, [place], LATEST))).values();
+      await stopCleanly(bed, victim);
+      const corruption = await bed.cluster.corrupt(victim, { ...place, damage, offset: chooseOffset(end, random) });
+      return downUntilHealed(bed, [victim], corruption.description);
+    },
+  };
+}
+
+const FULL_DISK: Fault = {
+  name: "full-disk",
+  description: "a leader's file system fills up",
+  reach: "victim",
+  needs: ["mount"],
+  async prepare(bed, victim) {
+    const disk = await tinyDisk(DISK_MEGABYTES);
+    if (disk === null) throw new Error("A tmpfs could not be mounted.");
+    // After an interruption, the guardian deletes the directory, but it cannot unmount it.
+    process.once("exit", disk.remove);
+    bed.cluster.guardian.removeDirectory(disk.path);
+    bed.cleanUps.push(() => process.off("exit", disk.remove), disk.remove);
+    const { dataDir } = bed.broker(victim).plan;
+    if (existsSync(dataDir)) cpSync(dataDir, disk.path, { recursive: true });
+    rmSync(dataDir, { recursive: true, force: true });
+    symlinkSync(disk.path, dataDir);
+  },
+  async inject(bed, victim) {
+    const broker = bed.broker(victim);
+    const filler = join(broker.plan.dataDir, "filler");
+    bed.mayExit.add(victim);
+    try {
+      writeFileSync(filler, Buffer.alloc(DISK_MEGABYTES * 2 ** 20));
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
+    }
+    await bed.until(`broker ${victim} to stop on its full disk`, () => !broker.isUp);
+    bed.mayExit.delete(victim);
+    rmSync(filler);
+    return downUntilHealed(bed, [victim], `filled the disk of broker ${victim}, which stopped with ${broker.lastEnd}`);
+  },
+};
+
+export const DISK_FAULTS: readonly Fault[] = [
+  damageLog("bit-rot", "a bit flips in a stopped broker's log", "flip-bit", (end, random) => random.below(end)),
+  damageLog("torn-tail", "a stopped broker's log is cut within a committed batch", "cut-segment", (end) => end - 1),
+  damageLog("lost-segment", "a stopped broker loses its oldest segment", "remove-segment", () => 0),
+  {
+    name: "metadata-rot",
+    description: "a bit flips in a stopped broker's metadata log",
+    reach: "victim",
+    losesData: true,
+    async inject(bed, victim) {
+      await stopCleanly(bed, victim);
+      const { description } = await bed.cluster.corrupt(victim, { topic: "__cluster_metadata", damage: "flip-bit" });
+      return downUntilHealed(bed, [victim], description);
+    },
+  },
+  {
+    name: "lost-disk",
+    description: "a leader dies and returns with an empty disk",
+    reach: "victim",
+    losesData: true,
+    async inject(bed, victim) {
+      await bed.cluster.wipe(victim);
+      return downUntilHealed(bed, [victim], `wiped the disk of broker ${victim}`);
+    },
+  },
+  FULL_DISK,
+  {
+    name: "empty-leader",
+    description: "all brokers stop, and the last leader returns without a partition's folder",
+    reach: "majority",
+    losesData: true,
+    async inject(bed, victim, random) {
+      for (const id of ledBy(victim).reverse()) await bed.broker(id).stop();
+      const place = { topic: random.pick(bed.load.topics), partition: victim - 1 };
+      const { description } = await bed.cluster.corrupt(victim, { ...place, damage: "remove-folder" });
+      return downUntilHealed(bed, BROKER_IDS, description);
+    },
+  },
+];

@@ -1,0 +1,30 @@
+import type { SeededRandom } from "../../src/core/base/random.js";
+import type { Testbed } from "../testbed.js";
+
+/** A requirement of a fault: Holdfast's brokers, the right to mount, or a build to upgrade from. */
+export type Need = "holdfast" | "mount" | "earlier-build";
+
+export interface Injection {
+  /** Description of the fault's effect, as it was observed. */
+  readonly effect: string;
+  /** Brokers that cannot replicate until the fault is healed. The round verifies that they do not. */
+  readonly out: readonly number[];
+  heal?(): unknown;
+}
+
+export interface Fault {
+  readonly name: string;
+  readonly description: string;
+  /**
+   * Brokers that the fault takes out: none, the victim, the one with a certain role, each in turn, or
+   * a majority.
+   */
+  readonly reach: "none" | "victim" | "role" | "rolling" | "majority";
+  readonly needs?: readonly Need[];
+  /** Whether the victim loses data. The fault model allows that for one broker. */
+  readonly losesData?: boolean;
+  /** Runs before the brokers first start. */
+  prepare?(bed: Testbed, victim: number): unknown;
+  /** Causes the fault. Throws if it does not take effect. */
+  inject(bed: Testbed, victim: number, random: SeededRandom): Promise<Injection>;
+}

@@ -1,0 +1,54 @@
+import { join } from "node:path";
+import { BrokerProcess } from "../../src/cluster/broker-process.js";
+import { ledBy, placeReplicas, spreadLeaders, untilInSync } from "../replicas.js";
+import { untilProgress } from "../round.js";
+import { BROKER_IDS, type Testbed } from "../testbed.js";
+import type { Fault, Injection } from "./fault.js";
+import { stopCleanly } from "./processes.js";
+
+/** Restarts each broker with the current build. The clients must make progress between the restarts. */
+async function roll(bed: Testbed, first: number): Promise<Injection> {
+  const verb = bed.substitutes.size > 0 ? "upgraded" : "restarted";
+  for (const id of ledBy(first)) {
+    if (id !== first) await untilProgress(bed);
+    await stopCleanly(bed, id);
+    bed.substitutes.delete(id);
+    await bed.broker(id).start();
+    await untilInSync(bed);
+  }
+  return { effect: `${verb} broker ${ledBy(first).join(", then ")}`, out: [] };
+}
+
+function useEarlierBuild({ cluster, setup, substitutes }: Testbed): void {
+  if (setup.earlierBuild === null) throw new Error("There is no build to upgrade from.");
+  for (const id of BROKER_IDS) {
+    const { plan, environment } = cluster.broker(id);
+    const command = cluster.engine.command(plan);
+    const args = command.args.with(0, join(setup.earlierBuild, "dist", "program", "main.cjs"));
+    const earlier = new BrokerProcess(plan, { ...command, args }, cluster.guardian);
+    Object.assign(earlier.environment, environment);
+    substitutes.set(id, earlier);
+  }
+}
+
+export const OPERATIONS: readonly Fault[] = [
+  {
+    name: "reassign",
+    description: "all partitions move off a leader, and back",
+    reach: "victim",
+    losesData: true,
+    async inject(bed, victim) {
+      await placeReplicas(bed, (partition) => ledBy(partition + 1).filter((id) => id !== victim));
+      return { effect: `moved the replicas off broker ${victim}`, out: [victim], heal: () => spreadLeaders(bed) };
+    },
+  },
+  { name: "rolling-restart", description: "each broker stops and starts in turn", reach: "rolling", inject: roll },
+  {
+    name: "rolling-upgrade",
+    description: "an earlier build creates the cluster, and each broker is upgraded in turn",
+    reach: "rolling",
+    needs: ["holdfast", "earlier-build"],
+    prepare: useEarlierBuild,
+    inject: roll,
+  },
+];

@@ -1,0 +1,71 @@
+import { isDeepStrictEqual } from "node:util";
+import { recordPorts } from "../src/admin/client/record-ports.js";
+import { committedOffsets } from "../src/admin/groups/groups.js";
+import type { Isolation } from "../src/admin/records/isolation.js";
+import { LATEST, offsetsAt } from "../src/admin/records/partition-offsets.js";
+import { RecordReader } from "../src/admin/records/record-reader.js";
+import type { FinalLog, History, LogRecord } from "./history.js";
+import { describePartitions, ledBy, placeReplicas } from "./replicas.js";
+import type { Testbed } from "./testbed.js";
+
+/** Stops the producers, and waits until no transaction is open. */
+export async function stopProducers(bed: Testbed): Promise<void> {
+  const { events, libraries, topics } = bed.load;
+  const producers = libraries.flatMap(({ idempotent, transactional }) => [idempotent, transactional]);
+  bed.load.stopProducers();
+  for (const name of producers)
+    await bed.until(`${name} to finish`, () => events.findLast(({ client }) => client === name)?.type === "stopped");
+  await bed.query("all transactions to end", async (admin) => {
+    const partitions = await describePartitions(admin, topics);
+    const stable = await offsetsAt(admin, partitions, LATEST, "read_committed");
+    return isDeepStrictEqual(stable, await offsetsAt(admin, partitions, LATEST, "read_uncommitted"));
+  });
+}
+
+async function readRecords(bed: Testbed, isolation: Isolation): Promise<LogRecord[]> {
+  const ports = await recordPorts();
+  const decoder = new TextDecoder();
+  const options = { partitions: null, fromBeginning: true, follow: false, isolation };
+  return bed.query("all records to be readable", async (admin) => {
+    const records: LogRecord[] = [];
+    for (const topic of bed.load.topics) {
+      await new RecordReader(admin, topic, ports, options).read(({ partition, offset, value }) => {
+        records.push({ partition: `${topic}-${partition}`, offset, value: decoder.decode(value ?? undefined) });
+        return true;
+      });
+    }
+    return records;
+  });
+}
+
+/** Waits until every group has read the last record of every partition. */
+export async function drainGroups(bed: Testbed): Promise<void> {
+  const { events, libraries } = bed.load;
+  const lastValues = new Map(
+    (await readRecords(bed, "read_committed")).map(({ partition, value }) => [partition, value]),
+  );
+  for (const group of libraries.flatMap(({ groups }) => groups)) {
+    for (const [partition, value] of lastValues) {
+      await bed.until(`${group} to reach the end of ${partition}`, () =>
+        events.some((event) => event.type === "read" && event.client === group && event.value === value),
+      );
+    }
+  }
+}
+
+/** Makes a broker the leader of all partitions and reads them, because a healthy leader would hide a bad replica. */
+export async function readLog(bed: Testbed, broker: number, isolation: Isolation): Promise<FinalLog> {
+  await placeReplicas(bed, () => ledBy(broker));
+  return { broker, records: await readRecords(bed, isolation) };
+}
+
+export function readOffsets(bed: Testbed): Promise<History["offsets"]> {
+  const { events, libraries } = bed.load;
+  const groups = new Set(libraries.map(({ transactional }) => transactional));
+  for (const { type, client } of events) if (type === "committing-offset") groups.add(client);
+  return bed.query("the committed offsets", async (admin) => {
+    const offsets: Record<string, Record<string, number>> = {};
+    for (const group of groups) offsets[group] = Object.fromEntries(await committedOffsets(admin, group));
+    return offsets;
+  });
+}

@@ -1,0 +1,65 @@
+import { constants } from "node:os";
+import { messageOf } from "../src/admin/failure.js";
+import { Starter } from "../src/cli/launch/starter.js";
+import { HELP, type ProofArguments, parseArguments } from "./arguments.js";
+import { experimentOf, runExperiment } from "./experiment.js";
+import { makePlan } from "./plan.js";
+import { formatFailure, formatReport, type Report } from "./report.js";
+import type { Result } from "./result.js";
+import { Soak } from "./soak.js";
+
+/** Runs `npm run proof`, and returns the exit code. */
+async function main(words: readonly string[]): Promise<number> {
+  if (words.includes("--help") || words.includes("-h")) {
+    process.stdout.write(`${HELP}\n`);
+    return 0;
+  }
+  let options: ProofArguments;
+  try {
+    options = parseArguments(words);
+  } catch (error) {
+    log(`${messageOf(error)}\n\`npm run proof -- --help\` lists the options and faults.`);
+    return 2;
+  }
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, interrupt);
+  const starter = new Starter(() => interrupt("SIGTERM"));
+  starter.watchScript();
+  try {
+    const report = await prove(options);
+    process.stdout.write(`${options.json ? JSON.stringify(report, null, 2) : formatReport(report)}\n`);
+    return report.results.length > 0 && report.results.every(({ passed }) => passed) ? 0 : 1;
+  } catch (error) {
+    log(messageOf(error));
+    return 1;
+  } finally {
+    starter.close();
+  }
+}
+
+async function prove(options: ProofArguments): Promise<Report> {
+  const { engine, seed, minutes } = options;
+  const { setup, scenarios, skipped } = await makePlan(options);
+  const soak = minutes === null || scenarios.length === 0 ? null : new Soak(scenarios, minutes, seed, log);
+  const experiments = soak === null ? scenarios.map((scenario) => experimentOf(scenario, seed)) : [soak];
+  const results: Result[] = [];
+  for (const experiment of experiments) {
+    log(`[${results.length + 1}/${experiments.length}] ${experiment.name}`);
+    const start = performance.now();
+    const result = await runExperiment(experiment, setup);
+    log(`  ${result.passed ? `ok in ${Math.round((performance.now() - start) / 1000)} s` : formatFailure(result)}`);
+    results.push(result);
+  }
+  const clients = setup.libraries.map(({ name }) => name);
+  return { engine, seed, clients, results, skipped, resources: soak?.samples ?? null };
+}
+
+/** Exits at once. The cluster's guardian then kills the brokers and clients, and deletes their data. */
+function interrupt(signal: NodeJS.Signals): never {
+  process.exit(128 + constants.signals[signal]);
+}
+
+function log(text: string): void {
+  process.stderr.write(`${text}\n`);
+}
+
+process.exitCode = await main(process.argv.slice(2));

@@ -1,0 +1,85 @@
+import { spawnSync } from "node:child_process";
+import { buildCommit } from "../bench/against.js";
+import { messageOf } from "../src/admin/failure.js";
+import { loadEngine } from "../src/cluster/engine.js";
+import { chooseKafkaJvm } from "../test/support/kafka-jvm.js";
+import { repositoryRoot } from "../test/support/repository.js";
+import { tinyDisk } from "../test/support/tiny-disk.js";
+import { pythonSkipReason } from "../test/support/tools.js";
+import type { ProofArguments } from "./arguments.js";
+import { LIBRARY_NAMES, type Library, loadLibrary } from "./clients/libraries.js";
+import type { Need } from "./faults/fault.js";
+import type { Scenario } from "./scenarios.js";
+import { SPARED, suitsSoak } from "./soak.js";
+import type { Setup } from "./testbed.js";
+
+/** Scenarios or clients that cannot run. */
+export interface Skipped {
+  readonly names: readonly string[];
+  readonly reason: string;
+}
+
+export interface Plan {
+  readonly setup: Setup;
+  readonly scenarios: readonly Scenario[];
+  readonly skipped: readonly Skipped[];
+}
+
+/** Decides what can run on this machine, and downloads or builds the programs for it. */
+export async function makePlan(options: ProofArguments): Promise<Plan> {
+  if (process.platform === "win32") throw new Error("The proof needs POSIX signals. On Windows, run it in WSL.");
+  const { engine } = options;
+  const skipped: Skipped[] = [];
+  let { scenarios } = options;
+  const needs =
+    (need: Need) =>
+    (scenario: Scenario): boolean =>
+      scenario.faults.some((fault) => fault.needs?.includes(need));
+  const skip = (matches: (scenario: Scenario) => boolean, reason: string): void => {
+    if (scenarios.some(matches)) skipped.push({ names: scenarios.filter(matches).map(({ name }) => name), reason });
+    scenarios = scenarios.filter((scenario) => !matches(scenario));
+  };
+
+  if (options.minutes !== null)
+    skip((each) => !suitsSoak(each), `a soak never restarts broker ${SPARED}, and outgrows a small disk`);
+  if (engine === "kafka") {
+    skip(needs("holdfast"), "the fault can only be injected into Holdfast's brokers");
+    await (await loadEngine(engine)).prepare(null);
+    await chooseKafkaJvm();
+  }
+  if (scenarios.some(needs("mount")) && !(await canMount()))
+    skip(needs("mount"), "mounting a tmpfs needs root on Linux");
+  let earlierBuild: string | null = null;
+  if (scenarios.some(needs("earlier-build"))) {
+    const commit = options.upgradeFrom ?? previousTag();
+    if (commit === null) skip(needs("earlier-build"), "there is no earlier tag; name a commit with --upgrade-from");
+    else earlierBuild = (await buildCommit(commit, "--upgrade-from")).root;
+  }
+
+  const libraries: Library[] = [];
+  for (const name of options.clients ?? LIBRARY_NAMES) {
+    try {
+      const missing = name === "librdkafka" && pythonSkipReason();
+      if (missing !== false) throw new Error(missing);
+      libraries.push(await loadLibrary(name));
+    } catch (error) {
+      if (options.clients !== null) throw new Error(`${name} cannot run: ${messageOf(error)}`);
+      skipped.push({ names: [name, "KIP-848 groups"], reason: messageOf(error) });
+    }
+  }
+  return { setup: { engine, libraries, earlierBuild }, scenarios, skipped };
+}
+
+async function canMount(): Promise<boolean> {
+  const disk = await tinyDisk(1);
+  await disk?.remove();
+  return disk !== null;
+}
+
+function previousTag(): string | null {
+  const found = spawnSync("git", ["describe", "--tags", "--abbrev=0", "HEAD^"], {
+    cwd: repositoryRoot(),
+    encoding: "utf8",
+  });
+  return found.status === 0 ? found.stdout.trim() : null;
+}

@@ -1,0 +1,75 @@
+import type { EngineName } from "../src/cluster/engine.js";
+import type { Skipped } from "./plan.js";
+import type { Result } from "./result.js";
+import { type Sample, SPARED } from "./soak.js";
+
+const MAX_SAMPLE_ROWS = 12;
+
+/** The output of `--json`. */
+export interface Report {
+  readonly engine: EngineName;
+  readonly seed: number;
+  readonly clients: readonly string[];
+  readonly results: readonly Result[];
+  readonly skipped: readonly Skipped[];
+  /** Samples of a soak; null for other runs. */
+  readonly resources: readonly Sample[] | null;
+}
+
+export function formatReport({ engine, seed, clients, results, skipped, resources }: Report): string {
+  const failed = results.filter(({ passed }) => !passed);
+  const header = ["scenario", "records", "transactions", "longest stall", "anomalies", "result"];
+  const sections = [
+    `Engine: ${engine}. Clients: ${clients.join(", ")}. Seed: ${seed}.`,
+    results.length === 0 ? "No scenario could run." : formatTable([header, ...results.map(rowOf)]),
+    resources === null ? "" : formatResources(resources),
+    skipped.map(({ names, reason }) => `Skipped ${names.join(", ")}: ${reason}.`).join("\n"),
+    ...failed.map(formatFailure),
+    `${results.length - failed.length} passed, ${failed.length} failed`,
+  ];
+  return sections.filter((section) => section !== "").join("\n\n");
+}
+
+function rowOf({ scenario, records, transactions, longestStallMs, anomalies, passed }: Result): string[] {
+  const total = anomalies?.reduce((sum, { count }) => sum + count, 0);
+  const verdict = total === 0 ? "ok" : "ok (must lose)";
+  const stall = `${(longestStallMs / 1000).toFixed(1)} s`;
+  return [
+    scenario,
+    String(records),
+    String(transactions),
+    stall,
+    String(total ?? "unknown"),
+    passed ? verdict : "FAILED",
+  ];
+}
+
+export function formatFailure({ scenario, effects, problems, anomalies, evidence }: Result): string {
+  return [
+    `FAILED: ${scenario}`,
+    ...effects.map((effect) => `Fault: ${effect}`),
+    ...problems,
+    ...(anomalies ?? []).map(({ kind, count, examples }) => `${kind} (${count}): ${examples.join("; ")}`),
+    `The history, logs and data are in ${evidence}`,
+  ].join("\n  ");
+}
+
+function formatResources(samples: readonly Sample[]): string {
+  if (samples.length === 0) return "Memory and descriptors were not measured. That needs Linux and a running cluster.";
+  const step = Math.ceil(samples.length / MAX_SAMPLE_ROWS);
+  const rows = samples
+    .filter((_, index) => index % step === 0 || index === samples.length - 1)
+    .map(({ minute, residentMegabytes, descriptors }) => [
+      minute.toFixed(1),
+      `${residentMegabytes} MB`,
+      String(descriptors),
+    ]);
+  return `Broker ${SPARED}, which was never restarted:\n${formatTable([["minute", "memory", "descriptors"], ...rows])}`;
+}
+
+function formatTable(rows: readonly (readonly string[])[]): string {
+  const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)));
+  const pad = (cell: string, column: number): string =>
+    column === 0 ? cell.padEnd(widths[0]) : cell.padStart(widths[column]);
+  return rows.map((row) => row.map(pad).join("  ")).join("\n");
+}

@@ -1,0 +1,78 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { commitOffsets } from "../src/admin/groups/groups.js";
+import type { SeededRandom } from "../src/core/base/random.js";
+import { acknowledgedSends, missingProgress } from "./clients/progress.js";
+import type { Fault, Injection } from "./faults/fault.js";
+import type { Event } from "./history.js";
+import { spreadLeaders, untilInSync, untilOutOfSync } from "./replicas.js";
+import type { Testbed } from "./testbed.js";
+
+/** Duration of a fault that leaves no quorum, in ms. */
+const OUTAGE_MS = 2_000;
+/** Name under which the history records the faults' effects. */
+export const INJECTOR = "injector";
+
+/** Returns a function that returns the events that have happened since this call. */
+function beginPhase({ load: { events } }: Testbed): () => Event[] {
+  const { length } = events;
+  const start = Date.now();
+  return () => events.slice(length).filter(({ at }) => at > start);
+}
+
+/** Waits until every client has done new work on every partition. */
+export function untilProgress(bed: Testbed): Promise<void> {
+  const phase = beginPhase(bed);
+  return bed.waitFor(() => missingProgress(phase(), bed.load.libraries));
+}
+
+/** Commits an offset for a new group. In the clients' groups, the next commit would hide a lost one. */
+async function commitBookmark(bed: Testbed): Promise<void> {
+  const [topic] = bed.load.topics;
+  const offset = bed.load.events.length;
+  const group = `bookmark-${offset}`;
+  const commit = { member: group, partition: `${topic}-0`, offset };
+  bed.load.record(group, { type: "committing-offset", ...commit });
+  await bed.query("an offset commit", (admin) =>
+    commitOffsets(admin, group, [{ topic, partition: 0, before: null, after: offset }]),
+  );
+  bed.load.record(group, { type: "committed-offset", ...commit });
+}
+
+/** Verifies that the brokers in `out` do not replicate, and that the clients work if they have a quorum. */
+async function observe(bed: Testbed, out: ReadonlySet<number>): Promise<void> {
+  if (out.size <= 1) {
+    for (const id of out) await untilOutOfSync(bed, id);
+    await untilProgress(bed);
+    await commitBookmark(bed);
+    return;
+  }
+  const phase = beginPhase(bed);
+  await pause(OUTAGE_MS);
+  const { length } = acknowledgedSends(phase());
+  if (length > 0) throw new Error(`${length} records were acknowledged without brokers ${[...out].join(" and ")}.`);
+}
+
+/** Injects each fault into its victim, one on top of the other, and heals them together. */
+export async function injectAndHeal(
+  bed: Testbed,
+  faults: readonly Fault[],
+  victims: readonly number[],
+  random: SeededRandom,
+): Promise<void> {
+  await untilInSync(bed);
+  await spreadLeaders(bed);
+  await commitBookmark(bed);
+  const injections: Injection[] = [];
+  try {
+    for (const [index, fault] of faults.entries()) {
+      const injection = await fault.inject(bed, victims[index], random);
+      injections.push(injection);
+      bed.load.record(INJECTOR, { type: "note", text: injection.effect });
+      await observe(bed, new Set(injections.flatMap(({ out }) => out)));
+    }
+  } finally {
+    bed.load.record("healer", { type: "note", text: "healing" });
+    await Promise.all(injections.map((injection) => injection.heal?.()));
+  }
+  await untilInSync(bed);
+}

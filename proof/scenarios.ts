@@ -1,0 +1,83 @@
+import { SeededRandom } from "../src/core/base/random.js";
+import { CLIENT_FAULTS } from "./faults/clients.js";
+import { CLOCK_FAULTS } from "./faults/clocks.js";
+import { DISK_FAULTS } from "./faults/disks.js";
+import type { Fault } from "./faults/fault.js";
+import { NETWORK_FAULTS } from "./faults/network.js";
+import { OPERATIONS } from "./faults/operations.js";
+import { POWER_LOSS, PROCESS_FAULTS } from "./faults/processes.js";
+
+/** A row of the report: one fault, or two that overlap. */
+export interface Scenario {
+  readonly name: string;
+  readonly faults: readonly Fault[];
+}
+
+const REACHES: readonly Fault["reach"][] = ["none", "victim", "role", "rolling", "majority"];
+
+/** All faults in the order of injection, which puts a fault first if it needs more of the cluster to work. */
+export const FAULTS: readonly Fault[] = [
+  CLIENT_FAULTS,
+  CLOCK_FAULTS,
+  OPERATIONS,
+  DISK_FAULTS,
+  NETWORK_FAULTS,
+  PROCESS_FAULTS,
+]
+  .flat()
+  .sort((a, b) => REACHES.indexOf(a.reach) - REACHES.indexOf(b.reach));
+
+/** A power loss with `holdfast.ack.after=write`. Unless it loses records, `power-loss` proves nothing. */
+export const CONTROL: Scenario = { name: "power-loss-control", faults: [POWER_LOSS] };
+
+function scenarioOf(faults: readonly Fault[]): Scenario {
+  return { name: faults.map(({ name }) => name).join("+"), faults };
+}
+
+/** Returns why two faults, in the order of injection, cannot overlap; null if they can. */
+function conflictOf(first: Fault, second: Fault): string | null {
+  if (first === second) return "a pair needs two different faults";
+  if (first.losesData && second.losesData) return "the fault model lets only one broker lose data";
+  if (first.reach === "majority") return "each takes down a majority of the brokers";
+  if (first.reach === "rolling" || (second.reach === "rolling" && first.reach !== "none"))
+    return "a rolling restart waits for all replicas to be in sync";
+  return null;
+}
+
+export const SINGLES: readonly Scenario[] = FAULTS.map((fault) => scenarioOf([fault]));
+export const ALL_PAIRS: readonly Scenario[] = FAULTS.flatMap((first, index) =>
+  FAULTS.slice(index).flatMap((second) => (conflictOf(first, second) === null ? [scenarioOf([first, second])] : [])),
+);
+
+/** Returns few pairs that together contain every fault. */
+function coveringPairs(seed: number): Scenario[] {
+  const candidates = new SeededRandom(seed).shuffle([...ALL_PAIRS]);
+  const uncovered = new Set(FAULTS);
+  const pairs: Scenario[] = [];
+  for (const wanted of [2, 1]) {
+    for (const pair of candidates) {
+      if (pair.faults.filter((fault) => uncovered.has(fault)).length < wanted) continue;
+      pairs.push(pair);
+      for (const fault of pair.faults) uncovered.delete(fault);
+    }
+  }
+  return pairs;
+}
+
+/** Returns the scenarios that a word of `--scenarios` stands for. Throws if there are none. */
+export function selectScenarios(word: string, seed: number): readonly Scenario[] {
+  if (word === "singles") return [...SINGLES, CONTROL];
+  if (word === "pairs") return coveringPairs(seed);
+  if (word === "all-pairs") return ALL_PAIRS;
+  if (word === CONTROL.name) return [CONTROL];
+  const faults = word.split("+").map((name) => {
+    const fault = FAULTS.find((each) => each.name === name);
+    if (fault === undefined) throw new Error(`Unknown fault: "${name}".`);
+    return fault;
+  });
+  faults.sort((a, b) => FAULTS.indexOf(a) - FAULTS.indexOf(b));
+  if (faults.length > 2) throw new Error(`Invalid scenario ${word}: at most two faults can overlap.`);
+  const conflict = faults.length === 2 ? conflictOf(faults[0], faults[1]) : null;
+  if (conflict !== null) throw new Error(`Invalid scenario ${word}: ${conflict}.`);
+  return [scenarioOf(faults)];
+}

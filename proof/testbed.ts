@@ -1,0 +1,154 @@
+import { appendFileSync } from "node:fs";
+import { setTimeout as pause } from "node:timers/promises";
+import { Admin } from "../src/admin/admin.js";
+import { messageOf } from "../src/admin/failure.js";
+import type { BrokerProcess } from "../src/cluster/broker-process.js";
+import type { EngineName } from "../src/cluster/engine.js";
+import { DEFAULT_OPTIONS, LocalCluster } from "../src/cluster/local-cluster.js";
+import { brokerProperties } from "../src/cluster/plan.js";
+import { ClientProxy } from "./client-proxy.js";
+import type { Library } from "./clients/libraries.js";
+import { CLIENT_TIMEOUT_MS, Load } from "./clients/load.js";
+
+export const BROKER_IDS: readonly number[] = [1, 2, 3];
+export const HOST = "127.0.0.1";
+/** Time limit of each wait, in ms. It only ends a wait that hangs, so it suits a saturated machine. */
+export const PATIENCE_MS = 120_000;
+const POLL_MS = 200;
+const ADMIN_RETRY_MS = 5_000;
+
+const PROPERTIES: Readonly<Record<string, string>> = {
+  "offsets.topic.num.partitions": "3",
+  "transaction.state.log.num.partitions": "3",
+  "group.consumer.session.timeout.ms": String(CLIENT_TIMEOUT_MS),
+  "group.consumer.min.session.timeout.ms": String(CLIENT_TIMEOUT_MS),
+  "group.consumer.heartbeat.interval.ms": "500",
+  "group.consumer.min.heartbeat.interval.ms": "500",
+  "auto.leader.rebalance.enable": "false",
+  // Retention has to run while a clock is wrong.
+  "log.retention.check.interval.ms": "500",
+  // Apache Kafka preallocates its indexes, which would bloat the evidence of a failure.
+  "log.index.size.max.bytes": "131072",
+};
+
+/** The programs under test. */
+export interface Setup {
+  readonly engine: EngineName;
+  readonly libraries: readonly Library[];
+  /** Folder of the build from which brokers are upgraded; null if there is none. */
+  readonly earlierBuild: string | null;
+}
+
+/** Three broker processes, a proxy in front of each, and the clients. */
+export class Testbed {
+  readonly setup: Setup;
+  readonly cluster: LocalCluster;
+  readonly load: Load;
+  readonly proxies: readonly ClientProxy[] = BROKER_IDS.map(() => new ClientProxy());
+  /** Failures other than anomalies, such as a crash or a wait that timed out. */
+  readonly problems: string[] = [];
+  /** Brokers that may exit because of the current fault. */
+  readonly mayExit = new Set<number>();
+  /** Processes that run in place of the cluster's own, by broker id. */
+  readonly substitutes = new Map<number, BrokerProcess>();
+  readonly cleanUps: (() => unknown)[] = [];
+  private readonly proxyAddresses: string[] = [];
+
+  private constructor(setup: Setup, cluster: LocalCluster) {
+    this.setup = setup;
+    this.cluster = cluster;
+    this.load = new Load(cluster, setup.libraries, (text) => this.problems.push(text));
+  }
+
+  /** Returns a testbed whose brokers are not running, so that faults can prepare their first start. */
+  static async create(setup: Setup, ackAfter: "fsync" | "write"): Promise<Testbed> {
+    const durability = { "holdfast.sync": "true", "holdfast.ack.after": ackAfter };
+    const cluster = await LocalCluster.launch({
+      ...DEFAULT_OPTIONS,
+      engine: setup.engine,
+      anyPort: true,
+      consolePort: null,
+      advertise: [{ bind: HOST, host: HOST }],
+      properties: setup.engine === "holdfast" ? { ...PROPERTIES, ...durability } : PROPERTIES,
+    });
+    await Promise.all(cluster.brokers.map((broker) => broker.kill()));
+    return new Testbed(setup, cluster);
+  }
+
+  /** Starts the brokers, which advertise their proxies to the clients. */
+  async startBrokers(): Promise<void> {
+    for (const id of BROKER_IDS) {
+      const broker = this.broker(id);
+      const [port] = broker.plan.advertisedPorts;
+      const address = await this.proxy(id).listen(HOST, port);
+      this.proxyAddresses.push(address);
+      const listeners = brokerProperties(this.cluster.plan, broker.plan)["advertised.listeners"];
+      appendFileSync(broker.plan.configFile, `advertised.listeners=${listeners.replace(`${HOST}:${port}`, address)}\n`);
+      for (const each of [broker, this.cluster.broker(id)]) {
+        each.onDied = () => {
+          if (!this.mayExit.has(id)) this.problems.push(`Broker ${id} exited unexpectedly (${each.lastEnd}).`);
+        };
+      }
+      await broker.start();
+    }
+    await this.cluster.waitUntilReady({ topics: [], readyTimeoutMs: PATIENCE_MS });
+  }
+
+  startClients(): void {
+    this.load.start(this.proxyAddresses.join(","));
+  }
+
+  broker(id: number): BrokerProcess {
+    return this.substitutes.get(id) ?? this.cluster.broker(id);
+  }
+
+  proxy(id: number): ClientProxy {
+    return this.proxies[id - 1];
+  }
+
+  /** Waits until `findMissing` returns nothing. Throws after `PATIENCE_MS`, or if a process crashes. */
+  async waitFor(findMissing: () => readonly string[] | Promise<readonly string[]>): Promise<void> {
+    const knownProblems = this.problems.length;
+    for (const deadline = performance.now() + PATIENCE_MS; ; await pause(POLL_MS)) {
+      const missing = (await findMissing()).join(", ");
+      if (missing === "") return;
+      if (this.problems.length > knownProblems) throw new Error(`Stopped waiting for ${missing}.`);
+      if (performance.now() > deadline) throw new Error(`Waited ${PATIENCE_MS / 1000} s for ${missing}.`);
+    }
+  }
+
+  until(what: string, condition: () => boolean): Promise<void> {
+    return this.waitFor(() => (condition() ? [] : [what]));
+  }
+
+  /** Repeats `work`, without the proxies, until it neither throws nor returns false. */
+  async query<R>(what: string, work: (admin: Admin) => Promise<R | false>): Promise<R> {
+    let admin = null as Admin | null;
+    let result: R | false = false;
+    try {
+      await this.waitFor(async () => {
+        try {
+          admin ??= await Admin.connect(this.cluster.bootstrapServers, "proof", ADMIN_RETRY_MS);
+          result = await work(admin);
+          return result === false ? [what] : [];
+        } catch (error) {
+          return [`${what} (${messageOf(error)})`];
+        }
+      });
+      return result as R;
+    } finally {
+      admin?.close();
+    }
+  }
+
+  async killProcesses(): Promise<void> {
+    await Promise.all([this.load.kill(), ...BROKER_IDS.map((id) => this.broker(id).kill())]);
+  }
+
+  async close(): Promise<void> {
+    await this.killProcesses();
+    for (const proxy of this.proxies) proxy.close();
+    for (const cleanUp of this.cleanUps) await cleanUp();
+    await this.cluster.stopNow();
+  }
+}

@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseArguments } from "../../proof/arguments.js";
+import { missingProgress } from "../../proof/clients/progress.js";
+import type { Event } from "../../proof/history.js";
+import { formatReport } from "../../proof/report.js";
+import { type Findings, judge } from "../../proof/result.js";
+import { FAULTS, selectScenarios } from "../../proof/scenarios.js";
+
+const clean: Findings = { events: [], anomalies: [], problems: [] };
+const lossy: Findings = { ...clean, anomalies: [{ kind: "lost-record", text: "a is missing" }] };
+
+test("a scenario of the proof fails on an anomaly, on a problem, and without a final state", () => {
+  const all = [clean, lossy, { ...clean, problems: ["Broker 2 exited."] }, { ...clean, anomalies: null }];
+  const results = all.map((findings) => judge("kill", findings, false));
+  const skipped = [{ names: ["full-disk"], reason: "it needs root" }];
+  const text = formatReport({ engine: "holdfast", seed: 1, clients: [], results, skipped, resources: null });
+  assert.match(text, / 0 +ok\n.* 1 +FAILED\n.* 0 +FAILED\n.* unknown +FAILED\n/);
+  assert.match(
+    text,
+    /Skipped full-disk: it needs root.*lost-record \(1\): a is missing.*Broker 2 exited.*\n1 passed, 3 failed$/s,
+  );
+});
+
+test("the proof's control passes only if it loses records", () => {
+  assert.equal(judge("control", lossy, true).passed, true);
+  assert.equal(judge("control", clean, true).passed, false);
+  assert.equal(judge("control", { ...clean, anomalies: [{ kind: "duplicate", text: "" }] }, true).passed, false);
+});
+
+test("the proof requires new work from every client on every partition", () => {
+  const events = Array.from({ length: 100 }, (_, offset): Event[] => {
+    const record = { at: 0, partition: `kafkajs-${offset % 3}`, value: String(offset), offset };
+    const client = offset === 0 ? "t" : "i";
+    return [
+      { ...record, client, type: "send", producer: client, transaction: offset === 0 ? 1 : undefined },
+      { ...record, client, type: "acknowledged" },
+      { ...record, client: "g", type: "read", member: "m" },
+      { ...record, client: "g", type: "committed-offset", member: "m" },
+    ];
+  }).flat();
+  events.push({ at: 0, client: "t", type: "committed", transaction: 1 });
+  const without = (isDropped: (event: Event) => boolean): string[] =>
+    missingProgress(
+      events.filter((event) => !isDropped(event)),
+      [{ name: "kafkajs", idempotent: "i", transactional: "t", groups: ["g"] }],
+    );
+  assert.deepEqual(
+    without(() => false),
+    [],
+  );
+  assert.deepEqual(
+    without(({ type }) => type.startsWith("committed")),
+    ["t to commit", "g to commit"],
+  );
+  assert.deepEqual(
+    without((event) => event.type === "send" && event.partition === "kafkajs-2"),
+    ["i to write to kafkajs-2", "g to read kafkajs-2", "100 acknowledged records"],
+  );
+});
+
+test("the proof's pairs depend only on the seed, and contain every fault", () => {
+  assert.deepEqual(selectScenarios("pairs", 1), selectScenarios("pairs", 1));
+  assert.notDeepEqual(selectScenarios("pairs", 1), selectScenarios("pairs", 2));
+  assert.equal(new Set(selectScenarios("pairs", 3).flatMap(({ faults }) => faults)).size, FAULTS.length);
+});
+
+test("the proof says what is wrong with an argument", () => {
+  const errors = {
+    "--scenarios kil": /Unknown fault: "kil"/,
+    "--scenarios kill,": /Unknown fault: ""/,
+    "--scenarios kill+kill": /two different faults/,
+    "--scenarios kill+pause+latency": /at most two/,
+    "--scenarios bit-rot+lost-disk": /only one broker/,
+    "--scenarios rolling-restart+kill": /rolling restart waits/,
+    "--engine other": /holdfast or kafka/,
+    "--clients java": /kafkajs or librdkafka/,
+    "--minutes 0": /above 0/,
+    "--minutes soon": /above 0/,
+    "--seed 1.5": /whole number/,
+    "--seeds 1": /Unknown option/,
+  };
+  for (const [line, error] of Object.entries(errors)) assert.throws(() => parseArguments(line.split(" ")), error, line);
+});
