@@ -18,10 +18,19 @@ export interface Report {
 
 export function formatReport({ engine, seed, clients, results, skipped, resources }: Report): string {
   const failed = results.filter(({ passed }) => !passed);
-  const header = ["scenario", "records", "transactions", "longest stall", "anomalies", "result"];
+  const header = [
+    "scenario",
+    "records",
+    "transactions",
+    ...clients.map((name) => `${name} stall`),
+    "anomalies",
+    "result",
+  ];
   const sections = [
     `Engine: ${engine}. Clients: ${clients.join(", ")}. Seed: ${seed}.`,
-    results.length === 0 ? "No scenario could run." : formatTable([header, ...results.map(rowOf)]),
+    results.length === 0
+      ? "No scenario could run."
+      : formatTable([header, ...results.map((result) => rowOf(result, clients))]),
     resources === null ? "" : formatResources(resources),
     skipped.map(({ names, reason }) => `Skipped ${names.join(", ")}: ${reason}.`).join("\n"),
     ...failed.map(formatFailure),
@@ -30,15 +39,18 @@ export function formatReport({ engine, seed, clients, results, skipped, resource
   return sections.filter((section) => section !== "").join("\n\n");
 }
 
-function rowOf({ scenario, records, transactions, longestStallMs, anomalies, passed }: Result): string[] {
+function rowOf(
+  { scenario, records, transactions, longestStallMs, anomalies, passed }: Result,
+  clients: readonly string[],
+): string[] {
   const total = anomalies?.reduce((sum, { count }) => sum + count, 0);
   const verdict = total === 0 ? "ok" : "ok (must lose)";
-  const stall = `${(longestStallMs / 1000).toFixed(1)} s`;
+  const stalls = clients.map((name) => longestStallMs[`${name}-idempotent`]);
   return [
     scenario,
     String(records),
     String(transactions),
-    stall,
+    ...stalls.map((ms) => (ms === undefined ? "unknown" : `${(ms / 1000).toFixed(1)} s`)),
     String(total ?? "unknown"),
     passed ? verdict : "FAILED",
   ];

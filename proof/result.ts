@@ -13,7 +13,8 @@ export interface Result {
   readonly records: number;
   /** Number of committed transactions. */
   readonly transactions: number;
-  readonly longestStallMs: number;
+  /** Longest stall by producer. It depends on the library as much as on the brokers. */
+  readonly longestStallMs: Readonly<Record<string, number>>;
   /** Anomalies by kind; null if the final state could not be read. */
   readonly anomalies: readonly { kind: AnomalyKind; count: number; examples: readonly string[] }[] | null;
   readonly problems: readonly string[];

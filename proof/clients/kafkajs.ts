@@ -1,8 +1,9 @@
 // A program with the kafkajs clients. It prints their events as JSON lines. A line on standard input
 // stops the producers, and the end of the input ends the program.
 import { writeSync } from "node:fs";
+import { connect, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
-import kafkajs, { type Consumer, type Producer, type ProducerConfig } from "kafkajs";
+import kafkajs, { type Consumer, type ISocketFactoryArgs, type Producer, type ProducerConfig } from "kafkajs";
 import type { Step } from "../history.js";
 import type { ClientSettings } from "./settings.js";
 
@@ -16,13 +17,30 @@ const ABORT_EVERY = 3;
 const { servers, topic, topics, partitions, firstNumber, timeoutMs } = JSON.parse(process.argv[2]) as ClientSettings;
 const retry = { initialRetryTime: 100, maxRetryTime: 500, retries: 5 };
 const kafka = new kafkajs.Kafka({
-  brokers: servers.split(","),
+  // A new client starts with the first address, which must not always be that of the faulty broker.
+  brokers: () => servers.split(",").sort(() => Math.random() - 0.5),
   logLevel: kafkajs.logLevel.NOTHING,
-  requestTimeout: timeoutMs,
+  requestTimeout: 2 * timeoutMs,
+  socketFactory: openSocket,
   retry,
 });
 let nextNumber = firstNumber;
 let isStopping = false;
+
+/**
+ * Opens a socket that fails if a request gets no response. After its own timeout, kafkajs would retry
+ * on the same connection, without looking for a new leader.
+ */
+function openSocket({ host, port, onConnect }: ISocketFactoryArgs): Socket {
+  const socket = connect({ host, port, timeout: timeoutMs }, onConnect);
+  let answeredBytes = 0;
+  socket.on("data", () => {
+    answeredBytes = socket.bytesWritten;
+  });
+  return socket.on("timeout", () => {
+    if (socket.bytesWritten > answeredBytes) socket.destroy(new Error("no response"));
+  });
+}
 
 /** Writes synchronously, so that the history has an attempt even if the process is killed during it. */
 function report(client: string, step: Step): void {
@@ -108,9 +126,11 @@ async function runMember(client: string): Promise<void> {
     const consumer = kafka.consumer({
       groupId: client,
       sessionTimeout: timeoutMs,
-      rebalanceTimeout: timeoutMs,
+      rebalanceTimeout: timeoutMs / 2,
       heartbeatInterval: 500,
       maxWaitTimeInMs: 500,
+      // An isolated leader responds to fetches without an error, so only new metadata reveals its successor.
+      metadataMaxAge: timeoutMs,
       allowAutoTopicCreation: false,
       retry: { ...retry, restartOnFailure: async () => false },
     });

@@ -7,6 +7,7 @@ import sys
 import threading
 import time
 import traceback
+from concurrent import futures
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
@@ -74,14 +75,15 @@ def transact(client):
             run_transactions(client, group)
             report(client, "stopped")
             return
-        except KafkaException as error:
-            report(client, "note", text=str(error))
+        except (KafkaException, futures.TimeoutError) as error:
+            report(client, "note", text=repr(error))
             time.sleep(RETRY_S)
 
 
 def run_transactions(client, group):
     name = f"{client}/{next(numbers)}"
     producer = Producer({**COMMON, "transactional.id": client, "transaction.timeout.ms": TIMEOUT_MS})
+    worker = futures.ThreadPoolExecutor(1)
     producer.init_transactions(TIMEOUT_S)
     for count in itertools.count(1):
         is_last = stopping.is_set()
@@ -90,7 +92,9 @@ def run_transactions(client, group):
         send_to_all(client, name, producer, transaction=transaction)
         # An abort would otherwise discard the records before they reach a broker.
         producer.flush(TIMEOUT_S)
-        producer.send_offsets_to_transaction([TopicPartition(TOPIC, 0, transaction)], group, TIMEOUT_S)
+        # librdkafka does not enforce this call's timeout while it waits for the group's coordinator.
+        offsets = [TopicPartition(TOPIC, 0, transaction)]
+        worker.submit(producer.send_offsets_to_transaction, offsets, group, TIMEOUT_S).result(TIMEOUT_S)
         if is_last or count % ABORT_EVERY == 0:
             producer.abort_transaction(TIMEOUT_S)
             report(client, "aborted", transaction=transaction)
@@ -107,7 +111,14 @@ def name_of(place):
     return f"{place.topic}-{place.partition}"
 
 
+def run_member(client, config):
+    """Keeps one member in a group. librdkafka never reads partitions whose offsets it has failed to fetch."""
+    while True:
+        consume(client, config)
+
+
 def consume(client, config):
+    """Reads and commits until the consumer fails to fetch its offsets."""
     member = f"{client}/{next(numbers)}"
     uncommitted = {}
     consumer = Consumer(
@@ -119,6 +130,8 @@ def consume(client, config):
             "auto.offset.reset": "earliest",
             "isolation.level": "read_committed",
             "check.crcs": True,
+            # This is also the timeout of a JoinGroup request that gets no response.
+            "max.poll.interval.ms": 5 * TIMEOUT_MS,
         }
     )
     consumer.subscribe(
@@ -131,6 +144,9 @@ def consume(client, config):
         message = consumer.poll(RETRY_S)
         if message is not None and message.error():
             report(client, "note", text=str(message.error()))
+            if "Failed to fetch committed offsets" in message.error().str():
+                consumer.close()
+                return
         elif message is not None:
             place = TopicPartition(message.topic(), message.partition(), message.offset() + 1)
             value = message.value().decode(errors="replace")
@@ -162,8 +178,8 @@ def main():
     threading.excepthook = crash
     classic = {"session.timeout.ms": TIMEOUT_MS, "heartbeat.interval.ms": 500}
     members = [
-        (consume, "librdkafka-classic-group", classic),
-        (consume, "librdkafka-consumer-group", {"group.protocol": "consumer"}),
+        (run_member, "librdkafka-classic-group", classic),
+        (run_member, "librdkafka-consumer-group", {"group.protocol": "consumer"}),
     ]
     producers = [(produce, "librdkafka-idempotent"), (transact, "librdkafka-transactional")]
     for target, *arguments in producers + 2 * members:

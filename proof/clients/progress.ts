@@ -40,17 +40,18 @@ export function missingProgress(events: readonly Event[], libraries: readonly Om
   return sends.length < MIN_RECORDS ? [...missing, `${MIN_RECORDS} acknowledged records`] : missing;
 }
 
-/** Returns the longest time between two acknowledgements for one partition, outside transactions, in ms. */
-export function longestStallMs(events: readonly Event[]): number {
+/** Returns each idempotent producer's longest time between two acknowledgements for one partition, in ms. */
+export function longestStallMs(events: readonly Event[]): Record<string, number> {
   const partitions = new Map<string, string>();
   const lastTimes = new Map<string, number>();
-  let longest = 0;
+  const longest: Record<string, number> = {};
   for (const event of events) {
     if (event.type === "send" && event.transaction === undefined) partitions.set(event.value, event.partition);
     const partition = event.type === "acknowledged" ? partitions.get(event.value) : undefined;
     if (partition === undefined) continue;
-    longest = Math.max(longest, event.at - (lastTimes.get(partition) ?? event.at));
-    lastTimes.set(partition, event.at);
+    const { client, at } = event;
+    longest[client] = Math.max(longest[client] ?? 0, at - (lastTimes.get(partition) ?? at));
+    lastTimes.set(partition, at);
   }
   return longest;
 }
