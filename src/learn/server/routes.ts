@@ -23,7 +23,7 @@ import {
   prepareStaleReplica,
   requireLessonTopics,
   requireSafeWipe,
-} from "./experiments.js";
+} from "./chapter-topics.js";
 import { type KitchenRequest, runKitchen } from "./kitchen.js";
 import { LessonGroups } from "./lesson-groups.js";
 import { deleteExistingTopics, Lessons } from "./lessons.js";

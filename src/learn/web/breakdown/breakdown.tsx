@@ -17,16 +17,16 @@ import { Dialog, ErrorNote, Loading } from "../../../console/web/ui/parts";
 import { type Tools, ToolsContext } from "../../../console/web/ui/tools";
 import { findChapter } from "../../chapters/chapters";
 import type { PageAction } from "../../story/telling";
-import { markSceneSeen } from "../lessons/seen";
-import { beginLesson } from "../lessons/visit";
-import { demonstrateAnswer, openChapter, playMove, returnToChapter } from "../stage/chapter-play";
+import { type Acks, injectFault, REPLICATED_TOPIC, read, send } from "../engine/actions";
+import { demonstrateAnswer, openChapter, playMove, returnToChapter } from "../engine/chapter-play";
+import { markSceneSeen } from "../engine/seen";
+import { type PartitionLocation, StoryStore } from "../engine/store";
+import { beginLesson } from "../engine/visit";
 import { RunningBrokers } from "../stage/running";
 import { Stage } from "../stage/stage";
 import type { ActionErrors } from "./action-errors";
-import { type Acks, injectFault, REPLICATED_TOPIC, read, send } from "./actions";
 import { type Panel, findPanelContaining as panelContaining } from "./panels";
 import { usePredictions } from "./predictions";
-import { type PartitionLocation, StoryStore } from "./store";
 
 /**
  * Loads the panels' code when the first panel is opened, because most visitors initially see only

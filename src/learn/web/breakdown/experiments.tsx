@@ -2,9 +2,9 @@ import { useState } from "react";
 import type { StoryBase } from "../../../console/event";
 import { ErrorNote } from "../../../console/web/ui/parts";
 import type { Story } from "../../story/story";
+import type { PartitionLocation, StoryStore } from "../engine/store";
 import { ScratchButton } from "./scratch";
 import { StaleReplica } from "./stale";
-import type { PartitionLocation, StoryStore } from "./store";
 
 interface Props {
   store: StoryStore;

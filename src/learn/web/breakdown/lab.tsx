@@ -1,5 +1,6 @@
+import { type Acks, REPLICATED_TOPIC } from "../engine/actions";
+import type { PartitionLocation, StoryStore } from "../engine/store";
 import type { ActionErrors } from "./action-errors";
-import { type Acks, REPLICATED_TOPIC } from "./actions";
 import { KillAllExperiment } from "./experiments";
 import { JourneyView } from "./journey-view";
 import { Lanes } from "./lanes";
@@ -9,7 +10,6 @@ import { ProcessTable, StatusTracker } from "./process-table";
 import { RunFile } from "./run-file";
 import { ScratchNote } from "./scratch";
 import { Stepper } from "./stepper";
-import type { PartitionLocation, StoryStore } from "./store";
 import { Timeline } from "./timeline";
 
 export interface LabProps {

@@ -3,9 +3,9 @@ import { Copy, ErrorNote, Glyph } from "../../../console/web/ui/parts";
 import { brokerColour } from "../../../console/web/ui/theme";
 import { formatBrokerIds, type Lane } from "../../story/parts";
 import type { Story } from "../../story/story";
+import type { StoryStore } from "../engine/store";
 import { OffsetStrip } from "./offset-strip";
 import { Guess, type Predictions } from "./predictions";
-import type { StoryStore } from "./store";
 
 interface LanesProps {
   store: StoryStore;

@@ -3,9 +3,9 @@ import { useAction } from "../../../console/web/ui/act";
 import { BrokerTag, ErrorNote, FieldError, findFieldError } from "../../../console/web/ui/parts";
 import { formatCrc } from "../../story/parts";
 import type { Story } from "../../story/story";
-import { type Acks, type ReplicaReadResult, read, readFromEach } from "./actions";
+import { type Acks, type ReplicaReadResult, read, readFromEach } from "../engine/actions";
+import type { PartitionLocation, StoryStore } from "../engine/store";
 import { Guess, type Predictions } from "./predictions";
-import type { PartitionLocation, StoryStore } from "./store";
 import { TopicPicker } from "./topic-picker";
 
 /** Size of the largest message value that the console's server accepts, in bytes. */

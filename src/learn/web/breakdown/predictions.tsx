@@ -2,7 +2,7 @@ import { useState } from "react";
 import type { ConsoleEvent } from "../../../console/event";
 import { formatBrokerIds } from "../../story/parts";
 import type { Story } from "../../story/story";
-import type { StoryStore } from "./store";
+import type { StoryStore } from "../engine/store";
 
 export type PredictionKind = "offset" | "leader" | "read";
 

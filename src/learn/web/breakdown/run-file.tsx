@@ -2,7 +2,7 @@ import { useRef, useState } from "react";
 import { ErrorNote } from "../../../console/web/ui/parts";
 import { saveFile } from "../../../console/web/ui/save-file";
 import { parseRun } from "../../story/run-file";
-import type { StoryStore } from "./store";
+import type { StoryStore } from "../engine/store";
 
 export function RunFile({ store }: { store: StoryStore }) {
   const input = useRef<HTMLInputElement>(null);

@@ -4,8 +4,8 @@ import { useAction } from "../../../console/web/ui/act";
 import { command } from "../../../console/web/ui/api";
 import { backend } from "../../../console/web/ui/backend";
 import { ErrorNote } from "../../../console/web/ui/parts";
-import { REPLICATED_TOPIC } from "./actions";
-import type { PartitionLocation } from "./store";
+import { REPLICATED_TOPIC } from "../engine/actions";
+import type { PartitionLocation } from "../engine/store";
 
 interface Props {
   base: StoryBase;

@@ -4,8 +4,8 @@ import { useAction } from "../../../console/web/ui/act";
 import { ErrorNote } from "../../../console/web/ui/parts";
 import { formatBrokerIds } from "../../story/parts";
 import type { Story } from "../../story/story";
-import { injectFault, send } from "./actions";
-import type { PartitionLocation, StoryStore } from "./store";
+import { injectFault, send } from "../engine/actions";
+import type { PartitionLocation, StoryStore } from "../engine/store";
 
 const STALE_TOPIC = "breakdown-stale";
 const FIRST_MESSAGE = "Both replicas have this.";

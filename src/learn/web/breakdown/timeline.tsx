@@ -3,7 +3,7 @@ import { brokerColour } from "../../../console/web/ui/theme";
 import { counted } from "../../../core/base/text";
 import { formatMs } from "../../story/parts";
 import type { Story } from "../../story/story";
-import type { StoryStore } from "./store";
+import type { StoryStore } from "../engine/store";
 
 const MAX_EVENTS_SHOWN = 400;
 const WIDTH = 1000;

@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import type { Topic } from "../../../console/shapes";
-import { REPLICATED_TOPIC, SINGLE_REPLICA_TOPIC } from "./actions";
-import type { PartitionLocation, StoryStore } from "./store";
+import { REPLICATED_TOPIC, SINGLE_REPLICA_TOPIC } from "../engine/actions";
+import type { PartitionLocation, StoryStore } from "../engine/store";
 
 /** Lets the learner choose the partition to show, from the page's own topics or any other topic. */
 export function TopicPicker({

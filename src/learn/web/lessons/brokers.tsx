@@ -1,7 +1,7 @@
 import { useAction } from "../../../console/web/ui/act";
 import { ErrorNote } from "../../../console/web/ui/parts";
-import type { StoryStore } from "../breakdown/store";
-import { BrokerMark } from "../stage/icons";
+import type { StoryStore } from "../engine/store";
+import { BrokerMark } from "../parts/icons";
 
 /** Shows a topic's leader and the state of each broker, with buttons to kill and restart them. */
 export function Brokers({ store }: { store: StoryStore }) {

@@ -1,5 +1,5 @@
 import type { StepResult } from "../../lessons/code-steps";
-import { Icon } from "../stage/icons";
+import { Icon } from "../parts/icons";
 
 /** Shows whether the learner has completed a step, with an explanation. */
 export function Proof({ checked: { isDone, says } }: { checked: StepResult }) {

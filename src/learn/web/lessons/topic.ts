@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useSyncExternalStore } from "react";
 import { Account } from "../../lessons/account";
-import { StoryStore } from "../breakdown/store";
-import { beginLesson, reserveTopic, startBrokers } from "./visit";
+import { StoryStore } from "../engine/store";
+import { beginLesson, reserveTopic, startBrokers } from "../engine/visit";
 
 /** Returns a store that shows all events immediately, without slow motion. */
 export function useStoryStore(): StoryStore {

@@ -1,7 +1,7 @@
 import { useEffect, useState } from "react";
 import type { Account } from "../../lessons/account";
 import type { StepResult } from "../../lessons/code-steps";
-import type { StoryStore } from "../breakdown/store";
+import type { StoryStore } from "../engine/store";
 import { buildAccount } from "./topic";
 
 interface Steps {

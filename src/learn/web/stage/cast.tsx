@@ -18,7 +18,7 @@ import type { Play, SentMessage } from "../../story/play";
 import type { Story } from "../../story/story";
 import type { PageAction, PageTexts } from "../../story/telling";
 import { timeText } from "../../story/time-bar";
-import { brokerShape, Icon } from "./icons";
+import { brokerShape, Icon } from "../parts/icons";
 
 /**
  * Maximum number of messages that a log shows on the stage. One more fits if the messages are

@@ -4,8 +4,8 @@ import { colourClass } from "../../../console/web/ui/theme";
 import type { MarkKind, Play } from "../../story/play";
 import type { Highlight } from "../../story/telling";
 import { timeBarPoints, timeText } from "../../story/time-bar";
-import type { StoryStore } from "../breakdown/store";
-import { brokerShape, Icon } from "./icons";
+import type { StoryStore } from "../engine/store";
+import { brokerShape, Icon } from "../parts/icons";
 
 const RUNNING = {
   send: "since the leader received it",

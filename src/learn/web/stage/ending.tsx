@@ -5,11 +5,11 @@ import type { Play } from "../../story/play";
 import type { Story } from "../../story/story";
 import { explainTerms } from "../../story/terms";
 import { timeText } from "../../story/time-bar";
+import { markSceneSeen } from "../engine/seen";
 import { ChapterList } from "../lessons/chapter-list";
-import { markSceneSeen } from "../lessons/seen";
 import { LearningPathList } from "../lessons/way-list";
-import { buildReceipt } from "./receipt";
-import { ReceiptCard } from "./slip";
+import { buildReceipt } from "../parts/receipt";
+import { ReceiptCard } from "../parts/slip";
 
 interface EndingProps {
   readonly play: Play;

@@ -1,6 +1,6 @@
 import { createPortal } from "react-dom";
 import type { Story } from "../../story/story";
-import { BrokerMark } from "./icons";
+import { BrokerMark } from "../parts/icons";
 
 /** Shows the running brokers in the page header. */
 export function RunningBrokers({ story }: { story: Story }) {

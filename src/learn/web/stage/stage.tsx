@@ -7,14 +7,14 @@ import { counted } from "../../../core/base/text";
 import { chapterTexts } from "../../story/chapter-telling";
 import type { Story } from "../../story/story";
 import { answerQuestions, buildPageTexts, numberWord, type PageAction } from "../../story/telling";
-import type { StoryStore } from "../breakdown/store";
+import type { StoryStore } from "../engine/store";
 import { LearningPathList } from "../lessons/way-list";
+import { Guess, Verdict } from "../parts/guess";
+import { BrokerMark, Icon } from "../parts/icons";
 import { Cast } from "./cast";
 import { Clock, TimeBar } from "./clock";
 import { Ending } from "./ending";
-import { Guess, Verdict } from "./guess";
 import { Hint } from "./hint";
-import { BrokerMark, Icon } from "./icons";
 import { Indicators } from "./witnesses";
 
 interface StageProps {

@@ -1,8 +1,8 @@
 import { useEffect, useState } from "react";
 import type { Story } from "../../story/story";
-import { type ReplicaReadResult, readFromEach } from "../breakdown/actions";
-import type { StoryStore } from "../breakdown/store";
-import { Icon } from "./icons";
+import { type ReplicaReadResult, readFromEach } from "../engine/actions";
+import type { StoryStore } from "../engine/store";
+import { Icon } from "../parts/icons";
 
 interface Indicator {
   readonly name: string;

@@ -7,7 +7,7 @@ import { type Link, LinkFailure, parseRelease, readLink } from "../../tab/link";
 import { SERVING_US } from "../../tab/protocol";
 import { firstShownTime } from "../../tab/script-actions";
 import { WorkerBackend, type WorkerPort } from "../../tab/worker-backend";
-import type { StoryStore } from "../breakdown/store";
+import type { StoryStore } from "../engine/store";
 import { handleLinkClicks } from "./clicks";
 import { RELEASE, RELEASE_FOLDER, releaseFolderUrl, SITE } from "./place";
 import { linkTo } from "./run-link";

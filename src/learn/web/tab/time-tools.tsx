@@ -6,8 +6,8 @@ import { replayChapter } from "../../tab/chapter-replay";
 import { type Link, LinkFailure } from "../../tab/link";
 import { actionText, affectedBroker, firstShownTime, formatVirtualTime, withBroker } from "../../tab/script-actions";
 import type { WorkerBackend } from "../../tab/worker-backend";
-import type { StoryStore } from "../breakdown/store";
-import { Icon } from "../stage/icons";
+import type { StoryStore } from "../engine/store";
+import { Icon } from "../parts/icons";
 import { linkTo } from "./run-link";
 
 const SPEEDS = [1, 0.1, 0.01, 0.001] as const;

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "react";
-import type { StoryStore } from "../../breakdown/store";
+import type { StoryStore } from "../../engine/store";
 import { buildAccount } from "../topic";
 import { Program } from "./program";
 

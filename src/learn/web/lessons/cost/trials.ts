@@ -1,5 +1,5 @@
 import { backend } from "../../../../console/web/ui/backend";
-import type { StoryStore } from "../../breakdown/store";
+import type { StoryStore } from "../../engine/store";
 import { buildAccount } from "../topic";
 
 const VALUE = "0123456789".repeat(10);

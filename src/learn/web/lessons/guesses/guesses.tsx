@@ -3,7 +3,7 @@ import { useState } from "react";
 import { Copy } from "../../../../console/web/ui/parts";
 import { findChapter } from "../../../chapters/chapters";
 import { guessesText, type StoredGuess } from "../../../lessons/guesses";
-import { deleteGuesses, storedGuesses } from "./kept";
+import { deleteGuesses, storedGuesses } from "../../engine/stored-guesses";
 
 /**
  * Lists the learner's wrong answers next to the right answers. The answers are stored only in this

@@ -4,10 +4,10 @@ import { backend } from "../../../../console/web/ui/backend";
 import { Copy, ErrorNote } from "../../../../console/web/ui/parts";
 import { useStatus } from "../../../../console/web/ui/status";
 import { formatCrc } from "../../../story/parts";
-import { type ReplicaReadResult, readFromEach } from "../../breakdown/actions";
-import type { StoryStore } from "../../breakdown/store";
-import { BrokerMark } from "../../stage/icons";
-import { PrimaryButton } from "../go";
+import { type ReplicaReadResult, readFromEach } from "../../engine/actions";
+import type { StoryStore } from "../../engine/store";
+import { PrimaryButton } from "../../parts/go";
+import { BrokerMark } from "../../parts/icons";
 
 interface StepProps {
   readonly store: StoryStore;

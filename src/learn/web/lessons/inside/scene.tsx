@@ -4,13 +4,13 @@ import { ErrorNote, Loading } from "../../../../console/web/ui/parts";
 import { type Chapter, type Move, withBrokerIds } from "../../../chapters/chapter";
 import { Logs } from "../../../lessons/logs";
 import { currentQuestion } from "../../../story/chapter-telling";
-import type { StoryStore } from "../../breakdown/store";
-import { openChapter, playMove } from "../../stage/chapter-play";
-import { Guess, Verdict } from "../../stage/guess";
-import { BrokerMark } from "../../stage/icons";
-import { PrimaryButton } from "../go";
+import { openChapter, playMove } from "../../engine/chapter-play";
+import type { StoryStore } from "../../engine/store";
+import { beginLesson } from "../../engine/visit";
+import { PrimaryButton } from "../../parts/go";
+import { Guess, Verdict } from "../../parts/guess";
+import { BrokerMark } from "../../parts/icons";
 import { useStoryStore } from "../topic";
-import { beginLesson } from "../visit";
 
 /** Plays a chapter and shows the log of each broker, with its leader epochs and high watermark. */
 export function Scene({ chapter, onNext, isLast }: { chapter: Chapter; onNext(): void; isLast: boolean }) {

@@ -13,11 +13,11 @@ import {
 } from "../../../lessons/inside";
 import { explainBounds } from "../../../story/journey";
 import { timeText } from "../../../story/time-bar";
-import { read, send } from "../../breakdown/actions";
-import type { StoryStore } from "../../breakdown/store";
-import { BrokerMark } from "../../stage/icons";
-import { QuestionPrompt } from "../ask";
-import { PrimaryButton } from "../go";
+import { read, send } from "../../engine/actions";
+import type { StoryStore } from "../../engine/store";
+import { QuestionPrompt } from "../../parts/ask";
+import { PrimaryButton } from "../../parts/go";
+import { BrokerMark } from "../../parts/icons";
 import { useProgramName } from "../program-name";
 
 const PART_NAMES: Readonly<Record<PathPart, string>> = {

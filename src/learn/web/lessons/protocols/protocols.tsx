@@ -9,8 +9,8 @@ import {
   PROTOCOLS_QUESTION,
   PROTOCOLS_TOPIC,
 } from "../../../lessons/protocols";
-import { QuestionPrompt } from "../ask";
-import { PrimaryButton } from "../go";
+import { QuestionPrompt } from "../../parts/ask";
+import { PrimaryButton } from "../../parts/go";
 import { useTopic } from "../topic";
 import { GroupSide } from "./group-side";
 import "../../styles/protocols.css";

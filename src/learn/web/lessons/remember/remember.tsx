@@ -3,9 +3,9 @@ import { useEffect, useRef, useState } from "react";
 import { CARDS, type Card } from "../../../lessons/cards";
 import { FIRST_SCENE } from "../../../lessons/first-scene";
 import { dayAt, daysUntilNext, NEW_DECK, nextCard, readDeck, withAnswer } from "../../../lessons/recall";
-import { Icon } from "../../stage/icons";
-import { readProgress, storeProgress } from "../progress";
-import { scenesSeen } from "../seen";
+import { readProgress, storeProgress } from "../../engine/progress";
+import { scenesSeen } from "../../engine/seen";
+import { Icon } from "../../parts/icons";
 
 const STORAGE_KEY = "cards";
 

@@ -1,5 +1,5 @@
 import { colourClass } from "../../../../console/web/ui/theme";
-import { brokerShape, Icon } from "../../stage/icons";
+import { brokerShape, Icon } from "../../parts/icons";
 
 interface LogsProps {
   readonly brokers: readonly number[];

@@ -3,7 +3,7 @@ import type { Mark, MomentRuns, Way } from "../../../../console/moments";
 import { backend } from "../../../../console/web/ui/backend";
 import { Loading } from "../../../../console/web/ui/parts";
 import { FATES, ROWS, type RowId, SEE_STEPS, SENT_ONCE, stationText } from "../../../lessons/see";
-import { Icon } from "../../stage/icons";
+import { Icon } from "../../parts/icons";
 import { Bar, Phases } from "./bar";
 import { Logs } from "./logs";
 import { FateIcon, Legend } from "./signs";

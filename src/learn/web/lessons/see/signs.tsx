@@ -1,5 +1,5 @@
 import type { Fate } from "../../../../console/moments";
-import { Icon } from "../../stage/icons";
+import { Icon } from "../../parts/icons";
 
 /**
  * Symbols for the possible outcomes. They differ in shape so that they can be distinguished without

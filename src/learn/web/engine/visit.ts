@@ -1,7 +1,7 @@
 import { command } from "../../../console/web/ui/api";
 import { backend } from "../../../console/web/ui/backend";
 import { CLUSTER_PATH } from "../../../console/web/ui/chosen-cluster";
-import type { StoryStore } from "../breakdown/store";
+import type { StoryStore } from "./store";
 
 /**
  * Begins a lesson, to which the server attributes this store's faults and chapter topics. Returns a

@@ -1,8 +1,8 @@
 import type { Answer } from "../../chapters/chapter";
 import type { Question } from "../../story/telling";
-import type { StoryStore } from "../breakdown/store";
-import { QuestionPrompt } from "../lessons/ask";
-import { storeGuess } from "../lessons/guesses/kept";
+import type { StoryStore } from "../engine/store";
+import { storeGuess } from "../engine/stored-guesses";
+import { QuestionPrompt } from "./ask";
 import { Icon } from "./icons";
 
 /** Renders a chapter's question, and records the learner's answer. */

@@ -12,7 +12,7 @@ import {
 } from "../../chapters/chapter";
 import { findChapter } from "../../chapters/chapters";
 import { makeMove } from "../../chapters/moves";
-import type { StoryStore } from "../breakdown/store";
+import type { StoryStore } from "./store";
 
 /**
  * Recreates a chapter's topic and shows it. The chapter runs on the scratch cluster if the main

@@ -1,6 +1,6 @@
-import type { Answer, ChapterRun } from "../../../chapters/chapter";
-import { createGuess, readGuesses, type StoredGuess, withGuess } from "../../../lessons/guesses";
-import { readProgress, storeProgress } from "../progress";
+import type { Answer, ChapterRun } from "../../chapters/chapter";
+import { createGuess, readGuesses, type StoredGuess, withGuess } from "../../lessons/guesses";
+import { readProgress, storeProgress } from "./progress";
 
 const STORAGE_KEY = "guesses";
 
