@@ -11,7 +11,7 @@ import { leaderOf, untilInSync, withAdmin } from "../support/cluster.js";
 import { kafkaTool } from "../support/java.js";
 import { buildTabPages } from "../support/tab-pages.js";
 import { sample, unlessAllVariants } from "../support/variants.js";
-import { axe, lanes, openLab, openTab, row, Stage, station } from "./browser.js";
+import { axe, lanes, openLab, openTab, predictRead, row, Stage, station } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { checkEachLook } from "./looks.js";
 import { shoot } from "./pages.js";
@@ -263,14 +263,14 @@ test("a record survives the loss of the quorum and a restart of all brokers", as
   await page.locator("[data-quorum-lost]", { hasText: "can still be read from a running broker" }).waitFor();
   await page.getByRole("button", { name: "Read from each" }).click();
   await page.locator("[data-copies] .good").waitFor();
-  await page.getByRole("button", { name: "It returns with the brokers" }).click();
+  await predictRead(page, "Yes, the same bytes");
   await page.getByRole("button", { name: "Kill all", exact: true }).click();
   await page.locator("[data-quorum-lost]", { hasText: "Nothing can be read until" }).waitFor();
   await page.getByRole("button", { name: "Start all" }).click();
   await untilInSync(stage.cluster, "breakdown");
   await page.getByRole("button", { name: "Read it", exact: true }).click();
   await page.waitForSelector(row(4));
-  await page.getByText("As predicted.").waitFor();
+  await page.getByText(/^Right\. .* with the bytes that were sent/).waitFor();
 });
 
 test("if the event feed is blocked, the page explains why no step is highlighted", async (t) => {

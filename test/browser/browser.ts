@@ -235,10 +235,13 @@ export async function scriptsOf(page: Page): Promise<{ path: string; bytes: numb
   );
 }
 
-/**
- * Returns the broker lanes on the Breakdown page, excluding the guided experiments below, whose
- * buttons have the same names.
- */
+/** Predicts the result of the next read, with the controls for experiments. */
+export async function predictRead(page: Page, name: string): Promise<void> {
+  await page.getByRole("button", { name: "Predict first" }).click();
+  await page.locator("[data-guess=read]").getByRole("button", { name, exact: true }).click();
+}
+
+/** Returns the broker lanes on the Breakdown page. */
 export function lanes(page: Page): Locator {
   return page.getByRole("region", { name: "Brokers", exact: true });
 }

@@ -7,10 +7,11 @@ import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { until } from "../support/cluster.js";
 import { unlessAllVariants } from "../support/variants.js";
-import { axe, openLab, row, Stage, station } from "./browser.js";
+import { axe, openLab, predictRead, row, Stage, station } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { checkEachLook } from "./looks.js";
 import { shoot } from "./pages.js";
+import { loseRecordByHand, playUncleanElection } from "./scenarios.js";
 
 // Tests the experiments that lose data on purpose. The main cluster's data is persistent, so the
 // experiments run only on a scratch cluster.
@@ -80,36 +81,15 @@ test("an out-of-sync replica becomes leader only through an unclean election, wh
   await page.waitForURL(/cluster=scratch/);
   await page.waitForSelector("[data-scratch=here]:focus");
   await page.waitForSelector("[data-feed=live]");
-  await press("There is no leader until the other returns");
-  await press("Create a topic with two replicas");
-  await page.waitForSelector("[data-stale='1']");
-  // The next step's button must have the keyboard focus.
-  await page.locator("button:focus", { hasText: "Kill broker 2, the follower" }).waitFor();
-  await page.keyboard.press("Enter");
-  await page.waitForSelector("[data-stale='2']");
-  await press("Send another message");
-  await page.waitForSelector("[data-stale='3']");
-  await page.waitForSelector(row(2, "amber"));
-  await press("Kill broker 1, the leader");
-  await page.waitForSelector("[data-stale='4']");
-  await press("Start broker 2 first");
-  await page.waitForSelector("[data-stale='5']");
-  await page
-    .locator("[data-stale-outcome]", { hasText: "As predicted: broker 2 is running, its log ends at 1" })
-    .waitFor();
-  await expect(page.locator("[data-fact=leader]").first()).toHaveText("none");
-  await page.locator("[data-stale]").scrollIntoViewIfNeeded();
-  await shoot(page, "stale-offline");
-  await press("Allow the unclean election");
-  await page.waitForSelector("[data-stale='6']");
-  await page.waitForSelector(row(3, "red"));
-  await page.locator("[data-stale-outcome]", { hasText: /^Lost: broker 2 was elected uncleanly/ }).waitFor();
-  await press("Start broker 1, which still has it");
-  await page.locator("[data-stale-outcome]", { hasText: "so its copy is lost, too" }).waitFor();
-  await page.waitForSelector(row(5, "red"));
+  await playUncleanElection(page);
   assert.equal(await axe(page), "");
-  await page.locator("[data-stale]").scrollIntoViewIfNeeded();
   await shoot(page, "stale-lost");
+});
+
+test("the process table shows that a returning leader cannot undo an unclean election", async () => {
+  await loseRecordByHand(page, true);
+  await press("Start broker 1");
+  await page.waitForSelector(row(5, "red"));
 });
 
 test("without replication, the page reports the record as lost after the leader's disk is wiped", async () => {
@@ -138,7 +118,7 @@ test("when all brokers are killed and wiped, the predicted loss is shown in red"
   await until("every broker has a replica", 60_000, async () =>
     directories.every((each) => existsSync(join(each, "breakdown-0"))),
   );
-  await press("It is lost");
+  await predictRead(page, "No");
   await press("Kill all and wipe");
   await page.waitForSelector("[data-quorum-lost]");
   await page.waitForSelector(row(3, "red"));
@@ -150,7 +130,7 @@ test("when all brokers are killed and wiped, the predicted loss is shown in red"
   for (const id of [1, 2, 3]) await page.waitForSelector(`[data-lane='${id}'][data-state=running]`);
   await press("Read it");
   await page.waitForSelector(row(4, "red"));
-  await page.locator("[data-all-outcome]", { hasText: "As predicted. The consumer got nothing." }).waitFor();
+  await page.locator("[data-guess=read]", { hasText: "Right. The consumer got nothing" }).waitFor();
   await page.getByText("starts as a new one").waitFor();
   await press("Run again");
   await page.waitForSelector(row(2));

@@ -8,9 +8,10 @@ import { kafkaJars, runProgram } from "../../src/cluster/engines/kafka.js";
 import { type ConsoleServer, serveConsoleForCluster } from "../../src/console/server/serve.js";
 import { untilInSync } from "../support/cluster.js";
 import { chooseKafkaJvm } from "../support/kafka-jvm.js";
-import { lanes, row, Stage, station } from "./browser.js";
+import { lanes, predictRead, row, Stage, station } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { shoot } from "./pages.js";
+import { loseRecordByHand, playUncleanElection } from "./scenarios.js";
 
 // Tests the console with Apache Kafka brokers, which do not publish events. One console belongs to
 // the supervisor, and another accesses the cluster only through the Kafka protocol.
@@ -88,23 +89,9 @@ test("with Apache Kafka, an out-of-sync replica becomes leader only through an u
   skip: skipReason ?? false,
 }, async () => {
   const page = withLongTimeout(await stage.breakdown());
-  const press = (name: string | RegExp) => page.getByRole("button", { name }).first().click();
-  await press("There is no leader until the other returns");
-  await press("Create a topic with two replicas");
-  await page.waitForSelector("[data-stale='1']");
-  await press("Kill broker 2, the follower");
-  await page.waitForSelector("[data-stale='2']");
-  await press("Send another message");
-  await page.waitForSelector("[data-stale='3']");
-  await press("Kill broker 1, the leader");
-  await page.waitForSelector("[data-stale='4']");
-  await press("Start broker 2 first");
-  await page
-    .locator("[data-stale-outcome]", { hasText: "As predicted: broker 2 is running, its log ends at 1" })
-    .waitFor();
-  await press("Allow the unclean election");
-  await page.locator("[data-stale-outcome]", { hasText: /^Lost: broker 2 was elected uncleanly/ }).waitFor();
-  await page.waitForSelector(row(3, "red"));
+  await playUncleanElection(page);
+  await shoot(page, "kafka-unclean");
+  await loseRecordByHand(page, false);
 });
 
 test("with Apache Kafka, a scratch cluster restarts empty after all its disks are wiped", {
@@ -118,7 +105,7 @@ test("with Apache Kafka, a scratch cluster restarts empty after all its disks ar
   const response = await fetch(new URL("/scratch/api/status", stage.server.url));
   const { processes } = (await response.json()) as { processes: { dataDir: string }[] };
   for (const { dataDir } of processes) assert.ok(existsSync(join(dataDir, "breakdown-0")), dataDir);
-  await page.getByRole("button", { name: "It is lost" }).first().click();
+  await predictRead(page, "No");
   await page.getByRole("button", { name: "Kill all and wipe" }).click();
   await page.waitForSelector("[data-quorum-lost]");
   await page.waitForSelector(row(3, "red"));
@@ -128,7 +115,7 @@ test("with Apache Kafka, a scratch cluster restarts empty after all its disks ar
   for (const id of [1, 2, 3]) await page.waitForSelector(`[data-lane='${id}'][data-state=running]`);
   await page.getByRole("button", { name: "Read it", exact: true }).click();
   await page.waitForSelector(row(4, "red"));
-  await page.locator("[data-all-outcome]", { hasText: "As predicted. The consumer got nothing." }).waitFor();
+  await page.locator("[data-guess=read]", { hasText: "Right. The consumer got nothing" }).waitFor();
   await send(page);
   await shoot(page, "kafka-scratch");
   await scratch(false);
@@ -147,7 +134,7 @@ async function scratch(on: boolean): Promise<void> {
  * Each page must show the effects of the story that the test has just played.
  */
 async function checkOperatorPages(page: Page): Promise<void> {
-  const open = (name: string) => page.getByRole("link", { name, exact: true }).click();
+  const open = (name: string) => page.locator(".top").getByRole("link", { name, exact: true }).click();
   await open("Console");
   await page.getByText(/All 3 brokers are up/).waitFor();
   await open("Topics");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import type { Move } from "../../src/learn/chapters/chapter.js";
+import { type Move, movesOf } from "../../src/learn/chapters/chapter.js";
 import { learn } from "../../src/learn/chapters/learn.js";
 import { failingDisk } from "../../src/learn/chapters/repair.js";
 import { makeTopic } from "../support/cluster.js";
@@ -191,7 +191,7 @@ test("the guessing and repair lessons can be completed with the keyboard", async
   await press(/^Learn it/, "link");
   await heading("Guess what happens");
   await press("All three");
-  const [firstMove, ...laterMoves] = learn.steps.map(({ moves }) => moves[0]);
+  const [firstMove, ...laterMoves] = learn.steps;
   await play([firstMove]);
   await page.getByText("All get it, but not from you").waitFor();
   await checkPage("learn");
@@ -203,7 +203,7 @@ test("the guessing and repair lessons can be completed with the keyboard", async
   await page.goto(`${stage.server.url}learn`);
   await press(/^Repair a cluster/, "link");
   await heading(failingDisk.title);
-  const [begin, [right, trap], end] = failingDisk.steps.map(({ moves }) => moves);
+  const [begin, [right, trap], end] = failingDisk.steps.map(movesOf);
   await play(begin);
   await press(sentencePattern(trap.button));
   await heading(sentencePattern(trap.say));

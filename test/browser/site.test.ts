@@ -208,9 +208,9 @@ test("a run replays identically in Firefox and Node", {
     const [{ id, title, steps }] = CHAPTERS;
     await page.evaluate(`location.hash = "#/?chapter=${id}"`);
     await page.locator(`h1::-p-text(${title})`).wait();
-    for (const { moves } of steps) {
+    for (const { say } of steps) {
       await page.locator(".act .go").click();
-      await page.locator(`h1::-p-text(${moves[0].say.split("}").at(-1)?.trim()})`).wait();
+      await page.locator(`h1::-p-text(${say.split("}").at(-1)?.trim()})`).wait();
     }
     // Stop this page's brokers, which would compete for CPU time with those of the next page.
     await page.locator(".time-key").click();
@@ -341,6 +341,16 @@ test("a lesson shows the outcome of killing the leader at each point on a messag
   assert.deepEqual(new Set(alone), new Set(["gone", "lost"]));
   await page.keyboard.press("Enter");
   await page.getByText(/all acknowledged by the leader alone/).waitFor();
+  await page.context().close();
+});
+
+test("simulated brokers demonstrate a wrong guess, and return to its chapter", async () => {
+  const page = await openPage({ width: 1280, height: 800, theme: "dark" });
+  await page.goto(`${site}#/?chapter=slow`);
+  for (const name of ["Nobody", "Pause broker", "See it"]) await page.getByRole("button", { name }).click();
+  await page.getByText("What if: shown in another topic").waitFor();
+  await next(page).filter({ hasText: "Back to" }).click();
+  await page.getByText("Your guess “Nobody” was wrong.").waitFor();
   await page.context().close();
 });
 

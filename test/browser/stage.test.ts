@@ -3,7 +3,8 @@ import { readFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { describeTopics } from "../../src/admin/topics/topics.js";
-import type { Chapter, Step } from "../../src/learn/chapters/chapter.js";
+import type { Chapter, ChapterStep } from "../../src/learn/chapters/chapter.js";
+import { movesOf } from "../../src/learn/chapters/chapter.js";
 import { findChapter } from "../../src/learn/chapters/chapters.js";
 import { until, untilInSync, withAdmin } from "../support/cluster.js";
 import { sample } from "../support/variants.js";
@@ -225,7 +226,9 @@ async function openChapter(id: string): Promise<Chapter> {
 }
 
 /** Guesses the step's first answer, and makes the move number `choice`, or the last one. */
-async function play({ moves, answers, showsIndicators }: Step, choice: number): Promise<void> {
+async function play(step: ChapterStep, choice: number): Promise<void> {
+  const { answers, showsIndicators } = step;
+  const moves = movesOf(step);
   const at = Math.min(choice, moves.length - 1);
   const [guess] = answers ?? [];
   if (guess !== undefined) {

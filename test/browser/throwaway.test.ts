@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { describeTopics } from "../../src/admin/topics/topics.js";
+import { wiped } from "../../src/learn/chapters/disks.js";
 import { makeTopic, withAdmin } from "../support/cluster.js";
-import { Stage } from "./browser.js";
+import { openLab, Stage } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
+import { playWithEnter } from "./scenarios.js";
 
 // Tests that the console protects users' topics on a cluster with temporary data.
 
@@ -28,21 +30,26 @@ async function wipe(broker: number | null): Promise<{ status: number; error: str
 }
 
 test("wiping all disks is allowed only on a scratch cluster", async () => {
-  await page.getByRole("button", { name: "It is lost" }).first().click();
   await expect(page.getByRole("button", { name: "Kill all and wipe" })).toBeDisabled();
   assert.equal((await wipe(null)).status, 409);
   await page.getByRole("button", { name: "Start a scratch cluster" }).click();
   await page.waitForURL(/cluster=scratch/);
   await page.waitForSelector("[data-scratch=here]");
   await page.waitForSelector("[data-feed=live]");
-  await page.getByRole("button", { name: "It is lost" }).first().click();
-  await page.getByRole("button", { name: "Kill all and wipe" }).click();
+  await expect(page.getByRole("button", { name: "Kill all and wipe" })).toBeEnabled();
+  await page.getByRole("button", { name: "Back to your cluster" }).click();
+  await page.waitForSelector("[data-scratch=here]", { state: "detached" });
+  await page.getByRole("button", { name: wiped.title }).click();
+  await page.getByRole("heading", { name: wiped.title }).waitFor();
+  await playWithEnter(page, wiped.steps.slice(0, 2));
+  await expect(page.locator(".cast .lost")).toHaveCount(3);
+  await openLab(page);
   await page.waitForSelector("[data-quorum-lost]");
   for (const { state } of stage.cluster.brokers) assert.equal(state, "running");
   const topics = await withAdmin(stage.cluster, (admin) => describeTopics(admin, ["orders"]));
   assert.equal(topics[0].partitions.length, 3);
   await page.getByRole("button", { name: "Delete it" }).click();
-  await page.waitForURL((url) => !url.search.includes("scratch"));
+  await page.waitForURL((url) => !url.search.includes("chapter"));
 });
 
 test("a disk that holds the only complete copy of a partition cannot be wiped", async () => {

@@ -42,7 +42,7 @@ test("after a consumer dies, only the classic group revokes partitions from the 
       ["consumer", 0],
     ],
   );
-  assert.equal(observedAnswer(sides), "consumer");
+  assert.equal(observedAnswer(sides), "With the consumer protocol");
   for (const side of sides) {
     assert.deepEqual(partitionOwners(side).sort(), ["Ben", "Ben", "Ben", "Cat", "Cat", "Cat"]);
     const [killed, rebalanced] = side.lines;

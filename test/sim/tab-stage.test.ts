@@ -248,12 +248,14 @@ for (const chapter of EVERY_CHAPTER) {
       for (const move of moves) {
         await player.take(run, move);
         const { view } = await player.settle(chapter);
+        // Wiping all disks also removes the topic, but its messages count as lost.
+        const isWiped = disks.events.some(({ cause }) => cause === "wipe");
         const scene: Scene = {
           run,
           story: player.story as Story,
           disks,
           view,
-          isDeleted: brokers.every(({ node }) => logOn(node.disk, topic) === null) && view === null,
+          isDeleted: !isWiped && brokers.every(({ node }) => logOn(node.disk, topic) === null) && view === null,
           isCompacted: chapter.configs?.["cleanup.policy"] === "compact",
         };
         try {
@@ -272,7 +274,7 @@ test("the chapters show all expected message losses, removals and claims about r
     ...["early: replaced", "late: replaced", "lying: replaced", "force: lost", "alone: lost"],
     ...["mistake: deleted", "last: compacted", "early: 1 lost", "force: 1 lost", "learn: duration"],
     ...["sixty: copy led by the same broker", "sixty: copy led by another broker", "sixty: same bytes"],
-    ...["lying: nothing new to read", "lying: 1 lost"],
+    ...["lying: nothing new to read", "lying: 1 lost", "wiped: lost", "wiped: 1 lost"],
     ...HOLDER_CLAIMS.map(([claim]) => String(claim)),
   ];
   assert.deepEqual(

@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import type { SimulatedCluster } from "../../src/cluster/simulated/simulated-cluster.js";
 import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
-import { assignRoles, type Chapter, ChapterRun, lessonTopicName, type Move } from "../../src/learn/chapters/chapter.js";
+import {
+  assignRoles,
+  type Chapter,
+  ChapterRun,
+  lessonTopicName,
+  type Move,
+  movesOf,
+} from "../../src/learn/chapters/chapter.js";
 import { type ChapterHost, makeMove } from "../../src/learn/chapters/moves.js";
 import { Play } from "../../src/learn/story/play.js";
 import { Story } from "../../src/learn/story/story.js";
@@ -26,14 +33,15 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
  * as possible. A move that is a trap ends its sequence.
  */
 export function moveSequencesOf({ id, steps }: Chapter): (readonly Move[])[] {
-  const count = Math.max(...steps.map(({ moves }) => moves.length));
+  const choices = steps.map(movesOf);
+  const count = Math.max(...choices.map((moves) => moves.length));
   const ways = Array.from({ length: count }, (_, way) => {
-    const moves = steps.map((step) => step.moves[Math.min(way, step.moves.length - 1)]);
+    const moves = choices.map((each) => each[Math.min(way, each.length - 1)]);
     const trap = moves.findIndex(({ isTrap }) => isTrap === true);
     return trap < 0 ? moves : moves.slice(0, trap + 1);
   });
   const played = new Set(ways.flat());
-  for (const { moves } of steps) for (const move of moves) assert.ok(played.has(move), `${id}: ${move.button}`);
+  for (const move of choices.flat()) assert.ok(played.has(move), `${id}: ${move.button}`);
   return ways;
 }
 

@@ -1,4 +1,5 @@
 import type { ConsoleEvent, StoryBase } from "../../console/event.js";
+import type { Answer, Step } from "./step.js";
 import { TopicCopy } from "./topic-copy.js";
 
 /** A broker, identified by its role at the start of the chapter. `all` means every broker. */
@@ -109,30 +110,20 @@ export interface Move {
   readonly isTrap?: boolean;
 }
 
-export interface Answer {
-  readonly say: string;
-  readonly right?: boolean;
-  /**
-   * Feedback on the answer. It explains why a correct answer is correct, or when a wrong answer
-   * would be.
-   */
-  readonly reply: string;
-  /** Chapter and move that show when this wrong answer would be right, such as `alone/wipe`. */
-  readonly see?: string;
-}
-
-export interface Step {
-  /** Text that announces what the step's move will do. */
-  readonly intro?: string;
-  readonly ask?: string;
-  readonly answers?: readonly Answer[];
+/** A step of a chapter, with the move that its main button makes. */
+export interface ChapterStep extends Omit<Step, "heading" | "button">, Move {
   /**
    * Whether the page shows indicators of the cluster's state next to the question. Such a question
    * is about the present, so its answers get their reply immediately instead of after the move.
    */
   readonly showsIndicators?: boolean;
-  /** The moves that the learner can choose from. There may be only one. */
-  readonly moves: readonly Move[];
+  /** Moves that the learner can choose instead. */
+  readonly alternatives?: readonly Move[];
+}
+
+/** Returns the moves that the learner can choose from; none if `step` is null. */
+export function movesOf(step: ChapterStep | null): readonly Move[] {
+  return step === null ? [] : [step, ...(step.alternatives ?? [])];
 }
 
 export interface Chapter {
@@ -144,7 +135,9 @@ export interface Chapter {
   readonly scene: string;
   /** Whether lost messages stay unmarked until the end, because the learner has to find them. */
   readonly hidesLoss?: true;
-  readonly steps: readonly Step[];
+  /** Whether the chapter destroys the whole cluster, so that it must run on the scratch cluster. */
+  readonly needsScratch?: true;
+  readonly steps: readonly ChapterStep[];
   readonly end: string;
   /** Ids of the chapters that are offered after this chapter. */
   readonly next: readonly string[];
@@ -185,6 +178,11 @@ export const cook = (group: string, saves: "after" | "before" | "never" = "after
   group,
   saves,
 });
+
+/** Returns the first step of most chapters, which sends a message and waits for its acknowledgement. */
+export function firstMessage(value: string, say = "All three replicas have it."): ChapterStep {
+  return { button: "Send", do: [send(value)], expect: [{ kind: "acknowledged", offset: 0 }], say };
+}
 
 /** Returns the full topic name for a chapter's id, or for the `topic` of a `make` action. */
 export function lessonTopicName(name: string): string {
@@ -232,7 +230,8 @@ export function matches(event: ConsoleEvent, expected: ExpectedEvent, cast: Cast
   )
     return false;
   if (failed !== undefined && (detail.failed === true) !== failed) return false;
-  return unclean === undefined || (detail.unclean === true) === unclean;
+  // Brokers without an event feed do not report the kind of an election, so any may be unclean.
+  return unclean === undefined || (detail.unclean === true || detail.via === "protocol") === unclean;
 }
 
 function sameIds(a: readonly number[], b: readonly number[]): boolean {
@@ -245,7 +244,7 @@ function sameIds(a: readonly number[], b: readonly number[]): boolean {
  */
 export function movesUpTo({ steps }: Chapter, id: string | null = null): readonly Move[] {
   const way: Move[] = [];
-  for (const { moves } of steps) {
+  for (const moves of steps.map(movesOf)) {
     const named = id === null ? undefined : moves.find((move) => move.id === id);
     const next = named ?? moves.find(({ isTrap }) => isTrap !== true);
     if (next !== undefined) way.push(next);
@@ -255,7 +254,7 @@ export function movesUpTo({ steps }: Chapter, id: string | null = null): readonl
 }
 
 function actionsOf({ steps }: Chapter): readonly ChapterAction[] {
-  return steps.flatMap(({ moves }) => moves).flatMap((move) => move.do);
+  return steps.flatMap(movesOf).flatMap((move) => move.do);
 }
 
 /**
@@ -333,7 +332,7 @@ export class ChapterRun {
     return this.step?.showsIndicators !== true;
   }
 
-  get step(): Step | null {
+  get step(): ChapterStep | null {
     return this.chapter.steps[this.completedSteps] ?? null;
   }
 

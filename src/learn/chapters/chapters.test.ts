@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ConsoleEvent } from "../../console/event.js";
 import { chapterTexts } from "../story/chapter-telling.js";
 import { Play } from "../story/play.js";
-import { type Cast, ChapterRun, matches, movesUpTo } from "./chapter.js";
+import { type Cast, ChapterRun, matches, movesOf, movesUpTo } from "./chapter.js";
 import { EVERY_CHAPTER, findChapter } from "./chapters.js";
 import { mistake } from "./people.js";
 import { lying } from "./repair.js";
@@ -13,13 +13,14 @@ const CAST: Cast = { leader: 3, copy: 1, third: 2 };
 test("chapter steps have at most 40 words, in sentences of at most 16 words", () => {
   const words = (text: string): number => text.split(/\s+/).filter(Boolean).length;
   for (const { id, scene, end, steps } of EVERY_CHAPTER) {
-    const texts = steps.flatMap(({ ask = "", answers = [], moves }) => [
+    const texts = steps.flatMap(({ ask = "", answers = [], ...step }) => [
       ask,
       ...answers.flatMap(({ say, reply }) => [say, reply]),
-      ...moves.flatMap(({ button, say }) => [button, say]),
+      ...movesOf(step).flatMap(({ button, say }) => [button, say]),
     ]);
-    for (const { ask = "", moves } of steps)
-      for (const { button, say } of moves) assert.ok(words(`${ask} ${button} ${say}`) <= 40, `${id}: ${button}`);
+    for (const { ask = "", ...step } of steps)
+      for (const { button, say } of movesOf(step))
+        assert.ok(words(`${ask} ${button} ${say}`) <= 40, `${id}: ${button}`);
     for (const sentence of [scene, end, ...texts].flatMap((text) => text.split(/(?<=[.?!])\s/)))
       assert.ok(words(sentence) <= 16, `${id}: ${sentence}`);
   }
@@ -34,9 +35,9 @@ test("every chapter has valid links, questions and moves", () => {
       assert.ok(chapter !== null, `${id} shows ${see}`);
       if (move !== null) assert.equal(movesUpTo(chapter, move).at(-1)?.id, move, `${id} shows ${see}`);
     }
-    for (const { answers, moves } of steps) {
+    for (const { answers, ...step } of steps) {
       if (answers !== undefined) assert.equal(answers.filter(({ right }) => right).length, 1, id);
-      for (const { button, expect } of moves) assert.ok(expect.length > 0, `${id}: ${button}`);
+      for (const { button, expect } of movesOf(step)) assert.ok(expect.length > 0, `${id}: ${button}`);
     }
   }
 });
@@ -50,7 +51,7 @@ test("a move completes once its expected events have arrived in order", () => {
   assert.ok(late);
   const run = new ChapterRun(late, CAST);
   run.completedSteps = 5;
-  const [wait] = late.steps[5].moves;
+  const wait = late.steps[5];
   run.begin(wait);
   run.apply(event("read", { detail: { equal: true } }));
   assert.equal(run.move, wait, "nobody leads yet");
@@ -61,7 +62,7 @@ test("a move completes once its expected events have arrived in order", () => {
 
   const wrong = new ChapterRun(late, CAST);
   wrong.completedSteps = 4;
-  wrong.begin(late.steps[4].moves[0]);
+  wrong.begin(late.steps[4]);
   wrong.apply(event("leader", { leader: 1 }));
   assert.match(wrong.unexpectedEvent, /“leader” must not occur/);
 });
@@ -71,7 +72,7 @@ test("a trap move can be played to its end but does not advance the chapter", ()
   assert.ok(blocked);
   const run = new ChapterRun(blocked, CAST);
   run.completedSteps = 1;
-  const trap = blocked.steps[1].moves.find(({ isTrap }) => isTrap);
+  const trap = blocked.steps[1].alternatives?.find(({ isTrap }) => isTrap);
   assert.ok(trap);
   run.begin(trap);
   run.apply(event("acknowledged", { offset: 0 }));
@@ -91,7 +92,7 @@ test("a role in an expected event matches the broker that has that role", () => 
 
 test("headlines name their subject, and buttons say that a number is a broker", () => {
   for (const { id, steps } of EVERY_CHAPTER) {
-    for (const { button, say } of steps.flatMap(({ moves }) => moves)) {
+    for (const { button, say } of steps.flatMap(movesOf)) {
       assert.doesNotMatch(say, /^Its? /, id);
       assert.doesNotMatch(button, /(?<!brokers? |\} and )\{/, id);
     }
@@ -101,11 +102,11 @@ test("headlines name their subject, and buttons say that a number is a broker", 
 test("a prediction gets its reply only after the move that tests it", () => {
   const run = new ChapterRun(mistake, CAST);
   run.completedSteps = 1;
-  const { answers = [], moves } = mistake.steps[1];
+  const { answers = [] } = mistake.steps[1];
   const texts = () => chapterTexts(run, new Play(CAST.leader));
   run.guess = answers[0];
   assert.equal(texts().question?.reply, "Now try it, and see whether you are right.");
-  run.begin(moves[0]);
+  run.begin(mistake.steps[1]);
   run.apply(event("topic", { cause: "deleted" }));
   assert.equal(texts().settledGuess ?? null, null);
   run.apply(event("read", { detail: { failed: true } }));

@@ -1,5 +1,5 @@
 import type { Chapter } from "./chapter.js";
-import { empty } from "./disks.js";
+import { empty, wiped } from "./disks.js";
 import { learn } from "./learn.js";
 import { line } from "./line.js";
 import { all, alone, early, force, late, quorum, refused, sleep, slow, twice } from "./machines.js";
@@ -20,6 +20,7 @@ export const CHAPTERS: readonly Chapter[] = [
   twice,
   force,
   empty,
+  wiped,
   mistake,
   poison,
   group,

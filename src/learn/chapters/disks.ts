@@ -1,4 +1,4 @@
-import { type Chapter, erase, kill, read, send, start } from "./chapter.js";
+import { type Chapter, erase, firstMessage, kill, read, start, wipe } from "./chapter.js";
 
 export const empty: Chapter = {
   id: "empty",
@@ -6,47 +6,26 @@ export const empty: Chapter = {
   copies: 3,
   scene: "The leader will lose your message, and nobody will tell it.",
   steps: [
+    firstMessage("Remember me."),
     {
-      moves: [
-        {
-          button: "Send",
-          do: [send("Remember me.")],
-          expect: [{ kind: "acknowledged", offset: 0 }],
-          say: "All three replicas have it.",
-        },
-      ],
+      button: "Kill all three",
+      do: [kill("all"), read(0)],
+      expect: [{ kind: "read", failed: true }],
+      say: "All brokers are down. Each disk has your message.",
+      danger: true,
     },
     {
-      moves: [
-        {
-          button: "Kill all three",
-          do: [kill("all"), read(0)],
-          expect: [{ kind: "read", failed: true }],
-          say: "All brokers are down. Each disk has your message.",
-          danger: true,
-        },
-      ],
+      button: "Delete the topic's files on broker {leader}",
+      do: [erase("leader")],
+      expect: [{ kind: "fault", cause: "remove-folder" }],
+      say: "Broker {leader} has lost it and doesn't know. It still counts as in sync.",
+      danger: true,
     },
     {
-      moves: [
-        {
-          button: "Delete the topic's files on broker {leader}",
-          do: [erase("leader")],
-          expect: [{ kind: "fault", cause: "remove-folder" }],
-          say: "Broker {leader} has lost it and doesn't know. It still counts as in sync.",
-          danger: true,
-        },
-      ],
-    },
-    {
-      moves: [
-        {
-          button: "Start broker {leader} first",
-          do: [start("leader")],
-          expect: [{ kind: "process", broker: "leader", state: "running" }],
-          say: "The last leader is back, with an empty log. It waits for a majority.",
-        },
-      ],
+      button: "Start broker {leader} first",
+      do: [start("leader")],
+      expect: [{ kind: "process", broker: "leader", state: "running" }],
+      say: "The last leader is back, with an empty log. It waits for a majority.",
     },
     {
       ask: "Followers copy their leader. What happens when the other two return?",
@@ -58,23 +37,50 @@ export const empty: Chapter = {
         },
         { say: "They keep the message", right: true, reply: "A replica that has lost messages may not lead." },
       ],
-      moves: [
-        {
-          button: "Start the other two",
-          do: [start("copy"), start("third"), read(0)],
-          expect: [
-            { kind: "repaired", broker: "leader" },
-            { kind: "read", equal: true },
-          ],
-          never: [
-            { kind: "truncated", broker: "copy" },
-            { kind: "truncated", broker: "third" },
-          ],
-          say: "Broker {leader} noticed the loss and stepped down. It copied the message back.",
-        },
+      button: "Start the other two",
+      do: [start("copy"), start("third"), read(0)],
+      expect: [
+        { kind: "repaired", broker: "leader" },
+        { kind: "read", equal: true },
       ],
+      never: [
+        { kind: "truncated", broker: "copy" },
+        { kind: "truncated", broker: "third" },
+      ],
+      say: "Broker {leader} noticed the loss and stepped down. It copied the message back.",
     },
   ],
   end: "A starting broker checks whether it still has its logs. If not, the other replicas repair them.",
   next: ["destroy", "force"],
+};
+
+export const wiped: Chapter = {
+  id: "wiped",
+  title: "Every disk at once",
+  copies: 3,
+  scene: "All three brokers of a temporary cluster will fail, and lose their disks.",
+  needsScratch: true,
+  steps: [
+    firstMessage("Keep me."),
+    {
+      ask: "All three are killed, and their disks are wiped. What happens to the message?",
+      answers: [
+        { say: "It returns with the brokers", reply: "If the disks survived, you would be right.", see: "all" },
+        { say: "It is lost", right: true, reply: "No replica is left to copy it from." },
+      ],
+      button: "Kill all three and wipe their disks",
+      do: [wipe("all"), read(0)],
+      expect: [{ kind: "read", failed: true }],
+      say: "The message is lost, and so is the cluster's metadata.",
+      danger: true,
+    },
+    {
+      button: "Start all three, then read",
+      do: [start("all"), read(0)],
+      expect: [{ kind: "read", failed: true }],
+      say: "The consumer got nothing. The cluster started as a new one, without this topic.",
+    },
+  ],
+  end: "Replicas help only if one of their disks survives. Keep them in different places.",
+  next: ["destroy", "mistake"],
 };

@@ -17,17 +17,13 @@ export const learn: Chapter = {
         { say: "The leader", right: true, reply: "Each partition has one leader. The followers fetch from it." },
         { say: "Any of them", reply: "Every broker can lead partitions, but this partition has one leader." },
       ],
-      moves: [
-        {
-          button: "Send",
-          do: [send("Hello.")],
-          expect: [
-            { kind: "produce-received", broker: "leader" },
-            { kind: "acknowledged", offset: 0 },
-          ],
-          say: "Broker {leader} got it. The followers fetched it.",
-        },
+      button: "Send",
+      do: [send("Hello.")],
+      expect: [
+        { kind: "produce-received", broker: "leader" },
+        { kind: "acknowledged", offset: 0 },
       ],
+      say: "Broker {leader} got it. The followers fetched it.",
     },
     {
       ask: "When is it acknowledged?",
@@ -40,18 +36,14 @@ export const learn: Chapter = {
           reply: "With acks=all, all in-sync replicas must have it first.",
         },
       ],
-      moves: [
-        {
-          button: "Send another",
-          do: [send("Hello again.")],
-          expect: [
-            { kind: "replica-appended" },
-            { kind: "high-watermark", broker: "leader" },
-            { kind: "acknowledged", offset: 1 },
-          ],
-          say: "First it was replicated, then acknowledged.",
-        },
+      button: "Send another",
+      do: [send("Hello again.")],
+      expect: [
+        { kind: "replica-appended" },
+        { kind: "high-watermark", broker: "leader" },
+        { kind: "acknowledged", offset: 1 },
       ],
+      say: "First it was replicated, then acknowledged.",
     },
     {
       ask: "A follower fails. What stops?",
@@ -60,17 +52,13 @@ export const learn: Chapter = {
         { say: "Reading", reply: "If it had the only replica, you would be right.", see: "alone" },
         { say: "Nothing", right: true, reply: "Two in-sync replicas are left, and two are enough." },
       ],
-      moves: [
-        {
-          button: "Kill broker {copy}, then send",
-          do: [kill("copy"), send("Two are enough.")],
-          expect: [
-            { kind: "isr", isr: ["leader", "third"] },
-            { kind: "acknowledged", offset: 2 },
-          ],
-          say: "Acknowledged by two replicas.",
-        },
+      button: "Kill broker {copy}, then send",
+      do: [kill("copy"), send("Two are enough.")],
+      expect: [
+        { kind: "isr", isr: ["leader", "third"] },
+        { kind: "acknowledged", offset: 2 },
       ],
+      say: "Acknowledged by two replicas.",
     },
     {
       ask: "It comes back. What does it do first?",
@@ -79,14 +67,10 @@ export const learn: Chapter = {
         { say: "It starts empty", reply: "With a wiped disk, you would be right.", see: "destroy" },
         { say: "It copies what it missed", right: true, reply: "Until then, it is not in sync." },
       ],
-      moves: [
-        {
-          button: "Start broker {copy}",
-          do: [start("copy")],
-          expect: [{ kind: "isr", isr: ["leader", "copy", "third"] }],
-          say: "Broker {copy} has all three messages again.",
-        },
-      ],
+      button: "Start broker {copy}",
+      do: [start("copy")],
+      expect: [{ kind: "isr", isr: ["leader", "copy", "third"] }],
+      say: "Broker {copy} has all three messages again.",
     },
     {
       ask: "The leader fails. Who becomes leader?",
@@ -99,14 +83,10 @@ export const learn: Chapter = {
         { say: "Nobody", reply: "With one replica, you would be right.", see: "alone" },
         { say: "An in-sync replica", right: true, reply: "So no acknowledged message is lost." },
       ],
-      moves: [
-        {
-          button: "Kill broker {leader}",
-          do: [kill("leader")],
-          expect: [{ kind: "leader", notLeader: "leader" }],
-          say: "An in-sync replica is the new leader.",
-        },
-      ],
+      button: "Kill broker {leader}",
+      do: [kill("leader")],
+      expect: [{ kind: "leader", notLeader: "leader" }],
+      say: "An in-sync replica is the new leader.",
     },
   ],
   end: "A message survives because it is replicated before it is acknowledged.",

@@ -1,4 +1,4 @@
-import { type Chapter, kill, send, start } from "./chapter.js";
+import { type Chapter, firstMessage, kill, send, start } from "./chapter.js";
 
 /**
  * A chapter that shows why consumers read only up to the high watermark: messages beyond it can
@@ -11,26 +11,13 @@ export const line: Chapter = {
   configs: { "min.insync.replicas": "3" },
   scene: "Consumers read up to the high watermark. Messages beyond it can still be lost.",
   steps: [
+    firstMessage("Everybody has this.", "All three replicas have it, and the high watermark has moved past it."),
     {
-      moves: [
-        {
-          button: "Send",
-          do: [send("Everybody has this.")],
-          expect: [{ kind: "acknowledged", offset: 0 }],
-          say: "All three replicas have it, and the high watermark has moved past it.",
-        },
-      ],
-    },
-    {
-      moves: [
-        {
-          button: "Kill broker {copy}",
-          do: [kill("copy")],
-          expect: [{ kind: "isr", isr: ["leader", "third"] }],
-          say: "Two replicas are left, and min.insync.replicas is 3.",
-          danger: true,
-        },
-      ],
+      button: "Kill broker {copy}",
+      do: [kill("copy")],
+      expect: [{ kind: "isr", isr: ["leader", "third"] }],
+      say: "Two replicas are left, and min.insync.replicas is 3.",
+      danger: true,
     },
     {
       ask: "The next message is sent with acks=1. Can a consumer read it?",
@@ -38,24 +25,16 @@ export const line: Chapter = {
         { say: "Yes, it was acknowledged", reply: "If all three replicas were in sync, you would be right." },
         { say: "Not yet", right: true, reply: "It could still be lost, even after somebody has read it." },
       ],
-      moves: [
-        {
-          button: "Send with acks=1",
-          do: [send("Two have this.", { acks: 1 })],
-          expect: [{ kind: "acknowledged", offset: 1 }],
-          say: "The message is acknowledged, but beyond the high watermark.",
-        },
-      ],
+      button: "Send with acks=1",
+      do: [send("Two have this.", { acks: 1 })],
+      expect: [{ kind: "acknowledged", offset: 1 }],
+      say: "The message is acknowledged, but beyond the high watermark.",
     },
     {
-      moves: [
-        {
-          button: "Start broker {copy}",
-          do: [start("copy")],
-          expect: [{ kind: "isr", isr: ["leader", "copy", "third"] }],
-          say: "The third replica is in sync. The high watermark has advanced, so consumers can read on.",
-        },
-      ],
+      button: "Start broker {copy}",
+      do: [start("copy")],
+      expect: [{ kind: "isr", isr: ["leader", "copy", "third"] }],
+      say: "The third replica is in sync. The high watermark has advanced, so consumers can read on.",
     },
   ],
   end: "Consumers only get messages that all in-sync replicas have.",

@@ -1,4 +1,16 @@
-import { awaitEvents, type Chapter, cut, elect, freeze, kill, read, send, start, wipe } from "./chapter.js";
+import {
+  awaitEvents,
+  type Chapter,
+  cut,
+  elect,
+  firstMessage,
+  freeze,
+  kill,
+  read,
+  send,
+  start,
+  wipe,
+} from "./chapter.js";
 
 // Chapters in which machines fail.
 
@@ -8,16 +20,7 @@ export const alone: Chapter = {
   copies: 1,
   scene: "This topic has one replica, on broker {leader}. The other two brokers have none.",
   steps: [
-    {
-      moves: [
-        {
-          button: "Send",
-          do: [send("My only copy.")],
-          expect: [{ kind: "acknowledged", offset: 0 }],
-          say: "Acknowledged by the only replica.",
-        },
-      ],
-    },
+    firstMessage("My only copy.", "Acknowledged by the only replica."),
     {
       ask: "Broker {leader} fails. What happens to the message?",
       answers: [
@@ -29,29 +32,23 @@ export const alone: Chapter = {
           reply: "Nobody can read it meanwhile, but it is not lost.",
         },
       ],
-      moves: [
-        {
-          button: "Kill broker {leader}",
-          do: [kill("leader"), read(0)],
-          expect: [
-            { kind: "leader", leader: -1 },
-            { kind: "read", failed: true },
-          ],
-          say: "There is no leader, so nobody can read or write.",
-        },
+      button: "Kill broker {leader}",
+      do: [kill("leader"), read(0)],
+      expect: [
+        { kind: "leader", leader: -1 },
+        { kind: "read", failed: true },
       ],
+      say: "There is no leader, so nobody can read or write.",
     },
     {
-      moves: [
-        {
-          button: "Start it again",
-          do: [start("leader"), read(0)],
-          expect: [
-            { kind: "leader", leader: "leader" },
-            { kind: "read", equal: true },
-          ],
-          say: "The message was still on the disk.",
-        },
+      button: "Start it again",
+      do: [start("leader"), read(0)],
+      expect: [
+        { kind: "leader", leader: "leader" },
+        { kind: "read", equal: true },
+      ],
+      say: "The message was still on the disk.",
+      alternatives: [
         {
           id: "wipe",
           button: "Wipe its disk, then start it",
@@ -77,45 +74,24 @@ export const late: Chapter = {
   configs: { "min.insync.replicas": "1" },
   scene: "This topic has two replicas, and min.insync.replicas is 1.",
   steps: [
+    firstMessage("Rent paid", "Both replicas have it."),
     {
-      moves: [
-        {
-          button: "Send",
-          do: [send("Rent paid")],
-          expect: [{ kind: "acknowledged", offset: 0 }],
-          say: "Both replicas have it.",
-        },
-      ],
+      button: "Kill broker {copy}",
+      do: [kill("copy")],
+      expect: [{ kind: "isr", isr: ["leader"] }],
+      say: "Broker {copy} leaves the ISR, and will miss what comes next.",
     },
     {
-      moves: [
-        {
-          button: "Kill broker {copy}",
-          do: [kill("copy")],
-          expect: [{ kind: "isr", isr: ["leader"] }],
-          say: "Broker {copy} leaves the ISR, and will miss what comes next.",
-        },
-      ],
+      button: "Send another",
+      do: [send("Ann paid 20")],
+      expect: [{ kind: "acknowledged", offset: 1 }],
+      say: "All in-sync replicas had it, but only one was left.",
     },
     {
-      moves: [
-        {
-          button: "Send another",
-          do: [send("Ann paid 20")],
-          expect: [{ kind: "acknowledged", offset: 1 }],
-          say: "All in-sync replicas had it, but only one was left.",
-        },
-      ],
-    },
-    {
-      moves: [
-        {
-          button: "Kill broker {leader}",
-          do: [kill("leader")],
-          expect: [{ kind: "process", broker: "leader", state: "killed" }],
-          say: "Both replicas are down.",
-        },
-      ],
+      button: "Kill broker {leader}",
+      do: [kill("leader")],
+      expect: [{ kind: "process", broker: "leader", state: "killed" }],
+      say: "Both replicas are down.",
     },
     {
       ask: "Broker {copy} starts first. Does it become leader?",
@@ -127,27 +103,21 @@ export const late: Chapter = {
         },
         { say: "No, it missed a message", right: true, reply: "As leader, it would lose an acknowledged message." },
       ],
-      moves: [
-        {
-          button: "Start broker {copy}",
-          do: [start("copy")],
-          expect: [{ kind: "unfenced", peer: "copy" }],
-          never: [{ kind: "leader", leader: "copy", unclean: false }],
-          say: "Broker {copy} is running, but must wait for the other replica.",
-        },
-      ],
+      button: "Start broker {copy}",
+      do: [start("copy")],
+      expect: [{ kind: "unfenced", peer: "copy" }],
+      never: [{ kind: "leader", leader: "copy", unclean: false }],
+      say: "Broker {copy} is running, but must wait for the other replica.",
     },
     {
-      moves: [
-        {
-          button: "Start broker {leader}",
-          do: [start("leader"), read(1)],
-          expect: [
-            { kind: "leader", leader: "leader" },
-            { kind: "read", equal: true },
-          ],
-          say: "Both messages are there. Waiting saved the second one.",
-        },
+      button: "Start broker {leader}",
+      do: [start("leader"), read(1)],
+      expect: [
+        { kind: "leader", leader: "leader" },
+        { kind: "read", equal: true },
+      ],
+      say: "Both messages are there. Waiting saved the second one.",
+      alternatives: [
         {
           id: "force",
           button: "Let broker {copy} lead",
@@ -155,7 +125,7 @@ export const late: Chapter = {
           expect: [
             { kind: "leader", unclean: true },
             { kind: "acknowledged", offset: 1 },
-            { kind: "truncated", offset: 1 },
+            { kind: "isr", isr: ["leader", "copy"] },
           ],
           say: "Offset 1 was acknowledged twice, for different messages. The first one is lost.",
           danger: true,
@@ -174,16 +144,12 @@ export const early: Chapter = {
   scene: "This producer uses acks=1: the leader acknowledges a message without waiting for the followers.",
   steps: [
     {
-      moves: [
-        {
-          button: "Send",
-          do: [send("Rent paid", { acks: 1 })],
-          // Wait for the followers, because the text mentions them and acks=1 does not wait for
-          // them.
-          expect: [{ kind: "high-watermark", offset: 1 }],
-          say: "All three replicas have it.",
-        },
-      ],
+      button: "Send",
+      do: [send("Rent paid", { acks: 1 })],
+      // Wait for the followers, because the text mentions them and acks=1 does not wait for
+      // them.
+      expect: [{ kind: "high-watermark", offset: 1 }],
+      say: "All three replicas have it.",
     },
     {
       ask: "Broker {leader} is cut off, acknowledges one more message, and fails. Is that message still there?",
@@ -191,38 +157,26 @@ export const early: Chapter = {
         { say: "Yes, it was acknowledged", reply: "With acks=all, you would be right.", see: "learn" },
         { say: "No", right: true, reply: "Only the leader ever had it." },
       ],
-      moves: [
-        {
-          button: "Cut off broker {leader}, send, then kill it",
-          do: [cut("leader"), send("Ann paid 20", { acks: 1 }), kill("leader")],
-          expect: [
-            { kind: "acknowledged", offset: 1 },
-            { kind: "leader", notLeader: "leader" },
-          ],
-          say: "The message was acknowledged, but no other replica has it.",
-          danger: true,
-        },
+      button: "Cut off broker {leader}, send, then kill it",
+      do: [cut("leader"), send("Ann paid 20", { acks: 1 }), kill("leader")],
+      expect: [
+        { kind: "acknowledged", offset: 1 },
+        { kind: "leader", notLeader: "leader" },
       ],
+      say: "The message was acknowledged, but no other replica has it.",
+      danger: true,
     },
     {
-      moves: [
-        {
-          button: "Send the next one",
-          do: [send("Bob paid 50", { acks: 1 })],
-          expect: [{ kind: "acknowledged", offset: 1 }],
-          say: "Offset 1 was acknowledged twice, for different messages.",
-        },
-      ],
+      button: "Send the next one",
+      do: [send("Bob paid 50", { acks: 1 })],
+      expect: [{ kind: "acknowledged", offset: 1 }],
+      say: "Offset 1 was acknowledged twice, for different messages.",
     },
     {
-      moves: [
-        {
-          button: "Start broker {leader}",
-          do: [start("leader")],
-          expect: [{ kind: "truncated", offset: 1 }],
-          say: "Broker {leader} truncated its log to match the new leader. “Ann paid 20” was acknowledged, but is gone.",
-        },
-      ],
+      button: "Start broker {leader}",
+      do: [start("leader")],
+      expect: [{ kind: "truncated", offset: 1 }],
+      say: "Broker {leader} truncated its log to match the new leader. “Ann paid 20” was acknowledged, but is gone.",
     },
   ],
   end: "With acks=1, an acknowledged message can be lost. With acks=all, the in-sync replicas have it first.",
@@ -235,41 +189,24 @@ export const all: Chapter = {
   copies: 3,
   scene: "All three replicas will fail at the same moment.",
   steps: [
-    {
-      moves: [
-        {
-          button: "Send",
-          do: [send("See you later.")],
-          expect: [{ kind: "acknowledged", offset: 0 }],
-          say: "Three replicas, on three disks.",
-        },
-      ],
-    },
+    firstMessage("See you later.", "Three replicas, on three disks."),
     {
       ask: "All three are killed at once. Is it lost?",
       answers: [
         { say: "Yes", reply: "If their disks failed too, you would be right.", see: "alone/wipe" },
         { say: "No, it comes back with them", right: true, reply: "Killing a process does not delete its data." },
       ],
-      moves: [
-        {
-          button: "Kill all three",
-          do: [kill("all"), read(0)],
-          expect: [{ kind: "read", failed: true }],
-          say: "No broker responds.",
-          danger: true,
-        },
-      ],
+      button: "Kill all three",
+      do: [kill("all"), read(0)],
+      expect: [{ kind: "read", failed: true }],
+      say: "No broker responds.",
+      danger: true,
     },
     {
-      moves: [
-        {
-          button: "Start all three",
-          do: [start("all"), read(0)],
-          expect: [{ kind: "read", equal: true }],
-          say: "They are back, and so is your message.",
-        },
-      ],
+      button: "Start all three",
+      do: [start("all"), read(0)],
+      expect: [{ kind: "read", equal: true }],
+      say: "They are back, and so is your message.",
     },
   ],
   end: "Unavailable does not mean lost.",
@@ -282,16 +219,7 @@ export const quorum: Chapter = {
   copies: 3,
   scene: "Only broker {leader} will be left. What can it still do?",
   steps: [
-    {
-      moves: [
-        {
-          button: "Send",
-          do: [send("Keep this safe.")],
-          expect: [{ kind: "acknowledged", offset: 0 }],
-          say: "All three replicas have it.",
-        },
-      ],
-    },
+    firstMessage("Keep this safe."),
     {
       ask: "Two brokers fail. What still works?",
       answers: [
@@ -303,26 +231,18 @@ export const quorum: Chapter = {
         },
         { say: "Reading and writing", reply: "New messages would have one copy.", see: "early" },
       ],
-      moves: [
-        {
-          button: "Kill brokers {copy} and {third}",
-          do: [kill("copy"), kill("third"), read(0)],
-          expect: [{ kind: "read", equal: true }],
-          never: [{ kind: "acknowledged", offset: 1 }],
-          say: "Broker {leader} still returns it.",
-          danger: true,
-        },
-      ],
+      button: "Kill brokers {copy} and {third}",
+      do: [kill("copy"), kill("third"), read(0)],
+      expect: [{ kind: "read", equal: true }],
+      never: [{ kind: "acknowledged", offset: 1 }],
+      say: "Broker {leader} still returns it.",
+      danger: true,
     },
     {
-      moves: [
-        {
-          button: "Start them again",
-          do: [start("copy"), start("third"), send("And another.")],
-          expect: [{ kind: "acknowledged", offset: 1 }],
-          say: "Enough replicas are in sync, so writes are acknowledged again.",
-        },
-      ],
+      button: "Start them again",
+      do: [start("copy"), start("third"), send("And another.")],
+      expect: [{ kind: "acknowledged", offset: 1 }],
+      say: "Enough replicas are in sync, so writes are acknowledged again.",
     },
   ],
   end: "One replica can still serve reads. Writes need min.insync.replicas, and a new leader needs a majority of the controllers.",
@@ -342,28 +262,20 @@ export const refused: Chapter = {
         { say: "slower", reply: "They would be, if two in-sync replicas were enough.", see: "slow" },
         { say: "rejected", right: true, reply: "Three in-sync replicas are required, and two are left." },
       ],
-      moves: [
-        {
-          button: "Kill broker {copy}, then send",
-          // Wait until the broker has left the ISR, because the leader would otherwise store the
-          // message. Also wait until the producer gives up, because a retry could otherwise succeed
-          // during the next move.
-          do: [kill("copy"), awaitEvents(1), send("First try")],
-          expect: [{ kind: "isr", isr: ["leader", "third"] }, { kind: "refused" }, { kind: "answer" }],
-          never: [{ kind: "acknowledged" }],
-          say: "Rejected: there are 2 in-sync replicas, but min.insync.replicas is 3.",
-        },
-      ],
+      button: "Kill broker {copy}, then send",
+      // Wait until the broker has left the ISR, because the leader would otherwise store the
+      // message. Also wait until the producer gives up, because a retry could otherwise succeed
+      // during the next move.
+      do: [kill("copy"), awaitEvents(1), send("First try")],
+      expect: [{ kind: "isr", isr: ["leader", "third"] }, { kind: "refused" }, { kind: "answer" }],
+      never: [{ kind: "acknowledged" }],
+      say: "Rejected: there are 2 in-sync replicas, but min.insync.replicas is 3.",
     },
     {
-      moves: [
-        {
-          button: "Start broker {copy}, then send",
-          do: [start("copy"), send("Second try")],
-          expect: [{ kind: "acknowledged" }],
-          say: "Three in-sync replicas, so it was acknowledged.",
-        },
-      ],
+      button: "Start broker {copy}, then send",
+      do: [start("copy"), send("Second try")],
+      expect: [{ kind: "acknowledged" }],
+      say: "Three in-sync replicas, so it was acknowledged.",
     },
   ],
   end: "An error is useful: you know that the message was not accepted.",
@@ -387,27 +299,19 @@ export const slow: Chapter = {
         { say: "You, for a while", right: true, reply: "Then it is removed from the ISR." },
         { say: "Nobody", reply: "With acks=1, you would be right.", see: "early" },
       ],
-      moves: [
-        {
-          button: "Pause broker {copy}, then send",
-          do: [freeze("copy"), send("Worth the wait.")],
-          expect: [
-            { kind: "isr", isr: ["leader", "third"] },
-            { kind: "acknowledged", offset: 0 },
-          ],
-          say: "The message was acknowledged once broker {copy} had left the ISR.",
-        },
+      button: "Pause broker {copy}, then send",
+      do: [freeze("copy"), send("Worth the wait.")],
+      expect: [
+        { kind: "isr", isr: ["leader", "third"] },
+        { kind: "acknowledged", offset: 0 },
       ],
+      say: "The message was acknowledged once broker {copy} had left the ISR.",
     },
     {
-      moves: [
-        {
-          button: "Resume broker {copy}",
-          do: [start("copy")],
-          expect: [{ kind: "isr", isr: ["leader", "copy", "third"] }],
-          say: "Broker {copy} caught up, and is back in the ISR.",
-        },
-      ],
+      button: "Resume broker {copy}",
+      do: [start("copy")],
+      expect: [{ kind: "isr", isr: ["leader", "copy", "third"] }],
+      say: "Broker {copy} caught up, and is back in the ISR.",
     },
   ],
   end: "An acknowledgement waits for every in-sync replica. A slow one leaves the ISR.",
@@ -421,37 +325,20 @@ export const force: Chapter = {
   configs: { "min.insync.replicas": "1" },
   scene: "This topic has two replicas. You will not wait for the one with every message.",
   steps: [
+    firstMessage("Rent paid", "Both replicas have it."),
     {
-      moves: [
-        {
-          button: "Send",
-          do: [send("Rent paid")],
-          expect: [{ kind: "acknowledged", offset: 0 }],
-          say: "Both replicas have it.",
-        },
-      ],
+      text: "Next, broker {copy} fails and misses a message.",
+      button: "Kill broker {copy}, then send",
+      do: [kill("copy"), send("Ann paid 20")],
+      expect: [{ kind: "acknowledged", offset: 1 }],
+      say: "“Ann paid 20” was acknowledged, but no other replica has it.",
     },
     {
-      intro: "Next, broker {copy} fails and misses a message.",
-      moves: [
-        {
-          button: "Kill broker {copy}, then send",
-          do: [kill("copy"), send("Ann paid 20")],
-          expect: [{ kind: "acknowledged", offset: 1 }],
-          say: "“Ann paid 20” was acknowledged, but no other replica has it.",
-        },
-      ],
-    },
-    {
-      intro: "Next, broker {leader} fails before broker {copy} can catch up.",
-      moves: [
-        {
-          button: "Kill broker {leader}, too",
-          do: [kill("leader")],
-          expect: [{ kind: "process", broker: "leader", state: "killed" }],
-          say: "The only broker with both messages is down.",
-        },
-      ],
+      text: "Next, broker {leader} fails before broker {copy} can catch up.",
+      button: "Kill broker {leader}, too",
+      do: [kill("leader")],
+      expect: [{ kind: "process", broker: "leader", state: "killed" }],
+      say: "The only broker with both messages is down.",
     },
     {
       ask: "Broker {copy} could become leader now. What does that cost?",
@@ -459,28 +346,20 @@ export const force: Chapter = {
         { say: "Nothing", reply: "If it had missed nothing, you would be right.", see: "learn" },
         { say: "A message", right: true, reply: "It never had the second one." },
       ],
-      moves: [
-        {
-          button: "Start broker {copy} and let it lead",
-          do: [start("copy"), elect()],
-          expect: [
-            { kind: "unfenced", peer: "copy" },
-            { kind: "leader", leader: "copy", unclean: true },
-          ],
-          say: "Writes work again, but one message is missing.",
-          danger: true,
-        },
+      button: "Start broker {copy} and let it lead",
+      do: [start("copy"), elect()],
+      expect: [
+        { kind: "unfenced", peer: "copy" },
+        { kind: "leader", leader: "copy", unclean: true },
       ],
+      say: "Writes work again, but one message is missing.",
+      danger: true,
     },
     {
-      moves: [
-        {
-          button: "Start broker {leader}, too",
-          do: [start("leader")],
-          expect: [{ kind: "truncated", offset: 1 }],
-          say: "Broker {leader} had “Ann paid 20”, but truncated its log to match the new leader.",
-        },
-      ],
+      button: "Start broker {leader}, too",
+      do: [start("leader")],
+      expect: [{ kind: "truncated", offset: 1 }],
+      say: "Broker {leader} had “Ann paid 20”, but truncated its log to match the new leader.",
     },
   ],
   end: "The unclean election cost an acknowledged message.",
@@ -493,28 +372,15 @@ export const sleep: Chapter = {
   copies: 3,
   scene: "Broker {leader} is the leader. It will be paused, not killed.",
   steps: [
+    firstMessage("Good night."),
     {
-      moves: [
-        {
-          button: "Send",
-          do: [send("Good night.")],
-          expect: [{ kind: "acknowledged", offset: 0 }],
-          say: "All three replicas have it.",
-        },
+      button: "Pause broker {leader}, then send",
+      do: [freeze("leader"), send("Are you awake?")],
+      expect: [
+        { kind: "leader", notLeader: "leader" },
+        { kind: "acknowledged", offset: 1 },
       ],
-    },
-    {
-      moves: [
-        {
-          button: "Pause broker {leader}, then send",
-          do: [freeze("leader"), send("Are you awake?")],
-          expect: [
-            { kind: "leader", notLeader: "leader" },
-            { kind: "acknowledged", offset: 1 },
-          ],
-          say: "Broker {leader} stopped responding, so another broker became leader.",
-        },
-      ],
+      say: "Broker {leader} stopped responding, so another broker became leader.",
     },
     {
       ask: "Broker {leader} resumes, and believes that it is still the leader. Are there two leaders now?",
@@ -522,15 +388,11 @@ export const sleep: Chapter = {
         { say: "Two", reply: "It may believe so, but no other broker does." },
         { say: "One", right: true, reply: "Each new leader gets a higher epoch, and only the latest counts." },
       ],
-      moves: [
-        {
-          button: "Resume broker {leader}",
-          do: [start("leader")],
-          expect: [{ kind: "caught-up", broker: "leader" }],
-          never: [{ kind: "leader", leader: "leader" }],
-          say: "Broker {leader} saw the higher epoch, and became a follower.",
-        },
-      ],
+      button: "Resume broker {leader}",
+      do: [start("leader")],
+      expect: [{ kind: "caught-up", broker: "leader" }],
+      never: [{ kind: "leader", leader: "leader" }],
+      say: "Broker {leader} saw the higher epoch, and became a follower.",
     },
   ],
   end: "Each new leader gets a higher epoch. Only the latest counts.",
@@ -549,30 +411,22 @@ export const twice: Chapter = {
         { say: "Twice", reply: "Without sequence numbers, you would be right." },
         { say: "Once", right: true, reply: "The message has a sequence number that the leader already knows." },
       ],
-      moves: [
-        {
-          button: "Pause broker {copy}, send, resume it",
-          do: [freeze("copy"), send("Pay 5 to Ann.", { isAsync: true }), awaitEvents(3), start("copy")],
-          expect: [
-            { kind: "produce-received" },
-            { kind: "appended", offset: 0 },
-            { kind: "produce-received" },
-            { kind: "acknowledged", offset: 0 },
-          ],
-          never: [{ kind: "appended", offset: 1 }],
-          say: "The producer retried, and the broker stored it once.",
-        },
+      button: "Pause broker {copy}, send, resume it",
+      do: [freeze("copy"), send("Pay 5 to Ann.", { isAsync: true }), awaitEvents(3), start("copy")],
+      expect: [
+        { kind: "produce-received" },
+        { kind: "appended", offset: 0 },
+        { kind: "produce-received" },
+        { kind: "acknowledged", offset: 0 },
       ],
+      never: [{ kind: "appended", offset: 1 }],
+      say: "The producer retried, and the broker stored it once.",
     },
     {
-      moves: [
-        {
-          button: "Read it back",
-          do: [read(0)],
-          expect: [{ kind: "read", offset: 0, equal: true }],
-          say: "One payment. The retry was safe.",
-        },
-      ],
+      button: "Read it back",
+      do: [read(0)],
+      expect: [{ kind: "read", offset: 0, equal: true }],
+      say: "One payment. The retry was safe.",
     },
   ],
   end: "A message may be stored even if no response comes. An idempotent producer can safely retry.",

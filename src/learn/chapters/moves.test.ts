@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ChapterRun } from "./chapter.js";
+import { ChapterRun, movesOf } from "./chapter.js";
 import { makeMove } from "./moves.js";
 import { failingDisk } from "./repair.js";
 
@@ -8,7 +8,7 @@ test("a rejected disk wipe is reported, even in a move that is meant to lose a m
   const run = new ChapterRun(failingDisk, { leader: 1, copy: 2, third: 3 });
   const failure = new Error("Broker 1's disk has the only complete copy of orders-0.");
   const requests: unknown[] = [];
-  const trap = failingDisk.steps[1].moves[1];
+  const trap = movesOf(failingDisk.steps[1])[1];
   const problem = await makeMove(run, trap, {
     command: async (path, body) => {
       requests.push([path, (body as { verb?: string }).verb]);

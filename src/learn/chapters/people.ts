@@ -1,4 +1,4 @@
-import { type Chapter, cook, discard, type Move, read, reread, send } from "./chapter.js";
+import { type Chapter, cook, discard, firstMessage, type Move, read, reread, send } from "./chapter.js";
 
 // Chapters in which people make mistakes, but no machine fails.
 
@@ -8,34 +8,21 @@ export const mistake: Chapter = {
   copies: 3,
   scene: "All brokers are healthy. You will delete the wrong topic.",
   steps: [
-    {
-      moves: [
-        {
-          button: "Send",
-          do: [send("Important.")],
-          expect: [{ kind: "acknowledged", offset: 0 }],
-          say: "All three replicas have it.",
-        },
-      ],
-    },
+    firstMessage("Important."),
     {
       ask: "You delete the topic. Do three replicas help?",
       answers: [
         { say: "Yes, there are three", reply: "If a broker failed, you would be right.", see: "learn" },
         { say: "No", right: true, reply: "Every replica deletes it, as you asked." },
       ],
-      moves: [
-        {
-          button: "Delete the topic, then read",
-          do: [discard(), read(0)],
-          expect: [
-            { kind: "topic", cause: "deleted" },
-            { kind: "read", failed: true },
-          ],
-          say: "One mistake, and all three replicas are gone.",
-          danger: true,
-        },
+      button: "Delete the topic, then read",
+      do: [discard(), read(0)],
+      expect: [
+        { kind: "topic", cause: "deleted" },
+        { kind: "read", failed: true },
       ],
+      say: "One mistake, and all three replicas are gone.",
+      danger: true,
     },
   ],
   end: "Replication is not a backup. It protects against broken machines, not against mistakes.",
@@ -56,19 +43,15 @@ export const poison: Chapter = {
   copies: 3,
   scene: "A program cooks one order after another, and commits its offset.",
   steps: [
-    { moves: [orders] },
+    orders,
     {
-      moves: [
-        {
-          button: "Open the kitchen",
-          do: [cook("kitchen")],
-          expect: [
-            { kind: "program", offset: 0, state: "done" },
-            { kind: "program", offset: 1, state: "crashed" },
-          ],
-          say: "The soup was done. Then the program crashed.",
-        },
+      button: "Open the kitchen",
+      do: [cook("kitchen")],
+      expect: [
+        { kind: "program", offset: 0, state: "done" },
+        { kind: "program", offset: 1, state: "crashed" },
       ],
+      say: "The soup was done. Then the program crashed.",
     },
     {
       ask: "It starts again. Which order does it read first?",
@@ -77,25 +60,17 @@ export const poison: Chapter = {
         { say: "The second", right: true, reply: "It commits its offset after each dish." },
         { say: "The third", reply: "If it committed its offset before cooking, you would be right.", see: "hasty" },
       ],
-      moves: [
-        {
-          button: "Start it again",
-          do: [cook("kitchen")],
-          expect: [{ kind: "program", offset: 1, state: "crashed" }],
-          never: [{ kind: "program", offset: 2 }],
-          say: "The same order, the same crash. All brokers are healthy.",
-        },
-      ],
+      button: "Start it again",
+      do: [cook("kitchen")],
+      expect: [{ kind: "program", offset: 1, state: "crashed" }],
+      never: [{ kind: "program", offset: 2 }],
+      say: "The same order, the same crash. All brokers are healthy.",
     },
     {
-      moves: [
-        {
-          button: "Put the bad order aside",
-          do: [reread(1, "kitchen"), cook("kitchen")],
-          expect: [{ kind: "program", offset: 2, state: "done" }],
-          say: "The cake is done. Somebody can look at the bad order later.",
-        },
-      ],
+      button: "Put the bad order aside",
+      do: [reread(1, "kitchen"), cook("kitchen")],
+      expect: [{ kind: "program", offset: 2, state: "done" }],
+      say: "The cake is done. Somebody can look at the bad order later.",
     },
   ],
   end: "Replicas keep every message, including the bad ones.",
@@ -108,20 +83,16 @@ export const forgetful: Chapter = {
   copies: 3,
   scene: "This program never commits its offset.",
   steps: [
-    { moves: [orders] },
+    orders,
     {
-      moves: [
-        {
-          button: "Open it twice",
-          do: [cook("forgetful", "never"), cook("forgetful", "never")],
-          expect: [
-            { kind: "program", offset: 0, state: "done" },
-            { kind: "program", offset: 1, state: "crashed" },
-            { kind: "program", offset: 0, state: "done" },
-          ],
-          say: "The program cooked the soup twice.",
-        },
+      button: "Open it twice",
+      do: [cook("forgetful", "never"), cook("forgetful", "never")],
+      expect: [
+        { kind: "program", offset: 0, state: "done" },
+        { kind: "program", offset: 1, state: "crashed" },
+        { kind: "program", offset: 0, state: "done" },
       ],
+      say: "The program cooked the soup twice.",
     },
   ],
   end: "Without a committed offset, everything is processed again.",
@@ -134,20 +105,16 @@ export const hasty: Chapter = {
   copies: 3,
   scene: "This program commits its offset before it cooks.",
   steps: [
-    { moves: [orders] },
+    orders,
     {
-      moves: [
-        {
-          button: "Open it twice",
-          do: [cook("hasty", "before"), cook("hasty", "before")],
-          expect: [
-            { kind: "program", offset: 0, state: "done" },
-            { kind: "program", offset: 1, state: "crashed" },
-            { kind: "program", offset: 2, state: "done" },
-          ],
-          say: "The program continued with the cake. Nobody will see the second order again.",
-        },
+      button: "Open it twice",
+      do: [cook("hasty", "before"), cook("hasty", "before")],
+      expect: [
+        { kind: "program", offset: 0, state: "done" },
+        { kind: "program", offset: 1, state: "crashed" },
+        { kind: "program", offset: 2, state: "done" },
       ],
+      say: "The program continued with the cake. Nobody will see the second order again.",
     },
   ],
   end: "Committing too early skips every message that failed.",

@@ -10,17 +10,13 @@ export const group: Chapter = {
   scene: "Ann and Ben are two consumers in one group. They share this topic.",
   steps: [
     {
-      moves: [
-        {
-          button: "Start both, then send",
-          do: [join("Ann"), join("Ben"), awaitEvents(1), send("Order 1")],
-          expect: [
-            { kind: "group", state: "Stable", members: 2 },
-            { kind: "program", offset: 0, name: "Ann" },
-          ],
-          say: "Ann got it. Each partition has one consumer in the group, so Ben waits.",
-        },
+      button: "Start both, then send",
+      do: [join("Ann"), join("Ben"), awaitEvents(1), send("Order 1")],
+      expect: [
+        { kind: "group", state: "Stable", members: 2 },
+        { kind: "program", offset: 0, name: "Ann" },
       ],
+      say: "Ann got it. Each partition has one consumer in the group, so Ben waits.",
     },
     {
       ask: "Ann leaves the group. Who gets the next message?",
@@ -28,27 +24,19 @@ export const group: Chapter = {
         { say: "It waits for Ann", reply: "If she were alone in the group, you would be right." },
         { say: "Ben", right: true, reply: "The group rebalances, and Ben gets the partition." },
       ],
-      moves: [
-        {
-          button: "Let Ann go, then send",
-          do: [leave("Ann"), awaitEvents(1), send("Order 2")],
-          expect: [
-            { kind: "group", state: "Stable", members: 1 },
-            { kind: "program", offset: 1, name: "Ben" },
-          ],
-          say: "She left the group, so Ben took over without waiting for a timeout.",
-        },
+      button: "Let Ann go, then send",
+      do: [leave("Ann"), awaitEvents(1), send("Order 2")],
+      expect: [
+        { kind: "group", state: "Stable", members: 1 },
+        { kind: "program", offset: 1, name: "Ben" },
       ],
+      say: "She left the group, so Ben took over without waiting for a timeout.",
     },
     {
-      moves: [
-        {
-          button: "Let Ann come back",
-          do: [join("Ann")],
-          expect: [{ kind: "group", state: "Stable", members: 2 }],
-          say: "Ann reads again, and Ben waits.",
-        },
-      ],
+      button: "Let Ann come back",
+      do: [join("Ann")],
+      expect: [{ kind: "group", state: "Stable", members: 2 }],
+      say: "Ann reads again, and Ben waits.",
     },
     {
       ask: "Now Ann is killed, and cannot leave the group. When does Ben take over?",
@@ -61,18 +49,14 @@ export const group: Chapter = {
         },
         { say: "Never", reply: "Without a session timeout, you would be right." },
       ],
-      moves: [
-        {
-          button: "Kill Ann, then send",
-          do: [die("Ann"), send("Order 3")],
-          expect: [
-            { kind: "group", state: "Stable", members: 1 },
-            { kind: "program", offset: 2, name: "Ben" },
-          ],
-          say: "Six seconds without a heartbeat. Then Ben took over.",
-          danger: true,
-        },
+      button: "Kill Ann, then send",
+      do: [die("Ann"), send("Order 3")],
+      expect: [
+        { kind: "group", state: "Stable", members: 1 },
+        { kind: "program", offset: 2, name: "Ben" },
       ],
+      say: "Six seconds without a heartbeat. Then Ben took over.",
+      danger: true,
     },
   ],
   end: "Consumers come and go. The group rebalances and continues from the committed offset.",
@@ -90,14 +74,10 @@ export const last: Chapter = {
   scene: "This topic stores prices, keyed by product. The brokers compact it from time to time.",
   steps: [
     {
-      moves: [
-        {
-          button: "Change the price of tea twice",
-          do: [tea(4), tea(5), tea(6)],
-          expect: [{ kind: "acknowledged", offset: 2 }],
-          say: "Three messages about tea.",
-        },
-      ],
+      button: "Change the price of tea twice",
+      do: [tea(4), tea(5), tea(6)],
+      expect: [{ kind: "acknowledged", offset: 2 }],
+      say: "Three messages about tea.",
     },
     {
       ask: "The brokers compact the log. What is left for the key “tea”?",
@@ -106,28 +86,20 @@ export const last: Chapter = {
         { say: "The last one", right: true, reply: "Compaction keeps the last value of each key." },
         { say: "Nothing", reply: "If old messages were deleted by age, you might be right." },
       ],
-      moves: [
-        {
-          button: "Send a price for pie, and wait",
-          do: [send("pie 3", { key: "pie" }), read(0)],
-          expect: [
-            { kind: "acknowledged", offset: 3 },
-            { kind: "compacted", broker: "leader" },
-            { kind: "read", offset: 0, failed: true },
-          ],
-          say: "Compacted. The old prices of tea are gone.",
-        },
+      button: "Send a price for pie, and wait",
+      do: [send("pie 3", { key: "pie" }), read(0)],
+      expect: [
+        { kind: "acknowledged", offset: 3 },
+        { kind: "compacted", broker: "leader" },
+        { kind: "read", offset: 0, failed: true },
       ],
+      say: "Compacted. The old prices of tea are gone.",
     },
     {
-      moves: [
-        {
-          button: "Read the last one",
-          do: [read(2)],
-          expect: [{ kind: "read", offset: 2, equal: true }],
-          say: "Tea costs 6. It kept its offset, 2.",
-        },
-      ],
+      button: "Read the last one",
+      do: [read(2)],
+      expect: [{ kind: "read", offset: 2, equal: true }],
+      say: "Tea costs 6. It kept its offset, 2.",
     },
   ],
   end: "Offsets never change. Compaction leaves gaps.",
@@ -146,34 +118,26 @@ export const half: Chapter = {
         { say: "Half a payment", reply: "Without a transaction, you would be right.", see: "apart" },
         { say: "Nothing", right: true, reply: "A transaction is all or nothing." },
       ],
-      moves: [
-        {
-          button: "Send the first half, then crash",
-          do: [payHalf("Ann pays 5"), readCommitted(0)],
-          expect: [
-            { kind: "appended", offset: 0 },
-            { kind: "program", state: "crashed" },
-            { kind: "read", offset: 0, failed: true },
-          ],
-          say: "All replicas have the first half, but no consumer with read_committed gets it.",
-          danger: true,
-        },
+      button: "Send the first half, then crash",
+      do: [payHalf("Ann pays 5"), readCommitted(0)],
+      expect: [
+        { kind: "appended", offset: 0 },
+        { kind: "program", state: "crashed" },
+        { kind: "read", offset: 0, failed: true },
       ],
+      say: "All replicas have the first half, but no consumer with read_committed gets it.",
+      danger: true,
     },
     {
-      moves: [
-        {
-          button: "Start the program again",
-          do: [pay("Ann pays 5", "Ben gets 5"), readCommitted(2), readCommitted(3)],
-          expect: [
-            { kind: "transaction", state: "PrepareAbort" },
-            { kind: "program", state: "done" },
-            { kind: "read", offset: 2, equal: true },
-            { kind: "read", offset: 3, equal: true },
-          ],
-          say: "The unfinished transaction was aborted. Now both messages are there.",
-        },
+      button: "Start the program again",
+      do: [pay("Ann pays 5", "Ben gets 5"), readCommitted(2), readCommitted(3)],
+      expect: [
+        { kind: "transaction", state: "PrepareAbort" },
+        { kind: "program", state: "done" },
+        { kind: "read", offset: 2, equal: true },
+        { kind: "read", offset: 3, equal: true },
       ],
+      say: "The unfinished transaction was aborted. Now both messages are there.",
     },
   ],
   end: "A transaction is all or nothing. After a crash in between, it is nothing.",
@@ -188,17 +152,13 @@ export const apart: Chapter = {
   scene: "This payment is sent without a transaction.",
   steps: [
     {
-      moves: [
-        {
-          button: "Send the first half, then crash",
-          do: [send("Ann pays 5"), read(0)],
-          expect: [
-            { kind: "acknowledged", offset: 0 },
-            { kind: "read", offset: 0, equal: true },
-          ],
-          say: "Ann paid, Ben got nothing, and every consumer can see it.",
-        },
+      button: "Send the first half, then crash",
+      do: [send("Ann pays 5"), read(0)],
+      expect: [
+        { kind: "acknowledged", offset: 0 },
+        { kind: "read", offset: 0, equal: true },
       ],
+      say: "Ann paid, Ben got nothing, and every consumer can see it.",
     },
   ],
   end: "Two acknowledgements are two separate guarantees.",

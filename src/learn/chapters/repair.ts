@@ -1,4 +1,17 @@
-import { awaitEvents, type Chapter, elect, kill, make, read, reread, send, setting, start, wipe } from "./chapter.js";
+import {
+  awaitEvents,
+  type Chapter,
+  elect,
+  firstMessage,
+  kill,
+  make,
+  read,
+  reread,
+  send,
+  setting,
+  start,
+  wipe,
+} from "./chapter.js";
 
 // Chapters in which the learner must repair something or prevent a failure. A wrong move is played
 // to its end, and then the chapter starts over.
@@ -10,27 +23,21 @@ export const failingDisk: Chapter = {
   scene: "Broker {leader} has the only replica of a topic. Its disk is about to fail.",
   steps: [
     {
-      moves: [
-        {
-          button: "Begin",
-          do: [send("Only copy.")],
-          expect: [{ kind: "acknowledged", offset: 0 }],
-          say: "The disk is about to fail. Save the message.",
-        },
-      ],
+      button: "Begin",
+      do: [send("Only copy.")],
+      expect: [{ kind: "acknowledged", offset: 0 }],
+      say: "The disk is about to fail. Save the message.",
     },
     {
-      moves: [
-        {
-          button: "Copy it to a topic with three replicas",
-          do: [make("safe", 3), read(0), send("Only copy.", { to: "safe" }), read(0, "safe")],
-          expect: [
-            { kind: "read", equal: true },
-            { kind: "answer", topic: "safe", offset: 0 },
-            { kind: "read", topic: "safe", offset: 0, equal: true },
-          ],
-          say: "A new topic with three replicas has it now.",
-        },
+      button: "Copy it to a topic with three replicas",
+      do: [make("safe", 3), read(0), send("Only copy.", { to: "safe" }), read(0, "safe")],
+      expect: [
+        { kind: "read", equal: true },
+        { kind: "answer", topic: "safe", offset: 0 },
+        { kind: "read", topic: "safe", offset: 0, equal: true },
+      ],
+      say: "A new topic with three replicas has it now.",
+      alternatives: [
         {
           button: "Restart broker {leader}",
           do: [kill("leader"), start("leader"), wipe("leader"), start("leader"), read(0)],
@@ -44,15 +51,11 @@ export const failingDisk: Chapter = {
       ],
     },
     {
-      moves: [
-        {
-          button: "Now the disk fails",
-          do: [wipe("leader"), start("leader"), read(0, "safe")],
-          expect: [{ kind: "read", topic: "safe", offset: 0, equal: true }],
-          say: "That replica is gone, but the new topic still has the message.",
-          danger: true,
-        },
-      ],
+      button: "Now the disk fails",
+      do: [wipe("leader"), start("leader"), read(0, "safe")],
+      expect: [{ kind: "read", topic: "safe", offset: 0, equal: true }],
+      say: "That replica is gone, but the new topic still has the message.",
+      danger: true,
     },
   ],
   end: "With a single replica, losing data is only a matter of time.",
@@ -67,24 +70,18 @@ export const blocked: Chapter = {
   scene: "Somebody complains that every message is rejected.",
   steps: [
     {
-      moves: [
-        {
-          button: "See for yourself",
-          do: [kill("copy"), awaitEvents(1), send("Is anybody there?")],
-          // The producer retries until its timeout and then gives up.
-          expect: [{ kind: "isr", isr: ["leader", "third"] }, { kind: "refused" }, { kind: "answer" }],
-          say: "Rejected. Find out why, and make it work again.",
-        },
-      ],
+      button: "See for yourself",
+      do: [kill("copy"), awaitEvents(1), send("Is anybody there?")],
+      // The producer retries until its timeout and then gives up.
+      expect: [{ kind: "isr", isr: ["leader", "third"] }, { kind: "refused" }, { kind: "answer" }],
+      say: "Rejected. Find out why, and make it work again.",
     },
     {
-      moves: [
-        {
-          button: "Start broker {copy}, then send",
-          do: [start("copy"), send("It works again."), read(0)],
-          expect: [{ kind: "acknowledged" }, { kind: "read", equal: true }],
-          say: "Three in-sync replicas are required, and there are three.",
-        },
+      button: "Start broker {copy}, then send",
+      do: [start("copy"), send("It works again."), read(0)],
+      expect: [{ kind: "acknowledged" }, { kind: "read", equal: true }],
+      say: "Three in-sync replicas are required, and there are three.",
+      alternatives: [
         {
           button: "Require only two replicas, then send",
           do: [setting("min.insync.replicas", "2"), send("It works again."), read(0)],
@@ -113,33 +110,27 @@ export const leaderless: Chapter = {
   scene: "Last night two brokers failed, one after the other.",
   steps: [
     {
-      moves: [
-        {
-          button: "Live through the night",
-          do: [send("Order 1: a lamp."), kill("copy"), send("Order 2: a chair."), kill("leader"), start("copy")],
-          expect: [
-            { kind: "acknowledged", offset: 0 },
-            { kind: "acknowledged", offset: 1 },
-            { kind: "process", broker: "leader", state: "killed" },
-            { kind: "unfenced", peer: "copy" },
-          ],
-          never: [{ kind: "leader", leader: "copy", unclean: false }],
-          say: "Broker {copy} is running and has a replica. Why is it not the leader?",
-        },
+      button: "Live through the night",
+      do: [send("Order 1: a lamp."), kill("copy"), send("Order 2: a chair."), kill("leader"), start("copy")],
+      expect: [
+        { kind: "acknowledged", offset: 0 },
+        { kind: "acknowledged", offset: 1 },
+        { kind: "process", broker: "leader", state: "killed" },
+        { kind: "unfenced", peer: "copy" },
       ],
+      never: [{ kind: "leader", leader: "copy", unclean: false }],
+      say: "Broker {copy} is running and has a replica. Why is it not the leader?",
     },
     {
-      moves: [
-        {
-          button: "Let broker {copy} lead",
-          do: [elect(), read(1)],
-          expect: [
-            { kind: "leader", unclean: true },
-            { kind: "read", failed: true },
-          ],
-          say: "Broker {copy} leads immediately, but an order is lost.",
-          isTrap: true,
-        },
+      button: "Let broker {copy} lead",
+      do: [elect(), read(1)],
+      expect: [
+        { kind: "leader", unclean: true },
+        { kind: "read", failed: true },
+      ],
+      say: "Broker {copy} leads immediately, but an order is lost.",
+      isTrap: true,
+      alternatives: [
         {
           button: "Start broker {leader}",
           do: [start("leader"), read(1)],
@@ -165,33 +156,29 @@ export const lying: Chapter = {
   hidesLoss: true,
   steps: [
     {
-      moves: [
-        {
-          button: "Live through the day",
-          do: [
-            send("A book."),
-            kill("copy"),
-            send("A piano."),
-            read(1),
-            kill("leader"),
-            start("copy"),
-            elect(),
-            send("A pencil."),
-            start("leader"),
-          ],
-          expect: [
-            { kind: "acknowledged", offset: 0 },
-            { kind: "acknowledged", offset: 1 },
-            { kind: "read", offset: 1, equal: true },
-            { kind: "process", broker: "leader", state: "killed" },
-            { kind: "unfenced", peer: "copy" },
-            { kind: "leader", leader: "copy", unclean: true },
-            { kind: "acknowledged", offset: 1 },
-            { kind: "isr", isr: ["leader", "copy"] },
-          ],
-          say: "Four indicators. Each of them is correct.",
-        },
+      button: "Live through the day",
+      do: [
+        send("A book."),
+        kill("copy"),
+        send("A piano."),
+        read(1),
+        kill("leader"),
+        start("copy"),
+        elect(),
+        send("A pencil."),
+        start("leader"),
       ],
+      expect: [
+        { kind: "acknowledged", offset: 0 },
+        { kind: "acknowledged", offset: 1 },
+        { kind: "read", offset: 1, equal: true },
+        { kind: "process", broker: "leader", state: "killed" },
+        { kind: "unfenced", peer: "copy" },
+        { kind: "leader", leader: "copy", unclean: true },
+        { kind: "acknowledged", offset: 1 },
+        { kind: "isr", isr: ["leader", "copy"] },
+      ],
+      say: "Four indicators. Each of them is correct.",
     },
     {
       ask: "Which green light hides the order that nobody read?",
@@ -206,14 +193,12 @@ export const lying: Chapter = {
         },
         { say: "Writer", reply: "Two of its messages were acknowledged with the same offset. That is the evidence." },
       ],
-      moves: [
-        {
-          button: "Restart the shop",
-          do: [reread(0)],
-          expect: [{ kind: "offset-committed", offset: 2 }],
-          say: "The shop continues from its committed offset. The pencil stays unread.",
-          isTrap: true,
-        },
+      button: "Restart the shop",
+      do: [reread(0)],
+      expect: [{ kind: "offset-committed", offset: 2 }],
+      say: "The shop continues from its committed offset. The pencil stays unread.",
+      isTrap: true,
+      alternatives: [
         {
           button: "Rewind the shop by one order, then read",
           do: [reread(-1), read(1)],
@@ -234,25 +219,14 @@ export const destroy: Chapter = {
   configs: { "min.insync.replicas": "1" },
   scene: "Wipe every disk that has your message, without losing it.",
   steps: [
+    firstMessage("Catch me.", "Brokers {leader} and {copy} have it. Begin."),
     {
-      moves: [
-        {
-          button: "Send",
-          do: [send("Catch me.")],
-          expect: [{ kind: "acknowledged", offset: 0 }],
-          say: "Brokers {leader} and {copy} have it. Begin.",
-        },
-      ],
-    },
-    {
-      moves: [
-        {
-          button: "Wipe both, one right after the other",
-          do: [wipe("copy"), start("copy"), wipe("leader"), start("leader"), read(0)],
-          expect: [{ kind: "read", failed: true }],
-          say: "Too fast. The last complete replica is gone.",
-          isTrap: true,
-        },
+      button: "Wipe both, one right after the other",
+      do: [wipe("copy"), start("copy"), wipe("leader"), start("leader"), read(0)],
+      expect: [{ kind: "read", failed: true }],
+      say: "Too fast. The last complete replica is gone.",
+      isTrap: true,
+      alternatives: [
         {
           button: "Wipe the disk of broker {copy}",
           do: [wipe("copy"), start("copy")],
@@ -266,18 +240,14 @@ export const destroy: Chapter = {
       ],
     },
     {
-      moves: [
-        {
-          button: "Wipe the disk of broker {leader}",
-          do: [wipe("leader"), start("leader"), read(0)],
-          expect: [
-            { kind: "leader", leader: "copy" },
-            { kind: "read", equal: true },
-          ],
-          say: "Every disk that had it was wiped, and it is still there.",
-          danger: true,
-        },
+      button: "Wipe the disk of broker {leader}",
+      do: [wipe("leader"), start("leader"), read(0)],
+      expect: [
+        { kind: "leader", leader: "copy" },
+        { kind: "read", equal: true },
       ],
+      say: "Every disk that had it was wiped, and it is still there.",
+      danger: true,
     },
   ],
   end: "A message does not depend on a disk. It depends on its replicas.",

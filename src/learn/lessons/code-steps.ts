@@ -1,3 +1,4 @@
+import type { Step } from "../chapters/step.js";
 import type { Account } from "./account.js";
 
 /** The result of checking whether the learner has completed a step. */
@@ -10,10 +11,15 @@ export interface StepResult {
 export const notYet = (says: string): StepResult => ({ isDone: false, says });
 export const done = (says: string): StepResult => ({ isDone: true, says });
 
-export interface CodeStep {
-  readonly heading: string;
-  readonly text: string;
-  /** Checks whether the step is complete. `account` contains only events since the step began. */
+/** A step that the learner completes with a program. */
+export interface ProgramStep extends Step {
+  /** Code that the editor shows when the step begins; omitted if the previous code stays. */
+  readonly code?: string;
+  /** Code that the step offers to insert. */
+  readonly offered?: { readonly label: string; readonly code: string };
+  /** Returns this step's shell commands for the cluster's machine. `holdfast` runs the program. */
+  commands?(holdfast: string, leader: number): readonly string[];
+  /** Checks whether the step is complete. */
   check(account: Account): StepResult;
 }
 
@@ -51,10 +57,11 @@ await consumer.run({
 
 export const READ = consumerCode(TOPIC);
 
-export const CODE_STEPS: readonly CodeStep[] = [
+export const CODE_STEPS: readonly ProgramStep[] = [
   {
     heading: "Run it.",
     text: "These lines send one message. acks -1 means that all in-sync replicas must have it.",
+    code: SEND,
     check({ acknowledgements }) {
       const yes = acknowledgements.find(({ acks }) => acks === -1);
       if (yes !== undefined) return done(`Broker ${yes.broker} acknowledged it. Its offset is ${yes.offset}.`);
@@ -74,6 +81,7 @@ export const CODE_STEPS: readonly CodeStep[] = [
   {
     heading: `Send ${MESSAGE_COUNT}. Meanwhile, kill the leader.`,
     text: "Put a loop around “send”, with a short pause. The leader is the broker that receives your messages.",
+    offered: { label: "Write the loop for me", code: SEND_MANY },
     check({ acknowledgedCount, survivedElection, failedValues }) {
       if (failedValues.length > 0) return notYet(`Not acknowledged: “${failedValues[0]}”. Send it again.`);
       if (acknowledgedCount === 0) return notYet("");
@@ -89,6 +97,7 @@ export const CODE_STEPS: readonly CodeStep[] = [
   {
     heading: "Read them.",
     text: "Press “Add a consumer” to replace your lines, and run them.",
+    offered: { label: "Add a consumer", code: READ },
     check({ start, end, readCount: read }) {
       const all = end - start;
       if (read === 0) return notYet("");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Answer } from "../chapters/chapter.js";
+import type { Answer } from "../chapters/step.js";
 import { createGuess, guessesText, readGuesses, type StoredGuess, withGuess } from "./guesses.js";
 
 const ANSWERS: readonly Answer[] = [

@@ -1,29 +1,41 @@
+import type { Chapter } from "../chapters/chapter.js";
+import { line } from "../chapters/line.js";
+import { early, sleep } from "../chapters/machines.js";
+import type { Answer, Question, Step } from "../chapters/step.js";
 import type { JourneyStop } from "../story/journey.js";
-
-/** A question that the learner may skip. */
-export interface Question<Id extends string = string> {
-  readonly ask: string;
-  readonly answers: readonly { readonly id: Id; readonly say: string }[];
-}
 
 /** A phase between a message's arrival at the leader and its acknowledgement. */
 export type PathPart = "write" | "copy" | "yes";
 
-export const STOPS_QUESTION: Question<PathPart> = {
-  ask: "Which step takes longest?",
-  answers: [
-    { id: "write", say: "writing it" },
-    { id: "copy", say: "replicating it" },
-    { id: "yes", say: "acknowledging it" },
-  ],
+/** The answer that is right if a phase takes longest. Its reply is for a wrong guess. */
+export const PART_ANSWERS: Readonly<Record<PathPart, Answer>> = {
+  write: { say: "Writing it", reply: "With one replica on a slow disk, you would be right." },
+  copy: { say: "Replicating it", reply: "With replicas on another continent, you would be right." },
+  yes: { say: "Acknowledging it", reply: "With your program on another continent, you would be right." },
 };
 
-/** Feedback for each wrong guess, explaining when that guess would be right. */
-export const WRONG_GUESS_REPLIES: Readonly<Record<PathPart, string>> = {
-  write: "With one replica on a slow disk, you would be right.",
-  copy: "With replicas on another continent, you would be right.",
-  yes: "With your program on another continent, you would be right.",
-};
+export const STOPS_QUESTION: Question = { ask: "Which step takes longest?", answers: Object.values(PART_ANSWERS) };
+
+/** The steps of the lesson. Some play a chapter, and say what to watch for. */
+export const INSIDE_STEPS: readonly (Step & { readonly chapter?: Chapter })[] = [
+  { heading: "Twelve stops.", text: "Follow one message to its consumer. The times are drawn to scale." },
+  { heading: "Three files, the same bytes.", text: "Your message is on three disks. Compare the files." },
+  { heading: line.title, text: line.scene, chapter: line },
+  {
+    heading: "Each leader has an epoch.",
+    text: "A returning broker compares epochs, and truncates what only it has.",
+    chapter: early,
+  },
+  {
+    heading: "The leader was only paused.",
+    text: "It resumes, and believes that it is still the leader. Its epoch is outdated.",
+    chapter: sleep,
+  },
+  {
+    heading: "You saw it from the inside: it was replicated before it was acknowledged.",
+    text: "Each broker knew its own log, the high watermark and the leader epoch. That was enough.",
+  },
+];
 
 /**
  * An event on a message's path from the producer to the consumer, with its time since the first

@@ -1,17 +1,5 @@
 import type { Account } from "./account.js";
-import { consumerCode, done, notYet, type StepResult } from "./code-steps.js";
-
-export interface ProofStep {
-  readonly heading: string;
-  readonly text: string;
-  /** Returns this step's shell commands for the cluster's machine. `holdfast` runs the program. */
-  commands(holdfast: string, leader: number): readonly string[];
-  /**
-   * Code for this step, which runs in the page; "" if the code of the previous step keeps running.
-   */
-  readonly code: string;
-  check(account: Account): StepResult;
-}
+import { consumerCode, done, notYet, type ProgramStep } from "./code-steps.js";
 
 export const PROOF_TOPIC = "proof";
 const LINE_COUNT = 60;
@@ -28,7 +16,7 @@ const CONSOLE_CLIENT = /^holdfast-breakdown-/;
  * own producer are accepted as proof. A page with simulated brokers needs this option, because it
  * has no other producer.
  */
-export function proofSteps(countsConsoleClients: boolean): readonly ProofStep[] {
+export function proofSteps(countsConsoleClients: boolean): readonly ProgramStep[] {
   return [
     {
       heading: "Create a topic with three replicas.",
@@ -77,7 +65,6 @@ for (let n = 1; n <= ${LINE_COUNT}; n++) {
         `${holdfast} topic describe ${PROOF_TOPIC}`,
         `${holdfast} fault kill ${leader < 0 ? "N" : leader}`,
       ],
-      code: "",
       check({ survivedElection, elections, death }) {
         if (survivedElection !== null)
           return done(

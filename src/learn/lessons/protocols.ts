@@ -1,4 +1,5 @@
 import type { ConsoleEvent } from "../../console/event.js";
+import { choices, type Question, type Step } from "../chapters/step.js";
 
 // The lesson in which a consumer dies in each of two groups, one group per protocol.
 
@@ -124,7 +125,7 @@ const INTRODUCTION = {
   text: "Two groups read the same six partitions. One uses the classic protocol, the other the newer consumer protocol.",
 };
 
-export const PHASE_TEXTS: Readonly<Record<Phase, { heading: string; text: string; button: string }>> = {
+export const PHASE_TEXTS: Readonly<Record<Phase, Step>> = {
   before: { ...INTRODUCTION, button: "Start both groups" },
   joining: { ...INTRODUCTION, button: "Joining …" },
   shared: {
@@ -144,17 +145,16 @@ export const PHASE_TEXTS: Readonly<Record<Phase, { heading: string; text: string
   },
 };
 
-export const PROTOCOLS_QUESTION = {
+const ANSWERS = { both: "In both groups", consumer: "With the consumer protocol", neither: "In neither" };
+
+export const PROTOCOLS_QUESTION: Question = {
   ask: "Where do Ben and Cat keep their partitions during the rebalance?",
-  answers: [
-    { id: "both", say: "In both groups" },
-    { id: "consumer", say: "With the consumer protocol" },
-    { id: "neither", say: "In neither" },
-  ],
-} as const;
+  answers: choices(Object.values(ANSWERS)),
+};
 
 /** Returns the answer to `PROTOCOLS_QUESTION` that follows from the groups' behaviour. */
 export function observedAnswer(sides: readonly GroupState[]): string {
   const keeping = sides.filter(({ givenUp }) => givenUp === 0);
-  return keeping.length === sides.length ? "both" : (keeping[0]?.protocol ?? "neither");
+  if (keeping.length === sides.length) return ANSWERS.both;
+  return keeping.length === 0 ? ANSWERS.neither : `With the ${keeping[0].protocol} protocol`;
 }

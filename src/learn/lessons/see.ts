@@ -1,13 +1,11 @@
 import type { Fate, Mark, Setup } from "../../console/moments.js";
+import type { Step } from "../chapters/step.js";
 
 /**
  * A step of the lesson about killing the leader. In its texts, {leader} is replaced with the id of
  * the broker that receives the message.
  */
-export interface SeeStep {
-  readonly heading: string;
-  readonly text: string;
-  readonly button: string;
+interface SeeStep extends Step {
   /**
    * Id of the row that the button fills by killing the leader at each event in turn; null if the
    * button does something else.

@@ -6,28 +6,10 @@ import { createTopic, deleteTopics, describeTopics } from "../../admin/topics/to
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import type { Target } from "../../console/server/target.js";
 
-/** Name of the topic for the experiment with an out-of-sync replica. */
-const STALE_TOPIC = "breakdown-stale";
+/** A topic like that of the chapter `late`. The route /api/experiment/stale and shared links use it. */
+export const STALE_TOPIC = { topic: "breakdown-stale", copies: 2, configs: { "min.insync.replicas": "1" } };
 const TIMEOUT_MS = 15_000;
 const RETRY_MS = 20;
-
-/**
- * Recreates the experiment's topic, so that its log is empty. The topic has two replicas, and one
- * is enough to acknowledge a message. A third broker is needed to keep a controller majority while
- * only one of the two replicas is back up.
- */
-export async function prepareStaleReplica(target: Target): Promise<{ topic: string; replicas: readonly number[] }> {
-  requireTemporaryCluster(target);
-  const up = runningBrokers(target);
-  if (up.length < 3)
-    throw new Failure(
-      "This experiment needs three running brokers: two with a replica, and a third for a majority of the controllers.",
-      "Start all.",
-    );
-  const replicas = up.slice(0, 2);
-  await recreateTopic(target, STALE_TOPIC, replicas, { "min.insync.replicas": "1" });
-  return { topic: STALE_TOPIC, replicas };
-}
 
 async function recreateTopic(
   target: Target,
@@ -89,21 +71,23 @@ export function requireLessonTopics(target: Target, topics: readonly string[]): 
 
 /**
  * Creates an empty topic for a chapter, with one partition and `copies` replicas. Calls `onValid`
- * before changing anything.
+ * before changing anything. Returns the ids of the replicas.
  */
 export async function prepareChapterTopic(
   target: Target,
   { topic, copies, configs }: { topic: string; copies: number; configs: Readonly<Record<string, string>> },
-  onValid: () => void,
-): Promise<void> {
+  onValid?: () => void,
+): Promise<readonly number[]> {
   requireTemporaryCluster(target);
-  if (!CHAPTER_TOPIC.test(topic))
+  if (topic !== STALE_TOPIC.topic && !CHAPTER_TOPIC.test(topic))
     throw new Failure(`Invalid chapter topic: ${topic}. The name must be "lesson-" followed by lowercase letters.`);
   const up = runningBrokers(target);
   if (!Number.isInteger(copies) || copies < 1 || copies > 3 || up.length < 3)
     throw new Failure("This chapter needs three running brokers.", "Start all brokers.");
-  onValid();
-  await recreateTopic(target, topic, up.slice(0, copies), configs);
+  onValid?.();
+  const replicas = up.slice(0, copies);
+  await recreateTopic(target, topic, replicas, configs);
+  return replicas;
 }
 
 /** Removes the folder of a chapter's topic from a broker's disk. */
@@ -121,8 +105,8 @@ export async function eraseReplica(
 /** Runs an unclean leader election. Records that exist only on other replicas are lost. */
 export async function electUncleanly(target: Target, topic: string, partition: number): Promise<void> {
   requireTemporaryCluster(target);
-  if (topic !== STALE_TOPIC && !CHAPTER_TOPIC.test(topic))
-    throw new Failure(`An unclean election is only possible for ${STALE_TOPIC} and chapter topics.`);
+  if (topic !== STALE_TOPIC.topic && !CHAPTER_TOPIC.test(topic))
+    throw new Failure(`An unclean election is only possible for ${STALE_TOPIC.topic} and chapter topics.`);
   await target.ask(async (admin) => {
     const changes = [{ name: "unclean.leader.election.enable", value: "true" }];
     await alterConfigs(admin, { type: "topic", name: topic }, changes);

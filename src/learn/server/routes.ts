@@ -20,9 +20,9 @@ import {
   electUncleanly,
   eraseReplica,
   prepareChapterTopic,
-  prepareStaleReplica,
   requireLessonTopics,
   requireSafeWipe,
+  STALE_TOPIC,
 } from "./chapter-topics.js";
 import { type KitchenRequest, runKitchen } from "./kitchen.js";
 import { LessonGroups } from "./lesson-groups.js";
@@ -203,7 +203,7 @@ function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseCluster, tea
     return context.json({ processes });
   });
   app.post("/api/experiment/stale", async (context) => {
-    const prepared = await prepareStaleReplica(target);
+    const prepared = { topic: STALE_TOPIC.topic, replicas: await prepareChapterTopic(target, STALE_TOPIC) };
     audit(feed, `prepared ${prepared.topic} for the experiment with a stale replica`);
     return context.json(prepared);
   });

@@ -1,7 +1,14 @@
 import { type ChapterRun, type Move, type WhatIf, withBrokerIds } from "../chapters/chapter.js";
 import { findChapter } from "../chapters/chapters.js";
 import type { Play } from "./play.js";
-import { ackHighlight, type Highlight, type PageAction, type PageTexts, type Question } from "./telling.js";
+import {
+  type AskedQuestion,
+  ackHighlight,
+  type Highlight,
+  type PageAction,
+  type PageTexts,
+  withDefaultTexts,
+} from "./telling.js";
 
 /** Returns the texts and buttons for a chapter, in the same format as for the page's own story. */
 export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
@@ -52,12 +59,12 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
       next: { do: "skip", label: "Skip to the end" },
     });
   }
-  const [first, ...others] = step.moves;
+  const others = step.alternatives ?? [];
   const progress = `“${chapter.title}”, step ${run.completedSteps + 1} of ${chapter.steps.length}`;
   return withDefaultTexts({
     heading,
-    why: isBegun ? (step.intro === undefined ? progress : `${progress}. ${say(step.intro)}`) : say(chapter.scene),
-    next: buttonFor(first, 0, say),
+    why: isBegun ? (step.text === undefined ? progress : `${progress}. ${say(step.text)}`) : say(chapter.scene),
+    next: buttonFor(step, 0, say),
     alternatives: [...others.map((each, index) => buttonFor(each, index + 1, say)), ...(isBegun ? [] : [LEAVE_BUTTON])],
     highlight: isBegun && !run.isMoved ? (loss ?? ackDurationHighlight(play)) : null,
     question: currentQuestion(run),
@@ -66,7 +73,7 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
 }
 
 /** Returns the question of the current step, or null if there is none. */
-export function currentQuestion({ step, cast, guess, isPredicting }: ChapterRun): Question | null {
+export function currentQuestion({ step, cast, guess, isPredicting }: ChapterRun): AskedQuestion | null {
   if (step?.ask === undefined) return null;
   const reply = guess === null ? "" : isPredicting ? "Now try it, and see whether you are right." : guess.reply;
   return { ask: withBrokerIds(step.ask, cast), answers: step.answers ?? [], guess, reply };
@@ -82,10 +89,6 @@ function lossHighlight({ lostCount }: Play): Highlight | null {
 function ackDurationHighlight(play: Play): Highlight | null {
   // After a fault, the duration of an earlier send would be misleading.
   return play.last === null || play.period?.kind !== "send" ? null : ackHighlight(play.last);
-}
-
-function withDefaultTexts(fields: Partial<PageTexts> & Pick<PageTexts, "heading" | "next">): PageTexts {
-  return { scene: "chapter", why: "", alternatives: [], highlight: null, termNote: null, question: null, ...fields };
 }
 
 /**

@@ -264,3 +264,11 @@ test("if no faults can be injected, the page offers to read the message back", (
   page.receive(9, 3, "read", { offset: 0, detail: { run: "hello", equal: true, crc: 7 } });
   assert.equal(page.suggestion, "kept: Start over");
 });
+
+test("a follower is not shown as copying if its append is reported before its fetch", () => {
+  const page = new Page();
+  page.request(0, 3, "hello", 0);
+  page.receive(2, 1, "replica-appended", { offset: 1, leader: 3, detail: { from: 0 } });
+  for (const peer of [1, 2]) page.receive(2, 3, "fetched", { peer, offset: 0, detail: { to: 1 } });
+  assert.deepEqual([...page.play.copying], [2]);
+});

@@ -180,7 +180,8 @@ export class Play {
         if (detail.client === last?.client && this.period?.kind !== "send") this.begin("send", broker, "sent", event);
         break;
       case "appended":
-        if (last !== null && last.offset === null && this.isSending) {
+        // Without an event feed, a poll can see the append before the producer gets its response.
+        if (last?.offset === null && (this.isSending || (detail.via === "protocol" && !last.isGivenUp))) {
           last.offset = event.offset ?? null;
           this.mark("has", event, broker);
         }
@@ -188,7 +189,9 @@ export class Play {
         break;
       case "fetched":
         if (event.peer !== undefined && this.includesLastMessage(event.offset, detail.to)) {
-          this.copying.add(event.peer);
+          // The follower's own event may arrive before the leader's.
+          const lane = story.lanes.get(event.peer);
+          if (lane === undefined || last === null || !this.isOn(lane, last)) this.copying.add(event.peer);
           this.mark("fetches", event, event.peer);
         }
         break;
@@ -222,6 +225,10 @@ export class Play {
           this.program = { name: String(detail.name ?? "Kitchen"), message, isDone: detail.state === "done" };
         break;
       }
+      case "caught-up":
+        // Without an event feed, a replica can truncate and fetch between two polls unnoticed.
+        if (detail.via === "protocol") this.recordAppend(broker, 0, event.offset);
+        break;
       case "compacted":
         this.onCompacted(broker, event.offset ?? 0);
         break;
@@ -293,7 +300,7 @@ export class Play {
     if (last === null) return;
     last.isReplicatedFirst = run?.acks === -1 && isr.length > 1;
     last.isrAtAck = isr;
-    last.offset ??= event.offset ?? null;
+    last.offset = event.offset ?? last.offset;
     last.rejection = "";
     // If no broker reported that it received the request, the duration is unknown.
     last.ackDelayNs = period?.kind === "send" ? event.tNs - period.fromNs : 0;

@@ -59,17 +59,6 @@ export class ReturnTracker {
     this.returns.set(broker, { ...fresh, end: endBefore });
   }
 
-  /**
-   * Returns the offset to which a returning broker truncated its log, or null if it did not
-   * truncate or the offset is unknown.
-   */
-  truncationOffsetOf(broker: number): number | null {
-    const brokerReturn = this.returns.get(broker);
-    return brokerReturn === undefined || brokerReturn.from === null || brokerReturn.from >= brokerReturn.endBefore
-      ? null
-      : brokerReturn.from;
-  }
-
   /** Adds an event about a returning broker, from its leader or from the broker itself. */
   add(event: ConsoleEvent): void {
     const { kind, offset = -1, detail = {} } = event;

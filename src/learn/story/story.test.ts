@@ -97,7 +97,7 @@ test("a failure after full recovery resets the results shown for the previous fa
   driver.process(2, "running");
   driver.partition("isr", 1, 0, [1, 2]);
   assert.equal(driver.lights, "lit lit lit lit lit");
-  assert.equal(driver.story.wasAllDown, false);
+  assert.equal(driver.story.downBrokers.length, 0);
   driver.process(2, "killed");
   assert.equal(driver.lights, "lit lit lit dark dark");
   assert.deepEqual(
@@ -105,7 +105,7 @@ test("a failure after full recovery resets the results shown for the previous fa
     [false, false, false, false, true, true, true],
   );
   driver.process(1, "killed");
-  assert.equal(driver.story.wasAllDown, true);
+  assert.equal(driver.story.downBrokers.length, 2);
   assert.equal(driver.story.rows[2].light, "red");
   assert.match(driver.story.messageState, /^Unavailable/);
 });

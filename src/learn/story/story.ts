@@ -43,11 +43,6 @@ export class Story {
   /** Value of the topic's `min.insync.replicas`; −1 if unknown. */
   minInsync: number;
   run: Run | null = null;
-  /**
-   * Whether all brokers with a replica have been down at the same time since the last failure
-   * began.
-   */
-  wasAllDown = false;
   /** Explanation of how the record was lost; null if it was not lost. */
   loss: string | null = null;
   /** Whether the topic was deleted. */
@@ -282,7 +277,6 @@ export class Story {
     this.returnTracker.clear();
     this.journey.clear();
     this.transcript.splice(0, this.transcript.length - 1);
-    this.wasAllDown = false;
     this.board.darken(0, 0);
     // If a broker was already down when the record was sent, its failure is part of this record's
     // story.
@@ -456,7 +450,6 @@ export class Story {
     }
     if (before === "running") this.returnTracker.onFailed(lane.id, lane.end);
     this.onFailure(lane.id, event.cause || lane.state, event);
-    if (this.downBrokers.length === this.lanes.size) this.wasAllDown = true;
   }
 
   private onFault(event: ConsoleEvent): void {
@@ -524,7 +517,6 @@ export class Story {
     // All brokers had recovered from the previous failure, so this failure resets the last rows of
     // the table.
     if (this.rows[4].light === "lit") {
-      this.wasAllDown = false;
       this.board.darken(3, 2);
       Object.assign(this, { fault: null, outage: null });
       this.readTracker.prepareReread();

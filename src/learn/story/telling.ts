@@ -1,5 +1,5 @@
 import type { StoryBase } from "../../console/event.js";
-import type { Answer as ChapterAnswer } from "../chapters/chapter.js";
+import type { Answer, Question } from "../chapters/step.js";
 import { brokerNames, formatIds, type Lane } from "./parts.js";
 import type { Death, Play, ReadResult, SentMessage } from "./play.js";
 import type { Story } from "./story.js";
@@ -42,16 +42,14 @@ export interface PageTexts {
   /** Kafka term that the page explains in this scene; null if there is none. */
   readonly termNote: TermNote | null;
   /** An optional question for the learner. The buttons work whether or not it is answered. */
-  readonly question: Question | null;
+  readonly question: AskedQuestion | null;
   /** The learner's prediction for the move that has just ended; null or omitted if there was none. */
-  readonly settledGuess?: ChapterAnswer | null;
+  readonly settledGuess?: Answer | null;
 }
 
-export interface Question {
-  readonly ask: string;
-  readonly answers: readonly ChapterAnswer[];
+export interface AskedQuestion extends Question {
   /** The learner's answer; null if there is none yet. */
-  readonly guess: ChapterAnswer | null;
+  readonly guess: Answer | null;
   /** Text shown in response to `guess`; "" if there is no guess. */
   readonly reply: string;
 }
@@ -82,8 +80,12 @@ export type Scene =
   | "violated"
   | "chapter";
 
-/** The texts of a scene, excluding the note on a Kafka term. */
-type SceneTexts = Omit<PageTexts, "termNote">;
+/** The texts of a scene, without those that it leaves empty. */
+type SceneTexts = Partial<PageTexts> & Pick<PageTexts, "heading" | "next">;
+
+export function withDefaultTexts(fields: SceneTexts): PageTexts {
+  return { scene: "chapter", why: "", alternatives: [], highlight: null, termNote: null, question: null, ...fields };
+}
 
 /** The facts that the texts of several scenes depend on. */
 interface SceneFacts {
@@ -99,7 +101,7 @@ interface SceneFacts {
 }
 
 export function buildPageTexts(play: Play, story: Story, base: StoryBase): PageTexts {
-  const plain = sceneTexts(play, story, base);
+  const plain = withDefaultTexts(sceneTexts(play, story, base));
   return { ...plain, termNote: termNoteForScene(plain.scene, story, base) };
 }
 
@@ -138,8 +140,6 @@ function writingTexts(story: Story, base: StoryBase, canBreak: boolean): SceneTe
         : `Kafka stores messages on servers, called brokers. ${stores}`,
     next: base.readOnly ? null : { do: "send", label: "Send" },
     alternatives: start,
-    highlight: null,
-    question: null,
   };
 }
 
@@ -151,9 +151,6 @@ function travellingTexts({ play, story }: SceneFacts): SceneTexts {
     heading: hasIt ? `Broker ${from}, the leader, has it. The followers fetch it.` : "It is on its way.",
     why: "Not acknowledged yet: the leader is waiting for the in-sync replicas.",
     next: { do: "skip", label: "Skip to the acknowledgement" },
-    alternatives: [],
-    highlight: null,
-    question: null,
   };
 }
 
@@ -172,8 +169,6 @@ function rejectedTexts(facts: SceneFacts): SceneTexts {
     why: `${numberWord(needed)} in-sync replica${needed === 1 ? "" : "s"} must have it. ${running}. Without an acknowledgement, nothing is lost.`,
     next: startButtonFor(facts, down[0]) ?? { do: "again", label: "Send it again" },
     alternatives: last.isGivenUp && down.length > 0 ? [{ do: "again", label: "Send it again" }] : [],
-    highlight: null,
-    question: null,
   };
 }
 
@@ -210,7 +205,6 @@ function breakTexts(facts: SceneFacts): SceneTexts {
         : { do: "read", label: "Read it back" },
     alternatives: canKill ? [] : killAnywayActions(facts),
     highlight: ackHighlight(last),
-    question: null,
   };
 }
 
@@ -241,14 +235,13 @@ function missingBrokerTexts(facts: SceneFacts, has: string, missing: readonly La
   const { story, base, last } = facts;
   const up = story.allBrokers.length - missing.length;
   const down = missing.filter(({ state }) => state !== "running");
-  const plain = { scene: "break", highlight: ackHighlight(last), question: null } as const;
+  const plain = { scene: "break", highlight: ackHighlight(last) } as const;
   if (down.length > 0) {
     return {
       ...plain,
       heading: `${has} ${downText(down)}`,
       why: `Start ${down.length === 1 ? "it" : "them"} first. ${reasonToStart(story, up)}`,
       next: repairButtonFor(down[0]),
-      alternatives: [],
     };
   }
   const [first] = missing;
@@ -312,9 +305,6 @@ function leaderlessTexts(facts: SceneFacts, death: Death): SceneTexts {
       heading: `Broker ${death.broker} is down. Which broker becomes leader?`,
       why: "Only an in-sync replica can become leader. Writes wait until there is a new leader.",
       next: { do: "skip", label: "Skip to the new leader" },
-      alternatives: [],
-      highlight: null,
-      question: null,
     };
   }
   const all = down.length === base.brokers.length;
@@ -329,8 +319,6 @@ function leaderlessTexts(facts: SceneFacts, death: Death): SceneTexts {
         : "Your message is not lost: it is still on the disk of a broker that is down.",
     next: startButtonFor(facts, facts.down[0] ?? down[0]),
     alternatives: live.length > 0 ? [{ do: "read", label: "or read it from the remaining replica" }] : [],
-    highlight: null,
-    question: null,
   };
 }
 
@@ -344,9 +332,7 @@ function readTexts({ last, story, play }: SceneFacts, death: Death): SceneTexts 
       ? `${problem}${problem.endsWith(".") ? "" : "."} Try again.`
       : `Broker ${story.leader} is the new leader. Read your message from it.`,
     next: { do: "read", label: "Read it back" },
-    alternatives: [],
     highlight: leaderlessHighlight(death),
-    question: null,
   };
 }
 
@@ -364,7 +350,6 @@ function keptTexts(facts: SceneFacts, death: Death): SceneTexts {
       next: start,
       alternatives: [{ do: "more", label: "Send one more" }],
       highlight: ackHighlight(last),
-      question: null,
     };
   }
   const reading = play.lastRead?.reading ?? null;
@@ -378,7 +363,6 @@ function keptTexts(facts: SceneFacts, death: Death): SceneTexts {
     next: start,
     alternatives: [{ do: "more", label: "or send one more first" }],
     highlight: leaderlessHighlight(death),
-    question: null,
   };
 }
 
@@ -393,8 +377,6 @@ function readEndTexts(facts: SceneFacts, { broker, isEqual }: ReadResult): Scene
     why: `Broker ${broker} returned it.`,
     next: { do: "again", label: "Start over" },
     alternatives: killAnywayActions(facts),
-    highlight: null,
-    question: null,
   };
 }
 
@@ -411,8 +393,6 @@ function followerDownTexts(facts: SceneFacts, death: Death): SceneTexts {
       : reasonToStart(story, story.allBrokers.length - down.length),
     next: startButtonFor(facts, first),
     alternatives: [{ do: "more", label: "or send one more first" }],
-    highlight: null,
-    question: null,
   };
 }
 
@@ -426,9 +406,6 @@ function returningTexts({ play, story }: SceneFacts, broker: number): SceneTexts
     heading: isUp ? `Broker ${broker} is back. ${what}` : `Broker ${broker} is starting.`,
     why: "It is catching up. Once in sync, it can lead again.",
     next: { do: "skip", label: "Skip to the end" },
-    alternatives: [],
-    highlight: null,
-    question: null,
   };
 }
 
@@ -448,8 +425,6 @@ function endTexts({ play, canBreak }: SceneFacts): SceneTexts {
         : "But one replica was enough for the acknowledgement.",
     next: canBreak ? { do: "chapter", id: "early", label: "Try acks=1" } : { do: "again", label: "Start over" },
     alternatives: canBreak ? [{ do: "again", label: "Start over" }] : [],
-    highlight: null,
-    question: null,
   };
 }
 
@@ -460,9 +435,6 @@ function lostTexts({ story }: SceneFacts): SceneTexts {
     heading: "It is lost.",
     why: `${loss.charAt(0).toUpperCase()}${loss.slice(1)}.`,
     next: { do: "again", label: "Start over" },
-    alternatives: [],
-    highlight: null,
-    question: null,
   };
 }
 
@@ -476,9 +448,6 @@ function violationTexts({ promise, found }: NonNullable<Story["violation"]>): Sc
     heading: promise === "" ? "An invariant was violated here." : `An invariant was violated here: ${promise}.`,
     why: `Details: ${found}.`,
     next: null,
-    alternatives: [],
-    highlight: null,
-    question: null,
   };
 }
 
@@ -524,7 +493,7 @@ function quote(message: string): string {
 }
 
 /** The answer to one of the three questions below the cluster diagram. */
-export interface Answer {
+export interface ClusterFact {
   readonly question: string;
   /** Ids of the brokers named at the start of the answer. */
   readonly brokers: readonly number[];
@@ -537,7 +506,7 @@ export interface Answer {
  * Answers the three questions from the same state as the cluster diagram. `nextAcks` is the acks
  * setting to assume until the first message is sent.
  */
-export function answerQuestions(story: Story, nextAcks = -1): readonly Answer[] {
+export function answerQuestions(story: Story, nextAcks = -1): readonly ClusterFact[] {
   const lanes = story.replicaBrokers;
   const holders = new Set(story.holders);
   const up = lanes.filter((lane) => story.isUp(lane));

@@ -35,6 +35,6 @@ test("replaying a run's actions restores the chapter's progress", () => {
     ],
   );
   assert.equal(run.completedSteps, 1);
-  assert.equal(run.move, chapter.steps[1].moves[0]);
+  assert.equal(run.move, chapter.steps[1]);
   assert.equal(run.isReadyFor("read"), true);
 });

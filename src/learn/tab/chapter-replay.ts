@@ -1,5 +1,5 @@
 import type { ConsoleEvent } from "../../console/event.js";
-import type { ChapterRun, Move } from "../chapters/chapter.js";
+import { type ChapterRun, type Move, movesOf } from "../chapters/chapter.js";
 import { type ConsoleRequest, requestFor } from "../chapters/moves.js";
 import type { Command, Moment, Script } from "./protocol.js";
 
@@ -30,7 +30,7 @@ export function replayChapter(run: ChapterRun, script: Script, events: readonly 
 }
 
 function findMove(run: ChapterRun, command: Command): Move | undefined {
-  return run.step?.moves.find(
+  return movesOf(run.step).find(
     ({ do: [action] }) => action.do !== "await" && isExpected(requestFor(action, run), command),
   );
 }

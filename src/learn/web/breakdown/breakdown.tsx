@@ -15,16 +15,16 @@ import { describeError } from "../../../console/web/ui/api";
 import { loadPreference, savePreference } from "../../../console/web/ui/keep";
 import { Dialog, ErrorNote, Loading } from "../../../console/web/ui/parts";
 import { type Tools, ToolsContext } from "../../../console/web/ui/tools";
+import { lessonTopicName, movesOf } from "../../chapters/chapter";
 import { findChapter } from "../../chapters/chapters";
 import type { PageAction } from "../../story/telling";
 import { type Acks, injectFault, REPLICATED_TOPIC, read, send } from "../engine/actions";
-import { demonstrateAnswer, openChapter, playMove, returnToChapter } from "../engine/chapter-play";
+import { demonstrateAnswer, enterChapter, openChapter, playMove, returnToChapter } from "../engine/chapter-play";
 import { markSceneSeen } from "../engine/seen";
 import { type PartitionLocation, StoryStore } from "../engine/store";
-import { beginLesson } from "../engine/visit";
 import { RunningBrokers } from "../stage/running";
 import { Stage } from "../stage/stage";
-import type { ActionErrors } from "./action-errors";
+import type { ActionErrors } from "./controls";
 import { type Panel, findPanelContaining as panelContaining } from "./panels";
 import { usePredictions } from "./predictions";
 
@@ -40,7 +40,7 @@ const Detail = lazy(() =>
   ),
 );
 
-const NO_ERRORS: ActionErrors = { read: null, run: null, fault: null, all: null };
+const NO_ERRORS: ActionErrors = {};
 /**
  * Selector for the fields in which a letter key types text instead of acting as a keyboard
  * shortcut.
@@ -72,15 +72,7 @@ export function Breakdown() {
   useEffect(() => {
     if (chapter !== null) {
       setErrors(NO_ERRORS);
-      const endLesson = beginLesson(store);
-      let hasLeft = false;
-      void openChapter(store, chapter).catch((problem) => {
-        if (!hasLeft) setErrors({ ...NO_ERRORS, run: problem });
-      });
-      return () => {
-        hasLeft = true;
-        endLesson();
-      };
+      return enterChapter(store, chapter, (run) => setErrors({ run }));
     }
     store.lesson = null;
     store.setChapter(null);
@@ -113,6 +105,12 @@ export function Breakdown() {
   };
   const predictions = usePredictions(store, store.story, search.predict !== undefined);
 
+  /** Waits for a button's action to finish. If it fails, `part` of the page shows the error. */
+  const runAndReport = useCallback(async (doing: Promise<unknown>, part: keyof ActionErrors = "run") => {
+    setErrors(NO_ERRORS);
+    await doing.catch((problem: unknown) => setErrors({ [part]: problem }));
+  }, []);
+
   const sendMessage = useCallback(async () => {
     if (sending) return;
     setSending(true);
@@ -129,62 +127,40 @@ export function Breakdown() {
             : `The producer got offset ${result.offset}. The event feed is down, so the page cannot show what happened.`,
       );
     } catch (problem) {
-      setErrors({ ...NO_ERRORS, run: problem });
+      setErrors({ run: problem });
     } finally {
       setSending(false);
     }
   }, [store, value, acks, sending]);
 
   const breakBroker = useCallback(
-    async (verb: string, broker: number | null) => {
-      setErrors(NO_ERRORS);
-      try {
-        await injectFault(store, verb, broker);
-      } catch (problem) {
-        setErrors({ ...NO_ERRORS, [broker === null ? "all" : "fault"]: problem });
-      }
-    },
-    [store],
+    (verb: string, broker: number | null) =>
+      runAndReport(injectFault(store, verb, broker), broker === null ? "all" : "fault"),
+    [store, runAndReport],
   );
 
   const setMinInsync = async (value: number): Promise<void> => {
-    setErrors(NO_ERRORS);
-    try {
-      await store.command(`/api/topics/${topic}/config`, { key: "min.insync.replicas", value: String(value) });
-      if (store.base?.source === "protocol") await store.open(store.place);
-    } catch (problem) {
-      setErrors({ ...NO_ERRORS, run: problem });
-    }
+    await store.command(`/api/topics/${store.topic}/config`, { key: "min.insync.replicas", value: String(value) });
+    if (store.base?.source === "protocol") await store.open(store.place);
   };
 
-  const makeMoveAt = async (index: number): Promise<void> => {
-    const move = store.chapter?.step?.moves[index];
-    if (move === undefined) return;
-    setErrors(NO_ERRORS);
-    const problem = await playMove(store, move);
-    if (problem !== null) setErrors({ ...NO_ERRORS, run: problem });
-  };
-
-  /**
-   * Waits for a button's action to finish. If the action fails in a chapter, the stage shows the
-   * error.
-   */
-  const runAndReport = async (doing: Promise<unknown>): Promise<void> => {
-    setErrors(NO_ERRORS);
-    await doing.catch((problem: unknown) => setErrors({ ...NO_ERRORS, run: problem }));
+  const playChapter = (id: string): void => {
+    openPanel(null);
+    void navigate({ to: "/", search: { chapter: id } });
   };
 
   const act = async (next: PageAction): Promise<void> => {
     const played = store.chapter;
     const answer = played?.whatIf?.answer ?? played?.settledGuess ?? null;
+    const move = next.do === "move" ? movesOf(played?.step ?? null)[next.index] : undefined;
     if (next.do === "send") await sendMessage();
     else if (next.do === "kill") await breakBroker("kill", next.broker);
     else if (next.do === "start") await breakBroker("restart", next.broker);
     else if (next.do === "heal") await breakBroker("heal", next.broker);
     else if (next.do === "skip") store.skip();
-    else if (next.do === "chapter") void navigate({ to: "/", search: { chapter: next.id } });
+    else if (next.do === "chapter") playChapter(next.id);
     else if (next.do === "leave") void navigate({ to: "/", search: {} });
-    else if (next.do === "move") await makeMoveAt(next.index);
+    else if (move !== undefined) await runAndReport(playMove(store, move));
     else if (next.do === "retry" && played !== null) await runAndReport(openChapter(store, played.chapter));
     else if (next.do === "see" && played !== null && answer !== null)
       await runAndReport(demonstrateAnswer(store, answer, played.whatIf?.home ?? played));
@@ -195,14 +171,8 @@ export function Breakdown() {
       store.startOver();
     } else if (next.do === "read") {
       setReading(true);
-      setErrors(NO_ERRORS);
-      try {
-        await read(store);
-      } catch (problem) {
-        setErrors({ ...NO_ERRORS, read: problem });
-      } finally {
-        setReading(false);
-      }
+      await runAndReport(read(store), "read");
+      setReading(false);
     }
   };
 
@@ -236,6 +206,8 @@ export function Breakdown() {
   }, [hasLetterKeys, panel, openPanel, navigate, sendMessage, selected, store, breakBroker]);
 
   const { story, base } = store;
+  // Until the chapter has its topic, the stage's button would act on the previous topic.
+  const isOpening = chapter !== null && store.chapter === null && store.topic !== lessonTopicName(chapter.id);
   return (
     <div className="first" data-feed={store.feed}>
       {tools(store)}
@@ -264,7 +236,7 @@ export function Breakdown() {
             errors={errors}
             onRun={() => void sendMessage()}
             onFault={(verb, broker) => void breakBroker(verb, broker)}
-            onMinInsync={(each) => void setMinInsync(each)}
+            onMinInsync={(each) => void runAndReport(setMinInsync(each))}
             onLocationChange={go}
             selected={selected}
             onSelect={setSelected}
@@ -276,16 +248,19 @@ export function Breakdown() {
               savePreference("letters", on ? "on" : "off");
             }}
             onHelp={() => setHelp(true)}
+            onChapter={playChapter}
             panel={panel}
             onPanel={openPanel}
             part={part}
             onPart={openPart}
           />
         </Suspense>
-      ) : story === null || base === null ? (
+      ) : story === null || base === null || isOpening ? (
         <>
           <ErrorNote error={errors.run} />
-          {store.feed === "connecting" ? <Loading what={`${topic}-${partition}`} /> : null}
+          {errors.run === undefined && store.feed !== "lost" ? (
+            <Loading what={isOpening ? "the chapter" : `${topic}-${partition}`} />
+          ) : null}
         </>
       ) : (
         <Stage
@@ -295,7 +270,7 @@ export function Breakdown() {
           message={value}
           onMessage={setValue}
           busy={sending ? "send" : isReading ? "read" : null}
-          problem={firstProblemIn(errors)}
+          problem={Object.values(errors).map(describeError).join(" ")}
           onAction={(next) => void act(next)}
         />
       )}
@@ -375,11 +350,6 @@ function usePanel(isLab: boolean) {
  */
 function needsLab({ topic, partition, cluster, predict }: Record<string, string | undefined>): boolean {
   return [topic, partition, cluster, predict].some((each) => each !== undefined);
-}
-
-function firstProblemIn({ run, fault: faultError, all, read: readError }: ActionErrors): string {
-  const problem = run ?? faultError ?? all ?? readError;
-  return problem === null ? "" : describeError(problem);
 }
 
 const KEYS = [

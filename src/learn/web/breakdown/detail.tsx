@@ -1,14 +1,15 @@
 import { type MouseEvent, useEffect, useRef } from "react";
 import { withQueryClient } from "../../../console/web/operations";
+import type { Controls } from "./controls";
 import { JourneyView } from "./journey-view";
-import { Lab, type LabProps } from "./lab";
+import { Lab } from "./lab";
 import { KeyMoments, Sample, Snapshot, Transcript } from "./learn";
 import { type Panel, TABS } from "./panels";
 import { ProcessTable, StatusTracker } from "./process-table";
 import { Quiz } from "./quiz";
 import { Stepper } from "./stepper";
 
-interface DetailProps extends LabProps {
+interface DetailProps extends Controls {
   readonly panel: Panel;
   onPanel(panel: Panel | null): void;
   /** Element to scroll to, taken from the page's URL or a clicked link; null if there is none. */
@@ -87,7 +88,7 @@ function DetailPanel(props: DetailProps) {
         </>
       ) : (
         <div className="pair">
-          <Quiz predictions={props.predictions} story={story} onTogglePredictions={props.onTogglePredictions} />
+          <Quiz {...props} story={story} base={base} />
           <div>
             <KeyMoments story={story} base={base} />
             <Snapshot story={story} />

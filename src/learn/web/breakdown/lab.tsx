@@ -1,62 +1,23 @@
-import { type Acks, REPLICATED_TOPIC } from "../engine/actions";
-import type { PartitionLocation, StoryStore } from "../engine/store";
-import type { ActionErrors } from "./action-errors";
-import { KillAllExperiment } from "./experiments";
+import { REPLICATED_TOPIC } from "../engine/actions";
+import type { StoryStore } from "../engine/store";
+import { AllBrokers } from "./all-brokers";
+import type { Controls } from "./controls";
 import { JourneyView } from "./journey-view";
 import { Lanes } from "./lanes";
 import { Consumer, Producer } from "./players";
-import type { Predictions } from "./predictions";
 import { ProcessTable, StatusTracker } from "./process-table";
 import { RunFile } from "./run-file";
 import { ScratchNote } from "./scratch";
 import { Stepper } from "./stepper";
 import { Timeline } from "./timeline";
 
-export interface LabProps {
-  readonly store: StoryStore;
-  readonly value: string;
-  onValue(value: string): void;
-  readonly acks: Acks;
-  onAcks(acks: Acks): void;
-  readonly sending: boolean;
-  /** Description of the result of the last send. */
-  readonly answer: string;
-  readonly errors: ActionErrors;
-  onRun(): void;
-  onFault(verb: string, broker: number | null): void;
-  onMinInsync(value: number): void;
-  onLocationChange(place: PartitionLocation): void;
-  readonly selected: number | null;
-  onSelect(broker: number | null): void;
-  readonly predictions: Predictions;
-  onTogglePredictions(on: boolean): void;
-  /** Whether single letters are keyboard shortcuts. */
-  readonly hasLetterKeys: boolean;
-  onLetterKeys(on: boolean): void;
-  onHelp(): void;
-}
-
 /**
  * Renders the panel with all controls: the producer and its settings, faults, experiments, and the
  * timeline.
  */
-export function Lab(props: LabProps & { readonly highlighted: number | null }) {
-  const {
-    store,
-    value,
-    onValue,
-    acks,
-    onAcks,
-    sending,
-    answer,
-    errors,
-    onRun,
-    onFault,
-    onMinInsync,
-    onLocationChange,
-  } = props;
-  const { selected, onSelect, predictions, onTogglePredictions, hasLetterKeys, onLetterKeys, onHelp, highlighted } =
-    props;
+export function Lab(props: Controls & { readonly highlighted: number | null }) {
+  const { store, sending, onRun, onLocationChange, predictions, onTogglePredictions } = props;
+  const { hasLetterKeys, onLetterKeys, onHelp, highlighted } = props;
   const { story, base } = store;
   return (
     <>
@@ -88,36 +49,12 @@ export function Lab(props: LabProps & { readonly highlighted: number | null }) {
         <>
           <Stepper story={story} />
           <div className="stage">
-            <div className="players">
-              <Producer
-                value={value}
-                onValue={onValue}
-                acks={acks}
-                onAcks={onAcks}
-                onRun={onRun}
-                sending={sending}
-                answer={answer}
-                store={store}
-                story={story}
-                readOnly={base.readOnly}
-                onLocationChange={onLocationChange}
-                onMinInsync={onMinInsync}
-                predictions={predictions}
-                error={errors.run}
-              />
-              <Consumer store={store} story={story} predictions={predictions} />
+            <div>
+              <Producer {...props} story={story} base={base} />
+              <Consumer {...props} story={story} base={base} />
             </div>
-            <div className="centre">
-              <Lanes
-                store={store}
-                story={story}
-                base={base}
-                selected={selected}
-                onSelect={onSelect}
-                onFault={onFault}
-                predictions={predictions}
-                error={errors.fault}
-              />
+            <div>
+              <Lanes {...props} story={story} base={base} />
               <Timeline store={store} story={story} />
             </div>
             <div className="facts">
@@ -126,14 +63,7 @@ export function Lab(props: LabProps & { readonly highlighted: number | null }) {
             </div>
           </div>
           <JourneyView story={story} base={base} />
-          <KillAllExperiment
-            store={store}
-            story={story}
-            base={base}
-            onFault={onFault}
-            onLocationChange={onLocationChange}
-            error={errors.all}
-          />
+          <AllBrokers {...props} story={story} base={base} />
           <RunFile store={store} />
           <p className="keys">
             <label className="check">
@@ -151,7 +81,7 @@ export function Lab(props: LabProps & { readonly highlighted: number | null }) {
 }
 
 function FeedBadge({ store }: { store: StoryStore }) {
-  if (store.cursor !== null || store.feed === "file") {
+  if (store.isPast) {
     return (
       <button
         type="button"

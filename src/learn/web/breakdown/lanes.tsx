@@ -1,25 +1,14 @@
-import type { StoryBase } from "../../../console/event";
 import { Copy, ErrorNote, Glyph } from "../../../console/web/ui/parts";
 import { brokerColour } from "../../../console/web/ui/theme";
 import { formatBrokerIds, type Lane } from "../../story/parts";
 import type { Story } from "../../story/story";
-import type { StoryStore } from "../engine/store";
+import { Table } from "../parts/table";
+import type { LoadedControls } from "./controls";
 import { OffsetStrip } from "./offset-strip";
-import { Guess, type Predictions } from "./predictions";
+import { Predict } from "./predictions";
 
-interface LanesProps {
-  store: StoryStore;
-  story: Story;
-  base: StoryBase;
-  selected: number | null;
-  onSelect(broker: number): void;
-  onFault(verb: string, broker: number): void;
-  predictions: Predictions;
-  /** Error from the last fault injection; null if the injection succeeded. */
-  error: unknown;
-}
-
-export function Lanes({ store, story, base, selected, onSelect, onFault, predictions, error }: LanesProps) {
+export function Lanes(props: LoadedControls) {
+  const { store, story, base, predictions, errors } = props;
   const lanes = story.replicaBrokers;
   const leader = story.lanes.get(story.leader);
   const isLed = leader !== undefined && story.isUp(leader);
@@ -44,35 +33,11 @@ export function Lanes({ store, story, base, selected, onSelect, onFault, predict
         {store.slowdownText === "" ? null : <span className="slowed">{store.slowdownText}</span>}
       </header>
       {base.noFaults === null && (isLed || predictions.of("leader") !== null) ? (
-        <Guess
-          predictions={predictions}
-          kind="leader"
-          question={
-            isLed
-              ? `If broker ${story.leader}, the leader, is killed, which broker becomes leader?`
-              : "If the leader is killed, which broker becomes leader?"
-          }
-          actionLabel={isLed ? `Now kill broker ${story.leader}.` : "There is no leader now."}
-          options={[
-            ...lanes
-              .filter(({ id }) => id !== story.leader)
-              .map(({ id }) => ({ guess: String(id), label: `Broker ${id}` })),
-            { guess: "-1", label: "Nobody" },
-          ]}
-        />
+        <Predict predictions={predictions} kind="leader" story={story} />
       ) : null}
-      <ErrorNote error={error} />
+      <ErrorNote error={errors.fault} />
       {lanes.map((lane) => (
-        <LaneCard
-          key={lane.id}
-          lane={lane}
-          story={story}
-          base={base}
-          isSelected={selected === lane.id}
-          onSelect={() => onSelect(lane.id)}
-          onFault={(verb) => onFault(verb, lane.id)}
-          isPast={store.cursor !== null || store.feed === "file"}
-        />
+        <LaneCard key={lane.id} {...props} lane={lane} />
       ))}
       {story.isClusterWiped ? (
         <p className="note is-red">
@@ -97,33 +62,19 @@ export function Lanes({ store, story, base, selected, onSelect, onFault, predict
         </p>
       ) : null}
       {base.noFaults === null ? null : <p className="small muted">Faults cannot be injected here: {base.noFaults}</p>}
-      <div className="visually-hidden">
-        <table>
-          <caption>The brokers as a table</caption>
-          <thead>
-            <tr>
-              <th>Broker</th>
-              <th>Role</th>
-              <th>State</th>
-              <th>End offset</th>
-              <th>High watermark</th>
-              <th>Holds the message</th>
-            </tr>
-          </thead>
-          <tbody>
-            {lanes.map((lane) => (
-              <tr key={lane.id}>
-                <td>{lane.id}</td>
-                <td>{replicaRole(lane, story)}</td>
-                <td>{describeBrokerState(lane)}</td>
-                <td>{lane.end}</td>
-                <td>{lane.hw}</td>
-                <td>{story.holders.includes(lane) ? "yes" : "no"}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table
+        className="visually-hidden"
+        caption="The brokers as a table"
+        columns={["Broker", "Role", "State", "End offset", "High watermark", "Holds the message"]}
+        rows={lanes.map((lane) => [
+          lane.id,
+          replicaRole(lane, story),
+          describeBrokerState(lane),
+          lane.end,
+          lane.hw,
+          story.holders.includes(lane) ? "yes" : "no",
+        ])}
+      />
     </section>
   );
 }
@@ -140,29 +91,32 @@ function Fact({ label, value, name, note = "" }: { label: string; value: string;
   );
 }
 
-interface LaneCardProps {
-  lane: Lane;
-  story: Story;
-  base: StoryBase;
-  isSelected: boolean;
-  isPast: boolean;
-  onSelect(): void;
-  onFault(verb: string): void;
-}
-
-function LaneCard({ lane, story, base, isSelected, isPast, onSelect, onFault }: LaneCardProps) {
+function LaneCard({ lane, store, story, base, selected, onSelect, onFault }: LoadedControls & { lane: Lane }) {
+  const isSelected = selected === lane.id;
   const role = replicaRole(lane, story);
   const isUp = lane.state === "running" || lane.state === "paused";
-  const can = (verb: string): boolean => base.verbs.includes(verb) && !isPast;
+  const can = (verb: string): boolean => base.verbs.includes(verb) && !store.isPast;
+  /** `object` completes the label for screen readers. */
+  const button = (verb: string, label: string, object = "broker") => (
+    <button
+      type="button"
+      className={verb === "kill" || verb === "wipe" ? "danger" : ""}
+      disabled={store.isPast}
+      onClick={() => onFault(verb, lane.id)}
+    >
+      {label}
+      <span className="visually-hidden">{` ${object} ${lane.id}`}</span>
+    </button>
+  );
   return (
     <article
-      className={`lane is-${story.isUp(lane) ? "up" : "down"} ${isSelected ? "is-selected" : ""}`}
+      className={`card lane is-${story.isUp(lane) ? "up" : "down"} ${isSelected ? "is-selected" : ""}`}
       data-lane={lane.id}
       data-state={lane.state}
       style={{ "--broker": brokerColour(lane.id) } as React.CSSProperties}
     >
       <div className="lane-head">
-        <button type="button" className="lane-name" aria-pressed={isSelected} onClick={onSelect}>
+        <button type="button" className="lane-name" aria-pressed={isSelected} onClick={() => onSelect(lane.id)}>
           <Glyph id={lane.id} />
           Broker {lane.id}
         </button>
@@ -186,45 +140,13 @@ function LaneCard({ lane, story, base, isSelected, isPast, onSelect, onFault }: 
         </span>
         {base.noFaults === null ? (
           <span className="lane-buttons">
-            {isUp ? (
-              <button type="button" className="danger" disabled={isPast} onClick={() => onFault("kill")}>
-                Kill<span className="visually-hidden"> broker {lane.id}</span>
-              </button>
-            ) : null}
-            <button type="button" disabled={isPast} onClick={() => onFault("restart")}>
-              {isUp ? "Restart" : "Start"}
-              <span className="visually-hidden"> broker {lane.id}</span>
-            </button>
-            {isUp ? (
-              <button
-                type="button"
-                disabled={isPast}
-                onClick={() => onFault(lane.state === "paused" ? "heal" : "pause")}
-              >
-                {lane.state === "paused" ? "Resume" : "Pause"}
-                <span className="visually-hidden"> broker {lane.id}</span>
-              </button>
-            ) : null}
-            {!isUp && base.ephemeral && can("wipe") ? (
-              <button type="button" className="danger" onClick={() => onFault("wipe")}>
-                Wipe<span className="visually-hidden"> the disk of broker {lane.id}</span>
-              </button>
-            ) : null}
-            {isUp && lane.faultLabel !== "" ? (
-              <button type="button" onClick={() => onFault("heal")}>
-                Heal<span className="visually-hidden"> broker {lane.id}</span>
-              </button>
-            ) : null}
-            {isUp && lane.faultLabel === "" && can("partition") ? (
-              <button type="button" onClick={() => onFault("partition")}>
-                Partition<span className="visually-hidden"> broker {lane.id}</span>
-              </button>
-            ) : null}
-            {isUp && lane.faultLabel === "" && can("slow-disk") ? (
-              <button type="button" onClick={() => onFault("slow-disk")}>
-                Slow disk<span className="visually-hidden"> of broker {lane.id}</span>
-              </button>
-            ) : null}
+            {isUp && button("kill", "Kill")}
+            {button("restart", isUp ? "Restart" : "Start")}
+            {isUp && (lane.state === "paused" ? button("heal", "Resume") : button("pause", "Pause"))}
+            {!isUp && base.ephemeral && can("wipe") && button("wipe", "Wipe", "the disk of broker")}
+            {isUp && lane.faultLabel !== "" && button("heal", "Heal")}
+            {isUp && lane.faultLabel === "" && can("partition") && button("partition", "Partition")}
+            {isUp && lane.faultLabel === "" && can("slow-disk") && button("slow-disk", "Slow disk", "of broker")}
           </span>
         ) : null}
       </div>

@@ -3,6 +3,7 @@ import { useMedia } from "../../../console/web/ui/media";
 import { Copy, Scroller } from "../../../console/web/ui/parts";
 import { formatBrokerIds } from "../../story/parts";
 import type { Story } from "../../story/story";
+import { Card } from "./card";
 
 interface LearnProps {
   readonly story: Story;
@@ -25,10 +26,7 @@ export function Sample({ story }: LearnProps) {
   const [row] = story.rows.slice(3, 4);
   const [{ value: from } = { value: "" }] = row.evidence;
   return (
-    <section className="card" aria-label="Execution sample">
-      <header>
-        <h2>Execution sample</h2>
-      </header>
+    <Card title="Execution sample">
       <pre className="code-line">
         <span className="fn">producer.send</span>(<span className="str">"{topic}"</span>,{" "}
         {run === null ? "message" : `"${run.value}"`})
@@ -42,7 +40,7 @@ export function Sample({ story }: LearnProps) {
         </li>
         <li>{row.light === "lit" ? `A consumer read it from ${from}.` : "A consumer reads it from the leader."}</li>
       </ol>
-    </section>
+    </Card>
   );
 }
 
@@ -54,10 +52,7 @@ export function KeyMoments({ story, base }: LearnProps & { readonly base: StoryB
   const holders = story.holders.map((lane) => lane.id);
   const min = base.view?.minInsync ?? -1;
   return (
-    <section className="card" aria-label="Key moments">
-      <header>
-        <h2>Key moments</h2>
-      </header>
+    <Card title="Key moments">
       <details open={!isNarrow}>
         <summary>Why does the message survive when a broker fails?</summary>
         <p>
@@ -95,7 +90,7 @@ export function KeyMoments({ story, base }: LearnProps & { readonly base: StoryB
           See <RowLink step={2} />.
         </p>
       </details>
-    </section>
+    </Card>
   );
 }
 
@@ -103,10 +98,7 @@ export function Snapshot({ story }: LearnProps) {
   const proof = (step: number) =>
     story.rows[step - 1].light === "dark" ? <span className="muted">not seen yet</span> : <RowLink step={step} />;
   return (
-    <section className="card" aria-label="Concept snapshot">
-      <header>
-        <h2>Concept snapshot</h2>
-      </header>
+    <Card title="Concept snapshot">
       <ol className="snapshot">
         <li>Several brokers store a replica of a partition: {proof(2)}.</li>
         <li>If one fails, the others still have every committed message: {proof(3)}.</li>
@@ -114,7 +106,7 @@ export function Snapshot({ story }: LearnProps) {
         <li>Consumers read from the leader, up to the high watermark: {proof(4)}.</li>
         <li>A returning broker catches up before it counts as in sync: {proof(5)}.</li>
       </ol>
-    </section>
+    </Card>
   );
 }
 

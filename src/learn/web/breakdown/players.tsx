@@ -2,46 +2,24 @@ import { useState } from "react";
 import { useAction } from "../../../console/web/ui/act";
 import { BrokerTag, ErrorNote, FieldError, findFieldError } from "../../../console/web/ui/parts";
 import { formatCrc } from "../../story/parts";
-import type { Story } from "../../story/story";
 import { type Acks, type ReplicaReadResult, read, readFromEach } from "../engine/actions";
-import type { PartitionLocation, StoryStore } from "../engine/store";
-import { Guess, type Predictions } from "./predictions";
+import { Card } from "./card";
+import type { LoadedControls } from "./controls";
+import { Predict } from "./predictions";
 import { TopicPicker } from "./topic-picker";
 
 /** Size of the largest message value that the console's server accepts, in bytes. */
 const MAX_VALUE_BYTES = 1_000_000;
 
-interface ProducerProps {
-  value: string;
-  onValue(value: string): void;
-  acks: Acks;
-  onAcks(acks: Acks): void;
-  onRun(): void;
-  sending: boolean;
-  answer: string;
-  store: StoryStore;
-  story: Story;
-  readOnly: boolean;
-  onLocationChange(place: PartitionLocation): void;
-  onMinInsync(value: number): void;
-  predictions: Predictions;
-  /** Error from the last send; null if the send succeeded. */
-  error: unknown;
-}
-
 /** Renders the example producer, whose settings the learner can change before sending a message. */
-export function Producer(props: ProducerProps) {
+export function Producer(props: LoadedControls) {
   const { value, acks, story, store } = props;
   const { topic, minInsync } = story;
   const copies = story.replicas.length;
-  const tooLong = findFieldError(props.error, "value");
+  const tooLong = findFieldError(props.errors.run, "value");
   const bytes = new TextEncoder().encode(value).length;
   return (
-    <section className="card player" aria-label="Producer">
-      <header>
-        <h2>Producer</h2>
-        <span className="tag">client</span>
-      </header>
+    <Card title="Producer" tag="client" className="player">
       <p className="code-line">
         <span className="fn">producer.send</span>(<span className="str">"{topic}"</span>, message)
       </p>
@@ -77,7 +55,7 @@ export function Producer(props: ProducerProps) {
             <span>min.insync.replicas</span>
             <select
               value={minInsync}
-              disabled={props.readOnly}
+              disabled={props.base.readOnly}
               onChange={(event) => props.onMinInsync(Number(event.target.value))}
             >
               {Array.from({ length: Math.max(copies, minInsync) }, (_, index) => index + 1).map((each) => (
@@ -88,25 +66,19 @@ export function Producer(props: ProducerProps) {
         )}
       </div>
       <TopicPicker store={store} onLocationChange={props.onLocationChange} />
-      <Guess
-        predictions={props.predictions}
-        kind="offset"
-        question="Which offset will the message get?"
-        actionLabel="Now press Run."
-        options={offsetsAround(story.hw)}
-      />
+      <Predict predictions={props.predictions} kind="offset" story={story} />
       <button
         type="button"
         className="primary"
         onClick={props.onRun}
-        disabled={props.sending || props.readOnly || bytes > MAX_VALUE_BYTES}
+        disabled={props.sending || props.base.readOnly || bytes > MAX_VALUE_BYTES}
       >
         {props.sending ? "Sending …" : "Run"} <kbd>s</kbd>
       </button>
       <p className="small" role="status">
         {props.answer}
       </p>
-      <ErrorNote error={tooLong === null ? props.error : null} />
+      <ErrorNote error={tooLong === null ? props.errors.run : null} />
       <ol className="comments">
         <li>the leader appends it, the followers fetch it</li>
         <li>
@@ -121,24 +93,11 @@ export function Producer(props: ProducerProps) {
         <li>consumers read it from the leader</li>
       </ol>
       <p className="small muted">This sends a message to a replicated topic.</p>
-    </section>
+    </Card>
   );
 }
 
-function offsetsAround(hw: number): { guess: string; label: string }[] {
-  const next = Math.max(0, hw);
-  return [next - 1, next, next + 1]
-    .filter((offset) => offset >= 0)
-    .map((offset) => ({ guess: String(offset), label: String(offset) }));
-}
-
-interface ConsumerProps {
-  store: StoryStore;
-  story: Story;
-  predictions: Predictions;
-}
-
-export function Consumer({ store, story, predictions }: ConsumerProps) {
+export function Consumer({ store, story, predictions }: LoadedControls) {
   const [value, setValue] = useState<{ run: string; text: string } | null>(null);
   const [copies, setCopies] = useState<{ run: string; copies: readonly ReplicaReadResult[] } | null>(null);
   const { busy, error, act } = useAction();
@@ -146,21 +105,8 @@ export function Consumer({ store, story, predictions }: ConsumerProps) {
   const ready = run !== null && run.offset !== null && store.feed !== "file" && store.base?.readOnly !== true;
 
   return (
-    <section className="card player" aria-label="Consumer">
-      <header>
-        <h2>Consumer</h2>
-        <span className="tag">group breakdown-reader</span>
-      </header>
-      <Guess
-        predictions={predictions}
-        kind="read"
-        question="Will it be delivered?"
-        actionLabel="Now press Read it."
-        options={[
-          { guess: "yes", label: "Yes, the same bytes" },
-          { guess: "no", label: "No" },
-        ]}
-      />
+    <Card title="Consumer" tag="group breakdown-reader" className="player">
+      <Predict predictions={predictions} kind="read" story={story} />
       <div className="buttons">
         <button
           type="button"
@@ -207,6 +153,6 @@ export function Consumer({ store, story, predictions }: ConsumerProps) {
         </ul>
       )}
       <ErrorNote error={error} />
-    </section>
+    </Card>
   );
 }

@@ -1,14 +1,16 @@
 import { useState } from "react";
 import type { ConsoleEvent } from "../../../console/event";
+import { type Answer, choices, grade, type Question } from "../../chapters/step";
 import { formatBrokerIds } from "../../story/parts";
 import type { Story } from "../../story/story";
 import type { StoryStore } from "../engine/store";
+import { QuestionPrompt } from "../parts/ask";
 
 export type PredictionKind = "offset" | "leader" | "read";
 
 interface Prediction {
   readonly kind: PredictionKind;
-  readonly guess: string;
+  readonly guess: Answer;
   /**
    * Text of the question at the time the learner answered it. The text names the leader, so it may
    * have changed since.
@@ -35,7 +37,7 @@ export interface Predictions {
   outcome(kind: PredictionKind): PredictionResult | null;
   /** Predictions whose outcome is known, oldest first. */
   readonly results: readonly PredictionResult[];
-  predict(kind: PredictionKind, guess: string, question: string): void;
+  predict(kind: PredictionKind, guess: Answer, question: string): void;
 }
 
 /**
@@ -71,61 +73,69 @@ export function usePredictions(store: StoryStore, story: Story | null, isOn: boo
   };
 }
 
-interface GuessProps {
-  readonly predictions: Predictions;
-  readonly kind: PredictionKind;
-  readonly question: string;
-  /** Action that tests the prediction, phrased as an imperative. */
-  readonly actionLabel: string;
-  readonly options: readonly { readonly guess: string; readonly label: string }[];
+const DELIVERED = "Yes, the same bytes";
+const leaderName = (id: number): string => (id < 0 ? "Nobody" : `Broker ${id}`);
+
+/** Returns the question for a prediction. The reply to each answer says how to test it. */
+function questionAbout(kind: PredictionKind, story: Story): Question {
+  const { hw, leader, replicaBrokers } = story;
+  if (kind === "read")
+    return { ask: "Will it be delivered?", answers: choices([DELIVERED, "No"], -1, "Now press Read it.") };
+  if (kind === "offset") {
+    const offsets = hw > 0 ? [hw - 1, hw, hw + 1] : [0, 1];
+    return { ask: "Which offset will the message get?", answers: choices(offsets.map(String), -1, "Now press Run.") };
+  }
+  const isLed = replicaBrokers.some((lane) => lane.id === leader && story.isUp(lane));
+  const names = [...replicaBrokers.map(({ id }) => id).filter((id) => id !== leader), -1].map(leaderName);
+  return {
+    ask: `If ${isLed ? `broker ${leader}, the leader,` : "the leader"} is killed, which broker becomes leader?`,
+    answers: choices(names, -1, isLed ? `Now kill broker ${leader}.` : "There is no leader now."),
+  };
 }
 
 /**
  * Asks the learner to predict what a button will do, and shows the result after the button has been
  * pressed.
  */
-export function Guess({ predictions, kind, question, actionLabel, options }: GuessProps) {
+export function Predict({
+  predictions,
+  kind,
+  story,
+}: {
+  predictions: Predictions;
+  kind: PredictionKind;
+  story: Story;
+}) {
   if (!predictions.isOn) return null;
+  const question = questionAbout(kind, story);
   const latest = predictions.of(kind);
   const outcome = predictions.outcome(kind);
-  const isOpen = latest !== null && outcome === null;
+  const guess = outcome === null ? (latest?.guess ?? null) : null;
+  const earlier = latest?.question === question.ask ? "" : latest?.question;
   return (
-    <fieldset className="guess" data-guess={kind}>
-      <legend>
-        <span className="guess-mark" aria-hidden="true">
-          ?
-        </span>
-        {question}
-      </legend>
-      <div className="choices">
-        {options.map(({ guess, label }) => (
-          <button
-            key={guess}
-            type="button"
-            aria-pressed={isOpen && latest.guess === guess}
-            onClick={() => predictions.predict(kind, guess, question)}
-          >
-            {label}
-          </button>
-        ))}
-      </div>
-      <p className="small" role="status">
-        {isOpen ? actionLabel : null}
-        {outcome === null ? null : (
-          <>
-            {latest === null || latest.question === question ? "" : `${latest.question} `}
-            <Outcome graded={outcome} />
-          </>
-        )}
-      </p>
-    </fieldset>
+    <div className="prediction small" data-guess={kind}>
+      <QuestionPrompt
+        question={question}
+        guess={guess}
+        onGuess={(answer) => predictions.predict(kind, answer, question.ask)}
+        reply={
+          outcome === null ? (
+            guess && question.answers[0].reply
+          ) : (
+            <>
+              {earlier} <Outcome graded={outcome} />
+            </>
+          )
+        }
+      />
+    </div>
   );
 }
 
 export function Outcome({ graded }: { graded: PredictionResult }) {
   return (
     <span className={graded.isRight ? "is-right" : "is-wrong"}>
-      <b>{graded.isRight ? "Right." : "Not quite."}</b> {graded.text} <a href={`#event-${graded.seq}`}>#{graded.seq}</a>
+      <b>{grade(graded.isRight)}</b> {graded.text} <a href={`#event-${graded.seq}`}>#{graded.seq}</a>
     </span>
   );
 }
@@ -138,38 +148,33 @@ function evaluatePrediction(
   for (const event of events) {
     if (event.seq <= after || event.topic !== story.topic || event.partition !== story.partition) continue;
     const result = OUTCOME_CHECKS[kind](event);
-    if (result !== null) return { kind, seq: event.seq, isRight: result.guess === guess, text: result.text };
+    if (result !== null) return { kind, seq: event.seq, isRight: result.say === guess.say, text: result.reply };
   }
   return null;
 }
 
-interface CorrectAnswer {
-  /** Id of the answer that this event proves right. */
-  readonly guess: string;
-  readonly text: string;
-}
-
-function checkLeader({ kind, leader = -1, epoch, isr = [] }: ConsoleEvent): CorrectAnswer | null {
+function checkLeader({ kind, leader = -1, epoch, isr = [] }: ConsoleEvent): Answer | null {
   if (kind !== "leader") return null;
-  const text =
+  const reply =
     leader < 0
       ? `There is no leader in epoch ${epoch}: no in-sync replica is running.`
       : `Broker ${leader} is the leader in epoch ${epoch}; in sync: ${formatBrokerIds(isr)}.`;
-  return { guess: String(leader), text };
+  return { say: leaderName(leader), reply };
 }
 
-function checkOffset({ kind, offset }: ConsoleEvent): CorrectAnswer | null {
+function checkOffset({ kind, offset }: ConsoleEvent): Answer | null {
   if (kind !== "acknowledged") return null;
-  return { guess: String(offset), text: `It is at offset ${offset}, the log end offset before it was appended.` };
+  return { say: String(offset), reply: `It is at offset ${offset}, the log end offset before it was appended.` };
 }
 
+/** Functions that return the right answer according to an event, or null if it decides nothing. */
 const OUTCOME_CHECKS = { leader: checkLeader, offset: checkOffset, read: checkRead } as const;
 
-function checkRead({ kind, broker, offset, hw, cause, detail }: ConsoleEvent): CorrectAnswer | null {
+function checkRead({ kind, broker, offset, hw, cause, detail }: ConsoleEvent): Answer | null {
   if (kind !== "read") return null;
-  if (detail?.failed === true) return { guess: "no", text: `The consumer got nothing: ${cause}.` };
+  if (detail?.failed === true) return { say: "No", reply: `The consumer got nothing: ${cause}.` };
   const where = `Broker ${broker} served offset ${offset}, below high watermark ${hw}`;
   return detail?.equal === true
-    ? { guess: "yes", text: `${where}, with the bytes that were sent.` }
-    : { guess: "no", text: `${where}, but not with the bytes that were sent.` };
+    ? { say: DELIVERED, reply: `${where}, with the bytes that were sent.` }
+    : { say: "No", reply: `${where}, but not with the bytes that were sent.` };
 }

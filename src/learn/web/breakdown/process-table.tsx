@@ -2,14 +2,11 @@ import { useState } from "react";
 import { Scroller } from "../../../console/web/ui/parts";
 import type { Row } from "../../story/parts";
 import type { Story } from "../../story/story";
+import { Card } from "./card";
 
 export function ProcessTable({ story, highlighted }: { story: Story; highlighted: number | null }) {
   return (
-    <section className="card" aria-label="Process table">
-      <header>
-        <h2>Process table</h2>
-        <span className="tag">filled by events</span>
-      </header>
+    <Card title="Process table" tag="filled by events">
       <Scroller className="scroll" label="Process table, scrollable">
         <table className="process-table">
           <thead>
@@ -34,7 +31,7 @@ export function ProcessTable({ story, highlighted }: { story: Story; highlighted
           ? "The message was stored and delivered despite a broker failure."
           : "The table is complete once the message is stored and delivered despite a broker failure."}
       </p>
-    </section>
+    </Card>
   );
 }
 
@@ -100,10 +97,7 @@ function Dash() {
 
 export function StatusTracker({ story }: { story: Story }) {
   return (
-    <section className="card" aria-label="Status tracker">
-      <header>
-        <h2>Status tracker</h2>
-      </header>
+    <Card title="Status tracker">
       <Scroller className="scroll" label="Status tracker, scrollable">
         <table className="tracker">
           <thead>
@@ -136,7 +130,7 @@ export function StatusTracker({ story }: { story: Story }) {
           </tbody>
         </table>
       </Scroller>
-    </section>
+    </Card>
   );
 }
 

@@ -1,75 +1,77 @@
-import { useState } from "react";
+import { choices, grade, type Question } from "../../chapters/step";
 import type { Story } from "../../story/story";
-import { Outcome, type Predictions } from "./predictions";
+import { Ask } from "../parts/ask";
+import { Card } from "./card";
+import type { LoadedControls } from "./controls";
+import { Outcome } from "./predictions";
 
-interface Question {
-  readonly text: string;
-  readonly options: readonly string[];
-  readonly right: number;
-  readonly hint: string;
-  readonly row: number;
-  why(story: Story): string;
-}
-
-const QUESTIONS: readonly Question[] = [
+/** Returns the questions, each with a hint and the row of the process table that answers it. */
+const questionsAbout = (story: Story): readonly (Question & { hint: string; row: number })[] => [
   {
-    text: "What is the broker status at step 3?",
-    options: ["One broker down", "All brokers up", "All brokers down", "Some brokers down"],
-    right: 0,
-    hint: "See the “Broker status” column.",
-    row: 3,
-    why: (story) =>
+    ask: "What is the broker status at step 3?",
+    answers: choices(
+      ["One broker down", "All brokers up", "All brokers down", "Some brokers down"],
+      0,
       story.rows[2].light === "dark"
         ? "One broker fails at that step. Kill one to see it in the table."
         : `In your run: ${story.rows[2].brokers}.`,
+    ),
+    hint: "See the “Broker status” column.",
+    row: 3,
   },
   {
-    text: "At which step does the client read the message despite a broker failure?",
-    options: ["Step 2", "Step 3", "Step 4", "Step 5"],
-    right: 2,
-    hint: "See the column Action.",
-    row: 4,
-    why: (story) =>
+    ask: "At which step does the client read the message despite a broker failure?",
+    answers: choices(
+      ["Step 2", "Step 3", "Step 4", "Step 5"],
+      2,
       story.rows[3].light === "dark"
         ? "Read your message back to see it in the table."
         : `In your run it was served by ${story.rows[3].evidence[0]?.value ?? "the new leader"}.`,
+    ),
+    hint: "See the column Action.",
+    row: 4,
   },
   {
-    text: "If the failed broker had the only replica, what would happen at step 3?",
-    options: [
-      "The message would stay available",
-      "Nobody could read it until the broker returns",
-      "It would be lost immediately",
-      "It would be replicated more often",
-    ],
-    right: 1,
+    ask: "If the failed broker had the only replica, what would happen at step 3?",
+    answers: choices(
+      [
+        "The message would stay available",
+        "Nobody could read it until the broker returns",
+        "It would be lost immediately",
+        "It would be replicated more often",
+      ],
+      1,
+      "Killing a process does not delete its data. The message is lost only if its disk is lost, too.",
+    ),
     hint: "Which brokers would still have it?",
     row: 3,
-    why: () => "Killing a process does not delete its data. The message is lost only if its disk is lost, too.",
   },
 ];
 
-interface QuizProps {
-  readonly predictions: Predictions;
-  readonly story: Story;
-  onTogglePredictions(on: boolean): void;
-}
-
-export function Quiz({ predictions, story, onTogglePredictions }: QuizProps) {
+export function Quiz({ predictions, story, onTogglePredictions }: LoadedControls) {
   return (
-    <section className="card quiz" id="quiz" aria-label="Quiz">
-      <header>
-        <h2>Test your understanding</h2>
-      </header>
-      {QUESTIONS.map((question, index) => (
-        <QuestionCard key={question.text} question={question} number={index + 1} story={story} />
+    <Card title="Test your understanding" id="quiz">
+      {questionsAbout(story).map(({ hint, row, ...question }, index) => (
+        <div key={question.ask} className="question" data-question={index + 1}>
+          <Ask
+            question={question}
+            replyTo={(guess) =>
+              guess && (
+                <span className={guess.right ? "is-right" : "is-wrong"}>{`${grade(guess.right)} ${guess.reply}`}</span>
+              )
+            }
+          />
+          <p className="small">
+            Hint: {hint} <a href={`#row-${row}`}>Show step {row}</a>
+          </p>
+        </div>
       ))}
       <Score predictions={predictions} onTogglePredictions={onTogglePredictions} />
-    </section>
+    </Card>
   );
 }
 
-function Score({ predictions, onTogglePredictions }: Pick<QuizProps, "predictions" | "onTogglePredictions">) {
+function Score({ predictions, onTogglePredictions }: Pick<LoadedControls, "predictions" | "onTogglePredictions">) {
   const { isOn, results } = predictions;
   const right = results.filter(({ isRight }) => isRight).length;
   return (
@@ -105,37 +107,3 @@ function Score({ predictions, onTogglePredictions }: Pick<QuizProps, "prediction
 }
 
 const MAX_SHOWN = 6;
-
-interface QuestionCardProps {
-  question: Question;
-  number: number;
-  story: Story;
-}
-
-function QuestionCard({ question, number, story }: QuestionCardProps) {
-  const [chosen, setChosen] = useState<number | null>(null);
-  return (
-    <fieldset className="question" data-question={number}>
-      <legend>{question.text}</legend>
-      <div className="choices">
-        {question.options.map((option, index) => (
-          <button
-            key={option}
-            type="button"
-            aria-pressed={chosen === index}
-            className={chosen === null || chosen !== index ? "" : index === question.right ? "is-right" : "is-wrong"}
-            onClick={() => setChosen(index)}
-          >
-            <span aria-hidden="true">{"ABCD"[index]}</span> {option}
-          </button>
-        ))}
-      </div>
-      <p className="small">
-        Hint: {question.hint} <a href={`#row-${question.row}`}>Show step {question.row}</a>
-      </p>
-      <p role="status" className={chosen === null ? "" : chosen === question.right ? "is-right" : "is-wrong"}>
-        {chosen === null ? "" : `${chosen === question.right ? "Right. " : "Not quite. "}${question.why(story)}`}
-      </p>
-    </fieldset>
-  );
-}

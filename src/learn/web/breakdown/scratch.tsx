@@ -5,12 +5,9 @@ import { command } from "../../../console/web/ui/api";
 import { backend } from "../../../console/web/ui/backend";
 import { ErrorNote } from "../../../console/web/ui/parts";
 import { REPLICATED_TOPIC } from "../engine/actions";
-import type { PartitionLocation } from "../engine/store";
+import type { LoadedControls } from "./controls";
 
-interface Props {
-  base: StoryBase;
-  onLocationChange(place: PartitionLocation): void;
-}
+type Props = Pick<LoadedControls, "base" | "onLocationChange">;
 
 /**
  * Returns a function that starts or deletes the scratch cluster, shows the cluster now in use, and

@@ -1,16 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
 import type { Topic } from "../../../console/shapes";
 import { REPLICATED_TOPIC, SINGLE_REPLICA_TOPIC } from "../engine/actions";
-import type { PartitionLocation, StoryStore } from "../engine/store";
+import type { Controls } from "./controls";
 
 /** Lets the learner choose the partition to show, from the page's own topics or any other topic. */
-export function TopicPicker({
-  store,
-  onLocationChange,
-}: {
-  store: StoryStore;
-  onLocationChange(place: PartitionLocation): void;
-}) {
+export function TopicPicker({ store, onLocationChange }: Pick<Controls, "store" | "onLocationChange">) {
   const { place } = store;
   const topics = useQuery({
     queryKey: ["breakdown-topics", place.isScratch],

@@ -1,4 +1,3 @@
-import type { StoryBase } from "../../../console/event";
 import { backend } from "../../../console/web/ui/backend";
 import type { StoryStore } from "./store";
 
@@ -65,11 +64,7 @@ export function readFromEach(store: StoryStore): Promise<{ copies: readonly Repl
   return store.command("/api/read-each", readRequest(store));
 }
 
-export function injectFault(
-  store: StoryStore,
-  verb: string,
-  broker: number | null,
-): Promise<{ processes: StoryBase["processes"] }> {
+export function injectFault(store: StoryStore, verb: string, broker: number | null): Promise<unknown> {
   return store.command("/api/fault", { verb, broker });
 }
 

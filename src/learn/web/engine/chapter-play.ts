@@ -1,22 +1,16 @@
 import type { StoryBase } from "../../../console/event";
 import { ask, command } from "../../../console/web/ui/api";
 import { backend } from "../../../console/web/ui/backend";
-import {
-  type Answer,
-  assignRoles,
-  type Chapter,
-  ChapterRun,
-  lessonTopicName,
-  type Move,
-  movesUpTo,
-} from "../../chapters/chapter";
+import { assignRoles, type Chapter, ChapterRun, lessonTopicName, type Move, movesUpTo } from "../../chapters/chapter";
 import { findChapter } from "../../chapters/chapters";
 import { makeMove } from "../../chapters/moves";
+import type { Answer } from "../../chapters/step";
 import type { StoryStore } from "./store";
+import { beginLesson } from "./visit";
 
 /**
  * Recreates a chapter's topic and shows it. The chapter runs on the scratch cluster if the main
- * cluster's data is persistent, or if `isAside` is set and a scratch cluster can be started.
+ * cluster's data is persistent, or if `isAside` or `needsScratch` is set and one can be started.
  * Returns null if the page is read-only or the topic could not be loaded.
  */
 export async function openChapter(store: StoryStore, chapter: Chapter, isAside = false): Promise<ChapterRun | null> {
@@ -28,7 +22,9 @@ export async function openChapter(store: StoryStore, chapter: Chapter, isAside =
     await store.open({ topic, partition: 0, isScratch: false });
     return null;
   }
-  const isScratch = !here.ephemeral || (isAside && here.scratch !== null);
+  // Simulated brokers are their own scratch cluster.
+  const hasSecondCluster = here.scratch !== null && here.scratch !== "here";
+  const isScratch = !here.ephemeral || (hasSecondCluster && (isAside || chapter.needsScratch === true));
   if (isScratch) await command("/api/scratch", { on: true });
   if (isScratch && lesson !== null) lesson.usesScratch = true;
   const prefix = isScratch ? "/scratch" : "";
@@ -46,10 +42,23 @@ export async function openChapter(store: StoryStore, chapter: Chapter, isAside =
   return run;
 }
 
-/** Plays a move in the current chapter. Returns the first unexpected error, or null. */
-export async function playMove(store: StoryStore, move: Move): Promise<unknown> {
+/** Opens a chapter as a new lesson. Returns a function that ends the lesson. */
+export function enterChapter(store: StoryStore, chapter: Chapter, onError: (error: unknown) => void): () => void {
+  const endLesson = beginLesson(store);
+  let hasLeft = false;
+  openChapter(store, chapter).catch((error) => {
+    if (!hasLeft) onError(error);
+  });
+  return () => {
+    hasLeft = true;
+    endLesson();
+  };
+}
+
+/** Plays a move in the current chapter. Throws the first unexpected error. */
+export async function playMove(store: StoryStore, move: Move): Promise<void> {
   const { chapter: run, lesson } = store;
-  if (run === null) return null;
+  if (run === null) return;
   if (store.cursor !== null) store.scrub(null);
   const made = makeMove(run, move, {
     // If the learner leaves during a move, the move's remaining actions must not disrupt the next
@@ -60,14 +69,15 @@ export async function playMove(store: StoryStore, move: Move): Promise<unknown> 
     messageAt: (offset) => store.play.messages.findLast((each) => each.offset === offset) ?? null,
   });
   store.setChapter(run);
-  return made;
+  const problem = await made;
+  if (problem !== null) throw problem;
 }
 
 /** Plays several moves in order. Stops if the learner leaves the chapter. */
 async function playMoves(store: StoryStore, run: ChapterRun, moves: readonly Move[]): Promise<void> {
   for (const move of moves) {
     let failure: unknown = null;
-    void playMove(store, move).then((problem) => {
+    playMove(store, move).catch((problem) => {
       failure = problem;
       store.setChapter(store.chapter);
     });

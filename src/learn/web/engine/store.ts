@@ -95,6 +95,11 @@ export class StoryStore {
     return this.place.partition;
   }
 
+  /** Whether the page shows an earlier state or a saved run. */
+  get isPast(): boolean {
+    return this.cursor !== null || this.feed === "file";
+  }
+
   /** Sends a request to the cluster that the page shows. */
   ask<T>(path: string): Promise<T> {
     return ask<T>(this.prefix + path);

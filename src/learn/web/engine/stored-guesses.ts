@@ -1,4 +1,5 @@
-import type { Answer, ChapterRun } from "../../chapters/chapter";
+import type { ChapterRun } from "../../chapters/chapter";
+import type { Answer } from "../../chapters/step";
 import { createGuess, readGuesses, type StoredGuess, withGuess } from "../../lessons/guesses";
 import { readProgress, storeProgress } from "./progress";
 

@@ -1,6 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import { CHAPTERS } from "../../chapters/chapters";
-import { PROTOCOLS_WAY } from "./protocols/way";
+import { LearningPathList } from "./way-list";
+import { PROTOCOLS_WAY } from "./ways";
 
 /** Kafka term that each chapter explains, by chapter id. */
 const TERMS: Readonly<Record<string, string>> = {
@@ -15,6 +16,7 @@ const TERMS: Readonly<Record<string, string>> = {
   twice: "idempotent producer",
   force: "unclean leader election",
   empty: "damaged replica",
+  wiped: "total disk loss",
   mistake: "deleted topic",
   poison: "committed offset",
   group: "rebalance",
@@ -22,8 +24,24 @@ const TERMS: Readonly<Record<string, string>> = {
   half: "transaction",
 };
 
+/** Lists the learning paths next to the chapters. The properties are the headings of the two lists. */
+export function Contents({ ways, chapters }: { ways: string; chapters: string }) {
+  return (
+    <div className="onwards">
+      <nav className="now" aria-label={ways}>
+        <h2>{ways}</h2>
+        <LearningPathList />
+      </nav>
+      <nav className="now" aria-label={chapters}>
+        <h2>{chapters}</h2>
+        <ChapterList />
+      </nav>
+    </div>
+  );
+}
+
 /** Lists the chapters in which something fails, each with its Kafka term. */
-export function ChapterList() {
+function ChapterList() {
   return (
     <ul>
       {CHAPTERS.map(({ id, title }) => (

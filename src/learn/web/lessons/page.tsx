@@ -2,9 +2,9 @@ import { Link, Navigate, useSearch } from "@tanstack/react-router";
 import { type ReactNode, Suspense } from "react";
 import { Loading } from "../../../console/web/ui/parts";
 import { CHAPTERS } from "../../chapters/chapters";
-import { ChapterList } from "../lessons/chapter-list";
-import { LearningPathList } from "../lessons/way-list";
-import { findLearningPath, simulatedPageUrl } from "../lessons/ways";
+import { Contents } from "./chapter-list";
+import { LearningPathList } from "./way-list";
+import { findLearningPath, simulatedPageUrl } from "./ways";
 import "../styles/lessons.css";
 
 /** Shows the lesson named in the URL, or the list of all lessons. */
@@ -50,16 +50,7 @@ function Ways({ title, children }: { title: string; children?: ReactNode }) {
         <p className="lede">
           {children ?? `Nine ways to learn, and ${CHAPTERS.length} short chapters in which something breaks.`}
         </p>
-        <div className="onwards">
-          <nav className="now" aria-label="Ways to learn">
-            <h2>Nine ways to learn</h2>
-            <LearningPathList />
-          </nav>
-          <nav className="now" aria-label="Chapters">
-            <h2>Break something</h2>
-            <ChapterList />
-          </nav>
-        </div>
+        <Contents ways="Nine ways to learn" chapters="Break something" />
         <p className="ends">
           <Link to="/">Back to your message</Link> <Link to="/glossary">Glossary of Kafka's terms</Link>
         </p>

@@ -1,10 +1,10 @@
 import { useEffect, useState } from "react";
 import type { Account } from "../../lessons/account";
-import type { StepResult } from "../../lessons/code-steps";
+import type { ProgramStep, StepResult } from "../../lessons/code-steps";
 import type { StoryStore } from "../engine/store";
 import { buildAccount } from "./topic";
 
-interface Steps {
+export interface Steps {
   readonly at: number;
   /** Summary of the events that are relevant to this step. */
   readonly account: Account;
@@ -12,6 +12,9 @@ interface Steps {
   readonly checked: StepResult;
   /** Whether the learner has completed the last step and moved on. */
   readonly isOver: boolean;
+  /** Contents of the editor. */
+  readonly code: string;
+  onCode(code: string): void;
   next(): void;
 }
 
@@ -19,12 +22,9 @@ interface Steps {
  * Manages the steps of a lesson. With `countsOnlyNewEvents`, each step ignores events that occurred
  * before it began.
  */
-export function useSteps(
-  store: StoryStore,
-  steps: readonly { check(account: Account): StepResult }[],
-  countsOnlyNewEvents: boolean,
-): Steps {
+export function useSteps(store: StoryStore, steps: readonly ProgramStep[], countsOnlyNewEvents: boolean): Steps {
   const [at, setAt] = useState(0);
+  const [code, onCode] = useState(steps[0].code ?? "");
   const [after, setAfter] = useState(0);
   const [done, setDone] = useState<(StepResult & { readonly at: number }) | null>(null);
   const isOver = at === steps.length;
@@ -39,8 +39,11 @@ export function useSteps(
     account,
     checked: done?.at === at ? done : now,
     isOver,
+    code,
+    onCode,
     next: () => {
       if (countsOnlyNewEvents) setAfter(store.events.at(-1)?.seq ?? store.base?.seq ?? 0);
+      onCode(steps[at + 1]?.code ?? code);
       setAt(at + 1);
     },
   };

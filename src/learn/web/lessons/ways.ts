@@ -1,7 +1,6 @@
 import { lazyRouteComponent } from "@tanstack/react-router";
 import type { ComponentType } from "react";
 import { backend } from "../../../console/web/ui/backend";
-import { PROTOCOLS_WAY } from "./protocols/way";
 
 /** A lesson, chapter or other way to learn the concepts shown on the first page. */
 export interface LearningPath {
@@ -87,6 +86,15 @@ export const WAYS: readonly LearningPath[] = [
     opens: lazyRouteComponent(() => import("./guesses/guesses"), "Page"),
   },
 ];
+
+/** The lesson on group protocols. It is listed with the chapters but has its own page. */
+export const PROTOCOLS_WAY: LearningPath = {
+  id: "protocols",
+  name: "One death, two protocols",
+  minutes: 3,
+  what: "group.protocol",
+  opens: lazyRouteComponent(() => import("./protocols/protocols"), "Page"),
+};
 
 /**
  * Returns the URL of the page with simulated brokers if the lesson needs them but this page has

@@ -1,15 +1,19 @@
 import { type ReactNode, type RefObject, useLayoutEffect, useRef } from "react";
+import { Icon } from "./icons";
 
-interface PrimaryButtonProps {
+export interface PrimaryButtonProps {
   /**
    * Whether the button's action is in progress. The button stays enabled during this time, because
    * a disabled button loses the keyboard focus.
    */
   readonly isWaiting?: boolean;
-  readonly isDanger?: boolean;
+  /** `red` for an action that breaks something, `wait` for one that skips or stops. */
+  readonly tone?: "" | "red" | "wait";
+  /** Whether the button shows the symbol of the Enter key. */
+  readonly showsKey?: boolean;
   readonly button?: RefObject<HTMLButtonElement | null>;
   onPress(): void;
-  readonly children: ReactNode;
+  readonly label: ReactNode;
 }
 
 /**
@@ -22,7 +26,7 @@ let wasPressed = false;
  * Renders the button that leads to the next step. It takes the keyboard focus if the previous
  * step's button was pressed, so that the learner can complete a lesson using only the Enter key.
  */
-export function PrimaryButton({ isWaiting = false, isDanger = false, button, onPress, children }: PrimaryButtonProps) {
+export function PrimaryButton({ isWaiting = false, tone = "", showsKey, button, onPress, label }: PrimaryButtonProps) {
   const own = useRef<HTMLButtonElement>(null);
   const ref = button ?? own;
   useLayoutEffect(() => {
@@ -37,14 +41,22 @@ export function PrimaryButton({ isWaiting = false, isDanger = false, button, onP
     <button
       ref={ref}
       type="button"
-      className={isDanger ? "go red" : "go"}
+      className={`go ${tone}`}
       aria-disabled={isWaiting}
       onClick={press}
       onBlur={() => {
         wasPressed = false;
       }}
     >
-      {children}
+      {label} {showsKey ? <EnterKey /> : null}
     </button>
+  );
+}
+
+export function EnterKey() {
+  return (
+    <kbd>
+      <Icon name="enter" />
+    </kbd>
   );
 }

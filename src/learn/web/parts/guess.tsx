@@ -1,28 +1,20 @@
-import type { Answer } from "../../chapters/chapter";
-import type { Question } from "../../story/telling";
+import type { Answer } from "../../chapters/step";
+import type { AskedQuestion } from "../../story/telling";
 import type { StoryStore } from "../engine/store";
 import { storeGuess } from "../engine/stored-guesses";
 import { QuestionPrompt } from "./ask";
 import { Icon } from "./icons";
 
 /** Renders a chapter's question, and records the learner's answer. */
-export function Guess({ question: { ask, answers, guess, reply }, store }: { question: Question; store: StoryStore }) {
-  const onGuess = (id: string): void => {
+export function Guess({ question, store }: { question: AskedQuestion; store: StoryStore }) {
+  const onGuess = (answer: Answer): void => {
     const { chapter } = store;
-    const answer = answers.find(({ say }) => say === id);
-    if (chapter === null || answer === undefined) return;
-    storeGuess(chapter, ask, answer);
+    if (chapter === null) return;
+    storeGuess(chapter, question.ask, answer);
     chapter.guess = answer;
     store.setChapter(chapter);
   };
-  return (
-    <QuestionPrompt
-      question={{ ask, answers: answers.map(({ say }) => ({ id: say, say })) }}
-      guess={guess?.say ?? null}
-      onGuess={onGuess}
-      reply={reply}
-    />
-  );
+  return <QuestionPrompt question={question} guess={question.guess} onGuess={onGuess} reply={question.reply} />;
 }
 
 interface VerdictProps {

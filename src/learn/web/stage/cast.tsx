@@ -169,11 +169,7 @@ export function Cast({ play, story, telling, frame, chapter, isMotionReduced, on
           />
         ))}
         <FetchLines play={play} story={story} lanes={lanes} />
-        {play.program === null ? (
-          <Consumer view={buildConsumerView(play, chapter)} line={alignedRow} />
-        ) : (
-          <Program {...play.program} line={alignedRow} />
-        )}
+        <Consumer play={play} chapter={chapter} line={alignedRow} />
       </div>
     </>
   );
@@ -415,11 +411,17 @@ function FetchLines({ play, story, lanes }: { play: Play; story: Story; lanes: r
   });
 }
 
-function Consumer({ view: { message, says, isIntact }, line }: { view: ConsumerView; line: number }) {
+/** Draws the consumer, or the chapter's program that processes one message at a time. */
+function Consumer({ play, chapter, line }: Pick<CastProps, "play" | "chapter"> & { line: number }) {
+  const { program } = play;
+  const { message, says, isIntact }: ConsumerView =
+    program === null
+      ? buildConsumerView(play, chapter)
+      : { message: program.message, says: program.isDone ? "done" : "crashed here", isIntact: program.isDone };
   const kind = message === null ? "is-idle" : "wire";
   return (
     <div className={`reader ${kind}`} style={row(line)} aria-hidden="true" data-thing="reader">
-      <span className="who">Consumer</span>
+      <span className="who">{program?.name ?? "Consumer"}</span>
       {message === null ? (
         <span className="slot">{says}</span>
       ) : (
@@ -439,25 +441,6 @@ function Consumer({ view: { message, says, isIntact }, line }: { view: ConsumerV
             {says}
           </>
         )}
-      </span>
-    </div>
-  );
-}
-
-/** Draws a program that processes one message at a time. */
-function Program({ name, message, isDone, line }: NonNullable<Play["program"]> & { line: number }) {
-  return (
-    <div className="reader wire" style={row(line)} aria-hidden="true" data-thing="reader">
-      <span className="who">{name}</span>
-      <span className="tile">
-        <i>{message.offset}</i>
-        <span>{message.value}</span>
-      </span>
-      <span className="stat">
-        <span className={isDone ? "good" : "bad"}>
-          <Icon name={isDone ? "check" : "cross"} />
-        </span>{" "}
-        {isDone ? "done" : "crashed here"}
       </span>
     </div>
   );

@@ -1,10 +1,9 @@
-import { useEffect, useState } from "react";
-import { useMedia } from "../../../console/web/ui/media";
 import { colourClass } from "../../../console/web/ui/theme";
 import type { MarkKind, Play } from "../../story/play";
 import type { Highlight } from "../../story/telling";
 import { timeBarPoints, timeText } from "../../story/time-bar";
 import type { StoryStore } from "../engine/store";
+import { useFrames } from "../parts/frames";
 import { brokerShape, Icon } from "../parts/icons";
 
 const RUNNING = {
@@ -12,28 +11,6 @@ const RUNNING = {
   death: "without a leader, so no writes",
   return: "since the broker was started",
 } as const;
-
-/** Interval at which a running clock is redrawn if the user prefers reduced motion, in ms. */
-const CALM_INTERVAL_MS = 500;
-
-/** Re-renders the component regularly while the clock is running. */
-function useFrames(isRunning: boolean): void {
-  const [, setFrame] = useState(0);
-  const isMotionReduced = useMedia("(prefers-reduced-motion: reduce)");
-  useEffect(() => {
-    if (!isRunning) return;
-    const redraw = (): void => setFrame((old) => old + 1);
-    if (isMotionReduced) {
-      const timer = setInterval(redraw, CALM_INTERVAL_MS);
-      return () => clearInterval(timer);
-    }
-    let frame = requestAnimationFrame(function next() {
-      redraw();
-      frame = requestAnimationFrame(next);
-    });
-    return () => cancelAnimationFrame(frame);
-  }, [isRunning, isMotionReduced]);
-}
 
 /** Returns the time since the start of the period that the time bar shows, in ns. */
 function elapsedNs(store: StoryStore, play: Play): number {

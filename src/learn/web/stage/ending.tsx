@@ -6,8 +6,7 @@ import type { Story } from "../../story/story";
 import { explainTerms } from "../../story/terms";
 import { timeText } from "../../story/time-bar";
 import { markSceneSeen } from "../engine/seen";
-import { ChapterList } from "../lessons/chapter-list";
-import { LearningPathList } from "../lessons/way-list";
+import { Contents } from "../lessons/chapter-list";
 import { buildReceipt } from "../parts/receipt";
 import { ReceiptCard } from "../parts/slip";
 
@@ -40,16 +39,7 @@ export function Ending({ play, story }: EndingProps) {
           ))}
         </dl>
       </div>
-      <div className="onwards">
-        <nav className="now" aria-labelledby="what-now">
-          <h2 id="what-now">Nine ways to learn this</h2>
-          <LearningPathList />
-        </nav>
-        <nav className="now" aria-labelledby="chapters">
-          <h2 id="chapters">Break something else</h2>
-          <ChapterList />
-        </nav>
-      </div>
+      <Contents ways="Nine ways to learn this" chapters="Break something else" />
     </>
   );
 }

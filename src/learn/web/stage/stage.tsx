@@ -2,15 +2,16 @@ import { type FormEvent, useEffect, useRef, useState } from "react";
 import type { StoryBase } from "../../../console/event";
 import { backend } from "../../../console/web/ui/backend";
 import { useMedia } from "../../../console/web/ui/media";
-import { Copy } from "../../../console/web/ui/parts";
 import { counted } from "../../../core/base/text";
 import { chapterTexts } from "../../story/chapter-telling";
 import type { Story } from "../../story/story";
 import { answerQuestions, buildPageTexts, numberWord, type PageAction } from "../../story/telling";
 import type { StoryStore } from "../engine/store";
 import { LearningPathList } from "../lessons/way-list";
+import { EnterKey, PrimaryButton } from "../parts/go";
 import { Guess, Verdict } from "../parts/guess";
 import { BrokerMark, Icon } from "../parts/icons";
+import { InTerminal, Problem, QuietButton } from "../parts/step";
 import { Cast } from "./cast";
 import { Clock, TimeBar } from "./clock";
 import { Ending } from "./ending";
@@ -140,40 +141,27 @@ export function Stage(props: StageProps) {
                 ) : null}
               </div>
               <button type="submit" className="go" disabled={busy === "send" || base.readOnly}>
-                {busy === "send" ? "Sending …" : "Send"}{" "}
-                <kbd>
-                  <Icon name="enter" />
-                </kbd>
+                {busy === "send" ? "Sending …" : "Send"} <EnterKey />
               </button>
             </form>
           ) : next === null ? null : (
-            <button
-              ref={button}
-              type="button"
-              className={`go ${next.do === "kill" || (next.do === "move" && next.isDanger) ? "red" : next.do === "skip" ? "wait" : ""}`}
-              // Ignore clicks instead of disabling the button. A disabled button would lose the
-              // focus, so Enter would no longer work.
-              onClick={() => (busy === next.do ? undefined : press(next))}
-              aria-disabled={busy === next.do}
-            >
-              {next.label}{" "}
-              <kbd>
-                <Icon name="enter" />
-              </kbd>
-            </button>
+            <PrimaryButton
+              label={next.label}
+              button={button}
+              tone={
+                next.do === "kill" || (next.do === "move" && next.isDanger) ? "red" : next.do === "skip" ? "wait" : ""
+              }
+              showsKey
+              isWaiting={busy === next.do}
+              onPress={() => press(next)}
+            />
           )}
           {isWritingMore
             ? null
             : alternatives.map((each) => (
-                <button key={each.label} type="button" className="quiet" onClick={() => press(each)}>
-                  {each.label}
-                </button>
+                <QuietButton key={each.label} label={each.label} onPress={() => press(each)} />
               ))}
-          {pid === null || base.inProcess ? null : (
-            <span className="yourself wide">
-              or in your terminal: <Copy text={`kill -9 ${pid}`} />
-            </span>
-          )}
+          {pid === null || base.inProcess ? null : <InTerminal command={`kill -9 ${pid}`} />}
         </div>
         <Clock
           store={store}
@@ -182,11 +170,7 @@ export function Stage(props: StageProps) {
           onReplay={isMotionReduced || store.play.period === null ? null : () => store.playAgain()}
         />
       </div>
-      {problem === "" ? null : (
-        <p className="failure" role="alert">
-          <Icon name="cross" /> {problem}
-        </p>
-      )}
+      <Problem problem={problem} />
       {scene === "end" ? (
         <Ending play={play} story={story} />
       ) : (

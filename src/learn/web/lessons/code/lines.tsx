@@ -2,21 +2,18 @@ import { useRef, useState } from "react";
 import { backend } from "../../../../console/web/ui/backend";
 import { useStatus } from "../../../../console/web/ui/status";
 import { withKafkajsSetup } from "../../../lessons/code-lines";
-import type { StepResult } from "../../../lessons/code-steps";
+import type { ProgramStep } from "../../../lessons/code-steps";
 import type { StoryStore } from "../../engine/store";
-import { PrimaryButton } from "../../parts/go";
+import { QuietButton, StepActions } from "../../parts/step";
 import { Proof } from "../proof";
+import type { Steps } from "../use-steps";
 import { Editor } from "./editor";
 import { useProgram } from "./use-program";
 
 interface LinesProps {
   readonly store: StoryStore;
-  readonly code: string;
-  onCode(code: string): void;
-  readonly checked: StepResult;
-  onNext(): void;
-  /** Code that the step offers to insert. */
-  readonly offered?: { readonly label: string; readonly code: string };
+  readonly steps: Steps;
+  readonly offered?: ProgramStep["offered"];
   /** Whether the program keeps running when the next step begins. */
   readonly keepsRunning?: boolean;
 }
@@ -25,7 +22,7 @@ interface LinesProps {
  * Renders a code editor, buttons to run and stop the program, the result of the step's check, and a
  * button for the next step.
  */
-export function Lines({ store, code, onCode, checked, onNext, offered, keepsRunning }: LinesProps) {
+export function Lines({ store, steps: { code, onCode, checked, next }, offered, keepsRunning }: LinesProps) {
   const program = useProgram(store);
   const go = useRef<HTMLButtonElement>(null);
   const run = (): void => program.run(code);
@@ -33,41 +30,36 @@ export function Lines({ store, code, onCode, checked, onNext, offered, keepsRunn
   const press = (): void => {
     if (checked.isDone) {
       if (keepsRunning !== true) program.clear();
-      onNext();
+      next();
     } else run();
   };
   return (
     <>
       <Editor code={code} onCode={onCode} onRun={run} program={program.state} />
       <Proof checked={checked} />
-      <div className="act">
-        <PrimaryButton button={go} isWaiting={isRunning && !checked.isDone} onPress={press}>
-          {checked.isDone ? "Next" : isRunning ? "Running …" : "Run"}
-        </PrimaryButton>
+      <StepActions
+        label={checked.isDone ? "Next" : isRunning ? "Running …" : "Run"}
+        button={go}
+        isWaiting={isRunning && !checked.isDone}
+        onPress={press}
+      >
         {isRunning || program.state.status === "reading" ? (
-          <button type="button" className="quiet" onClick={() => program.stop()}>
-            Stop it
-          </button>
+          <QuietButton label="Stop it" onPress={() => program.stop()} />
         ) : checked.isDone ? (
-          <button type="button" className="quiet" onClick={run}>
-            Run again
-          </button>
+          <QuietButton label="Run again" onPress={run} />
         ) : null}
         {offered === undefined || checked.isDone || code === offered.code ? null : (
-          <button
-            type="button"
-            className="quiet"
-            onClick={() => {
+          <QuietButton
+            label={offered.label}
+            onPress={() => {
               program.clear();
               onCode(offered.code);
               go.current?.focus();
             }}
-          >
-            {offered.label}
-          </button>
+          />
         )}
         {backend.isInPage ? null : <CopyForKafkajs code={code} />}
-      </div>
+      </StepActions>
     </>
   );
 }

@@ -2,12 +2,13 @@ import { useEffect, useRef, useState } from "react";
 import { useAction } from "../../../../console/web/ui/act";
 import { command } from "../../../../console/web/ui/api";
 import { backend } from "../../../../console/web/ui/backend";
-import { ErrorNote, Loading } from "../../../../console/web/ui/parts";
+import { Loading } from "../../../../console/web/ui/parts";
+import { grade } from "../../../chapters/step";
 import { ackTimes, countWork } from "../../../lessons/cost";
 import { CHOICES, COST_STEPS, type CostStep } from "../../../lessons/cost-steps";
 import type { StoryStore } from "../../engine/store";
-import { QuestionPrompt } from "../../parts/ask";
-import { PrimaryButton } from "../../parts/go";
+import { Ask } from "../../parts/ask";
+import { QuietButton, StepActions, StepText } from "../../parts/step";
 import { buildAccount, useTopic } from "../topic";
 import { DEFAULT_DELAY, type Delay, Delays } from "./delays";
 import { Leaders, Times, Work } from "./tables";
@@ -55,8 +56,7 @@ interface TrialProps {
 }
 
 function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
-  const { id, heading, text, question, right, button, conclusion } = step;
-  const [guess, setGuess] = useState<string | null>(null);
+  const { id, heading, text, answers, button } = step;
   /** Sequence number of the last event before the current trial. */
   const [since, setSince] = useState<number | null>(null);
   const [isDone, setDone] = useState(false);
@@ -85,25 +85,11 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
       setDone(true);
     });
   const events = since === null ? [] : store.events.filter(({ seq }) => seq > since);
-  const chosen = question.answers.find((answer) => answer.id === guess);
+  const [{ reply }] = answers;
   return (
     <>
-      <div className="told" role="status">
-        <h1>{heading}</h1>
-        <p className="lede">{text}</p>
-      </div>
-      <QuestionPrompt
-        question={question}
-        guess={guess}
-        onGuess={setGuess}
-        reply={
-          !isDone
-            ? ""
-            : chosen === undefined
-              ? conclusion
-              : `${guess === right ? "Right." : "Not quite."} ${conclusion}`
-        }
-      />
+      <StepText heading={heading} text={text} />
+      <Ask question={step} replyTo={(guess) => isDone && (guess === null ? reply : `${grade(guess.right)} ${reply}`)} />
       {isTimed && backend.isInPage ? (
         <Delays
           delay={delay}
@@ -115,17 +101,14 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
           }}
         />
       ) : null}
-      <div className="act">
-        <PrimaryButton isWaiting={busy} onPress={() => (isDone ? onNext() : void start())}>
-          {busy ? "Trying …" : isDone ? "Next" : button}
-        </PrimaryButton>
-        {isDone && !busy ? (
-          <button type="button" className="quiet" onClick={() => void start()}>
-            Try again
-          </button>
-        ) : null}
-      </div>
-      <ErrorNote error={error} />
+      <StepActions
+        label={busy ? "Trying …" : isDone ? "Next" : button}
+        isWaiting={busy}
+        onPress={() => (isDone ? onNext() : void start())}
+        error={error}
+      >
+        {isDone && !busy ? <QuietButton label="Try again" onPress={() => void start()} /> : null}
+      </StepActions>
       {since === null ? null : id === "work" ? (
         <Work
           rows={stores.map(({ events: all, topic }, index) => ({
@@ -143,24 +126,16 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
 }
 
 function Choices() {
-  const [guesses, setGuesses] = useState<readonly (string | null)[]>(CHOICES.map(() => null));
   return (
     <>
-      <div className="told" role="status">
-        <h1>Waiting for the replicas costs a moment. Not waiting can cost a message.</h1>
-      </div>
-      {CHOICES.map((choice, index) => {
-        const guess = guesses[index];
-        return (
-          <QuestionPrompt
-            key={choice.ask}
-            question={choice}
-            guess={guess}
-            onGuess={(id) => setGuesses(guesses.with(index, id))}
-            reply={guess === null ? "" : `${guess === choice.right ? "So would we." : "You could."} ${choice.why}`}
-          />
-        );
-      })}
+      <StepText heading="Waiting for the replicas costs a moment. Not waiting can cost a message." />
+      {CHOICES.map((choice) => (
+        <Ask
+          key={choice.ask}
+          question={choice}
+          replyTo={(guess) => guess && `${guess.right ? "So would we." : "You could."} ${guess.reply}`}
+        />
+      ))}
     </>
   );
 }

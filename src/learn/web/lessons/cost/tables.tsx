@@ -3,6 +3,7 @@ import { formatBytes } from "../../../../console/web/ui/parts";
 import type { Election } from "../../../lessons/account";
 import { computeSpread, type Work as WorkDone } from "../../../lessons/cost";
 import { timeText } from "../../../story/time-bar";
+import { Table } from "../../parts/table";
 
 interface WorkProps {
   readonly rows: readonly { readonly copies: number; readonly work: WorkDone }[];
@@ -10,36 +11,13 @@ interface WorkProps {
 
 /** Renders a table of the bytes that the brokers wrote and replicated per message. */
 export function Work({ rows }: WorkProps) {
-  return (
-    <table className="costs">
-      <caption>For each message, in bytes</caption>
-      <thead>
-        <tr>
-          <th scope="col">replicas</th>
-          <th scope="col">received</th>
-          <th scope="col">written</th>
-          <th scope="col">fetched</th>
-        </tr>
-      </thead>
-      <tbody>
-        {rows.map(({ copies, work: { messages, received, written, fetchedByFollowers } }) => {
-          const each = (bytes: number): string => (messages === 0 ? "…" : formatBytes(Math.round(bytes / messages)));
-          const times = received === 0 ? "" : ` · ${Math.round(written / received)} ×`;
-          return (
-            <tr key={copies}>
-              <th scope="row">{copies}</th>
-              <td>{each(received)}</td>
-              <td>
-                {each(written)}
-                {times}
-              </td>
-              <td>{each(fetchedByFollowers)}</td>
-            </tr>
-          );
-        })}
-      </tbody>
-    </table>
-  );
+  const cells = rows.map(({ copies, work: { messages, received, written, fetchedByFollowers } }) => {
+    const each = (bytes: number): string => (messages === 0 ? "…" : formatBytes(Math.round(bytes / messages)));
+    const times = received === 0 ? "" : ` · ${Math.round(written / received)} ×`;
+    return [copies, each(received), each(written) + times, each(fetchedByFollowers)];
+  });
+  const columns = ["replicas", "received", "written", "fetched"];
+  return <Table className="costs" caption="For each message, in bytes" columns={columns} rows={cells} />;
 }
 
 const ACKS_LABELS = [
@@ -52,53 +30,25 @@ const ACKS_LABELS = [
  * acknowledgement.
  */
 export function Times({ times }: { times: ReadonlyMap<number, readonly number[]> }) {
+  const rows = ACKS_LABELS.map(([acks, name]) => {
+    const spread = computeSpread(times.get(acks) ?? []);
+    if (spread === null) return [name, "…", "", 0];
+    const { median, low, high, count } = spread;
+    return [name, timeText(median * 1e6), `${timeText(low * 1e6)} to ${timeText(high * 1e6)}`, count];
+  });
+  const delays = backend.isInPage ? ", with the network and the disks that you set" : "";
+  const caption = `Time from the message's arrival to its acknowledgement${delays}`;
   return (
-    <table className="costs">
-      <caption>
-        Time from the message's arrival to its acknowledgement
-        {backend.isInPage ? ", with the network and the disks that you set" : ""}
-      </caption>
-      <thead>
-        <tr>
-          <th scope="col">waits for</th>
-          <th scope="col">median</th>
-          <th scope="col">range</th>
-          <th scope="col">messages</th>
-        </tr>
-      </thead>
-      <tbody>
-        {ACKS_LABELS.map(([acks, name]) => {
-          const spread = computeSpread(times.get(acks) ?? []);
-          return (
-            <tr key={acks}>
-              <th scope="row">{name}</th>
-              <td>{spread === null ? "…" : timeText(spread.median * 1e6)}</td>
-              <td>{spread === null ? "" : `${timeText(spread.low * 1e6)} to ${timeText(spread.high * 1e6)}`}</td>
-              <td>{spread?.count ?? 0}</td>
-            </tr>
-          );
-        })}
-      </tbody>
-    </table>
+    <Table className="costs" caption={caption} columns={["waits for", "median", "range", "messages"]} rows={rows} />
   );
 }
 
 /** Renders a table that compares the time without a leader after a kill and after a pause. */
 export function Leaders({ elections }: { elections: readonly Election[] }) {
-  return (
-    <table className="costs">
-      <caption>Time until another broker became leader{backend.isInPage ? ", in simulated time" : ""}</caption>
-      <tbody>
-        {["killed", "paused"].map((name, index) => {
-          const ms = elections[index]?.ms ?? null;
-          return (
-            <tr key={name}>
-              <th scope="row">The leader was {name}</th>
-              <td>{ms === null ? "…" : timeText(ms * 1e6)}</td>
-            </tr>
-          );
-        })}
-      </tbody>
-    </table>
-  );
+  const rows = ["killed", "paused"].map((name, index) => {
+    const ms = elections[index]?.ms ?? null;
+    return [`The leader was ${name}`, ms === null ? "…" : timeText(ms * 1e6)];
+  });
+  const caption = `Time until another broker became leader${backend.isInPage ? ", in simulated time" : ""}`;
+  return <Table className="costs" caption={caption} columns={["fault", "time"]} rows={rows} />;
 }

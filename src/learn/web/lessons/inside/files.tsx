@@ -1,34 +1,29 @@
 import { useState } from "react";
 import { useAction } from "../../../../console/web/ui/act";
 import { backend } from "../../../../console/web/ui/backend";
-import { Copy, ErrorNote } from "../../../../console/web/ui/parts";
 import { useStatus } from "../../../../console/web/ui/status";
 import { formatCrc } from "../../../story/parts";
 import { type ReplicaReadResult, readFromEach } from "../../engine/actions";
 import type { StoryStore } from "../../engine/store";
-import { PrimaryButton } from "../../parts/go";
 import { BrokerMark } from "../../parts/icons";
-
-interface StepProps {
-  readonly store: StoryStore;
-  onNext(): void;
-}
+import { InTerminal, StepActions } from "../../parts/step";
 
 /** Shows the same message in the log files of all brokers. */
-export function Files({ store, onNext }: StepProps) {
+export function Files({ store, onNext }: { store: StoryStore; onNext(): void }) {
   const [copies, setCopies] = useState<readonly ReplicaReadResult[] | null>(null);
   const { busy, error, act } = useAction();
   const { run } = store.story ?? { run: null };
   const open = (): Promise<void> => act(async () => setCopies((await readFromEach(store)).copies));
   return (
     <>
-      <div className="act">
-        <PrimaryButton isWaiting={busy} onPress={() => (copies === null ? void open() : onNext())}>
-          {copies === null ? "Open the files" : "Next"}
-        </PrimaryButton>
+      <StepActions
+        label={copies === null ? "Open the files" : "Next"}
+        isWaiting={busy}
+        onPress={() => (copies === null ? void open() : onNext())}
+        error={error}
+      >
         {backend.isInPage ? null : <GrepCommand text={run?.value ?? "hi"} />}
-      </div>
-      <ErrorNote error={error} />
+      </StepActions>
       {copies === null ? null : (
         <ul className="files">
           {copies.map(({ broker, error: problem, crc }) => (
@@ -58,9 +53,5 @@ function GrepCommand({ text }: { text: string }) {
   const status = useStatus();
   const folder = status.data?.processes[0]?.dataDir.replace(/[^/\\]+$/, "");
   if (folder === undefined || folder === "") return null;
-  return (
-    <span className="yourself wide">
-      or in your terminal: <Copy text={`grep -l "${text}" ${folder}*/story-0/*.log`} />
-    </span>
-  );
+  return <InTerminal command={`grep -l "${text}" ${folder}*/story-0/*.log`} />;
 }

@@ -1,15 +1,14 @@
 import { Fragment, useEffect, useState } from "react";
 import { useAction } from "../../../../console/web/ui/act";
 import { ErrorNote, Loading } from "../../../../console/web/ui/parts";
-import { type Chapter, type Move, withBrokerIds } from "../../../chapters/chapter";
+import { type Chapter, withBrokerIds } from "../../../chapters/chapter";
 import { Logs } from "../../../lessons/logs";
 import { currentQuestion } from "../../../story/chapter-telling";
-import { openChapter, playMove } from "../../engine/chapter-play";
+import { enterChapter, playMove } from "../../engine/chapter-play";
 import type { StoryStore } from "../../engine/store";
-import { beginLesson } from "../../engine/visit";
-import { PrimaryButton } from "../../parts/go";
 import { Guess, Verdict } from "../../parts/guess";
 import { BrokerMark } from "../../parts/icons";
+import { StepActions } from "../../parts/step";
 import { useStoryStore } from "../topic";
 
 /** Plays a chapter and shows the log of each broker, with its leader epochs and high watermark. */
@@ -19,8 +18,7 @@ export function Scene({ chapter, onNext, isLast }: { chapter: Chapter; onNext():
   /** Error that prevents the chapter from starting; null if there is none. */
   const [problem, setProblem] = useState<unknown>(null);
   useEffect(() => {
-    const endLesson = beginLesson(store);
-    openChapter(store, chapter).catch(setProblem);
+    const endLesson = enterChapter(store, chapter, setProblem);
     return () => {
       store.close();
       endLesson();
@@ -33,13 +31,6 @@ export function Scene({ chapter, onNext, isLast }: { chapter: Chapter; onNext():
   const say = (text: string): string => withBrokerIds(text, cast);
   const logs = new Logs(store.topic, base.brokers);
   for (const event of store.events) logs.apply(event);
-  const take = (next: Move): void => {
-    void act(async () => {
-      const problem = await playMove(store, next);
-      if (problem !== null) throw problem;
-    });
-  };
-  const first = step?.moves[0];
   const question = currentQuestion(run);
   return (
     <>
@@ -52,21 +43,13 @@ export function Scene({ chapter, onNext, isLast }: { chapter: Chapter; onNext():
       </p>
       <div role="status">{run.settledGuess === null ? null : <Verdict guess={run.settledGuess} />}</div>
       {question === null || move !== null ? null : <Guess question={question} store={store} />}
-      <div className="act">
-        {first === undefined ? (
-          <PrimaryButton onPress={onNext}>{isLast ? "To the end" : "Next"}</PrimaryButton>
-        ) : (
-          <PrimaryButton
-            isWaiting={move !== null}
-            isDanger={first.danger === true && move === null}
-            onPress={() => void take(first)}
-          >
-            {say(move?.button ?? first.button)}
-            {move === null ? "" : " …"}
-          </PrimaryButton>
-        )}
-      </div>
-      <ErrorNote error={error} />
+      <StepActions
+        label={step === null ? (isLast ? "To the end" : "Next") : `${say(step.button)}${move === null ? "" : " …"}`}
+        isWaiting={move !== null}
+        tone={step?.danger === true && move === null ? "red" : ""}
+        onPress={() => (step === null ? onNext() : void act(() => playMove(store, step)))}
+        error={error}
+      />
       <BrokerLogs logs={logs} store={store} />
     </>
   );

@@ -1,39 +1,26 @@
-import { useState } from "react";
 import { useAction } from "../../../../console/web/ui/act";
 import { backend } from "../../../../console/web/ui/backend";
-import { Copy, ErrorNote } from "../../../../console/web/ui/parts";
+import type { Answer } from "../../../chapters/step";
 import {
   longestPart,
+  PART_ANSWERS,
   type PathPart,
   partDurations,
   STOPS_QUESTION,
   type Stop,
   toStops,
-  WRONG_GUESS_REPLIES,
 } from "../../../lessons/inside";
 import { explainBounds } from "../../../story/journey";
 import { timeText } from "../../../story/time-bar";
 import { read, send } from "../../engine/actions";
 import type { StoryStore } from "../../engine/store";
-import { QuestionPrompt } from "../../parts/ask";
-import { PrimaryButton } from "../../parts/go";
+import { Ask } from "../../parts/ask";
 import { BrokerMark } from "../../parts/icons";
+import { InTerminal, QuietButton, StepActions } from "../../parts/step";
 import { useProgramName } from "../program-name";
 
-const PART_NAMES: Readonly<Record<PathPart, string>> = {
-  write: "Writing it",
-  copy: "Replicating it",
-  yes: "Acknowledging it",
-};
-
-interface StepProps {
-  readonly store: StoryStore;
-  onNext(): void;
-}
-
 /** Shows all events on the path of one message, to scale. */
-export function Stops({ store, onNext }: StepProps) {
-  const [guess, setGuess] = useState<PathPart | null>(null);
+export function Stops({ store, onNext }: { store: StoryStore; onNext(): void }) {
   const { busy, error, act } = useAction();
   const holdfast = useProgramName();
   const journey = store.story?.journey.stops ?? [];
@@ -48,38 +35,26 @@ export function Stops({ store, onNext }: StepProps) {
     });
   return (
     <>
-      <QuestionPrompt<PathPart>
-        question={STOPS_QUESTION}
-        guess={guess}
-        onGuess={setGuess}
-        reply={guess === null || durations === null ? "" : replyTo(guess, durations)}
-      />
-      <div className="act">
-        <PrimaryButton isWaiting={busy} onPress={() => (isFollowed ? onNext() : void follow())}>
-          {busy ? "Following …" : isFollowed ? "Next" : "Follow one"}
-        </PrimaryButton>
-        {isFollowed ? (
-          <button type="button" className="quiet" onClick={() => void follow()}>
-            Follow another
-          </button>
-        ) : null}
-        {backend.isInPage ? null : (
-          <span className="yourself wide">
-            or in your terminal: <Copy text={`${holdfast} trace story --send hi`} />
-          </span>
-        )}
-      </div>
-      <ErrorNote error={error} />
+      <Ask question={STOPS_QUESTION} replyTo={(guess) => guess && durations && replyTo(guess, durations)} />
+      <StepActions
+        label={busy ? "Following …" : isFollowed ? "Next" : "Follow one"}
+        isWaiting={busy}
+        onPress={() => (isFollowed ? onNext() : void follow())}
+        error={error}
+      >
+        {isFollowed ? <QuietButton label="Follow another" onPress={() => void follow()} /> : null}
+        {backend.isInPage ? null : <InTerminal command={`${holdfast} trace story --send hi`} />}
+      </StepActions>
       {durations === null ? null : <PathChart stops={stops} />}
       <p className="muted">{explainBounds(journey)}</p>
     </>
   );
 }
 
-function replyTo(guess: PathPart, durations: Readonly<Record<PathPart, number>>): string {
+function replyTo(guess: Answer, durations: Readonly<Record<PathPart, number>>): string {
   const longest = longestPart(durations);
-  const summary = `${PART_NAMES[longest]}: ${timeText(durations[longest] * 1e6)}.`;
-  return guess === longest ? `Right. ${summary}` : `${summary} ${WRONG_GUESS_REPLIES[guess]}`;
+  const summary = `${PART_ANSWERS[longest].say}: ${timeText(durations[longest] * 1e6)}.`;
+  return guess === PART_ANSWERS[longest] ? `Right. ${summary}` : `${summary} ${guess.reply}`;
 }
 
 function PathChart({ stops }: { stops: readonly Stop[] }) {

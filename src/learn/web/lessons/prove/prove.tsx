@@ -1,9 +1,8 @@
-import { useState } from "react";
 import { backend } from "../../../../console/web/ui/backend";
 import { Copy, Loading } from "../../../../console/web/ui/parts";
 import { PROOF_TOPIC, proofLines, proofSteps } from "../../../lessons/proof-steps";
-import { PrimaryButton } from "../../parts/go";
 import { ReceiptCard } from "../../parts/slip";
+import { StepActions, StepText } from "../../parts/step";
 import { Brokers } from "../brokers";
 import { Lines } from "../code/lines";
 import { useProgramName } from "../program-name";
@@ -20,17 +19,17 @@ const STEPS = proofSteps(backend.isInPage);
  */
 export function Page() {
   const store = useTopic(PROOF_TOPIC);
-  const { at, account, checked, isOver, next } = useSteps(store, STEPS, false);
+  const steps = useSteps(store, STEPS, false);
+  const { at, account, checked, isOver, next } = steps;
   const holdfast = useProgramName();
-  const [lines, setLines] = useState(STEPS[0].code);
   if (store.base === null) return <Loading what="the cluster" />;
   if (isOver)
     return (
       <>
-        <div className="told" role="status">
-          <h1>Nothing is missing: each message was replicated before it was acknowledged.</h1>
-          <p className="lede">Your program, your consumer, a dead leader. Keep the receipt.</p>
-        </div>
+        <StepText
+          heading="Nothing is missing: each message was replicated before it was acknowledged."
+          text="Your program, your consumer, a dead leader. Keep the receipt."
+        />
         <ReceiptCard
           receipt={{
             value: `${account.end} lines of my own`,
@@ -44,40 +43,24 @@ export function Page() {
   const { heading, text, commands } = STEPS[at];
   return (
     <>
-      <div className="told" role="status">
-        <h1>
-          <span className="muted">{at + 1} of 4</span> {heading}
-        </h1>
-        <p className="lede">{text}</p>
-      </div>
+      <StepText heading={heading} text={text} position={`${at + 1} of ${STEPS.length}`} />
       {backend.isInPage ? (
-        <Lines
-          store={store}
-          code={lines}
-          onCode={setLines}
-          checked={checked}
-          onNext={() => {
-            // Keep the previous code if the next step has none.
-            setLines(STEPS[at + 1]?.code || lines);
-            next();
-          }}
-          keepsRunning={STEPS[at + 1]?.code === ""}
-        />
+        <Lines store={store} steps={steps} keepsRunning={at + 1 < STEPS.length && STEPS[at + 1].code === undefined} />
       ) : (
         <>
           <ol className="commands">
-            {commands(holdfast, account.leader).map((command) => (
+            {commands?.(holdfast, account.leader).map((command) => (
               <li key={command}>
                 <Copy text={command} />
               </li>
             ))}
           </ol>
           <Proof checked={checked} />
-          <div className="act">
-            <PrimaryButton isWaiting={!checked.isDone} onPress={next}>
-              {checked.isDone ? "Next" : "Waiting for your shell …"}
-            </PrimaryButton>
-          </div>
+          <StepActions
+            label={checked.isDone ? "Next" : "Waiting for your shell …"}
+            isWaiting={!checked.isDone}
+            onPress={next}
+          />
         </>
       )}
       <Brokers store={store} />

@@ -5,7 +5,7 @@ import { FIRST_SCENE } from "../../../lessons/first-scene";
 import { dayAt, daysUntilNext, NEW_DECK, nextCard, readDeck, withAnswer } from "../../../lessons/recall";
 import { readProgress, storeProgress } from "../../engine/progress";
 import { scenesSeen } from "../../engine/seen";
-import { Icon } from "../../parts/icons";
+import { Problem, QuietButton, StepActions, StepText } from "../../parts/step";
 
 const STORAGE_KEY = "cards";
 
@@ -47,31 +47,21 @@ export function Page() {
   };
   return (
     <>
-      <div className="told card-told" role="status">
-        <h1>{card.question}</h1>
-        <p className="lede">{isShown ? card.answer : "Say it to yourself first."}</p>
-      </div>
-      <div className="act">
-        <button ref={next} type="button" className="go" onClick={() => (isShown ? answerCard(true) : setShown(true))}>
-          {isShown ? "I knew it" : "Show"}{" "}
-          <kbd>
-            <Icon name="enter" />
-          </kbd>
-        </button>
+      <StepText heading={card.question} text={isShown ? card.answer : "Say it to yourself first."} />
+      <StepActions
+        label={isShown ? "I knew it" : "Show"}
+        showsKey
+        button={next}
+        onPress={() => (isShown ? answerCard(true) : setShown(true))}
+      >
         {isShown ? (
           <>
-            <button type="button" className="quiet" onClick={() => answerCard(false)}>
-              Not yet
-            </button>
+            <QuietButton label="Not yet" onPress={() => answerCard(false)} />
             <Scene card={card} />
           </>
         ) : null}
-      </div>
-      {problem === "" ? null : (
-        <p className="failure" role="alert">
-          {problem}
-        </p>
-      )}
+      </StepActions>
+      <Problem problem={problem} />
     </>
   );
 }

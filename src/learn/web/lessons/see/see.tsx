@@ -2,8 +2,10 @@ import { useEffect, useState, useSyncExternalStore } from "react";
 import type { Mark, MomentRuns, Way } from "../../../../console/moments";
 import { backend } from "../../../../console/web/ui/backend";
 import { Loading } from "../../../../console/web/ui/parts";
+import type { Step } from "../../../chapters/step";
 import { FATES, ROWS, type RowId, SEE_STEPS, SENT_ONCE, stationText } from "../../../lessons/see";
-import { Icon } from "../../parts/icons";
+import { Problem, QuietButton, StepActions, StepText } from "../../parts/step";
+import { Table } from "../../parts/table";
 import { Bar, Phases } from "./bar";
 import { Logs } from "./logs";
 import { FateIcon, Legend } from "./signs";
@@ -53,7 +55,7 @@ function See({ moments }: { moments: MomentRuns }) {
     return problem === "" ? <Loading what="a message's path" /> : <Problem problem={problem} />;
   }
   const { leader } = way;
-  const withLeader = (text: string): string => text.replaceAll("{leader}", String(leader));
+  const withLeader = (text = ""): string => text.replaceAll("{leader}", String(leader));
   const currentStep = SEE_STEPS[step];
   const rows = (Object.keys(ROWS) as RowId[]).filter(
     (id) => id === "whole" || id === currentStep?.row || deaths[id].length > 0,
@@ -113,37 +115,23 @@ function See({ moments }: { moments: MomentRuns }) {
   return (
     <>
       <div className="say">
-        <div className="told" role="status">
-          <h1>
-            {currentStep === undefined
-              ? "It survives because it is replicated before it is acknowledged."
-              : withLeader(currentStep.heading)}
-          </h1>
-          <p className="lede">
-            {currentStep === undefined ? summarizeTrials(results, leader) : withLeader(currentStep.text)}
-          </p>
-        </div>
-        <div className="act">
-          <button type="button" className={`go ${next.colour}`} onClick={act}>
-            {next.label}{" "}
-            <kbd>
-              <Icon name="enter" />
-            </kbd>
-          </button>
+        <StepText
+          heading={withLeader(
+            currentStep?.heading ?? "It survives because it is replicated before it is acknowledged.",
+          )}
+          text={withLeader(currentStep?.text ?? summarizeTrials(results, leader))}
+        />
+        <StepActions label={next.label} tone={next.colour} showsKey onPress={act}>
           {currentStep !== undefined && next.do !== "next" && next.do !== "stop" ? (
-            <button type="button" className="quiet" onClick={() => setStep(step + 1)}>
-              Skip this
-            </button>
+            <QuietButton label="Skip this" onPress={() => setStep(step + 1)} />
           ) : null}
           {currentStep === undefined && deaths.mended.length === 0 ? (
-            <button type="button" className="quiet" onClick={() => void tryAll("mended")}>
-              And acks=1 without a cut?
-            </button>
+            <QuietButton label="And acks=1 without a cut?" onPress={() => void tryAll("mended")} />
           ) : null}
-        </div>
+        </StepActions>
         <RunCount results={results} us={way.marks[chosen.index].us} />
       </div>
-      {problem === "" ? null : <Problem problem={problem} />}
+      <Problem problem={problem} />
       <div className="runs">
         {rows.map((id) => (
           <div key={id}>
@@ -191,7 +179,7 @@ function See({ moments }: { moments: MomentRuns }) {
 
 interface NextAction {
   readonly do: "play" | "stop" | "kill" | "try" | "next" | "again";
-  readonly label: string;
+  readonly label: Step["button"];
   readonly colour: "" | "red" | "wait";
   readonly row: RowId;
 }
@@ -260,14 +248,6 @@ function EventName({ mark: { kind, broker } }: { mark: Mark }) {
   return broker < 0 ? null : <code className="wide muted">{kind}</code>;
 }
 
-function Problem({ problem }: { problem: string }) {
-  return (
-    <p className="failure" role="alert">
-      <Icon name="cross" /> {problem}
-    </p>
-  );
-}
-
 interface TableProps {
   readonly way: Way;
   readonly rows: readonly RowId[];
@@ -278,33 +258,14 @@ interface TableProps {
 /** Renders the contents of the bars as a table for screen readers. */
 function OutcomeTable({ way, rows, withLeader, results: { deaths } }: TableProps) {
   return (
-    <div className="visually-hidden">
-      <table>
-        <caption>What happens to the message when broker {way.leader} is killed</caption>
-        <thead>
-          <tr>
-            <th scope="col">Moment</th>
-            {rows.map((id) => (
-              <th key={id} scope="col">
-                {withLeader(ROWS[id].name)}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {way.marks.map((mark, index) => (
-            <tr key={`${mark.us}-${mark.nth}-${mark.kind}`}>
-              <th scope="row">
-                {index + 1}: {stationText(mark, way.leader)}
-              </th>
-              {rows.map((id) => {
-                const death = deaths[id][index];
-                return <td key={id}>{death == null ? "not tried" : FATES[death.fate]}</td>;
-              })}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
+    <Table
+      className="visually-hidden"
+      caption={`What happens to the message when broker ${way.leader} is killed`}
+      columns={["Moment", ...rows.map((id) => withLeader(ROWS[id].name))]}
+      rows={way.marks.map((mark, index) => [
+        `${index + 1}: ${stationText(mark, way.leader)}`,
+        ...rows.map((id) => deaths[id][index]).map((death) => (death == null ? "not tried" : FATES[death.fate])),
+      ])}
+    />
   );
 }
