@@ -1,8 +1,10 @@
 import { cpSync, existsSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { connectToBroker } from "../../src/admin/admin.js";
 import { LATEST, offsetsAt } from "../../src/admin/records/partition-offsets.js";
 import type { Damage } from "../../src/cluster/faults/corruption.js";
 import type { SeededRandom } from "../../src/core/base/random.js";
+import { Apis } from "../../src/core/protocol/apis.js";
 import { tinyDisk } from "../../test/support/tiny-disk.js";
 import { ledBy } from "../replicas.js";
 import { BROKER_IDS } from "../testbed.js";
@@ -94,14 +96,23 @@ export const DISK_FAULTS: readonly Fault[] = [
   FULL_DISK,
   {
     name: "empty-leader",
-    description: "all brokers stop, and the last leader returns without a partition's folder",
+    description: "all brokers stop, and the last leader returns first, without a partition's folder",
     reach: "majority",
     losesData: true,
     async inject(bed, victim, random) {
       for (const id of ledBy(victim).reverse()) await bed.broker(id).stop();
       const place = { topic: random.pick(bed.load.topics), partition: victim - 1 };
       const { description } = await bed.cluster.corrupt(victim, { ...place, damage: "remove-folder" });
-      return downUntilHealed(bed, BROKER_IDS, description);
+      // The broker that stopped second is also eligible to lead, so it returns last.
+      const [, eligible, outdated] = ledBy(victim);
+      const heal = async (): Promise<void> => {
+        await Promise.all([victim, outdated].map((id) => bed.broker(id).start()));
+        await bed.query(`broker ${victim} to serve clients`, async (admin) =>
+          (await connectToBroker(admin, victim)).call(Apis.Metadata, { topics: [] }),
+        );
+        await bed.broker(eligible).start();
+      };
+      return { effect: description, out: BROKER_IDS, heal };
     },
   },
 ];
