@@ -31,6 +31,7 @@ export type Step =
   /** `offset` is null if the library does not know it. */
   | { readonly type: "acknowledged"; readonly value: string; readonly offset: number | null }
   | { readonly type: "committing" | "committed" | "aborted"; readonly transaction: number }
+  /** The member starts at new positions, after a rebalance or a seek. */
   | { readonly type: "assigned"; readonly member: string; readonly partitions: readonly PartitionName[] }
   | {
       readonly type: "committing-offset" | "committed-offset";

@@ -13,7 +13,7 @@ import { CLIENT_TIMEOUT_MS, Load } from "./clients/load.js";
 export const BROKER_IDS: readonly number[] = [1, 2, 3];
 export const HOST = "127.0.0.1";
 /** Time limit of each wait, in ms. It only ends a wait that hangs, so it suits a saturated machine. */
-export const PATIENCE_MS = 120_000;
+export const PATIENCE_MS = 240_000;
 const POLL_MS = 200;
 const ADMIN_RETRY_MS = 5_000;
 

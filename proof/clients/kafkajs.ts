@@ -5,6 +5,7 @@ import { connect, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import kafkajs, { type Consumer, type ISocketFactoryArgs, type Producer, type ProducerConfig } from "kafkajs";
 import type { Step } from "../history.js";
+import { FetchPositions } from "./fetch-positions.js";
 import type { ClientSettings } from "./settings.js";
 
 const BATCH_RECORDS = 4;
@@ -143,6 +144,7 @@ async function runMember(client: string): Promise<void> {
 async function consume(client: string, consumer: Consumer): Promise<never> {
   const member = `${client}/${nextNumber++}`;
   const commitTimes = new Map<string, number>();
+  const positions = new FetchPositions();
   const crash = new Promise<Error>((resolve) =>
     consumer.on(consumer.events.CRASH, ({ payload }) => resolve(payload.error)),
   );
@@ -158,6 +160,9 @@ async function consume(client: string, consumer: Consumer): Promise<never> {
     autoCommit: false,
     eachBatch: async ({ batch, resolveOffset, commitOffsetsIfNecessary }) => {
       const partition = `${batch.topic}-${batch.partition}`;
+      const { fetchedOffset } = batch as typeof batch & { fetchedOffset: string };
+      if (positions.advance(partition, Number(fetchedOffset), Number(batch.lastOffset()) + 1) === "seek")
+        report(client, { type: "assigned", member, partitions: [partition] });
       for (const { offset, value } of batch.messages) {
         report(client, { type: "read", member, partition, offset: Number(offset), value: String(value) });
         resolveOffset(offset);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseArguments } from "../../proof/arguments.js";
+import { FetchPositions } from "../../proof/clients/fetch-positions.js";
 import { missingProgress } from "../../proof/clients/progress.js";
 import type { Event } from "../../proof/history.js";
 import { formatReport } from "../../proof/report.js";
@@ -57,6 +58,15 @@ test("the proof requires new work from every client on every partition", () => {
     without((event) => event.type === "send" && event.partition === "kafkajs-2"),
     ["i to write to kafkajs-2", "g to read kafkajs-2", "100 acknowledged records"],
   );
+});
+
+test("kafkajs's overlapping fetches count as seeks, but a gap or a reset is left to the checker", () => {
+  const positions = new FetchPositions();
+  assert.equal(positions.advance("t-0", 5, 10), "continuation");
+  assert.equal(positions.advance("t-0", 5, 8), "seek");
+  assert.equal(positions.advance("t-0", 10, 12), "seek");
+  assert.equal(positions.advance("t-0", 20, 22), "continuation");
+  assert.equal(positions.advance("t-0", 0, 22), "continuation");
 });
 
 test("the proof's pairs depend only on the seed, and contain every fault", () => {
