@@ -108,3 +108,31 @@ test("a leader rejects only the first attempt to write a batch from an unknown p
   assert.equal(send(cluster, 500, next), ErrorCode.NONE);
   assert.equal(send(cluster, 501, next), ErrorCode.NONE);
 });
+
+function expireProducers(cluster: SimulatedCluster): void {
+  cluster.skipTime(2 * 86_400_000);
+  cluster.run(1000);
+}
+
+// librdkafka treats OUT_OF_ORDER_SEQUENCE_NUMBER for its oldest batch as fatal.
+test("an expired producer continues if its last batch was rejected once and then appended", () => {
+  const cluster = startCluster();
+  assert.equal(send(cluster, 0), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  createTopic(cluster);
+  assert.equal(send(cluster, 0), ErrorCode.NONE);
+  expireProducers(cluster);
+  assert.equal(send(cluster, 1), ErrorCode.NONE);
+});
+
+test("an expired producer continues if the new leader had rejected a batch that the old leader appended", () => {
+  const cluster = startCluster(3);
+  const next = leaderAfter(cluster, (leader) => {
+    for (const follower of cluster.ids.filter((id) => id !== leader))
+      assert.equal(send(cluster, 0, follower), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    assert.equal(send(cluster, 0, leader), ErrorCode.NONE);
+    expireProducers(cluster);
+    cluster.kill(leader);
+  });
+  assert.equal(send(cluster, 1, next), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  assert.equal(send(cluster, 1, next), ErrorCode.NONE);
+});

@@ -66,11 +66,11 @@ export function appendAsLeader(partition: Partition, batch: BatchToAppend, optio
   if (acks === -1 && partition.isr.length < partition.effectiveMinIsr)
     return reject(partition, ErrorCode.NOT_ENOUGH_REPLICAS);
   const { origin, rejectedBatches, requestVersion, transactionVersion } = options;
-  if (rejectedBatches?.mustWaitForEarlier(batch, log, manager.ports.clock)) {
+  const epoch = partition.leaderEpoch;
+  if (rejectedBatches?.mustWaitForEarlier(batch, log, epoch, manager.ports.clock)) {
     const message = "An earlier batch of this producer was rejected and has not been resent yet.";
     return reject(partition, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, message);
   }
-  const epoch = partition.leaderEpoch;
   if (epoch > 0 && rejectedBatches?.mayPrecedeEarlier(batch, log)) {
     const message = "This leader does not know the producer yet. Batches for the previous leader must come first.";
     return reject(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER, message);
@@ -90,6 +90,7 @@ export function appendAsLeader(partition: Partition, batch: BatchToAppend, optio
     const error = mayHaveNewLeader || isUnverified ? ErrorCode.NOT_LEADER_OR_FOLLOWER : result.error;
     return { ...reject(partition, error, message), recordErrors, logStartOffset };
   }
+  rejectedBatches?.onAppended(batch);
   const endOffset = result.lastOffset + 1;
   if (!result.isDuplicate) partition.onAppended(baseOffset, result.recordCount, result.bytes);
   let waits: AppendWaits | null = null;

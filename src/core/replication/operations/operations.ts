@@ -126,7 +126,8 @@ export class Operations implements AppendCompletion {
   onPartFailed(part: AppendPart, operation: AppendOperation): void {
     const { image, ports } = this.manager;
     const topicId = findTopic(image.topics, part.topic, part.topicId)?.id ?? "";
-    operation.rejectedBatches?.add(part, topicId, ports.clock.monotonicMs());
+    const leaderEpoch = this.manager.partitionOf(part)?.leaderEpoch ?? -1;
+    operation.rejectedBatches?.add(part, topicId, leaderEpoch, ports.clock.monotonicMs());
     if (part.error === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.manager.addCurrentLeader(part);
   }
 

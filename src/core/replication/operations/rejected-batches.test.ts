@@ -43,7 +43,8 @@ test("a batch counts as rejected if the broker does not yet know or lead the bat
   replicas.create({ leader: -1 });
   assert.equal(send(replicas, connection, 4), ErrorCode.NOT_LEADER_OR_FOLLOWER);
   replicas.change({ leader: 1 });
-  assert.equal(send(replicas, connection, 5), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+  assert.equal(send(replicas, connection, 5), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  assert.equal(send(replicas, connection, 6), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
   assert.equal(send(replicas, connection, 3), ErrorCode.NONE);
 });
 

@@ -19,6 +19,8 @@ interface Rejection {
   readonly topicId: Uuid;
   readonly epoch: number;
   readonly sequence: number;
+  /** Leader epoch of the partition at the time; −1 if this broker had no replica. */
+  readonly leaderEpoch: number;
   readonly atMs: number;
 }
 
@@ -56,12 +58,15 @@ export class RejectedBatches {
    * Returns whether an earlier batch was rejected and the log cannot tell which sequence comes
    * next.
    */
-  mustWaitForEarlier(part: SentBatch, log: Log, clock: Clock): boolean {
+  mustWaitForEarlier(part: SentBatch, log: Log, leaderEpoch: number, clock: Clock): boolean {
     if (this.rejections.size === 0 || part.producerId < 0) return false;
     const key = rejectionKey(part);
     const rejection = this.rejections.get(key);
     if (rejection === undefined) return false;
+    const isLater = isLaterSequence(part.baseSequence, rejection.sequence);
     const isOver =
+      // Another leader may have appended the rejected batch, so `mayPrecedeEarlier` decides.
+      (isLater && leaderEpoch > Math.max(rejection.leaderEpoch, 0)) ||
       clock.monotonicMs() - rejection.atMs > MAX_IN_FLIGHT_MS ||
       part.producerEpoch !== rejection.epoch ||
       (rejection.topicId !== "" && rejection.topicId !== log.topicId) ||
@@ -70,7 +75,12 @@ export class RejectedBatches {
       this.rejections.delete(key);
       return false;
     }
-    return isLaterSequence(part.baseSequence, rejection.sequence);
+    return isLater;
+  }
+
+  /** Forgets the producer's rejection, which would otherwise apply again once the producer has expired. */
+  onAppended(part: SentBatch): void {
+    if (this.rejections.size > 0) this.rejections.delete(rejectionKey(part));
   }
 
   /**
@@ -83,14 +93,14 @@ export class RejectedBatches {
   }
 
   /** Remembers that `part` was rejected, unless the producer will not resend it. */
-  add(part: SentBatch & { readonly error: number }, topicId: Uuid, nowMs: number): void {
+  add(part: SentBatch & { readonly error: number }, topicId: Uuid, leaderEpoch: number, nowMs: number): void {
     if (FINAL_ERRORS.has(part.error) || part.producerId < 0) return;
     const key = rejectionKey(part);
     const { producerEpoch: epoch, baseSequence: sequence } = part;
     const known = this.rejections.get(key);
     if (known !== undefined && known.epoch === epoch && isLaterSequence(sequence, known.sequence)) return;
     this.rejections.delete(key);
-    this.rejections.set(key, { topicId, epoch, sequence, atMs: nowMs });
+    this.rejections.set(key, { topicId, epoch, sequence, leaderEpoch, atMs: nowMs });
     if (this.rejections.size <= MAX_REJECTIONS) return;
     for (const oldest of this.rejections.keys()) {
       this.rejections.delete(oldest);

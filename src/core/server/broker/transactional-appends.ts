@@ -134,7 +134,8 @@ export class TransactionalAppends {
     part.error = error;
     part.message = errorMessage(error);
     operation.parts.splice(operation.parts.indexOf(part), 1);
-    operation.rejectedBatches?.add(part, this.replicas.partitionOf(part)?.topicId ?? "", this.clock.monotonicMs());
+    const { topicId = "", leaderEpoch = -1 } = this.replicas.partitionOf(part) ?? {};
+    operation.rejectedBatches?.add(part, topicId, leaderEpoch, this.clock.monotonicMs());
   }
 }
 
