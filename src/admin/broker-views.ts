@@ -3,6 +3,7 @@ import { ErrorCode } from "../core/protocol/errors.js";
 import type { MetadataResponse } from "../core/protocol/messages/03-metadata.js";
 import { BrokerLink } from "./client/broker-link.js";
 import type { ClientRuntime } from "./client/client-runtime.js";
+import { unfencedBrokers } from "./client/metadata-views.js";
 import { isDeleted } from "./every-broker.js";
 import { Failure } from "./failure.js";
 
@@ -76,7 +77,7 @@ export class BrokerViews {
   async isServing(id: number): Promise<boolean> {
     const link = await this.link(id);
     const request = { topics: [], allowAutoTopicCreation: false };
-    const { brokers } = await link.call(Apis.Metadata, request, RESPONSE_TIMEOUT_MS);
+    const brokers = unfencedBrokers(await link.call(Apis.Metadata, request, RESPONSE_TIMEOUT_MS));
     return brokers.some(({ nodeId }) => nodeId === id);
   }
 

@@ -3,6 +3,7 @@ import { ErrorCode, errorName } from "../core/protocol/errors.js";
 import { setTimeout, wallMs } from "../runtime/time/real-time.js";
 import { type Address, BrokerLink } from "./client/broker-link.js";
 import type { ClientRuntime } from "./client/client-runtime.js";
+import { unfencedBrokers } from "./client/metadata-views.js";
 import { Failure, messageOf } from "./failure.js";
 import type { TopicSpec } from "./topics/topic-spec.js";
 
@@ -33,7 +34,8 @@ async function waitForBroker(address: Address, count: number, options: Readiness
     for (;;) {
       try {
         link ??= await BrokerLink.open(address, undefined, undefined, options.runtime);
-        const { brokers } = await link.call(Apis.Metadata, { topics: [], allowAutoTopicCreation: false }, 5_000);
+        const request = { topics: [], allowAutoTopicCreation: false };
+        const brokers = unfencedBrokers(await link.call(Apis.Metadata, request, 5_000));
         if (brokers.length === count) return null;
         missing = `broker ${address.host}:${address.port} sees ${brokers.length} of ${count} brokers`;
       } catch (error) {

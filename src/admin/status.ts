@@ -3,6 +3,7 @@ import { Apis } from "../core/protocol/apis.js";
 import { onCluster, rightText } from "./access/rights.js";
 import { type Admin, findController, type QuorumView } from "./admin.js";
 import { type DamageSummary, fetchHealth, summarizeDamage } from "./broker-health.js";
+import { unfencedBrokers } from "./client/metadata-views.js";
 import { withFormerNames } from "./former-names.js";
 import type { ClusterStatus, Loss, TopicReport } from "./reports.js";
 import { topicConfigs } from "./topics/topic-configs.js";
@@ -26,7 +27,7 @@ export async function clusterStatus(
   const metadata = await admin.metadata([]);
   const topics = await describeTopics(admin, null);
   // Without a controller, the metadata still contains brokers that are down.
-  const present = metadata.brokers.filter(({ nodeId }) => !down.has(nodeId));
+  const present = unfencedBrokers(metadata).filter(({ nodeId }) => !down.has(nodeId));
   const known = new Set(present.map(({ nodeId }) => nodeId));
   const [controller, damage] = await Promise.all([
     findController(admin),

@@ -9,6 +9,11 @@ export interface MetadataView {
 
 type Partition = MetadataResponse["topics"][number]["partitions"][number];
 
+/** Returns the unfenced brokers. If there are none, a response lists its sender, but no controller. */
+export function unfencedBrokers({ brokers, controllerId }: MetadataResponse): MetadataResponse["brokers"] {
+  return brokers.length === 1 && controllerId < 0 ? [] : brokers;
+}
+
 /**
  * Returns the newest of several brokers' metadata responses. An isolated broker keeps returning
  * outdated metadata that lists the other brokers, although they no longer list it. This function
@@ -16,7 +21,7 @@ type Partition = MetadataResponse["topics"][number]["partitions"][number];
  * in a tie. For each partition, the result contains the leader with the highest leader epoch.
  */
 export function newestMetadata<V extends MetadataView>(views: readonly V[]): V {
-  const brokers = views.flatMap(({ response }) => response.brokers);
+  const brokers = views.flatMap(({ response }) => unfencedBrokers(response));
   let best = views[0];
   let bestCount = countListings(best, brokers);
   for (const view of views) {

@@ -28,6 +28,16 @@ export function brokerNodes(image: MetadataImage, listener: string): BrokerNode[
   return nodes.sort((a, b) => a.nodeId - b.nodeId);
 }
 
+/**
+ * Returns the unfenced brokers, or broker `ownId` if all are fenced. librdkafka drops every broker
+ * that a response omits, and never reconnects if none is left.
+ */
+export function brokersToReport(image: MetadataImage, listener: string, ownId: number): BrokerNode[] {
+  const nodes = brokerNodes(image, listener);
+  const unfenced = nodes.filter(({ isFenced }) => !isFenced);
+  return unfenced.length > 0 ? unfenced : nodes.filter(({ nodeId }) => nodeId === ownId);
+}
+
 function toBrokerNode(broker: BrokerRegistration, listener: string): BrokerNode | null {
   const endpoint = broker.listeners.get(listener);
   if (endpoint === undefined) return null;

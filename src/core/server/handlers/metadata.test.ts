@@ -46,6 +46,14 @@ for (let version = 0; version <= Apis.Metadata.maxVersion; version++) {
   });
 }
 
+test("a broker lists itself while all brokers are fenced, so that librdkafka keeps a connection", () => {
+  const { bench, client } = threeBrokers();
+  bench.cluster.controller.fenceDead([1, 2, 3]);
+  bench.cluster.commit();
+  const { controllerId, brokers } = requestTopics(client, 12, "a");
+  assert.deepEqual([controllerId, brokers.map(({ nodeId }) => nodeId)], [-1, [1]]);
+});
+
 test("the Metadata response contains the cluster id and reports a live broker as the controller", () => {
   const { bench, client } = threeBrokers();
   bench.cluster.controller.fenceDead([1, 2]);

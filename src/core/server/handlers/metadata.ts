@@ -11,7 +11,7 @@ import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
 import type { BrokerScope } from "../front/scope.js";
 import { clusterOperations, NO_OPERATIONS, topicOperations } from "./authorized-operations.js";
-import { brokerNodes, randomAliveBrokerId } from "./cluster-view.js";
+import { brokersToReport, randomAliveBrokerId } from "./cluster-view.js";
 import type { MetadataTopic } from "./topic-view.js";
 import { TopicViews } from "./topic-views.js";
 
@@ -54,7 +54,7 @@ function respond(request: Request<MetadataApi>, scope: BrokerScope, denied: Read
   const { body, version, caller } = request;
   const includesOperations = version >= 8 && version <= 10 && body.includeClusterAuthorizedOperations;
   request.respond({
-    brokers: brokerNodes(scope.image, caller.listener).filter(({ isFenced }) => !isFenced),
+    brokers: brokersToReport(scope.image, caller.listener, scope.config.nodeId),
     clusterId: scope.clusterId,
     controllerId: randomAliveBrokerId(scope.image, scope.ports.random),
     topics: describeTopics(request, scope, denied),
