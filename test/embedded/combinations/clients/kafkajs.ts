@@ -2,6 +2,8 @@ import kafkajs from "kafkajs";
 import { type Client, type ClientSpec, HEARTBEAT_INTERVAL_MS, type Library, SESSION_TIMEOUT_MS } from "./library.js";
 
 const RETRY = { initialRetryTime: 20, maxRetryTime: 200, retries: 200 };
+/** kafkajs takes a broker that stops during a login for a rejection. The guide says to run the consumer again. */
+const INTERRUPTED_LOGIN = /authentication failed: (Closed connection|Connection error|Not connected)/;
 
 /** The clients of kafkajs, which run in the test's process. */
 export class KafkaJs implements Library {
@@ -29,9 +31,14 @@ export class KafkaJs implements Library {
       retry: { ...RETRY, restartOnFailure: async () => this.connected.has(consumer) },
     });
     const close = this.track(consumer);
-    consumer.on("consumer.crash", ({ payload }) => onProblem(String(payload.error)));
+    const run = () => consumer.run({ eachMessage: async ({ message }) => onRecord(String(message.value)) });
+    consumer.on("consumer.crash", ({ payload: { error, restart } }) => {
+      onProblem(String(error));
+      if (!restart && INTERRUPTED_LOGIN.test(error.message) && this.connected.has(consumer))
+        run().catch((failure) => onProblem(String(failure)));
+    });
     await consumer.subscribe({ topic, fromBeginning: true });
-    await consumer.run({ eachMessage: async ({ message }) => onRecord(String(message.value)) });
+    await run();
     return { send: unsupported, transact: unsupported, close };
   }
 
