@@ -41,7 +41,7 @@ const COURSE_IMPORTERS = ["src/console/server/cluster-pages.ts", "src/console/we
  */
 const CORE = new Set(LAYERS.slice(0, LAYERS.indexOf("sim") + 1));
 
-const sources = filesBelow("src", /\.tsx?$/).filter((path) => !path.includes("/web/"));
+const sources = filesBelow("src", /\.tsx?$/);
 const production = sources.filter((path) => !/\.test(\.support)?\.tsx?$/.test(path) && !path.includes("/testing/"));
 
 function layerOf(path: string): string {
