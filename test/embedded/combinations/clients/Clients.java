@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -88,8 +89,10 @@ public class Clients {
     public void run() {
       consumer.subscribe(List.of(topic));
       while (!isFinished) {
+        // With the consumer protocol, a long poll spins while the coordinator is unavailable.
+        LockSupport.parkNanos(25_000_000);
         try {
-          for (var record : consumer.poll(Duration.ofMillis(100)))
+          for (var record : consumer.poll(Duration.ofMillis(1)))
             System.out.println("record " + getName() + " " + record.value());
         } catch (RuntimeException error) {
           System.out.println("problem " + getName() + " " + describe(error));

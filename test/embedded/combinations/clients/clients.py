@@ -7,6 +7,8 @@ from urllib.parse import unquote
 
 from confluent_kafka import Consumer, KafkaException, Producer
 
+CLOSE_TIMEOUT_S = 15
+
 producers, readers = {}, {}
 
 
@@ -50,7 +52,8 @@ class Reader(threading.Thread):
 
     def finish(self):
         self.is_finished = True
-        self.join()
+        # librdkafka never finishes closing if an assignment arrives at the same moment.
+        self.join(CLOSE_TIMEOUT_S)
 
 
 def send(producer, topic, *values):

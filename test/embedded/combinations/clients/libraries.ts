@@ -13,6 +13,12 @@ import type { Library, LibraryName } from "./library.js";
 export type Libraries = Readonly<Record<LibraryName, Library>>;
 
 const FOLDER = join(repositoryRoot(), "test", "embedded", "combinations", "clients");
+const LIBRDKAFKA_CONSUMER = {
+  "fetch.wait.max.ms": "200",
+  "fetch.error.backoff.ms": "50",
+  // A consumer that loses its connection just before it first joins waits for this refresh.
+  "topic.metadata.refresh.interval.ms": "10000",
+};
 
 /** Returns the reason why the libraries cannot be used; false if they can, as they must in CI. */
 export function librariesSkipReason(): string | false {
@@ -53,7 +59,7 @@ async function openLibrdkafka(): Promise<Library> {
     environment: pythonPath(await pythonClients()),
     config: ({ kind, login }) => ({
       ...login?.librdkafka,
-      ...(kind.role === "consumer" ? { "fetch.wait.max.ms": "200", "fetch.error.backoff.ms": "50" } : {}),
+      ...(kind.role === "consumer" ? LIBRDKAFKA_CONSUMER : {}),
     }),
   });
 }
