@@ -104,6 +104,16 @@ test("a later produce request does not overtake one that is delayed because of i
   assert.deepEqual(appended, NAMES);
 });
 
+test("healing a delay releases the requests that it holds", async () => {
+  const before = (await cluster.records("chosen")).length;
+  const fault = await cluster.fault({ type: "delay", api: "Produce", topic: "chosen", ms: 600_000 });
+  const held = produceTo(["chosen"], 13);
+  assert.equal((await cluster.records("chosen")).length, before);
+  await fault.heal();
+  await held;
+  assert.equal((await cluster.records("chosen")).length, before + 1);
+});
+
 test("a topic cannot be selected for an API without topics", async () => {
   await assert.rejects(failChosen("JoinGroup"), {
     code: "INVALID_ARGUMENT",

@@ -1,5 +1,5 @@
 import type { TopicsImage } from "../../metadata/image.js";
-import type { Timers } from "../../ports/index.js";
+import type { Timer, Timers, TimerTask } from "../../ports/index.js";
 import { Apis } from "../../protocol/apis.js";
 import { decode, encode } from "../../protocol/codec.js";
 import { ErrorCode, errorName } from "../../protocol/errors.js";
@@ -58,17 +58,25 @@ const OWN_CLIENT = /^(broker-\d+-|raft-client-\d+$|holdfast-cli$)/;
 export class RequestFaults implements RequestInterceptor {
   private readonly timers: Timers;
   private active: { readonly fault: RequestFault; remaining: number }[] = [];
+  /** The tasks that continue delayed requests, oldest first. */
+  private readonly delayed = new Map<TimerTask, { readonly faultId: number; readonly timer: Timer }>();
 
   constructor(timers: Timers) {
     this.timers = timers;
   }
 
-  /** Replaces all current faults. */
+  /** Replaces all current faults, and ends the delays of those that are gone. */
   set(faults: readonly RequestFault[]): void {
     this.active = faults.map((fault) => {
       const known = this.active.find((each) => each.fault.id === fault.id);
       return { fault, remaining: known?.remaining ?? fault.times ?? Number.POSITIVE_INFINITY };
     });
+    for (const [task, { faultId, timer }] of this.delayed) {
+      if (faults.some(({ id }) => id === faultId)) continue;
+      this.delayed.delete(task);
+      timer.cancel();
+      this.timers.schedule(0, task);
+    }
   }
 
   intercept(request: Request, proceed: (request: Request) => void, topics: TopicsImage): boolean {
@@ -106,11 +114,21 @@ export class RequestFaults implements RequestInterceptor {
       case "delay":
         // Later requests may not be delayed, but must not overtake this one.
         if (isTopic !== null || fault.times !== null) request.connection.holdRequests();
-        this.timers.schedule(fault.ms, { onTimer: () => proceed(request) });
+        this.delay(fault, () => proceed(request));
         break;
       case "error":
         respondWithFault(request, fault.errorCode, isTopic, proceed);
     }
+  }
+
+  private delay({ id, ms }: RequestFault, proceed: () => void): void {
+    const task: TimerTask = {
+      onTimer: () => {
+        this.delayed.delete(task);
+        proceed();
+      },
+    };
+    this.delayed.set(task, { faultId: id, timer: this.timers.schedule(ms, task) });
   }
 }
 
