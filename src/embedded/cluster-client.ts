@@ -87,12 +87,17 @@ export class ClusterClient {
     await withHoldfastErrors(() => this.#access.waitUntilInSync(topic.name, timeoutMs));
   }
 
-  produce(topic: string, records: readonly (string | NewRecord)[], options: ProduceOptions): Promise<ProducedRecord[]> {
+  produce(
+    topic: string,
+    records: readonly (string | NewRecord)[],
+    options: ProduceOptions,
+    transactionalIdPrefix = "",
+  ): Promise<ProducedRecord[]> {
     const { transaction } = checkOptionNames(options, "transaction");
     // The producer retries by itself. A second producer could write duplicates.
     return this.#run(async () => {
       checkField("topic", topic, "The topic");
-      return produceRecords(await this.#access.admin(), topic, records, { transaction });
+      return produceRecords(await this.#access.admin(), topic, records, { transaction }, transactionalIdPrefix);
     });
   }
 

@@ -59,7 +59,7 @@ export class Namespace implements AsyncDisposable {
     records: readonly (string | NewRecord)[],
     options: ProduceOptions = {},
   ): Promise<readonly ProducedRecord[]> {
-    return this.client.produce(this.fullName(topic), records, options);
+    return this.client.produce(this.fullName(topic), records, options, this.prefix);
   }
 
   /** Like `Holdfast.records`, for a topic of this namespace. */

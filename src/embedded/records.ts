@@ -97,14 +97,23 @@ export async function produceRecords(
   topic: string,
   records: readonly (string | NewRecord)[],
   { transaction: ending }: ProduceOptions,
+  transactionalIdPrefix = "",
 ): Promise<ProducedRecord[]> {
   if (!Array.isArray(records)) throw invalidValue("`records`", records, "an array", "INVALID_ARGUMENT");
   if (ending !== undefined && ending !== "commit" && ending !== "abort")
     throw invalidValue("`transaction`", ending, '"commit" or "abort"', "INVALID_ARGUMENT");
   const transaction =
-    ending === undefined ? null : new ProducerTransaction(admin, `holdfast-${admin.runtime.below(2 ** 40)}`);
+    ending === undefined
+      ? null
+      : new ProducerTransaction(admin, `${transactionalIdPrefix}holdfast-${admin.runtime.below(2 ** 40)}`);
   await transaction?.begin();
-  const sender = new RecordSender(admin, topic, await recordPorts(), 0, transaction === null ? {} : { transaction });
+  const sender = new RecordSender(
+    admin,
+    topic,
+    await admin.runtime.recordPorts(),
+    0,
+    transaction === null ? {} : { transaction },
+  );
   await sender.open();
   const produced: ProducedRecord[] = [];
   const byPartition = new Map<number, { index: number; input: RecordInput }[]>();

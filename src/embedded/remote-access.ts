@@ -1,7 +1,9 @@
+import { DeniedFailure, onTopic } from "../admin/access/rights.js";
 import { Admin } from "../admin/admin.js";
 import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import { isInSync, waitOnEveryBroker } from "../admin/every-broker.js";
 import { NoResponseFailure } from "../admin/failure.js";
+import { ErrorCode } from "../core/protocol/errors.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
 import type { ClusterAccess } from "./cluster-client.js";
 import { WAIT_TIMEOUT_MS } from "./default-timeout.js";
@@ -75,7 +77,9 @@ function viewsThrough(admin: Admin): WaitViews {
     any: () => admin.any(),
     link: (id) => admin.broker(id),
     async partition(topic, partition) {
-      const [{ partitions }] = (await admin.metadata([topic])).topics;
+      const [{ errorCode, partitions }] = (await admin.metadata([topic])).topics;
+      if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+        throw new DeniedFailure(`Topic ${topic}`, onTopic("describe", topic));
       const found = partitions.find(({ partitionIndex }) => partitionIndex === partition);
       if (found === undefined) return null;
       return { leader: found.leaderId, epoch: found.leaderEpoch, isr: found.isrNodes, replicas: found.replicaNodes };

@@ -1,3 +1,4 @@
+import { DeniedFailure, onGroup } from "../admin/access/rights.js";
 import type { BrokerViews } from "../admin/broker-views.js";
 import { Failure } from "../admin/failure.js";
 import { fetchMembers } from "../admin/groups/group-description.js";
@@ -133,8 +134,8 @@ const FIELD_CHECKS: Readonly<Record<string, readonly [isValid: (value: unknown) 
   isr: [(value) => Array.isArray(value) && value.every(isCount), "an array of broker ids"],
   leader: [isCount, "a broker id"],
   not: [isCount, "a broker id"],
-  hw: [isCount, "an offset"],
-  offset: [isCount, "an offset"],
+  hw: [isCount, "an offset of 0 or more"],
+  offset: [isCount, "an offset of 0 or more"],
   where: [(value) => typeof value === "function", "a function"],
   state: [isText, 'the name of a state, such as "Stable"'],
   members: [isCount, "a number of members"],
@@ -271,6 +272,8 @@ export class Wait<N extends StateName> {
 
   private async queryGroup({ group, state, members }: GroupMatch, stamp: EventStamp): Promise<GroupEvent | null> {
     const coordinator = await findCoordinator(await this.access.views.any(), group);
+    if (coordinator.errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED)
+      throw new DeniedFailure(`Group ${group}`, onGroup("describe", group));
     if (coordinator.errorCode !== ErrorCode.NONE) return null;
     const { errorCode, found } = await fetchMembers(await this.access.views.link(coordinator.nodeId), group);
     if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) return null;

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
+import { formatProperties } from "../../src/core/config/properties.js";
 import * as jest from "../../src/embedded/jest.js";
 import * as vitest from "../../src/embedded/vitest.js";
 import { type ClusterOptions, Holdfast, HoldfastError } from "../../src/index.js";
@@ -53,6 +56,23 @@ test("logins and ACLs require a secured cluster", async () => {
   } finally {
     await cluster.stop();
   }
+});
+
+test("rights on a prefix are enough for a namespace, and waits elsewhere name the missing right", async (context) => {
+  const acls = [{ topic: "team" }, { transactionalId: "team" }].map((resource) => {
+    return { user: "shop", operation: "all" as const, prefixed: true, ...resource };
+  });
+  await using cluster = await Holdfast.start({ brokers: 1, secure: { users: { shop: "secret" }, acls } });
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-login-"));
+  context.after(() => rmSync(folder, { recursive: true }));
+  const commandConfig = join(folder, "client.properties");
+  writeFileSync(commandConfig, formatProperties((await cluster.login({ user: "shop" })).java));
+  await using connected = await Holdfast.connect({ bootstrapServers: cluster.bootstrapServers, commandConfig });
+  const team = await connected.namespace("team");
+  await team.createTopic("orders");
+  assert.deepEqual(await team.produce("orders", ["a"], { transaction: "commit" }), [{ partition: 0, offset: 0 }]);
+  await assert.rejects(connected.waitFor("leader", { topic: "other" }, 0), /Describe on topic other/);
+  await assert.rejects(connected.waitFor("group", { group: "other" }, 0), /Describe on group other/);
 });
 
 test("with a secured global setup, namespaces and test files receive the login settings", async () => {
