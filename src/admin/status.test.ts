@@ -19,7 +19,7 @@ test("the health line lists missing brokers with their exit reasons, as well as 
   assert.equal(healthLine(HEALTHY), "All 3 brokers are up; all 4 partitions have their full ISR.");
   assert.equal(
     healthLine({ ...HEALTHY, underReplicated: ["a-0"], missing: new Map([[3, "SIGKILL"]]) }),
-    "1 of 4 partitions are under-replicated: a-0. Broker 3 is not in the cluster (SIGKILL).",
+    "1 of 4 partitions is under-replicated: a-0. Broker 3 is not in the cluster (SIGKILL).",
   );
   assert.equal(
     healthLine({ ...HEALTHY, underReplicated: ["a-0", "a-1", "a-2", "a-3"], behind: [1, 2] }),
@@ -27,11 +27,11 @@ test("the health line lists missing brokers with their exit reasons, as well as 
   );
   assert.equal(
     healthLine({ ...HEALTHY, underReplicated: ["a-0", "b-0"], underMinIsr: ["a-0"], behind: [1] }),
-    "1 of 4 partitions reject acks=all, because fewer replicas are in sync than min.insync.replicas: a-0. Broker 1 has not caught up yet.",
+    "1 of 4 partitions rejects acks=all, because fewer replicas are in sync than min.insync.replicas: a-0. Broker 1 has not caught up yet.",
   );
   assert.equal(
     healthLine({ ...HEALTHY, offline: ["b-0"], missing: new Map([[2, ""]]) }),
-    "1 of 4 partitions have no leader: b-0. Broker 2 is not in the cluster.",
+    "1 of 4 partitions has no leader: b-0. Broker 2 is not in the cluster.",
   );
   assert.match(healthLine({ ...HEALTHY, hasController: false }), /^No controller: a majority/);
 });

@@ -1,3 +1,4 @@
+import { counted } from "../core/base/text.js";
 import { nameOf } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
 import { onCluster, rightText } from "./access/rights.js";
@@ -204,12 +205,14 @@ function currentHealthLine(found: Health): string {
     ...[...missing].map(([id, end]) => `Broker ${id} is not in the cluster${end === "" ? "" : ` (${end})`}.`),
     ...(behind.length === 0 ? [] : [`${brokersHaveText(behind)} not caught up yet.`]),
   ].join(" ");
-  const ofAllPartitions = (names: readonly string[]): string => `${names.length} of ${partitions} partitions`;
-  if (offline.length > 0) return `${ofAllPartitions(offline)} have no leader: ${abbreviate(offline)}. ${why}`.trim();
+  const ofAllPartitions = (names: readonly string[], singular: string, plural: string): string =>
+    `${names.length} of ${counted(partitions, "partition")} ${names.length === 1 ? singular : plural}`;
+  if (offline.length > 0)
+    return `${ofAllPartitions(offline, "has", "have")} no leader: ${abbreviate(offline)}. ${why}`.trim();
   if (underMinIsr.length > 0)
-    return `${ofAllPartitions(underMinIsr)} reject acks=all, because fewer replicas are in sync than min.insync.replicas: ${abbreviate(underMinIsr)}. ${why}`.trim();
+    return `${ofAllPartitions(underMinIsr, "rejects", "reject")} acks=all, because fewer replicas are in sync than min.insync.replicas: ${abbreviate(underMinIsr)}. ${why}`.trim();
   if (underReplicated.length > 0)
-    return `${ofAllPartitions(underReplicated)} are under-replicated: ${abbreviate(underReplicated)}. ${why}`.trim();
+    return `${ofAllPartitions(underReplicated, "is", "are")} under-replicated: ${abbreviate(underReplicated)}. ${why}`.trim();
   const rest = inSyncText(partitions, found.isRestricted === true);
   if (missing.size > 0) return `${why} ${rest[0].toUpperCase()}${rest.slice(1)}.`;
   return `${brokers === 1 ? "The broker is" : `All ${brokers} brokers are`} up; ${rest}.`;
