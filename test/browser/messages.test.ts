@@ -360,6 +360,15 @@ test("the tabs, the list and the panel can be used with the keyboard alone", asy
   // The whole list is one tab stop.
   await keyboard.press("Tab");
   await expect(page.getByRole("button", { name: "Older" })).toBeFocused();
+  await keyboard.press("Enter");
+  await expect(page.getByRole("button", { name: "Newer" })).toBeEnabled();
+  await expect(page.getByRole("button", { name: "Older" })).toBeFocused();
+  const from = page.getByRole("combobox", { name: "From" });
+  await from.focus();
+  await keyboard.press("o");
+  await expect(page).toHaveURL(/from=oldest/);
+  await expect(page.getByRole("button", { name: "Newer" })).toBeEnabled();
+  await expect(from).toBeFocused();
 });
 
 test("a dead letter's link opens it with its headers first, and it is resent by its key", async () => {

@@ -105,7 +105,7 @@ export function MessagesTab({
           }
         />
         <FromFields
-          key={`${isAll}${from}`}
+          key={String(isAll)}
           value={from}
           isAll={isAll}
           error={fromError}
@@ -173,10 +173,17 @@ export function MessagesTab({
           onSearchTopic={searchTopic}
         />
       )}
-      {isPaged && (page.older ?? page.newer) !== null ? (
+      {/* The buttons stay while the next page loads, so that they keep the focus. */}
+      {isPaged && ((page.older ?? page.newer) !== null || (page.isPending && from !== "newest")) ? (
         <div className="buttons">
           {Object.entries({ Newer: page.newer, Older: page.older }).map(([label, next]) => (
-            <button key={label} type="button" disabled={next === null} onClick={() => set({ from: next ?? undefined })}>
+            <button
+              key={label}
+              type="button"
+              disabled={next === null && !page.isPending}
+              aria-disabled={next === null}
+              onClick={() => next !== null && set({ from: next })}
+            >
               {label}
             </button>
           ))}

@@ -110,7 +110,15 @@ interface FromProps {
 export function FromFields({ value, isAll, error, onChange }: FromProps) {
   const mode = /^\d+$/.test(value) ? "offset" : value.startsWith("time:") ? "time" : value;
   const [chosen, setChosen] = useState(mode);
-  const [text, setText] = useState(mode === "offset" ? value : "");
+  const given = mode === "offset" ? value : mode === "time" ? formatTimestampInput(Number(value.slice(5))) : "";
+  const [text, setText] = useState(given);
+  // A new `key` would reset the fields too, but they would lose the focus.
+  const [shown, setShown] = useState(value);
+  if (shown !== value) {
+    setShown(value);
+    setChosen(mode);
+    setText(given);
+  }
   const isInvalid = text !== "" && !/^\d+$/.test(text);
   return (
     <>
@@ -120,6 +128,7 @@ export function FromFields({ value, isAll, error, onChange }: FromProps) {
           value={chosen}
           onChange={(event) => {
             setChosen(event.target.value);
+            setText(event.target.value === mode ? given : "");
             if (event.target.value === "newest" || event.target.value === "oldest") onChange(event.target.value);
           }}
         >
@@ -164,10 +173,11 @@ export function FromFields({ value, isAll, error, onChange }: FromProps) {
             <span>At or after ({zoneName()})</span>
             <input
               type="datetime-local"
-              defaultValue={mode === "time" ? formatTimestampInput(Number(value.slice(5))) : ""}
+              value={text}
               aria-invalid={error !== null}
               aria-describedby="from-error"
               onChange={(event) => {
+                setText(event.target.value);
                 const at = new Date(event.target.value).getTime();
                 if (Number.isFinite(at)) onChange(`time:${at}`);
               }}
