@@ -279,6 +279,8 @@ export interface PartitionReading {
    * not fetched in this round.
    */
   readonly next: { readonly offset: number; readonly timestamp: number } | null;
+  /** Set if the lag consists of offsets without records, such as transaction markers. */
+  readonly hasNothingToRead?: true;
 }
 
 /** Statistics about a topic, for the console's topic list. */

@@ -46,7 +46,7 @@ export function classifyLag(reading: Reading, rates: Rates | null): LagState {
   const { committed, start, end, owners } = reading;
   if (end < 0) return "silent";
   if (committed >= 0 && (committed < start || committed > end)) return "outside";
-  if (reading.unread === 0) return "fine";
+  if (reading.unread === 0 || reading.hasNothingToRead) return "fine";
   if (owners.length === 0) return "unowned";
   if (rates === null) return "measured";
   if (rates.isKeepingUp) return "fine";
@@ -68,6 +68,8 @@ export function lagText({ lag, partitions, unknown }: Pick<GroupLag, "lag" | "pa
 export interface LagExplanation {
   readonly kind: LagState;
   readonly text: string;
+  /** The partition that the text is about; absent if the group keeps up. */
+  readonly worst?: Reading;
 }
 
 /**
@@ -87,11 +89,16 @@ export function explainLag(
   });
   found.sort((a, b) => LAG_STATES.indexOf(a.kind) - LAG_STATES.indexOf(b.kind) || b.reading.unread - a.reading.unread);
   const [{ reading, rates, kind }] = found;
-  if (kind === "fine") return { kind, text: "The group is keeping up." };
+  if (kind === "fine") {
+    const note = readings.some((each) => each.hasNothingToRead)
+      ? " Its lag counts transaction markers, which no consumer receives."
+      : "";
+    return { kind, text: `The group is keeping up.${note}` };
+  }
   const waiting = found.reduce((sum, each) => sum + Math.max(0, each.reading.unread), 0);
   if (kind === "unowned" && readings.every(({ owners }) => owners.length === 0)) {
     const text = `No member owns a partition, and ${formatRecordCount(waiting)} ${waiting === 1 ? "is" : "are"} waiting.`;
-    return { kind, text };
+    return { kind, text, worst: reading };
   }
   const others = LAG_STATES.flatMap((state) => {
     const names = found.slice(1).flatMap((each) => (each.kind === state ? [partitionName(each.reading)] : []));
@@ -100,7 +107,7 @@ export function explainLag(
     const label = state === kind ? `Also ${STATE_LABELS[state].toLowerCase()}` : STATE_LABELS[state];
     return [`${label}: ${names.slice(0, MAX_NAMED).join(", ")}${more}.`];
   });
-  return { kind, text: [describeState(kind, reading, rates, nameOf), ...others].join(" ") };
+  return { kind, text: [describeState(kind, reading, rates, nameOf), ...others].join(" "), worst: reading };
 }
 
 function describeState(

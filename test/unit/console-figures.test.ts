@@ -15,6 +15,7 @@ import type {
   TopicGroups,
 } from "../../src/console/shapes.js";
 import { explainLag } from "../../src/console/why-lag.js";
+import { produceRecords } from "../../src/embedded/records.js";
 import { sendHeartbeat } from "../support/group-heartbeat.js";
 import { SimulatedConsole } from "../support/simulated-console.js";
 
@@ -151,4 +152,19 @@ test("a record that cannot be written during an outage is rejected with the caus
     (await simulated.route<{ error: string }>("/api/messages/send", { topic, value: "tea" }, 409)).error;
   assert.match(await rejection("strict"), /^Not acknowledged\. strict-0: .*NOT_ENOUGH_REPLICAS/);
   assert.equal(await rejection("single"), "Not acknowledged. Topic single: a partition has no leader.");
+});
+
+test("a group with only a transaction marker left is keeping up", async () => {
+  const simulated = await SimulatedConsole.start();
+  await simulated.route("/api/topics", { name: "payments", partitions: 1, replicas: 3 });
+  await simulated.admin((admin) => produceRecords(admin, "payments", ["a", "b"], { transaction: "commit" }));
+  await simulated.pass(1000);
+  const explanationAt = async (after: number) => {
+    const offsets = [{ topic: "payments", partition: 0, before: null, after }];
+    await simulated.admin((admin) => commitOffsets(admin, "ledger", offsets));
+    const { partitions, trends } = await simulated.route<Group>("/api/groups/ledger");
+    return explainLag(partitions, trends.partitions, (id) => id).text;
+  };
+  assert.match(await explanationAt(1), /are waiting/);
+  assert.match(await explanationAt(2), /^The group is keeping up\. Its lag counts transaction markers/);
 });

@@ -21,9 +21,7 @@ const PARTITION_BYTES = 32_768;
 const RESPONSE_BYTES = 262_144;
 const RESPONSE_TIMEOUT_MS = 4_000;
 
-interface PartitionOffsets extends LogOffsets {
-  readonly next: PartitionReading["next"];
-}
+type PartitionOffsets = LogOffsets & Pick<PartitionReading, "next" | "hasNothingToRead">;
 
 interface PartitionToRead extends PartitionWithLeader {
   readonly committed: number;
@@ -48,9 +46,9 @@ export async function fetchGroupProgress(
   return readPartitions
     .map(({ topic, partition, committed: at }) => {
       const name = nameOf({ topic, partition });
-      const { start, end, next } = offsetsByName.get(name) ?? UNKNOWN;
+      const { start, end, ...unread } = offsetsByName.get(name) ?? UNKNOWN;
       const lag = end < 0 || at < 0 ? -1 : Math.max(0, end - at);
-      return { topic, partition, committed: at, end, start, lag, owners: owners.get(name) ?? [], next };
+      return { topic, partition, committed: at, end, start, lag, owners: owners.get(name) ?? [], ...unread };
     })
     .sort((a, b) => (a.topic < b.topic ? -1 : a.topic > b.topic ? 1 : a.partition - b.partition));
 }
@@ -165,9 +163,12 @@ async function readFromLeader(
       if (place === undefined) continue;
       if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) outOfRange.push(place);
       if (errorCode !== ErrorCode.NONE) continue;
-      const [next] = recordsIn(records, Math.max(0, place.committed), 1, ports).records;
+      const from = Math.max(0, place.committed);
+      const read = recordsIn(records, from, 1, ports);
+      const [next] = read.records;
       const unread = next === undefined ? null : { offset: next.offset, timestamp: next.timestamp };
-      offsetsByName.set(name, { start, end, next: unread });
+      const hasNothingToRead = unread === null && read.batchError === null && from < end && read.next >= end;
+      offsetsByName.set(name, { start, end, next: unread, ...(hasNothingToRead && { hasNothingToRead }) });
     }
   }
 }

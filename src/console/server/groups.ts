@@ -98,6 +98,7 @@ export async function describeGroup(admin: Admin, group: string, ports = admin.r
         lag: each.committed < 0 ? -1 : each.unread,
         owners: owners.get(nameOf(each)) ?? [],
         next: next.records.get(nameOf(each)) ?? null,
+        ...(next.exhausted.has(nameOf(each)) && { hasNothingToRead: true }),
       }),
     ),
     totals: sumLags(progress),

@@ -13,6 +13,8 @@ const MAX_SINGLE_FETCHES = 12;
 export interface NextUnread {
   /** First unread record of each lagging partition, by partition name. */
   readonly records: ReadonlyMap<string, Reading["next"]>;
+  /** Names of the partitions whose lag includes no record. */
+  readonly exhausted: ReadonlySet<string>;
   /** Reason why some records could not be read; null if there was no error. */
   readonly problem: string | null;
 }
@@ -29,18 +31,23 @@ export async function fetchNextUnread(
     .sort((a, b) => b.unread - a.unread)
     .map((each) => ({ ...each, committed: Math.max(each.committed, each.start) }));
   const records = new Map<string, Reading["next"]>();
+  const exhausted = new Set<string>();
   try {
-    for (const each of await fetchGroupProgress(admin, lagging, [], ports, turn)) records.set(nameOf(each), each.next);
+    for (const each of await fetchGroupProgress(admin, lagging, [], ports, turn)) {
+      records.set(nameOf(each), each.next);
+      if (each.hasNothingToRead) exhausted.add(nameOf(each));
+    }
+    const unknown = lagging.filter((each) => !records.get(nameOf(each)) && !exhausted.has(nameOf(each)));
     // Only the first batch in a response is exempt from the size limit, so a large batch needs its own fetch.
-    for (const each of lagging.filter((one) => !records.get(nameOf(one))).slice(0, MAX_SINGLE_FETCHES)) {
+    for (const each of unknown.slice(0, MAX_SINGLE_FETCHES)) {
       const place = { ...each, offset: each.committed };
       const fetched = await fetchPartition(admin, each.leader ?? -1, place, { bytes: 1, waitMs: 0 });
       const [next] = recordsIn(fetched.records, place.offset, 1, ports).records;
       if (next !== undefined) records.set(nameOf(each), { offset: next.offset, timestamp: next.timestamp });
     }
-    return { records, problem: null };
+    return { records, exhausted, problem: null };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return { records, problem: error.message };
+    return { records, exhausted, problem: error.message };
   }
 }

@@ -103,7 +103,10 @@ export function WhyLag({ group }: { group: WatchedGroup }) {
       )}
       {nextProblem === null ? null : <p className="small muted">The age of unread records is unknown. {nextProblem}</p>}
       <p>
-        <Link to="/why" search={{ group: group.group, ...nextUnread(lines) }}>
+        <Link
+          to="/why"
+          search={{ group: group.group, ...nextUnread(answer.worst ?? lines.find(({ unread }) => unread > 0)) }}
+        >
           Ask why a record has not arrived
         </Link>
       </p>
@@ -112,8 +115,7 @@ export function WhyLag({ group }: { group: WatchedGroup }) {
 }
 
 /** Returns a link to the first record that the group has not read, if there is one. */
-function nextUnread(lines: readonly LagRow[]) {
-  const line = lines.find(({ unread }) => unread > 0);
+function nextUnread(line: Reading | undefined) {
   if (line === undefined) return {};
   return {
     topic: line.topic,
