@@ -319,13 +319,6 @@ export class HoldfastNode
     return this.replicas?.partitions() ?? NO_PARTITIONS;
   }
 
-  /**
-   * Bound ports by listener name. For a configured port of 0, this is the port that was assigned.
-   */
-  get boundPorts(): ReadonlyMap<string, number> {
-    return this.listeners.ports;
-  }
-
   private get state(): NodeState {
     if (this.phase === "stopped") return "stopped";
     if (this.phase === "leaving" || this.phase === "closing" || this.failure !== null) return "stopping";

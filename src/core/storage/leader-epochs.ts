@@ -37,11 +37,6 @@ export class LeaderEpochs {
     return this.list.length === 0 ? -1 : this.list[this.list.length - 1].epoch;
   }
 
-  /** The earliest epoch, or −1 if there is none. */
-  get earliestEpoch(): number {
-    return this.list.length === 0 ? -1 : this.list[0].epoch;
-  }
-
   /** Loads the entries of a checkpoint file, skipping entries that are out of order. */
   restore(entries: readonly EpochEntry[]): void {
     this.list.length = 0;

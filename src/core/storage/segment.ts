@@ -12,7 +12,6 @@ import {
   INDEX_SUFFIX,
   LOG_SUFFIX,
   offsetName,
-  SNAPSHOT_SUFFIX,
   TIME_INDEX_SUFFIX,
   TRANSACTION_INDEX_SUFFIX,
 } from "./files/file-names.js";
@@ -119,10 +118,6 @@ export class Segment {
 
   get path(): string {
     return this.file.path;
-  }
-
-  get snapshotPath(): string {
-    return this.pathPrefix + SNAPSHOT_SUFFIX;
   }
 
   /** Adds a batch at the end of the segment. */

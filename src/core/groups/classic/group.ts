@@ -94,11 +94,6 @@ export class ClassicGroup implements Group {
     return this.protocolType === CONSUMER_PROTOCOL_TYPE;
   }
 
-  /** Whether the group has only offsets and never had members. */
-  get isSimple(): boolean {
-    return this.protocolType === null && this.isEmpty && this.pendingJoins.size === 0;
-  }
-
   get canRebalance(): boolean {
     return VALID_PREVIOUS_STATES.PreparingRebalance.includes(this.state);
   }

@@ -95,10 +95,6 @@ export class ProducerSnapshots {
     this.removeWhere((at) => at > offset);
   }
 
-  removeAtOrBelow(offset: number): void {
-    this.removeWhere((at) => at <= offset);
-  }
-
   remove(offset: number): void {
     this.removeWhere((at) => at === offset);
   }
