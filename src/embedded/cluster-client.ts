@@ -1,5 +1,6 @@
 import type { Admin } from "../admin/admin.js";
 import { NoResponseFailure } from "../admin/failure.js";
+import { topicExists } from "../admin/lookups.js";
 import { pause } from "../admin/readiness.js";
 import type { Explanation } from "../admin/reports.js";
 import { createTopic } from "../admin/topics/topics.js";
@@ -66,6 +67,7 @@ export interface ClusterAccess {
  */
 export class ClusterClient {
   readonly #access: ClusterAccess;
+  readonly #creations = new Map<string, Promise<void>>();
 
   constructor(access: ClusterAccess) {
     this.#access = access;
@@ -81,8 +83,21 @@ export class ClusterClient {
   }
 
   async createInSync(topic: ResolvedTopic, ifNotExists: boolean, timeoutMs: number): Promise<void> {
-    // An attempt without a response may have created the topic.
-    const create = (admin: Admin, isRetry: boolean) => createTopic(admin, topic, topic.configs, ifNotExists || isRetry);
+    // Calls for the same name take turns, so that only the first finds the name free.
+    const create = (): Promise<void> => this.#create(topic, ifNotExists, timeoutMs);
+    const creation = this.#creations.get(topic.name)?.then(create, create) ?? create();
+    this.#creations.set(topic.name, creation);
+    await creation.finally(() => this.#creations.delete(topic.name));
+  }
+
+  async #create(topic: ResolvedTopic, ifNotExists: boolean, timeoutMs: number): Promise<void> {
+    // This client and the forwarding broker both repeat a request whose response is late. The
+    // repetition then finds the topic that the first attempt created.
+    let mayExist = ifNotExists;
+    const create = async (admin: Admin): Promise<void> => {
+      mayExist ||= !(await topicExists(admin, topic.name));
+      await createTopic(admin, topic, topic.configs, mayExist);
+    };
     await withHoldfastErrors(() => this.retry(create, timeoutMs), "INVALID_ARGUMENT");
     await withHoldfastErrors(() => this.#access.waitUntilInSync(topic.name, timeoutMs));
   }
@@ -139,13 +154,13 @@ export class ClusterClient {
   }
 
   /** Runs idempotent `work`, and repeats it for up to `timeoutMs` while running brokers do not respond. */
-  async retry<T>(work: (admin: Admin, isRetry: boolean) => Promise<T>, timeoutMs = WAIT_TIMEOUT_MS): Promise<T> {
+  async retry<T>(work: (admin: Admin) => Promise<T>, timeoutMs = WAIT_TIMEOUT_MS): Promise<T> {
     const access = this.#access;
     const deadline = awakeMs() + timeoutMs;
-    for (let isRetry = false; ; isRetry = true) {
+    for (;;) {
       access.requireOpen();
       try {
-        return await work(await access.admin(), isRetry);
+        return await work(await access.admin());
       } catch (error) {
         if (!(error instanceof NoResponseFailure) || !access.isKnownToRun() || awakeMs() > deadline) throw error;
       }

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, before, beforeEach, describe, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.js";
 import { recordPorts } from "../../src/admin/client/record-ports.js";
 import { callCoordinator } from "../../src/admin/groups/groups.js";
 import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
@@ -189,4 +190,25 @@ test("the users of a secured cluster can log in to a copy, and after a restore f
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
+});
+
+test("creating and deleting a topic succeeds if the controller gets the request twice", async (context) => {
+  await using cluster = await Holdfast.start({ brokers: 1 });
+  const { call } = BrokerLink.prototype;
+  context.mock.method(
+    BrokerLink.prototype,
+    "call",
+    async function (this: BrokerLink, ...args: Parameters<typeof call>) {
+      if (/^(Create|Delete)Topics$/.test(args[0].name)) await call.apply(this, args);
+      return call.apply(this, args);
+    },
+  );
+  const namespace = await cluster.namespace();
+  const [name] = await Promise.all([
+    namespace.createTopic("orders"),
+    assert.rejects(namespace.createTopic("orders"), /already exists/),
+  ]);
+  assert.deepEqual(await listTopics(cluster), [name]);
+  await namespace.reset();
+  assert.deepEqual(await listTopics(cluster), []);
 });

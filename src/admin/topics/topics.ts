@@ -108,7 +108,7 @@ export async function createTopic(
   };
 }
 
-export async function deleteTopics(admin: Admin, names: readonly string[]): Promise<void> {
+export async function deleteTopics(admin: Admin, names: readonly string[], ifExists = false): Promise<void> {
   const results = await sendMutation(admin, names, async (link, remaining) => {
     const hasIds = (link.versionOf(Apis.DeleteTopics) ?? 0) >= 6;
     const topics = hasIds ? { topics: remaining.map((name) => ({ name })) } : { topicNames: [...remaining] };
@@ -116,8 +116,10 @@ export async function deleteTopics(admin: Admin, names: readonly string[]): Prom
     const { throttleTimeMs, responses } = await link.call(Apis.DeleteTopics, request, RESPONSE_TIMEOUT_MS);
     return { throttleTimeMs, results: responses };
   });
-  for (const { name, errorCode, errorMessage } of results)
+  for (const { name, errorCode, errorMessage } of results) {
+    if (ifExists && errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
     throwIfError(errorCode, errorMessage, `Could not delete topic ${name}`, onTopic("delete", name));
+  }
 }
 
 const STOP_SERVING_TIMEOUT_MS = 5000;
