@@ -55,15 +55,13 @@ async function sendTo(topic: string): Promise<string> {
   }
 }
 
-/**
- * Waits for `outcome`, because brokers apply ACL changes shortly after the controller confirms
- * them.
- */
+/** Waits until `check` passes, because each broker applies an ACL change shortly after the controller confirms it. */
+function untilApplied(check: () => Promise<void>): Promise<void> {
+  return until("the ACL change is applied", 30_000, () => check().then(() => true));
+}
+
 function untilOutcome(topic: string, outcome: string): Promise<void> {
-  return until(`sending to ${topic}: ${outcome}`, 30_000, async () => {
-    assert.equal(await sendTo(topic), outcome);
-    return true;
-  });
+  return untilApplied(async () => assert.equal(await sendTo(topic), outcome));
 }
 
 test("AclCommand: a user can produce to a topic only while an ACL allows it", async () => {
@@ -77,7 +75,9 @@ test("AclCommand: a user can produce to a topic only while an ACL allows it", as
   await untilOutcome(topic, "denied");
   await acls("--add", ...rule);
   await untilOutcome(topic, "sent");
-  assert.match(await acls("--list", "--topic", topic), /principal=User:alice, host=\*, operation=WRITE/);
+  await untilApplied(async () =>
+    assert.match(await acls("--list", "--topic", topic), /principal=User:alice, host=\*, operation=WRITE/),
+  );
   await acls("--remove", "--force", ...rule);
   await untilOutcome(topic, "denied");
 });
@@ -105,9 +105,11 @@ test("`holdfast acl` creates, lists and deletes ACLs, and the changes take effec
     operation: "write",
     permission: "allow",
   };
-  assert.deepEqual(JSON.parse(await acl("list", "--topic", "payments-", "--prefixed", "--json")), [expected]);
+  await untilApplied(async () =>
+    assert.deepEqual(JSON.parse(await acl("list", "--topic", "payments-", "--prefixed", "--json")), [expected]),
+  );
   await acl("create", ...entry, "--deny");
   await untilOutcome(topic, "denied");
   assert.equal(JSON.parse(await acl("delete", "--principal", `User:${USER}`, "--json")).length, 2);
-  assert.deepEqual(JSON.parse(await acl("list", "--json")), []);
+  await untilApplied(async () => assert.deepEqual(JSON.parse(await acl("list", "--json")), []));
 });

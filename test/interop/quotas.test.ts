@@ -196,6 +196,10 @@ test("Apache Kafka's ConfigCommand sets and shows quotas", async () => {
         ...["--entity-type", "users", "--entity-name", "billing", ...args],
       ]);
     await configs("--alter", "--add-config", "producer_byte_rate=1048576,request_percentage=50");
+    // The tool refuses to delete a quota that the broker does not know yet.
+    await until("the broker knows both quotas", 30_000, async () =>
+      /request_percentage/.test(await configs("--describe")),
+    );
     await configs("--alter", "--delete-config", "request_percentage");
     await until("the broker knows the quota", 30_000, async () =>
       /Quota configs for user-principal 'billing' are producer_byte_rate=1048576\.0\s*$/.test(
