@@ -161,6 +161,7 @@ test("Topics: a topic can be created, configured and deleted", async () => {
   await page.getByRole("dialog").getByLabel("Name").fill("made-here");
   await page.getByRole("button", { name: "Delete it" }).click();
   await clicks.end("Deleting a topic");
+  await expect(page).not.toHaveURL(/topic=made-here/);
   await until("deleted", 10_000, async () => {
     const topics = await withAdmin(stage.cluster, (admin) => describeTopics(admin, null));
     return !topics.some((each) => each.name === "made-here");
@@ -447,8 +448,14 @@ test("Events: the page shows both broker events and console actions", async () =
   );
   const changed = page.locator("tr[data-kind=config]", { hasText: "retention.ms was set to 7000, by client" });
   await changed.getByText(/User:ANONYMOUS at 127\.0\.0\.1/).waitFor();
+  await navigate(page, "topics?topic=later");
+  await page.getByRole("button", { name: "Delete …" }).click();
+  await page.getByRole("dialog").getByLabel("Name").fill("later");
+  await page.getByRole("button", { name: "Delete it" }).click();
+  await expect(page).not.toHaveURL(/topic=later/);
+  await navigate(page, "events");
   await page.getByLabel("Kind").selectOption("action");
-  await page.locator("tr[data-kind=action]", { hasText: "deleted topic made-here" }).waitFor();
+  await page.locator("tr[data-kind=action]", { hasText: "deleted topic later" }).waitFor();
   await shoot(page, "events");
 });
 
