@@ -2,8 +2,9 @@ import kafkajs from "kafkajs";
 import { type Client, type ClientSpec, HEARTBEAT_INTERVAL_MS, type Library, SESSION_TIMEOUT_MS } from "./library.js";
 
 const RETRY = { initialRetryTime: 20, maxRetryTime: 200, retries: 200 };
-/** kafkajs takes a broker that stops during a login for a rejection. The guide says to run the consumer again. */
-const INTERRUPTED_LOGIN = /authentication failed: (Closed connection|Connection error|Not connected)/;
+/** kafkajs gives up if brokers stop during these steps. The guide says to run the consumer again. */
+const INTERRUPTED =
+  /authentication failed: (Closed connection|Connection error|Not connected)|Failed to find group coordinator/;
 
 /** The clients of kafkajs, which run in the test's process. */
 export class KafkaJs implements Library {
@@ -34,7 +35,7 @@ export class KafkaJs implements Library {
     const run = () => consumer.run({ eachMessage: async ({ message }) => onRecord(String(message.value)) });
     consumer.on("consumer.crash", ({ payload: { error, restart } }) => {
       onProblem(String(error));
-      if (!restart && INTERRUPTED_LOGIN.test(error.message) && this.connected.has(consumer))
+      if (!restart && INTERRUPTED.test(error.message) && this.connected.has(consumer))
         run().catch((failure) => onProblem(String(failure)));
     });
     await consumer.subscribe({ topic, fromBeginning: true });
