@@ -3,7 +3,6 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, before, beforeEach, describe, test } from "node:test";
-import kafkajs from "kafkajs";
 import { Admin } from "../../src/admin/admin.js";
 import { BrokerLink } from "../../src/admin/client/broker-link.js";
 import { recordPorts } from "../../src/admin/client/record-ports.js";
@@ -212,27 +211,4 @@ test("creating and deleting a topic succeeds if the controller gets the request 
   assert.deepEqual(await listTopics(cluster), [name]);
   await namespace.reset();
   assert.deepEqual(await listTopics(cluster), []);
-});
-
-test("kafkajs skips an aborted transaction that encloses another one", async () => {
-  await using cluster = await Holdfast.start({ brokers: 1, topics: ["orders"], properties });
-  const kafka = new kafkajs.Kafka({ brokers: [...cluster.brokerList], logLevel: kafkajs.logLevel.NOTHING });
-  const producer = kafka.producer({ transactionalId: "outer", idempotent: true });
-  const consumer = kafka.consumer({ groupId: "billing", maxWaitTimeInMs: 50 });
-  try {
-    await producer.connect();
-    const outer = await producer.transaction();
-    await outer.send({ topic: "orders", messages: [{ value: "outer" }] });
-    await cluster.produce("orders", ["inner"], { transaction: "abort" });
-    await cluster.waitFor("hw", { topic: "orders", hw: 3 });
-    await outer.abort();
-    await cluster.produce("orders", ["kept"]);
-    await consumer.subscribe({ topic: "orders", fromBeginning: true });
-    const first = await new Promise((resolve, reject) => {
-      consumer.run({ eachMessage: async ({ message }) => resolve(String(message.value)) }).catch(reject);
-    });
-    assert.equal(first, "kept");
-  } finally {
-    await Promise.all([producer.disconnect(), consumer.disconnect()]);
-  }
 });

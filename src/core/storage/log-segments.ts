@@ -68,8 +68,7 @@ export class LogSegments {
     for (let i = this.indexFor(from); i < this.list.length; i++) {
       if (this.list[i].transactionIndex.collect(from, to, found)) break;
     }
-    // The indexes are in the order of the markers, in which kafkajs overlooks an enclosing transaction.
-    return found.sort((a, b) => a.firstOffset - b.firstOffset);
+    return found;
   }
 
   add(segment: Segment): void {

@@ -50,6 +50,8 @@ export class Model {
   readonly consumers = new Set<string>();
   /** Values that were committed at some time. Consumers must receive no others. */
   readonly committed = new Set<string>();
+  /** Values of the transactions that were open while another one was aborted. */
+  readonly enclosing = new Set<string>();
   /** Values that were written since the last restore. */
   private readonly recent = new Set<string>();
   private writes = 0;
@@ -69,6 +71,8 @@ export class Model {
   /** Adds one record to each partition, and returns their values. */
   write(writer: string, outcome: "committed" | "open" | "aborted"): string[] {
     this.writes++;
+    const enclosing = outcome === "aborted" ? this.stored.records.filter(({ openIn }) => openIn !== null) : [];
+    for (const { value } of enclosing) this.enclosing.add(value);
     return Array.from({ length: PARTITIONS }, (_, partition) => {
       const value = `${writer}-${this.writes}-${partition}`;
       const openIn = outcome === "open" ? writer : null;

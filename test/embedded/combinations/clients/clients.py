@@ -34,15 +34,23 @@ class Reader(threading.Thread):
     def __init__(self, name, topic, config):
         super().__init__(name=name)
         self.is_finished = False
+        self.topic, self.config = topic, config
+        self.connect()
+
+    def connect(self):
         # Only the offsets of reported records may be committed, even while the consumer closes.
-        self.consumer = Consumer({**config, "enable.auto.offset.store": False})
-        self.consumer.subscribe([topic])
+        self.consumer = Consumer({**self.config, "enable.auto.offset.store": False})
+        self.consumer.subscribe([self.topic])
 
     def run(self):
         while not self.is_finished:
             message = self.consumer.poll(0.1)
             if message is not None and message.error() is not None:
                 say("problem", self.name, message.error())
+                # librdkafka does not read partitions whose offsets it has failed to fetch.
+                if "Failed to fetch committed offsets" in message.error().str():
+                    self.consumer.close()
+                    self.connect()
             elif message is not None:
                 say("record", self.name, message.value().decode())
                 # This fails if the partition was revoked. Its next owner then reads the record again.

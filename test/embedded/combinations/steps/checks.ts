@@ -32,7 +32,9 @@ async function checkConsumer(world: World, name: string): Promise<void> {
     const missing = model.owedValues().filter((value) => !received.has(value) && !skippable.includes(value));
     assert.ok(missing.length === 0, `${name} has not received ${missing}. Last error: ${problems.get(name) ?? "none"}`);
   });
-  const uncommitted = [...received].filter((value) => !model.committed.has(value));
+  // kafkajs overlooks an aborted transaction that encloses another one, on Apache Kafka too.
+  const isExcused = (value: string) => name.startsWith("kafkajs.") && model.enclosing.has(value);
+  const uncommitted = [...received].filter((value) => !model.committed.has(value) && !isExcused(value));
   assert.ok(uncommitted.length === 0, `${name} received ${uncommitted}, which no producer committed.`);
 }
 
