@@ -36,6 +36,7 @@ import {
 } from "./options.js";
 import type { NewRecord, ProducedRecord, ProduceOptions, RecordsOptions, TopicRecord } from "./records.js";
 import { type AclSpec, type ResolvedSecureOptions, resolveAcl, resolveSecureOptions } from "./secure-options.js";
+import type { ClusterSeed } from "./seed/cluster-seed.js";
 import { readSnapshot, type Snapshot, unwrapSnapshot, usersOf, wrapSnapshot } from "./snapshot.js";
 import { type AdvanceSpec, requireInProcess, resolveAdvance } from "./time.js";
 import type { WaitMatches, WaitName, WaitResults } from "./wait.js";
@@ -66,7 +67,7 @@ export class Holdfast implements AsyncDisposable {
   readonly #cluster: LocalOrInProcessCluster;
   readonly #handles: ReadonlyMap<number, BrokerHandle>;
   readonly #options: ResolvedOptions;
-  /** Passwords of the users in the `secure` and `from` options, by username. */
+  /** Passwords of the users in the `secure`, `seedFile` and `from` options, by username. */
   readonly #users: ReadonlyMap<string, string>;
   /** Factory for client settings; null if the cluster is not secured. */
   readonly #logins: Logins | null;
@@ -145,7 +146,7 @@ export class Holdfast implements AsyncDisposable {
   private constructor(
     cluster: LocalOrInProcessCluster,
     options: ResolvedOptions,
-    secure: ResolvedSecureOptions | null,
+    users: Iterable<[string, string]>,
     console: ConsoleHandle | null,
   ) {
     const { host, brokers, clusterId, security } = cluster.plan;
@@ -154,7 +155,7 @@ export class Holdfast implements AsyncDisposable {
     if (console !== null) this.consoleUrl = console.url;
     this.clusterId = clusterId;
     if (security) this.clientSettings = clientSettings(security);
-    this.#users = new Map([...usersOf(options.from), ...(secure?.users ?? [])]);
+    this.#users = new Map([...usersOf(options.from), ...users]);
     this.#logins = security ? new Logins(security, this.#users, host, this.brokerList) : null;
     this.#cluster = cluster;
     this.#options = options;
@@ -189,14 +190,16 @@ export class Holdfast implements AsyncDisposable {
     if (problem !== null) throw new HoldfastError("UNSUPPORTED", problem);
     const resolved = resolveOptions(await withSnapshot(options));
     const secure = resolveSecureOptions(options.secure);
+    const seed = options.seedFile === undefined ? null : await loadSeed(options.seedFile, resolved);
     const running = await withHoldfastErrors(() => startCluster(resolved, secure !== null));
     let console: ConsoleHandle | null = null;
     try {
       console = resolved.consolePort === null ? null : await startConsole(running, resolved.consolePort);
-      const cluster = new Holdfast(running, resolved, secure, console);
+      const cluster = new Holdfast(running, resolved, [...(seed?.users ?? []), ...(secure?.users ?? [])], console);
       try {
         const { topics, readyTimeoutMs } = resolved;
         await Promise.all(topics.map((topic) => cluster.#client.createInSync(topic, true, readyTimeoutMs)));
+        await seed?.applyTo(running, (text) => process.emitWarning(text));
         if (secure !== null) await cluster.#createUsersAndAcls(secure);
       } catch (error) {
         cluster.#views.close();
@@ -604,6 +607,12 @@ export class Holdfast implements AsyncDisposable {
   #requireRunning(): void {
     if (this.#stopping !== null) throw new HoldfastError("STOPPED", "The cluster was stopped.");
   }
+}
+
+async function loadSeed(path: unknown, options: ResolvedOptions): Promise<ClusterSeed> {
+  if (typeof path !== "string" || path === "") throw invalidValue("The option `seedFile`", path, "the path of a file");
+  const { ClusterSeed } = await import("./seed/cluster-seed.js");
+  return withHoldfastErrors(() => ClusterSeed.load("Seed file", path, options));
 }
 
 async function startCluster(options: ResolvedOptions, secure: boolean): Promise<LocalOrInProcessCluster> {

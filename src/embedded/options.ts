@@ -47,6 +47,8 @@ export interface ClusterOptions {
    * partitions, 2 replicas), or objects.
    */
   readonly topics?: readonly (string | TopicSpec)[];
+  /** Path of a JSON file with topics, records, users and ACLs to create before `start` resolves. */
+  readonly seedFile?: string;
   /**
    * Whether clients must use TLS and log in. Pass an object to also define users and permissions.
    * Clients get their settings from `Holdfast.clientSettings` or `Holdfast.login`. Default: false.
@@ -98,6 +100,7 @@ const OPTION_NAMES: readonly (keyof ClusterOptions)[] = [
   "engine",
   "properties",
   "topics",
+  "seedFile",
   "console",
   "secure",
   "strict",

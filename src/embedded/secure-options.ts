@@ -68,15 +68,15 @@ export function resolveSecureOptions(given: unknown): ResolvedSecureOptions | nu
   return { users, acls: acls.map((acl, index) => resolveAcl(`The option \`secure.acls[${index}]\``, acl, users)) };
 }
 
-function resolveUsers(given: unknown = {}): ReadonlyMap<string, string> {
-  const subject = "The option `secure.users`";
+/** Validates passwords by username. Throws a `HoldfastError` that never contains a password. */
+export function resolveUsers(given: unknown = {}, subject = "The option `secure.users`"): ReadonlyMap<string, string> {
   if (!isPlainObject(given) || given instanceof Map) {
     throw invalidRedactedValue(subject, given, 'an object with passwords by name, such as { billing: "secret" }');
   }
   const users = new Map<string, string>();
   for (const [name, password] of Object.entries(given)) {
     if (!/^[\w.@-]+$/.test(name)) {
-      throw invalidValue("A name in the option `secure.users`", name, 'letters, digits, ".", "_", "@" and "-"');
+      throw invalidValue(`A name in ${subject.replace(/^The/, "the")}`, name, 'letters, digits, ".", "_", "@" and "-"');
     }
     if (name === CLIENT_USER || name === BROKER_USER) {
       const text = `${subject} must not contain "${name}", because the cluster creates this user. Choose another name.`;
@@ -99,6 +99,7 @@ export function resolveAcl(
   given: unknown,
   users: ReadonlyMap<string, string>,
   code: HoldfastErrorCode = "INVALID_OPTION",
+  usersField = "secure.users",
 ): Acl {
   if (!isPlainObject(given)) throw invalidValue(subject, given, "an object with a user, operation and resource", code);
   requireFields(subject, given, ACL_FIELDS, code);
@@ -109,7 +110,7 @@ export function resolveAcl(
     const reason = user === CLIENT_USER ? `, because ACLs do not apply to "${CLIENT_USER}"` : "";
     throw invalidField(
       "user",
-      `"*" or a name in \`secure.users\` (${[...users.keys()].join(", ") || "none"})${reason}`,
+      `"*" or a name in \`${usersField}\` (${[...users.keys()].join(", ") || "none"})${reason}`,
     );
   }
   if (typeof operation !== "string" || !OPERATION_NAMES.includes(operation)) {
@@ -135,7 +136,12 @@ export function resolveAcl(
   };
 }
 
-function requireFields(subject: string, given: object, fields: readonly string[], code: HoldfastErrorCode): void {
+export function requireFields(
+  subject: string,
+  given: object,
+  fields: readonly string[],
+  code: HoldfastErrorCode,
+): void {
   const unknown = Object.keys(given).find((name) => !fields.includes(name));
   if (unknown === undefined) return;
   throw new HoldfastError(

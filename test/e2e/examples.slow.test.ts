@@ -107,6 +107,7 @@ before(() => {
   mkdirSync(join(project.folder, QUICK_NPX));
   writeFileSync(join(project.folder, QUICK_NPX, "npx"), '#!/bin/sh\nexec "$@"\n', { mode: 0o755 });
   writeFileSync(join(project.folder, "customers.csv"), "id;name\n1;Alice\n2;Bob\n");
+  writeFileSync(join(project.folder, "seed.json"), /```json\n([^`]*)/.exec(read("docs/guide/seed-file.md"))?.[1] ?? "");
   symlinkSync(join(root, "node_modules", "kafkajs"), join(project.folder, "node_modules", "kafkajs"));
 });
 afterEach(() => project.endAll());

@@ -82,6 +82,7 @@ const VALID_VALUES: Readonly<Record<keyof ClusterOptions, readonly unknown[]>> =
   ports: [],
   from: [],
   dataDir: ["x y"],
+  seedFile: ["x y"],
   mode: [],
   engine: [],
   properties: ["{}"],

@@ -46,6 +46,8 @@ export interface SenderOptions {
    * `acks`.
    */
   readonly transaction?: ProducerTransaction;
+  /** Producer id to use instead of requesting one. Senders that share it cannot write a batch twice. */
+  readonly producerId?: number;
   /**
    * Interval between metadata refreshes, in ms. A refresh detects new partitions and new leaders.
    */
@@ -64,6 +66,9 @@ export interface SenderOptions {
 
 /** Thrown if a batch exceeds the topic's `max.message.bytes`. */
 class TooLargeFailure extends Failure {}
+
+/** Thrown if a batch does not follow the last one with its producer id. */
+export class OutOfOrderFailure extends Failure {}
 
 /**
  * The idempotent producer that the commands use to write to one topic. It sends only one batch per
@@ -99,6 +104,11 @@ export class RecordSender {
   async open(): Promise<void> {
     const deadline = this.admin.runtime.wallMs() + DELIVERY_TIMEOUT_MS;
     await this.findLeaders(true, null, deadline, this.problemReporter(`Topic ${this.topic}`));
+    if (this.options.producerId !== undefined) {
+      this.producerId = this.options.producerId;
+      this.producerEpoch = 0;
+      return;
+    }
     const { transaction, onProblem } = this.options;
     // Without a controller, brokers do not respond to this request for a long time.
     const report = this.admin.runtime.later(REPORT_PROBLEM_AFTER_MS, () =>
@@ -233,6 +243,8 @@ export class RecordSender {
       onTransactionalId("write", this.options.transaction?.transactionalId ?? ""),
     ]);
     if (missing !== undefined) throw new DeniedFailure(`${this.topic}-${partition}`, missing);
+    if (result.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
+      throw new OutOfOrderFailure(`${this.topic}-${partition}: ${reason}`);
     const FailureType = TOO_LARGE.has(result.errorCode) ? TooLargeFailure : Failure;
     throw new FailureType(`${this.topic}-${partition}: ${reason}`);
   }

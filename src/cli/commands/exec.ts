@@ -57,6 +57,7 @@ The command can run any other holdfast command, because holdfast is on its PATH.
           cluster = await startProcesses(shape, isExplicit("port"), note, stop);
           guardian = cluster.guardian;
         }
+        await shape.seed?.applyTo(cluster, note);
         unregister = await registerCluster(cluster, guardian, { console: null, isForCommand: true }, stop);
         const { withOwnCommand } = await import("../launch/own-command.js");
         const [{ plan }, guard] = [cluster, guardian];

@@ -23,6 +23,7 @@ export interface UpOptions {
   readonly schemaRegistry?: readonly URL[];
   readonly connect?: URL;
   readonly topic: string[];
+  readonly seedFile?: string;
   readonly config?: string;
   readonly set: string[];
   readonly advertise: string[];
@@ -73,7 +74,7 @@ Examples:
   holdfast up --engine kafka              run Apache Kafka itself instead
   holdfast up --docker                    let containers connect to host.docker.internal
 
-Environment: HOLDFAST_BROKERS, HOLDFAST_DATA_DIR, HOLDFAST_PORT, HOLDFAST_CONSOLE_PORT,
+Environment: HOLDFAST_BROKERS, HOLDFAST_DATA_DIR, HOLDFAST_PORT, HOLDFAST_CONSOLE_PORT, HOLDFAST_SEED_FILE,
 HOLDFAST_SCHEMA_REGISTRY, HOLDFAST_CONNECT and HOLDFAST_ENGINE set the options. KAFKA_LOG_RETENTION_HOURS=1 sets the property
 log.retention.hours, and so on. Options override the environment, which overrides --config.`,
     )
@@ -120,6 +121,11 @@ export function addClusterShapeOptions(command: Command, defaultPort?: string): 
     .option("--from <file>", "start with the data of a snapshot file, which `snapshot save` wrote", nonEmpty("--from"))
     .option("--any-port", "use any free ports")
     .option("--topic <topic>", "create this topic, NAME:PARTITIONS:REPLICATION-FACTOR; repeatable", each(topicSpec), [])
+    .addOption(
+      new Option("--seed-file <file>", "create the topics, records, users and ACLs of this JSON file")
+        .env("HOLDFAST_SEED_FILE")
+        .argParser(nonEmpty("--seed-file", "HOLDFAST_SEED_FILE")),
+    )
     .option("--config <file>", "file with broker properties, like server.properties", nonEmpty("--config"))
     .option("--set <name=value>", "set one broker property; repeatable", each(assignment("--set")), [])
     .option(

@@ -1,11 +1,12 @@
 import { Failure } from "../../admin/failure.js";
+import { type IgnoredInput, parseJsonRecord } from "../../admin/records/json-record.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { counted } from "../output/output.js";
 import { withLineFeeds } from "./carriage-returns.js";
 import { type InputFormat, toUtf8 } from "./input-encoding.js";
 import { type LineLimits, linesOf } from "./input-lines.js";
 import { jsonValuesOf } from "./json-values.js";
-import { type IgnoredInput, type LineFormat, parseJsonRecord, parseLineRecord } from "./record-lines.js";
+import { type LineFormat, parseLineRecord } from "./record-lines.js";
 
 export interface RecordInputOptions {
   readonly form: InputFormat;

@@ -1,13 +1,19 @@
 import { ExitCode, Failure } from "../../admin/failure.js";
-import { parseTopicSpec } from "../../admin/topics/topic-spec.js";
+import { parseTopicSpec, type TopicSpec } from "../../admin/topics/topic-spec.js";
 import type { LocalClusterOptions } from "../../cluster/local-cluster.js";
 import type { ClusterSnapshot } from "../../cluster/snapshots/cluster-snapshot.js";
+import type { ClusterSeed } from "../../embedded/seed/cluster-seed.js";
 import type { IsExplicit, UpOptions } from "../commands/up.js";
 import { brokerPropertiesFrom } from "./broker-properties.js";
 
 const MAX_PORT = 65_535;
 
 export type ClusterShape = Omit<UpOptions, "console" | "consolePort">;
+
+export interface LaunchOptions extends LocalClusterOptions {
+  /** The seed to apply once the cluster is ready; null if there is none. */
+  readonly seed: ClusterSeed | null;
+}
 
 /**
  * Converts the command's options to cluster options. Throws a usage `Failure` if they are invalid.
@@ -16,7 +22,7 @@ export async function clusterOptionsFrom(
   options: ClusterShape,
   consolePort: number | null,
   isExplicit: IsExplicit,
-): Promise<LocalClusterOptions> {
+): Promise<LaunchOptions> {
   const topics = options.topic.map((text) => parseTopicSpec(text));
   const repeated = topics.find((topic, index) => topics.findIndex(({ name }) => name === topic.name) < index);
   if (repeated !== undefined) throw new Failure(`--topic: ${repeated.name} is given twice.`, "", ExitCode.usage);
@@ -62,9 +68,17 @@ export async function clusterOptionsFrom(
     advertise: needsListeners ? (await import("./extra-listeners.js")).extraListeners(options) : [],
     secure: options.secure === true,
     from,
+    seed: await seedFrom(options, topics),
     respawn: options.restart === true,
     readyTimeoutMs: options.readyTimeout * 1000,
   };
+}
+
+async function seedFrom({ seedFile, readyTimeout }: ClusterShape, topics: TopicSpec[]): Promise<ClusterSeed | null> {
+  if (seedFile === undefined) return null;
+  const { ClusterSeed } = await import("../../embedded/seed/cluster-seed.js");
+  const source = process.env.HOLDFAST_SEED_FILE === seedFile ? "HOLDFAST_SEED_FILE" : "--seed-file";
+  return ClusterSeed.load(source, seedFile, { topics, readyTimeoutMs: readyTimeout * 1000 });
 }
 
 async function snapshotFrom(file: string): Promise<ClusterSnapshot> {

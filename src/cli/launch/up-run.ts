@@ -1,13 +1,13 @@
 import { access, constants, readFile, rm, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { ExitCode, Failure, messageOf } from "../../admin/failure.js";
-import { type ClusterObserver, LocalCluster, type LocalClusterOptions } from "../../cluster/local-cluster.js";
+import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.js";
 import { clientSettings } from "../../cluster/security/cluster-security.js";
 import { asFailure } from "../../cluster/system-failure.js";
 import { replaceFile } from "../../runtime/disk/held-files.js";
 import type { IsExplicit, UpOptions } from "../commands/up.js";
 import { note, print } from "../output/output.js";
-import { clusterOptionsFrom } from "./cluster-options.js";
+import { clusterOptionsFrom, type LaunchOptions } from "./cluster-options.js";
 import { registerCluster } from "./register-cluster.js";
 import { StopSignals } from "./stop-signals.js";
 import { BrokerEndReporter } from "./up-ends.js";
@@ -28,12 +28,7 @@ export async function runUp(options: UpOptions, isExplicit: IsExplicit): Promise
   }
 }
 
-async function runCluster(
-  shape: LocalClusterOptions,
-  options: UpOptions,
-  stop: StopSignals,
-  startMs: number,
-): Promise<void> {
+async function runCluster(shape: LaunchOptions, options: UpOptions, stop: StopSignals, startMs: number): Promise<void> {
   if (options.portsFile !== undefined) await rm(options.portsFile, { force: true });
   let isReady = false;
   const endReporter = new BrokerEndReporter();
@@ -56,6 +51,7 @@ async function runCluster(
     if (isSecure) await cluster.waitUntilReady(shape, stop.cancel);
     const consoleUrl = await startConsole(cluster, cleanUp, options);
     if (!isSecure) await cluster.waitUntilReady(shape, stop.cancel);
+    await shape.seed?.applyTo(cluster, note);
     isReady = true;
     endReporter.cluster = cluster;
     // Watch the script before anything is printed, because a program that reads the ready line may

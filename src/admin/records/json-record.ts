@@ -1,0 +1,149 @@
+import type { RecordInput } from "../../core/protocol/records/builder.js";
+import { parseMembers } from "../../schemas/json-text.js";
+import { Failure, messageOf } from "../failure.js";
+
+/**
+ * The parts of JSON records that were ignored: a count of the timestamps, and the names of unknown
+ * fields.
+ */
+export interface IgnoredInput {
+  timestamps: number;
+  /** Names of unknown fields. */
+  readonly fields: Set<string>;
+}
+
+/** Fields in the output of `consume --json` and in the console's export. */
+const FIELDS: ReadonlySet<string> = new Set([
+  ...["topic", "partition", "offset", "timestamp", "exactTimestamp", "key", "value", "headers", "crc"],
+]);
+
+/**
+ * Converts a JSON object to a record. The object may come from `consume --json`, from the console's
+ * export, from `kcat -J` or from a user. A key, value or header that is not a string becomes JSON text, with its
+ * numbers exactly as written. Topic, partition and offset are ignored. Throws a `Failure` if the
+ * record is invalid.
+ */
+export function parseJsonRecord(bytes: Uint8Array, ignored: IgnoredInput): RecordInput {
+  const text = decodeText(bytes);
+  const found = parseJson(text);
+  if (isKcatEnvelope(found)) return parseKcatRecord(found, text);
+  if (typeof found !== "object" || found === null || Array.isArray(found) || !("value" in found))
+    throw new Failure(
+      'invalid record, because "value" is missing. `consume --json` shows the format.',
+      "Without --input json, each line is sent unchanged.",
+    );
+  const { key = null, value, headers = null, timestamp } = found as Record<string, unknown>;
+  if (timestamp !== undefined && !Number.isInteger(timestamp)) throw new Failure('"timestamp" must be a whole number.');
+  const hasTime = Number.isSafeInteger(timestamp) && (timestamp as number) >= 0;
+  if (timestamp !== undefined && !hasTime) ignored.timestamps++;
+  for (const name of Object.keys(found)) if (!FIELDS.has(name)) ignored.fields.add(name);
+  const originalText = (name: string) => () => parseMembers(text).get(name) as string;
+  return {
+    key: fieldBytes("key", key, originalText("key")),
+    value: fieldBytes("value", value, originalText("value")),
+    headers: parseHeaders(headers, originalText("headers")),
+    ...(hasTime ? { timestamp: timestamp as number } : {}),
+  };
+}
+
+/** Returns whether `kcat -J` wrote this value. Other formats also have a `payload`, but no offset. */
+function isKcatEnvelope(found: unknown): found is Record<string, unknown> {
+  const object: object = Object(found);
+  return !("value" in object) && ["payload", "partition", "offset"].every((name) => name in object);
+}
+
+function parseKcatRecord(
+  { key = null, payload, headers = null, ts }: Record<string, unknown>,
+  text: string,
+): RecordInput {
+  const originalText = (name: string) => () => parseMembers(text).get(name) as string;
+  return {
+    key: fieldBytes("key", key, originalText("key")),
+    value: fieldBytes("payload", payload, originalText("payload")),
+    headers: Array.isArray(headers) ? parseKcatHeaders(headers) : parseHeaders(headers, originalText("headers")),
+    ...(Number.isSafeInteger(ts) && (ts as number) >= 0 ? { timestamp: ts as number } : {}),
+  };
+}
+
+/** Parses a list in which names and values alternate. */
+function parseKcatHeaders(words: readonly unknown[]): NonNullable<RecordInput["headers"]> {
+  const headers: { key: Uint8Array; value: Uint8Array | null }[] = [];
+  for (let at = 0; at < words.length; at += 2) {
+    const [name, value] = [words[at], words[at + 1]];
+    if (typeof name !== "string" || (typeof value !== "string" && value !== null))
+      throw new Failure('"headers" must alternate names and values, as `kcat -J` writes them.');
+    headers.push({ key: Buffer.from(name), value: value === null ? null : Buffer.from(value) });
+  }
+  return headers;
+}
+
+const utf8 = new TextDecoder("utf-8", { fatal: true });
+
+function decodeText(bytes: Uint8Array): string {
+  try {
+    return utf8.decode(bytes);
+  } catch {
+    throw new Failure("invalid UTF-8.", "Choose the encoding, for example with --encoding windows-1252.");
+  }
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new Failure(`invalid JSON: ${messageOf(error)}.`);
+  }
+}
+
+/**
+ * Returns a record's headers. The input is either an object that maps names to values, or an array
+ * of headers, in which names may repeat.
+ */
+function parseHeaders(headers: unknown, originalText: () => string): NonNullable<RecordInput["headers"]> {
+  if (headers === null) return [];
+  if (typeof headers !== "object") throw new Failure('"headers" must be an object or an array.');
+  if (!Array.isArray(headers))
+    return Object.entries(headers).map(([name, value]) => ({
+      key: Buffer.from(name),
+      value: fieldBytes(
+        `header ${JSON.stringify(name)}`,
+        value,
+        () => parseMembers(originalText()).get(name) as string,
+      ),
+    }));
+  return headers.map((header: unknown, at) => {
+    const { key = null, value = null } = Object(header) as Record<string, unknown>;
+    const member = (name: string) => () =>
+      parseMembers(parseMembers(originalText()).get(String(at)) as string).get(name) as string;
+    const name = fieldBytes("a header's key", key, member("key"));
+    if (name === null) throw new Failure("a header has no key.");
+    return { key: name, value: fieldBytes("a header's value", value, member("value")) };
+  });
+}
+
+/**
+ * Returns the bytes of a key, value or header. `originalText` returns the field's original JSON
+ * text.
+ */
+function fieldBytes(subject: string, field: unknown, originalText: () => string): Uint8Array | null {
+  if (field === null) return null;
+  if (typeof field === "string") return Buffer.from(field);
+  const names = Object.keys(Object(field)).join();
+  if (names === "base64") {
+    const { base64 } = field as { base64: unknown };
+    if (typeof base64 === "string" && isBase64(base64)) return new Uint8Array(Buffer.from(base64, "base64"));
+    throw new Failure(`${subject} contains invalid Base64.`);
+  }
+  const { text, hex, cut } = Object(field) as Record<string, unknown>;
+  // Only values in the console's export have all three fields.
+  if (typeof cut === "boolean" && text !== undefined && hex !== undefined) {
+    if (cut) throw new Failure(`${subject} was truncated when it was exported.`);
+    if (typeof text === "string") return Buffer.from(text);
+    if (typeof hex === "string" && /^([\da-f]{2})*$/i.test(hex)) return new Uint8Array(Buffer.from(hex, "hex"));
+  }
+  return Buffer.from(originalText());
+}
+
+function isBase64(text: string): boolean {
+  return /^[A-Za-z\d+/]*={0,2}$/.test(text) && text.length % 4 === 0;
+}

@@ -1,0 +1,74 @@
+import type { Admin } from "../../admin/admin.js";
+import { ExitCode, Failure } from "../../admin/failure.js";
+import { topicExists } from "../../admin/lookups.js";
+import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.js";
+import { partitionForKey } from "../../admin/records/partitioner.js";
+import { OutOfOrderFailure, RecordSender } from "../../admin/records/record-sender.js";
+import type { RecordInput } from "../../core/protocol/records/builder.js";
+import type { AccessControl } from "../access-control.js";
+import { type ClusterAccess, ClusterClient } from "../cluster-client.js";
+import type { Seed, SeedTopic } from "./seed-file.js";
+
+/**
+ * The producer id of all seeded records, far beyond those that controllers hand out. If several
+ * nodes apply the same seed at once, the leaders recognize the duplicates.
+ */
+const SEED_PRODUCER_ID = 2 ** 52;
+
+export interface SeedTarget {
+  readonly access: ClusterAccess;
+  readonly accessControl: Pick<AccessControl, "createUser" | "createAcl">;
+  /** Timeout for each topic, user and ACL, in ms. */
+  readonly timeoutMs: number;
+  /** Default timestamp of the records, in ms since 1970. */
+  readonly now: number;
+  warn(text: string): void;
+}
+
+/**
+ * Creates missing topics and ACLs, sets the users' passwords, and writes the records of topics that
+ * never had any. Applying a seed again adds nothing.
+ */
+export async function applySeed({ topics, users, acls }: Seed, target: SeedTarget): Promise<void> {
+  const { access, accessControl, timeoutMs } = target;
+  const client = new ClusterClient(access);
+  for (const [name, password] of users) await client.retry(() => accessControl.createUser(name, password), timeoutMs);
+  for (const topic of topics) {
+    // An existing topic need not be in sync, because other nodes may be down.
+    if (!(await client.retry((admin) => topicExists(admin, topic.name), timeoutMs)))
+      await client.createInSync(topic, true, timeoutMs);
+    if (topic.records.length > 0) await writeRecords(await access.admin(), topic, target);
+  }
+  // ACLs come last, because they may take rights away from this client.
+  for (const acl of acls) await client.retry(() => accessControl.createAcl(acl), timeoutMs);
+}
+
+async function writeRecords(admin: Admin, { name, records }: SeedTopic, { now, warn }: SeedTarget): Promise<void> {
+  const sender = new RecordSender(admin, name, await admin.runtime.recordPorts(), 0, { producerId: SEED_PRODUCER_ID });
+  await sender.open();
+  const count = sender.partitionCount;
+  const partitions = Array.from({ length: count }, (_, partition) => ({ topic: name, partition }));
+  const written = [...(await offsetsAt(admin, partitions, LATEST)).values()].reduce((sum, end) => sum + end, 0);
+  if (written > 0) {
+    if (written < records.length)
+      warn(
+        `Topic ${name} is not seeded again, although it has only ${written} of ${records.length} records. To seed it, delete it and restart.`,
+      );
+    return;
+  }
+  const byPartition = partitions.map((): RecordInput[] => []);
+  for (const { partition: chosen, ...record } of records) {
+    const partition = chosen ?? (record.key === null ? 0 : partitionForKey(record.key, count));
+    if (partition >= count) {
+      const text = `Topic ${name} has no partition ${partition}; its last partition is ${count - 1}.`;
+      throw new Failure(text, "Set the topic's `partitions`.", ExitCode.usage);
+    }
+    byPartition[partition].push({ timestamp: now, ...record });
+  }
+  for (const [partition, each] of byPartition.entries()) {
+    await sender.sendTo(partition, each).catch((error: unknown) => {
+      // Another node is ahead in this partition, and writes the rest.
+      if (!(error instanceof OutOfOrderFailure)) throw error;
+    });
+  }
+}

@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { HoldfastError } from "../error.js";
+import { parseSeed } from "./seed-file.js";
+
+const withRecord = (record: string): string => `{"topics":[{"name":"a","partitions":2,"records":[${record}]}]}`;
+
+test("a seed's JSON values keep their digits and the order of their fields", () => {
+  const [{ value, key }] = parseSeed(
+    withRecord('{ "key": {"base64": "AP8="}, "value": { "2": 9007199254740993, "1": 1.50 } }'),
+  ).topics[0].records;
+  assert.equal(String(value), '{"2":9007199254740993,"1":1.50}');
+  assert.deepEqual(key, Uint8Array.of(0, 255));
+});
+
+test("the error for an invalid seed names the place, but no password", () => {
+  const invalid: readonly [string, RegExp][] = [
+    ["", /ends too early at line 1, column 1/],
+    ['{\r\n "users": {"shop": canary}}', /^invalid JSON at line 2, column 20\.$/],
+    ['{"topics": ["a",]}', /^invalid JSON at line 1, column 17\.$/],
+    ['[{"users":{"shop":"canary"}}]', /^it must be an object with topics, users, acls/],
+    ['{"topic":[]}', /the field `topic`, but each field must be one of topics, users, acls/],
+    ['{"topics":"a"}', /^topics is "a", but must be an array/],
+    ['{"topics":["a","a:2"]}', /^topics\[1\] is "a", but must be a topic that appears only once/],
+    ['{"topics":[{"name":"a","partitions":0}]}', /topics\[0\].partitions`? is 0, but must be a whole number/],
+    [
+      '{"users":{"shop":["canary"]}}',
+      /^users, for shop, has the type array, but must be a password of at least one character.$/,
+    ],
+    ['{"acls":[{"user":"x","operation":"read","topic":"a"}]}', /^acls\[0\].user is "x", .* a name in `users`/],
+    [withRecord('{"id":1}'), /^topics\[0\].records\[0\] is \{"id":1\}, but must be .* with a `value`/],
+    [withRecord('{"value":1,"partition":2}'), /partition is 2, but must be a partition number below 2/],
+    [withRecord('{"value":1,"timestamp":-1}'), /timestamp is -1, but must be a time/],
+    [withRecord('{"value":1,"kee":1}'), /has the field `kee`/],
+    [withRecord('{"value":{"base64":"!"}}'), /records\[0\]: value contains invalid Base64/],
+  ];
+  for (const [text, message] of invalid) assert.throws(() => parseSeed(text), { message }, text);
+});
+
+test("a seed with any one token replaced is accepted or rejected with an explanation", () => {
+  const record = { key: "k", value: { base64: "" }, headers: [{ key: "h", value: 1 }], partition: 0, timestamp: 1 };
+  const text = JSON.stringify({
+    topics: ["a:1", { name: "b", configs: { c: "d" }, records: ["v", record] }],
+    users: { u: "p" },
+    acls: [{ user: "u", operation: "read", topic: "a" }],
+  });
+  for (const { index, 0: token } of text.matchAll(/"[^"]*"|./g)) {
+    for (const other of ["", "null", "-1", "1e999", "[]", "{}", '""', '"__proto__"', "[null,"]) {
+      const changed = text.slice(0, index) + other + text.slice(index + token.length);
+      try {
+        parseSeed(changed);
+      } catch (error) {
+        assert.ok(error instanceof HoldfastError, `${changed}: ${error}`);
+      }
+    }
+  }
+});

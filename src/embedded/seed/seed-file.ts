@@ -1,0 +1,129 @@
+import { readFile } from "node:fs/promises";
+import type { Acl } from "../../admin/access/acls.js";
+import { ExitCode, Failure, messageOf } from "../../admin/failure.js";
+import { type IgnoredInput, parseJsonRecord } from "../../admin/records/json-record.js";
+import { decodeTextFile } from "../../core/config/file-text.js";
+import type { RecordInput } from "../../core/protocol/records/builder.js";
+import { parseMembers } from "../../schemas/json-text.js";
+import { HoldfastError } from "../error.js";
+import { invalidValue, isPlainObject, type ResolvedTopic, resolveTopic } from "../options.js";
+import { requireFields, resolveAcl, resolveUsers } from "../secure-options.js";
+
+export interface SeedRecord extends RecordInput {
+  /** Partition to write to; null to choose it by the key. */
+  readonly partition: number | null;
+}
+
+export interface SeedTopic extends ResolvedTopic {
+  readonly records: readonly SeedRecord[];
+}
+
+/** The validated contents of a seed file. */
+export interface Seed {
+  readonly topics: readonly SeedTopic[];
+  /** Passwords by username. */
+  readonly users: ReadonlyMap<string, string>;
+  readonly acls: readonly Acl[];
+}
+
+const FILE_FIELDS = ["topics", "users", "acls"];
+const TOPIC_FIELDS = ["name", "partitions", "replicationFactor", "configs", "records"];
+const RECORD_FIELDS = ["value", "key", "headers", "partition", "timestamp"];
+const CODE = "INVALID_OPTION";
+
+/** Reads the file that the option `source` names. Throws a usage `Failure` that names the invalid field. */
+export async function readSeedFile(source: string, path: string): Promise<Seed> {
+  const invalid = (reason: string) => new Failure(`${source} ${path}: ${reason}`, "", ExitCode.usage);
+  const bytes = await readFile(path).catch((error: unknown) => {
+    throw invalid(`the file cannot be read: ${messageOf(error)}.`);
+  });
+  try {
+    return parseSeed(decodeTextFile(bytes));
+  } catch (error) {
+    throw error instanceof HoldfastError ? invalid(error.message) : error;
+  }
+}
+
+/** Parses the text of a seed file. Throws a `HoldfastError` if it is invalid. */
+export function parseSeed(text: string): Seed {
+  const file = parseJson(text);
+  if (!isPlainObject(file)) throw new HoldfastError(CODE, `it must be an object with ${FILE_FIELDS.join(", ")}.`);
+  requireFields("it", file, FILE_FIELDS, CODE);
+  const topics = itemsOf("topics", parseMembers(text).get("topics")).map(parseTopic);
+  const names = new Set<string>();
+  for (const [index, { name }] of topics.entries()) {
+    if (names.has(name)) throw invalidValue(`topics[${index}]`, name, "a topic that appears only once");
+    names.add(name);
+  }
+  const users = resolveUsers(file.users, "users");
+  const { acls = [] } = file;
+  if (!Array.isArray(acls)) throw invalidValue("acls", acls, "an array");
+  return { topics, users, acls: acls.map((acl, index) => resolveAcl(`acls[${index}]`, acl, users, CODE, "users")) };
+}
+
+/** Returns an array's items as JSON text, because parsing them would round long numbers in records. */
+function itemsOf(subject: string, text = "[]"): string[] {
+  if (!text.startsWith("[")) throw invalidValue(subject, JSON.parse(text), "an array");
+  return [...parseMembers(text).values()];
+}
+
+function parseTopic(text: string, index: number): SeedTopic {
+  const subject = `topics[${index}]`;
+  const given: unknown = JSON.parse(text);
+  if (!isPlainObject(given)) return { ...resolveTopic(subject, given, Infinity), records: [] };
+  requireFields(subject, given, TOPIC_FIELDS, CODE);
+  const { records: _, ...spec } = given;
+  const topic = resolveTopic(subject, spec, Infinity);
+  const records = itemsOf(`${subject}.records`, parseMembers(text).get("records"));
+  return { ...topic, records: records.map((each, at) => parseRecord(`${subject}.records[${at}]`, each, topic)) };
+}
+
+function parseRecord(subject: string, text: string, { partitions }: ResolvedTopic): SeedRecord {
+  const given: unknown = JSON.parse(text);
+  if (typeof given === "string") return { key: null, value: Buffer.from(given), partition: null };
+  if (!isPlainObject(given) || !("value" in given))
+    throw invalidValue(subject, given, "a string, or an object with a `value`");
+  const partition = (given.partition ?? null) as number | null;
+  if (partition !== null && !(Number.isInteger(partition) && partition >= 0 && partition < (partitions ?? Infinity)))
+    throw invalidValue(
+      `${subject}.partition`,
+      partition,
+      `a partition number${partitions ? ` below ${partitions}` : ""}`,
+    );
+  const ignored: IgnoredInput = { timestamps: 0, fields: new Set() };
+  let record: RecordInput;
+  try {
+    record = parseJsonRecord(Buffer.from(text), ignored);
+  } catch (error) {
+    throw error instanceof Failure ? new HoldfastError(CODE, `${subject}: ${error.message}`) : error;
+  }
+  if (ignored.timestamps > 0) throw invalidValue(`${subject}.timestamp`, given.timestamp, "a time in ms since 1970");
+  requireFields(subject, Object.fromEntries(ignored.fields.entries()), RECORD_FIELDS, CODE);
+  return { ...record, partition };
+}
+
+/** Parses JSON. Its error gives a position instead of V8's excerpt, which could show a password. */
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    let valid = 0;
+    for (let invalid = text.length + 1; invalid - valid > 1; ) {
+      const middle = (valid + invalid) >>> 1;
+      if (canBeginJson(text.slice(0, middle))) valid = middle;
+      else invalid = middle;
+    }
+    const lines = text.slice(0, valid).split("\n");
+    const problem = valid === text.length ? "the JSON ends too early" : "invalid JSON";
+    throw new HoldfastError(CODE, `${problem} at line ${lines.length}, column ${lines[lines.length - 1].length + 1}.`);
+  }
+}
+
+function canBeginJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch (error) {
+    return new RegExp(`^Unexpected end|at position ${text.length}\\b`).test(messageOf(error));
+  }
+}

@@ -1,0 +1,99 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { awakeRuntime } from "../../src/cluster/awake-runtime.js";
+import { RemoteAccess } from "../../src/embedded/remote-access.js";
+import { applySeed } from "../../src/embedded/seed/apply-seed.js";
+import { readSeedFile } from "../../src/embedded/seed/seed-file.js";
+import { type ClusterOptions, Holdfast } from "../../src/index.js";
+import { kafkaJsWith, topicsOf } from "../support/embedded-logins.js";
+
+const folder = mkdtempSync(join(tmpdir(), "holdfast-seed-"));
+after(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
+
+const ORDERS = { name: "orders", partitions: 2, records: ["Zoë", { partition: 1, value: { id: 1 } }] };
+const SEEDED = ["Zoë", '{"id":1}'];
+
+/** Writes a seed file in the encoding of Windows PowerShell. */
+function fileWith(seed: object): string {
+  const path = join(folder, "seed.json");
+  writeFileSync(path, `\ufeff${JSON.stringify(seed)}\r\n`, "utf16le");
+  return path;
+}
+
+async function withCluster(options: ClusterOptions, work: (cluster: Holdfast) => Promise<unknown>): Promise<void> {
+  const cluster = await Holdfast.start({ brokers: 1, ...options });
+  await work(cluster).finally(() => cluster.stop());
+}
+
+async function valuesOf(cluster: Holdfast, topic = "orders"): Promise<(string | null)[]> {
+  return (await cluster.records(topic)).map((record) => record.text());
+}
+
+test("a restart on existing data seeds only the new topics", async () => {
+  const dataDir = join(folder, "data");
+  await withCluster({ dataDir, seedFile: fileWith({ topics: [ORDERS] }) }, (cluster) =>
+    cluster.produce("orders", [{ partition: 1, value: "later" }]),
+  );
+  const seedFile = fileWith({ topics: [ORDERS, { name: "new", records: ["first"] }] });
+  await withCluster({ dataDir, seedFile }, async (cluster) => {
+    assert.deepEqual(await valuesOf(cluster), [...SEEDED, "later"]);
+    assert.deepEqual(await valuesOf(cluster, "new"), ["first"]);
+  });
+});
+
+test("seeded records survive a namespace's reset and a restore, but do not return once they expired", async () => {
+  const seedFile = fileWith({ topics: [ORDERS] });
+  await withCluster({ seedFile }, async (cluster) => {
+    const start = await cluster.snapshot();
+    await cluster.produce("orders", ["later"]);
+    await cluster.restore(start);
+    await (await cluster.namespace()).reset();
+    assert.deepEqual(await valuesOf(cluster), SEEDED);
+    await cluster.advance({ days: 8 });
+    await withCluster({ seedFile, from: await cluster.snapshot() }, async (copy) =>
+      assert.deepEqual(await valuesOf(copy), []),
+    );
+  });
+});
+
+test("nodes that apply the same seed at once write each record once, in order", async () => {
+  const records = Array.from({ length: 200 }, (_, index) => `record ${index}`);
+  const topic = { name: "orders", configs: { "max.message.bytes": "300" } };
+  const seed = await readSeedFile("Seed file", fileWith({ topics: [{ ...topic, records }] }));
+  await withCluster({ topics: [topic] }, async (cluster) => {
+    const accessControl = { createUser: () => assert.fail(), createAcl: () => assert.fail() };
+    const apply = async (now: number): Promise<void> => {
+      const access = await RemoteAccess.open(cluster.bootstrapServers, awakeRuntime());
+      const target = { access, accessControl, now, timeoutMs: 30_000, warn: () => undefined };
+      await applySeed(seed, target).finally(() => access.close());
+    };
+    await Promise.all([0, 1, 2].map((ms) => apply(Date.now() + ms)));
+    assert.deepEqual(await valuesOf(cluster), records);
+  });
+});
+
+test("a seeded user logs in and has only the seeded rights", async () => {
+  const acls = [{ user: "shop", operation: "read", topic: "orders" }];
+  const seedFile = fileWith({ topics: [ORDERS, "secrets"], users: { shop: "secret" }, acls });
+  await withCluster({ seedFile, secure: true }, async (cluster) =>
+    assert.deepEqual(await topicsOf(kafkaJsWith(await cluster.login({ user: "shop" }))), ["orders"]),
+  );
+});
+
+test("a seed that does not fit the cluster fails the start", async () => {
+  const invalid: readonly [object, RegExp][] = [
+    [{ topics: ["given"] }, /seed.json: the topic given is also given as an option/],
+    [{ users: { shop: "secret" } }, /seed.json: users and ACLs require a secured cluster/],
+    [{ topics: ["a:1:3"] }, /seed.json: Could not create topic a: .*replication factor/i],
+    [{ topics: [{ name: "a", records: [{ value: "", partition: 1 }] }] }, /seed.json: Topic a has no partition 1/],
+  ];
+  for (const [seed, message] of invalid) {
+    const start = Holdfast.start({ brokers: 1, topics: ["given"], seedFile: fileWith(seed) });
+    await assert.rejects(start, { name: "HoldfastError", message });
+  }
+  const missing = { code: "INVALID_OPTION", message: /none: the file cannot be read/ };
+  await assert.rejects(Holdfast.start({ seedFile: join(folder, "none") }), missing);
+});
