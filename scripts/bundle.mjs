@@ -97,10 +97,14 @@ async function writeBundle(
             (folder === "lib" ? { groups: chunkGroups(root, [...Object.values(ENTRIES), "cli/main"]) } : true),
           entryFileNames: format === "es" ? "[name].js" : "[name].cjs",
           chunkFileNames: "chunks/[name]-[hash].js",
-          // Removing comments and indentation halves the size. Names are kept for stack traces and
-          // profiles. A single character outside Latin-1 would make V8 use two bytes for every
-          // character.
-          minify: { compress: false, mangle: false, codegen: { removeWhitespace: true, asciiOnly: true } },
+          // Removing comments and indentation halves the size. Functions and classes keep their names,
+          // for stack traces and profiles. A single character outside Latin-1 would make V8 use two
+          // bytes for every character.
+          minify: {
+            compress: false,
+            mangle: { toplevel: false, keepNames: true },
+            codegen: { removeWhitespace: true, asciiOnly: true },
+          },
         },
       },
     },

@@ -30,6 +30,11 @@ const REPLACEMENTS = {
   "cluster/engines/kafka": "export const KAFKA_VERSION = undefined;",
 };
 
+/** Lets the minifier remove log messages, which the page never shows. It keeps their arguments' side effects. */
+function withoutLogging(code) {
+  return code.replace(/^ *(?=[\w.]*\blogger\.(?:debug|info|warn|error)\()/gm, "/* @__PURE__ */ ");
+}
+
 /** Writes `tab-worker.js` to `folder`. Requires the output of `tsc`. */
 export async function buildTabWorker(root, folder) {
   const { build } = await import("vite");
@@ -47,6 +52,7 @@ export async function buildTabWorker(root, folder) {
           const name = relative(compiled, path).split(sep).join("/").replace(/\.js$/, "");
           return REPLACEMENTS[name] ?? null;
         },
+        transform: withoutLogging,
       },
     ],
     build: {
