@@ -33,6 +33,8 @@ export interface ClientConnection {
   /** Name of the client software (KIP-511); "unknown" until the client sends ApiVersions. */
   clientSoftwareName: string;
   clientSoftwareVersion: string;
+  /** Monotonic time since which the client has asked this isolated broker for a leader, in ms; otherwise null. */
+  strandedSinceMs: number | null;
   /**
    * Callback for raw SASL tokens, which clients send without a request header after SaslHandshake
    * version 0; null while the client sends ordinary requests.

@@ -63,6 +63,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   private caller: RequestContext;
   clientSoftwareName = "unknown";
   clientSoftwareVersion = "unknown";
+  strandedSinceMs: number | null = null;
   onToken: ((token: Uint8Array) => void) | null = null;
   isOpen = true;
   readonly rejected = new RejectedBatches();

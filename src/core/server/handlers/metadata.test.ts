@@ -204,3 +204,21 @@ test("topics are not created automatically if auto.create.topics.enable=false", 
   assert.equal(client.call(Apis.Metadata, 12, { topics: [{ name: "new" }] }).topics[0].errorCode, 3);
   assert.equal(bench.calls.length, 0);
 });
+
+test("an isolated leader disconnects a client that keeps asking it for the leader, and no other client", () => {
+  const { bench, client } = threeBrokers();
+  bench.cluster.createTopicWithReplicas("elsewhere", [2, 3, 1]);
+  const [other, own] = [bench.connect(), bench.connect()];
+  own.call(Apis.ApiVersions, 3, { clientSoftwareName: "holdfast", clientSoftwareVersion: "0" });
+  const effectiveLeader = (_id: string, { leader }: { leader: number }) => (leader === 1 ? -1 : leader);
+  bench.replicas = { mayReportOtherLeaders: true, effectiveLeader } as never;
+  const closedAfterAsking = () => {
+    assert.equal(requestTopics(client, 12, "a").topics[0].partitions[0].leaderId, -1);
+    requestTopics(other, 12, "elsewhere");
+    requestTopics(own, 12, "a");
+    return [client, other, own].map(({ isClosed }) => isClosed);
+  };
+  assert.deepEqual(closedAfterAsking(), [false, false, false]);
+  bench.testPorts.advance(2000);
+  assert.deepEqual(closedAfterAsking(), [true, false, false]);
+});

@@ -10,6 +10,7 @@ import { authorize, isAuthorized } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
 import type { BrokerScope } from "../front/scope.js";
+import { releaseIfStranded } from "../front/stranded-client.js";
 import { clusterOperations, NO_OPERATIONS, topicOperations } from "./authorized-operations.js";
 import { brokersToReport, randomAliveBrokerId } from "./cluster-view.js";
 import type { MetadataTopic } from "./topic-view.js";
@@ -60,6 +61,12 @@ function respond(request: Request<MetadataApi>, scope: BrokerScope, denied: Read
     topics: describeTopics(request, scope, denied),
     clusterAuthorizedOperations: includesOperations ? clusterOperations(request, scope) : NO_OPERATIONS,
   });
+  releaseIfStranded(request.connection, scope, () => requestedTopics(request, scope));
+}
+
+function requestedTopics({ body }: Request<MetadataApi>, { image: { topics } }: BrokerScope): TopicImage[] {
+  if (body.topics === null) return [...topics.byName.values()];
+  return body.topics.flatMap(({ name, topicId }) => topics.byId.get(topicId) ?? topics.byName.get(name ?? "") ?? []);
 }
 
 /**
