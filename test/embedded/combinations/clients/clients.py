@@ -10,6 +10,8 @@ from confluent_kafka import Consumer, KafkaException, Producer
 CLOSE_TIMEOUT_S = 15
 
 producers, readers = {}, {}
+# Readers that closed a consumer while its coordinator was down, so that it may not have left its group.
+abandoned = set()
 
 
 def say(*words):
@@ -42,16 +44,24 @@ class Reader(threading.Thread):
         self.consumer = Consumer({**self.config, "enable.auto.offset.store": False})
         self.consumer.subscribe([self.topic])
 
+    def needs_new_consumer(self, error):
+        # A static member that has not left keeps its instance id until its session expires.
+        if "instance ID is still used" in error:
+            return self.name in abandoned
+        # librdkafka does not read partitions whose offsets it has failed to fetch.
+        return "Failed to fetch committed offsets" in error
+
     def run(self):
         while not self.is_finished:
             message = self.consumer.poll(0.1)
             if message is not None and message.error() is not None:
                 say("problem", self.name, message.error())
-                # librdkafka does not read partitions whose offsets it has failed to fetch.
-                if "Failed to fetch committed offsets" in message.error().str():
+                if self.needs_new_consumer(message.error().str()):
+                    abandoned.add(self.name)
                     self.consumer.close()
                     self.connect()
             elif message is not None:
+                abandoned.discard(self.name)
                 say("record", self.name, message.value().decode())
                 # This fails if the partition was revoked. Its next owner then reads the record again.
                 with suppress(KafkaException):

@@ -1,3 +1,4 @@
+import { createRequire } from "node:module";
 import kafkajs from "kafkajs";
 import { type Client, type ClientSpec, HEARTBEAT_INTERVAL_MS, type Library, SESSION_TIMEOUT_MS } from "./library.js";
 
@@ -5,6 +6,15 @@ const RETRY = { initialRetryTime: 20, maxRetryTime: 200, retries: 200 };
 /** kafkajs gives up if brokers stop during these steps. The guide says to run the consumer again. */
 const INTERRUPTED =
   /authentication failed: (Closed connection|Connection error|Not connected)|Failed to find group coordinator/;
+
+// If a consumer stops just after the list of brokers has changed, kafkajs 2.2.4 starts new fetchers and
+// never stops them. They spin without yielding, which freezes this process and the brokers in it.
+const runner = createRequire(import.meta.url)("kafkajs/src/consumer/runner.js").prototype;
+const fetchBatches = runner.fetch;
+runner.fetch = function (nodeId: number) {
+  if (!this.running) void this.fetchManager.stop();
+  return fetchBatches.call(this, nodeId);
+};
 
 /** The clients of kafkajs, which run in the test's process. */
 export class KafkaJs implements Library {
