@@ -1,7 +1,8 @@
 import type { EngineName } from "../src/cluster/engine.js";
 import type { Skipped } from "./plan.js";
+import type { Sample } from "./resources.js";
 import type { Result } from "./result.js";
-import { type Sample, SPARED } from "./soak.js";
+import { SPARED } from "./soak.js";
 
 const MAX_SAMPLE_ROWS = 12;
 

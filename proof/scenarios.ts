@@ -6,6 +6,7 @@ import type { Fault } from "./faults/fault.js";
 import { NETWORK_FAULTS } from "./faults/network.js";
 import { OPERATIONS } from "./faults/operations.js";
 import { POWER_LOSS, PROCESS_FAULTS } from "./faults/processes.js";
+import { SATURATION } from "./faults/saturation.js";
 
 /** A row of the report: one fault, or two that overlap. */
 export interface Scenario {
@@ -17,6 +18,7 @@ const REACHES: readonly Fault["reach"][] = ["none", "victim", "role", "rolling",
 
 /** All faults in the order of injection, which puts a fault first if it needs more of the cluster to work. */
 export const FAULTS: readonly Fault[] = [
+  SATURATION,
   CLIENT_FAULTS,
   CLOCK_FAULTS,
   OPERATIONS,

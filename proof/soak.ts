@@ -1,6 +1,6 @@
-import { readdirSync, readFileSync } from "node:fs";
 import { SeededRandom } from "../src/core/base/random.js";
 import type { Experiment } from "./experiment.js";
+import { findLeaks, type Sample, sampleProcess } from "./resources.js";
 import { injectAndHeal, untilProgress } from "./round.js";
 import type { Scenario } from "./scenarios.js";
 import type { Testbed } from "./testbed.js";
@@ -10,13 +10,6 @@ export const SPARED = 1;
 /** The only broker that loses data, because damage may stay unnoticed until a later round. */
 const DAMAGED = 3;
 const INTACT = 2;
-
-/** The resources of the spared broker between two rounds. */
-export interface Sample {
-  readonly minute: number;
-  readonly residentMegabytes: number;
-  readonly descriptors: number;
-}
 
 /** Returns whether a scenario leaves the spared broker running, and works on logs of any size. */
 export function suitsSoak({ faults }: Scenario): boolean {
@@ -54,7 +47,9 @@ export class Soak implements Experiment {
     this.sample(bed, 0);
     for (let round = 0; round === 0 || minute() < this.minutes; round++) {
       const { name, faults } = order[round % order.length];
-      this.onProgress(`[minute ${minute().toFixed(1)} of ${this.minutes}] ${name}`);
+      const last = this.samples.at(-1);
+      const resources = last === undefined ? "" : `, ${last.residentMegabytes} MB, ${last.descriptors} descriptors`;
+      this.onProgress(`[minute ${minute().toFixed(1)} of ${this.minutes}${resources}] ${name}`);
       const victims = faults.some(({ losesData }) => losesData)
         ? faults.map(({ losesData }) => (losesData ? DAMAGED : INTACT))
         : this.random.shuffle([INTACT, DAMAGED]);
@@ -62,13 +57,11 @@ export class Soak implements Experiment {
       await untilProgress(bed);
       this.sample(bed, minute());
     }
+    bed.problems.push(...findLeaks(this.samples));
   }
 
   private sample(bed: Testbed, minute: number): void {
-    if (process.platform !== "linux") return;
-    const folder = `/proc/${bed.broker(SPARED).pid}`;
-    const kilobytes = Number(/^VmRSS:\s*(\d+)/m.exec(readFileSync(`${folder}/status`, "utf8"))?.[1]);
-    const descriptors = readdirSync(`${folder}/fd`).length;
-    this.samples.push({ minute, residentMegabytes: Math.round(kilobytes / 1024), descriptors });
+    const { pid } = bed.broker(SPARED);
+    if (process.platform === "linux" && pid !== null) this.samples.push(sampleProcess(pid, minute));
   }
 }

@@ -5,6 +5,7 @@ import { FetchPositions } from "../../proof/clients/fetch-positions.js";
 import { missingProgress } from "../../proof/clients/progress.js";
 import type { Event } from "../../proof/history.js";
 import { formatReport } from "../../proof/report.js";
+import { findLeaks } from "../../proof/resources.js";
 import { type Findings, judge } from "../../proof/result.js";
 import { FAULTS, selectScenarios } from "../../proof/scenarios.js";
 
@@ -91,4 +92,21 @@ test("the proof says what is wrong with an argument", () => {
     "--seeds 1": /Unknown option/,
   };
   for (const [line, error] of Object.entries(errors)) assert.throws(() => parseArguments(line.split(" ")), error, line);
+});
+
+test("a soak fails if memory or descriptors grow in its second half, but not for warming up or a spike", () => {
+  const hour = (memory: (minute: number) => number, descriptors: (minute: number) => number) =>
+    findLeaks(
+      Array.from({ length: 61 }, (_, minute) => ({
+        minute,
+        residentMegabytes: memory(minute),
+        descriptors: descriptors(minute),
+      })),
+    ).join();
+  const warmingUp = (minute: number) => 70 + 3 * Math.min(minute, 25);
+  const spiking = (minute: number) => (minute === 60 ? 200 : 80);
+  const leaking = (minute: number) => 80 + minute;
+  assert.equal(hour(warmingUp, spiking), "");
+  assert.match(hour(leaking, spiking), /from 118 to 133 MB of memory/);
+  assert.match(hour(warmingUp, leaking), /from 118 to 133 descriptors/);
 });

@@ -1,0 +1,45 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { availableParallelism } from "node:os";
+import { setTimeout as pause } from "node:timers/promises";
+import { describePartitions } from "../replicas.js";
+import { untilProgress } from "../round.js";
+import type { Testbed } from "../testbed.js";
+import type { Fault } from "./fault.js";
+
+const LOOPS_PER_CORE = 4;
+/** Longer than a broker's default session, in ms. */
+const DURATION_MS = 10_000;
+/** Ends by itself if its parent dies. */
+const BUSY_LOOP = 'while kill -0 "$PPID"; do :; done';
+
+/** Each loop has its own session, like each broker, because Linux shares the processor among sessions. */
+function startLoop(): ChildProcess {
+  return spawn("sh", ["-c", BUSY_LOOP], { detached: true, stdio: "ignore" });
+}
+
+async function leaders(bed: Testbed): Promise<string[]> {
+  const partitions = await bed.query("the leaders", (admin) => describePartitions(admin, bed.load.topics));
+  return partitions.map(({ topic, partition, leader }) => `broker ${leader} for ${topic}-${partition}`);
+}
+
+/** Every broker leads a partition, and nothing moves leaders back, so a fenced broker shows as a new leader. */
+export const SATURATION: Fault = {
+  name: "saturate",
+  description: `${LOOPS_PER_CORE} busy loops per core, which must not get a broker fenced`,
+  reach: "none",
+  async inject(bed) {
+    const before = await leaders(bed);
+    const loops = Array.from({ length: LOOPS_PER_CORE * availableParallelism() }, startLoop);
+    const heal = (): void => {
+      for (const loop of loops) loop.kill("SIGKILL");
+    };
+    bed.cleanUps.push(heal);
+    await Promise.all([...loops.map((loop) => once(loop, "spawn")), pause(DURATION_MS), untilProgress(bed)]);
+    const after = await leaders(bed);
+    const replaced = before.filter((leader) => !after.includes(leader));
+    if (replaced.length > 0)
+      bed.problems.push(`Leaders were replaced on a machine that was merely busy: ${replaced.join(", ")}.`);
+    return { effect: `ran ${loops.length} busy loops`, out: [], heal };
+  },
+};

@@ -1,0 +1,42 @@
+import { readdirSync, readFileSync } from "node:fs";
+
+/** A shorter soak is not judged, because the heap is still growing to its working size. */
+const MIN_JUDGED_MINUTES = 30;
+/** Growth from the third quarter of a soak to the fourth that still counts as flat. */
+const MAX_GROWTH = 0.05;
+
+/** The resources of a broker between two rounds of a soak. */
+export interface Sample {
+  readonly minute: number;
+  readonly residentMegabytes: number;
+  readonly descriptors: number;
+}
+
+/** Requires Linux. */
+export function sampleProcess(pid: number, minute: number): Sample {
+  const kilobytes = Number(/^VmRSS:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]);
+  const descriptors = readdirSync(`/proc/${pid}/fd`).length;
+  return { minute, residentMegabytes: Math.round(kilobytes / 1024), descriptors };
+}
+
+/** Returns a sentence for each resource that is not flat in the second half of a soak. */
+export function findLeaks(samples: readonly Sample[]): string[] {
+  const minutes = samples.at(-1)?.minute ?? 0;
+  if (minutes < MIN_JUDGED_MINUTES) return [];
+  const quarters = [3, 4].map((quarter) =>
+    samples.filter(({ minute }) => Math.ceil((4 * minute) / minutes) === quarter),
+  );
+  const resources = [
+    ["residentMegabytes", "MB of memory"],
+    ["descriptors", "descriptors"],
+  ] as const;
+  return resources.flatMap(([field, unit]) => {
+    const [third, fourth] = quarters.map((quarter) => median(quarter.map((sample) => sample[field])));
+    if (fourth <= third * (1 + MAX_GROWTH)) return [];
+    return [`The median grew from ${third} to ${fourth} ${unit} between the soak's last two quarters.`];
+  });
+}
+
+function median(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[values.length >> 1];
+}
