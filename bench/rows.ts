@@ -87,6 +87,21 @@ export const ROWS: Readonly<Record<string, Row>> = {
       };
     },
   },
+  backup: {
+    isOnDemand: true,
+    figures: {
+      "a backup of 2 GB": { unit: "s", better: "lower", bound: "" },
+      "its extra memory: the whole command, and the broker's growth": { unit: "MB", better: "lower", bound: "≤ 100" },
+    },
+    measure: async (engine): Promise<Record<string, number>> => {
+      if (engine === "kafka") return {};
+      const { seconds, commandMb, brokerMb } = await (await import("./backup.js")).backupCost();
+      return {
+        "a backup of 2 GB": seconds,
+        "its extra memory: the whole command, and the broker's growth": commandMb + brokerMb,
+      };
+    },
+  },
   memory: {
     figures: { "memory of a broker when idle": { unit: "MB", better: "lower", bound: "≤ 80" } },
     measure: (engine) =>

@@ -24,6 +24,7 @@ export const COMMANDS: Record<string, () => Promise<{ define(): Command }>> = {
   trace: () => import("./commands/trace.js"),
   why: () => import("./commands/why.js"),
   snapshot: () => import("./commands/snapshot.js"),
+  backup: () => import("./backup/command.js"),
   time: () => import("./commands/time.js"),
   status: () => import("./commands/status.js"),
   recover: () => import("./commands/recover.js"),

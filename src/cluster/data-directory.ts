@@ -41,6 +41,8 @@ export interface OpenedDirectory {
 }
 
 const STATE_FILE = "cluster.json";
+/** Marks a directory that was restored from a backup. Its first start chooses the ports. */
+export const RESTORED_FILE = ".restored";
 const OWNER_FILE = "owner.json";
 /** Matches the names that a cluster creates in its data directory. */
 const OWN_NAMES = /^(\..*|(cluster|owner|power-losses)\.json(\.tmp|\.damaged)?|broker-\d+|config|logs|security)$/;
@@ -227,10 +229,11 @@ async function rebuildClusterState(directory: string, problem: string): Promise<
   const { clusterIds, engine, brokerCount, ports } = readRemains(directory);
   if (clusterIds.length === 1) {
     if (hasStateFile) await copyFile(path, `${path}.damaged`);
+    const isFirstStart = names.includes(RESTORED_FILE) && !names.includes("config");
     const rest = ports === null ? " The cluster's ports are chosen again." : "";
     return {
       saved: { format: 1, engine, clusterId: clusterIds[0], brokerCount, ports },
-      warning: `${path} ${problem}, so it was rebuilt from the brokers' files.${rest}`,
+      warning: isFirstStart ? null : `${path} ${problem}, so it was rebuilt from the brokers' files.${rest}`,
     };
   }
   // The first start ended before any broker had data, so there is nothing to lose.

@@ -14,6 +14,8 @@ export const OWN_FIELDS: readonly string[] = [
   "AlterReplicaLogDirsRequest.acceptLoss",
   "DescribeLogDirsRequest.includeHealth",
   "DescribeLogDirsResponse.health",
+  "DescribeClusterRequest.backup",
+  "DescribeClusterResponse.backup",
 ];
 
 /** Returns the schema as Apache Kafka defines it, without Holdfast's own fields. */

@@ -38,6 +38,9 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
     "test/interop/admin-tools.test.ts",
   "kafka-features.sh --bootstrap-server localhost:9092 upgrade --feature group.version=1":
     "test/interop/admin-tools.test.ts",
+  "npx holdfast acl create --principal User:backup --operation cluster-action --on-cluster":
+    "test/e2e/backup-nodes.slow.test.ts",
+  "npx holdfast backup restore backups --id 1 --config server.properties": "test/e2e/backup-nodes.slow.test.ts",
   "npx holdfast snapshot save bug.snapshot": "test/e2e/snapshot.slow.test.ts",
   "npx holdfast config alter broker/1 listener.name.clients.ssl.keystore.location=broker.pem":
     "test/interop/both-engines-secured.test.ts",
@@ -51,6 +54,7 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
 /** Commands to run before a page's examples, because the page's text asks readers to run them. */
 const PREPARATIONS: Readonly<Record<string, string>> = {
   "README.md": "npx holdfast up",
+  "docs/guide/backup.md": "npx holdfast up --topic orders:3:3\nnpx holdfast produce orders hello",
   "docs/guide/cli.md": "npx holdfast up",
   "docs/guide/disk-faults.md": "npx holdfast up --topic orders:1:3\nnpx holdfast produce orders hello",
   "docs/guide/operations.md":

@@ -36,6 +36,7 @@ const FILES = {
   runtime: "holdfast",
   ports: "ports.json",
   snapshot: "saved.snapshot",
+  backup: "backups",
   audit: "audit.jsonl",
 };
 
@@ -58,6 +59,7 @@ before(async () => {
   consoles = [ready.console, (await secondConsole.lines(1))[0].replace("Console ", "")];
   await shell.out("produce", "payroll", SECRET_RECORD);
   await shell.out("snapshot", "save", path(FILES.snapshot));
+  await shell.out("backup", "create", path(FILES.backup));
 });
 after(async () => {
   if (skip) return;

@@ -68,7 +68,7 @@ export class Problems {
  * Returns whether the property's value must stay hidden. An unknown property counts as secret,
  * because it may be a stray part of a JAAS line, or another program's variable.
  */
-function isSecret(name: string): boolean {
+export function isSecret(name: string): boolean {
   return brokerDefinitions.get(baseConfigName(name) ?? name)?.isSensitive ?? true;
 }
 

@@ -207,6 +207,7 @@ export const API_RULES = {
   DescribeCluster: {
     cluster: perRequest("Alter Cluster", { listener: "controller" }, "controllers' listeners"),
     operations: perResource("Describe Cluster", "to see the allowed operations"),
+    backup: inHandler("ClusterAction Cluster", "backups"),
   },
   DescribeProducers: { topic: perResource("Read Topic") },
   BrokerRegistration: CLUSTER_ACTION,

@@ -40,6 +40,8 @@ export interface FormatOptions {
   readonly initialVoters?: InitialVoters | null;
   /** Additional initial records of the metadata log, such as users' SCRAM credentials. */
   readonly records?: readonly MetadataRecord[];
+  /** Metadata of a restored cluster. It replaces `metadataVersion` and `features`. */
+  readonly restored?: readonly MetadataRecord[];
 }
 
 /**
@@ -75,7 +77,7 @@ export function formatNode(options: FormatOptions, ports: FormatPorts): Formatte
     }
     const bootstrap = encodeBootstrap(
       [
-        ...bootstrapRecords(options.metadataVersion ?? LATEST_METADATA_VERSION, options.features),
+        ...(options.restored ?? bootstrapRecords(options.metadataVersion ?? LATEST_METADATA_VERSION, options.features)),
         ...(options.records ?? []),
       ],
       options.timestamp,

@@ -12,6 +12,7 @@ import type { Ports, TimerTask } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
 import type { CoordinatorPort } from "../replication/coordinator-port.js";
 import type { BrokerLinks } from "./broker-links.js";
+import { CommitGate } from "./commit-gate.js";
 import type { Ending } from "./ending.js";
 import { MarkerSender, type MarkerWriter } from "./marker-sender.js";
 import {
@@ -58,6 +59,7 @@ export interface CoordinatorDependencies {
  */
 export class TransactionCoordinator implements Coordinator, TransactionHost {
   readonly settings: TransactionSettings;
+  readonly commits: CommitGate;
   private readonly markers: MarkerSender;
   private readonly ports: Ports;
   private readonly parts: CoordinatorDependencies;
@@ -67,6 +69,7 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
     this.ports = ports;
     this.parts = parts;
     this.settings = transactionSettings(config);
+    this.commits = new CommitGate(ports.timers);
     this.markers = new MarkerSender(ports, config.nodeId, parts.links, parts.writer);
     this.runtime = new CoordinatorRuntime(ports, parts.logs, {
       topic: TRANSACTION_COORDINATOR.topic,
@@ -84,6 +87,7 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
   stop(): void {
     this.runtime.stop();
     this.markers.stop();
+    this.commits.release();
   }
 
   onMetadata(delta: MetadataDelta, image: MetadataImage): void {
@@ -105,6 +109,7 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
   }
 
   sendMarkers(ending: Ending): void {
+    if (ending.marker.commit) this.commits.count++;
     this.markers.send(ending);
   }
 

@@ -9,7 +9,7 @@ import { makeDirectories } from "./make-directories.js";
  * Replaces a small file, so that a power loss leaves either the old or the new contents. The new
  * contents are durable when the promise resolves.
  */
-export async function replaceFileDurably(path: string, text: string, mode = 0o666): Promise<void> {
+export async function replaceFileDurably(path: string, text: string | Uint8Array, mode = 0o666): Promise<void> {
   const temporary = `${path}.tmp`;
   try {
     const file = await open(temporary, "w", mode);
@@ -35,7 +35,7 @@ export async function makeDirectoriesDurably(path: string, mode = 0o777): Promis
   await Promise.all(parents.map(syncEntries));
 }
 
-async function syncEntries(directory: string): Promise<void> {
+export async function syncEntries(directory: string): Promise<void> {
   if (!SYNCS_DIRECTORIES) return;
   const handle = await open(directory, "r");
   try {

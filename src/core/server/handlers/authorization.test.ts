@@ -158,6 +158,7 @@ const CASES: { readonly [A in ApiName]?: { readonly [R in keyof (typeof API_RULE
   DeleteGroups: { group: { body: { groupsNames: ["billing"] } } },
   OffsetDelete: { topic: { body: { groupId: "billing", ...byName } } },
   DescribeCluster: {
+    backup: { body: { backup: { includeMetadata: true } } },
     operations: {
       body: { includeClusterAuthorizedOperations: true },
       isDenied: (response) => !lacks('"clusterAuthorizedOperations":0')(response),

@@ -1,9 +1,11 @@
 import { supportsControllerRegistration } from "../../metadata/feature-levels.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import { sharedHandler } from "../front/handler.js";
+import { handler } from "../front/handler.js";
+import type { Request } from "../front/request.js";
 import type { ServerScope } from "../front/scope.js";
 import { clusterOperations, NO_OPERATIONS } from "./authorized-operations.js";
+import { respondToBackup } from "./backup-state.js";
 import { brokerNodes, randomAliveBrokerId } from "./cluster-view.js";
 
 type Node = ResponseOf<typeof Apis.DescribeCluster>["brokers"][number];
@@ -12,50 +14,55 @@ type Node = ResponseOf<typeof Apis.DescribeCluster>["brokers"][number];
 const BROKERS = 1;
 const CONTROLLERS = 2;
 
-export const describeCluster = sharedHandler({
+export const describeCluster = handler({
   api: Apis.DescribeCluster,
-  handle(request, scope) {
-    const { version, body, connection } = request;
-    const { kind, name: listener } = connection.listener;
-    const respondWithError = (errorCode: number, message: string) =>
-      request.respond({ errorCode: version === 0 ? ErrorCode.INVALID_REQUEST : errorCode, errorMessage: message });
-    if (kind === "controller" && !supportsControllerRegistration(scope.image.features.metadataVersion)) {
-      request.respond({
-        errorCode: ErrorCode.UNSUPPORTED_VERSION,
-        errorMessage: errorMessage(ErrorCode.UNSUPPORTED_VERSION),
-      });
-      return;
-    }
-    const expected = kind === "broker" ? BROKERS : CONTROLLERS;
-    if (body.endpointType !== BROKERS && body.endpointType !== CONTROLLERS) {
-      respondWithError(ErrorCode.UNSUPPORTED_ENDPOINT_TYPE, `Unsupported endpoint type ${body.endpointType}`);
-      return;
-    }
-    if (body.endpointType !== expected) {
-      respondWithError(
-        ErrorCode.MISMATCHED_ENDPOINT_TYPE,
-        kind === "broker"
-          ? "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER"
-          : "The request was sent to an endpoint of type CONTROLLER, but we wanted an endpoint of type BROKER",
-      );
-      return;
-    }
-    const nodes =
-      kind === "broker" ? brokers(listener, body.includeFencedBrokers, scope) : controllers(listener, scope);
-    const controllerId =
-      kind === "broker" ? randomAliveBrokerId(scope.image, scope.ports.random) : controllerToReport(scope);
-    request.respond({
-      endpointType: expected,
-      clusterId: scope.clusterId,
-      // Clients would be confused by the id of a controller that is not among the listed nodes.
-      controllerId: nodes.some(({ brokerId }) => brokerId === controllerId) ? controllerId : -1,
-      brokers: nodes,
-      clusterAuthorizedOperations: body.includeClusterAuthorizedOperations
-        ? clusterOperations(request, scope)
-        : NO_OPERATIONS,
-    });
+  onBroker(request, scope) {
+    if (request.body.backup === null) describe(request, scope);
+    else respondToBackup(request, request.body.backup, scope);
   },
+  onController: describe,
 });
+
+function describe(request: Request<typeof Apis.DescribeCluster>, scope: ServerScope): void {
+  const { version, body, connection } = request;
+  const { kind, name: listener } = connection.listener;
+  const respondWithError = (errorCode: number, message: string) =>
+    request.respond({ errorCode: version === 0 ? ErrorCode.INVALID_REQUEST : errorCode, errorMessage: message });
+  if (kind === "controller" && !supportsControllerRegistration(scope.image.features.metadataVersion)) {
+    request.respond({
+      errorCode: ErrorCode.UNSUPPORTED_VERSION,
+      errorMessage: errorMessage(ErrorCode.UNSUPPORTED_VERSION),
+    });
+    return;
+  }
+  const expected = kind === "broker" ? BROKERS : CONTROLLERS;
+  if (body.endpointType !== BROKERS && body.endpointType !== CONTROLLERS) {
+    respondWithError(ErrorCode.UNSUPPORTED_ENDPOINT_TYPE, `Unsupported endpoint type ${body.endpointType}`);
+    return;
+  }
+  if (body.endpointType !== expected) {
+    respondWithError(
+      ErrorCode.MISMATCHED_ENDPOINT_TYPE,
+      kind === "broker"
+        ? "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER"
+        : "The request was sent to an endpoint of type CONTROLLER, but we wanted an endpoint of type BROKER",
+    );
+    return;
+  }
+  const nodes = kind === "broker" ? brokers(listener, body.includeFencedBrokers, scope) : controllers(listener, scope);
+  const controllerId =
+    kind === "broker" ? randomAliveBrokerId(scope.image, scope.ports.random) : controllerToReport(scope);
+  request.respond({
+    endpointType: expected,
+    clusterId: scope.clusterId,
+    // Clients would be confused by the id of a controller that is not among the listed nodes.
+    controllerId: nodes.some(({ brokerId }) => brokerId === controllerId) ? controllerId : -1,
+    brokers: nodes,
+    clusterAuthorizedOperations: body.includeClusterAuthorizedOperations
+      ? clusterOperations(request, scope)
+      : NO_OPERATIONS,
+  });
+}
 
 /**
  * Returns the controller to report to clients. If the leader is unknown, returns this node, so that

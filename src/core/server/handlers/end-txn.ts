@@ -14,12 +14,16 @@ export const endTxn = handler({
     const { version, body } = request;
     const { transactionalId, producerId, producerEpoch, committed: isCommit } = body;
     const end = { producerId, producerEpoch, isCommit, isV2: version >= NEXT_EPOCH_FROM };
-    scope.transactions.coordinator.endTransaction(
-      transactionalId,
-      end,
-      request.wrapCallback((result) => {
-        request.respond({ ...result, errorCode: producerError(result.errorCode, version, FENCED_FROM) });
-      }),
-    );
+    const { coordinator } = scope.transactions;
+    const decide = (): void =>
+      coordinator.endTransaction(
+        transactionalId,
+        end,
+        request.wrapCallback((result) => {
+          request.respond({ ...result, errorCode: producerError(result.errorCode, version, FENCED_FROM) });
+        }),
+      );
+    if (isCommit) coordinator.commits.pass(() => request.run(decide));
+    else decide();
   },
 });

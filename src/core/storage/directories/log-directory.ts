@@ -19,10 +19,10 @@ import { notFormattedError, readOwner } from "./directory-owner.js";
 import { readText } from "./meta-properties.js";
 import type { LoadOptions } from "./recovery-plan.js";
 
-const RECOVERY_POINTS = "recovery-point-offset-checkpoint";
-const START_OFFSETS = "log-start-offset-checkpoint";
+export const RECOVERY_POINTS = "recovery-point-offset-checkpoint";
+export const START_OFFSETS = "log-start-offset-checkpoint";
 const CLEANED_OFFSETS = "cleaner-offset-checkpoint";
-const HIGH_WATERMARKS = "replication-offset-checkpoint";
+export const HIGH_WATERMARKS = "replication-offset-checkpoint";
 /**
  * File in which earlier releases kept each log's written point, after the boot id of the operating
  * system. The inventory has these now.

@@ -1,0 +1,91 @@
+import { createHash } from "node:crypto";
+import { isUuid, type Uuid } from "../../core/base/uuid.js";
+import { topicNameError } from "../../core/metadata/topic-names.js";
+
+/** An object in the store, which is named after its SHA-256. */
+export interface StoredObject {
+  readonly sha256: string;
+  readonly bytes: number;
+}
+
+/** Consecutive record batches of one partition, unchanged. */
+export interface Chunk extends StoredObject {
+  /** Offset after the last batch. */
+  readonly end: number;
+  /** Leader epoch and CRC of the last batch. They show whether the cluster still has the same log. */
+  readonly lastEpoch: number;
+  readonly lastCrc: number;
+}
+
+export interface SavedLog {
+  readonly topic: string;
+  readonly topicId: Uuid;
+  readonly partition: number;
+  readonly start: number;
+  readonly end: number;
+  readonly chunks: readonly Chunk[];
+}
+
+/** The description of one backup. It lists all its objects, including those it shares with other backups. */
+export interface Manifest {
+  readonly id: number;
+  readonly release: string;
+  /** Time of the cut, in ms since 1970. */
+  readonly takenAt: number;
+  readonly clusterId: string;
+  /** Id of a cluster that is restored from this backup. Nodes from different backups reject each other. */
+  readonly restoredClusterId: Uuid;
+  /** Whether the brokers withheld the users' credentials. */
+  readonly lacksUsers: boolean;
+  /** The metadata, as a batch of metadata records. */
+  readonly metadata: StoredObject;
+  readonly logs: readonly SavedLog[];
+}
+
+export function sha256Of(data: Uint8Array | string): string {
+  return createHash("sha256").update(data).digest("hex");
+}
+
+/** Returns a key for a partition. A recreated topic has other keys. */
+export function keyOf({ topicId, partition }: Pick<SavedLog, "topicId" | "partition">): string {
+  return `${topicId}:${partition}`;
+}
+
+export function objectsOf({ metadata, logs }: Manifest): StoredObject[] {
+  return [metadata, ...logs.flatMap(({ chunks }) => chunks)];
+}
+
+export function sizeOf(objects: readonly StoredObject[]): number {
+  return objects.reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
+export function encodeManifest(backup: Manifest): Uint8Array {
+  return Buffer.from(`${JSON.stringify({ sha256: sha256Of(JSON.stringify(backup)), backup })}\n`);
+}
+
+/** Returns the manifest in `bytes`, or null if it is damaged. */
+export function parseManifest(bytes: Uint8Array): Manifest | null {
+  try {
+    const { sha256, backup } = JSON.parse(new TextDecoder().decode(bytes)) as { sha256: string; backup: Manifest };
+    // Hashes and topic names become paths, so a correct checksum is not enough.
+    const isValid =
+      sha256 === sha256Of(JSON.stringify(backup)) &&
+      areCounts(backup.id, backup.takenAt) &&
+      isUuid(backup.restoredClusterId) &&
+      objectsOf(backup).every((each) => /^[0-9a-f]{64}$/.test(each.sha256) && areCounts(each.bytes)) &&
+      backup.logs.every(isValidLog);
+    return isValid ? backup : null;
+  } catch {
+    // The text is not JSON, or lacks a field.
+    return null;
+  }
+}
+
+function isValidLog({ topic, topicId, partition, start, end }: SavedLog): boolean {
+  const isNamed = typeof topic === "string" && topicNameError(topic) === null && isUuid(topicId);
+  return isNamed && areCounts(partition, start, end, end - start);
+}
+
+function areCounts(...values: readonly number[]): boolean {
+  return values.every((value) => Number.isSafeInteger(value) && value >= 0);
+}

@@ -1,0 +1,66 @@
+import { Command, Option } from "commander";
+import { assignment, each, jsonOption, nonEmpty, nonEmptyName, wholeNumber } from "../options.js";
+import { addCommonOptions } from "../with-admin.js";
+import type { CreateOptions, ReadOptions, RestoreOptions } from "./actions.js";
+
+const MAX_ID = 2147483647;
+const NODE_OPTIONS = ["config", "set", "standalone", "initialControllers"];
+
+export function define(): Command {
+  const backup = new Command("backup").description("back up a running cluster into a directory, and restore it");
+  const actions = () => import("./actions.js");
+  const subcommand = (name: string, description: string, help: string): Command =>
+    backup
+      .command(name)
+      .description(description)
+      .argument("<directory>", "the directory of the backups", nonEmptyName("directory"))
+      .addHelpText("after", `\n${help}`);
+  const idOption = (): Option =>
+    new Option("--id <number>", "the backup to read (default: the newest)").argParser(wholeNumber("--id", 1, MAX_ID));
+
+  addCommonOptions(
+    subcommand(
+      "create",
+      "add a backup of records, group positions, configs, users and ACLs; only new records are copied",
+      "Example:\n  holdfast backup create ./backups --keep 7\n\nThe user needs ClusterAction on the cluster, and Read on all topics.",
+    )
+      .option("--keep <count>", "afterwards, remove all but this many backups", wholeNumber("--keep", 1, MAX_ID))
+      .option("--full", "copy all records again"),
+  ).action(async (directory: string, options: CreateOptions) => (await actions()).create(directory, options));
+
+  subcommand("list", "list the backups in a directory", "Example:\n  holdfast backup list ./backups")
+    .addOption(jsonOption())
+    .action(async (directory: string, options: ReadOptions) => (await actions()).list(directory, options));
+
+  subcommand("verify", "read a whole backup and check it", "Example:\n  holdfast backup verify ./backups")
+    .addOption(idOption())
+    .addOption(jsonOption())
+    .action(async (directory: string, options: ReadOptions) => (await actions()).verify(directory, options));
+
+  subcommand(
+    "restore",
+    "write a backup into the empty directories of a new cluster",
+    `Examples:
+  holdfast backup restore ./backups --data-dir ./restored        for \`holdfast up\`
+  holdfast backup restore ./backups --config server.properties   on each node of \`holdfast serve\`, instead of \`format\``,
+  )
+    .addOption(idOption())
+    .addOption(
+      new Option("--data-dir <dir>", "restore all brokers into this directory, for `holdfast up`")
+        .argParser(nonEmpty("--data-dir"))
+        .conflicts(NODE_OPTIONS),
+    )
+    .option("--config <file>", "restore the node of this server.properties", nonEmpty("--config"))
+    .option("--set <name=value>", "set one property, overriding the file; repeatable", each(assignment("--set")), [])
+    .addOption(
+      new Option("--standalone", "dynamic quorum: this controller is the only voter").conflicts("initialControllers"),
+    )
+    .option(
+      "--initial-controllers <id@host:port:directory,…>",
+      "dynamic quorum: the first voters; the same for all nodes",
+    )
+    .option("--no-initial-controllers", "dynamic quorum: this controller joins an existing quorum")
+    .addOption(jsonOption())
+    .action(async (directory: string, options: RestoreOptions) => (await actions()).restore(directory, options));
+  return backup;
+}

@@ -1,0 +1,22 @@
+/**
+ * The place where backups are kept. It holds objects of a few megabytes, which are written once and
+ * read whole. Names are relative paths with slashes. The methods throw a `Failure` if the place fails.
+ */
+export interface BackupStore {
+  /** The place, for messages. */
+  readonly location: string;
+  /** Returns the sizes of the objects directly in `folder`, by their full names. */
+  list(folder: string): Promise<Map<string, number>>;
+  /** Returns an object, or null if it does not exist. The next call may reuse the memory. */
+  get(name: string): Promise<Uint8Array | null>;
+  /** Stores an object atomically and durably. */
+  put(name: string, bytes: Uint8Array): Promise<void>;
+  remove(names: readonly string[]): Promise<void>;
+  /** Prepares the place for writing, and excludes other writers until the returned function is called. */
+  lock(): Promise<() => Promise<void>>;
+}
+
+export const MANIFESTS = "backups";
+export const OBJECTS = "objects";
+/** The object that marks a place as Holdfast's. It is written first. */
+export const STAMP = "holdfast-backup.json";

@@ -1,0 +1,78 @@
+import { isSecret } from "../../config/problems.js";
+import { parseSuperUsers } from "../../config/security/super-users.js";
+import { CLUSTER_NAME } from "../../metadata/acls.js";
+import { ConfigResource } from "../../metadata/image.js";
+import { snapshotRecords } from "../../metadata/snapshot.js";
+import type { Apis } from "../../protocol/apis.js";
+import { ErrorCode } from "../../protocol/errors.js";
+import { encodeMetadataRecord } from "../../protocol/metadata-records.js";
+import { buildBatch } from "../../protocol/records/builder.js";
+import { API_RULES } from "../../security/authorizer-rules.js";
+import { principalText } from "../../security/principal.js";
+import type { TransactionShard } from "../../transactions/transaction-shard.js";
+import { authorize } from "../front/access.js";
+import type { Request } from "../front/request.js";
+import type { BrokerScope } from "../front/scope.js";
+
+type BackupRequest = Request<typeof Apis.DescribeCluster>;
+
+/** Responds to a DescribeCluster request of `holdfast backup create`. */
+export function respondToBackup(
+  request: BackupRequest,
+  { holdCommits, includeMetadata }: NonNullable<BackupRequest["body"]["backup"]>,
+  scope: BrokerScope,
+): void {
+  if (!authorize(request, scope, API_RULES.DescribeCluster.backup, CLUSTER_NAME)) {
+    request.respond({ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED });
+    return;
+  }
+  const { coordinator } = scope.transactions;
+  const showsUsers = maySeeCredentials(request, scope);
+  const partitions = scope.replicas.partitions().flatMap((each) => {
+    const { log, topicId, index: partition, leaderEpoch } = each;
+    // A new leader's high watermark may be below records that its predecessor acknowledged.
+    if (!each.isLeader || log === null || log.failure !== null || each.epochStartOffset > log.highWatermark) return [];
+    return {
+      topicId,
+      partition,
+      leaderEpoch,
+      logStartOffset: log.logStartOffset,
+      highWatermark: log.highWatermark,
+      cleanedOffset: log.offsets.cleanedOffset,
+      deleteRetentionMs: Math.min(log.config.deleteRetentionMs, Number.MAX_SAFE_INTEGER),
+      sizeBytes: log.sizeInBytes,
+    };
+  });
+  const backup = {
+    metadataOffset: scope.image.offset,
+    metadata: includeMetadata ? encodeMetadata(scope, showsUsers) : new Uint8Array(0),
+    lacksUsers: !showsUsers && scope.image.scram.size > 0,
+    commits: coordinator.commits.count,
+    isCommitting: coordinator.shards().some(mayBeCommitting),
+    partitions,
+  };
+  if (holdCommits) coordinator.commits.hold();
+  else coordinator.commits.release();
+  request.respond({ clusterId: scope.clusterId, backup });
+}
+
+/** `shard` is null while it is being loaded. */
+function mayBeCommitting(shard: TransactionShard | null): boolean {
+  return shard === null || [...shard.transactions.values()].some(({ fields }) => fields.state === "PrepareCommit");
+}
+
+/** Returns whether an operator has chosen this client. A right that everyone has by default is not enough. */
+function maySeeCredentials({ caller }: BackupRequest, { authorizer, config }: BrokerScope): boolean {
+  if (authorizer !== null && !config.boolean("allow.everyone.if.no.acl.found")) return true;
+  return parseSuperUsers(config.text("super.users")).includes(principalText(caller.principal));
+}
+
+/** Encodes the metadata without the brokers' own passwords and keys. */
+function encodeMetadata({ image, ports }: BrokerScope, showsUsers: boolean): Uint8Array {
+  const records = [...snapshotRecords(image)].filter(({ kind, value }) => {
+    if (kind === "ConfigRecord") return value.resourceType !== ConfigResource.broker || !isSecret(value.name);
+    return kind === "UserScramCredentialRecord" ? showsUsers : kind !== "DelegationTokenRecord";
+  });
+  const values = records.map((record) => ({ key: null, value: encodeMetadataRecord(record) }));
+  return values.length === 0 ? new Uint8Array(0) : buildBatch({ timestamp: 0 }, values, ports);
+}

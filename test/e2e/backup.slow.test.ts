@@ -1,0 +1,208 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, type TestContext, test } from "node:test";
+import { Admin } from "../../src/admin/admin.js";
+import { commitOffsets, committedOffsets } from "../../src/admin/groups/groups.js";
+import { deleteRecords, planDeletion } from "../../src/admin/records/delete-records.js";
+import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
+import { Backup } from "../../src/cluster/backup/backup.js";
+import { createBackup } from "../../src/cluster/backup/create.js";
+import { DirectoryStore } from "../../src/cluster/backup/directory-store.js";
+import { restoreCluster } from "../../src/cluster/backup/restore.js";
+import { type ClusterOptions, Holdfast } from "../../src/index.js";
+import { CommandLine } from "../support/command-line.js";
+import { MemoryStore } from "../support/memory-store.js";
+import { tinyDisk } from "../support/tiny-disk.js";
+
+const cli = await CommandLine.open();
+after(() => cli.close());
+let directories = 0;
+const newDirectory = (): string => join(cli.scratch, `directory ${++directories}`);
+const large = (count: number): string[] => Array.from({ length: count }, (_, index) => `${index}`.padEnd(100_000));
+const COMPACTED = { "cleanup.policy": "compact", "segment.ms": "60000" };
+
+async function start(context: TestContext, options: ClusterOptions) {
+  const cluster = await Holdfast.start({ brokers: 1, properties: { "offsets.topic.num.partitions": "2" }, ...options });
+  const admin = await Admin.connect(cluster.bootstrapServers);
+  context.after(() => {
+    admin.close();
+    return cluster.stop();
+  });
+  const create = (directory: string): string[] => [
+    "backup",
+    "create",
+    directory,
+    "--bootstrap-server",
+    cluster.bootstrapServers,
+  ];
+  return { cluster, admin, create };
+}
+
+async function restore(context: TestContext, store: MemoryStore, id?: number) {
+  const dataDir = newDirectory();
+  const { nodes } = await restoreCluster(await Backup.open(store, id), dataDir);
+  return { ...(await start(context, { dataDir, brokers: nodes.length })), dataDir };
+}
+
+async function contents(cluster: Holdfast, topic: string): Promise<string[]> {
+  return (await cluster.records(topic)).map(
+    (each) => `${each.partition}@${each.offset} ${each.keyText()}=${each.text()?.trim()}`,
+  );
+}
+
+async function assertFails(args: readonly string[], expected: RegExp): Promise<void> {
+  const { code, stdout, stderr } = await cli.run(args);
+  assert.match(stdout + stderr, expected);
+  assert.equal(code, 1);
+}
+
+test("a backup copies only new records, and --keep frees what only older backups need", async (context) => {
+  const { cluster, admin, create } = await start(context, {
+    topics: [{ name: "orders", configs: { "segment.bytes": "1048576" } }],
+  });
+  const directory = newDirectory();
+  const backUp = async (...options: string[]) => JSON.parse(await cli.out(...create(directory), "--json", ...options));
+  await cluster.produce("orders", large(60));
+  assert.ok((await backUp()).copiedBytes > 6e6);
+  assert.equal((await backUp()).copiedBytes, 0);
+  await cluster.produce("orders", ["one more"]);
+  await deleteRecords(admin, await planDeletion(admin, "orders", null, { kind: "offset", offset: 47 }));
+  const { copiedBytes, removed, bytes } = await backUp("--keep", "1");
+  assert.ok(copiedBytes < 100 && bytes < 3e6);
+  assert.deepEqual(removed, [1, 2]);
+  const stored = [...(await new DirectoryStore(directory).list("objects"))];
+  assert.equal(
+    stored.reduce((sum, [, size]) => sum + size, 0),
+    bytes,
+  );
+  if (process.platform !== "win32") {
+    for (const name of ["", "objects", "backups/000003.json", stored[0][0]])
+      assert.equal(statSync(join(directory, name)).mode & 0o077, 0, name);
+  }
+  assert.match(await cli.out("backup", "list", directory), /^ID.*\n *3 .*\n?$/);
+  const dataDir = newDirectory();
+  await cli.out("backup", "restore", directory, "--data-dir", dataDir);
+  const restored = await start(context, { dataDir });
+  assert.deepEqual(await contents(restored.cluster, "orders"), await contents(cluster, "orders"));
+  await assertFails(restored.create(directory), /holds backups of cluster .*, not of /);
+  await assertFails(["backup", "restore", directory, "--data-dir", dataDir], /is not empty/);
+});
+
+test("a key stays deleted if its tombstone came and went between two backups", async (context) => {
+  const { cluster, admin } = await start(context, { brokers: 3, topics: [{ name: "users", configs: COMPACTED }] });
+  const store = new MemoryStore();
+  await cluster.produce("users", [{ key: "gone", value: "1" }]);
+  await cluster.produce("users", [{ key: "stays", value: large(1)[0] }]);
+  await createBackup(admin, store);
+  await cluster.produce("users", [{ key: "gone", value: null }]);
+  await cluster.advance({ days: 3 });
+  await createBackup(admin, store);
+  const restored = await restore(context, store);
+  await restored.cluster.produce("users", [{ key: "new", value: "2" }]);
+  await restored.cluster.stop();
+  const again = await start(context, { dataDir: restored.dataDir, brokers: 3 });
+  assert.deepEqual(await contents(again.cluster, "users"), ["0@1 stays=0", "0@3 new=2"]);
+});
+
+test("a key survives if compaction replaces it with a record beyond the cut", async (context) => {
+  const { cluster, admin } = await start(context, { topics: [{ name: "users", partitions: 2, configs: COMPACTED }] });
+  const store = new MemoryStore();
+  for (const key of ["a", "b"])
+    await cluster.produce(
+      "users",
+      [0, 1].map((partition) => ({ partition, key, value: "old" })),
+    );
+  store.interject(async () => {
+    await cluster.produce("users", [{ partition: 1, key: "a", value: "new" }]);
+    await cluster.advance({ hours: 1 });
+  });
+  await createBackup(admin, store);
+  const restored = await restore(context, store);
+  assert.deepEqual(await contents(restored.cluster, "users"), ["0@0 a=old", "0@1 b=old", "1@1 b=old", "1@2 a=new"]);
+});
+
+test("a backup follows retention and a recreated topic, and no position is beyond the records", async (context) => {
+  const { cluster, admin } = await start(context, { topics: ["orders:2"] });
+  const store = new MemoryStore();
+  const fill = (value: string) =>
+    cluster.produce(
+      "orders",
+      [0, 1].map((partition) => ({ partition, value })),
+    );
+  await fill("old");
+  store.interject(() => cluster.advance({ days: 8 }));
+  await createBackup(admin, store);
+  await fill("old");
+  store.interject(async () => {
+    await deleteTopicAndWait(admin, "orders");
+    await cluster.createTopic("orders:2");
+    await fill("new");
+    await commitOffsets(admin, "billing", [{ topic: "orders", partition: 0, before: null, after: 9 }]);
+  });
+  await createBackup(admin, store);
+  const expired = await restore(context, store, 1);
+  await expired.cluster.produce("orders", [{ partition: 1, value: "next" }]);
+  assert.deepEqual(await contents(expired.cluster, "orders"), ["1@1 null=next"]);
+  const recreated = await restore(context, store, 2);
+  assert.deepEqual(await contents(recreated.cluster, "orders"), ["0@0 null=new", "1@0 null=new"]);
+  assert.deepEqual([...(await committedOffsets(recreated.admin, "billing"))], [["orders-0", 1]]);
+});
+
+test("verify and restore name a damaged file, and a new backup replaces it", async (context) => {
+  const { cluster, create } = await start(context, { topics: ["orders"] });
+  const [directory, dataDir] = [newDirectory(), newDirectory()];
+  await cluster.produce("orders", ["hello"]);
+  await cli.out(...create(directory));
+  const { manifest } = await Backup.open(new DirectoryStore(directory));
+  const file = join(directory, "objects", manifest.logs.flatMap(({ chunks }) => chunks)[0].sha256);
+  const verify = ["backup", "verify", directory];
+  writeFileSync(file, readFileSync(file).reverse());
+  await assertFails(verify, /orders-0: objects\/\w+ is damaged/);
+  await assertFails(["backup", "restore", directory, "--data-dir", dataDir], /is damaged/);
+  assert.deepEqual(readdirSync(dataDir), [".lock"]);
+  await cli.out(...create(directory), "--full");
+  await cli.out(...verify);
+  rmSync(file);
+  await assertFails(verify, /is missing/);
+  await cli.out(...create(directory));
+  await cli.out(...verify);
+  await assertFails([...verify, "--id", "9"], /has no backup 9/);
+  writeFileSync(join(directory, "holdfast-backup.json"), '{"format":"holdfast-backup","version":2}');
+  await assertFails(create(directory), /have format 2, but this release of Holdfast reads format 1/);
+});
+
+test("a directory with other files, or with a running backup, is rejected", async (context) => {
+  const { create } = await start(context, {});
+  const directory = newDirectory();
+  const unlock = await new DirectoryStore(directory).lock();
+  await assertFails(create(directory), /Another backup is writing/).finally(unlock);
+  const lease = join(directory, ".writer-elsewhere");
+  writeFileSync(lease, "");
+  await assertFails(create(directory), /another machine/);
+  utimesSync(lease, 1, 1);
+  await cli.out(...create(directory));
+  await assertFails(create(cli.scratch), /is not a backup directory/);
+});
+
+test("a cluster without ACLs does not hand its users' credentials to everyone", async (context) => {
+  const { cluster, create } = await start(context, {});
+  await cli.out("user", "create", "alice", "--password", "secret", "--bootstrap-server", cluster.bootstrapServers);
+  const directory = newDirectory();
+  assert.match((await cli.run(create(directory))).stderr, /lacks the SCRAM users/);
+  assert.equal((await Backup.open(new DirectoryStore(directory))).image.scram.size, 0);
+});
+
+test("a full disk fails the backup, and leaves the previous one intact", async (context) => {
+  const disk = await tinyDisk(5);
+  if (disk === null) return context.skip("mounting a small file system needs root");
+  context.after(() => disk.remove());
+  const { cluster, create } = await start(context, { topics: ["orders"] });
+  await cluster.produce("orders", ["hello"]);
+  await cli.out(...create(disk.path));
+  const before = readdirSync(disk.path, { recursive: true }).sort();
+  await cluster.produce("orders", large(60));
+  await assertFails([...create(disk.path), "--keep", "1"], /is full/);
+  assert.deepEqual(readdirSync(disk.path, { recursive: true }).sort(), before);
+  assert.match(await cli.out("backup", "verify", disk.path), /^Verified backup 1 /);
+});

@@ -1,0 +1,39 @@
+import type { BackupStore } from "../../src/cluster/backup/store.js";
+
+/** Keeps backups in memory, and lets a test act in the middle of one. */
+export class MemoryStore implements BackupStore {
+  readonly location = "memory";
+  readonly objects = new Map<string, Uint8Array>();
+  beforePut: (name: string) => Promise<void> | void = () => undefined;
+
+  /** Runs `action` once, when the next backup has taken its cut and stores its first records. */
+  interject(action: () => Promise<void> | void): void {
+    this.beforePut = (name) => {
+      if (!name.startsWith("objects/")) return;
+      this.beforePut = () => undefined;
+      return action();
+    };
+  }
+
+  async list(folder: string): Promise<Map<string, number>> {
+    const inside = [...this.objects].filter(([name]) => name.startsWith(`${folder}/`));
+    return new Map(inside.map(([name, bytes]) => [name, bytes.length]));
+  }
+
+  async get(name: string): Promise<Uint8Array | null> {
+    return this.objects.get(name) ?? null;
+  }
+
+  async put(name: string, bytes: Uint8Array): Promise<void> {
+    await this.beforePut(name);
+    this.objects.set(name, new Uint8Array(bytes));
+  }
+
+  async remove(names: readonly string[]): Promise<void> {
+    for (const name of names) this.objects.delete(name);
+  }
+
+  async lock(): Promise<() => Promise<void>> {
+    return async () => undefined;
+  }
+}
