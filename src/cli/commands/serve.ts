@@ -8,6 +8,7 @@ export interface ServeOptions {
   readonly config?: string;
   readonly set: string[];
   readonly clusterId?: string;
+  readonly container?: boolean;
 }
 
 export function define(): Command {
@@ -16,6 +17,10 @@ export function define(): Command {
     .option("--config <file>", "path of server.properties (default: use environment variables)", nonEmpty("--config"))
     .option("--set <name=value>", "set one property, overriding the file; repeatable", each(assignment("--set")), [])
     .addOption(new Option("--cluster-id <id>", "format empty log directories for this cluster").env("CLUSTER_ID"))
+    .option(
+      "--container",
+      "act as the image: default to a single node on all addresses, and apply KAFKA_CREATE_TOPICS and HOLDFAST_SEED_FILE",
+    )
     .addHelpText(
       "after",
       "\nExample:\n  holdfast serve --config server.properties --set log.retention.hours=1\n\nEnvironment variables work as in the apache/kafka image: KAFKA_NODE_ID=1 sets node.id. ___ means -, __ means _, and _ means a dot.",
@@ -30,9 +35,11 @@ export function define(): Command {
       )) as typeof import("../../runtime/process/main.js");
       // The image bitnami/kafka has its own variables for the id.
       const { KAFKA_CLUSTER_ID, KAFKA_KRAFT_CLUSTER_ID } = process.env;
-      await serve({
+      const given = {
         ...options,
         clusterId: options.clusterId ?? (KAFKA_CLUSTER_ID || KAFKA_KRAFT_CLUSTER_ID || undefined),
-      });
+      };
+      const container = options.container ? await import("../container/serve-container.js") : null;
+      await serve((await container?.containerOptions(given)) ?? given);
     });
 }

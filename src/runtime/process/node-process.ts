@@ -2,6 +2,7 @@ import { isatty } from "node:tty";
 import { EventFeed } from "../../core/base/events.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { describeIgnoredConfigs } from "../../core/config/unsupported.js";
+import type { Logger } from "../../core/ports/index.js";
 import type { LogLevelName } from "../../core/server/log-levels.js";
 import { HoldfastNode } from "../../core/server/node.js";
 import { META_PROPERTIES } from "../../core/storage/directories/meta-properties.js";
@@ -32,6 +33,8 @@ import { followSupervisor } from "./supervisor-messages.js";
 export interface ServeOptions extends ConfigOptions {
   /** Cluster id with which to format empty directories. */
   readonly clusterId?: string;
+  /** Called when the node is ready to serve. */
+  onReady?(config: NodeConfig, logger: Logger): void;
 }
 
 /** Timeout for a controlled shutdown, in ms. */
@@ -63,7 +66,10 @@ export class NodeProcess {
    * Calls `onReady` when the node is ready to serve.
    */
   constructor(options: ServeOptions, onReady: () => void) {
-    this.onReady = onReady;
+    this.onReady = () => {
+      onReady();
+      options.onReady?.(this.config, this.ports.logger);
+    };
     const { limit: openFiles } = processDescriptors();
     const advice = openFilesAdvice(openFiles);
     if (advice !== null && openFiles < MIN_OPEN_FILES) throw new StartFailure(advice, ExitCode.failure);

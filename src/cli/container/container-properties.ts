@@ -1,0 +1,50 @@
+import { clusterDefaults } from "../../cluster/cluster-defaults.js";
+import { listenersFromAdvertised } from "../../core/config/environment.js";
+
+const DATA_DIRECTORY = "/var/lib/kafka/data";
+const CONTROLLER_PORT = 29093;
+const PROTOCOL_MAP = "listener.security.protocol.map";
+const STANDARD_PROTOCOLS = "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL";
+
+/** Returns whether the properties describe a cluster of only this node, because they name no quorum. */
+export function isSingleNode(given: ReadonlyMap<string, string>): boolean {
+  const roles = given.get("process.roles") ?? "broker,controller";
+  const hasQuorum = given.has("controller.quorum.voters") || given.has("controller.quorum.bootstrap.servers");
+  return !hasQuorum && roles.includes("broker") && roles.includes("controller");
+}
+
+/** Returns the properties that the image adds to the given ones, or extends. */
+export function containerProperties(given: ReadonlyMap<string, string>): Map<string, string> {
+  const all = new Map(given);
+  const withDefault = (name: string, value: string): string => {
+    if (!all.has(name)) all.set(name, value);
+    return all.get(name) as string;
+  };
+  if (!given.has("log.dir")) withDefault("log.dirs", DATA_DIRECTORY);
+  if (isSingleNode(given) || given.get("offsets.topic.replication.factor") === "1")
+    for (const [name, value] of Object.entries(clusterDefaults(1))) withDefault(name, value);
+  if (isSingleNode(given)) {
+    withDefault("process.roles", "broker,controller");
+    const id = withDefault("node.id", given.get("broker.id") ?? "1").trim();
+    const controller = withDefault("controller.listener.names", "CONTROLLER").split(",")[0].trim();
+    const listeners =
+      given.get("listeners") ??
+      listenersFromAdvertised(withDefault("advertised.listeners", "PLAINTEXT://localhost:9092"));
+    let port = CONTROLLER_PORT;
+    while (listeners.includes(`:${port}`)) port++;
+    all.set("listeners", withEntry(listeners, controller, `//127.0.0.1:${port}`));
+    all.set(PROTOCOL_MAP, withEntry(given.get(PROTOCOL_MAP) ?? STANDARD_PROTOCOLS, controller, "PLAINTEXT"));
+    const address = findEntry(listeners, controller)?.replace(/^.*\/\//, "") ?? `:${port}`;
+    all.set("controller.quorum.voters", `${id}@${address.replace(/^(0\.0\.0\.0)?:/, "127.0.0.1:")}`);
+  }
+  return new Map([...all].filter(([name, value]) => given.get(name) !== value));
+}
+
+function findEntry(list: string, listener: string): string | undefined {
+  const entries = list.split(",").map((entry) => entry.trim());
+  return entries.find((entry) => entry.toUpperCase().startsWith(`${listener.toUpperCase()}:`));
+}
+
+function withEntry(list: string, listener: string, value: string): string {
+  return findEntry(list, listener) === undefined ? `${list},${listener}:${value}` : list;
+}

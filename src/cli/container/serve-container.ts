@@ -1,0 +1,94 @@
+import { rmSync, writeFileSync } from "node:fs";
+import { messageOf } from "../../admin/failure.js";
+import { parseAssignments } from "../../admin/topics/assignments.js";
+import { environmentProperties } from "../../core/config/environment.js";
+import type { NodeConfig } from "../../core/config/node-config.js";
+import { parseProperties } from "../../core/config/properties.js";
+import type { Logger } from "../../core/ports/index.js";
+import type { Seed } from "../../embedded/seed/seed-file.js";
+import { PROCESS_FILES } from "../../runtime/process/config-files.js";
+import type { ServeOptions } from "../../runtime/process/node-process.js";
+import { note, print } from "../output/output.js";
+import { newClusterId } from "./container-cluster-id.js";
+import { containerProperties, isSingleNode } from "./container-properties.js";
+import { takeSeed } from "./container-seed.js";
+
+const FIELDS = { component: "container" };
+
+/** Returns the options of `serve --container`, and adds the image's defaults to the environment. */
+export async function containerOptions(options: ServeOptions): Promise<ServeOptions> {
+  const readyFile = process.env.HOLDFAST_READY_FILE;
+  if (readyFile) rmSync(readyFile, { force: true });
+  const seed = await takeSeed(process.env);
+  const overrides = parseAssignments(options.set, "--set");
+  const given = new Map([
+    ...(options.config === undefined ? [] : propertiesIn(options.config)),
+    ...[...environmentProperties(process.env)].map(([name, { value }]) => [name, value] as const),
+    ...Object.entries(overrides),
+  ]);
+  const isSingle = isSingleNode(given);
+  if (isSingle && !(given.get("zookeeper.connect") ?? "localhost").startsWith("localhost"))
+    note(
+      "Holdfast does not use ZooKeeper, so this node forms its own cluster. To join others, set KAFKA_CONTROLLER_QUORUM_VOTERS.",
+    );
+  const set = [...options.set];
+  for (const [name, value] of containerProperties(given)) {
+    if (name in overrides) set.push(`${name}=${value}`);
+    else process.env[`KAFKA_${name.toUpperCase().replaceAll(".", "_")}`] = value;
+    given.set(name, value);
+  }
+  const storedId = storedClusterId(given);
+  const onReady = async (config: NodeConfig, logger: Logger): Promise<void> => {
+    if (seed !== null && config.isBroker && !(await trySeed(seed, config, logger, { isSingle, isNew: !storedId })))
+      return;
+    try {
+      if (readyFile) writeFileSync(readyFile, "");
+    } catch (error) {
+      logger.warn(`HOLDFAST_READY_FILE cannot be written: ${messageOf(error)}`, FIELDS);
+    }
+    // Each Kafka module of Testcontainers waits for one of these lines of Apache Kafka.
+    print(`Transitioning from RECOVERY to RUNNING\n[KafkaServer id=${config.nodeId}] started\nKafka Server started`);
+  };
+  const clusterId = options.clusterId ?? storedId ?? newClusterId(given.get("controller.quorum.voters"));
+  return { ...options, set, clusterId, onReady };
+}
+
+/**
+ * Applies the seed, and returns whether the node keeps running. A failure stops only a new node,
+ * because clients may need the data of any other.
+ */
+async function trySeed(
+  seed: Seed,
+  config: NodeConfig,
+  logger: Logger,
+  { isSingle, isNew }: { isSingle: boolean; isNew: boolean },
+): Promise<boolean> {
+  let isStopping = false;
+  for (const signal of ["SIGTERM", "SIGINT"]) process.once(signal, () => (isStopping = true));
+  try {
+    const { seedNode } = await import("../../embedded/seed/node-seed.js");
+    await seedNode(seed, config, !isSingle, (text) => logger.warn(text, FIELDS));
+  } catch (error) {
+    if (isStopping) return false;
+    logger.error("KAFKA_CREATE_TOPICS or HOLDFAST_SEED_FILE could not be applied.", {
+      ...FIELDS,
+      reason: messageOf(error),
+    });
+    if (!isNew) return true;
+    process.once("exit", () => (process.exitCode = 1));
+    process.emit("SIGTERM");
+  }
+  return !isStopping;
+}
+
+function storedClusterId(given: ReadonlyMap<string, string>): string | undefined {
+  const lists = [given.get("metadata.log.dir"), given.get("log.dirs") ?? given.get("log.dir")];
+  const directories = lists.flatMap((list) => list?.split(",") ?? []);
+  return directories.map((each) => propertiesIn(`${each.trim()}/meta.properties`).get("cluster.id")).find(Boolean);
+}
+
+/** Returns a file's properties, or none if it cannot be read, which the node reports itself. */
+function propertiesIn(path: string): Map<string, string> {
+  const file = PROCESS_FILES.read(path);
+  return new Map([...parseProperties("text" in file ? file.text : "")].map(([name, { value }]) => [name, value]));
+}

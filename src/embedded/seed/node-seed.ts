@@ -1,0 +1,92 @@
+import { type Acl, createAcl } from "../../admin/access/acls.js";
+import { setPassword } from "../../admin/access/users.js";
+import type { Admin } from "../../admin/admin.js";
+import { unfencedBrokers } from "../../admin/client/metadata-views.js";
+import { THIS_PROCESS } from "../../admin/client/this-process.js";
+import { topicExists } from "../../admin/lookups.js";
+import { pause } from "../../admin/readiness.js";
+import { awakeRuntime } from "../../cluster/awake-runtime.js";
+import type { ListenerConfig, NodeConfig } from "../../core/config/node-config.js";
+import { usesTls } from "../../core/config/security/login-settings.js";
+import type { Network } from "../../core/ports/index.js";
+import { SCRAM_MECHANISMS } from "../../core/protocol/sasl/scram-mechanisms.js";
+import { portsToBrokers } from "../../core/security/login/peer-ports.js";
+import { networkSettings } from "../../runtime/network/network.js";
+import { TlsContexts } from "../../runtime/network/tls-contexts.js";
+import { createNodePorts } from "../../runtime/process/ports.js";
+import { wallMs } from "../../runtime/time/real-time.js";
+import { RemoteAccess } from "../remote-access.js";
+import { applySeed } from "./apply-seed.js";
+import type { Seed } from "./seed-file.js";
+
+const TIMEOUT_MS = 60_000;
+const POLL_MS = 100;
+
+/**
+ * Applies a seed through the inter-broker listener of a ready node, with that node's login. If
+ * `expectsOthers`, first waits until there are enough brokers for the new topics.
+ */
+export async function seedNode(
+  seed: Seed,
+  config: NodeConfig,
+  expectsOthers: boolean,
+  warn: (text: string) => void,
+): Promise<void> {
+  const { host, port } = interBrokerListener(config, config.advertisedListeners);
+  const runtime = awakeRuntime({ ...THIS_PROCESS, network: brokerNetwork(config) });
+  const access = await RemoteAccess.open(`${host.includes(":") ? `[${host}]` : host}:${port}`, runtime);
+  try {
+    const admin = await access.admin();
+    for (const { name, replicationFactor } of expectsOthers ? seed.topics : [])
+      await waitForReplicas(admin, name, replicationFactor ?? config.number("default.replication.factor"), warn);
+    const accessControl = {
+      async createUser(user: string, password: string): Promise<void> {
+        for (const { name } of SCRAM_MECHANISMS)
+          await setPassword(await admin.anyWithController(), user, password, name);
+      },
+      createAcl: (acl: Acl) => createAcl(admin, acl),
+    };
+    await applySeed(seed, { access, accessControl, timeoutMs: TIMEOUT_MS, now: wallMs(), warn });
+  } finally {
+    access.close();
+  }
+}
+
+async function waitForReplicas(
+  admin: Admin,
+  topic: string,
+  count: number,
+  warn: (text: string) => void,
+): Promise<void> {
+  for (let isFirst = true; ; isFirst = false) {
+    const { length } = unfencedBrokers(await admin.metadata([]));
+    if (length >= count || (await topicExists(admin, topic))) return;
+    if (isFirst) warn(`Waiting for ${count} brokers to create topic ${topic}; the cluster has ${length}.`);
+    await pause(POLL_MS);
+  }
+}
+
+/**
+ * Returns a network that logs in like the node. It reaches the node at its bound address, because
+ * the advertised one may exist only outside the container. TLS needs the advertised host name.
+ */
+function brokerNetwork(config: NodeConfig): Network {
+  const settings = { ...networkSettings(config), tls: TlsContexts.of(config) };
+  const ports = createNodePorts({ logLevel: "error", logFormat: "json", logDescriptor: 2, network: settings });
+  const { network } = portsToBrokers(ports, config);
+  const advertised = interBrokerListener(config, config.advertisedListeners);
+  const bound = interBrokerListener(config, config.listeners);
+  if (usesTls(bound.securityProtocol)) return network;
+  const boundHost = ["", "0.0.0.0"].includes(bound.host) ? "127.0.0.1" : bound.host;
+  return {
+    listen: (...args) => network.listen(...args),
+    connect: (host, port, handler) =>
+      host === advertised.host && port === advertised.port
+        ? network.connect(boundHost, bound.port, handler)
+        : network.connect(host, port, handler),
+  };
+}
+
+function interBrokerListener(config: NodeConfig, listeners: readonly ListenerConfig[]): ListenerConfig {
+  return listeners.find(({ name }) => name === config.interBrokerListenerName) as ListenerConfig;
+}
