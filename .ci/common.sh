@@ -51,6 +51,7 @@ step() {
 set_up() {
   need javac openjdk-17-jdk-headless || echo "no Java: the interop suite will fail"
   need chromium chromium || echo "no Chromium: the browser suite will fail"
+  { need bwrap bubblewrap && need umoci umoci && need ip iproute2; } || echo "no bubblewrap, umoci or ip: the image's tests will fail"
   need kcat kcat || echo "no kcat: its part of the interop suite will fail"
   python3 -m pip --version > /dev/null 2>&1 || need pip3 python3-pip || echo "no pip: Python's clients will be missing"
   need go golang-go || echo "no Go: sarama will be missing"

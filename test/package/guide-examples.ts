@@ -33,3 +33,9 @@ export function guideExamplesFor(runner: "vitest" | "jest"): string {
   }
   return [...imports, "const [before, after] = [beforeAll, afterAll];", ...tests].join("\n");
 }
+
+/** Returns the shell examples of a guide. */
+export function shellExamplesOf(guide: string): string[] {
+  const text = readFileSync(join(root, `docs/guide/${guide}.md`), "utf8");
+  return [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(([, code]) => code);
+}

@@ -75,6 +75,8 @@ export interface FoundProcess {
 export class Program {
   readonly child: ChildProcess;
   readonly ended: Promise<number | null>;
+  /** Like `ended`, but also waits for all output. */
+  readonly closed: Promise<number | null>;
   /** Directory with the program's temporary files and runtime files. */
   readonly scratch: string;
   stdout = "";
@@ -107,6 +109,7 @@ export class Program {
       this.stderr += chunk.toString();
     });
     this.ended = new Promise((resolve) => this.child.once("exit", (code) => resolve(code)));
+    this.closed = new Promise((resolve) => this.child.once("close", (code) => resolve(code)));
   }
 
   /** Returns all running processes of this program, excluding zombies. */

@@ -1,0 +1,103 @@
+# Builds every form, and attaches them to a draft release for a tag. Nothing goes to a registry.
+name: Release
+on:
+  push:
+    tags: ["v*"]
+  workflow_dispatch:
+permissions:
+  contents: read
+defaults:
+  run:
+    shell: bash
+env:
+  # The executables, images and runtime jars contain this Node.
+  NODE_VERSION: "26.15.1"
+jobs:
+  packages:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: ${{ env.NODE_VERSION }}
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - name: Check that the tag is the package's version
+        if: github.ref_type == 'tag'
+        run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
+      - run: npm ci
+      - run: mkdir out && npm pack --pack-destination out
+      - run: node scripts/release/wheel.mjs out
+      - run: cp examples/compose.yaml out
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages
+          path: out
+          if-no-files-found: error
+
+  platforms:
+    name: ${{ matrix.target }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { os: ubuntu-24.04, target: linux-x64 }
+          - { os: ubuntu-24.04-arm, target: linux-arm64 }
+          - { os: macos-latest, target: darwin-arm64 }
+          - { os: windows-latest, target: win32-x64 }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: ${{ env.NODE_VERSION }}
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 17
+      - run: npm ci
+      - name: Build and try the executable
+        run: |
+          node scripts/release/executable.mjs ../executable
+          mkdir out
+          tar -czf out/holdfast-${{ matrix.target }}.tar.gz -C ../executable "$(ls ../executable)"
+          cd ../executable
+          ./holdfast exec --topic orders:3:3 -- holdfast produce orders hello
+      - run: node scripts/release/jars.mjs out
+      - name: Keep only one copy of the JUnit extension
+        if: matrix.target != 'linux-x64'
+        run: rm out/holdfast-junit-*
+      - name: Build and try the image
+        if: runner.os == 'Linux'
+        run: |
+          SOURCE_DATE_EPOCH=$(git log -1 --format=%ct) node scripts/release/image.mjs out
+          docker load --input out/holdfast-image-*.tar
+          export COMPOSE_FILE=examples/compose.yaml
+          trap 'docker compose logs --tail 50; docker compose down --volumes' EXIT
+          docker compose up --wait
+          ../executable/holdfast produce orders hello --bootstrap-server 127.0.0.1:9092
+          docker compose exec -T kafka-2 holdfast consume orders --from-beginning | grep hello
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.target }}
+          path: out
+          if-no-files-found: error
+
+  draft:
+    if: github.ref_type == 'tag'
+    needs: [packages, platforms]
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          merge-multiple: true
+      - run: sha256sum -- * > SHA256SUMS
+      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag --notes "See CHANGELOG.md." ./*
+        env:
+          GH_TOKEN: ${{ github.token }}

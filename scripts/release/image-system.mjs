@@ -1,0 +1,51 @@
+// Collects the image's operating system from this machine: Node, a shell, a few tools and their libraries.
+import { execFileSync, spawnSync } from "node:child_process";
+import { copyFileSync, existsSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { nodeLicence } from "./form.mjs";
+import { filesBelow } from "./payload.mjs";
+
+/** Tools that Holdfast and Testcontainers' scripts call, and a few for looking around. */
+const TOOLS = "bash cat cp cut df du env grep hostname id ls mkdir mv rm sed sleep tail test true".split(" ");
+/** Unlike dash, bash passes on variables with hyphens, such as those for SCRAM-SHA-512. */
+const LINKS = { bin: "usr/bin", sbin: "usr/sbin", lib: "usr/lib", lib64: "usr/lib64", "usr/bin/sh": "bash" };
+const LICENCES = "/usr/share/common-licenses";
+
+/** Throws unless this machine can provide the system. Older versions of glibc need plugins to resolve host names. */
+export function requireSystem() {
+  const minor = Number(process.report.getReport().header.glibcVersionRuntime?.split(".")[1]);
+  if (!(minor >= 34) || !existsSync("/var/lib/dpkg/status"))
+    throw new Error("Building the image requires Debian 12, Ubuntu 22.04 or newer, whose libraries it copies.");
+}
+
+/** Writes the system into `directory`, with the libraries that the files in `addons` need. */
+export function writeSystem(directory, addons) {
+  const target = (path) => {
+    mkdirSync(dirname(join(directory, path)), { recursive: true });
+    return join(directory, path);
+  };
+  for (const name of ["bin", "sbin", "lib", "lib64"]) mkdirSync(target(`usr/${name}`));
+  for (const [path, to] of Object.entries(LINKS)) symlinkSync(to, target(path));
+  copyFileSync(process.execPath, target("usr/bin/node"));
+  copyFileSync(nodeLicence(), target("usr/share/doc/node/LICENSE"));
+
+  const tools = TOOLS.map((name) => `/usr/bin/${name}`);
+  const linked = execFileSync("ldd", [process.execPath, ...tools, ...addons], { encoding: "utf8" });
+  const programs = [...tools, ...new Set(linked.match(/\/\S+(?= \(0x)/g))];
+  const licences = filesBelow(LICENCES).map((name) => join(LICENCES, name));
+  for (const path of [...programs, ...licences, "/etc/os-release"]) copyFileSync(path, target(path));
+
+  // The packages' versions lead to their sources and their known vulnerabilities.
+  for (const qualified of packagesOf(programs)) {
+    const [name] = qualified.split(":");
+    writeFileSync(target(`var/lib/dpkg/status.d/${name}`), execFileSync("dpkg-query", ["--status", qualified]));
+    copyFileSync(`/usr/share/doc/${name}/copyright`, target(`usr/share/doc/${name}/copyright`));
+  }
+}
+
+function packagesOf(paths) {
+  // A package lists each file either with or without /usr, so half of these searches fail.
+  const names = paths.map((path) => realpathSync(path)).flatMap((path) => [path, path.replace(/^\/usr/, "")]);
+  const { stdout } = spawnSync("dpkg-query", ["--search", ...names], { encoding: "utf8" });
+  return new Set(stdout.match(/^\S+(?=: \/)/gm));
+}
