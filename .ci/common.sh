@@ -21,6 +21,12 @@ need() {
   $sudo apt-get update -qq && DEBIAN_FRONTEND=noninteractive $sudo apt-get install -y -qq --no-install-recommends "$2" > /dev/null
 }
 
+# Before Debian 13, promtool comes only with Prometheus, whose installation would start a server.
+unpack_promtool() {
+  (cd "$reports" && apt-get download -qq prometheus && dpkg-deb -x prometheus_*.deb prometheus) &&
+    export PATH="$PATH:$reports/prometheus/usr/bin"
+}
+
 # step NAME SECONDS COMMAND…: runs a command, and adds the counts from the last "N passed, N failed"
 # line that it prints. A command without such a line counts as one test. The limit only ends a
 # command that hangs.
@@ -55,6 +61,10 @@ set_up() {
   need kcat kcat || echo "no kcat: its part of the interop suite will fail"
   python3 -m pip --version > /dev/null 2>&1 || need pip3 python3-pip || echo "no pip: Python's clients will be missing"
   need go golang-go || echo "no Go: sarama will be missing"
+  need ip iproute2 || echo "no ip: the guide for three machines cannot be followed"
+  need curl curl || echo "no curl: the guide for three machines cannot be followed"
+  need systemd-analyze systemd || echo "no systemd-analyze: the unit cannot be checked"
+  need promtool promtool 2> /dev/null || unpack_promtool || echo "no promtool: the alerts cannot be checked"
   need mvn maven || echo "no Maven: Apache Kafka's jars must come from KAFKA_HOME"
   step "install, check types and build" 600 node scripts/run.mjs prepare
   step "download Apache Kafka and the clients" 900 node dist/test/support/download-tools.js

@@ -1,4 +1,4 @@
-import { cpSync, existsSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, existsSync, rmSync, statfsSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { connectToBroker } from "../../src/admin/admin.js";
 import { LATEST, offsetsAt } from "../../src/admin/records/partition-offsets.js";
@@ -6,12 +6,14 @@ import type { Damage } from "../../src/cluster/faults/corruption.js";
 import type { SeededRandom } from "../../src/core/base/random.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { tinyDisk } from "../../test/support/tiny-disk.js";
-import { ledBy } from "../replicas.js";
+import { ledBy, untilOutOfSync } from "../replicas.js";
 import { BROKER_IDS } from "../testbed.js";
 import type { Fault } from "./fault.js";
 import { downUntilHealed, stopCleanly } from "./processes.js";
 
 const DISK_MEGABYTES = 32;
+/** Free space that is too little for records, but enough for the coordinators and the metadata log. */
+const NEARLY_FULL_BYTES = 1_400_000;
 
 /** Returns a fault that stops the victim and damages committed records of a partition that it led. */
 function damageLog(
@@ -37,7 +39,7 @@ function damageLog(
 
 const FULL_DISK: Fault = {
   name: "full-disk",
-  description: "a leader's file system fills up",
+  description: "a leader's file system becomes nearly full, and then full",
   reach: "victim",
   needs: ["mount"],
   async prepare(bed, victim) {
@@ -55,16 +57,24 @@ const FULL_DISK: Fault = {
   async inject(bed, victim) {
     const broker = bed.broker(victim);
     const filler = join(broker.plan.dataDir, "filler");
+    const { bavail, bsize } = statfsSync(broker.plan.dataDir);
+    appendFileSync(filler, Buffer.alloc(Math.max(0, bavail * bsize - NEARLY_FULL_BYTES)));
+    // The broker must give up its partitions without exiting. No reserve helps against the rest of the filler.
+    await untilOutOfSync(bed, victim);
     bed.mayExit.add(victim);
     try {
-      writeFileSync(filler, Buffer.alloc(DISK_MEGABYTES * 2 ** 20));
+      appendFileSync(filler, Buffer.alloc(DISK_MEGABYTES * 2 ** 20));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
     }
     await bed.until(`broker ${victim} to stop on its full disk`, () => !broker.isUp);
     bed.mayExit.delete(victim);
     rmSync(filler);
-    return downUntilHealed(bed, [victim], `filled the disk of broker ${victim}, which stopped with ${broker.lastEnd}`);
+    return downUntilHealed(
+      bed,
+      [victim],
+      `filled the disk of broker ${victim}, which left the ISR and then stopped with ${broker.lastEnd}`,
+    );
   },
 };
 

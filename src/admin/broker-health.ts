@@ -72,6 +72,22 @@ export function summarizeDamage(reports: HealthReports): DamageSummary {
   };
 }
 
+const NOT_DURABLE =
+  "This cluster acknowledges records before they are on disk, so it can lose them if its machines lose power together. To wait for the disk, run `holdfast config alter broker holdfast.ack.after=fsync`.";
+
+export function summarizeDisks(reports: HealthReports): Pick<ClusterStatus, "fullDisks" | "ackAfter" | "warnings"> {
+  const states = [...reports].flatMap(([broker, health]) =>
+    typeof health === "number" || health.state === null ? [] : [{ broker, ...health.state }],
+  );
+  const unsynced = states.filter(({ acksAfterSync }) => !acksAfterSync);
+  const ackAfter = unsynced.length > 0 ? "write" : "fsync";
+  return {
+    fullDisks: states.flatMap(({ broker, fullDirectories }) => fullDirectories.map((path) => ({ broker, path }))),
+    ackAfter: states.length === 0 ? null : ackAfter,
+    warnings: unsynced.some(({ isTemporary }) => !isTemporary) ? [NOT_DURABLE] : [],
+  };
+}
+
 type Damage = Pick<ReplicaEvidence, "damage" | "holes">;
 
 export function damageOf({ damage, holes }: ReplicaHealth): Damage {

@@ -45,6 +45,12 @@ export interface ClusterStatus {
   readonly setAside: readonly SetAsideReport[];
   /** Brokers that delete nothing by age, because their clock is ahead of the other brokers' clocks. */
   readonly wrongClocks: readonly number[];
+  /** Directories that take no records from producers, because their disks are nearly full. */
+  readonly fullDisks: readonly { broker: number; path: string }[];
+  /** Value of `holdfast.ack.after`; `write` if the brokers differ, and null if none reports it. */
+  readonly ackAfter: "write" | "fsync" | null;
+  /** Settings that put data at risk, each with its remedy. They do not affect `healthy`. */
+  readonly warnings: readonly string[];
   /** One-line summary of the cluster's health, including the cause of any problem. */
   readonly health: string;
   readonly healthy: boolean;

@@ -3,7 +3,7 @@ import { nameOf } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
 import { onCluster, rightText } from "./access/rights.js";
 import { type Admin, findController, type QuorumView } from "./admin.js";
-import { type DamageSummary, fetchHealth, summarizeDamage } from "./broker-health.js";
+import { type DamageSummary, fetchHealth, summarizeDamage, summarizeDisks } from "./broker-health.js";
 import { unfencedBrokers } from "./client/metadata-views.js";
 import { withFormerNames } from "./former-names.js";
 import type { ClusterStatus, Loss, TopicReport } from "./reports.js";
@@ -30,10 +30,12 @@ export async function clusterStatus(
   // Without a controller, the metadata still contains brokers that are down.
   const present = unfencedBrokers(metadata).filter(({ nodeId }) => !down.has(nodeId));
   const known = new Set(present.map(({ nodeId }) => nodeId));
-  const [controller, damage] = await Promise.all([
+  const [controller, reports] = await Promise.all([
     findController(admin),
-    fetchHealth(admin, [...known], [], HEALTH_TIMEOUT_MS).then(summarizeDamage),
+    fetchHealth(admin, [...known], [], HEALTH_TIMEOUT_MS),
   ]);
+  const damage = summarizeDamage(reports);
+  const disks = summarizeDisks(reports);
   const underReplicated: string[] = [];
   const offline: string[] = [];
   const missing = new Set([...down.keys(), ...(await fencedBrokers(admin))]);
@@ -75,6 +77,7 @@ export async function clusterStatus(
     behind: sortedIds(behind).filter((id) => !missing.has(id)),
     lost,
     damaged: damage.damaged,
+    full: sortedIds(new Set(disks.fullDisks.map(({ broker }) => broker))),
   });
   const problems = offline.length + underReplicated.length + lost.length + damage.damaged.length + missing.size;
   const status: ClusterStatus = {
@@ -92,8 +95,9 @@ export async function clusterStatus(
     missingBrokers: missingBrokers.map(({ id, end, replicas }) => ({ id, end, replicas })),
     lost,
     ...damage,
+    ...disks,
     health,
-    healthy: problems === 0 && controller.exists,
+    healthy: problems === 0 && disks.fullDisks.length === 0 && controller.exists,
   };
   return withFormerNames(status, { absent: "missingBrokers" });
 }
@@ -179,11 +183,13 @@ interface Health {
   /** Partitions that permanently lost acknowledged records. */
   readonly lost: readonly string[];
   readonly damaged: DamageSummary["damaged"];
+  /** Ids of the brokers that have a nearly full disk. */
+  readonly full?: readonly number[];
 }
 
 /** Returns a one-line summary of the cluster's health, including the cause of any problem. */
 export function healthLine(found: Health): string {
-  const { lost, damaged } = found;
+  const { lost, damaged, full = [] } = found;
   const sentences: string[] = [];
   if (lost.length > 0)
     sentences.push(
@@ -193,6 +199,7 @@ export function healthLine(found: Health): string {
     const replicas = abbreviate(damaged.map((each) => `${nameOf(each)} on broker ${each.broker}`));
     sentences.push(`${damaged.length === 1 ? "1 replica is" : `${damaged.length} replicas are`} damaged: ${replicas}.`);
   }
+  if (full.length > 0) sentences.push(`${brokersHaveText(full)} a nearly full disk.`);
   return [...sentences, currentHealthLine(found)].join(" ");
 }
 

@@ -78,6 +78,8 @@ function brokerProperties(scenario: Scenario): Record<string, string> {
   return {
     "log.dirs": DATA_DIRECTORIES.slice(0, scenario.logDirectories ?? 1).join(","),
     "holdfast.ack.after": scenario.ackAfter,
+    // Without a reserve, the fault `full-disk` makes writes fail halfway.
+    "holdfast.disk.reserve.bytes": scenario.seed % 2 === 0 ? "-1" : "0",
     ...(skipsAtLeastOneDay(scenario) ? LONG_LIVED : {}),
     // Damage that no client reads must be found before the run ends.
     ...(damagesFiles(scenario) ? { "holdfast.scrub.interval.ms": "5000" } : {}),

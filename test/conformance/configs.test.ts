@@ -57,6 +57,7 @@ const HOLDFAST_ONLY = [
   "holdfast.audit.log",
   "holdfast.buffered.responses.max.bytes",
   "holdfast.decompressed.batch.max.bytes",
+  "holdfast.disk.reserve.bytes",
   "holdfast.log.level",
   "holdfast.scrub.bytes.per.second",
   "holdfast.scrub.interval.ms",

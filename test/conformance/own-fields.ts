@@ -10,12 +10,17 @@ export const OWN_FIELDS: readonly string[] = [
   "BrokerHeartbeatRequest.timeMs",
   "BrokerHeartbeatResponse.clockVerdict",
   "FetchRequest.isRepair",
+  "FetchRequest.isLowOnSpace",
+  "FetchRequest.withoutRoom",
+  "AlterPartitionRequest.successors",
   "VoteResponse.voterLog",
   "AlterReplicaLogDirsRequest.acceptLoss",
   "DescribeLogDirsRequest.includeHealth",
   "DescribeLogDirsResponse.health",
   "DescribeClusterRequest.backup",
   "DescribeClusterResponse.backup",
+  "DescribeLogDirsRequest.stopCheck",
+  "DescribeLogDirsResponse.stopObstacles",
 ];
 
 /** Returns the schema as Apache Kafka defines it, without Holdfast's own fields. */

@@ -99,6 +99,8 @@ const SERVERS = {
 };
 
 function runsElsewhere({ page, language, code }: Example): boolean {
+  // test/e2e/three-machines.slow.test.ts follows this page.
+  if (page === "docs/guide/three-machines.md") return true;
   const [first] = code.split("\n");
   if (Object.values(SERVERS).some((beginning) => first.startsWith(beginning))) return true;
   return first in NOT_RUN_HERE || (/\/(recipes|snapshots|time)\.md$/.test(page) && language === "ts");

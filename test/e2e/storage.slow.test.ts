@@ -152,6 +152,7 @@ test("a full data directory goes offline with a clear error, while the broker's 
         listeners: `PLAINTEXT://127.0.0.1:${ports.brokers[id - 1]},CONTROLLER://127.0.0.1:${ports.controllers[id - 1]}`,
         "min.insync.replicas": "2",
         "default.replication.factor": "3",
+        "holdfast.disk.reserve.bytes": "0",
         "log.index.size.max.bytes": "65536",
         ...(id === 1 ? { "log.dirs": `$DIR/node-1,${disk}`, "metadata.log.dir": "$DIR/node-1" } : {}),
       },

@@ -73,7 +73,8 @@ test("`up` without a console keeps running while all brokers are dead, so that t
 test("when a disk fills up, `up` exits with code 1 and names the disk, the path and the remedy", async (context) => {
   const disk = await tinyDiskFor(context, 8);
   if (disk === null) return;
-  const { ended } = await up("--data-dir", join(disk.path, "data"), "--topic", "orders:1:3");
+  const noReserve = ["--set", "holdfast.disk.reserve.bytes=0"];
+  const { ended } = await up("--data-dir", join(disk.path, "data"), "--topic", "orders:1:3", ...noReserve);
   fillDisk(disk);
   const producer = shell.start(["produce", "orders"], `${"x".repeat(100_000)}\n`);
   started.add(producer);

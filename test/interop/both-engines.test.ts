@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
+import { fetchStopObstacles } from "../../src/admin/safe-to-stop.js";
 import { clusterStatus } from "../../src/admin/status.js";
 import { describeTopics } from "../../src/admin/topics/topics.js";
 import type { EngineName } from "../../src/cluster/engine.js";
@@ -106,6 +107,11 @@ test("each node of a cluster with a separate controller can switch engines and k
   await untilServing(nodes, 120_000);
   await untilInSync(nodes, topic);
   await before.verify();
+  const { ackAfter, warnings } = await withAdmin(nodes, clusterStatus);
+  assert.deepEqual([ackAfter, warnings.length], ["write", 1], "a cluster that began on Apache Kafka keeps its setting");
+  await until("a node of the mixed cluster can stop", 60_000, async () => {
+    return (await withAdmin(nodes, (admin) => fetchStopObstacles(admin, true))).length === 0;
+  });
   const later = await Workload.start(nodes, await makeTopic(nodes, "later:2:2"), 2, 200);
   await later.progress(50);
   await later.stop();

@@ -11,7 +11,7 @@ const HOUR_MS = 3_600_000;
 
 /** Writes 300 kB records to a single node until its 8 MB disk is full. Returns how many were acknowledged. */
 function fill(configs: Record<string, string>): { cluster: SimulatedCluster; acknowledged: number } {
-  const cluster = new SimulatedCluster({ nodes: 1 });
+  const cluster = new SimulatedCluster({ nodes: 1, properties: { "holdfast.disk.reserve.bytes": "0" } });
   cluster.disk(1).behaviour.capacityBytes = 8_000_000;
   cluster.startAll();
   cluster.untilReady();

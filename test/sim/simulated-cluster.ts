@@ -52,7 +52,8 @@ export class SimulatedCluster {
   readonly ring: LogRing;
   private readonly hosts: Host[];
   private readonly skipped = new SkippedTime();
-  private readonly properties: Readonly<Record<string, string>>;
+  /** Properties with which nodes start from now on. */
+  properties: Readonly<Record<string, string>>;
   private readonly controllers: number | null;
   private readonly client: Machine;
   private readonly clientPorts: Ports;
@@ -63,7 +64,7 @@ export class SimulatedCluster {
     const behaviour = { latencyMinUs: 50, latencySpreadUs: 50, splitOneOf: 0, spikeOneOf: 0, spikeUs: 0 };
     this.network = new SimNetwork(this.simulation, behaviour);
     this.ring = new LogRing(this.simulation, options.verbose === true ? 100_000 : 2000, options.verbose === true);
-    this.properties = options.properties ?? {};
+    this.properties = { "holdfast.ack.after": "write", ...options.properties };
     this.controllers = options.controllers ?? null;
     this.hosts = [];
     this.links = new Map();
@@ -254,6 +255,16 @@ export class SimulatedCluster {
   beginShutdown(id: number): void {
     const host = this.hosts[id - 1];
     this.simulation.runAs(host.process as SimProcess, () => host.node?.shutdown());
+  }
+
+  /** Returns the reasons that a node gives for not stopping it. */
+  stopObstacles(id: number, allowsDowntime = false): string {
+    const answers: string[] = [];
+    this.simulation.runAs(this.hosts[id - 1].process as SimProcess, () =>
+      this.node(id).checkStop(allowsDowntime, (obstacles) => answers.push(obstacles.join("\n"))),
+    );
+    this.until(() => answers.length > 0, 10_000, `node ${id} finishes its stop check`);
+    return answers[0];
   }
 
   /** Skips time on the nodes' wall clocks, and waits until the work that became due is done. */

@@ -24,11 +24,14 @@ const CLOSED = /^(ECONNRESET|EPIPE|closed)$/;
 const MAYBE_SECURED =
   "The broker may be stopping, or its listener may need another security.protocol, a login or a client certificate. Pass them with --command-config FILE.";
 
+/** Thrown if the login or the TLS handshake failed, so that waiting will not help. */
+export class NotAcceptedFailure extends NoResponseFailure {}
+
 /** Returns the error for a cluster in which every connection failed, given the failures and their codes. */
 export function unreachableFailure(reasons: readonly string[], codes: readonly string[]): NoResponseFailure {
   const detail = reasons.slice(0, 3).join(" ");
   const remedy = REMEDIES.find(([pattern]) => codes.some((code) => pattern.test(code)));
-  if (remedy !== undefined) return new NoResponseFailure(`No broker accepts this client. ${detail}`, remedy[1]);
+  if (remedy !== undefined) return new NotAcceptedFailure(`No broker accepts this client. ${detail}`, remedy[1]);
   const isClosed = codes.length === reasons.length && codes.every((code) => CLOSED.test(code));
   return new NoResponseFailure(`No broker is responding. ${detail}`, isClosed ? MAYBE_SECURED : NOT_RUNNING);
 }

@@ -1,6 +1,8 @@
 import { Command } from "commander";
-import { ExitCode } from "../../admin/failure.js";
-import { jsonOption } from "../options.js";
+import { ExitCode, Failure } from "../../admin/failure.js";
+import { withCommandPrefix } from "../invocation.js";
+import type { ClusterChoice } from "../options.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
 
 interface Finding {
   readonly what: string;
@@ -9,13 +11,12 @@ interface Finding {
 }
 
 export function define(): Command {
-  return new Command("doctor")
-    .description("check whether this machine can run a cluster well")
+  return addCommonOptions(new Command("doctor"))
+    .description("check whether this machine can run a cluster well, and whether a running cluster is durable")
     .addHelpText("after", "\nExample:\n  holdfast doctor --json | jq '.[] | select(.ok | not)'")
-    .addOption(jsonOption())
-    .action(async (options: { json?: boolean }) => {
+    .action(async (options: CommonOptions) => {
       const { print, printJson } = await import("../output/output.js");
-      const findings = await examine();
+      const findings = [...(await examine()), ...(await examineCluster(options))];
       if (options.json) printJson(findings);
       else for (const { what, ok, detail } of findings) print(`${ok ? "ok  " : "no  "}${what}: ${detail}`);
       if (findings.some((finding) => !finding.ok && REQUIRED.has(finding.what))) process.exitCode = ExitCode.failure;
@@ -68,6 +69,26 @@ async function examine(): Promise<Finding[]> {
     findings.push({ what, ok: false, detail: messageOf(error) });
   }
   return findings;
+}
+
+/** Checks the cluster that other commands would use, if there is one. */
+async function examineCluster(choice: ClusterChoice): Promise<Finding[]> {
+  const { clusterStatus } = await import("../../admin/status.js");
+  const what = "acknowledgements";
+  try {
+    const { ackAfter, warnings, fullDisks, missingRights } = await withAdmin(choice, clusterStatus);
+    if (missingRights.length > 0) return [{ what, ok: false, detail: `unknown without ${missingRights.join(", ")}` }];
+    if (ackAfter === null) return [{ what, ok: true, detail: "not reported by these brokers" }];
+    const full = [...new Set(fullDisks.map(({ broker }) => broker))].join(", ");
+    return [
+      { what, ok: warnings.length === 0, detail: withCommandPrefix(warnings.join(" ")) || `after ${ackAfter}` },
+      { what: "disks", ok: full === "", detail: full === "" ? "none is nearly full" : `nearly full on broker ${full}` },
+    ];
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    const isChosen = choice.bootstrapServer ?? choice.cluster ?? process.env.KAFKA_BROKERS;
+    return isChosen ? [{ what: "cluster", ok: false, detail: error.message }] : [];
+  }
 }
 
 async function checkPorts(): Promise<Finding> {

@@ -1,15 +1,42 @@
 import { Command } from "commander";
 import type { Admin } from "../../admin/admin.js";
+import { ExitCode, Failure } from "../../admin/failure.js";
 import type { ProcessReport } from "../../cluster/faults/faults.js";
 import { withCommandPrefix } from "../invocation.js";
-import { type ClusterChoice, clusterOptions, jsonOption } from "../options.js";
+import { type ClusterChoice, clusterOptions, jsonOption, wholeNumber } from "../options.js";
+
+interface StatusOptions extends ClusterChoice {
+  readonly json?: boolean;
+  readonly wait?: boolean;
+  readonly waitTimeout?: number;
+  readonly allowDowntime?: boolean;
+}
+
+const WAIT_SECONDS = 600;
 
 export function define(): Command {
   const command = new Command("status")
     .description("show the health of brokers, controllers and partitions; the exit code is 0 even if unhealthy")
+    .option("--wait", "first wait until all nodes have caught up, and any one of them can stop safely")
+    .option(
+      "--wait-timeout <seconds>",
+      `exit with code 3 if --wait takes longer (default: ${WAIT_SECONDS})`,
+      wholeNumber("--wait-timeout", 0, 604_800),
+    )
+    .option("--allow-downtime", "with --wait, accept topics and quorums that are too small to spare a node")
     .addHelpText("after", "\nExample:\n  holdfast status --json | jq -e .healthy");
   for (const option of [...clusterOptions(), jsonOption()]) command.addOption(option);
-  return command.action(async (options: ClusterChoice & { json?: boolean }) => {
+  return command.action(async (options: StatusOptions) => {
+    if (options.wait) {
+      const { waitUntilSafe } = await import("../wait-until-safe.js");
+      await waitUntilSafe(options, options.waitTimeout ?? WAIT_SECONDS, options.allowDowntime === true);
+    } else if (options.waitTimeout !== undefined || options.allowDowntime) {
+      throw new Failure(
+        `${options.allowDowntime ? "--allow-downtime" : "--wait-timeout"} needs --wait.`,
+        "",
+        ExitCode.usage,
+      );
+    }
     const [{ clusterStatus }, { connectToChosen }, { damageSections }, output] = await Promise.all([
       import("../../admin/status.js"),
       import("../which-cluster.js"),
@@ -25,6 +52,8 @@ export function define(): Command {
       const status = await clusterStatus(admin, ends, lost);
       if (options.json) return output.printJson(status);
       output.print(status.health);
+      if (options.wait) output.print("You can stop one node.");
+      for (const warning of status.warnings) output.print(withCommandPrefix(warning));
       if (down.length > 0) output.print(withCommandPrefix(remedyFor(down)));
       if (status.offline.length + status.damaged.length > 0)
         output.print(withCommandPrefix("`holdfast recover` shows what each replica has, and what can be done."));

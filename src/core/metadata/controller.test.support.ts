@@ -299,6 +299,7 @@ export class TestCluster {
     const reply = this.send(56, 3, {
       brokerId,
       brokerEpoch: alter.brokerEpoch ?? epochOf(brokerId),
+      successors: [],
       topics: [
         {
           topicId: alter.topicId ?? topic.id,

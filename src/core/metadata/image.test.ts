@@ -62,6 +62,7 @@ function step(c: TestCluster, random: SeededRandom): void {
         c.send(56, 2, {
           brokerId: partition.leader,
           brokerEpoch: c.controller.state?.brokers.get(partition.leader)?.epoch ?? -1,
+          successors: [],
           topics: [
             {
               topicId: topic.id,

@@ -6,10 +6,13 @@ import type {
   CoordinatorPort,
   TransactionOptions,
 } from "./coordinator-port.js";
+import { admitOrHandOver } from "./full-disks.js";
 import { type AppendOptions, appendAsLeader } from "./leader-append.js";
 import { AppendPart } from "./operations/append-operation.js";
 import type { Partition } from "./partition.js";
 
+/** Room that a coordinator needs before it changes its state, because a failed append forces a reload. */
+const EXPECTED_BATCH_BYTES = 16384;
 const NO_OPTIONS: TransactionOptions = {};
 const APPEND_OPTIONS: AppendOptions = {
   acks: -1,
@@ -91,7 +94,11 @@ export class CoordinatorAccess implements CoordinatorPort {
   }
 
   appendError(topic: string, index: number, leaderEpoch: number): number {
-    return this.leadershipError(this.manager.partition(topic, index), leaderEpoch);
+    const partition = this.manager.partition(topic, index);
+    const error = this.leadershipError(partition, leaderEpoch);
+    if (error !== ErrorCode.NONE || !partition?.log) return error;
+    const hasRoom = admitOrHandOver(partition, partition.log, "coordinator", EXPECTED_BATCH_BYTES);
+    return hasRoom ? ErrorCode.NONE : ErrorCode.KAFKA_STORAGE_ERROR;
   }
 
   private leadershipError(partition: Partition | null, leaderEpoch: number): number {

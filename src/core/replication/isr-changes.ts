@@ -22,7 +22,7 @@ function canPropose({ proposal, recoveryState }: Partition): boolean {
 export function expandIsr(partition: Partition, replica: RemoteReplica, log: Log): void {
   if (replica.inMaximalIsr || !canPropose(partition)) return;
   if (replica.endOffset < log.highWatermark || replica.endOffset < partition.epochStartOffset) return;
-  if (!canJoin(partition, replica)) return;
+  if (!canJoin(partition, replica) || replica.isOutOfSpace(log.appendEndOffset)) return;
   const isr = [...partition.isr, replica.brokerId];
   partition.propose(isr, isr, `broker ${replica.brokerId} caught up`);
 }
@@ -53,7 +53,8 @@ export function shrinkIsr(partition: Partition, nowMs: number): void {
   if (late.length === 0) return;
   const ids = isr.filter((id) => late.some(({ brokerId }) => brokerId === id));
   const left = isr.filter((id) => !ids.includes(id));
-  partition.propose(left, isr, `broker ${ids.join(", ")} lagged for ${maxLagMs} ms`);
+  const why = late.every((each) => each.isOutOfSpace(end)) ? "has no disk space" : `lagged for ${maxLagMs} ms`;
+  partition.propose(left, isr, `broker ${ids.join(", ")} ${why}`);
 }
 
 /**

@@ -16,8 +16,11 @@ export class IsrProposal {
    */
   readonly maximalIsr: readonly number[];
   readonly leaderRecoveryState: number = RECOVERED;
+  /** Follower that should take over as leader; `NO_LEADER` if the leader stays. */
+  readonly successor: number;
 
-  constructor(partition: Partition, isr: readonly number[], maximalIsr: readonly number[]) {
+  constructor(partition: Partition, isr: readonly number[], maximalIsr: readonly number[], successor: number) {
+    this.successor = successor;
     this.partition = partition;
     this.leaderEpoch = partition.leaderEpoch;
     this.partitionEpoch = partition.partitionEpoch;

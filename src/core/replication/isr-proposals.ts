@@ -93,6 +93,13 @@ export class IsrProposals implements TurnTask, TimerTask, CallHandler<AlterParti
       brokerId: manager.nodeId,
       brokerEpoch: manager.options.controller.brokerEpoch,
       topics: [...byTopic].map(([topicId, partitions]) => ({ topicId, partitions })),
+      successors: this.inFlight
+        .filter(({ successor }) => successor >= 0)
+        .map(({ partition: { topicId, index }, successor }) => ({
+          topicId,
+          partitionIndex: index,
+          brokerId: successor,
+        })),
     };
   }
 

@@ -2,6 +2,7 @@ import { ErrorCode } from "../protocol/errors.js";
 import type { CheckedBatch, RecordError } from "../protocol/records/validate.js";
 import type { AppendOrigin } from "../storage/log-append.js";
 import type { BatchGuard } from "../storage/producers/verification-guard.js";
+import { admitOrHandOver } from "./full-disks.js";
 import type { RejectedBatches, SentBatch } from "./operations/rejected-batches.js";
 import type { Partition } from "./partition.js";
 import type { AppendWaits } from "./partition-waits.js";
@@ -76,6 +77,8 @@ export function appendAsLeader(partition: Partition, batch: BatchToAppend, optio
     return reject(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER, message);
   }
   const { records, guard, checked } = batch;
+  if (!admitOrHandOver(partition, log, origin === "client" ? "producer" : "coordinator", records.length))
+    return reject(partition, ErrorCode.KAFKA_STORAGE_ERROR, `The disk of broker ${manager.nodeId} is nearly full.`);
   const result = log.appendAsLeader(records, epoch, origin, requestVersion, transactionVersion, guard, checked);
   const { message, recordErrors, firstOffset: baseOffset, logAppendTime } = result;
   const { logStartOffset } = log;

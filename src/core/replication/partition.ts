@@ -22,6 +22,7 @@ export interface PartitionOwner extends ReplicaContext {
   readonly topicStats: TopicStatsTable;
   /** Value of `replica.lag.time.max.ms`. */
   readonly maxLagMs: number;
+  readonly followersLowOnSpace: ReadonlySet<number>;
   readonly followers: {
     readonly isIsolated: boolean;
     monitor(brokerId: number): void;
@@ -71,6 +72,8 @@ export class Partition implements LogListener {
   recoveryState: LeaderRecoveryState = RECOVERED;
   /** Requested ISR change that has no result yet; null if there is none. */
   proposal: IsrProposal | null = null;
+  /** Earliest time at which a leader without disk space asks for a successor again, in ms. */
+  nextHandoverMs = 0;
   /** The leader's view of the other replicas. Empty if this broker is not the leader. */
   replicas: readonly RemoteReplica[] = [];
   /** `min.insync.replicas` of the topic. */
@@ -256,8 +259,8 @@ export class Partition implements LogListener {
    * Requests an ISR change. Until the controller responds, the high watermark waits for all
    * replicas in `maximal`.
    */
-  propose(isr: readonly number[], maximal: readonly number[], cause: string): void {
-    this.proposal = new IsrProposal(this, isr, maximal);
+  propose(isr: readonly number[], maximal: readonly number[], cause: string, successor: number = NO_LEADER): void {
+    this.proposal = new IsrProposal(this, isr, maximal, successor);
     this.markMaximalIsr();
     this.manager.proposals.add(this.proposal);
     const { events } = this.manager;

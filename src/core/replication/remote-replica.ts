@@ -7,6 +7,8 @@ export class RemoteReplica {
    */
   endOffset = -1;
   logStartOffset = -1;
+  /** Offset at which the follower last had no disk space for the next records; null if it never lacked any. */
+  fullAtOffset: number | null = null;
   /**
    * Time when the follower last had all of the leader's records, measured with
    * `ReplicaManager.activeMs`, which excludes stalls of the event loop.
@@ -62,7 +64,13 @@ export class RemoteReplica {
     if (this.endOffset === leaderEndOffset) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, fetchedMs);
   }
 
+  /** Returns whether the follower cannot store the records that it lacks. */
+  isOutOfSpace(leaderEndOffset: number): boolean {
+    return this.endOffset === this.fullAtOffset && this.endOffset < leaderEndOffset;
+  }
+
   isCaughtUp(leaderEndOffset: number, nowMs: number, maxLagMs: number): boolean {
+    if (this.isOutOfSpace(leaderEndOffset)) return false;
     return this.endOffset === leaderEndOffset || nowMs - this.lastCaughtUpMs <= maxLagMs;
   }
 }

@@ -8,6 +8,7 @@ import { CatchUpThrottle } from "./catch-up-throttle.js";
 import { FetchOffsetReset } from "./fetch-offset-reset.js";
 import type { FetcherSettings } from "./fetcher-settings.js";
 import { appendFetchedRecords, divergingOffset, nextFetchOffset, truncateDamage } from "./follower-log.js";
+import { hasRoomToFollow } from "./full-disks.js";
 import type { Partition } from "./partition.js";
 import type { ReplicaContext } from "./replica-context.js";
 
@@ -50,6 +51,8 @@ export class PartitionFetchState {
   /** Whether `FetchOffsetReset` is requesting the start and end of the leader's log. */
   isResetting = false;
   isCaughtUp = false;
+  /** Whether the disk had no room for the last fetched records. */
+  lacksRoom = false;
   /**
    * High watermark that the leader has asked this follower to truncate below; −1 otherwise. The
    * follower then fetches at that offset as a witness, to show the leader what it lacks.
@@ -83,6 +86,8 @@ const WRITE_WAIT_MS = 100;
 /** Duration above which a fetch has probably waited at the leader for new data, in ms. */
 const LONG_POLL_MS = 5;
 const BACKED_UP_RETRY_MS = 5;
+/** Interval between fetches for a full disk, in ms. They continue, so that the log start follows the leader's. */
+const NO_ROOM_RETRY_MS = 500;
 /**
  * How long to wait beyond the fetch's maximum wait before trying a new connection, in ms. It
  * doubles with each timeout, because the leader's disk may be slow.
@@ -119,6 +124,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   private sessionEpoch = 0;
   /** Partitions in the session that were removed since the last request. */
   private forgotten: PartitionFetchState[] = [];
+  /** Partitions whose records were dropped for lack of disk space since the last request. */
+  private readonly withoutRoom: { topicId: string; partition: number; offset: number }[] = [];
   /**
    * Logs that received records in recent responses. Their in-memory records still reference the
    * response buffers.
@@ -370,6 +377,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
         sessionEpoch: this.sessionEpoch,
         topics: [...topics].map(([topicId, partitions]) => ({ topicId, partitions })),
         forgottenTopicsData: isFull ? [] : forgottenTopicsData,
+        isLowOnSpace: manager.options.logs.isLowOnSpace,
+        withoutRoom: this.withoutRoom.splice(0),
       },
       this,
       this.responseTimeoutMs,
@@ -398,6 +407,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     fetchState.sentLeaderEpoch = partition.leaderEpoch;
     fetchState.sentLastEpoch = lastEpoch;
     fetchState.sentLogStart = log.logStartOffset;
+    const catchUpBytes = fetchState.isCaughtUp ? maxPartitionBytes : this.catchUpThrottle.partitionBytes;
     return {
       partition: partition.index,
       currentLeaderEpoch: partition.leaderEpoch,
@@ -405,9 +415,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       lastFetchedEpoch: lastEpoch,
       highWatermark: fetchState.witnessOffset >= 0 ? offset : undefined,
       logStartOffset: log.logStartOffset,
-      partitionMaxBytes: fetchState.isCaughtUp
-        ? maxPartitionBytes
-        : Math.min(maxPartitionBytes, this.catchUpThrottle.partitionBytes),
+      // Without room, the records would probably be dropped, so request as few as possible.
+      partitionMaxBytes: fetchState.lacksRoom && log.reserve.isLow ? 1 : Math.min(maxPartitionBytes, catchUpBytes),
     };
   }
 
@@ -563,7 +572,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   private applyData(fetchState: PartitionFetchState, log: Log, data: FetchedPartition): void {
     const { partition } = fetchState;
     if (log.damage !== null) truncateDamage(partition, log);
-    if (data.records !== null && data.records.length > 0) {
+    if (data.records !== null && data.records.length > 0 && this.admit(fetchState, log, data.records.length)) {
       if (fetchState.isCaughtUp) this.isBusy = true;
       const before = log.appendEndOffset;
       this.received.push({ log, reads: log.tail.reads });
@@ -588,6 +597,16 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     if (isCaughtUp && !fetchState.isCaughtUp) this.manager.onCaughtUp(partition, log);
     fetchState.isCaughtUp = isCaughtUp;
     if (log.damage !== null) this.manager.clearIfRefetched(partition, log);
+  }
+
+  /** Returns whether the disk has room for fetched records. If not, the next fetch reports that. */
+  private admit(fetchState: PartitionFetchState, log: Log, bytes: number): boolean {
+    const isRepeated = fetchState.lacksRoom;
+    fetchState.lacksRoom = !hasRoomToFollow(log, bytes);
+    if (!fetchState.lacksRoom) return true;
+    this.withoutRoom.push({ topicId: log.topicId, partition: log.partition, offset: fetchState.sentOffset });
+    fetchState.pausedUntilMs = this.manager.ports.clock.monotonicMs() + (isRepeated ? NO_ROOM_RETRY_MS : PAUSE_MS);
+    return false;
   }
 
   private onAppended(partition: Partition, from: number, to: number): void {

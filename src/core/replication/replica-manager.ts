@@ -52,6 +52,8 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   readonly isRackAware: boolean;
   readonly sessions: FetchSessions;
   readonly followers: FollowerContacts;
+  /** Brokers whose last fetch reported a nearly full disk. */
+  readonly followersLowOnSpace = new Set<number>();
   readonly topicStats = new TopicStatsTable();
   /** Value of `replica.lag.time.max.ms`. */
   readonly maxLagMs: number;

@@ -12,12 +12,17 @@ const ACK_AFTER = "holdfast.ack.after";
 const CLUSTER = configKey(ConfigResource.broker, "");
 
 /**
- * Returns the record that initializes a new cluster's setting from the config of its first active
- * controller.
+ * Adds the setting to the first records of a cluster. The config of the first active controller
+ * decides. If that has no value, a restored cluster keeps its own, and a new one gets `fsync` unless
+ * its data is temporary.
  */
-export function ackAfterRecord({ ackAfter }: NodeConfig): MetadataRecord {
+export function withAckAfter(bootstrap: readonly MetadataRecord[], config: NodeConfig): readonly MetadataRecord[] {
+  const isExplicit = config.properties.has(ACK_AFTER);
+  if (!isExplicit && bootstrap.some(({ kind, value }) => kind === "ConfigRecord" && value.name === ACK_AFTER))
+    return bootstrap;
+  const ackAfter = isExplicit || !config.boolean("holdfast.sync") ? config.ackAfter : "fsync";
   const value = { resourceType: ConfigResource.broker, resourceName: "", name: ACK_AFTER, value: ackAfter };
-  return { kind: "ConfigRecord", version: 0, value };
+  return [...bootstrap, { kind: "ConfigRecord", version: 0, value }];
 }
 
 /** Returns the cluster's setting, or this node's configured value if the cluster has none. */
@@ -44,7 +49,8 @@ export class AckAfterPublisher implements MetadataPublisher {
   onMetadata(delta: MetadataDelta, image: MetadataImage): void {
     if (!delta.configsChanged.has(CLUSTER)) return;
     const value = effectiveAckAfter(image, this.config);
-    if (value !== effectiveAckAfter(delta.image, this.config) && value !== this.config.ackAfter) {
+    const isOverridden = this.config.properties.has(ACK_AFTER) && value !== this.config.ackAfter;
+    if (isOverridden && value !== effectiveAckAfter(delta.image, this.config)) {
       this.ports.logger.warn(
         `The cluster's ${ACK_AFTER} differs from this node's configuration; using the cluster's value.`,
         {

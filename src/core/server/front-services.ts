@@ -10,6 +10,7 @@ import { ServerMetrics } from "./front/server-metrics.js";
 import { EncodedTopics } from "./handlers/encoded-topics.js";
 import { LogLevels } from "./log-levels.js";
 import { ClientQuotas } from "./quotas/client-quotas.js";
+import { StopChecks } from "./stopping/stop-checks.js";
 
 /** Services shared by all handlers on a node. */
 export class FrontServices {
@@ -20,6 +21,7 @@ export class FrontServices {
   readonly loggers: LogLevels;
   readonly encodedTopics = new EncodedTopics();
   readonly quotas: ClientQuotas;
+  readonly stopChecks: StopChecks;
   /** Rate-limited log for denied requests. */
   readonly denials: RateLimitedLogger;
   /** The audit log; null if it is off. */
@@ -38,6 +40,7 @@ export class FrontServices {
     this.topicCreation = new TopicCreation(ports, config, channel, this.metrics);
     this.producerIds = producerIds;
     this.loggers = loggers;
+    this.stopChecks = new StopChecks(ports, config, channel);
     this.quotas = new ClientQuotas(ports.clock, config);
     this.denials = new RateLimitedLogger(ports.clock, ports.logger.child({ component: "authorizer" }));
   }

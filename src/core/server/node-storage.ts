@@ -51,6 +51,7 @@ export function dynamicStorageConfig(values: ConfigValues, config: NodeConfig): 
       bufferBytes: Math.max(1, Math.floor(values.number("log.cleaner.io.buffer.size") / 2)),
       keyBytes: values.number("log.cleaner.dedupe.buffer.size") * values.number("log.cleaner.io.buffer.load.factor"),
     },
+    diskReserveBytes: values.number("holdfast.disk.reserve.bytes"),
     producerIdExpirationMs: values.number("producer.id.expiration.ms"),
     cordonedDirectories: cordonedDirectories(values.list("cordoned.log.dirs"), config),
   };

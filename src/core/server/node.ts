@@ -29,7 +29,7 @@ import {
 } from "../storage/log-manager.js";
 import { StorageError } from "../storage/storage-error.js";
 import type { AdoptedProducer } from "../transactions/rules.js";
-import { AckAfterPublisher, ackAfterRecord } from "./ack-after.js";
+import { AckAfterPublisher, withAckAfter } from "./ack-after.js";
 import { BOOTSTRAP_FILE, encodeBootstrap, readBootstrap } from "./bootstrap-file.js";
 import { BrokerService, type BrokerServiceHost } from "./broker/broker-service.js";
 import { ProducerIdPool } from "./broker/producer-id-pool.js";
@@ -251,6 +251,13 @@ export class HoldfastNode
     });
   }
 
+  /** Calls `done` with the reasons not to stop this node now; with none if it is safe. */
+  checkStop(allowsDowntime: boolean, done: (obstacles: readonly string[]) => void): void {
+    const { nodeId, ready, state } = this.status;
+    if (this.parts === null || !ready) done([`Node ${nodeId} is not ready: ${state}.`]);
+    else this.parts.services.stopChecks.ask(this.loader, { nodeId, allowsDowntime }, done);
+  }
+
   get status(): NodeStatus {
     const { parts, config } = this;
     const isLive = this.failure === null && this.phase !== "stopped";
@@ -393,10 +400,7 @@ export class HoldfastNode
     loader.addPublisher(electionCounter);
     let controllerService: ControllerService | null = null;
     if (config.isController) {
-      const bootstrap = [
-        ...this.loadBootstrap(log.appendEndOffset === 0 && log.damage === null),
-        ackAfterRecord(config),
-      ];
+      const bootstrap = withAckAfter(this.loadBootstrap(log.appendEndOffset === 0 && log.damage === null), config);
       const controllerListeners = (): ListenerConfig[] => listeners.controllerListeners();
       const parts = { config, clusterId, events, incarnationId, bootstrap, controllerListeners };
       controllerService = new ControllerService(ports, parts, raft, loader, channel);
@@ -554,6 +558,7 @@ export class HoldfastNode
   onReady(): void {
     if (this.hasNotifiedReady || this.phase !== "started") return;
     this.hasNotifiedReady = true;
+    this.parts?.logs.recordIfAlwaysFlushed();
     if (this.config.isBroker && this.config.boolean("holdfast.strict")) this.delay.start();
     this.options.onReady?.();
   }

@@ -190,6 +190,8 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
   log.offsets.onAppended(end);
   log.tail.push(entry);
   context.tail.add(entry);
+  log.reserve.onAdded(records.length);
+  if (!log.flushAfterWrite) context.hasUnflushedAppends = true;
   observer?.onAppend?.(log, entry.bytes, asLeader);
   log.writer.add(entry);
   const result = log.appendResult;

@@ -91,7 +91,10 @@ export interface CleanerConfig {
 }
 
 /** The part of a `StorageConfig` that can change while a broker runs. */
-export type DynamicStorageConfig = Pick<StorageConfig, "cleaner" | "producerIdExpirationMs" | "cordonedDirectories">;
+export type DynamicStorageConfig = Pick<
+  StorageConfig,
+  "cleaner" | "diskReserveBytes" | "producerIdExpirationMs" | "cordonedDirectories"
+>;
 
 /** Storage settings of a broker. */
 export interface StorageConfig {
@@ -129,6 +132,8 @@ export interface StorageConfig {
   readonly firstRetentionCheckMs: number;
   /** Settings for cleaning the logs of compacted topics. */
   readonly cleaner: CleanerConfig;
+  /** Value of `holdfast.disk.reserve.bytes`. */
+  readonly diskReserveBytes: number;
   /** Value of `producer.id.expiration.ms`. */
   readonly producerIdExpirationMs: number;
   /** `cordoned.log.dirs`: directories that get new logs only if no other directory is available. */
@@ -173,6 +178,7 @@ export const DEFAULT_STORAGE_CONFIG: StorageConfig = {
     bufferBytes: 262144,
     keyBytes: 134217728,
   },
+  diskReserveBytes: -1,
   producerIdExpirationMs: 86400000,
   cordonedDirectories: [],
   decompressedBatchBytes: MAX_DECOMPRESSED_BYTES,

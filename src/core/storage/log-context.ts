@@ -4,6 +4,7 @@ import type { DiskError, Ports } from "../ports/index.js";
 import { RecordCursor } from "../protocol/records/cursor.js";
 import { BatchValidator } from "../protocol/records/validate.js";
 import { RepairStats } from "./damage/repair-stats.js";
+import { DiskReserve } from "./directories/disk-reserve.js";
 import { EarlySyncs } from "./early-syncs.js";
 import { FilePool } from "./files/file-pool.js";
 import { ReadBuffers } from "./files/read-buffers.js";
@@ -31,6 +32,8 @@ export class LogContext {
   scanBuffer: Uint8Array = new Uint8Array(0);
   /** Initial `flushAfterWrite` of new logs. `LogManager.setFlushAfterWrite` changes it. */
   flushAfterWrite: boolean;
+  /** Whether this run has appended to a log without `flushAfterWrite`. */
+  hasUnflushedAppends = false;
   /** Number of new logs whose directories are being synced. */
   logsBeingCreated = 0;
   /** Feed for events about validated client batches and compactions; null if there is none. */
@@ -50,6 +53,9 @@ export class LogContext {
    * inventory and the checkpoint files no longer expect the old files.
    */
   onTruncated: ((log: LogIdentity, done: () => void) => void) | null = null;
+  /** Called whenever a disk is found to be nearly full. */
+  onLowSpace: (() => void) | null = null;
+  private readonly reserves = new Map<string, DiskReserve>();
 
   constructor(ports: Ports, config: StorageConfig) {
     this.ports = ports;
@@ -62,6 +68,16 @@ export class LogContext {
     this.cursor = new RecordCursor(ports.compression, config.decompressedBatchBytes);
     this.jobs = new JobQueue(ports);
     this.flushAfterWrite = config.flushAfterWrite;
+  }
+
+  /** Returns the reserve of the log directory at `path`. */
+  reserveOf(path: string): DiskReserve {
+    let reserve = this.reserves.get(path);
+    if (reserve === undefined) {
+      reserve = new DiskReserve(this, path);
+      this.reserves.set(path, reserve);
+    }
+    return reserve;
   }
 
   /**

@@ -524,7 +524,7 @@ test("a cordoned directory gets new logs only if no other directory is available
   create(1);
   assert.deepEqual(directories(), ["/b", "/b"]);
   const { cleaner, producerIdExpirationMs } = DEFAULT_STORAGE_CONFIG;
-  manager.reconfigure({ cleaner, producerIdExpirationMs, cordonedDirectories: ["/a", "/b"] });
+  manager.reconfigure({ diskReserveBytes: -1, cleaner, producerIdExpirationMs, cordonedDirectories: ["/a", "/b"] });
   create(2);
   assert.deepEqual(directories(), ["/b", "/b", "/a"]);
   assert.deepEqual(

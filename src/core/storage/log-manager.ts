@@ -9,6 +9,7 @@ import type { SetAsideData } from "./damage/set-aside.js";
 import { SetAsideKeeper } from "./damage/set-aside-keeper.js";
 import type { WrittenEnd } from "./damage/written-ends.js";
 import { CloseTask } from "./directories/close-task.js";
+import { spaceOf } from "./directories/disk-reserve.js";
 import { LoadTask } from "./directories/load-task.js";
 import { type CheckpointerOwner, LogCheckpointer } from "./directories/log-checkpointer.js";
 import type { LogDirectory, LogRecord } from "./directories/log-directory.js";
@@ -66,6 +67,8 @@ export interface CloseCompletion {
 }
 
 const EXPIRATION_CHECK_MS = 600000;
+/** Interval between retention checks while a disk is nearly full, in ms. */
+const URGENT_RETENTION_MS = 5000;
 /**
  * Maximum number of new logs whose directories are created immediately. Any further log creates its
  * directory on its first write.
@@ -99,6 +102,8 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   private retentionTimer: Timer | null = null;
   private retentionQueue: Log[] = [];
   private nextExpirationMs = 0;
+  /** Time of the last retention check. Infinite before the first, when topic configs may be unknown. */
+  private lastRetentionMs: number = Number.POSITIVE_INFINITY;
   /** Whether every write of this run was followed by a sync. */
   private alwaysFlushed: boolean;
   private brokerEpoch = -1;
@@ -132,6 +137,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
       if (log === truncated) this.checkpointer.onTruncated(log, done);
       else done();
     };
+    context.onLowSpace = () => this.hastenRetention();
     context.onSetAside = () => this.setAsideKeeper.onChanged();
     context.onLogFailed = (log, error, duringSync) => this.onLogFailed(log, error, duringSync);
   }
@@ -223,6 +229,16 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   }
 
   /**
+   * Records that this run syncs every write, if the node learned that from the cluster before its
+   * first append. After a power loss, the broker then knows that it has lost nothing.
+   */
+  recordIfAlwaysFlushed(): void {
+    if (this.alwaysFlushed || !this.context.flushAfterWrite || this.context.hasUnflushedAppends) return;
+    this.alwaysFlushed = true;
+    if (this.brokerEpoch >= 0) this.writeBrokerEpoch(this.brokerEpoch);
+  }
+
+  /**
    * Loads and recovers all logs, spread over several turns, then calls `completion`. `configOf`
    * returns the configs of a topic, if they are already known.
    */
@@ -306,13 +322,17 @@ export class LogManager implements CheckpointerOwner, TimerTask {
 
   /** Returns the disk space of the file system that holds `directory`, or null if it is unknown. */
   spaceOf(directory: string): DiskSpace | null {
-    try {
-      return this.ports.disk.space(directory);
-    } catch (error) {
-      // The error can be ignored here, because the next write to the directory will also fail.
-      if (!(error instanceof DiskError)) throw error;
-      return null;
-    }
+    return spaceOf(this.ports, directory);
+  }
+
+  /** Returns the paths of the directories whose disks are nearly full. */
+  fullDirectories(): string[] {
+    return this.onlineDirectories.map(({ path }) => path).filter((path) => this.context.reserveOf(path).isLow);
+  }
+
+  get isLowOnSpace(): boolean {
+    for (const { online, path } of this.openDirectories) if (online && this.context.reserveOf(path).isLow) return true;
+    return false;
   }
 
   /** Whether the memory for unwritten data is full. If so, clients must wait. */
@@ -562,6 +582,12 @@ export class LogManager implements CheckpointerOwner, TimerTask {
       log.producers.removeExpired(this.ports.clock, this.config.producerIdExpirationMs);
   }
 
+  private hastenRetention(): void {
+    if (this.isClosed || this.ports.clock.monotonicMs() < this.lastRetentionMs + URGENT_RETENTION_MS) return;
+    this.retentionTimer?.cancel();
+    this.retentionTimer = this.ports.timers.schedule(0, this);
+  }
+
   /** Applies retention to all logs, spread over several turns. */
   onTimer(): void {
     if (this.isClosed) return;
@@ -570,6 +596,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
       this.setAsideKeeper.applyLimits();
     }
     const now = this.ports.clock.monotonicMs();
+    this.lastRetentionMs = now;
     const expiresProducers = now >= this.nextExpirationMs;
     const until = now + this.config.loadSliceMs;
     let remaining = this.retentionQueue.length;

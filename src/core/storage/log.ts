@@ -6,6 +6,7 @@ import { AppendResult } from "./append-result.js";
 import { removeDamageFile, writeDamageFile } from "./damage/damage-file.js";
 import { LogHoles } from "./damage/log-holes.js";
 import type { LogSlots } from "./damage/written-ends.js";
+import type { DiskReserve } from "./directories/disk-reserve.js";
 import { LogCheckpoint } from "./directories/log-checkpoint.js";
 import { PartitionMetadataTask } from "./first-syncs.js";
 import { LeaderEpochs } from "./leader-epochs.js";
@@ -84,6 +85,7 @@ export class Log implements LocalLog {
   readonly writer: LogWriter;
   readonly syncer: LogSyncer;
   readonly context: LogContext;
+  readonly reserve: DiskReserve;
   /** Number of truncations so far. If it changes during a read, the read starts again. */
   truncations = 0;
   /**
@@ -115,6 +117,7 @@ export class Log implements LocalLog {
     this.writer = new LogWriter(this, context);
     this.syncer = new LogSyncer(this, context);
     this.context = context;
+    this.reserve = context.reserveOf(identity.parentDirectory);
     this.pendingFlushes = new PendingFlushes(this);
   }
 

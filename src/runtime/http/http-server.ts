@@ -101,6 +101,9 @@ export class HttpServer {
       case "/readyz":
         this.sendReadiness(response);
         break;
+      case "/safe-to-stop":
+        this.sendStopCheck(request.url.split("?")[1] ?? "", response);
+        break;
       case "/metrics":
         this.sendMetrics(response);
         break;
@@ -111,7 +114,7 @@ export class HttpServer {
         this.sendClock(response);
         break;
       default:
-        send(response, 404, "Unknown path. Use /healthz, /readyz, /metrics, /events or /clock.\n");
+        send(response, 404, "Unknown path. Use /healthz, /readyz, /safe-to-stop, /metrics, /events or /clock.\n");
     }
   }
 
@@ -119,6 +122,17 @@ export class HttpServer {
     const { status } = this.node;
     if (status.ready) send(response, 200, "ready\n");
     else send(response, 503, `not ready: ${status.state}\n`);
+  }
+
+  private sendStopCheck(query: string, response: ServerResponse): void {
+    if (query !== "" && query !== "allow-downtime") {
+      send(response, 400, "Unknown query. Use /safe-to-stop or /safe-to-stop?allow-downtime.\n");
+      return;
+    }
+    this.node.checkStop(query !== "", (obstacles) => {
+      if (obstacles.length === 0) send(response, 200, "safe to stop\n");
+      else send(response, 503, `not safe to stop\n${obstacles.join("\n")}\n`);
+    });
   }
 
   /**

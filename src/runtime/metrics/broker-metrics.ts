@@ -7,6 +7,7 @@ import type { TopicStats } from "../../core/replication/topic-stats.js";
 import type { ServerMetrics } from "../../core/server/front/server-metrics.js";
 import type { HoldfastNode } from "../../core/server/node.js";
 import { exposeDamage } from "./damage-metrics.js";
+import { exposeDisks } from "./disk-metrics.js";
 import type { Exposition } from "./exposition.js";
 
 // Metric names match those that Strimzi's JMX exporter configuration uses for Apache Kafka.
@@ -37,6 +38,7 @@ export function* exposeNode(node: HoldfastNode, idle: number, into: Exposition):
   );
   into.counter("holdfast_audit_dropped_total", "Entries that the audit log could not store.", node.droppedAuditEntries);
   exposeDamage(node, into);
+  exposeDisks(node, into);
   if (replicas === null) return;
   yield* exposeReplicas(replicas.partitions(), into);
   yield* exposeTopicStats(replicas, into);

@@ -166,7 +166,7 @@ export const brokerNode = [
     "holdfast.ack.after",
     "write",
     "high",
-    "When a record counts as replicated and is acknowledged: after `write` (the operating system has it) or after `fsync` (it is on disk). The value applies to the whole cluster and is saved in the metadata log at the first start.",
+    "When a record counts as replicated and is acknowledged: after `write` (the operating system has it) or after `fsync` (it is on disk). The value applies to the whole cluster and is saved in the metadata log at the first start. If it is not set, a new cluster gets `fsync`, unless `holdfast.sync` is false. The default applies only to clusters without a saved value, such as those that began on Apache Kafka.",
     { oneOf: ["write", "fsync"], updateMode: "cluster-wide" },
   ),
   boolean(
@@ -174,6 +174,13 @@ export const brokerNode = [
     true,
     "high",
     "Whether data is synced to disk at all. Use `false` only for temporary data, as `up` does. With `holdfast.ack.after=fsync`, data is always synced.",
+  ),
+  long(
+    "holdfast.disk.reserve.bytes",
+    -1,
+    "medium",
+    "Free space below which a log directory takes no records from producers, so that the broker keeps running. -1 means 256 MiB, or a tenth of the disk if that is less. 0 turns this off.",
+    { min: -1, updateMode: "cluster-wide" },
   ),
   boolean(
     "holdfast.strict",

@@ -93,6 +93,7 @@ test("the second of two ISR proposals with the same partition epoch is rejected,
   const request = (isr: number[]) => ({
     brokerId: 1,
     brokerEpoch: c.image.cluster.brokers.get(1)?.epoch,
+    successors: [],
     topics: [
       {
         topicId: topic.id,

@@ -1,7 +1,7 @@
 import { ErrorCode } from "../../protocol/errors.js";
 import type { AlterPartitionRequest, AlterPartitionResponse } from "../../protocol/messages/56-alter-partition.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { type LeaderRecoveryState, type PartitionImage, RECOVERED, RECOVERING } from "../image.js";
+import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERED, RECOVERING } from "../image.js";
 import { mergePartitionChange, NO_LEADER_CHANGE } from "../partition.js";
 import { brokerEpochError } from "./broker-registration.js";
 import { effectiveMinIsr, isUncleanElectionEnabled, leaderPredicate } from "./elections.js";
@@ -35,13 +35,17 @@ export function alterPartition(
   if (epochError !== null) return { records: [], response: { errorCode: epochError } };
   const records: MetadataRecord[] = [];
   const topics: TopicResult[] = [];
+  const successors = new Map(
+    request.successors.map((each) => [`${each.topicId} ${each.partitionIndex}`, each.brokerId]),
+  );
   for (const { topicId, partitions } of request.topics) {
     const topic = scope.state.topics.get(topicId);
     const results: PartitionResult[] = [];
     for (const data of partitions) {
       const { partitionIndex } = data;
+      const successor = successors.get(`${topicId} ${partitionIndex}`) ?? NO_LEADER;
       if (topic === undefined) results.push({ partitionIndex, errorCode: ErrorCode.UNKNOWN_TOPIC_ID });
-      else results.push(alterOnePartition(scope, version, request.brokerId, topic, data, records));
+      else results.push(alterOnePartition(scope, version, request.brokerId, topic, data, successor, records));
     }
     topics.push({ topicId, partitions: results });
   }
@@ -54,6 +58,7 @@ function alterOnePartition(
   brokerId: number,
   topic: TopicState,
   data: PartitionData,
+  successor: number,
   records: MetadataRecord[],
 ): PartitionResult {
   const { partitionIndex } = data;
@@ -62,12 +67,18 @@ function alterOnePartition(
     version >= 3 ? data.newIsrWithEpochs : data.newIsr.map((id) => ({ brokerId: id, brokerEpoch: -1 }));
   const error = validate(scope, brokerId, partition, data, members);
   if (error !== ErrorCode.NONE) return { partitionIndex, errorCode: error };
+  const canLead = leaderPredicate(scope, partition);
+  const canSucceed =
+    partition.isr.includes(successor) &&
+    members.some((member) => member.brokerId === successor) &&
+    !partition.removingReplicas.includes(successor) &&
+    canLead(successor);
   const record = changePartition(
     scope.state,
     topic.id,
     partition,
     effectiveMinIsr(scope, topic),
-    leaderPredicate(scope, partition),
+    canSucceed ? (id) => id === successor : canLead,
     {
       election: isUncleanElectionEnabled(scope, topic.name) ? "unclean" : "online",
       isr: members.map((member) => member.brokerId),
@@ -78,8 +89,8 @@ function alterOnePartition(
   if (record !== null && record.kind === "PartitionChangeRecord") {
     records.push(record);
     after = mergePartitionChange(partition, record.value);
-    // The proposal completed a reassignment, which elected another leader. The sender must learn of
-    // the new leader from the metadata log.
+    // The proposal named a successor, or completed a reassignment that elected another leader. The
+    // sender must learn of the new leader from the metadata log.
     if (record.value.leader !== brokerId && record.value.leader !== NO_LEADER_CHANGE) {
       return { partitionIndex, errorCode: ErrorCode.NEW_LEADER_ELECTED };
     }

@@ -24,6 +24,8 @@
  *
  * `isRepair` is a Holdfast extension. With it, a replica fetches damaged batches again from any
  * other replica, and the fetch says nothing about its progress. Apache Kafka ignores unknown tags.
+ * `isLowOnSpace` and `withoutRoom` are extensions too. They report that a follower's disk is nearly
+ * full, and where it could not store the fetched records.
  */
 import {
   array,
@@ -75,6 +77,12 @@ export const FetchRequest = message("FetchRequest", "4-18", "12+", {
   }),
   rackId: string("11+", { ignorable: true }),
   isRepair: bool("12+", { tag: 10_000 }),
+  isLowOnSpace: bool("12+", { tag: 10_001 }),
+  withoutRoom: array("12+", { tag: 10_002 }).of({
+    topicId: uuid("12+"),
+    partition: int32("12+"),
+    offset: int64("12+"),
+  }),
 });
 export type FetchRequest = Value<typeof FetchRequest>;
 

@@ -8,7 +8,8 @@
  * - 5: response adds isCordoned
  *
  * `includeHealth` and `health` are Holdfast extensions. They report damage, repairs and set-aside
- * data. Apache Kafka ignores unknown tags.
+ * data. `stopCheck` and `stopObstacles` are extensions too, and say whether any one node can stop.
+ * Apache Kafka ignores unknown tags.
  */
 import { array, bool, int16, int32, int64, message, string, struct, type Value } from "../schema.js";
 
@@ -18,6 +19,9 @@ export const DescribeLogDirsRequest = message("DescribeLogDirsRequest", "1-5", "
     partitions: array("0+").of("int32"),
   }),
   includeHealth: bool("2+", { tag: 10_000, ignorable: true }),
+  stopCheck: struct("2+", { nullable: "2+", default: null, tag: 10_001, ignorable: true }).of({
+    allowsDowntime: bool("2+"),
+  }),
 });
 export type DescribeLogDirsRequest = Value<typeof DescribeLogDirsRequest>;
 
@@ -83,6 +87,14 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
     voterIds: array("2+").of("int32"),
     metadataEndOffset: int64("2+"),
     metadataLastEpoch: int32("2+"),
+    state: struct("2+", { nullable: "2+", default: null, tag: 0 }).of({
+      brokerEpoch: int64("2+"),
+      acksAfterSync: bool("2+"),
+      /** Whether `holdfast.sync` is false. */
+      isTemporary: bool("2+"),
+      fullDirectories: array("2+").of("string"),
+    }),
   }),
+  stopObstacles: array("2+", { nullable: "2+", default: null, tag: 10_001 }).of("string"),
 });
 export type DescribeLogDirsResponse = Value<typeof DescribeLogDirsResponse>;

@@ -3,6 +3,9 @@
  *
  * - 2: oldest version in Kafka 4
  * - 3: request adds newIsrWithEpochs; drops newIsr
+ *
+ * `successors` is a Holdfast extension. With it, a leader whose disk is nearly full names the
+ * follower that should take over. Apache Kafka ignores unknown tags.
  */
 import { array, int8, int16, int32, int64, message, uuid, type Value } from "../schema.js";
 
@@ -22,6 +25,11 @@ export const AlterPartitionRequest = message("AlterPartitionRequest", "2-3", "0+
       leaderRecoveryState: int8("1+"),
       partitionEpoch: int32("0+"),
     }),
+  }),
+  successors: array("2+", { tag: 10_000 }).of({
+    topicId: uuid("2+"),
+    partitionIndex: int32("2+"),
+    brokerId: int32("2+"),
   }),
 });
 export type AlterPartitionRequest = Value<typeof AlterPartitionRequest>;

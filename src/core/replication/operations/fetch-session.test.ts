@@ -17,6 +17,8 @@ function request(
   return {
     clusterId: null,
     isRepair: false,
+    isLowOnSpace: false,
+    withoutRoom: [],
     replicaId: -1,
     replicaState: { replicaId: -1, replicaEpoch: -1 },
     maxWaitMs: 0,

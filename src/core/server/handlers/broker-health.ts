@@ -13,7 +13,7 @@ export function brokerHealth(
   raft: RaftNode,
   isRequested: (topic: string, index: number) => boolean,
 ): Health {
-  const { logs } = replicas.options;
+  const { logs, controller, config } = replicas.options;
   const { holesRepaired, logsRefetched, indexesRebuilt } = logs.context.repairStats;
   const listed = replicas
     .partitions()
@@ -32,6 +32,12 @@ export function brokerHealth(
     voterIds: raft.voterIds(),
     metadataEndOffset: raft.logEndOffset,
     metadataLastEpoch: raft.raftLog.lastFetchedEpoch,
+    state: {
+      brokerEpoch: controller.brokerEpoch,
+      acksAfterSync: logs.context.flushAfterWrite,
+      isTemporary: !config.boolean("holdfast.sync"),
+      fullDirectories: logs.fullDirectories(),
+    },
   };
 }
 

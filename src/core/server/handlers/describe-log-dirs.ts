@@ -48,6 +48,10 @@ export const describeLogDirs = handler({
       return { errorCode: ErrorCode.NONE, logDir: path, topics, isCordoned, ...replicas.options.logs.spaceOf(path) };
     });
     const health = request.body.includeHealth ? brokerHealth(replicas, scope.raft, isRequested) : null;
-    request.respond({ errorCode: ErrorCode.NONE, results, health });
+    const respond = (stopObstacles: readonly string[] | null): void =>
+      request.respond({ errorCode: ErrorCode.NONE, results, health, stopObstacles });
+    const { stopCheck } = request.body;
+    if (stopCheck === null) respond(null);
+    else scope.services.stopChecks.ask(scope, { nodeId: null, ...stopCheck }, request.wrapCallback(respond));
   },
 });

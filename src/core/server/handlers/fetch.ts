@@ -4,6 +4,7 @@ import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { FetchResponse } from "../../protocol/messages/01-fetch.js";
 import type { Input } from "../../protocol/schema.js";
+import { onFollowerSpace } from "../../replication/full-disks.js";
 import { FetchOperation, type FetchPart } from "../../replication/operations/fetch-operation.js";
 import type { FetchContext, FetchSession } from "../../replication/operations/fetch-session.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
@@ -51,6 +52,7 @@ export const fetch = handler({
       request.respondWithError(ErrorCode.UNKNOWN_SERVER_ERROR);
       return;
     }
+    if (replicaId >= 0 && !body.isRepair) onFollowerSpace(replicas, replicaId, body);
     const context = replicas.sessions.contextFor(body, version, replicaId >= 0);
     if (context.errorCode !== ErrorCode.NONE) {
       request.respond({ errorCode: context.errorCode, sessionId: 0, responses: [] });

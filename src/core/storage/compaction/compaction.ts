@@ -303,6 +303,11 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
       this.continueReading(piece.length);
       return;
     }
+    if (!this.log.reserve.hasRoom("replica", kept.length)) {
+      this.interrupt("the disk is nearly full");
+      return;
+    }
+    this.log.reserve.onAdded(kept.length);
     const cleaned = this.cleaned as Segment;
     const position = cleaned.writtenBytes;
     for (let at = 0; at < kept.length; at += batchBytes(kept, at)) {

@@ -56,6 +56,7 @@ export class LogCheckpointer implements TimerTask {
   onTimer(): void {
     this.context.tail.tick();
     this.context.readBuffers.shrink();
+    for (const { online, path } of this.logs.openDirectories) if (online) this.context.reserveOf(path).measureIfDue();
     const now = this.ports.clock.monotonicMs();
     this.saveRecoveryPoints(now);
     if (now >= this.highWatermarksDueMs) {

@@ -1,0 +1,32 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { NotAcceptedFailure } from "../admin/client/connection-advice.js";
+import { ExitCode, Failure, NoResponseFailure } from "../admin/failure.js";
+import { fetchStopObstacles } from "../admin/safe-to-stop.js";
+import type { ClusterChoice } from "./options.js";
+import { printable } from "./output/damage-text.js";
+import { note } from "./output/output.js";
+import { withAdmin } from "./with-admin.js";
+
+const RETRY_MS = 500;
+/** A starting broker rejects logins until it has the users, so a rejection is final only after this time, in ms. */
+const LOGIN_GRACE_MS = 15_000;
+
+/** Waits until any one node can stop, and reports what it waits for. Throws a `Failure` on timeout. */
+export async function waitUntilSafe(choice: ClusterChoice, seconds: number, allowsDowntime: boolean): Promise<void> {
+  const startMs = performance.now();
+  const deadlineMs = startMs + seconds * 1000;
+  for (let reported = ""; ; await pause(RETRY_MS)) {
+    const obstacles = await withAdmin(choice, (admin) => fetchStopObstacles(admin, allowsDowntime)).catch((error) => {
+      // The bootstrap server may be the node that is restarting.
+      if (!(error instanceof NoResponseFailure)) throw error;
+      if (error instanceof NotAcceptedFailure && performance.now() > startMs + LOGIN_GRACE_MS) throw error;
+      return [error.message];
+    });
+    if (obstacles.length === 0) return;
+    const text = printable(obstacles.join(" "));
+    if (performance.now() >= deadlineMs)
+      throw new Failure(`It is not safe to stop a node after ${seconds} s. ${text}`, "", ExitCode.notReady);
+    if (text !== reported) note(`Waiting: ${text}`);
+    reported = text;
+  }
+}

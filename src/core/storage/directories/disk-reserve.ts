@@ -1,0 +1,100 @@
+import { DiskError, type DiskSpace, type Ports } from "../../ports/index.js";
+import type { StorageConfig } from "../log-config.js";
+
+/** The part of `LogContext` that a reserve uses. */
+export interface ReserveOwner {
+  readonly ports: Ports;
+  readonly config: StorageConfig;
+  readonly tail: { readonly unwrittenBytes: number };
+  readonly onLowSpace: (() => void) | null;
+}
+
+/**
+ * Part of the reserve that each writer must leave free. Replicas go further than producers, so that
+ * they can copy what a leader with an equally full disk has accepted. The last quarter is for the
+ * metadata log, indexes and checkpoints.
+ */
+const KEPT_FREE = { producer: 1, replica: 0.5, coordinator: 0.25 } as const;
+export type DiskWriter = keyof typeof KEPT_FREE;
+
+/** The default reserve is this many bytes, or a tenth of the disk if that is less. */
+const DEFAULT_RESERVE_BYTES = 268435456;
+/** Producers are admitted again at this multiple of the reserve, so that the state does not flap. */
+const RESUME_FACTOR = 1.25;
+/** Other programs write too, so a measurement expires after this time or this part of the reserve. */
+const MEASURE_INTERVAL_MS = 1000;
+const MEASURE_INTERVAL_SHARE = 1 / 16;
+
+/** Keeps the last bytes of a log directory's disk free (`holdfast.disk.reserve.bytes`). */
+export class DiskReserve {
+  /** Size of the reserve at the last measurement; 0 if it is off or the disk's size is unknown. */
+  bytes = 0;
+  private readonly owner: ReserveOwner;
+  private readonly path: string;
+  private measuredMs: number = Number.NEGATIVE_INFINITY;
+  private measuredFreeBytes = 0;
+  /** Bytes added since the last measurement. */
+  private addedBytes = 0;
+  private wasLow = false;
+
+  constructor(owner: ReserveOwner, path: string) {
+    this.owner = owner;
+    this.path = path;
+  }
+
+  /** Whether the disk is nearly full, so that it takes no records from producers. */
+  get isLow(): boolean {
+    this.measureIfDue();
+    return this.wasLow;
+  }
+
+  /** Returns whether `writer` may add `bytes` to the disk. */
+  hasRoom(writer: DiskWriter, bytes: number): boolean {
+    if (writer === "producer") return !this.isLow && this.hasRoom("replica", bytes);
+    this.measureIfDue();
+    return this.bytes === 0 || this.measuredFreeBytes - this.addedBytes - bytes >= this.bytes * KEPT_FREE[writer];
+  }
+
+  onAdded(bytes: number): void {
+    this.addedBytes += bytes;
+  }
+
+  measureIfDue(): void {
+    const nowMs = this.owner.ports.clock.monotonicMs();
+    const hasGrown = this.bytes > 0 && this.addedBytes > this.bytes * MEASURE_INTERVAL_SHARE;
+    if (!hasGrown && nowMs < this.measuredMs + MEASURE_INTERVAL_MS) return;
+    this.measuredMs = nowMs;
+    this.measure();
+  }
+
+  private measure(): void {
+    const { owner, path } = this;
+    const { diskReserveBytes } = owner.config;
+    const space = diskReserveBytes === 0 ? null : spaceOf(owner.ports, path);
+    // Some network file systems report a size of 0.
+    if (space === null || space.totalBytes === 0) this.bytes = 0;
+    else if (diskReserveBytes > 0) this.bytes = diskReserveBytes;
+    else this.bytes = Math.min(DEFAULT_RESERVE_BYTES, Math.floor(space.totalBytes / 10));
+    const freeBytes = Math.max(0, (space?.usableBytes ?? 0) - owner.tail.unwrittenBytes);
+    this.measuredFreeBytes = freeBytes;
+    this.addedBytes = 0;
+    const isLow = freeBytes < this.bytes * (this.wasLow ? RESUME_FACTOR : KEPT_FREE.producer);
+    if (isLow) owner.onLowSpace?.();
+    if (isLow === this.wasLow) return;
+    this.wasLow = isLow;
+    const fields = { path, freeBytes, reserveBytes: this.bytes };
+    if (isLow) owner.ports.logger.error("A disk is nearly full; rejecting records until space is freed.", fields);
+    else owner.ports.logger.info("A disk has room again.", fields);
+  }
+}
+
+/** Returns the disk space of the file system that holds `directory`, or null if it is unknown. */
+export function spaceOf({ disk }: Ports, directory: string): DiskSpace | null {
+  try {
+    return disk.space(directory);
+  } catch (error) {
+    // The error can be ignored here, because the next write to the directory will also fail.
+    if (!(error instanceof DiskError)) throw error;
+    return null;
+  }
+}

@@ -1,0 +1,134 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { read, root } from "../house/source.js";
+import { until } from "../support/cluster.js";
+import { canCreateMachines, Workstation } from "./machines/workstation.js";
+
+const guide = read("docs/guide/three-machines.md");
+const alerts = read("deploy/alerts.yml");
+const { panels } = JSON.parse(read("deploy/dashboard.json")) as { panels: { targets: { expr: string }[] }[] };
+const queries = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
+const scratch = mkdtempSync(join(tmpdir(), "holdfast-deploy-"));
+after(() => rmSync(scratch, { recursive: true }));
+
+function captures(text: string, pattern: RegExp): string[] {
+  return [...text.matchAll(pattern)].map(([, first]) => first);
+}
+
+function unless(isMet: boolean, reason: string): string | false {
+  return isMet || process.env.CI === "true" ? false : reason;
+}
+
+function unlessInstalled(program: string): string | false {
+  return unless(spawnSync(program, ["--version"]).status === 0, `${program} is not on the PATH`);
+}
+
+function outputOf(program: string, ...args: string[]): string {
+  const { status, stdout, stderr, error } = spawnSync(program, args, { encoding: "utf8" });
+  assert.equal(status, 0, error ?? stdout + stderr);
+  return stdout + stderr;
+}
+
+test("each alert has a section in the runbook", () => {
+  const sections = captures(guide, /^### (\w+)$/gm);
+  assert.deepEqual(captures(alerts, /- alert: (\w+)/g), sections);
+  assert.deepEqual(
+    captures(alerts, /runbook: \S+#(\w+)/g),
+    sections.map((name) => name.toLowerCase()),
+  );
+});
+
+test("Prometheus accepts the alerts and the dashboard's queries", { skip: unlessInstalled("promtool") }, () => {
+  assert.match(outputOf("promtool", "check", "config", join(root, "deploy", "prometheus.yml")), /\d+ rules found/);
+  const rules = queries.map((expr, i) => ({ record: `panel${i}`, expr: expr.replaceAll("$__rate_interval", "1m") }));
+  const path = join(scratch, "dashboard.yml");
+  writeFileSync(path, JSON.stringify({ groups: [{ name: "dashboard", rules }] }));
+  outputOf("promtool", "check", "rules", path);
+});
+
+test("systemd accepts the unit", { skip: unlessInstalled("systemd-analyze") }, () => {
+  const path = join(scratch, "holdfast.service");
+  // The program must exist.
+  writeFileSync(path, read("deploy/holdfast.service").replace("/usr/local/bin/holdfast", process.execPath));
+  assert.doesNotMatch(outputOf("systemd-analyze", "verify", path), /holdfast\.service/);
+});
+
+const skip = unless(canCreateMachines(), "it needs root on Linux, and the programs unshare and ip");
+
+test("the guide works on three machines", { skip }, async (context) => {
+  const workstation = new Workstation();
+  context.after(() => workstation.close());
+  const run = (commands: string): Promise<string> => workstation.run(commands);
+  const sections = guide.split(/^## /m).filter((section) => section.includes("```sh"));
+  const follow = (title: string): Promise<string> => {
+    const section = sections.shift() ?? "";
+    assert.equal(section.split("\n")[0], title);
+    return run(captures(section, /^```sh\n([\s\S]*?)^```$/gm).join(""));
+  };
+  const get = (id: number, path: string): Promise<string> =>
+    run(`curl -sS -w '%{http_code}' http://kafka-${id}:9095${path}`);
+
+  await context.test("the new cluster is durable, and serves a client over TLS", async () => {
+    for (const title of ["Install", "Create the certificates", "Configure and start"]) await follow(title);
+    assert.match(await follow("Connect"), /You can stop one node\..*hello/s);
+    assert.match(await get(1, "/metrics"), /^holdfast_ack_after_fsync 1$/m);
+  });
+
+  await context.test("the nodes export every metric of the alerts and the dashboard", async () => {
+    const targets = captures(read("deploy/prometheus.yml"), /(kafka-\d:\d+)/g);
+    const scraped = await run(targets.map((target) => `curl -fsS http://${target}/metrics`).join("\n"));
+    const exported = new Set(captures(scraped, /^(\w+)[ {]/gm));
+    const used = captures([alerts, ...queries].join("\n"), /\b([a-z]+_\w+)/g);
+    assert.ok(used.length > queries.length);
+    assert.deepEqual(
+      used.filter((name) => !exported.has(name)),
+      [],
+    );
+  });
+
+  await context.test("while a machine is cut off, the others are ready but not safe to stop", async () => {
+    await run("ip link set cable3 down");
+    assert.match(await get(1, "/safe-to-stop"), /^not safe to stop\n.+503$/s);
+    assert.equal(await get(1, "/readyz"), "ready\n200");
+    assert.match(await run("holdfast status --wait --wait-timeout 0 || echo $?"), /not safe to stop a node.*\n3\n$/s);
+    await run("ip link set cable3 up");
+  });
+
+  await context.test("the upgrade restarts every node", async () => {
+    assert.match(await follow("Restart or upgrade"), /\nsafe to stop\n$/);
+    for (const id of [1, 2, 3]) assert.equal(captures(workstation.journal(id), /(The node is ready)/g).length, 2);
+  });
+
+  await context.test("nearly full disks reject records until there is room again", async () => {
+    await run(
+      "for n in 1 2 3; do ssh root@kafka-$n 'fallocate -l $(($(df -k --output=avail /var/lib | tail -n 1) - 5000))K /var/lib/filler'; done",
+    );
+    for (const id of [1, 2, 3])
+      await until(`broker ${id} notices`, 30_000, async () =>
+        /^holdfast_disk_nearly_full\S+ 1$/m.test(await get(id, "/metrics")),
+      );
+    assert.match(await run("holdfast status"), /^Brokers 1, 2, 3 have a nearly full disk\. All 3 brokers are up/);
+    assert.match(await run("holdfast consume orders --from-beginning --group late --max-messages 1"), /hello/);
+    await run("touch produced; holdfast produce orders again > produced 2>&1 &");
+    await until("the record is rejected", 30_000, async () => /is nearly full/.test(await run("cat produced")));
+    await run("for n in 1 2 3; do ssh root@kafka-$n rm /var/lib/filler; done; wait $!");
+  });
+
+  await context.test(
+    "a replaced disk gets the records and the cluster's setting, which status and doctor point out",
+    async () => {
+      await run("holdfast config alter broker holdfast.ack.after=write");
+      await run("ssh root@kafka-3 'systemctl stop holdfast && mount -t tmpfs tmpfs /var/lib/holdfast'");
+      assert.match(await follow("Replace a disk"), /acknowledges records before they are on disk/);
+      assert.match(await get(3, "/metrics"), /^holdfast_ack_after_fsync 0$/m);
+      assert.match(await run("holdfast doctor"), /^no {2}acknowledgements: .*holdfast\.ack\.after=fsync/m);
+      const stored = await run("ssh root@kafka-3 'cat /var/lib/holdfast/data/orders-*/*.log'");
+      assert.deepEqual(captures(stored, /(hello|again)/g).sort(), ["again", "hello"]);
+    },
+  );
+  assert.deepEqual(sections, [], "every section with commands was followed");
+});

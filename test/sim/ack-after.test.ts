@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { OperatedCluster } from "./operated-cluster.js";
+
+function openWith(properties: Record<string, string>): OperatedCluster {
+  const cluster = new OperatedCluster();
+  cluster.properties = properties;
+  return cluster.open();
+}
+
+function assertSyncs(cluster: OperatedCluster, expected: boolean): void {
+  for (const id of cluster.ids) assert.equal(cluster.node(id).acksAfterSync, expected, `node ${id}`);
+}
+
+test("a new cluster without settings survives power losses, and its nodes know that they lost nothing", () => {
+  const cluster = openWith({});
+  assertSyncs(cluster, true);
+  for (let round = 0; round < 2; round++) {
+    cluster.untilInSync();
+    assert.equal(cluster.produce(), "NONE");
+    for (const id of cluster.ids) cluster.kill(id, true);
+    cluster.startAll();
+    for (const id of cluster.ids) assert.notEqual(cluster.node(id).logs?.previousBrokerEpoch, -1);
+    cluster.untilReady(20_000);
+    cluster.run(3000);
+    assert.equal(cluster.node(2).logs?.log("t", 0)?.highWatermark, cluster.acknowledged);
+  }
+  assert.doesNotMatch(cluster.transcript(2000), /differs from this node's configuration/);
+});
+
+test("a new cluster with temporary data does not wait for fsync", () => {
+  assertSyncs(openWith({ "holdfast.sync": "false" }), false);
+});
+
+for (const saved of ["write", "fsync", null])
+  test(`a cluster whose saved setting is ${saved} keeps it while each disk is replaced`, () => {
+    const cluster = openWith({ "holdfast.ack.after": saved ?? "write" });
+    if (saved === null) cluster.configure("cluster", "holdfast.ack.after", null);
+    cluster.properties = {};
+    for (const id of cluster.ids) {
+      cluster.shutdown(id);
+      cluster.disk(id).wipe();
+      cluster.format(id, new Map());
+      cluster.start(id);
+      cluster.until(() => cluster.stopObstacles(id) === "", 30_000, "the node has caught up");
+      assertSyncs(cluster, saved === "fsync");
+    }
+  });
+
+test("a node that has written without fsync does not vouch for its data after a power loss", () => {
+  const cluster = openWith({ "holdfast.ack.after": "write" });
+  cluster.produce();
+  cluster.configure("cluster", "holdfast.ack.after", "fsync");
+  cluster.kill(1, true);
+  cluster.start(1);
+  assert.equal(cluster.node(1).logs?.previousBrokerEpoch, -1);
+});
