@@ -24,11 +24,11 @@ describe("the single executable, without Node on the PATH", { skip: skipWithoutP
 
   before(() => {
     folder = mkdtempSync(join(tmpdir(), "executable ü-"));
-    const name = `node-linux-${process.arch}`;
-    run(folder, "npm", "install", "--prefix", folder, "--ignore-scripts", REVALIDATE, `${name}@26.15.1`);
-    const node = join(folder, "node_modules", name, "bin", "node");
+    const archive = run(folder, "npm", "pack", "--silent", REVALIDATE, `node-linux-${process.arch}@26.15.1`).trim();
+    run(folder, "tar", "-xzf", archive, "package/bin/node", "package/LICENSE");
+    const node = join(folder, "package", "bin", "node");
     runWithNode(node, root, "sh", "-c", build.replace("dist/release", `'${folder}/bin'`));
-    rmSync(join(folder, "node_modules"), { recursive: true });
+    rmSync(join(folder, "package"), { recursive: true });
     for (const tool of ["sh", "rm", "cat", "sleep"]) symlinkSync(`/bin/${tool}`, join(folder, "bin", tool));
   });
   after(() => {
@@ -48,7 +48,7 @@ describe("the single executable, without Node on the PATH", { skip: skipWithoutP
     return program.stdout;
   }
 
-  test("first starts may overlap, and a later one repairs the cache", async () => {
+  test("first starts may overlap, and a later one repairs the cache", { skip: unlessAllVariants }, async () => {
     const [version] = await Promise.all([1, 2, 3].map(() => outputOf("holdfast --version")));
     const cache = join(folder, "cache", "holdfast");
     const library = join(cache, readdirSync(cache)[0], "dist", "lib");

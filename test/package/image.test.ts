@@ -93,7 +93,7 @@ describe("the image", { skip: skipWithoutContainers }, () => {
     assert.deepEqual(output.match(/Alice|Bob|Carol/g)?.sort(), ["Alice", "Bob", "Carol"]);
   });
 
-  for (const { name, variables, steps, port, waitsFor, user } of sample(KAFKA_MODULES, 2)) {
+  for (const { name, variables, steps, port, waitsFor, user } of sample(KAFKA_MODULES)) {
     test(`it starts as Testcontainers starts it: ${name}`, async () => {
       const container = network.create({
         variables,
