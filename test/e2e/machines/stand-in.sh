@@ -15,7 +15,9 @@ case "${0##*/} $*" in
     target=${*: -1}
     for file in "${@:1:$#-1}"; do
       copy=${target#*:}${file##*/}
-      ssh "${target%%:*}" "cat > $copy && chmod $(stat -c %a "$file") $copy" < "$file"
+      mode=$(stat -c %a "$file")
+      # shellcheck disable=SC2029 # The path and the mode are those of this side.
+      ssh "${target%%:*}" "cat > $copy && chmod $mode $copy" < "$file"
     done
     ;;
   "npm install --global "*)
