@@ -4,7 +4,7 @@ import { DIRECTORY_UNASSIGNED, type Uuid } from "../../base/uuid.js";
 import { registration, testUuid } from "../controller.test.support.js";
 import { ELR_VERSION } from "../feature-levels.js";
 import { emptyImage, type LeaderRecoveryState, type PartitionImage } from "../image.js";
-import { changePartition, type Election } from "./partition-change.js";
+import { buildPartitionChange, type Election } from "./partition-change.js";
 import { KAFKA_PARTITION_CHANGES } from "./partition-change.vectors.test.support.js";
 import { ControllerState } from "./state.js";
 
@@ -73,7 +73,7 @@ test("partition changes match those of Kafka's PartitionChangeBuilder", () => {
       partitionEpoch: 9,
     };
     const [election, isr, uncleanShutdown, replicas, adding, removing, leaderRecoveryState, chooser] = wanted;
-    const record = changePartition(
+    const record = buildPartitionChange(
       stateWith(metadataVersion, elr === 1),
       testUuid("topic", 1),
       partition,

@@ -44,7 +44,7 @@ interface TargetState {
  * any live replica. A broker that reports its replicas is not elected on trust: neither as the last
  * known leader, nor from the ELR while its log is unverified. See `provenLeader`.
  */
-export function changePartition(
+export function buildPartitionChange(
   state: ControllerState,
   topicId: Uuid,
   partition: PartitionImage,
@@ -91,6 +91,20 @@ export function changePartition(
   if (isNoOp(record)) return null;
   return { kind: "PartitionChangeRecord", version: partitionRecordVersion(state.metadataVersion), value: record };
 }
+
+/**
+ * Like `buildPartitionChange`, but a replica that is moved away also leaves the ELR. It loses its
+ * log, so it must not be eligible if a later reassignment brings it back.
+ */
+export const changePartition: typeof buildPartitionChange = (state, topicId, partition, ...rest) => {
+  const record = buildPartitionChange(state, topicId, partition, ...rest);
+  if (record?.kind !== "PartitionChangeRecord") return record;
+  const replicas = record.value.replicas ?? partition.replicas;
+  const elr = record.value.eligibleLeaderReplicas ?? partition.elr;
+  const kept = elr.filter((id) => replicas.includes(id) && partition.replicas.includes(id));
+  if (kept.length < elr.length) record.value.eligibleLeaderReplicas = kept;
+  return record;
+};
 
 /**
  * Completes a reassignment if all added replicas and at least one remaining replica are in the ISR.

@@ -71,3 +71,37 @@ test("a reassignment that only removes replicas completes immediately if all rem
   assert.equal(reassign(c, [2, 3]), ErrorCode.NONE);
   assert.equal(assignment(c), "2,3 + - | isr 2,3 | 2");
 });
+
+test("a replica that was moved away is not eligible to lead when it returns empty", () => {
+  const c = createCluster();
+  c.setConfig(2, "t", "min.insync.replicas", "2");
+  c.alterPartition("t", 0, [1]);
+  reassign(c, [4, 2, 3]);
+  c.alterPartition("t", 0, [1, 4]);
+  assert.deepEqual(c.partition("t").elr, [2, 3]);
+  reassign(c, [4, 2, 3, 1]);
+  assert.deepEqual(c.partition("t").elr, [2, 3]);
+});
+
+test("a reassignment back to the original replicas ends the running one", () => {
+  const c = createCluster();
+  reassign(c, [1, 2, 4]);
+  reassign(c, [1, 2, 3]);
+  assert.equal(assignment(c), "1,2,3 + - | isr 1,2,3 | 1");
+});
+
+test("a reassignment that replaces another keeps its replicas and waits for all new ones", () => {
+  const c = createCluster();
+  reassign(c, [1, 2, 4]);
+  reassign(c, [1, 2, 3, 4, 5]);
+  c.alterPartition("t", 0, [1, 2, 3, 5]);
+  assert.equal(assignment(c), "1,2,3,4,5 +4,5 - | isr 1,2,3,5 | 1");
+});
+
+test("cancelling a reassignment that replaced another restores the original replicas", () => {
+  const c = createCluster();
+  reassign(c, [1, 2, 4]);
+  reassign(c, [1, 2, 5]);
+  reassign(c, null);
+  assert.equal(assignment(c), "1,2,3 + - | isr 1,2,3 | 1");
+});

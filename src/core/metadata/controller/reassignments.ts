@@ -75,13 +75,19 @@ function reassign(
       return { code: ErrorCode.INVALID_REPLICATION_FACTOR, message };
     }
   }
-  const removing = partition.replicas.filter((id) => !target.includes(id)).sort((a, b) => a - b);
-  const adding = target.filter((id) => !partition.replicas.includes(id)).sort((a, b) => a - b);
+  // The new replicas of a replaced reassignment must still catch up if they stay. Otherwise they are
+  // dropped at once, unless committed records may depend on them.
+  const { addingReplicas, isr, elr, leader } = partition;
+  const isSpare = (id: number) => addingReplicas.includes(id) && leader >= 0 && !isr.includes(id) && !elr.includes(id);
+  const removing = partition.replicas.filter((id) => !target.includes(id) && !isSpare(id)).sort((a, b) => a - b);
+  const adding = target
+    .filter((id) => !partition.replicas.includes(id) || addingReplicas.includes(id))
+    .sort((a, b) => a - b);
   const replicas = [...target, ...removing];
   propose(scope, topic, partition, records, {
     replicas: sameItems(replicas, partition.replicas) ? undefined : replicas,
-    removing: removing.length > 0 ? removing : undefined,
-    adding: adding.length > 0 ? adding : undefined,
+    removing,
+    adding,
   });
   return NO_ERROR;
 }
