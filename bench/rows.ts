@@ -7,6 +7,7 @@ import { ackLatency, makeTopic, onCluster, PARTITIONS, RECORD_BYTES, residentMeg
 import { consumerRate, producerRate, requestsPerGigabyte } from "./rates.js";
 import { startupFigures } from "./startup.js";
 import { median } from "./statistics.js";
+import { throttleErrorPercent } from "./throttled-move.js";
 
 /**
  * A row of the report: an experiment that runs on one engine at a time and yields one or more
@@ -132,6 +133,13 @@ export const ROWS: Readonly<Record<string, Row>> = {
       },
     },
     measure: (engine) => onCluster(engine, {}, (cluster) => silenceFigures(engine, cluster)),
+  },
+  throttle: {
+    isOnDemand: true,
+    figures: { "300 MB moved at 10 MB/s: deviation from that rate": { unit: "%", better: "lower", bound: "≤ 10" } },
+    measure: async (engine) => ({
+      "300 MB moved at 10 MB/s: deviation from that rate": await onCluster(engine, {}, throttleErrorPercent),
+    }),
   },
   restart: {
     figures: {

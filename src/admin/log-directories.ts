@@ -13,6 +13,8 @@ export interface LogDirectory {
   /** Size of the directory's disk, in bytes; −1 if unknown. */
   readonly totalBytes: number;
   readonly usableBytes: number;
+  /** Whether the directory gets no new replicas. */
+  readonly isCordoned: boolean;
   readonly logs: readonly {
     readonly topic: string;
     readonly partition: number;
@@ -36,7 +38,7 @@ export async function describeLogDirectories(link: BrokerLink): Promise<LogDirec
     "Could not describe the log directories",
     onCluster("describe"),
   );
-  return results.map(({ logDir: path, errorCode, totalBytes, usableBytes, topics }) => {
+  return results.map(({ logDir: path, errorCode, totalBytes, usableBytes, isCordoned, topics }) => {
     const logs = topics.flatMap(({ name: topic, partitions }) =>
       partitions.map((each) => ({
         topic,
@@ -45,6 +47,6 @@ export async function describeLogDirectories(link: BrokerLink): Promise<LogDirec
         isFuture: each.isFutureKey,
       })),
     );
-    return { path, errorCode, totalBytes, usableBytes, logs };
+    return { path, errorCode, totalBytes, usableBytes, isCordoned, logs };
   });
 }

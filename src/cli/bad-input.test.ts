@@ -251,6 +251,7 @@ const VALID_VALUES: Readonly<Record<string, string>> = {
   "--connect": "http://localhost:8083",
   "--before-offset": "5",
   "--before-datetime": "2026-01-31T12:00:00Z",
+  "--throttle": "20MB",
   "topic reassign --brokers": "1,2,3",
 };
 
@@ -304,6 +305,7 @@ const INVALID_VALUES: Readonly<Record<string, readonly string[] | string>> = {
   "--before-offset": NUMBERS,
   "--before-datetime": ["", "noon", "2026-13-01"],
   "topic reassign --brokers": ["", "x", "1,1", "1,"],
+  "--throttle": [...NUMBERS, "0", "20", "20Mb", "20TB"],
   "--replicas": ["", "0", "0=", "x=1", "0=1,1"],
   "--delete": NAMES,
   "--group": NAMES,
@@ -415,6 +417,8 @@ const INVALID_COMMAND_LINES: readonly (readonly [words: readonly string[], expec
   [["group", "reset", "g", "--topic", "t:x", "--to-earliest"], /Invalid --topic: "t:x".*\n.*TOPIC or TOPIC:0,1/],
   [["group", "reset", "g", "--all-topics", "--to-datetime", "noon"], /--to-datetime noon: invalid time/],
   [["group", "reset", "g", "--all-topics", "--shift-by", "far"], /--shift-by far/],
+  [["broker", "drain", "1", "--cancel", "--dry-run"], /--cancel cannot be combined with --dry-run/],
+  [["broker", "moves", "--cancel", "--throttle", "1MB"], /--cancel cannot be combined with --throttle/],
   [["config", "describe", "table/a"], /Invalid resource: "table\/a"/],
   [["config", "describe", "topic"], /Missing topic name in "topic"/],
   [["config", "describe", "broker/first"], /Invalid broker id: "first"/],

@@ -14,6 +14,7 @@ export const COMMANDS: Record<string, () => Promise<{ define(): Command }>> = {
   topic: () => import("./commands/topic.js"),
   group: () => import("./commands/group.js"),
   transaction: () => import("./commands/transaction.js"),
+  broker: () => import("./commands/broker.js"),
   config: () => import("./commands/config.js"),
   acl: () => import("./commands/acl.js"),
   user: () => import("./commands/user.js"),

@@ -29,6 +29,11 @@ export type {
   TransactionsReport,
 } from "../admin/reports.js";
 
+export interface TopicThrottle {
+  /** Lowest replication throttle of any broker, in bytes per second; null if the topic is not throttled. */
+  readonly rate: number | null;
+}
+
 export interface Status {
   readonly status: ClusterStatus | null;
   readonly problem: string;

@@ -54,6 +54,8 @@ export interface Scenario {
   readonly hasAuthorizer: boolean;
   /** Whether client quotas change during the run. */
   readonly hasQuotas: boolean;
+  /** Whether partitions are reassigned and replication is throttled during the run. */
+  readonly hasMoves?: boolean;
   /** Times at which a snapshot is taken and restored; undefined if there is no restore. */
   readonly restore?: { readonly takenAtMs: number; readonly atMs: number };
   /** Behaviour of the brokers' worker threads. */
@@ -219,6 +221,21 @@ const WORKERS: readonly WorkerPlan[] = [
 ];
 
 export function scenarioFromSeed(seed: number): Scenario {
+  const scenario = scenarioWithoutMoves(seed);
+  const hasMoves = scenario.restore === undefined && new SeededRandom(seed + 16_000_057).fork().chance(0.08);
+  return hasMoves ? withMoves(scenario) : scenario;
+}
+
+/**
+ * Returns the scenario with reassignments and throttles added. Removes faults that lose data,
+ * because a partition on three brokers has fewer replicas between its moves.
+ */
+export function withMoves(scenario: Scenario): Scenario {
+  return { ...scenario, faults: scenario.faults.filter(({ kind }) => !DAMAGING.has(kind)), hasMoves: true };
+}
+
+/** Returns the scenario of a seed for callers that add faults of their own. */
+export function scenarioWithoutMoves(seed: number): Scenario {
   const scenario = baseScenario(seed);
   const skips = drawSkips(seed, scenario.chaosFromMs, scenario.chaosToMs);
   if (skips.length > 0) return withSkippedTime(scenario, skips);
@@ -555,6 +572,7 @@ export function describeScenario(scenario: Scenario): string[] {
     `${scenario.logDirectories ?? 1} log directories, up to ${scenario.partitionsPerRequest ?? 1} partitions written at once`,
     ...scenario.groups.map(describeGroup),
     ...(scenario.hasAuthorizer ? ["access control entries are created and deleted"] : []),
+    ...(scenario.hasMoves ? ["partitions are reassigned, and replication is throttled"] : []),
     ...(scenario.hasQuotas ? ["client quotas are set and removed"] : []),
     ...(scenario.transactions === null ? [] : [describeTransactions(scenario.transactions)]),
     ...(scenario.restore === undefined ? [] : [describeRestore(scenario.restore)]),

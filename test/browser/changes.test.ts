@@ -361,7 +361,7 @@ test("Topics: a topic's page names the groups whose offsets cannot be fetched", 
 });
 
 // This test must run last, because it stops a broker.
-test("Topics: a stuck reassignment can be cancelled", async () => {
+test("Topics: a stuck reassignment can be throttled and cancelled", async () => {
   const name = await makeTopic(stage.cluster, "stuck:1:1");
   const replicas = async () =>
     (await withAdmin(stage.cluster, (admin) => describeTopics(admin, [name])))[0].partitions[0].replicas;
@@ -376,6 +376,12 @@ test("Topics: a stuck reassignment can be cancelled", async () => {
   await openTopicTab(page, "Groups");
   await page.getByText("they have no coordinator: 1 partition of __consumer_offsets is offline.").waitFor();
   await openTopicTab(page, "Partitions");
+  await page.getByRole("button", { name: "Set the throttle" }).click();
+  await page.getByLabel("Throttle per broker and second").fill("20MB");
+  assert.equal(await axe(page), "");
+  await shoot(page, "throttle");
+  await page.getByRole("button", { name: "Set it" }).click();
+  await page.getByText("being copied to other brokers, throttled to 20 MB/s.").waitFor();
   const clicks = await Clicks.on(page);
   await page.getByRole("button", { name: "Cancel the move" }).click();
   await page.getByRole("dialog").getByText(`holdfast topic reassign ${name} --cancel`).waitFor();

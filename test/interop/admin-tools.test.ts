@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { fetchRates } from "../../src/admin/moves/throttles.js";
 import { describeTopics } from "../../src/admin/topics/topics.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { read } from "../house/source.js";
@@ -172,6 +173,22 @@ test("LogDirsCommand shows each broker's replicas and their sizes", async () => 
     assert.ok(replicas.some(({ size }) => size > 0));
     assert.ok(logDirs.every(({ error }) => error === null));
   }
+});
+
+test("ReassignPartitionsCommand throttles a move, changes its rate and removes the throttle", async () => {
+  const topic = await makeTopic(cluster, "throttled:1:2");
+  await run(`${TOOLS}.ConsoleProducer`, ["--topic", topic], `${"x".repeat(600_000)}\n`.repeat(8));
+  const plan = file("throttled.json", { version: 1, partitions: [{ topic, partition: 0, replicas: [1, 2, 3] }] });
+  const reassign = (...args: string[]) =>
+    run(`${TOOLS}.reassign.ReassignPartitionsCommand`, ["--reassignment-json-file", plan, ...args]);
+  assert.match(await reassign("--execute", "--throttle", "1024"), /throttle limit was set to 1024 B\/s/);
+  await until("all brokers have the rate", 30_000, async () => (await withAdmin(cluster, fetchRates)).length === 3);
+  assert.match(await reassign("--verify"), /throttled-0 is still in progress/);
+  await reassign("--execute", "--additional", "--throttle", "100000000");
+  await until("the move is complete", 60_000, async () =>
+    /Clearing topic-level throttles/.test(await reassign("--verify")),
+  );
+  await until("no broker has a rate", 30_000, async () => (await withAdmin(cluster, fetchRates)).length === 0);
 });
 
 test("ReassignPartitionsCommand reassigns a partition and reports completion", async () => {

@@ -55,7 +55,7 @@ export class SimulatedCluster {
   /** Properties with which nodes start from now on. */
   properties: Readonly<Record<string, string>>;
   private readonly controllers: number | null;
-  private readonly client: Machine;
+  protected readonly client: Machine;
   private readonly clientPorts: Ports;
   private readonly links: Map<string, PeerLink>;
 

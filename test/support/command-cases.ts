@@ -65,6 +65,8 @@ export const COMMAND_CASES: readonly CommandCase[] = [
   run("quota set", "--client-id shop producer_byte_rate=4096 --json", /"value":4096/),
   run("quota list", "", /^client-id shop +producer_byte_rate +4096$/m),
   run("quota delete", "--client-id shop producer_byte_rate --json", /"value":null/),
+  run("broker list", "", /^ +1 +running /m),
+  run("broker moves", "", /^No partition is being moved/),
   run("topic reassign --cancel", "orders", /is not being moved/),
   run("topic reassign", "orders --replicas 0=1,2", /^Moved orders/m, withTwoBrokers),
   run("topic reassign", "orders --replicas 0=1", /^Moved orders/m, withTwoBrokers),

@@ -15,7 +15,7 @@ type Operation = Right["operation"];
 /** Rights for the table's columns, on the resources that the command cases use. */
 const COLUMNS: readonly ((operation: Operation, isForAll: boolean) => Right)[] = [
   (operation) => onCluster(operation),
-  (operation) => onTopic(operation, "orders"),
+  (operation, isForAll) => onTopic(operation, isForAll ? "*" : "orders"),
   (operation) => onGroup(operation, "billing"),
   (operation, isForAll) => onTransactionalId(operation, isForAll ? "*" : "payer"),
 ];

@@ -70,6 +70,24 @@ test("a reassignment moves replicas and their records, but its preview moves not
   assert.deepEqual(await offsets(simulated), [0, 1]);
 });
 
+test("a move's throttle can be changed, and is removed when the move ends", async () => {
+  const simulated = await withOrders();
+  const [moves, throttle] = ["/api/topics/orders/reassignments", "/api/topics/orders/throttle"];
+  for (let i = 0; i < 4; i++)
+    await simulated.route("/api/messages/send", { topic: "orders", partition: 0, value: "x".repeat(10_000) });
+  await simulated.route(moves, { brokers: [2], replicationFactor: 1, dryRun: false });
+  const request = { brokers: [3], replicationFactor: 1, dryRun: false };
+  assert.equal((await simulated.route<Rejection>(moves, { ...request, throttle: "fast" }, 409)).field, "throttle");
+  await simulated.route(moves, { ...request, throttle: "1kB" });
+  await simulated.pass(3000);
+  assert.deepEqual(await simulated.route(throttle), { rate: 1024 });
+  await simulated.route(throttle, { throttle: "1MB" });
+  await simulated.pass(3000);
+  assert.deepEqual((await partitions(simulated))?.[0].replicas, [3]);
+  assert.deepEqual(await simulated.route(throttle), { rate: null });
+  await simulated.route(throttle, { throttle: "1MB" }, 409);
+});
+
 test("the status shows a killed leader, and a preferred election restores it after its restart", async () => {
   const simulated = await withOrders(1);
   const leader = async () => (await partitions(simulated))?.[0].leader;

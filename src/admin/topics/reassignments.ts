@@ -1,3 +1,4 @@
+import type { TopicPartition } from "../../core/base/topic-partition.js";
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { onCluster } from "../access/rights.js";
@@ -7,6 +8,8 @@ import type { PartitionReport, Reassignment } from "../reports.js";
 import { describeTopics } from "./topics.js";
 
 const DECISION_TIMEOUT_MS = 30_000;
+/** A controller limits the number of records that one request may write. */
+const PARTITIONS_PER_REQUEST = 1000;
 
 /** New replicas of a partition; the first one is the preferred leader. */
 export interface Placement {
@@ -60,61 +63,49 @@ export function spreadReplicas(
 
 /** Starts a reassignment. Old replicas are removed only after the new ones have caught up. */
 export async function reassign(admin: Admin, topic: string, placements: readonly Placement[]): Promise<void> {
-  await alter(
+  await alterReassignments(
     admin,
-    topic,
-    placements.map(({ partition, replicas }) => ({ partitionIndex: partition, replicas: [...replicas] })),
+    placements.map((placement) => ({ ...placement, topic })),
   );
 }
 
-/**
- * Cancels a topic's reassignments, which restores the previous replicas. Returns the number of
- * cancelled reassignments.
- */
-export async function cancelReassignments(admin: Admin, topic: string): Promise<number> {
-  const open = await fetchReassignments(admin, topic);
-  if (open.length > 0)
-    await alter(
-      admin,
-      topic,
-      open.map(({ partition }) => ({ partitionIndex: partition, replicas: null })),
-    );
-  return open.length;
-}
-
-async function alter(
+/** Starts reassignments, or cancels those whose `replicas` are null. */
+export async function alterReassignments(
   admin: Admin,
-  name: string,
-  partitions: { partitionIndex: number; replicas: number[] | null }[],
+  changes: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],
 ): Promise<void> {
   const link = await admin.anyWithController();
-  const request = { topics: [{ name, partitions }], timeoutMs: DECISION_TIMEOUT_MS };
-  const response = await link.call(Apis.AlterPartitionReassignments, request, DECISION_TIMEOUT_MS);
-  throwIfError(
-    response.errorCode,
-    response.errorMessage,
-    `Could not reassign the replicas of ${name}`,
-    onCluster("alter"),
-  );
-  // A reassignment that has completed in the meantime cannot be cancelled, but that is not an
-  // error.
-  for (const topic of response.responses)
-    for (const { partitionIndex, errorCode, errorMessage } of topic.partitions)
-      if (errorCode !== ErrorCode.NO_REASSIGNMENT_IN_PROGRESS)
-        throwIfError(
-          errorCode,
-          errorMessage,
-          `Could not reassign the replicas of ${name}-${partitionIndex}`,
-          onCluster("alter"),
-        );
+  for (let from = 0; from < changes.length; from += PARTITIONS_PER_REQUEST) {
+    const some = changes.slice(from, from + PARTITIONS_PER_REQUEST);
+    const topics = [...new Set(some.map(({ topic }) => topic))].map((name) => ({
+      name,
+      partitions: some
+        .filter(({ topic }) => topic === name)
+        .map(({ partition, replicas }) => ({ partitionIndex: partition, replicas: replicas && [...replicas] })),
+    }));
+    const request = { topics, timeoutMs: DECISION_TIMEOUT_MS };
+    const response = await link.call(Apis.AlterPartitionReassignments, request, DECISION_TIMEOUT_MS);
+    const what = "Could not reassign the replicas of";
+    throwIfError(response.errorCode, response.errorMessage, `${what} ${topics[0].name}`, onCluster("alter"));
+    // A reassignment that has completed in the meantime cannot be cancelled, but that is not an
+    // error.
+    for (const { name, partitions } of response.responses)
+      for (const { partitionIndex, errorCode, errorMessage } of partitions)
+        if (errorCode !== ErrorCode.NO_REASSIGNMENT_IN_PROGRESS)
+          throwIfError(errorCode, errorMessage, `${what} ${name}-${partitionIndex}`, onCluster("alter"));
+  }
 }
 
-/** Returns a topic's ongoing reassignments. */
-export async function fetchReassignments(admin: Admin, topic: string): Promise<Reassignment[]> {
-  const [{ partitions }] = await describeTopics(admin, [topic]);
+/** Returns a topic's ongoing reassignments, or those of all topics if `topic` is null. */
+export async function fetchReassignments(admin: Admin, topic: string | null): Promise<Reassignment[]> {
+  const described = topic === null ? null : await describeTopics(admin, [topic]);
   const link = await admin.anyWithController();
   const request = {
-    topics: [{ name: topic, partitionIndexes: partitions.map(({ partition }) => partition) }],
+    topics:
+      described?.map(({ name, partitions }) => ({
+        name,
+        partitionIndexes: partitions.map(({ partition }) => partition),
+      })) ?? null,
     timeoutMs: DECISION_TIMEOUT_MS,
   };
   const { errorCode, errorMessage, topics } = await link.call(
@@ -122,7 +113,12 @@ export async function fetchReassignments(admin: Admin, topic: string): Promise<R
     request,
     DECISION_TIMEOUT_MS,
   );
-  throwIfError(errorCode, errorMessage, `Could not list the reassignments of ${topic}`, onCluster("describe"));
+  throwIfError(
+    errorCode,
+    errorMessage,
+    `Could not list the reassignments of ${topic ?? "the cluster"}`,
+    onCluster("describe"),
+  );
   return topics.flatMap((each) =>
     each.partitions.map(({ partitionIndex, replicas, addingReplicas, removingReplicas }) => ({
       topic: each.name,

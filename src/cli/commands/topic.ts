@@ -2,11 +2,11 @@ import { Command } from "commander";
 import { ExitCode, Failure } from "../../admin/failure.js";
 import { ZERO_UUID } from "../../core/base/uuid.js";
 import { withCommandPrefix } from "../invocation.js";
+import { addReassignCommand } from "../moves/topic-reassign.js";
 import { assignment, each, topicName, wholeNumber } from "../options.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
 import { addDeleteRecordsCommand } from "./topic-delete-records.js";
 import { addElectCommand } from "./topic-elect.js";
-import { addReassignCommand } from "./topic-reassign.js";
 
 interface TopicOptions extends CommonOptions {
   readonly partitions?: number;

@@ -10,7 +10,11 @@ import type { SimulatedCluster } from "./simulated-cluster.js";
  * Returns the clock, timers and network of the client's process. The clock shows the exact virtual
  * time.
  */
-export function createClientRuntime(cluster: SimulatedCluster, client: SimProcess, seed: number): ClientRuntime {
+export function createClientRuntime(
+  cluster: Pick<SimulatedCluster, "simulation" | "network">,
+  client: SimProcess,
+  seed: number,
+): ClientRuntime {
   const { simulation } = cluster;
   const timers = new SimTimers(simulation, client);
   const random = new SeededRandom(seed + 11);

@@ -78,6 +78,9 @@ export class Partition implements LogListener {
   replicas: readonly RemoteReplica[] = [];
   /** `min.insync.replicas` of the topic. */
   minInsyncReplicas = 1;
+  /** Whether this replica's traffic counts against a replication throttle while it has that role. */
+  isLeaderThrottled = false;
+  isFollowerThrottled = false;
 
   /** Damage that forced the log's truncation, kept until the data is refetched; null if none. */
   truncatedDamage: LogDamage | null = null;

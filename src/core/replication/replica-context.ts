@@ -2,12 +2,14 @@ import type { EventFeed } from "../base/events.js";
 import type { MetadataImage } from "../metadata/image.js";
 import type { Ports } from "../ports/index.js";
 import type { ReplicationOptions } from "./replication-options.js";
+import type { ReplicationThrottles } from "./throttles/replication-throttles.js";
 
 /** State and services that all parts of replication share. The replica manager provides them. */
 export interface ReplicaContext {
   readonly ports: Ports;
   readonly options: ReplicationOptions;
   readonly events: EventFeed;
+  readonly throttles: ReplicationThrottles;
   readonly nodeId: number;
   readonly interBrokerListener: string;
   /** The last published metadata image. Partitions may not have applied all of it yet. */

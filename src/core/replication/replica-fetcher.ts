@@ -11,6 +11,7 @@ import { appendFetchedRecords, divergingOffset, nextFetchOffset, truncateDamage 
 import { hasRoomToFollow } from "./full-disks.js";
 import type { Partition } from "./partition.js";
 import type { ReplicaContext } from "./replica-context.js";
+import { FollowerThrottle, type ThrottledPart } from "./throttles/follower-throttle.js";
 
 type Fetch = typeof Apis.Fetch;
 type FetchedPartition = ResponseOf<Fetch>["responses"][number]["partitions"][number];
@@ -28,7 +29,7 @@ export interface FetcherOwner extends ReplicaContext {
 }
 
 /** The fetcher's state for one partition (Kafka: PartitionFetchState). */
-export class PartitionFetchState {
+export class PartitionFetchState implements ThrottledPart {
   readonly partition: Partition;
   readonly fetcher: ReplicaFetcher;
   /**
@@ -40,6 +41,9 @@ export class PartitionFetchState {
   sentLeaderEpoch = -1;
   sentLastEpoch = -1;
   sentLogStart = -1;
+  sentThrottleBytes: number = Number.POSITIVE_INFINITY;
+  throttleBytes: number = Number.POSITIVE_INFINITY;
+  joiningUntilMs = 0;
   /** End of the partition's backoff after an error, in monotonic ms. */
   pausedUntilMs = 0;
   errors = 0;
@@ -62,6 +66,10 @@ export class PartitionFetchState {
   constructor(partition: Partition, fetcher: ReplicaFetcher) {
     this.partition = partition;
     this.fetcher = fetcher;
+  }
+
+  canFetch(nowMs: number): boolean {
+    return !this.isWriting && !this.isResetting && this.pausedUntilMs <= nowMs;
   }
 
   nextOffset(log: Log): number {
@@ -132,6 +140,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
    */
   private received: { readonly log: Log; readonly reads: number }[] = [];
   private readonly catchUpThrottle = new CatchUpThrottle();
+  private readonly throttle: FollowerThrottle<PartitionFetchState>;
   /** Whether an in-sync partition received records since the last fetch. */
   private isBusy = false;
   private isInFlight = false;
@@ -162,6 +171,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     this.settings = settings;
     this.brokerId = brokerId;
     this.leaderBrokerEpoch = leaderBrokerEpoch;
+    this.throttle = new FollowerThrottle(manager.throttles.follower);
     this.link = new PeerLink(manager.ports, {
       host,
       port,
@@ -323,21 +333,27 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     if (isFull) for (const parts of this.byTopic.values()) for (const each of parts.values()) this.stale.add(each);
     const topics = new Map<string, RequestPartition[]>();
     const forgotten = new Map<string, number[]>();
+    if (this.throttle.isActive) {
+      for (const each of this.throttle.limited) this.markStale(each);
+      this.throttle.divide(this.stale, now);
+    }
     const checked = this.stale;
     this.stale = new Set();
     this.includesNewPartition = false;
-    let dueMs = Number.POSITIVE_INFINITY;
+    let { dueMs } = this.throttle;
     if (this.isBusy) this.catchUpThrottle.onBusy(now);
     this.isBusy = false;
     let catchingUp = 0;
-    for (const { isCaughtUp } of checked) if (!isCaughtUp) catchingUp++;
+    for (const { isCaughtUp, throttleBytes } of checked) if (!isCaughtUp && throttleBytes > 0) catchingUp++;
     this.catchUpThrottle.update(catchingUp, now);
     for (const fetchState of checked) {
       const { partition } = fetchState;
       const { log } = partition;
       const isPaused = fetchState.pausedUntilMs > now;
-      if (log === null || fetchState.isWriting || fetchState.isResetting || isPaused) {
-        if (log !== null) dueMs = Math.min(dueMs, isPaused ? fetchState.pausedUntilMs : now + PARTIAL_FETCH_WAIT_MS);
+      const canFetch = fetchState.canFetch(now);
+      if (log === null || !canFetch || fetchState.throttleBytes === 0) {
+        if (log !== null && !canFetch)
+          dueMs = Math.min(dueMs, isPaused ? fetchState.pausedUntilMs : now + PARTIAL_FETCH_WAIT_MS);
         if (fetchState.isInSession) forget(forgotten, fetchState);
         this.stale.add(fetchState);
         continue;
@@ -391,7 +407,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
    */
   private requestEntry(fetchState: PartitionFetchState, log: Log, isFull: boolean): RequestPartition | null {
     const { partition } = fetchState;
-    const { maxPartitionBytes } = this.settings;
+    const maxPartitionBytes = Math.min(this.settings.maxPartitionBytes, fetchState.throttleBytes);
     const offset = fetchState.nextOffset(log);
     const lastEpoch = offset === log.appendEndOffset ? log.latestEpoch : log.epochs.epochForOffset(offset - 1);
     const isSame =
@@ -399,6 +415,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       fetchState.sentOffset === offset &&
       fetchState.sentLeaderEpoch === partition.leaderEpoch &&
       fetchState.sentLastEpoch === lastEpoch &&
+      fetchState.sentThrottleBytes === fetchState.throttleBytes &&
       fetchState.sentLogStart === log.logStartOffset;
     if (isSame && !isFull) return null;
     if (!fetchState.isInSession) this.includesNewPartition = true;
@@ -406,6 +423,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     fetchState.sentOffset = offset;
     fetchState.sentLeaderEpoch = partition.leaderEpoch;
     fetchState.sentLastEpoch = lastEpoch;
+    fetchState.sentThrottleBytes = fetchState.throttleBytes;
     fetchState.sentLogStart = log.logStartOffset;
     const catchUpBytes = fetchState.isCaughtUp ? maxPartitionBytes : this.catchUpThrottle.partitionBytes;
     return {
@@ -596,6 +614,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     const isCaughtUp = log.appendEndOffset >= data.highWatermark;
     if (isCaughtUp && !fetchState.isCaughtUp) this.manager.onCaughtUp(partition, log);
     fetchState.isCaughtUp = isCaughtUp;
+    if (partition.isFollowerThrottled) this.throttle.onFetched(fetchState, data.records?.length ?? 0, isCaughtUp);
     if (log.damage !== null) this.manager.clearIfRefetched(partition, log);
   }
 

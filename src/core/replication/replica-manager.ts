@@ -35,6 +35,7 @@ import { ReplicaFetchers } from "./replica-fetchers.js";
 import { needsReport } from "./replica-reports.js";
 import { isRackAwareSelector } from "./replica-selector.js";
 import type { ReplicationOptions } from "./replication-options.js";
+import { ReplicationThrottles } from "./throttles/replication-throttles.js";
 import { TopicStatsTable } from "./topic-stats.js";
 import { UncleanElections } from "./unclean-elections.js";
 
@@ -54,6 +55,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   readonly followers: FollowerContacts;
   /** Brokers whose last fetch reported a nearly full disk. */
   readonly followersLowOnSpace = new Set<number>();
+  readonly throttles: ReplicationThrottles;
   readonly topicStats = new TopicStatsTable();
   /** Value of `replica.lag.time.max.ms`. */
   readonly maxLagMs: number;
@@ -90,6 +92,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.isRackAware = isRackAwareSelector(config.optionalText("replica.selector.class"));
     this.sessions = new FetchSessions(ports, config.number("max.incremental.fetch.session.cache.slots"));
     this.followers = new FollowerContacts(this);
+    this.throttles = new ReplicationThrottles(ports.clock, config);
     this.maxLagMs = config.number("replica.lag.time.max.ms");
     this.image = emptyImage();
     this.operations = new Operations(this);
@@ -111,6 +114,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   start(image: MetadataImage): void {
     this.isStarted = true;
     this.image = image;
+    this.throttles.updateRates(image);
     this.changes.applyAll(image);
     this.lagCheck.schedule();
   }
@@ -150,6 +154,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   }
 
   private onConfigsChanged(delta: MetadataDelta): void {
+    this.throttles.updateRates(this.image);
     for (const key of delta.configsChanged) {
       const { type, name } = parseConfigKey(key);
       if (type === ConfigResource.topic) {
@@ -163,6 +168,8 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   configure(partition: Partition): void {
     const values = this.options.topics.valuesOf(partition.topic, this.image);
     partition.minInsyncReplicas = values.minInsyncReplicas;
+    partition.isLeaderThrottled = this.throttles.appliesTo("leader", partition.topic, partition.index, this.image);
+    partition.isFollowerThrottled = this.throttles.appliesTo("follower", partition.topic, partition.index, this.image);
     if (partition.log !== null) partition.log.updateConfig(values.log);
     partition.onLocalEndMoved();
   }

@@ -9,6 +9,7 @@ import type { HoldfastNode } from "../../core/server/node.js";
 import { exposeDamage } from "./damage-metrics.js";
 import { exposeDisks } from "./disk-metrics.js";
 import type { Exposition } from "./exposition.js";
+import { exposeThrottles } from "./throttle-metrics.js";
 
 // Metric names match those that Strimzi's JMX exporter configuration uses for Apache Kafka.
 
@@ -40,6 +41,7 @@ export function* exposeNode(node: HoldfastNode, idle: number, into: Exposition):
   exposeDamage(node, into);
   exposeDisks(node, into);
   if (replicas === null) return;
+  exposeThrottles(replicas, into);
   yield* exposeReplicas(replicas.partitions(), into);
   yield* exposeTopicStats(replicas, into);
   yield* exposeLogs(replicas.partitions(), into);
@@ -179,7 +181,8 @@ function* exposeReplicas(partitions: readonly Partition[], into: Exposition): It
 }
 
 function isUnderReplicated(partition: Partition): boolean {
-  return partition.isr.length < partition.image.replicas.length;
+  // As in Apache Kafka, a move raises no alarm while its new replicas catch up.
+  return partition.isr.length < partition.image.replicas.length - partition.image.addingReplicas.length;
 }
 
 function isUnderMinIsr(partition: Partition): boolean {

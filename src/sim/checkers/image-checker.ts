@@ -133,6 +133,11 @@ export class ImageChecker {
       }
       if (now.leader < 0) this.world.count("partition without a leader");
     }
+    // One event can publish both the removal of a replica and its return.
+    const mayHideRemoval = now.leaderEpoch > previous.leaderEpoch && now.partitionEpoch > previous.partitionEpoch + 1;
+    for (const id of previous.replicas)
+      if (!now.replicas.includes(id) || (mayHideRemoval && now.addingReplicas.includes(id)))
+        checker.shadow(id).allowedDeletions++;
     if (now.elr.length > previous.elr.length) this.world.count("ELR grew");
     if (now.isr.length < previous.isr.length) this.world.count("ISR shrank");
     for (const member of now.isr) {

@@ -13,6 +13,11 @@ export function reconcileLoadedLog(
   checker: PartitionChecker,
 ): void {
   const shadow = checker.shadow(state.node.id);
+  if (shadow.allowedDeletions > 0 && log.logEndOffset === 0 && shadow.end > 0) {
+    shadow.allowedDeletions--;
+    shadow.restartAt(0);
+    world.count("replica moved back");
+  }
   const { end, flushed } = shadow;
   if (shadow.batches.length > 0) world.count("log recovered");
   // After a failed sync, the page cache may lose any page that was not durable yet.

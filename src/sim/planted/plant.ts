@@ -1,4 +1,4 @@
-import { type Scenario, scenarioFromSeed } from "../scenario.js";
+import { type Scenario, scenarioWithoutMoves } from "../scenario.js";
 
 /**
  * A known bug that can be planted in the production code at run time, without any hooks in that
@@ -21,7 +21,7 @@ export interface PlantedBug {
 
 /** Returns the scenario that is run for `seed` when searching for the bug. */
 export function scenarioFor({ focus }: PlantedBug, seed: number): Scenario {
-  const scenario = scenarioFromSeed(seed);
+  const scenario = scenarioWithoutMoves(seed);
   return focus === undefined ? scenario : focus(scenario);
 }
 

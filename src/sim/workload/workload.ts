@@ -8,6 +8,7 @@ import { type ClusterClient, clientFor } from "./client.js";
 import { PartitionReader } from "./consumer.js";
 import { GroupWorkload } from "./groups.js";
 import { History } from "./history.js";
+import { MoveWorkload } from "./moves.js";
 import { Operator } from "./operator.js";
 import { ProduceRequests } from "./produce-requests.js";
 import { ProducerLane } from "./producer.js";
@@ -43,6 +44,7 @@ export class Workload {
   readonly transactions: TransactionWorkload;
   private readonly acls: AclWorkload;
   private readonly quotas: QuotaWorkload;
+  private readonly moves: MoveWorkload;
   readonly inFlight: number;
   acknowledged: number;
   private readonly admin: ClusterClient;
@@ -71,6 +73,7 @@ export class Workload {
     this.transactions = new TransactionWorkload(world);
     this.acls = new AclWorkload(world);
     this.quotas = new QuotaWorkload(world);
+    this.moves = new MoveWorkload(world);
     this.inFlight = world.scenario.inFlight;
     this.acknowledged = earlier?.workload.acknowledged ?? 0;
     this.producerNamePrefix = earlier === undefined ? "" : "restored/";
@@ -129,6 +132,7 @@ export class Workload {
     if (scenario.transactions !== null) this.world.later(800_000, () => this.transactions.start());
     if (scenario.hasAuthorizer) this.world.later(900_000, () => this.acls.start());
     if (scenario.hasQuotas) this.world.later(950_000, () => this.quotas.start());
+    if (scenario.hasMoves) this.world.later(scenario.chaosFromMs * 1000, () => this.moves.start());
     const width = Math.min(scenario.partitionsPerRequest ?? 1, partitions.length);
     const everyUs = Math.floor((width * 1_000_000) / scenario.batchesPerSecond);
     const tick = () => {
@@ -365,6 +369,7 @@ export class Workload {
     this.transactions.finish();
     this.acls.finish();
     this.quotas.finish();
+    this.moves.finish();
     for (const lane of this.lanes) {
       if (lane.queuedBatches > 0 && !lane.tainted) {
         throw new Violation(31, `${lane.name} still has ${lane.queuedBatches} unacknowledged batches after healing`);

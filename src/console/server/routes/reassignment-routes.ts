@@ -1,17 +1,19 @@
 import type { Hono } from "hono";
-import {
-  cancelReassignments,
-  fetchReassignments,
-  reassign,
-  spreadReplicas,
-} from "../../../admin/topics/reassignments.js";
+import { cancelMoves, startMoves, throttleRunningMoves } from "../../../admin/moves/moves.js";
+import { parseRate, RATE_RULE } from "../../../admin/moves/rate.js";
+import { fetchRates, removeThrottles, throttledTopics } from "../../../admin/moves/throttles.js";
+import { fetchReassignments, spreadReplicas } from "../../../admin/topics/reassignments.js";
 import { describeTopics } from "../../../admin/topics/topics.js";
 import { counted } from "../../../core/base/text.js";
+import type { TopicThrottle } from "../../shapes.js";
 import { audit, type ServedCluster } from "../served-cluster.js";
 import { FieldFailure } from "./request-fields.js";
+import { releaseAfterMove } from "./throttle-watch.js";
 
 /** Adds the routes for partition reassignment. */
-export function addReassignmentRoutes(app: Hono, { target, feed }: ServedCluster): void {
+export function addReassignmentRoutes(app: Hono, served: ServedCluster): void {
+  const { target, feed } = served;
+  addThrottleRoutes(app, served);
   const path = "/api/topics/:name/reassignments";
   app.get(path, async (context) => {
     const name = context.req.param("name");
@@ -24,9 +26,12 @@ export function addReassignmentRoutes(app: Hono, { target, feed }: ServedCluster
       replicationFactor?: unknown;
       dryRun?: unknown;
       cancel?: unknown;
+      throttle?: unknown;
     }>();
     if (body.cancel === true) {
-      const cancelled = await target.ask((admin) => cancelReassignments(admin, name));
+      const open = await target.ask((admin) => fetchReassignments(admin, name));
+      await target.ask((admin) => cancelMoves(admin, open));
+      const cancelled = open.length;
       audit(feed, `cancelled the move of ${counted(cancelled, "partition")} of topic ${name}`);
       return context.json({ cancelled });
     }
@@ -38,6 +43,7 @@ export function addReassignmentRoutes(app: Hono, { target, feed }: ServedCluster
         "replicationFactor",
         `The replication factor must be a whole number of at least 1, not ${JSON.stringify(replicationFactor)}.`,
       );
+    const rate = rateOf(body.throttle);
     const moves = await target.ask(async (admin) => {
       const [{ partitions }] = await describeTopics(admin, [name]);
       const found = spreadReplicas(partitions, brokers, replicationFactor).flatMap(
@@ -46,11 +52,46 @@ export function addReassignmentRoutes(app: Hono, { target, feed }: ServedCluster
           return before.join() === after.join() ? [] : [{ partition, before, after }];
         },
       );
-      const placements = found.map(({ partition, after }) => ({ partition, replicas: after }));
-      if (body.dryRun === false && found.length > 0) await reassign(admin, name, placements);
+      const planned = found.map((move) => ({ ...move, topic: name }));
+      if (body.dryRun === false && found.length > 0) await startMoves(admin, planned, rate);
       return found;
     });
     if (body.dryRun === false) audit(feed, `started to move ${counted(moves.length, "partition")} of topic ${name}`);
+    if (body.dryRun === false && rate !== null && moves.length > 0) releaseAfterMove(served, name);
     return context.json(moves);
   });
+}
+
+function addThrottleRoutes(app: Hono, served: ServedCluster): void {
+  const { target, feed } = served;
+  const path = "/api/topics/:name/throttle";
+  app.get(path, async (context) => {
+    const brokers = await target.ask(async (admin) =>
+      (await throttledTopics(admin, [context.req.param("name")])).size === 0 ? [] : fetchRates(admin),
+    );
+    const rates = brokers.flatMap(({ leader, follower }) => [leader ?? [], follower ?? []].flat());
+    return context.json({ rate: rates.length === 0 ? null : Math.min(...rates) } satisfies TopicThrottle);
+  });
+  app.post(path, async (context) => {
+    const name = context.req.param("name");
+    const rate = rateOf((await context.req.json<{ throttle?: unknown }>()).throttle);
+    if (rate === null) {
+      const removed = await target.ask((admin) => removeThrottles(admin, [name]));
+      if (removed.length > 0) audit(feed, `removed the throttle of topic ${name}`);
+    } else {
+      await target.ask((admin) => throttleRunningMoves(admin, name, rate));
+      audit(feed, `throttled the move of topic ${name} to ${rate} bytes per second`);
+      releaseAfterMove(served, name);
+    }
+    return context.json({ rate } satisfies TopicThrottle);
+  });
+}
+
+/** Returns the field `throttle` in bytes per second; null if it is empty. */
+function rateOf(value: unknown): number | null {
+  if (value === undefined || value === null || value === "") return null;
+  const rate = typeof value === "string" || typeof value === "number" ? parseRate(String(value)) : null;
+  if (rate === null)
+    throw new FieldFailure("throttle", `The throttle must be ${RATE_RULE}, not ${JSON.stringify(value)}.`);
+  return rate;
 }

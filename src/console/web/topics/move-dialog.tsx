@@ -1,10 +1,12 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
-import type { Reassignment, TopicDetail } from "../../shapes";
+import type { Reassignment, TopicDetail, TopicThrottle } from "../../shapes";
+import { formatBytes } from "../../units";
 import { ask, command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
 import { BrokerTag, count, DialogForm, ErrorNote } from "../ui/parts";
 import { useStatus } from "../ui/status";
+import { ThrottleDialog, ThrottleField } from "./throttle-dialog";
 
 interface Move {
   readonly partition: number;
@@ -18,6 +20,7 @@ export function MoveDialog({ topic, onClose }: { topic: TopicDetail; onClose(): 
   const status = useStatus();
   const [chosen, setChosen] = useState<readonly number[] | null>(null);
   const [factor, setFactor] = useState(topic.partitions[0]?.replicas.length ?? 1);
+  const [throttle, setThrottle] = useState("");
   const known = status.data?.status?.brokers.map(({ id }) => id) ?? [];
   const brokers = chosen ?? known;
   const canHold = brokers.length >= factor;
@@ -29,7 +32,7 @@ export function MoveDialog({ topic, onClose }: { topic: TopicDetail; onClose(): 
     gcTime: 0,
   });
   const work = useMutation({
-    mutationFn: () => command(path, { brokers, replicationFactor: factor, dryRun: false }),
+    mutationFn: () => command(path, { brokers, replicationFactor: factor, throttle: throttle.trim(), dryRun: false }),
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: ["reassignments", topic.name] });
       onClose();
@@ -64,6 +67,7 @@ export function MoveDialog({ topic, onClose }: { topic: TopicDetail; onClose(): 
         <span>Replicas</span>
         <input type="number" min={1} value={factor} onChange={(event) => setFactor(Number(event.target.value))} />
       </label>
+      <ThrottleField value={throttle} onChange={setThrottle} />
       {canHold ? null : (
         <p className="warn" role="status">
           {factor} replicas need {factor} brokers. Choose more brokers or fewer replicas.
@@ -85,13 +89,22 @@ export function MoveDialog({ topic, onClose }: { topic: TopicDetail; onClose(): 
         </>
       )}
       <Equivalent
-        words={["topic", "reassign", topic.name, "--brokers", brokers.join(), "--replication-factor", String(factor)]}
+        words={[
+          "topic",
+          "reassign",
+          topic.name,
+          "--brokers",
+          brokers.join(),
+          "--replication-factor",
+          String(factor),
+          ...(throttle.trim() === "" ? [] : ["--throttle", throttle.trim()]),
+        ]}
       />
     </DialogForm>
   );
 }
 
-/** Shows the progress of the topic's ongoing reassignments, with a button that cancels them. */
+/** Shows the progress of the topic's ongoing reassignments, with buttons that throttle and cancel them. */
 export function MoveProgress({ topic, readOnly }: { topic: string; readOnly: boolean }) {
   const path = `/api/topics/${encodeURIComponent(topic)}/reassignments`;
   const open = useQuery({
@@ -108,17 +121,40 @@ export function MoveProgress({ topic, readOnly }: { topic: string; readOnly: boo
     },
   });
   const moving = open.data ?? [];
+  const throttle = useQuery({
+    queryKey: ["reassignments", topic, "throttle", moving.length > 0],
+    queryFn: () => ask<TopicThrottle>(`/api/topics/${encodeURIComponent(topic)}/throttle`),
+    refetchInterval: ({ state }) => (moving.length > 0 || state.data?.rate != null ? 2000 : false),
+  });
+  const rate = throttle.data?.rate ?? null;
+  const [isThrottling, setIsThrottling] = useState(false);
+  const throttleButton = (
+    <button type="button" disabled={readOnly} onClick={() => setIsThrottling(true)}>
+      {moving.length === 0 ? "Remove" : rate === null ? "Set" : "Change"} the throttle …
+    </button>
+  );
   return (
     <>
       {moving.length === 0 ? null : (
         <div className="note is-amber" role="status" data-moving={moving.length}>
-          {count(moving.length)} {moving.length === 1 ? "partition is" : "partitions are"} being copied to other
-          brokers.{" "}
-          <button type="button" disabled={readOnly} onClick={() => setIsAsking(true)}>
-            Cancel the move …
-          </button>
+          {count(moving.length)} {moving.length === 1 ? "partition is" : "partitions are"} being copied to other brokers
+          {rate === null ? "" : `, throttled to ${formatBytes(rate)}/s`}.
+          <div className="buttons">
+            {throttleButton}
+            <button type="button" disabled={readOnly} onClick={() => setIsAsking(true)}>
+              Cancel the move …
+            </button>
+          </div>
         </div>
       )}
+      {open.data?.length === 0 && rate !== null ? (
+        <div className="note is-amber" role="status">
+          Nothing is being moved, but replicas that fall behind are throttled to {formatBytes(rate)}/s. {throttleButton}
+        </div>
+      ) : null}
+      {isThrottling ? (
+        <ThrottleDialog topic={topic} isMoving={moving.length > 0} onClose={() => setIsThrottling(false)} />
+      ) : null}
       {isAsking ? (
         <DialogForm
           title={`Cancel the move of ${topic}`}

@@ -4,25 +4,21 @@ import { className, ignored, int, LONG_MAX, list, long, text } from "../definiti
 export const brokerQuotas = [
   int("quota.window.num", 11, "low", "Number of time windows over which a client's rate is measured.", { min: 1 }),
   int("quota.window.size.seconds", 1, "low", "Length of each time window (see quota.window.num).", { min: 1 }),
-  ignored(
-    int(
-      "replication.quota.window.num",
-      11,
-      "low",
-      "Number of time windows over which the rate of throttled replication is measured.",
-      { min: 1 },
-    ),
+  int(
+    "replication.quota.window.num",
+    11,
+    "low",
+    "Number of time windows for which the traffic of in-sync replicas counts against a replication throttle.",
+    { min: 1 },
   ),
-  ignored(
-    int(
-      "replication.quota.window.size.seconds",
-      1,
-      "low",
-      "Length of each time window (see replication.quota.window.num).",
-      {
-        min: 1,
-      },
-    ),
+  int(
+    "replication.quota.window.size.seconds",
+    1,
+    "low",
+    "Length of each time window (see replication.quota.window.num).",
+    {
+      min: 1,
+    },
   ),
   ignored(
     int(
@@ -87,26 +83,22 @@ export const brokerQuotas = [
 
 /** Configs that can be set only dynamically, not in a properties file. */
 export const brokerDynamicOnly = [
-  ignored(
-    long(
-      "leader.replication.throttled.rate",
-      LONG_MAX,
-      "medium",
-      "Maximum bytes per second that a leader sends to throttled replicas.",
-      { min: 0, updateMode: "cluster-wide" },
-    ),
+  long(
+    "leader.replication.throttled.rate",
+    LONG_MAX,
+    "medium",
+    "Maximum bytes per second that a leader sends to throttled replicas.",
+    { min: 0, updateMode: "cluster-wide" },
   ),
-  ignored(
-    long(
-      "follower.replication.throttled.rate",
-      LONG_MAX,
-      "medium",
-      "Maximum bytes per second that throttled replicas fetch.",
-      {
-        min: 0,
-        updateMode: "cluster-wide",
-      },
-    ),
+  long(
+    "follower.replication.throttled.rate",
+    LONG_MAX,
+    "medium",
+    "Maximum bytes per second that throttled replicas fetch.",
+    {
+      min: 0,
+      updateMode: "cluster-wide",
+    },
   ),
   ignored(
     long(

@@ -160,23 +160,19 @@ export const topicConfigs = [
       },
     ),
   ),
-  ignored(
-    list(
-      "leader.replication.throttled.replicas",
-      "",
-      "medium",
-      "Replicas whose replication is throttled on the leader side: PARTITION:BROKER, comma-separated, or *.",
-      { pattern: /^(\d+:\d+|\*)$/, exclusiveItem: "*", patternDescription: "PARTITION:BROKER, or * alone" },
-    ),
+  list(
+    "leader.replication.throttled.replicas",
+    "",
+    "medium",
+    "Replicas whose replication is throttled on the leader side: PARTITION:BROKER, comma-separated, or *.",
+    { pattern: /^(\d+:\d+|\*)$/, exclusiveItem: "*", patternDescription: "PARTITION:BROKER, or * alone" },
   ),
-  ignored(
-    list(
-      "follower.replication.throttled.replicas",
-      "",
-      "medium",
-      "Replicas whose replication is throttled on the follower side: PARTITION:BROKER, comma-separated, or *.",
-      { pattern: /^(\d+:\d+|\*)$/, exclusiveItem: "*", patternDescription: "PARTITION:BROKER, or * alone" },
-    ),
+  list(
+    "follower.replication.throttled.replicas",
+    "",
+    "medium",
+    "Replicas whose replication is throttled on the follower side: PARTITION:BROKER, comma-separated, or *.",
+    { pattern: /^(\d+:\d+|\*)$/, exclusiveItem: "*", patternDescription: "PARTITION:BROKER, or * alone" },
   ),
   boolean("remote.storage.enable", false, "medium", "Enables tiered storage for this topic. Not supported."),
   ignored(

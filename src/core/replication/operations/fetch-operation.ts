@@ -5,6 +5,7 @@ import { type AbortedTransaction, LogRead } from "../../storage/log-read.js";
 import type { Partition } from "../partition.js";
 import type { WaitingFetch } from "../partition-waits.js";
 import type { RemoteReplica } from "../remote-replica.js";
+import { LeaderThrottle } from "../throttles/leader-throttle.js";
 import { type FetchReplicaContext, preparePart } from "./partition-read.js";
 import type { WatchedParts } from "./watched-parts.js";
 
@@ -215,6 +216,8 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   private isWaiting = false;
   private isOverdue = false;
   private mustRespondNow = false;
+  /** The replication throttle of the current pass; null if it has read no throttled partition. */
+  private throttle: LeaderThrottle | null = null;
   private deadlineMs = 0;
   private timer: Timer | null = null;
 
@@ -309,6 +312,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     this.hasOmittedBatch = false;
     this.unknownCount = 0;
     this.next = 0;
+    this.throttle = null;
     this.mustRespondNow = false;
     if (this.watched !== null) this.parts = this.watched.due;
     this.readNextParts();
@@ -329,6 +333,10 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
       }
       part.maxBytes = Math.max(0, Math.min(part.partitionMaxBytes, this.maxReadBytes - this.bytes));
       part.minOneBatch = this.bytes === 0;
+      if (part.replica !== null && part.partition?.isLeaderThrottled === true) {
+        this.throttle ??= new LeaderThrottle(manager.throttles.leader);
+        this.throttle.limit(part, part.partition, part.replica, log);
+      }
       if (!log.read(part)) {
         this.isReading = true;
         this.onMemoryUsed(this.bytes + part.maxBytes);
@@ -400,6 +408,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
       this.onMemoryUsed(0);
       this.stopWaiting();
       this.watched?.updateDue();
+      this.throttle?.onResponse();
       if (!this.isFromFollower) this.updateStats();
       else if (!this.isRepair) this.manager?.followers.onResponse(this.replicaId);
       this.onFetched();
@@ -416,6 +425,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     const manager = this.manager as FetchReplicaContext;
     let left = Math.max(1, this.deadlineMs - manager.ports.clock.monotonicMs());
     if (this.isFromFollower && this.parts.some(isFirstFetch)) left = Math.min(left, FIRST_WAIT_MS);
+    if (this.throttle !== null) left = Math.min(left, this.throttle.waitMs());
     this.timer = manager.ports.timers.schedule(left, this);
   }
 

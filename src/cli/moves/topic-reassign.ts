@@ -4,17 +4,17 @@ import { ExitCode, Failure } from "../../admin/failure.js";
 import type { Placement } from "../../admin/topics/reassignments.js";
 import { each, topicName, wholeNumber } from "../options.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import { type Throttle, throttleOption } from "./throttle-option.js";
 
 interface ReassignOptions extends CommonOptions {
   readonly brokers?: readonly number[];
   readonly replicationFactor?: number;
   readonly replicas: Placement[];
+  readonly throttle?: Throttle;
   readonly cancel?: boolean;
   readonly dryRun?: boolean;
   readonly wait: boolean;
 }
-
-const POLL_MS = 200;
 
 /** Adds the subcommand `topic reassign`. */
 export function addReassignCommand(topic: Command): void {
@@ -36,6 +36,7 @@ export function addReassignCommand(topic: Command): void {
       each(parsePlacement),
       [],
     )
+    .addOption(throttleOption())
     .option("--cancel", "restore the previous replicas of partitions that are still being moved")
     .option("--dry-run", "print the new replicas without moving anything")
     .option("--no-wait", "return as soon as the move has started")
@@ -43,9 +44,10 @@ export function addReassignCommand(topic: Command): void {
       "after",
       `
 The first replica of a partition is its preferred leader. Records stay available during the move.
+--throttle alone changes the rate of a running move.
 
 Examples:
-  holdfast topic reassign orders --brokers 1,2,3,4
+  holdfast topic reassign orders --brokers 1,2,3,4 --throttle 20MB
   holdfast topic reassign orders --replicas 0=3,1,2 --replicas 1=1,2,3`,
     )
     .action(reassignTopic);
@@ -53,7 +55,9 @@ Examples:
 
 async function reassignTopic(topic: string, options: ReassignOptions): Promise<void> {
   const choices = [options.brokers !== undefined, options.replicas.length > 0, options.cancel === true];
-  if (choices.filter(Boolean).length !== 1)
+  const { throttle } = options;
+  const isRateChange = throttle !== undefined && !choices.includes(true) && options.dryRun !== true;
+  if (choices.filter(Boolean).length !== 1 && !isRateChange)
     throw new Failure(
       "Specify where to move the replicas.",
       "Use one of --brokers, --replicas or --cancel.",
@@ -61,40 +65,54 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
     );
   if (options.replicationFactor !== undefined && options.brokers === undefined)
     throw new Failure("--replication-factor needs --brokers.", "", ExitCode.usage);
+  if (options.cancel === true && throttle !== undefined)
+    throw new Failure("--cancel cannot be combined with --throttle.", "", ExitCode.usage);
   await withAdmin(
     options,
     async (admin) => {
       const [
-        { cancelReassignments, reassign, fetchReassignments, spreadReplicas },
+        { cancelMoves, settledReplicas },
+        { changeThrottle, runMoves },
+        { fetchReassignments, spreadReplicas },
         { describeTopics },
         { counted, note, print, printJson },
       ] = await Promise.all([
+        import("../../admin/moves/moves.js"),
+        import("./run-moves.js"),
         import("../../admin/topics/reassignments.js"),
         import("../../admin/topics/topics.js"),
         import("../output/output.js"),
       ]);
       if (options.cancel === true) {
-        const cancelled = await cancelReassignments(admin, topic);
+        const open = await fetchReassignments(admin, topic);
+        const cancelled = open.length;
+        if (options.dryRun !== true) await cancelMoves(admin, open);
         if (options.json) printJson({ topic, cancelled });
         else
           print(
             cancelled === 0
               ? `${topic} is not being moved.`
-              : `Cancelled the reassignment of ${counted(cancelled, "partition")}.`,
+              : `${options.dryRun ? "Would cancel" : "Cancelled"} the reassignment of ${counted(cancelled, "partition")}.`,
           );
         return;
       }
       const [{ partitions }] = await describeTopics(admin, [topic]);
+      if (isRateChange) {
+        await changeThrottle(admin, topic, throttle);
+        if (options.json) printJson({ topic, throttle: throttle === "off" ? null : throttle });
+        return;
+      }
+      const settled = options.brokers === undefined ? partitions : await settledReplicas(admin, topic, partitions);
       if (options.brokers !== undefined && options.replicationFactor === undefined)
         requireEnoughBrokers(
           topic,
-          Math.max(...partitions.map(({ replicas }) => replicas.length)),
+          Math.max(...settled.map(({ replicas }) => replicas.length)),
           options.brokers.length,
         );
       const placements =
         options.brokers === undefined
           ? options.replicas
-          : spreadReplicas(partitions, options.brokers, options.replicationFactor ?? null);
+          : spreadReplicas(settled, options.brokers, options.replicationFactor ?? null);
       const moves = placements.flatMap(({ partition, replicas: after }) => {
         const before = partitions.find((one) => one.partition === partition)?.replicas;
         if (before === undefined)
@@ -105,20 +123,12 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
       });
       for (const { partition, before, after } of moves)
         note(`${topic}-${partition}: ${before.join(", ")} → ${after.join(", ")}`);
-      if (moves.length > 0 && options.dryRun !== true) {
-        await reassign(
+      if (moves.length > 0 && options.dryRun !== true)
+        await runMoves(
           admin,
-          topic,
-          moves.map(({ partition, after }) => ({ partition, replicas: after })),
+          moves.map((move) => ({ ...move, topic })),
+          options,
         );
-        let remaining = moves.length;
-        while (options.wait && remaining > 0) {
-          const open = (await fetchReassignments(admin, topic)).length;
-          if (open < remaining) note(`${moves.length - open} of ${moves.length} partitions moved.`);
-          remaining = open;
-          if (remaining > 0) await admin.runtime.pause(POLL_MS);
-        }
-      }
       if (options.json) printJson({ topic, dryRun: options.dryRun === true, moved: moves });
       else if (moves.length === 0) note(`Nothing to move: the replicas of ${topic} are already placed as requested.`);
       else if (options.dryRun) note("Nothing was moved (--dry-run).");

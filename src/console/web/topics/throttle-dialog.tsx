@@ -1,0 +1,48 @@
+import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useState } from "react";
+import { command } from "../ui/api";
+import { Equivalent } from "../ui/equivalent";
+import { DialogForm } from "../ui/parts";
+
+export function ThrottleField({ value, onChange }: { value: string; onChange(value: string): void }) {
+  return (
+    <label className="field">
+      <span>Throttle per broker and second</span>
+      <input
+        value={value}
+        placeholder="none, or a size such as 20MB"
+        onChange={(event) => onChange(event.target.value)}
+      />
+    </label>
+  );
+}
+
+/** Renders a dialog that changes the throttle of a running move, or removes a topic's throttle. */
+export function ThrottleDialog({ topic, isMoving, onClose }: { topic: string; isMoving: boolean; onClose(): void }) {
+  const client = useQueryClient();
+  const [text, setText] = useState("");
+  const throttle = isMoving ? text.trim() : "";
+  const work = useMutation({
+    mutationFn: () => command(`/api/topics/${encodeURIComponent(topic)}/throttle`, { throttle }),
+    onSuccess: async () => {
+      await client.invalidateQueries({ queryKey: ["reassignments", topic] });
+      onClose();
+    },
+  });
+  return (
+    <DialogForm
+      title={`Throttle of ${topic}`}
+      action={throttle === "" ? "Remove it" : "Set it"}
+      work={work}
+      onClose={onClose}
+    >
+      {isMoving ? <ThrottleField value={text} onChange={setText} /> : null}
+      <p>
+        {throttle === ""
+          ? "Without a throttle, replicas catch up as fast as they can."
+          : "All throttled moves of a broker share this rate. New records count against it, but never wait."}
+      </p>
+      <Equivalent words={["topic", "reassign", topic, "--throttle", throttle || "off"]} />
+    </DialogForm>
+  );
+}

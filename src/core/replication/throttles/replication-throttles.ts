@@ -1,0 +1,59 @@
+import type { NodeConfig } from "../../config/node-config.js";
+import type { Overrides } from "../../config/settings.js";
+import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
+import type { Clock } from "../../ports/index.js";
+import { ReplicationQuota } from "./replication-quota.js";
+
+/** The configs of replication throttles (KIP-73): a broker's rate, and a topic's throttled replicas. */
+export const THROTTLE_CONFIGS = {
+  leader: { rate: "leader.replication.throttled.rate", replicas: "leader.replication.throttled.replicas" },
+  follower: { rate: "follower.replication.throttled.rate", replicas: "follower.replication.throttled.replicas" },
+} as const;
+export const THROTTLE_SIDES = ["leader", "follower"] as const;
+export type ThrottleSide = (typeof THROTTLE_SIDES)[number];
+
+/** This broker's replication throttles, as the dynamic configs define them. */
+export class ReplicationThrottles {
+  readonly leader: ReplicationQuota;
+  readonly follower: ReplicationQuota;
+  private readonly nodeId: number;
+  /** The partitions listed for this broker, by a topic's configs, so that each list is parsed once. */
+  private readonly listed: Record<ThrottleSide, WeakMap<Overrides, ReadonlySet<number>>> = {
+    leader: new WeakMap(),
+    follower: new WeakMap(),
+  };
+
+  constructor(clock: Clock, config: NodeConfig) {
+    const windowSeconds =
+      config.number("replication.quota.window.num") * config.number("replication.quota.window.size.seconds");
+    this.leader = new ReplicationQuota(clock, windowSeconds);
+    this.follower = new ReplicationQuota(clock, windowSeconds);
+    this.nodeId = config.nodeId;
+  }
+
+  updateRates({ configs }: MetadataImage): void {
+    for (const side of THROTTLE_SIDES) {
+      const name = THROTTLE_CONFIGS[side].rate;
+      const own = configs.of(ConfigResource.broker, String(this.nodeId)).get(name);
+      const rate = Number(own ?? configs.of(ConfigResource.broker, "").get(name));
+      // The default, which means no limit, is the largest 64-bit number.
+      this[side].setRate(Number.isSafeInteger(rate) && rate >= 0 ? rate : Number.POSITIVE_INFINITY);
+    }
+  }
+
+  /** Returns whether a rate is set and the topic lists this broker's replica of partition `index`. */
+  appliesTo(side: ThrottleSide, topic: string, index: number, { configs }: MetadataImage): boolean {
+    if (!this[side].isLimited) return false;
+    const overrides = configs.of(ConfigResource.topic, topic);
+    const list = overrides.get(THROTTLE_CONFIGS[side].replicas);
+    if (list === undefined) return false;
+    if (list.trim() === "*") return true;
+    let indexes = this.listed[side].get(overrides);
+    if (indexes === undefined) {
+      const pairs = list.split(",").map((item) => item.split(":").map(Number));
+      indexes = new Set(pairs.filter(([, broker]) => broker === this.nodeId).map(([partition]) => partition));
+      this.listed[side].set(overrides, indexes);
+    }
+    return indexes.has(index);
+  }
+}

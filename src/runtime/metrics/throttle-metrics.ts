@@ -1,0 +1,31 @@
+import type { ReplicaManager } from "../../core/replication/replica-manager.js";
+import { THROTTLE_SIDES } from "../../core/replication/throttles/replication-throttles.js";
+import type { Exposition } from "./exposition.js";
+
+/** Adds the metrics about replication throttles. */
+export function exposeThrottles(replicas: ReplicaManager, into: Exposition): void {
+  const { throttles } = replicas;
+  const counts = { leader: 0, follower: 0 };
+  for (const { isLeader, isLeaderThrottled, isFollowerThrottled } of replicas.partitions()) {
+    if (isLeader && isLeaderThrottled) counts.leader++;
+    if (!isLeader && isFollowerThrottled) counts.follower++;
+  }
+  into.family(
+    "holdfast_replication_throttle_bytes_per_second",
+    "gauge",
+    "Rate of the replication throttle; -1 if none is set.",
+  );
+  for (const side of THROTTLE_SIDES) into.sample(throttles[side].isLimited ? throttles[side].rate : -1, { side });
+  into.family(
+    "holdfast_replication_throttled_bytes_total",
+    "counter",
+    "Bytes that counted against the replication throttle.",
+  );
+  for (const side of THROTTLE_SIDES) into.sample(throttles[side].totalBytes, { side });
+  into.family(
+    "holdfast_replication_throttled_replicas",
+    "gauge",
+    "Replicas to which the replication throttle applies.",
+  );
+  for (const side of THROTTLE_SIDES) into.sample(counts[side], { side });
+}
