@@ -26,6 +26,10 @@ const REPLACEMENTS = {
   // This module reads environment variables, which the simulated brokers do not have.
   "core/config/security/image-variables":
     "export const deriveSecurityProperties = undefined, isImageVariable = undefined;",
+  // Only the command line and the HTTP listener ask whether a node is safe to stop.
+  "core/server/stopping/stop-checks": "export class StopChecks {}",
+  // Only the command line takes backups.
+  "core/server/handlers/backup-state": "export const respondToBackup = undefined;",
   // This module starts Apache Kafka.
   "cluster/engines/kafka": "export const KAFKA_VERSION = undefined;",
 };
