@@ -103,6 +103,17 @@ export const ROWS: Readonly<Record<string, Row>> = {
       };
     },
   },
+  registry: {
+    isOnDemand: true,
+    figures: {
+      "registry: a broker loads 10,000 schemas": { unit: "ms", better: "lower", bound: "≤ 1000" },
+      "registry: median lookup by id": { unit: "ms", better: "lower", bound: "" },
+      "registry: lookups on 16 connections": { unit: "/s", better: "higher", bound: "" },
+      "other registry: median lookup by id": { unit: "ms", better: "lower", bound: "" },
+      "other registry: lookups on 16 connections": { unit: "/s", better: "higher", bound: "" },
+    },
+    measure: async (engine) => (engine === "kafka" ? {} : (await import("./registry.js")).registryFigures()),
+  },
   memory: {
     figures: { "memory of a broker when idle": { unit: "MB", better: "lower", bound: "≤ 80" } },
     measure: (engine) =>

@@ -17,6 +17,7 @@ const COMPILED = ["src", "test", "bench", "proof"];
 const IMPORTED_BY_PAGES = [
   "docs/guide/concepts.md",
   "src/admin/groups/group-rebalance-report.ts",
+  "src/admin/registry/registry-reports.ts",
   "src/admin/reports.ts",
   "src/core/base/clock-bounds.ts",
   "src/core/base/events.ts",

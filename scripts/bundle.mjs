@@ -16,11 +16,14 @@ export const ENTRIES = {
   sim: "sim/index",
 };
 
+/** All files in dist/lib that other code loads by name. */
+const LIB_ENTRIES = { ...ENTRIES, cli: "cli/main", registry: "registry/server" };
+
 /**
  * Libraries that are bundled, so that users need not install them. Only a small part of each
  * library is used.
  */
-const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "avsc"];
+const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema"];
 
 /**
  * Bundles the program that runs a broker, and all files of the package: library, command line,
@@ -43,7 +46,7 @@ export async function bundle(root) {
     { "worker-thread": compiled("runtime/codecs/worker-thread") },
     { replaces: false },
   );
-  const modules = Object.entries({ ...ENTRIES, cli: "cli/main" });
+  const modules = Object.entries(LIB_ENTRIES);
   await writeBundle(root, "lib", Object.fromEntries(modules.map(([name, module]) => [name, compiled(module)])));
   writeTypes(root, Object.values(ENTRIES));
   await writeCommonJs(root, {
@@ -93,8 +96,7 @@ async function writeBundle(
         output: {
           format,
           codeSplitting:
-            format === "es" &&
-            (folder === "lib" ? { groups: chunkGroups(root, [...Object.values(ENTRIES), "cli/main"]) } : true),
+            format === "es" && (folder === "lib" ? { groups: chunkGroups(root, Object.values(LIB_ENTRIES)) } : true),
           entryFileNames: format === "es" ? "[name].js" : "[name].cjs",
           chunkFileNames: "chunks/[name]-[hash].js",
           // Removing comments and indentation halves the size. Functions and classes keep their names,

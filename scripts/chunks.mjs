@@ -14,6 +14,8 @@ const USE_CASES = {
   library: ["index"],
   // Modules that an in-process cluster needs.
   embedded: ["cluster/in-process/in-process-cluster"],
+  registry: ["registry/server"],
+  codecs: ["schemas/codec"],
   protocol: ["core/protocol/index"],
 };
 

@@ -23,7 +23,7 @@ const ON_KAFKA_SAMPLE = /^test\/interop\/strict\./;
 /** Tests that start Apache Kafka's brokers themselves, apart from their sample, both-engines.test.ts. */
 const WITH_KAFKA = /^test\/(interop\/(both-engines-secured|embedded-kafka|moving)|browser\/kafka)\./;
 const LONG_SIMULATIONS =
-  /^(test\/sim\/(backup|broker-moves|compaction|damage-[a-z]+|lessons|nearly-full-disk|planted[-a-z]*|raft|raft-voters|request-limits|safe-to-stop|silence[-a-z]*|skipped-time|strict|tab-[a-z]+|throttles)|src\/(learn\/tab\/moments|sim\/world))\.test/;
+  /^(test\/sim\/(backup|broker-moves|compaction|damage-[a-z]+|lessons|nearly-full-disk|planted[-a-z]*|raft|raft-voters|registry|request-limits|safe-to-stop|silence[-a-z]*|skipped-time|strict|tab-[a-z]+|throttles)|src\/(learn\/tab\/moments|sim\/world))\.test/;
 
 /** Lanes limit how many of their jobs run at the same time. */
 const DEFAULT_PORTS = { atOnce: 1 };

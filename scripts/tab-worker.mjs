@@ -30,6 +30,13 @@ const REPLACEMENTS = {
   "core/server/stopping/stop-checks": "export class StopChecks {}",
   // Only the command line takes backups.
   "core/server/handlers/backup-state": "export const respondToBackup = undefined;",
+  // The page has no schema registry.
+  "core/server/broker/schema-checks": "export class SchemaChecks { check() { return true; } }",
+  "core/replication/conditional-append":
+    "export const SCHEMAS_TOPIC = null, REGISTRY_CLIENT = null, takeRequiredOffset = undefined;",
+  "schemas/json-text": "export const indentJson = undefined;",
+  "schemas/typed-value": "export class EncodingError extends Error {}",
+  "schemas/schema-id": "export const splitSchemaId = () => null, isGuess = undefined;",
   // This module starts Apache Kafka.
   "cluster/engines/kafka": "export const KAFKA_VERSION = undefined;",
 };

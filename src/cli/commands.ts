@@ -19,6 +19,7 @@ export const COMMANDS: Record<string, () => Promise<{ define(): Command }>> = {
   acl: () => import("./commands/acl.js"),
   user: () => import("./commands/user.js"),
   quota: () => import("./commands/quota.js"),
+  schema: () => import("./schemas/schema-command.js"),
   produce: () => import("./commands/produce.js"),
   consume: () => import("./commands/consume.js"),
   events: () => import("./commands/events.js"),

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import type { RegistryAccess } from "../console/server/registry/registry-access.js";
+import type { RegistryAccess } from "../admin/registry/registry-access.js";
 import { clustersFromFile } from "./console-clusters.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-clusters-"));

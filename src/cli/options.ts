@@ -26,11 +26,10 @@ export interface ClusterChoice {
   readonly commandConfig?: string;
 }
 
-/** Creates the --schema-registry option for the commands that serve a console. */
 export function schemaRegistryOption(): Option {
   const option = new Option(
     "--schema-registry <url>",
-    "decode keys and values with this schema registry, and manage its schemas; with authentication, put NAME:PASSWORD@ before the host; separate several servers with commas",
+    "use this schema registry instead of the cluster's own; with authentication, put NAME:PASSWORD@ before the host; separate several servers with commas",
   );
   return addressOption(option, "HOLDFAST_SCHEMA_REGISTRY", "http://localhost:8081", httpUrls);
 }

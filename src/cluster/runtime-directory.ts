@@ -20,6 +20,8 @@ export interface ClusterRecord {
    */
   readonly brokers: readonly { id: number; host: string; port: number; httpPort: number | null; dataDir: string }[];
   readonly console: string | null;
+  /** Addresses of the built-in schema registry; empty or absent if there is none. */
+  readonly registryUrls?: readonly string[];
   readonly ephemeral: boolean;
   readonly directory: string;
   /** Path of the socket (a named pipe on Windows) that accepts the commands in `control.ts`. */

@@ -1,6 +1,7 @@
 // Types of the responses that the console's server sends to its pages. This file imports only types
 // from the server's code.
 
+import type { SchemaChoice } from "../admin/registry/registry-reports.js";
 import type {
   BrokerVersions,
   ClusterStatus,
@@ -12,6 +13,7 @@ import type {
   TopicReport,
 } from "../admin/reports.js";
 
+export type * from "../admin/registry/registry-reports.js";
 export type {
   BrokerVersions,
   ConfigEntry,
@@ -287,14 +289,6 @@ export interface ProduceRequest {
  */
 export type InputFormat = "text" | "json" | SchemaChoice;
 
-/** The registry schema used to encode a key or value that the user entered. */
-export interface SchemaChoice {
-  readonly subject: string;
-  readonly version: number | "latest";
-  /** Full name of a Protobuf message; null or omitted for the schema's first message. */
-  readonly message?: string | null;
-}
-
 /** An offset in one partition. */
 export type PartitionOffset = readonly [partition: number, offset: number];
 
@@ -373,47 +367,6 @@ export const READ_ONLY_POSTS: ReadonlySet<string> = new Set([
   "/api/messages/merged",
   "/api/messages/range",
 ]);
-
-/** A subject of the schema registry. */
-export interface Subject {
-  readonly name: string;
-  /** Type of the schema: "AVRO", "PROTOBUF" or "JSON"; "" if unknown. */
-  readonly type: string;
-  /** Number of the latest version; null if unknown. */
-  readonly version: number | null;
-}
-
-export interface SchemaVersion {
-  readonly version: number;
-  readonly id: number;
-  readonly type: string;
-  readonly schema: string;
-  readonly references: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
-  /** Names of the messages in a Protobuf schema. The first one is the default. */
-  readonly messages?: readonly string[];
-  /** Content of `schema` as JSON, if it is a Protobuf descriptor in base64. */
-  readonly descriptor?: string;
-}
-
-export interface SubjectDetail {
-  /** Compatibility level of the subject; "" if unknown. */
-  readonly compatibility: string;
-  /** Global level of the registry if the subject's level is NONE; otherwise "". */
-  readonly globalCompatibility: string;
-  readonly versions: readonly SchemaVersion[];
-}
-
-/** A schema that a page wants to check or register. */
-export interface NewSchema {
-  readonly type: "AVRO" | "PROTOBUF" | "JSON";
-  readonly schema: string;
-  readonly references: SchemaVersion["references"];
-}
-
-export interface CompatibilityCheck {
-  readonly isCompatible: boolean;
-  readonly messages: readonly string[];
-}
 
 /**
  * A Kafka Connect connector and its tasks. Some tasks may have failed even if the connector is

@@ -2,6 +2,7 @@ import type { Admin } from "../admin/admin.js";
 import { NoResponseFailure } from "../admin/failure.js";
 import { topicExists } from "../admin/lookups.js";
 import { pause } from "../admin/readiness.js";
+import type { RegistryAccess } from "../admin/registry/registry-access.js";
 import type { Explanation } from "../admin/reports.js";
 import { createTopic } from "../admin/topics/topics.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
@@ -50,6 +51,8 @@ export interface ClusterAccess {
   readonly views: WaitViews;
   /** Events of the brokers; null if this program does not receive them. */
   readonly events: WaitEvents | null;
+  /** The cluster's schema registry; undefined if it has none, or its address is unknown. */
+  readonly registry: RegistryAccess | undefined;
   /** Returns the current client. A restore replaces it. */
   admin(): Promise<Admin>;
   /** Returns false once `admin` has been replaced or closed. */
@@ -108,11 +111,18 @@ export class ClusterClient {
     options: ProduceOptions,
     transactionalIdPrefix = "",
   ): Promise<ProducedRecord[]> {
-    const { transaction } = checkOptionNames(options, "transaction");
+    const named = checkOptionNames(options, "transaction", "schema", "keySchema");
     // The producer retries by itself. A second producer could write duplicates.
     return this.#run(async () => {
       checkField("topic", topic, "The topic");
-      return produceRecords(await this.#access.admin(), topic, records, { transaction }, transactionalIdPrefix);
+      return produceRecords(
+        await this.#access.admin(),
+        topic,
+        records,
+        named,
+        transactionalIdPrefix,
+        this.#access.registry,
+      );
     });
   }
 
@@ -120,7 +130,7 @@ export class ClusterClient {
     const named = checkOptionNames(options, "partition", "from", "isolation");
     return this.#run(async () => {
       checkField("topic", topic, "The topic");
-      return this.retry((admin) => readRecords(admin, topic, named));
+      return this.retry((admin) => readRecords(admin, topic, named, this.#access.registry));
     });
   }
 

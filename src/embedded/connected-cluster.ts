@@ -1,4 +1,5 @@
 import type { ClientRuntime } from "../admin/client/client-runtime.js";
+import { registryUrlFromEnvironment } from "../admin/registry/own-registry.js";
 import type { Explanation } from "../admin/reports.js";
 import { awakeRuntime } from "../cluster/awake-runtime.js";
 import { ClusterClient, type WhyQuestion } from "./cluster-client.js";
@@ -22,6 +23,11 @@ export interface ConnectOptions {
    * variable `HOLDFAST_COMMAND_CONFIG`.
    */
   readonly commandConfig?: string;
+  /**
+   * Address of the cluster's built-in schema registry, which gets the same login as the brokers.
+   * Default for the brokers in `KAFKA_BROKERS`: the environment variable `HOLDFAST_REGISTRY_URL`.
+   */
+  readonly registryUrl?: string;
 }
 
 /**
@@ -33,12 +39,15 @@ export class ConnectedCluster implements AsyncDisposable {
   readonly bootstrapServers: string;
   /** The same addresses as a list. */
   readonly brokerList: string[];
+  /** Address of the built-in schema registry; "" if it is not known. */
+  readonly registryUrl: string;
   readonly clusterId: string;
   readonly #access: RemoteAccess;
   readonly #client: ClusterClient;
 
   /** Do not call this constructor directly. Use `Holdfast.connect` instead. */
-  constructor(bootstrapServers: string, access: RemoteAccess) {
+  constructor(bootstrapServers: string, access: RemoteAccess, registryUrl = "") {
+    this.registryUrl = registryUrl;
     this.bootstrapServers = bootstrapServers;
     this.brokerList = bootstrapServers.split(",").map((address) => address.trim());
     this.clusterId = access.clusterId;
@@ -88,19 +97,29 @@ export class ConnectedCluster implements AsyncDisposable {
 
 /** Implements `Holdfast.connect`. */
 export async function connect(options: string | ConnectOptions): Promise<ConnectedCluster> {
-  const { bootstrapServers = process.env[BROKERS_VARIABLE] || undefined, commandConfig }: ConnectOptions =
-    typeof options === "string"
-      ? { bootstrapServers: options }
-      : checkOptionNames(options, "bootstrapServers", "commandConfig");
+  const {
+    bootstrapServers = process.env[BROKERS_VARIABLE] || undefined,
+    commandConfig,
+    registryUrl,
+  }: ConnectOptions = typeof options === "string"
+    ? { bootstrapServers: options }
+    : checkOptionNames(options, "bootstrapServers", "commandConfig", "registryUrl");
   if (bootstrapServers === undefined) {
     const text = `No addresses were given, and ${BROKERS_VARIABLE} is not set. Pass \`bootstrapServers\`, or run the tests with Holdfast's global setup or \`holdfast exec\`.`;
     throw new HoldfastError("INVALID_OPTION", text);
   }
   if (typeof bootstrapServers !== "string")
     throw invalidValue("The option `bootstrapServers`", bootstrapServers, 'a string such as "localhost:9092"');
+  const registry = registryUrl ?? registryUrlFromEnvironment(bootstrapServers);
+  if (typeof registry !== "string")
+    throw invalidValue("The option `registryUrl`", registry, "an http or https address");
   return withHoldfastErrors(async () => {
     const runtime = awakeRuntime(await runtimeFor(commandConfig));
-    return new ConnectedCluster(bootstrapServers, await RemoteAccess.open(bootstrapServers, runtime));
+    return new ConnectedCluster(
+      bootstrapServers,
+      await RemoteAccess.open(bootstrapServers, runtime, registry),
+      registry,
+    );
   });
 }
 

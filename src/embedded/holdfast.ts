@@ -3,12 +3,14 @@ import { BrokerViews } from "../admin/broker-views.js";
 import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import { Failure } from "../admin/failure.js";
 import { pause } from "../admin/readiness.js";
+import { consoleRegistry, ownRegistry } from "../admin/registry/own-registry.js";
 import type { Explanation } from "../admin/reports.js";
 import { awakeRuntime } from "../cluster/awake-runtime.js";
 import type { Corruption, CorruptionSpec } from "../cluster/faults/corruption.js";
 import type { PowerLoss } from "../cluster/faults/power-losses.js";
 import type { InProcessCluster } from "../cluster/in-process/in-process-cluster.js";
 import { DEFAULT_OPTIONS, LocalCluster } from "../cluster/local-cluster.js";
+import { openRegistryPort, type RegistryPort } from "../cluster/registry/registry-port.js";
 import type { RunningBroker, RunningCluster } from "../cluster/running-cluster.js";
 import { type ClientSettings, clientSettings } from "../cluster/security/cluster-security.js";
 import { TaskQueue } from "../cluster/task-queue.js";
@@ -61,6 +63,8 @@ export class Holdfast implements AsyncDisposable {
   readonly brokerList: string[];
   /** Address of the web console, if the `console` option is set. */
   readonly consoleUrl?: string;
+  /** Address of the built-in schema registry, which outlasts any single broker; "" if there is none. */
+  readonly registryUrl: string;
   readonly clusterId: string;
   /** TLS and login settings of the user "admin", if the `secure` option is set. */
   readonly clientSettings?: ClientSettings;
@@ -76,6 +80,7 @@ export class Holdfast implements AsyncDisposable {
   readonly #views: BrokerViews;
   readonly #client: ClusterClient;
   readonly #console: ConsoleHandle | null;
+  readonly #registry: RegistryPort | null;
   /** Keeps restores in the order of their calls, even if one has to read a file first. */
   readonly #restores = new TaskQueue();
   #admin: Promise<Admin> | null = null;
@@ -148,11 +153,14 @@ export class Holdfast implements AsyncDisposable {
     options: ResolvedOptions,
     users: Iterable<[string, string]>,
     console: ConsoleHandle | null,
+    registry: RegistryPort | null,
   ) {
     const { host, brokers, clusterId, security } = cluster.plan;
     this.brokerList = brokers.map(({ port }) => `${host}:${port}`);
     this.bootstrapServers = this.brokerList.join(",");
     if (console !== null) this.consoleUrl = console.url;
+    this.registryUrl = registry?.url ?? "";
+    this.#registry = registry;
     this.clusterId = clusterId;
     if (security) this.clientSettings = clientSettings(security);
     this.#users = new Map([...usersOf(options.from), ...users]);
@@ -167,6 +175,7 @@ export class Holdfast implements AsyncDisposable {
       size: brokers.length,
       views: this.#views,
       events: this.#log,
+      registry: ownRegistry([this.registryUrl], cluster.runtime),
       admin: async () => {
         // A client that connected during a restore could still see the old data.
         await this.#restores.run(async () => this.#requireRunning());
@@ -193,13 +202,21 @@ export class Holdfast implements AsyncDisposable {
     const seed = options.seedFile === undefined ? null : await loadSeed(options.seedFile, resolved);
     const running = await withHoldfastErrors(() => startCluster(resolved, secure !== null));
     let console: ConsoleHandle | null = null;
+    let registry: RegistryPort | null = null;
     try {
-      console = resolved.consolePort === null ? null : await startConsole(running, resolved.consolePort);
-      const cluster = new Holdfast(running, resolved, [...(seed?.users ?? []), ...(secure?.users ?? [])], console);
+      registry = await openRegistryPort(running);
+      console = resolved.consolePort === null ? null : await startConsole(running, resolved.consolePort, registry);
+      const cluster = new Holdfast(
+        running,
+        resolved,
+        [...(seed?.users ?? []), ...(secure?.users ?? [])],
+        console,
+        registry,
+      );
       try {
         const { topics, readyTimeoutMs } = resolved;
         await Promise.all(topics.map((topic) => cluster.#client.createInSync(topic, true, readyTimeoutMs)));
-        await seed?.applyTo(running, (text) => process.emitWarning(text));
+        await seed?.applyTo(running, cluster.registryUrl, (text) => process.emitWarning(text));
         if (secure !== null) await cluster.#createUsersAndAcls(secure);
       } catch (error) {
         cluster.#views.close();
@@ -209,6 +226,7 @@ export class Holdfast implements AsyncDisposable {
       return cluster;
     } catch (error) {
       await console?.close();
+      await registry?.close();
       await running.stopNow();
       throw asHoldfastError(error);
     }
@@ -480,6 +498,7 @@ export class Holdfast implements AsyncDisposable {
     await this.#closeAdmin();
     await this.#logins?.close();
     await this.#console?.close();
+    await this.#registry?.close();
     await (dataDir !== null && keepData !== false ? this.#cluster.stop() : this.#cluster.stopNow());
     if (dataDir !== null && keepData === false) {
       const { rm } = await import("node:fs/promises");
@@ -637,7 +656,13 @@ async function startCluster(options: ResolvedOptions, secure: boolean): Promise<
   });
 }
 
-async function startConsole(cluster: RunningCluster, port: number): Promise<ConsoleHandle> {
+async function startConsole(
+  cluster: RunningCluster,
+  port: number,
+  registry: RegistryPort | null,
+): Promise<ConsoleHandle> {
   const { serveConsole } = await import("../console/server/serve.js");
-  return serveConsole(cluster, cluster.plan.host, port);
+  return serveConsole(cluster, cluster.plan.host, port, {
+    schemaRegistry: consoleRegistry([registry?.url ?? ""], cluster.runtime),
+  });
 }

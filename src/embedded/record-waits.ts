@@ -7,6 +7,7 @@ import { describeIfExists, isRebalancing, topicExists } from "../admin/lookups.j
 import { pause } from "../admin/readiness.js";
 import { LATEST, offsetsAt } from "../admin/records/partition-offsets.js";
 import { RecordReader } from "../admin/records/record-reader.js";
+import { RecordDecoder } from "../admin/registry/record-decoder.js";
 import { describeTopics } from "../admin/topics/topics.js";
 import { nameOf, type TopicPartition } from "../core/base/topic-partition.js";
 import { afterAwakeMs, awakeMs } from "../runtime/time/awake-time.js";
@@ -33,24 +34,29 @@ export async function waitForRecord(
   const search = new RecordSearch(where);
   let from = new Map<number, number>();
   let lastAdmin: Admin | null = null;
+  let decoder: RecordDecoder | undefined;
   let problem = "";
   do {
     access.requireOpen();
     try {
       const admin = await access.admin();
-      // After a restore, the same offsets may hold other records.
-      if (admin !== lastAdmin) from.clear();
+      // After a restore, the same offsets may hold other records, and the same ids other schemas.
+      if (admin !== lastAdmin) {
+        from.clear();
+        decoder = access.registry && new RecordDecoder(access.registry);
+      }
       lastAdmin = admin;
       if (from.size === 0) search.rejected = 0;
       const reader: RecordReader = new RecordReader(admin, topic, ports, {
         ...{ partitions: partition === undefined ? null : [partition], fromBeginning: true, from, follow: true },
         isolation: "read_committed",
+        prepare: decoder?.prepare,
         stop: () =>
           search.isPending ||
           !access.isCurrent(admin) ||
           awakeMs() >= (reader.hasFetched ? deadline : firstFetchDeadline),
       });
-      await reader.read((record) => search.offer(topicRecord(record)));
+      await reader.read((record) => search.offer(topicRecord(record, decoder)));
       from = reader.nextOffsets();
       problem = "";
     } catch (error) {

@@ -5,8 +5,12 @@ import { partitionForKey } from "../admin/records/partitioner.js";
 import { ProducerTransaction } from "../admin/records/producer-transaction.js";
 import { type ReadRecord, RecordReader } from "../admin/records/record-reader.js";
 import { RecordSender } from "../admin/records/record-sender.js";
+import { RecordDecoder } from "../admin/registry/record-decoder.js";
+import type { RecordEncoder } from "../admin/registry/record-encoder.js";
+import type { RegistryAccess } from "../admin/registry/registry-access.js";
 import { describeTopics } from "../admin/topics/topics.js";
 import type { RecordInput } from "../core/protocol/records/builder.js";
+import { HoldfastError, withHoldfastErrors } from "./error.js";
 import { invalidValue, isPlainObject } from "./options.js";
 
 /** A record to produce. If its value is an object, the object is written as JSON. */
@@ -35,8 +39,10 @@ export interface TopicRecord {
   readonly headers: Readonly<Record<string, Uint8Array | null>>;
   /** Returns the value as a string, or null for a tombstone. */
   text(): string | null;
-  /** Returns the value parsed as JSON. */
+  /** Returns the value decoded with its schema from the registry or, if it has none, parsed as JSON. */
   json<T = unknown>(): T;
+  /** Like `json`, for the key. */
+  keyJson<T = unknown>(): T;
   /** Returns the key as a string, or null if there is none. */
   keyText(): string | null;
   /** Returns the value of a header as a string, or null if the header is missing or has no value. */
@@ -49,6 +55,10 @@ export interface ProduceOptions {
    * transaction.
    */
   readonly transaction?: "commit" | "abort";
+  /** Schema in the registry with which to encode the values: `SUBJECT[@VERSION][#MESSAGE]`. Strings are taken as JSON. */
+  readonly schema?: string;
+  /** Like `schema`, for the keys. */
+  readonly keySchema?: string;
 }
 
 export interface RecordsOptions {
@@ -96,12 +106,21 @@ export async function produceRecords(
   admin: Admin,
   topic: string,
   records: readonly (string | NewRecord)[],
-  { transaction: ending }: ProduceOptions,
+  { transaction: ending, ...schemas }: ProduceOptions,
   transactionalIdPrefix = "",
+  registry?: RegistryAccess,
 ): Promise<ProducedRecord[]> {
   if (!Array.isArray(records)) throw invalidValue("`records`", records, "an array", "INVALID_ARGUMENT");
   if (ending !== undefined && ending !== "commit" && ending !== "abort")
     throw invalidValue("`transaction`", ending, '"commit" or "abort"', "INVALID_ARGUMENT");
+  let inputs = records.map(toRecordInput);
+  if (schemas.schema !== undefined || schemas.keySchema !== undefined) {
+    const encode = await encoderFor(registry, schemas);
+    inputs = await withHoldfastErrors(
+      async () => inputs.map((each, at) => encode(each, `\`records[${at}]\``)),
+      "INVALID_ARGUMENT",
+    );
+  }
   const transaction =
     ending === undefined
       ? null
@@ -117,8 +136,7 @@ export async function produceRecords(
   await sender.open();
   const produced: ProducedRecord[] = [];
   const byPartition = new Map<number, { index: number; input: RecordInput }[]>();
-  records.forEach((record, index) => {
-    const { partition: chosen, ...input } = toRecordInput(record, index);
+  inputs.forEach(({ partition: chosen, ...input }, index) => {
     const partition = chosen ?? (input.key === null ? 0 : partitionForKey(input.key, sender.partitionCount));
     if (partition >= sender.partitionCount)
       throw invalidValue(
@@ -142,6 +160,15 @@ export async function produceRecords(
   }
   await transaction?.end(ending === "commit");
   return produced;
+}
+
+async function encoderFor(registry: RegistryAccess | undefined, schemas: ProduceOptions): Promise<RecordEncoder> {
+  for (const [name, value] of Object.entries(schemas))
+    if (value !== undefined && (typeof value !== "string" || value === ""))
+      throw invalidValue(`\`${name}\``, value, "the name of a subject", "INVALID_ARGUMENT");
+  if (registry === undefined)
+    throw new HoldfastError("UNSUPPORTED", "`schema` and `keySchema` require a cluster with a `registryUrl`.");
+  return (await import("../admin/registry/record-encoder.js")).recordEncoder(registry, schemas);
 }
 
 function toRecordInput(
@@ -172,33 +199,52 @@ function toBytes(value: string | Uint8Array | object): Uint8Array {
 }
 
 /** Returns the records of a topic, ordered by partition and offset. */
-export async function readRecords(admin: Admin, topic: string, options: RecordsOptions): Promise<TopicRecord[]> {
+export async function readRecords(
+  admin: Admin,
+  topic: string,
+  options: RecordsOptions,
+  registry?: RegistryAccess,
+): Promise<TopicRecord[]> {
   const { partition, from = 0, isolation = "read_committed" } = options;
   const partitions = partition === undefined ? null : [partition];
   const [{ partitions: known }] = await describeTopics(admin, [topic]);
   const starts = new Map(known.map((each) => [each.partition, from]));
+  const decoder = registry && new RecordDecoder(registry);
   const reader = new RecordReader(admin, topic, await recordPorts(), {
     ...{ partitions, fromBeginning: true, from: starts, follow: false, isolation },
+    prepare: decoder?.prepare,
   });
   const found: TopicRecord[] = [];
   await reader.read((record) => {
-    found.push(topicRecord(record));
+    found.push(topicRecord(record, decoder));
     return true;
   });
   return found.sort((a, b) => a.partition - b.partition || a.offset - b.offset);
 }
 
 /** Converts a fetched record. Copies its bytes, because their buffer is reused. */
-export function topicRecord({ topic, partition, offset, timestamp, ...fetched }: ReadRecord): TopicRecord {
+export function topicRecord(fetched: ReadRecord, decoder?: RecordDecoder): TopicRecord {
+  const { topic, partition, offset, timestamp } = fetched;
+  const decoded = decoder?.decode(fetched) ?? {};
   const [key, value] = [fetched.key?.slice() ?? null, fetched.value?.slice() ?? null];
   const headers = Object.fromEntries(fetched.headers.map((each) => [toText(each.key), each.value?.slice() ?? null]));
   return {
     ...{ topic, partition, offset, timestamp, key, value, headers },
     text: () => toText(value),
-    json: <T>(): T => JSON.parse(toText(value) ?? "null") as T,
+    json: <T>(): T => parseJson(decoded.value ?? toText(value), decoded.problem) as T,
+    keyJson: <T>(): T => parseJson(decoded.key ?? toText(key), decoded.problem) as T,
     keyText: () => toText(key),
     headerText: (name) => (Object.hasOwn(headers, name) ? toText(headers[name]) : null),
   };
+}
+
+/** Parses JSON. If that fails because the data could not be decoded, the error gives `problem` as the reason. */
+function parseJson(text: string | null, problem: string | undefined): unknown {
+  try {
+    return JSON.parse(text ?? "null");
+  } catch (cause) {
+    throw problem === undefined ? cause : new SyntaxError(problem, { cause });
+  }
 }
 
 function toText(bytes: Uint8Array | null): string | null {

@@ -3,6 +3,7 @@ import { Admin } from "../admin/admin.js";
 import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import { isInSync, waitOnEveryBroker } from "../admin/every-broker.js";
 import { NoResponseFailure } from "../admin/failure.js";
+import { ownRegistry } from "../admin/registry/own-registry.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
 import type { ClusterAccess } from "./cluster-client.js";
@@ -16,10 +17,18 @@ export class RemoteAccess implements ClusterAccess {
   readonly clusterId: string;
   readonly views: WaitViews;
   readonly events = null;
+  readonly registry: ClusterAccess["registry"];
   readonly #admin: Admin;
   readonly #state: { isOpen: boolean };
 
-  private constructor(admin: Admin, state: { isOpen: boolean }, size: number, clusterId: string) {
+  private constructor(
+    admin: Admin,
+    state: { isOpen: boolean },
+    size: number,
+    clusterId: string,
+    registry: ClusterAccess["registry"],
+  ) {
+    this.registry = registry;
     this.size = size;
     this.clusterId = clusterId;
     this.views = viewsThrough(admin);
@@ -28,7 +37,8 @@ export class RemoteAccess implements ClusterAccess {
   }
 
   /** Connects to the cluster. Waits for silent brokers, but not for ones that refuse the connection or the login. */
-  static async open(bootstrapServers: string, runtime: ClientRuntime): Promise<RemoteAccess> {
+  static async open(bootstrapServers: string, runtime: ClientRuntime, registryUrl = ""): Promise<RemoteAccess> {
+    const registry = ownRegistry(registryUrl.split(","), runtime);
     const state = { isOpen: false };
     for (const deadline = awakeMs() + WAIT_TIMEOUT_MS; ; ) {
       let admin: Admin | undefined;
@@ -36,7 +46,7 @@ export class RemoteAccess implements ClusterAccess {
         admin = await Admin.connect(bootstrapServers, undefined, undefined, runtime, () => state.isOpen);
         const { brokers, clusterId } = await admin.metadata([]);
         state.isOpen = true;
-        return new RemoteAccess(admin, state, brokers.length, clusterId ?? "");
+        return new RemoteAccess(admin, state, brokers.length, clusterId ?? "", registry);
       } catch (error) {
         admin?.close();
         const isSilent = error instanceof NoResponseFailure && / within \d+ ms/.test(error.message);

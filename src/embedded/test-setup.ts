@@ -1,3 +1,4 @@
+import { REGISTRY_VARIABLE } from "../admin/registry/own-registry.js";
 import { HoldfastError } from "./error.js";
 import { Holdfast } from "./holdfast.js";
 import type { Namespace } from "./namespace.js";
@@ -17,7 +18,7 @@ export interface NamespaceOptions {
 }
 
 /**
- * Starts the cluster that all test files share, and sets `BROKERS_VARIABLE` and `CONFIG_VARIABLE`.
+ * Starts the cluster that all test files share, and sets the environment variables that lead to it.
  * Returns a function that stops the cluster.
  */
 export async function startSharedCluster(options: ClusterOptions): Promise<() => Promise<void>> {
@@ -33,7 +34,9 @@ export async function startSharedCluster(options: ClusterOptions): Promise<() =>
   // An inherited config file belongs to another cluster, so override the variable even if this
   // cluster is not secured.
   const configBefore = setVariable(CONFIG_VARIABLE, file?.path);
+  const registryBefore = setVariable(REGISTRY_VARIABLE, cluster.registryUrl);
   return async () => {
+    setVariable(REGISTRY_VARIABLE, registryBefore);
     setVariable(BROKERS_VARIABLE, brokersBefore);
     setVariable(CONFIG_VARIABLE, configBefore);
     await Promise.all([cluster.stop(), file?.remove()]);

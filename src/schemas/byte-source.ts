@@ -51,24 +51,6 @@ export class ByteSource {
     return this.view.getFloat64(this.skip(8), true);
   }
 
-  fixed32(): number {
-    return this.view.getUint32(this.skip(4), true);
-  }
-
-  fixed64(): bigint {
-    return this.view.getBigUint64(this.skip(8), true);
-  }
-
-  /** Reads `count` bytes as UTF-8 text. */
-  text(count: number): string {
-    try {
-      return new TextDecoder("utf-8", { fatal: true }).decode(this.take(count));
-    } catch (error) {
-      if (!(error instanceof TypeError)) throw error;
-      throw new DecodingError("a string is not valid UTF-8");
-    }
-  }
-
   /**
    * Converts a length that was just read to a number. Throws a `DecodingError` if the length
    * exceeds the remaining bytes.

@@ -65,6 +65,11 @@ export function indentedLines(indented: string): JsonLine[] {
   return lines;
 }
 
+/** Removes the spaces and line breaks between the tokens of valid JSON. */
+export function compactJson(text: string): string {
+  return [...tokenize(text)].join("");
+}
+
 /** Converts JSON numbers that JavaScript cannot represent to strings. */
 export function quoteLongNumbers(text: string): string {
   const parts: string[] = [];
@@ -154,7 +159,7 @@ function* tokenize(text: string): Generator<string> {
  * Returns the position after the string that starts at `from`. A regular expression would exhaust
  * the stack on a long string.
  */
-function endOfString(text: string, from: number): number {
+export function endOfString(text: string, from: number): number {
   for (let quote = text.indexOf('"', from + 1); quote >= 0; quote = text.indexOf('"', quote + 1)) {
     let backslashes = 0;
     while (text[quote - 1 - backslashes] === "\\") backslashes++;

@@ -87,7 +87,7 @@ function prefixLength(id: number | string): number {
   return typeof id === "string" ? GUID_END : ID_END;
 }
 
-function formatGuid(bytes: Uint8Array): string {
+export function formatGuid(bytes: Uint8Array): string {
   return Buffer.from(bytes)
     .toString("hex")
     .replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");

@@ -8,17 +8,36 @@ export type ShownValue =
   | { readonly [name: string]: ShownValue };
 
 /** Maximum nesting depth of a value. It is limited because a schema may reference itself. */
-export const MAX_DEPTH = 64;
+const MAX_DEPTH = 64;
 /**
  * Maximum number of array and map elements per record. It is limited because a few bytes can
  * declare any number of empty elements.
  */
 export const MAX_ELEMENTS = 1_000_000;
 
-const MAX_SCALE = 1000;
+export const MAX_SCALE = 1000;
+const MAX_DECIMAL_BYTES = 1024;
+const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** An error in the data or its schema. */
 export class DecodingError extends Error {}
+
+export function nextDepth(depth: number): number {
+  if (depth >= MAX_DEPTH) throw new DecodingError(`it is nested more than ${MAX_DEPTH} levels deep`);
+  return depth + 1;
+}
+
+export function toShownText(bytes: Uint8Array): string {
+  try {
+    return UTF8.decode(bytes);
+  } catch {
+    throw new DecodingError("a string is not valid UTF-8");
+  }
+}
+
+export function toShownBytes(bytes: Uint8Array): string {
+  return `0x${Buffer.from(bytes).toString("hex")}`;
+}
 
 export function toShownInteger(value: bigint): number | string {
   const number = Number(value);
@@ -26,10 +45,11 @@ export function toShownInteger(value: bigint): number | string {
 }
 
 /**
- * Returns a finite number unchanged, and infinity or NaN as a string, because JSON cannot represent
+ * Returns a finite number unchanged, and infinity, NaN or −0 as a string, because JSON cannot represent
  * them.
  */
 export function toShownFloat(value: number): number | string {
+  if (Object.is(value, -0)) return "-0";
   return Number.isFinite(value) ? value : String(value);
 }
 
@@ -37,7 +57,7 @@ export function toShownFloat(value: number): number | string {
 export function toShownFloat32(value: number): number | string {
   for (let digits = 6; digits < 9; digits++) {
     const shorter = Number(value.toPrecision(digits));
-    if (Math.fround(shorter) === value) return shorter;
+    if (Object.is(Math.fround(shorter), value)) return toShownFloat(shorter);
   }
   return toShownFloat(value);
 }
@@ -50,7 +70,8 @@ export function newObject(): Record<string, ShownValue> {
 /** Formats a decimal, given its unscaled value in two's complement and its scale. */
 export function toShownDecimal(bytes: Uint8Array, scale: number): string {
   if (bytes.length === 0) return "0";
-  const unscaled = BigInt.asIntN(bytes.length * 8, BigInt(`0x${Buffer.from(bytes).toString("hex")}`));
+  if (bytes.length > MAX_DECIMAL_BYTES) throw new DecodingError(`a decimal has more than ${MAX_DECIMAL_BYTES} bytes`);
+  const unscaled = BigInt.asIntN(bytes.length * 8, BigInt(toShownBytes(bytes)));
   // A record may have any scale, so use an exponent instead of up to two billion zeros.
   if (Math.abs(scale) > MAX_SCALE) return `${unscaled}e${-scale}`;
   const digits = (unscaled < 0n ? -unscaled : unscaled).toString();

@@ -1,14 +1,10 @@
+import { describeJson, type Json, JsonNumber } from "./json-tree.js";
+
 /**
  * An error in a value that the user entered, or in its schema. If the value is wrong, the message
  * names the field and the allowed values.
  */
 export class EncodingError extends Error {}
-
-/**
- * Encodes a value that was parsed from JSON. Throws an `EncodingError` if the value does not match
- * the schema.
- */
-export type Encoder = (value: unknown) => Uint8Array;
 
 /** A schema that another schema references by `name`. */
 export interface Reference {
@@ -19,10 +15,9 @@ export interface Reference {
 const SHOWN_CHARS = 60;
 
 /** Returns the error for a value that is not allowed. `place` is "" for the outermost value. */
-export function notAllowed(place: string, value: unknown, allowed: string): EncodingError {
+export function notAllowed(place: string, value: Json | undefined, allowed: string): EncodingError {
   const name = place === "" ? "The value" : place;
-  if (value === undefined) return new EncodingError(`${name} is missing; expected ${allowed}.`);
-  return new EncodingError(`${name} is ${abbreviatedJson(value)}; expected ${allowed}.`);
+  return new EncodingError(`${name} is ${describeJson(value)}; expected ${allowed}.`);
 }
 
 /** Returns a value as JSON for an error message, truncated if it is long. */
@@ -45,10 +40,17 @@ export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Returns the bytes of a string like "0x00ff", or null if `value` is anything else. */
-export function parseBytes(value: unknown): Buffer | null {
-  const [, digits] = /^0x((?:[\da-f]{2})*)$/i.exec(typeof value === "string" ? value : "") ?? [];
-  return digits === undefined ? null : Buffer.from(digits, "hex");
+// The functions that parse a value return undefined if it has another form.
+
+/** Parses a string like "0x00ff". */
+export function parseBytes(value: unknown): Buffer | undefined {
+  const isHex = typeof value === "string" && value.length % 2 === 0 && /^0x[\da-f]*$/i.test(value);
+  return isHex ? Buffer.from(value.slice(2), "hex") : undefined;
+}
+
+/** Converts a string to UTF-8, which cannot represent half of a surrogate pair. */
+export function parseText(value: unknown): Buffer | undefined {
+  return typeof value === "string" && !/\p{Surrogate}/u.test(value) ? Buffer.from(value) : undefined;
 }
 
 /** A decimal number: `unscaled` divided by 10 to the power of `scale`. */
@@ -57,11 +59,38 @@ export interface Decimal {
   readonly scale: number;
 }
 
-/** Converts a number or a numeric string to a decimal. Returns null for other values. */
-export function parseDecimal(value: unknown): Decimal | null {
-  if (typeof value !== "number" && typeof value !== "string") return null;
-  const [, whole, part = ""] = /^(-?\d+)(?:\.(\d+))?$/.exec(String(value)) ?? [];
-  return whole === undefined ? null : { unscaled: BigInt(whole + part), scale: part.length };
+/** Parses a number or a numeric string with all its digits. */
+export function parseDecimal(value: unknown): Decimal | undefined {
+  const [, whole, part = "", exponent = 0] =
+    /^(-?\d{1,3000})(?:\.(\d{1,3000}))?(?:e([+-]?\d{1,3}))?$/i.exec(numberText(value)) ?? [];
+  return whole === undefined ? undefined : { unscaled: BigInt(whole + part), scale: part.length - Number(exponent) };
+}
+
+/** Returns a number times 10 to the power of `scale`, provided that the result is an integer. */
+export function parseScaled(value: unknown, scale: number): bigint | undefined {
+  const found = parseDecimal(value);
+  if (found === undefined) return undefined;
+  const factor = 10n ** BigInt(Math.abs(scale - found.scale));
+  if (scale >= found.scale) return found.unscaled * factor;
+  return found.unscaled % factor === 0n ? found.unscaled / factor : undefined;
+}
+
+export function parseIntegerValue(value: unknown, [min, max]: readonly [bigint, bigint]): bigint | undefined {
+  const found = parseScaled(value, 0);
+  return found !== undefined && found >= min && found <= max ? found : undefined;
+}
+
+/** Parses a number within the range of its type. JSON has neither NaN nor Infinity, so these are strings. */
+export function parseFloatValue(value: unknown, type: "float" | "double"): number | undefined {
+  const number = Number(numberText(value));
+  if (/^(NaN|-?Infinity)$/.test(numberText(value))) return number;
+  return parseDecimal(value) !== undefined && Number.isFinite(type === "float" ? Math.fround(number) : number)
+    ? number
+    : undefined;
+}
+
+function numberText(value: unknown): string {
+  return value instanceof JsonNumber ? value.text : typeof value === "string" ? value : "";
 }
 
 /**

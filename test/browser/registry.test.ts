@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { RegistryHttp } from "../../src/console/server/registry/registry-http.js";
+import { RegistryHttp } from "../../src/admin/registry/registry-http.js";
 import { type ConsoleServer, serveConsole } from "../../src/console/server/serve.js";
 import { makeTopic } from "../support/cluster.js";
 import { Stage } from "./browser.js";

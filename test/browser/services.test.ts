@@ -3,6 +3,7 @@ import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { type Acl, createAcl } from "../../src/admin/access/acls.js";
 import { commitOffsets } from "../../src/admin/groups/groups.js";
+import { MockRegistry, avroRecord as record } from "../../src/admin/registry/mock-registry.test.support.js";
 import {
   type MockRequest,
   type MockService,
@@ -10,7 +11,6 @@ import {
   ok,
   type Reply,
 } from "../../src/console/server/mock-service.test.support.js";
-import { MockRegistry, avroRecord as record } from "../../src/console/server/registry/mock-registry.test.support.js";
 import { type ConsoleServer, serveConsoleForCluster } from "../../src/console/server/serve.js";
 import { makeTopic, withAdmin } from "../support/cluster.js";
 import { unlessAllVariants } from "../support/variants.js";

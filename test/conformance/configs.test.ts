@@ -53,12 +53,18 @@ const DESCRIBE = { keys: null, includeSynonyms: true, includeDocumentation: fals
  */
 const HOLDFAST_ONLY = [
   "allow.everyone.if.no.acl.found",
+  ...["key", "value"].flatMap((part) => [
+    `confluent.${part}.schema.validation`,
+    `confluent.${part}.subject.name.strategy`,
+    `holdfast.${part}.payload.validation`,
+  ]),
   "holdfast.ack.after",
   "holdfast.audit.log",
   "holdfast.buffered.responses.max.bytes",
   "holdfast.decompressed.batch.max.bytes",
   "holdfast.disk.reserve.bytes",
   "holdfast.log.level",
+  "holdfast.schema.registry",
   "holdfast.scrub.bytes.per.second",
   "holdfast.scrub.interval.ms",
   "holdfast.set.aside.retention.bytes",

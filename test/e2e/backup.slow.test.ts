@@ -13,6 +13,7 @@ import { restoreCluster } from "../../src/cluster/backup/restore.js";
 import { type ClusterOptions, Holdfast } from "../../src/index.js";
 import { CommandLine } from "../support/command-line.js";
 import { MemoryStore } from "../support/memory-store.js";
+import { ORDER_SCHEMA, registerSchema } from "../support/registry-requests.js";
 import { tinyDisk } from "../support/tiny-disk.js";
 
 const cli = await CommandLine.open();
@@ -205,4 +206,16 @@ test("a full disk fails the backup, and leaves the previous one intact", async (
   await assertFails([...create(disk.path), "--keep", "1"], /is full/);
   assert.deepEqual(readdirSync(disk.path, { recursive: true }).sort(), before);
   assert.match(await cli.out("backup", "verify", disk.path), /^Verified backup 1 /);
+});
+
+test("a restored cluster decodes its records, and continues the ids of its schemas", async (context) => {
+  const { cluster, create } = await start(context, {});
+  await registerSchema(cluster.registryUrl, "orders-value", { schema: ORDER_SCHEMA });
+  await cluster.produce("orders", [{ value: { id: 7 } }], { schema: "orders-value" });
+  const [directory, dataDir] = [newDirectory(), newDirectory()];
+  await cli.out(...create(directory));
+  await cli.out("backup", "restore", directory, "--data-dir", dataDir);
+  const { cluster: restored } = await start(context, { dataDir });
+  assert.deepEqual((await restored.records("orders"))[0].json(), { id: 7 });
+  assert.equal(await registerSchema(restored.registryUrl, "orders-key", { schema: '"int"' }), 2);
 });

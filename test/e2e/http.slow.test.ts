@@ -58,7 +58,7 @@ test("a running broker responds to liveness and readiness probes but rejects unk
     assert.equal(alive.headers.get("server"), `Holdfast/${RELEASE}`);
     await until(`broker ${id} is ready`, 10_000, async () => (await fetch(urlOf(id, "/readyz"))).status === 200);
   }
-  assert.equal((await fetch(urlOf(1, "/"))).status, 404);
+  assert.equal((await fetch(urlOf(1, "/nowhere"))).status, 404);
   assert.equal((await fetch(urlOf(1, "/metrics"), { method: "POST" })).status, 405);
 });
 

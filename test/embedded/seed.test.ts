@@ -97,3 +97,28 @@ test("a seed that does not fit the cluster fails the start", async () => {
   const missing = { code: "INVALID_OPTION", message: /none: the file cannot be read/ };
   await assert.rejects(Holdfast.start({ seedFile: join(folder, "none") }), missing);
 });
+
+test("seeded schemas encode the seeded records, and are registered once", async () => {
+  writeFileSync(join(folder, "money.proto"), 'syntax = "proto3"; message Money { int64 cents = 1; }');
+  const bill = 'syntax = "proto3"; import "money.proto"; message Bill { Money net = 1; }';
+  const schemas = [
+    { subject: "money", file: "money.proto", compatibility: "FULL" },
+    { subject: "bills-value", schema: bill, references: { "money.proto": "money" } },
+    { subject: "bills-key", schema: { type: "long" }, type: "avro" },
+  ];
+  const records = [{ key: 7, value: { net: { cents: 5 } } }];
+  const seedFile = fileWith({
+    schemas,
+    topics: [{ name: "bills", schema: "bills-value", keySchema: "bills-key", records }],
+  });
+  for (let start = 0; start < 2; start++)
+    await withCluster({ dataDir: join(folder, "with-schemas"), seedFile }, async (cluster) => {
+      const [record] = await cluster.records("bills");
+      assert.deepEqual([[...(record.key ?? [])], record.json()], [[0, 0, 0, 0, 3, 14], records[0].value]);
+      assert.equal((await cluster.records("_schemas")).length, 4);
+    });
+  await assert.rejects(
+    Holdfast.start({ seedFile: fileWith({ schemas: [{ subject: "s", file: "gone.avsc" }] }) }),
+    /schemas\[0\].file cannot be read/,
+  );
+});

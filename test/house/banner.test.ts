@@ -18,11 +18,12 @@ test("the getting-started guide shows the banner as printed on a terminal", () =
     plan: { host, brokers, advertise: [], ephemeral: true, directory: "" },
     bootstrapServers: brokers.map(({ port }) => `${host}:${port}`).join(","),
   } as unknown as LocalCluster;
+  const registryUrls = brokers.map(({ httpPort }) => `http://${host}:${httpPort}`);
   const { stdin } = process;
   const wasTerminal = stdin.isTTY;
   stdin.isTTY = true;
   const escapes = new RegExp(`${String.fromCharCode(27)}\\[\\d+m`, "g");
-  const shown = banner(cluster, "http://127.0.0.1:9080/", 1230).replaceAll(escapes, "").trim();
+  const shown = banner(cluster, "http://127.0.0.1:9080/", 1230, registryUrls).replaceAll(escapes, "").trim();
   stdin.isTTY = wasTerminal;
   const guide = "docs/guide/getting-started.md";
   assert.ok(read(guide).includes(shown), `${guide} lacks:\n${shown}`);

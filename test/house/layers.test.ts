@@ -25,6 +25,7 @@ const LAYERS = [
   "core/server",
   "sim",
   "schemas",
+  "registry",
   "runtime",
   "admin",
   "cluster",

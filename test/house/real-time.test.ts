@@ -3,7 +3,15 @@ import { test } from "node:test";
 import { codeOnly, filesBelow, read } from "./source.js";
 
 /** Folders whose code can run within a user's test process. Commands run in their own process. */
-const FOLDERS = ["src/runtime", "src/admin", "src/cluster", "src/console/server", "src/learn/server", "src/embedded"];
+const FOLDERS = [
+  "src/registry",
+  "src/runtime",
+  "src/admin",
+  "src/cluster",
+  "src/console/server",
+  "src/learn/server",
+  "src/embedded",
+];
 const NAMES = ["setTimeout", "setInterval", "setImmediate", "clearTimeout", "clearInterval", "performance"];
 
 // Users' tests may mock the global timers and clocks.

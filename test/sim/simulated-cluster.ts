@@ -267,6 +267,11 @@ export class SimulatedCluster {
     return answers[0];
   }
 
+  /** Runs code within a node's process. */
+  runOn(id: number, work: () => void): void {
+    this.simulation.runAs(this.hosts[id - 1].process as SimProcess, work);
+  }
+
   /** Skips time on the nodes' wall clocks, and waits until the work that became due is done. */
   skipTime(ms: number): void {
     this.skipped.skips = [...this.skipped.skips, { atMs: START_WALL_MS + this.nowMs, ms }];

@@ -8,7 +8,7 @@ import { type Outcome, startMain } from "./main-process.js";
  */
 const CLIENT_COMMANDS: ReadonlySet<string> = new Set([
   ...["acl", "config", "consume", "env", "fault", "group", "produce", "quota", "snapshot", "status", "stop"],
-  ...["time", "topic", "trace", "transaction", "user", "why", "completion", "--help", "--version"],
+  ...["schema", "time", "topic", "trace", "transaction", "user", "why", "completion", "--help", "--version"],
 ]);
 
 /** Threads that have loaded the program and are waiting for the next command. */

@@ -54,6 +54,13 @@ export async function goProgram(): Promise<string> {
   return join(folder, "exchange");
 }
 
+/** Returns a folder in which a package is installed that is too large to be a development dependency. */
+export function npmPackage(spec: string): Promise<string> {
+  return createOnce(join(CACHE, `npm-${spec.replace(/[^\w.]+/g, "-")}`), (folder) =>
+    run("npm", ["install", "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund", spec]),
+  );
+}
+
 export function pythonPath(folder: string): Record<string, string> {
   const { PYTHONPATH: inherited } = process.env;
   return { PYTHONPATH: inherited ? `${folder}${delimiter}${inherited}` : folder, PYTHONDONTWRITEBYTECODE: "1" };

@@ -2,6 +2,7 @@ import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../core/metadata/
 import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
 import { Apis } from "../../core/protocol/apis.js";
 import type { DescribeClusterResponse } from "../../core/protocol/messages/60-describe-cluster.js";
+import { SCHEMAS_TOPIC } from "../../core/replication/conditional-append.js";
 import { decodeBootstrap } from "../../core/server/bootstrap-file.js";
 import { MAX_HOLD_MS } from "../../core/transactions/commit-gate.js";
 import { NodeCompression } from "../../runtime/codecs/compression.js";
@@ -95,7 +96,8 @@ async function attempt(admin: Admin): Promise<Cut | string> {
     for (const { index: partition, leader, leaderEpoch } of partitions) {
       const reports = rounds.flatMap((each) => each.get(`${keyOf({ topicId, partition })}:${leaderEpoch}`) ?? []);
       if (reports.length < rounds.length) return `${topic}-${partition} has no leader that is ready.`;
-      const report = reports[topic === GROUP_COORDINATOR.topic ? 1 : 2];
+      // Schemas come last, so that the cut has the schema of each of its records.
+      const report = reports[topic === GROUP_COORDINATOR.topic ? 1 : topic === SCHEMAS_TOPIC ? 3 : 2];
       // A restore ends all transactions, so their coordinators start without state.
       const empty = topic === TRANSACTION_COORDINATOR.topic ? { logStartOffset: 0, highWatermark: 0 } : {};
       logs.push({ ...report, ...empty, topic, leader });

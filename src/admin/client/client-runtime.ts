@@ -13,6 +13,8 @@ export interface ClientRuntime {
   readonly network: Network;
   /** Whether connections log in with a password or a certificate. */
   readonly hasCredentials?: boolean;
+  /** The same login and TLS options, for the cluster's own schema registry. */
+  readonly httpLogin?: { readonly userInfo: string | undefined; readonly tls: object | undefined };
   recordPorts(): Promise<RecordPorts>;
   /** Returns the time in ms since 1970. */
   wallMs(): number;

@@ -67,8 +67,15 @@ export function securedRuntime(given: ReadonlyMap<string, string>, source: strin
   const inner = new NodeNetwork(new NodeLoop(clock), new NodeTimers(clock), settings);
   const ports = { clock, secrets: new NodeSecrets(), random: new NodeRandom() };
   const network = new LoginNetwork(inner, ports, { tls: usesTls ? "client" : null, login });
+  const userInfo = login?.mechanism.loginOptions.map((name) => login.options.get(name)).join(":");
+  const httpLogin = { userInfo, tls: tls?.client("client") };
   // Copying the methods is safe, because the methods of `THIS_PROCESS` do not use `this`.
-  return { ...THIS_PROCESS, network, hasCredentials: login !== null || tls?.client("client").key !== undefined };
+  return {
+    ...THIS_PROCESS,
+    network,
+    httpLogin,
+    hasCredentials: login !== null || tls?.client("client").key !== undefined,
+  };
 }
 
 function parseLogin(properties: ReadonlyMap<string, string>, invalidSetting: (text: string) => Failure): SaslSettings {

@@ -38,6 +38,7 @@ export interface GroupReadOptions {
    */
   onPartitions?(partitions: readonly number[]): void;
   readonly onGap?: NonNullable<ReadOptions["onGap"]>;
+  readonly prepare?: ReadOptions["prepare"];
 }
 
 const SESSION_TIMEOUT_MS = 10_000;

@@ -69,6 +69,8 @@ export interface ReadOptions {
   readonly metadataRefreshMs?: number;
   /** Called when the reader passes offsets that the log does not contain. */
   readonly onGap?: (partition: number, range: OffsetRange) => void;
+  /** Called before each record. If it returns a promise, the reader waits and then fetches the record again. */
+  readonly prepare?: ((record: ReadRecord) => Promise<void> | null) | undefined;
 }
 
 interface FetchedBatches {
@@ -105,6 +107,7 @@ export class RecordReader {
   private positions: ReadPosition[] = [];
   /** Whether `positions` is initialized. */
   private isOpen = false;
+  private preparing: Promise<void> | null = null;
   private topicId = "";
   /**
    * Ids of deleted topics that had this name. A broker with outdated metadata may still return
@@ -152,13 +155,16 @@ export class RecordReader {
           ),
         ),
       );
-      this.hasFetched = true;
       let hasFailed = false;
       for (const result of results) {
         if (result === null) hasFailed = true;
         else if (!this.deliver(result, onRecord)) return;
+        else if (this.preparing !== null) break;
         else if (!follow && result.every(({ records }) => records.length === 0)) await this.clampEndOffsets(result);
       }
+      if (this.preparing === null) this.hasFetched = true;
+      else await this.preparing;
+      this.preparing = null;
       if (hasFailed) await this.recover();
       else this.failingSinceMs = 0;
     }
@@ -297,7 +303,10 @@ export class RecordReader {
             if (cursor.offset < position.offset) continue;
             if (!wantsMore) return false;
             const { offset, timestamp, exactTimestamp, key, value, headers } = cursor;
-            wantsMore = onRecord({ topic, partition, offset, timestamp, exactTimestamp, key, value, headers });
+            const record = { topic, partition, offset, timestamp, exactTimestamp, key, value, headers };
+            this.preparing = this.options.prepare?.(record) ?? null;
+            if (this.preparing !== null) return true;
+            wantsMore = onRecord(record);
             position.offset = offset + 1;
           }
           if (cursor.flaw !== null)

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { Command, Option } from "commander";
+import { consoleRegistry } from "../../admin/registry/own-registry.js";
 import type { NamedCluster } from "../../console/server/serve.js";
 import {
   addresses,
@@ -84,16 +85,16 @@ Examples:
 
 /** Returns the cluster selected by the options. Throws a `Failure` if no broker responds. */
 async function singleCluster(options: ConsoleCommandOptions): Promise<NamedCluster> {
-  const [{ Admin }, { chosenAccess }, { brokerListeners }, { registryFromFile }] = await Promise.all([
+  const [{ Admin }, { chosenAccess }, { brokerListeners }, { chosenRegistry }] = await Promise.all([
     import("../../admin/admin.js"),
     import("../which-cluster.js"),
     import("../launch/broker-listeners.js"),
-    import("../console-clusters.js"),
+    import("../which-registry.js"),
   ]);
   const { bootstrapServers, runtime } = await chosenAccess(options);
   (await Admin.connect(bootstrapServers, undefined, undefined, runtime)).close();
-  const { schemaRegistry: urls, connect, commandConfig: file } = options;
-  const schemaRegistry = urls && (file === undefined ? { urls } : registryFromFile(urls, file));
+  const { connect, commandConfig: file } = options;
+  const schemaRegistry = await chosenRegistry(options, consoleRegistry);
   const commandConfig = file && resolve(file);
   const http = options.http === undefined ? [] : await brokerListeners({ http: options.http });
   return { name: "", bootstrapServers, schemaRegistry, connect, http, runtime, commandConfig, opensOverview: true };

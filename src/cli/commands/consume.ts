@@ -4,14 +4,17 @@ import type { Admin } from "../../admin/admin.js";
 import { ExitCode, Failure } from "../../admin/failure.js";
 import { ISOLATIONS, type Isolation } from "../../admin/records/isolation.js";
 import type { ReadOptions, ReadRecord } from "../../admin/records/record-reader.js";
+import { RecordDecoder } from "../../admin/registry/record-decoder.js";
 import { ASSIGNORS, type Assignor } from "../../core/client/assignors.js";
-import { nonEmpty, topicName, wholeNumber } from "../options.js";
+import { nonEmpty, schemaRegistryOption, topicName, wholeNumber } from "../options.js";
 import { GapNotes } from "../output/gap-notes.js";
-import { printBytes } from "../output/output.js";
+import { note, printBytes } from "../output/output.js";
 import { keyFormatOption, keySeparatorOption, type RecordFormat, recordFormatter } from "../output/record-output.js";
+import type { RegistryChoice } from "../which-registry.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
 
-interface ConsumeOptions extends CommonOptions, RecordFormat {
+interface ConsumeOptions extends CommonOptions, RecordFormat, RegistryChoice {
+  readonly raw?: boolean;
   readonly follow?: boolean;
   readonly fromBeginning?: boolean;
   readonly maxMessages?: number;
@@ -27,6 +30,7 @@ interface Output {
   /** Prints a record. Returns whether more records are wanted. */
   readonly show: (record: ReadRecord) => boolean;
   readonly onGap: NonNullable<ReadOptions["onGap"]>;
+  readonly prepare: ReadOptions["prepare"];
 }
 
 export function define(): Command {
@@ -67,6 +71,8 @@ export function define(): Command {
     )
     .addOption(keySeparatorOption())
     .addOption(keyFormatOption())
+    .addOption(schemaRegistryOption())
+    .option("--raw", "do not decode keys and values that have a schema")
     .addOption(
       new Option("--isolation <level>", "read_committed skips aborted transactions, and stops at an open one")
         .choices(ISOLATIONS)
@@ -75,9 +81,9 @@ export function define(): Command {
     .addHelpText(
       "after",
       `
-Keys and values are printed byte for byte. At the end, a note counts the records without a value.
+Keys and values with a schema in the registry are printed as JSON, and all others byte for byte. At the end, a note counts the records without a value.
 --json prints {"topic","partition","offset","timestamp","key","value","headers"} per line; bytes that are not UTF-8 appear as
-{"base64":"…"}.
+{"base64":"…"}. Data with a schema is also in "decodedKey" and "decodedValue".
 
 Examples:
   holdfast consume orders --from-beginning          all existing records, then exit
@@ -97,13 +103,18 @@ async function run(topic: string, options: ConsumeOptions): Promise<void> {
     options,
     async (admin) => {
       let remaining = options.maxMessages ?? Number.POSITIVE_INFINITY;
-      const format = recordFormatter(options);
+      const decoder = options.raw ? null : await decoderFor(options);
+      const format = recordFormatter(options, decoder);
       const show = (record: ReadRecord): boolean => {
         printBytes(format(record));
         return --remaining > 0;
       };
       const gaps = new GapNotes(admin, topic);
-      const output: Output = { show, onGap: (partition, range) => gaps.add(partition, range) };
+      const output: Output = {
+        show,
+        onGap: (partition, range) => gaps.add(partition, range),
+        prepare: decoder?.prepare,
+      };
       if (options.last !== undefined) await readNewest(admin, topic, options, options.last, output);
       else if (options.group !== undefined) await readAsGroup(admin, options.group, topic, options, output);
       else await read(admin, topic, partitions, options, output);
@@ -111,6 +122,17 @@ async function run(topic: string, options: ConsumeOptions): Promise<void> {
     },
     [onTopic("read", topic)],
   );
+}
+
+async function decoderFor(options: ConsumeOptions): Promise<RecordDecoder | null> {
+  const access = await (await import("../which-registry.js")).chosenRegistry(options);
+  if (access === undefined) return null;
+  const showsKeys = options.keyFormat === "text" && (options.json || options.keySeparator !== undefined);
+  let isReported = false;
+  return new RecordDecoder(access, showsKeys ? ["key", "value"] : ["value"], (problem) => {
+    if (!isReported) note(`Data that cannot be decoded is printed as it is. ${problem}`);
+    isReported = true;
+  });
 }
 
 const parsePartition = wholeNumber("--partition", 0, 1_000_000);
@@ -133,7 +155,7 @@ async function read(
   topic: string,
   partitions: readonly number[],
   { offset, fromBeginning, follow, isolation }: ConsumeOptions,
-  { show, onGap }: Output,
+  { show, onGap, prepare }: Output,
 ): Promise<void> {
   const [{ RecordReader }, { recordPorts }] = await Promise.all([
     import("../../admin/records/record-reader.js"),
@@ -145,6 +167,7 @@ async function read(
     follow: follow === true || (fromBeginning !== true && offset === undefined),
     isolation,
     onGap,
+    prepare,
     ...(offset === undefined ? {} : { from: new Map([[partitions[0], offset]]) }),
   });
   await reader.read(show);
@@ -156,7 +179,7 @@ async function readNewest(
   topic: string,
   { partition, follow, isolation }: ConsumeOptions,
   count: number,
-  { show, onGap }: Output,
+  { show, onGap, prepare }: Output,
 ): Promise<void> {
   const [{ newestRecords }, { RecordReader }, { recordPorts }] = await Promise.all([
     import("../../admin/records/newest-records.js"),
@@ -166,10 +189,13 @@ async function readNewest(
   const ports = await recordPorts();
   const partitions = partition.length === 0 ? null : partition;
   const { records, next } = await newestRecords(admin, topic, ports, { partitions, count, isolation });
-  for (const record of records) if (!show(record)) return;
+  for (const record of records) {
+    await prepare?.(record);
+    if (!show(record)) return;
+  }
   if (follow !== true) return;
   const range = { partitions, fromBeginning: false, follow: true, from: next };
-  const reader = new RecordReader(admin, topic, ports, { ...range, isolation, onGap });
+  const reader = new RecordReader(admin, topic, ports, { ...range, isolation, onGap, prepare });
   await reader.read(show);
 }
 
@@ -178,7 +204,7 @@ async function readAsGroup(
   group: string,
   topic: string,
   { fromBeginning, follow, assignor, isolation }: ConsumeOptions,
-  { show, onGap }: Output,
+  { show, onGap, prepare }: Output,
 ): Promise<void> {
   const [{ GroupReader }, { recordPorts }, { requireTopicRight }] = await Promise.all([
     import("../../admin/groups/group-reader.js"),
@@ -193,6 +219,7 @@ async function readAsGroup(
     assignors: assignor.length === 0 ? ASSIGNORS : assignor,
     isolation,
     onGap,
+    prepare,
   });
   // On Ctrl-C, the reader commits the offsets of printed records and leaves the group. Otherwise,
   // its partitions would not be reassigned until the session timed out.

@@ -1,9 +1,11 @@
 import { Command } from "commander";
 import { ExitCode, Failure } from "../../admin/failure.js";
+import { REGISTRY_VARIABLE } from "../../admin/registry/own-registry.js";
 import type { Guardian } from "../../cluster/guardian.js";
 import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
 import type { ClusterObserver, LocalCluster, LocalClusterOptions } from "../../cluster/local-cluster.js";
 import { bootstrapServersOf, type ClusterPlan } from "../../cluster/plan.js";
+import { openRegistryPort, type RegistryPort } from "../../cluster/registry/registry-port.js";
 import { clientPropertiesPath } from "../../cluster/security/cluster-security.js";
 import type { StopSignal, StopSignals } from "../launch/stop-signals.js";
 import { addClusterShapeOptions, explicitOptionChecker, type UpOptions } from "./up.js";
@@ -48,6 +50,7 @@ The command can run any other holdfast command, because holdfast is on its PATH.
       const stop = new StopSignals();
       let cluster: LocalCluster | InProcessCluster | null = null;
       let guardian: Guardian | null = null;
+      let registry: RegistryPort | null = null;
       let unregister: () => Promise<void> = async () => undefined;
       try {
         if (options.inProcess) {
@@ -57,17 +60,27 @@ The command can run any other holdfast command, because holdfast is on its PATH.
           cluster = await startProcesses(shape, isExplicit("port"), note, stop);
           guardian = cluster.guardian;
         }
-        await shape.seed?.applyTo(cluster, note);
-        unregister = await registerCluster(cluster, guardian, { console: null, isForCommand: true }, stop);
+        registry = await openRegistryPort(cluster);
+        const registryUrls = registry === null ? [] : [registry.url];
+        await shape.seed?.applyTo(cluster, registryUrls.join(), note);
+        unregister = await registerCluster(
+          cluster,
+          guardian,
+          { console: null, registryUrls, isForCommand: true },
+          stop,
+        );
         const { withOwnCommand } = await import("../launch/own-command.js");
         const [{ plan }, guard] = [cluster, guardian];
-        process.exitCode = await withOwnCommand(guard, (path) => runWith(plan, guard, words, path, stop));
+        process.exitCode = await withOwnCommand(guard, (path) =>
+          runWith(plan, guard, words, { ...path, [REGISTRY_VARIABLE]: registryUrls.join() }, stop),
+        );
       } catch (error) {
         if (cluster !== null || !stop.requested) throw error;
         // The command was never started, so the exit code must not be 0.
         process.exitCode = exitCodeOf(await stop.first);
       } finally {
         await unregister();
+        await registry?.close();
         await cluster?.stopNow();
         guardian?.close();
         stop.close();
@@ -148,12 +161,12 @@ async function startInProcess(
   }
 }
 
-/** Runs the command to completion, with the search path in `path`, and returns its exit code. */
+/** Runs the command to completion, with `variables` in its environment, and returns its exit code. */
 async function runWith(
   plan: ClusterPlan,
   guardian: Guardian,
   words: readonly string[],
-  path: Readonly<Record<string, string>>,
+  variables: Readonly<Record<string, string>>,
   stop: StopSignals,
 ): Promise<number> {
   // On Windows, npm and many other commands are .cmd files, which `cross-spawn` finds and quotes.
@@ -165,7 +178,7 @@ async function runWith(
   const bootstrapServers = bootstrapServersOf(plan);
   const env = {
     ...process.env,
-    ...path,
+    ...variables,
     KAFKA_BROKERS: bootstrapServers,
     KAFKA_BOOTSTRAP_SERVERS: bootstrapServers,
     ...(plan.security ? { HOLDFAST_COMMAND_CONFIG: clientPropertiesPath(plan.security) } : {}),

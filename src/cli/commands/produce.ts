@@ -2,10 +2,22 @@ import { Command, Option } from "commander";
 import { ExitCode, Failure } from "../../admin/failure.js";
 import type { InputFormat } from "../input/input-encoding.js";
 import { KEY_FORMATS, type KeyFormat } from "../input/number-keys.js";
-import { assignment, each, encodingName, nonEmpty, separator, topicName, wholeNumber } from "../options.js";
+import {
+  assignment,
+  each,
+  encodingName,
+  nonEmpty,
+  schemaRegistryOption,
+  separator,
+  topicName,
+  wholeNumber,
+} from "../options.js";
+import type { RegistryChoice } from "../which-registry.js";
 import { addCommonOptions, type CommonOptions } from "../with-admin.js";
 
-export interface ProduceOptions extends CommonOptions {
+export interface ProduceOptions extends CommonOptions, RegistryChoice {
+  readonly schema?: string;
+  readonly keySchema?: string;
   readonly key?: string;
   readonly keySeparator?: string;
   readonly separator?: string;
@@ -75,6 +87,13 @@ export function define(): Command {
       nonEmpty("--transactional-id"),
     )
     .addOption(new Option("--compression <codec>").choices(Object.keys(CODECS)).default("none"))
+    .option(
+      "--schema <subject>",
+      "encode the values, which are JSON, with this schema: SUBJECT[@VERSION][#MESSAGE]",
+      nonEmpty("--schema"),
+    )
+    .option("--key-schema <subject>", "encode the keys in the same way", nonEmpty("--key-schema"))
+    .addOption(schemaRegistryOption())
     .option("--dry-run", "print the records as JSON lines without sending them")
     .addHelpText(
       "after",
@@ -91,6 +110,7 @@ Examples:
   echo 'alice:{"n":1}' | holdfast produce orders --key-separator : --header source=shell
   holdfast produce customers --input csv --key id --dry-run < customers.csv
   holdfast consume orders --from-beginning --json | holdfast produce copy --input json
+  holdfast produce orders --schema orders-value '{"id":1}'
   holdfast produce prices --key EURUSD --tombstone
   holdfast produce payments --transactional-id billing < payments.txt`,
     )
@@ -108,6 +128,8 @@ function checkCombinations(values: readonly string[], options: ProduceOptions): 
   if (tombstone && (options.key === undefined || values.length > 0)) problem = "--tombstone needs --key and no value.";
   else if (options.transactionalId !== undefined && acks !== "all")
     problem = `--transactional-id needs --acks all, not ${acks}.`;
+  else if (options.keySchema !== undefined && options.keyFormat !== "text")
+    problem = "--key-schema and --key-format cannot be combined.";
   else if (input !== "text" && hasInlineRecords)
     problem = `--input ${input} reads standard input, so it cannot be combined with values or --tombstone.`;
   else if (options.encoding !== undefined && hasInlineRecords)

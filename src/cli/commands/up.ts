@@ -21,6 +21,7 @@ export interface UpOptions {
   readonly console: boolean;
   readonly readOnly?: boolean;
   readonly schemaRegistry?: readonly URL[];
+  readonly registryPort?: number;
   readonly connect?: URL;
   readonly topic: string[];
   readonly seedFile?: string;
@@ -53,6 +54,11 @@ export function define(): Command {
     )
     .option("--no-console", "do not start a console")
     .option("--read-only", "make the console reject all changes")
+    .option(
+      "--registry-port <port>",
+      "also serve the built-in schema registry on this port, such as 8081",
+      wholeNumber("--registry-port", 1, 65_535),
+    )
     .addOption(schemaRegistryOption())
     .addOption(connectOption())
     .option("--open", "open the console in a browser")

@@ -31,10 +31,13 @@ const OUTCOME_BY_ACKS = {
 
 /** Sends the values on the command line or, if there are none, the records from standard input. */
 export async function produce(topic: string, values: readonly string[], options: ProduceOptions): Promise<void> {
-  if (options.dryRun) return printRecords(readBatches(values, options, REQUEST_LIMIT));
+  const encode = await batchEncoder(options);
+  if (options.dryRun) return printRecords(encode(readBatches(values, options, REQUEST_LIMIT)));
   await withAdmin(options, async (admin) => {
     const isInput = values.length === 0 && options.tombstone !== true;
-    const batches = readBatches(values, options, isInput ? await lineLimit(admin, topic, options) : REQUEST_LIMIT);
+    const batches = encode(
+      readBatches(values, options, isInput ? await lineLimit(admin, topic, options) : REQUEST_LIMIT),
+    );
     const { transactionalId } = options;
     if (transactionalId !== undefined) return sendInTransaction(admin, topic, options, transactionalId, batches);
     const run = new ProduceRun(admin, topic, options, undefined);
@@ -49,6 +52,27 @@ export async function produce(topic: string, values: readonly string[], options:
     }
     if (!options.json) note(run.summary());
   });
+}
+
+/** Returns a function that applies --schema and --key-schema. It passes on the records before an invalid one. */
+async function batchEncoder(options: ProduceOptions): Promise<(batches: Batches) => Batches> {
+  if (options.schema === undefined && options.keySchema === undefined) return (batches) => batches;
+  const [{ requireRegistry }, { recordEncoder }] = await Promise.all([
+    import("../which-registry.js"),
+    import("../../admin/registry/record-encoder.js"),
+  ]);
+  const encode = await recordEncoder(await requireRegistry(options), options);
+  return async function* (batches) {
+    let count = 0;
+    for await (const records of batches) {
+      const encoded: RecordInput[] = [];
+      try {
+        for (const record of records) encoded.push(encode(record, `record ${++count}`));
+      } finally {
+        if (encoded.length > 0) yield encoded;
+      }
+    }
+  };
 }
 
 async function sendInTransaction(
@@ -227,8 +251,12 @@ function toLineFormat({ input, key, keySeparator, keyFormat, header }: ProduceOp
  * Returns the maximum line length, so that a line that is too long for the topic can be rejected
  * without being read in full. With compression, lines may be as long as the maximum request size.
  */
-async function lineLimit(admin: Admin, topic: string, { compression, input }: ProduceOptions): Promise<LineLimits> {
-  if (compression !== "none" || input !== "text") return REQUEST_LIMIT;
+async function lineLimit(
+  admin: Admin,
+  topic: string,
+  { compression, input, schema }: ProduceOptions,
+): Promise<LineLimits> {
+  if (compression !== "none" || input !== "text" || schema !== undefined) return REQUEST_LIMIT;
   const topicMax = await readNumericConfig(admin, { type: "topic", name: topic }, "max.message.bytes");
   if (topicMax !== null) return { maxBytes: topicMax, limitName: `max.message.bytes of ${topic}` };
   // The topic does not exist yet, so the brokers' default limit will apply.

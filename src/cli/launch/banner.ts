@@ -5,7 +5,12 @@ import { formatProperties } from "../../core/config/properties.js";
 import { bold, counted, dim } from "../output/output.js";
 
 /** Returns the text that `up` prints when the cluster is ready. */
-export function banner(cluster: LocalCluster, consoleUrl: string | null, readyMs: number): string {
+export function banner(
+  cluster: LocalCluster,
+  consoleUrl: string | null,
+  readyMs: number,
+  registryUrls: readonly string[] = [],
+): string {
   const { plan } = cluster;
   const software = cluster.engine.name === "kafka" ? "Apache Kafka, started by Holdfast" : "Holdfast";
   const lines = [
@@ -23,6 +28,7 @@ export function banner(cluster: LocalCluster, consoleUrl: string | null, readyMs
     const host = bracketIpv6(listener.host);
     lines.push(`  Also         ${plan.brokers.map((broker) => `${host}:${broker.advertisedPorts[index]}`).join(",")}`);
   });
+  if (registryUrls.length > 0) lines.push(`  Registry     ${registryUrls.join(",")}`);
   if (consoleUrl !== null) lines.push(`  Console      ${bold(consoleUrl)}`);
   lines.push(`  Data         ${plan.ephemeral ? "temporary, deleted at exit" : plan.directory}`, "");
   if (plan.security) lines.push(...securityLines(plan.security));

@@ -23,7 +23,7 @@ import type { StopSignals } from "./stop-signals.js";
 export async function registerCluster(
   cluster: LocalCluster | InProcessCluster,
   guardian: Guardian,
-  details: Pick<ClusterRecord, "console" | "isForCommand">,
+  details: Pick<ClusterRecord, "console" | "registryUrls" | "isForCommand">,
   stop: StopSignals,
 ): Promise<() => Promise<void>> {
   const { plan } = cluster;

@@ -1,7 +1,9 @@
 import { access, constants, readFile, rm, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { ExitCode, Failure, messageOf } from "../../admin/failure.js";
+import { consoleRegistry } from "../../admin/registry/own-registry.js";
 import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.js";
+import { brokerRegistryUrls, openRegistryPort } from "../../cluster/registry/registry-port.js";
 import { clientSettings } from "../../cluster/security/cluster-security.js";
 import { asFailure } from "../../cluster/system-failure.js";
 import { replaceFile } from "../../runtime/disk/held-files.js";
@@ -44,6 +46,7 @@ async function runCluster(shape: LaunchOptions, options: UpOptions, stop: StopSi
   const cleanUp: (() => Promise<void> | void)[] = [];
   stop.onSecondRequest = () => void cluster.stopNow().then(() => process.exit(1));
   try {
+    const registryUrls = await serveRegistry(cluster, cleanUp, options);
     // Start the console while the brokers start, so that it does not delay the cluster. Only the
     // console of a secured cluster has to wait: it logs in as the cluster's user, which exists once
     // the brokers are ready.
@@ -51,20 +54,20 @@ async function runCluster(shape: LaunchOptions, options: UpOptions, stop: StopSi
     if (isSecure) await cluster.waitUntilReady(shape, stop.cancel);
     const consoleUrl = await startConsole(cluster, cleanUp, options);
     if (!isSecure) await cluster.waitUntilReady(shape, stop.cancel);
-    await shape.seed?.applyTo(cluster, note);
+    await shape.seed?.applyTo(cluster, registryUrls.join(), note);
     isReady = true;
     endReporter.cluster = cluster;
     // Watch the script before anything is printed, because a program that reads the ready line may
     // terminate the parent immediately.
     stop.starter.watchScript();
     const readyMs = Math.round(performance.now() - startMs);
-    cleanUp.push(await registerCluster(cluster, cluster.guardian, { console: consoleUrl }, stop));
-    const line = readyLine(cluster, consoleUrl, readyMs);
+    cleanUp.push(await registerCluster(cluster, cluster.guardian, { console: consoleUrl, registryUrls }, stop));
+    const line = readyLine(cluster, consoleUrl, registryUrls, readyMs);
     if (options.portsFile !== undefined) cleanUp.push(await reportPorts(cluster, resolve(options.portsFile), line));
     if (options.json) print(line);
     else {
       const { banner } = await import("./banner.js");
-      print(banner(cluster, consoleUrl, readyMs));
+      print(banner(cluster, consoleUrl, readyMs, registryUrls));
     }
     if (options.open && consoleUrl !== null) await openInBrowser(consoleUrl);
     if (!options.json && process.stdin.isTTY) {
@@ -111,6 +114,24 @@ async function checkOutputs({ open, console: wantsConsole, portsFile }: UpOption
   }
 }
 
+/** Opens --registry-port, if it is given. Returns the addresses for the registry's clients. */
+async function serveRegistry(
+  cluster: LocalCluster,
+  cleanUp: (() => Promise<void> | void)[],
+  { registryPort }: UpOptions,
+): Promise<string[]> {
+  if (registryPort === undefined) return brokerRegistryUrls(cluster);
+  const port = await openRegistryPort(cluster, registryPort);
+  if (port === null)
+    throw new Failure(
+      "--registry-port cannot be combined with --engine kafka or holdfast.schema.registry=false.",
+      "",
+      ExitCode.usage,
+    );
+  cleanUp.push(port.close);
+  return [port.url];
+}
+
 /** Starts the console. Returns its URL, or null if the cluster has no console. */
 async function startConsole(
   cluster: LocalCluster,
@@ -121,7 +142,9 @@ async function startConsole(
   const { serveConsole } = await import("../../console/server/serve.js");
   const server = await serveConsole(cluster, cluster.plan.host, cluster.plan.consolePort, {
     readOnly,
-    schemaRegistry: schemaRegistry && { urls: schemaRegistry },
+    schemaRegistry: schemaRegistry
+      ? { urls: schemaRegistry }
+      : consoleRegistry(brokerRegistryUrls(cluster), cluster.runtime),
     connect,
   });
   cleanUp.push(() => server.close());
@@ -129,7 +152,12 @@ async function startConsole(
 }
 
 /** Returns the line that scripts wait for. Its format is documented. */
-function readyLine(cluster: LocalCluster, console: string | null, readyMs: number): string {
+function readyLine(
+  cluster: LocalCluster,
+  console: string | null,
+  registryUrls: readonly string[],
+  readyMs: number,
+): string {
   const { plan } = cluster;
   return JSON.stringify({
     clusterId: plan.clusterId,
@@ -143,6 +171,7 @@ function readyLine(cluster: LocalCluster, console: string | null, readyMs: numbe
       dataDir: broker.plan.dataDir,
     })),
     ...(console === null ? {} : { console }),
+    ...(registryUrls.length === 0 ? {} : { registryUrl: registryUrls[0], registryUrls }),
     ...(plan.security ? { security: clientSettings(plan.security) } : {}),
     readyMs,
   });

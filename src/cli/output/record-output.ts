@@ -1,5 +1,6 @@
 import { Option } from "commander";
 import type { ReadRecord } from "../../admin/records/record-reader.js";
+import type { RecordDecoder } from "../../admin/registry/record-decoder.js";
 import { formatKey, KEY_FORMATS, type KeyFormat } from "../input/number-keys.js";
 import { separator } from "../options.js";
 import { textOrBase64, withExactTimestamp } from "./record-text.js";
@@ -28,10 +29,17 @@ export function keyFormatOption(): Option {
  * Returns a function that formats a record as a line. When the program exits, a note counts the
  * records that became empty lines.
  */
-export function recordFormatter(options: RecordFormat): (record: ReadRecord) => Uint8Array {
+export function recordFormatter(
+  options: RecordFormat,
+  decoder: RecordDecoder | null = null,
+): (record: ReadRecord) => Uint8Array {
   if (options.json)
-    return (record) =>
-      Buffer.from(`${withExactTimestamp(JSON.stringify(toJson(record, options.keyFormat)), record)}\n`);
+    return (record) => {
+      const json = withExactTimestamp(JSON.stringify(toJson(record, options.keyFormat)), record);
+      const { key, value } = decoder?.decode(record) ?? {};
+      const decoded = (key ? `,"decodedKey":${key}` : "") + (value ? `,"decodedValue":${value}` : "");
+      return Buffer.from(`${json.slice(0, -1)}${decoded}}\n`);
+    };
   const keySeparator = options.keySeparator === undefined ? null : new TextEncoder().encode(options.keySeparator);
   let withoutValue = 0;
   process.once("exit", () => {
@@ -43,14 +51,20 @@ export function recordFormatter(options: RecordFormat): (record: ReadRecord) => 
   });
   return (record) => {
     if (record.value === null) withoutValue++;
-    return formatLine(record, keySeparator, options.keyFormat);
+    const { key, value } = decoder?.decode(record) ?? {};
+    const shown = { key: key ? Buffer.from(key) : record.key, value: value ? Buffer.from(value) : record.value };
+    return formatLine(shown, keySeparator, options.keyFormat);
   };
 }
 
 const EMPTY = new Uint8Array(0);
 const LINE_END = Uint8Array.of(10);
 
-function formatLine({ key, value }: ReadRecord, keySeparator: Uint8Array | null, keyFormat: KeyFormat): Uint8Array {
+function formatLine(
+  { key, value }: Pick<ReadRecord, "key" | "value">,
+  keySeparator: Uint8Array | null,
+  keyFormat: KeyFormat,
+): Uint8Array {
   if (keySeparator === null) return Buffer.concat([value ?? EMPTY, LINE_END]);
   return Buffer.concat([key === null ? EMPTY : formatKey(key, keyFormat), keySeparator, value ?? EMPTY, LINE_END]);
 }

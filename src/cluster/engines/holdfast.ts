@@ -22,6 +22,7 @@ export class HoldfastEngine implements Engine {
   properties(plan: ClusterPlan, broker: BrokerPlan): Record<string, string> {
     return {
       ...(broker.httpPort === null ? {} : { "http.listeners": `http://${plan.host}:${broker.httpPort}` }),
+      "holdfast.schema.registry": "true",
       // Only monitoring needs the controller's no-op records, and an idle cluster should use almost
       // no CPU.
       "metadata.max.idle.interval.ms": "5000",

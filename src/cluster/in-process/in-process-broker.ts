@@ -1,3 +1,4 @@
+import type { Socket } from "node:net";
 import { ExitCode, Failure, messageOf } from "../../admin/failure.js";
 import { EventFeed } from "../../core/base/events.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
@@ -34,6 +35,7 @@ import { type BrokerState, type RunningBroker, STOP_LIMIT_MS } from "../running-
 import type { ConnectedClients } from "./connected-clients.js";
 import { GatedNetwork, OpenSockets } from "./gated-network.js";
 import { GatedDisk, GatedLoop, GatedSecrets, GatedTimers, GatedWorker } from "./gated-ports.js";
+import { GatedRegistry } from "./gated-registry.js";
 import { ProcessGate } from "./process-gate.js";
 import { RecentLines } from "./recent-lines.js";
 
@@ -95,6 +97,7 @@ export class InProcessBroker implements RunningBroker {
   private readonly options: InProcessBrokerOptions;
   private readonly shared: SharedPorts;
   private gate: ProcessGate | null = null;
+  private registry: GatedRegistry | null = null;
   private faults: NodeFaults | null = null;
   private faultState: FaultState = NO_FAULTS;
   /** Disk of the current run; null if the broker is down. */
@@ -196,6 +199,7 @@ export class InProcessBroker implements RunningBroker {
       this.finishRun("died");
       throw new Failure(`Broker ${this.plan.id} could not be started: ${messageOf(error)}`);
     }
+    this.registry = new GatedRegistry(node, gate, network.tlsStores);
     this.notifyState();
   }
 
@@ -333,6 +337,11 @@ export class InProcessBroker implements RunningBroker {
     if (this.state === "running") this.gate?.run(() => this.node?.adoptProducer(transactionalId, producer, onAdopted));
   }
 
+  acceptRegistryClient(socket: Socket): void {
+    if (this.registry === null) socket.destroy();
+    else this.registry.accept(socket);
+  }
+
   /** Sets the broker's complete fault state, which persists across restarts. */
   setFaults(state: FaultState): void {
     this.faultState = state;
@@ -364,6 +373,7 @@ export class InProcessBroker implements RunningBroker {
 
   private finishRun(state: BrokerState): void {
     this.gate = null;
+    this.registry = null;
     this.faults = null;
     this.volatileDisk = null;
     this.lastImage = this.image;

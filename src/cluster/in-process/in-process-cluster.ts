@@ -177,6 +177,7 @@ export class InProcessCluster implements RunningCluster {
             properties: {
               ...brokerProperties(plan, each),
               "holdfast.ack.after": plan.ephemeral ? "write" : "fsync",
+              "holdfast.schema.registry": "true",
               ...plan.properties,
             },
             disk: disks === null ? new NodeDisk() : disks[index],

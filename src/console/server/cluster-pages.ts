@@ -1,6 +1,8 @@
 import { Hono } from "hono";
 import type { HttpAddress } from "../../admin/client/broker-link.js";
 import type { ClientRuntime } from "../../admin/client/client-runtime.js";
+import type { RegistryAccess } from "../../admin/registry/registry-access.js";
+import { SchemaRegistry } from "../../admin/registry/schema-registry.js";
 import { courseRoutes } from "../../learn/server/routes.js";
 import { Scratch } from "../../learn/server/scratch.js";
 import { CLUSTERS_PATH } from "../shapes.js";
@@ -11,8 +13,6 @@ import { ConsoleFeed } from "./feed/feed.js";
 import { ProcessHistory } from "./feed/process-history.js";
 import { type GuardOptions, guard } from "./guard.js";
 import { HistoryRecorder } from "./history-recorder.js";
-import type { RegistryAccess } from "./registry/registry-access.js";
-import { SchemaRegistry } from "./registry/schema-registry.js";
 import { addAccessRoutes } from "./routes/access-routes.js";
 import { addConnectRoutes } from "./routes/connect-routes.js";
 import { addRegistryRoutes } from "./routes/registry-routes.js";

@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
+import type { RegistryAccess } from "../../admin/registry/registry-access.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import { CLUSTERS_PATH } from "../shapes.js";
 import { type ClusterOptions, ClusterPages } from "./cluster-pages.js";
 import { isCanonicalLoopbackHost } from "./guard.js";
 import { listen } from "./listen.js";
-import type { RegistryAccess } from "./registry/registry-access.js";
 import { brokerAddresses, Target } from "./target.js";
 
 export interface ConsoleServer {

@@ -1,10 +1,10 @@
+import type { SchemaRegistry } from "../../admin/registry/schema-registry.js";
 import { FAULTS } from "../../cluster/faults/faults.js";
 import type { Process } from "../shapes.js";
 import type { ConnectClient } from "./connect/connect-client.js";
 import type { ConsoleFeed } from "./feed/feed.js";
 import type { ProcessHistory } from "./feed/process-history.js";
 import type { HistoryRecorder } from "./history-recorder.js";
-import type { SchemaRegistry } from "./registry/schema-registry.js";
 import type { Target } from "./target.js";
 
 /** Faults that can be injected only into Holdfast, because the brokers themselves simulate them. */

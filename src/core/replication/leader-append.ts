@@ -13,6 +13,8 @@ export interface BatchToAppend extends SentBatch {
   readonly guard: BatchGuard;
   readonly verifiedEpoch: number;
   readonly checked: CheckedBatch | null;
+  /** Offset that the batch must get; −1 for any (see conditional-append.ts). */
+  readonly requiredOffset: number;
 }
 
 /** Options for an append. */
@@ -66,6 +68,8 @@ export function appendAsLeader(partition: Partition, batch: BatchToAppend, optio
     return reject(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER);
   if (acks === -1 && partition.isr.length < partition.effectiveMinIsr)
     return reject(partition, ErrorCode.NOT_ENOUGH_REPLICAS);
+  if (batch.requiredOffset >= 0 && batch.requiredOffset !== log.appendEndOffset)
+    return reject(partition, ErrorCode.OFFSET_OUT_OF_RANGE, "Another batch took the offset first.");
   const { origin, rejectedBatches, requestVersion, transactionVersion } = options;
   const epoch = partition.leaderEpoch;
   if (rejectedBatches?.mustWaitForEarlier(batch, log, epoch, manager.ports.clock)) {

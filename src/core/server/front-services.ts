@@ -3,6 +3,7 @@ import type { NodeConfig } from "../config/node-config.js";
 import type { AuditSink, Ports } from "../ports/index.js";
 import { AuditLog } from "./audit/audit-log.js";
 import { ProducerIdPool } from "./broker/producer-id-pool.js";
+import { SchemaChecks } from "./broker/schema-checks.js";
 import { TopicCreation } from "./broker/topic-creation.js";
 import { BufferedResponses, maxBufferedResponseBytes } from "./front/buffered-responses.js";
 import { RateLimitedLogger } from "./front/rate-limited-logger.js";
@@ -20,6 +21,7 @@ export class FrontServices {
   readonly producerIds: ProducerIdPool;
   readonly loggers: LogLevels;
   readonly encodedTopics = new EncodedTopics();
+  readonly schemaChecks = new SchemaChecks();
   readonly quotas: ClientQuotas;
   readonly stopChecks: StopChecks;
   /** Rate-limited log for denied requests. */

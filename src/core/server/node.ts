@@ -125,6 +125,7 @@ interface NodeParts {
   readonly channel: ControllerChannel;
   readonly controllerService: ControllerService | null;
   readonly broker: BrokerService | null;
+  readonly brokerScope: BrokerScope | null;
   readonly front: ServerFront;
   readonly services: FrontServices;
   readonly electionCounter: ElectionCounter;
@@ -294,6 +295,11 @@ export class HoldfastNode
     return this.parts?.broker?.replicas ?? null;
   }
 
+  /** The parts that the broker's handlers use; null before `start()` or on a controller-only node. */
+  get brokerScope(): BrokerScope | null {
+    return this.parts?.brokerScope ?? null;
+  }
+
   /** The broker's logs; null before `start()`. */
   get logs(): LogManager | null {
     return this.parts?.logs ?? null;
@@ -423,7 +429,8 @@ export class HoldfastNode
     // This publisher is added after the broker, because requests waiting for a topic must not
     // resume until this broker serves the topic.
     loader.addPublisher(scope.services.topicCreation);
-    const front = new ServerFront(nodeScopes(scope, broker, controllerService), HANDLERS);
+    const scopes = nodeScopes(scope, broker, controllerService);
+    const front = new ServerFront(scopes, HANDLERS);
     front.dispatcher.interceptor = this.options.interceptor ?? null;
     const { services } = scope;
     return {
@@ -434,6 +441,7 @@ export class HoldfastNode
       channel,
       controllerService,
       broker,
+      brokerScope: scopes.broker,
       front,
       services,
       electionCounter,

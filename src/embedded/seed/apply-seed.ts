@@ -4,10 +4,12 @@ import { topicExists } from "../../admin/lookups.js";
 import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.js";
 import { partitionForKey } from "../../admin/records/partitioner.js";
 import { OutOfOrderFailure, RecordSender } from "../../admin/records/record-sender.js";
+import type { RegistryAccess } from "../../admin/registry/registry-access.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import type { AccessControl } from "../access-control.js";
 import { type ClusterAccess, ClusterClient } from "../cluster-client.js";
 import type { Seed, SeedTopic } from "./seed-file.js";
+import { registerSchemas } from "./seed-schemas.js";
 
 /**
  * The producer id of all seeded records, far beyond those that controllers hand out. If several
@@ -26,13 +28,14 @@ export interface SeedTarget {
 }
 
 /**
- * Creates missing topics and ACLs, sets the users' passwords, and writes the records of topics that
+ * Creates missing schemas, topics and ACLs, sets the users' passwords, and writes the records of topics that
  * never had any. Applying a seed again adds nothing.
  */
-export async function applySeed({ topics, users, acls }: Seed, target: SeedTarget): Promise<void> {
+export async function applySeed({ topics, users, acls, schemas }: Seed, target: SeedTarget): Promise<void> {
   const { access, accessControl, timeoutMs } = target;
   const client = new ClusterClient(access);
   for (const [name, password] of users) await client.retry(() => accessControl.createUser(name, password), timeoutMs);
+  if (schemas.length > 0) await registerSchemas(schemas, requireRegistry(access));
   for (const topic of topics) {
     // An existing topic need not be in sync, because other nodes may be down.
     if (!(await client.retry((admin) => topicExists(admin, topic.name), timeoutMs)))
@@ -43,7 +46,8 @@ export async function applySeed({ topics, users, acls }: Seed, target: SeedTarge
   for (const acl of acls) await client.retry(() => accessControl.createAcl(acl), timeoutMs);
 }
 
-async function writeRecords(admin: Admin, { name, records }: SeedTopic, { now, warn }: SeedTarget): Promise<void> {
+async function writeRecords(admin: Admin, topic: SeedTopic, { access, now, warn }: SeedTarget): Promise<void> {
+  const { name, records } = topic;
   const sender = new RecordSender(admin, name, await admin.runtime.recordPorts(), 0, { producerId: SEED_PRODUCER_ID });
   await sender.open();
   const count = sender.partitionCount;
@@ -57,7 +61,7 @@ async function writeRecords(admin: Admin, { name, records }: SeedTopic, { now, w
     return;
   }
   const byPartition = partitions.map((): RecordInput[] => []);
-  for (const { partition: chosen, ...record } of records) {
+  for (const { partition: chosen, ...record } of await encodedRecords(topic, access)) {
     const partition = chosen ?? (record.key === null ? 0 : partitionForKey(record.key, count));
     if (partition >= count) {
       const text = `Topic ${name} has no partition ${partition}; its last partition is ${count - 1}.`;
@@ -71,4 +75,20 @@ async function writeRecords(admin: Admin, { name, records }: SeedTopic, { now, w
       if (!(error instanceof OutOfOrderFailure)) throw error;
     });
   }
+}
+
+async function encodedRecords(topic: SeedTopic, access: ClusterAccess): Promise<SeedTopic["records"]> {
+  if (topic.schema === undefined && topic.keySchema === undefined) return topic.records;
+  const { recordEncoder } = await import("../../admin/registry/record-encoder.js");
+  const encode = await recordEncoder(requireRegistry(access), topic);
+  return topic.records.map((record, at) => encode(record, `records[${at}] in ${topic.name}`));
+}
+
+function requireRegistry({ registry }: ClusterAccess): RegistryAccess {
+  if (registry !== undefined) return registry;
+  throw new Failure(
+    "schemas require the built-in schema registry.",
+    "It needs Holdfast's brokers with holdfast.schema.registry=true and, in a container, http.listeners.",
+    ExitCode.usage,
+  );
 }

@@ -50,7 +50,7 @@ export class ClusterSeed {
     return new ClusterSeed(label, seed, readyTimeoutMs || DEFAULT_TIMEOUT_MS);
   }
 
-  async applyTo(cluster: ReadyCluster, warn: (text: string) => void): Promise<void> {
+  async applyTo(cluster: ReadyCluster, registryUrl: string, warn: (text: string) => void): Promise<void> {
     const { label, seed, timeoutMs } = this;
     const { plan } = cluster;
     if (!plan.security && seed.users.size + seed.acls.length > 0) {
@@ -58,7 +58,7 @@ export class ClusterSeed {
       throw new Failure(text, "Use --secure, or the option `secure`.", ExitCode.usage);
     }
     const runtime = awakeRuntime(cluster.runtime);
-    const access = await RemoteAccess.open(bootstrapServersOf(plan), runtime);
+    const access = await RemoteAccess.open(bootstrapServersOf(plan), runtime, registryUrl);
     const views = new BrokerViews({ host: plan.host, brokers: plan.brokers, isUp: () => true, runtime });
     try {
       const accessControl = new AccessControl(plan, await access.admin(), views, timeoutMs);

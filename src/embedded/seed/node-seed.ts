@@ -6,10 +6,12 @@ import { THIS_PROCESS } from "../../admin/client/this-process.js";
 import { topicExists } from "../../admin/lookups.js";
 import { pause } from "../../admin/readiness.js";
 import { awakeRuntime } from "../../cluster/awake-runtime.js";
+import { bracketIpv6 } from "../../cluster/plan.js";
 import type { ListenerConfig, NodeConfig } from "../../core/config/node-config.js";
 import { usesTls } from "../../core/config/security/login-settings.js";
 import type { Network } from "../../core/ports/index.js";
 import { SCRAM_MECHANISMS } from "../../core/protocol/sasl/scram-mechanisms.js";
+import { SCHEMAS_TOPIC } from "../../core/replication/conditional-append.js";
 import { portsToBrokers } from "../../core/security/login/peer-ports.js";
 import { networkSettings } from "../../runtime/network/network.js";
 import { TlsContexts } from "../../runtime/network/tls-contexts.js";
@@ -34,11 +36,13 @@ export async function seedNode(
 ): Promise<void> {
   const { host, port } = interBrokerListener(config, config.advertisedListeners);
   const runtime = awakeRuntime({ ...THIS_PROCESS, network: brokerNetwork(config) });
-  const access = await RemoteAccess.open(`${host.includes(":") ? `[${host}]` : host}:${port}`, runtime);
+  const access = await RemoteAccess.open(`${bracketIpv6(host)}:${port}`, runtime, registryUrlOf(config));
   try {
     const admin = await access.admin();
     for (const { name, replicationFactor } of expectsOthers ? seed.topics : [])
       await waitForReplicas(admin, name, replicationFactor ?? config.number("default.replication.factor"), warn);
+    if (expectsOthers && seed.schemas.length > 0)
+      await waitForReplicas(admin, SCHEMAS_TOPIC, config.number("offsets.topic.replication.factor"), warn);
     const accessControl = {
       async createUser(user: string, password: string): Promise<void> {
         for (const { name } of SCRAM_MECHANISMS)
@@ -77,7 +81,7 @@ function brokerNetwork(config: NodeConfig): Network {
   const advertised = interBrokerListener(config, config.advertisedListeners);
   const bound = interBrokerListener(config, config.listeners);
   if (usesTls(bound.securityProtocol)) return network;
-  const boundHost = ["", "0.0.0.0"].includes(bound.host) ? "127.0.0.1" : bound.host;
+  const boundHost = reachableHost(bound.host);
   return {
     listen: (...args) => network.listen(...args),
     connect: (host, port, handler) =>
@@ -85,6 +89,17 @@ function brokerNetwork(config: NodeConfig): Network {
         ? network.connect(boundHost, bound.port, handler)
         : network.connect(host, port, handler),
   };
+}
+
+function registryUrlOf(config: NodeConfig): string {
+  const { http } = config;
+  return http && config.boolean("holdfast.schema.registry")
+    ? `http://${bracketIpv6(reachableHost(http.host))}:${http.port}`
+    : "";
+}
+
+function reachableHost(bound: string): string {
+  return ["", "0.0.0.0"].includes(bound) ? "127.0.0.1" : bound;
 }
 
 function interBrokerListener(config: NodeConfig, listeners: readonly ListenerConfig[]): ListenerConfig {

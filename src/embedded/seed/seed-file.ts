@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { dirname } from "node:path";
 import type { Acl } from "../../admin/access/acls.js";
 import { ExitCode, Failure, messageOf } from "../../admin/failure.js";
 import { type IgnoredInput, parseJsonRecord } from "../../admin/records/json-record.js";
@@ -8,6 +9,7 @@ import { parseMembers } from "../../schemas/json-text.js";
 import { HoldfastError } from "../error.js";
 import { invalidValue, isPlainObject, type ResolvedTopic, resolveTopic } from "../options.js";
 import { requireFields, resolveAcl, resolveUsers } from "../secure-options.js";
+import { optionalText, parseSeedSchema, type SeedSchema } from "./seed-schemas.js";
 
 export interface SeedRecord extends RecordInput {
   /** Partition to write to; null to choose it by the key. */
@@ -16,6 +18,9 @@ export interface SeedRecord extends RecordInput {
 
 export interface SeedTopic extends ResolvedTopic {
   readonly records: readonly SeedRecord[];
+  /** Schemas with which the records' values and keys are encoded. */
+  readonly schema?: string;
+  readonly keySchema?: string;
 }
 
 /** The validated contents of a seed file. */
@@ -24,10 +29,11 @@ export interface Seed {
   /** Passwords by username. */
   readonly users: ReadonlyMap<string, string>;
   readonly acls: readonly Acl[];
+  readonly schemas: readonly SeedSchema[];
 }
 
-const FILE_FIELDS = ["topics", "users", "acls"];
-const TOPIC_FIELDS = ["name", "partitions", "replicationFactor", "configs", "records"];
+const FILE_FIELDS = ["topics", "users", "acls", "schemas"];
+const TOPIC_FIELDS = ["name", "partitions", "replicationFactor", "configs", "records", "schema", "keySchema"];
 const RECORD_FIELDS = ["value", "key", "headers", "partition", "timestamp"];
 const CODE = "INVALID_OPTION";
 
@@ -38,14 +44,14 @@ export async function readSeedFile(source: string, path: string): Promise<Seed> 
     throw invalid(`the file cannot be read: ${messageOf(error)}.`);
   });
   try {
-    return parseSeed(decodeTextFile(bytes));
+    return parseSeed(decodeTextFile(bytes), dirname(path));
   } catch (error) {
     throw error instanceof HoldfastError ? invalid(error.message) : error;
   }
 }
 
-/** Parses the text of a seed file. Throws a `HoldfastError` if it is invalid. */
-export function parseSeed(text: string): Seed {
+/** Parses the text of a seed file in `folder`. Throws a `HoldfastError` if it is invalid. */
+export function parseSeed(text: string, folder = "."): Seed {
   const file = parseJson(text);
   if (!isPlainObject(file)) throw new HoldfastError(CODE, `it must be an object with ${FILE_FIELDS.join(", ")}.`);
   requireFields("it", file, FILE_FIELDS, CODE);
@@ -58,7 +64,15 @@ export function parseSeed(text: string): Seed {
   const users = resolveUsers(file.users, "users");
   const { acls = [] } = file;
   if (!Array.isArray(acls)) throw invalidValue("acls", acls, "an array");
-  return { topics, users, acls: acls.map((acl, index) => resolveAcl(`acls[${index}]`, acl, users, CODE, "users")) };
+  const schemas = itemsOf("schemas", parseMembers(text).get("schemas")).map((each, at) =>
+    parseSeedSchema(`schemas[${at}]`, each, folder),
+  );
+  return {
+    topics,
+    schemas,
+    users,
+    acls: acls.map((acl, index) => resolveAcl(`acls[${index}]`, acl, users, CODE, "users")),
+  };
 }
 
 /** Returns an array's items as JSON text, because parsing them would round long numbers in records. */
@@ -72,10 +86,15 @@ function parseTopic(text: string, index: number): SeedTopic {
   const given: unknown = JSON.parse(text);
   if (!isPlainObject(given)) return { ...resolveTopic(subject, given, Infinity), records: [] };
   requireFields(subject, given, TOPIC_FIELDS, CODE);
-  const { records: _, ...spec } = given;
+  const { records: _, schema, keySchema, ...spec } = given;
   const topic = resolveTopic(subject, spec, Infinity);
   const records = itemsOf(`${subject}.records`, parseMembers(text).get("records"));
-  return { ...topic, records: records.map((each, at) => parseRecord(`${subject}.records[${at}]`, each, topic)) };
+  return {
+    ...topic,
+    schema: optionalText(`${subject}.schema`, schema),
+    keySchema: optionalText(`${subject}.keySchema`, keySchema),
+    records: records.map((each, at) => parseRecord(`${subject}.records[${at}]`, each, topic)),
+  };
 }
 
 function parseRecord(subject: string, text: string, { partitions }: ResolvedTopic): SeedRecord {

@@ -11,6 +11,8 @@ import type { NodePorts } from "../process/ports.js";
 import { RELEASE } from "../release.js";
 import { type EventClock, machineClock } from "./event-clock.js";
 import { EventStream } from "./event-stream.js";
+import { LOOPBACK_ADVICE, namesLoopback } from "./host-header.js";
+import type { LazyRegistry } from "./lazy-registry.js";
 
 /** The objects through which a supervisor injects faults, and the token that it must send. */
 interface FaultControl {
@@ -32,6 +34,7 @@ export class HttpServer {
   private readonly host: string;
   private readonly server: Server;
   private faults: FaultControl | null = null;
+  private registry: LazyRegistry | null = null;
   private metrics: Promise<SharedRuns<Uint8Array>> | null = null;
 
   constructor(ports: NodePorts, node: HoldfastNode, events: EventFeed, host: string, clock = machineClock) {
@@ -72,6 +75,11 @@ export class HttpServer {
     if (isLoopback(this.host)) this.faults = control;
   }
 
+  serveRegistry(registry: LazyRegistry): void {
+    this.registry = registry;
+    registry.secure(this.server);
+  }
+
   close(): void {
     this.stream.close();
     this.server.close();
@@ -81,12 +89,16 @@ export class HttpServer {
   private handle(request: IncomingMessage, response: ServerResponse): void {
     this.ports.loop.beginWork("HTTP request", request.url ?? "", null);
     response.setHeader("Server", `Holdfast/${RELEASE}`);
-    if (isLoopback(this.host) && !isLoopback(parseHostName(request.headers.host))) {
-      send(response, 403, "Use a loopback host name, such as localhost, for this address.\n");
+    if (isLoopback(this.host) && !namesLoopback(request)) {
+      send(response, 403, LOOPBACK_ADVICE);
       return;
     }
     if (this.faults !== null && (request.url === "/faults" || request.url === "/faults/power-loss")) {
       handleFaultsRequest(this.faults, request, response);
+      return;
+    }
+    if (this.registry?.serves(request)) {
+      this.registry.handle(request, response);
       return;
     }
     if (request.method !== "GET" && request.method !== "HEAD") {
@@ -114,7 +126,10 @@ export class HttpServer {
         this.sendClock(response);
         break;
       default:
-        send(response, 404, "Unknown path. Use /healthz, /readyz, /safe-to-stop, /metrics, /events or /clock.\n");
+        this.sendNotFound(
+          response,
+          "Unknown path. Use /healthz, /readyz, /safe-to-stop, /metrics, /events or /clock.\n",
+        );
     }
   }
 
@@ -133,6 +148,15 @@ export class HttpServer {
       if (obstacles.length === 0) send(response, 200, "safe to stop\n");
       else send(response, 503, `not safe to stop\n${obstacles.join("\n")}\n`);
     });
+  }
+
+  /** Responds with 404. Clients of a schema registry probe for features, and need that response as JSON. */
+  private sendNotFound(response: ServerResponse, text: string): void {
+    if (this.registry === null) send(response, 404, text);
+    else
+      response
+        .writeHead(404, { "Content-Type": "application/json" })
+        .end(JSON.stringify({ error_code: 404, message: text.trim() }));
   }
 
   /**
@@ -205,13 +229,6 @@ function handleFaultsRequest(
     }
     send(response, 200, "ok\n");
   });
-}
-
-/** Returns the host name in "host:port", "[::1]:port" or "host". */
-function parseHostName(header: string | undefined): string {
-  if (header === undefined) return "";
-  if (header.startsWith("[")) return header.slice(1, Math.max(1, header.indexOf("]")));
-  return header.split(":")[0];
 }
 
 function send(response: ServerResponse, status: number, text: string): void {

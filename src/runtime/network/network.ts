@@ -1,7 +1,7 @@
 import { createServer, type Server, type ServerOpts, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { NodeConfig } from "../../core/config/node-config.js";
-import type { ConnectionHandler, ListenHandler, Network, NetworkListener, TlsStores } from "../../core/ports/index.js";
+import type { ConnectionHandler, ListenHandler, Network, NetworkListener } from "../../core/ports/index.js";
 import type { NodeLoop } from "../time/loop.js";
 import type { NodeTimers } from "../time/timers.js";
 import { Handshakes } from "./handshakes.js";
@@ -66,7 +66,7 @@ export class NodeNetwork implements Network {
     return connectSocket(this.loop, this.timers, this.buffers, target, handler);
   }
 
-  get tlsStores(): TlsStores | undefined {
+  get tlsStores(): TlsContexts | undefined {
     return this.settings.tls;
   }
 

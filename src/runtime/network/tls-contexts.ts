@@ -27,8 +27,8 @@ export class TlsContexts implements TlsStores {
   /** Configuration of the node; null for a client. */
   private readonly config: NodeConfig | null;
   private contexts: Contexts;
-  /** Servers in use, by listener name. */
-  private readonly running = new Map<string, Server>();
+  /** Servers in use, with the names of their listeners. */
+  private readonly running = new Map<Server, string>();
 
   private constructor(config: NodeConfig | null, contexts: Contexts) {
     this.config = config;
@@ -66,10 +66,8 @@ export class TlsContexts implements TlsStores {
    */
   keepCurrent(name: string, server: Server): void {
     allowPartialChains(server, this.server(name));
-    this.running.set(name, server);
-    server.once("close", () => {
-      if (this.running.get(name) === server) this.running.delete(name);
-    });
+    this.running.set(server, name);
+    server.once("close", () => this.running.delete(server));
   }
 
   check(overrides: ReadonlyMap<string, string>): string | null {
@@ -86,7 +84,7 @@ export class TlsContexts implements TlsStores {
       (name) => !isDeepStrictEqual(next.servers.get(name), servers.get(name)),
     );
     this.contexts = next;
-    for (const [name, server] of this.running) {
+    for (const [server, name] of this.running) {
       if (!listeners.includes(name)) continue;
       server.setSecureContext(this.server(name));
       allowPartialChains(server, this.server(name));

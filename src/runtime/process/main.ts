@@ -1,5 +1,6 @@
 import { existsSync, realpathSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { DISTRIBUTION } from "../distribution.js";
 import { nodeVersionProblem } from "../node-version.js";
 import { type CachedProgram, runCached } from "./code-cache.js";
 import type { ServeOptions } from "./node-process.js";
@@ -27,6 +28,8 @@ export async function serve(options: ServeOptions): Promise<void> {
     await program.exports.serveNode(options, {
       saveCode: () => program.save(),
       loadZstd: () => import("@hpcc-js/wasm-zstd"),
+      // The program shares the library's copy of the registry, which most brokers never load.
+      loadRegistry: () => import(new URL("lib/registry.js", DISTRIBUTION).href),
     });
   });
 }

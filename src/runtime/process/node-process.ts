@@ -12,6 +12,7 @@ import { MIN_OPEN_FILES, openFilesAdvice } from "../disk/open-file-limit.js";
 import { type FaultPermit, NodeFaults, takeFaultPermit } from "../faults/node-faults.js";
 import { VolatileDisk } from "../faults/volatile-disk.js";
 import type { HttpServer } from "../http/http-server.js";
+import { LazyRegistry, type RegistryOptions } from "../http/lazy-registry.js";
 import { type NetworkSettings, networkSettings } from "../network/network.js";
 import { TlsContexts } from "../network/tls-contexts.js";
 import { TlsSettingError } from "../network/tls-setting-error.js";
@@ -57,6 +58,8 @@ export class NodeProcess {
   private readonly faults: NodeFaults | null;
   private readonly volatileDisk: VolatileDisk | null;
   private readonly audit: AuditFile | undefined;
+  private readonly registryOptions: RegistryOptions;
+  private registry: LazyRegistry | null = null;
   private http: HttpServer | null = null;
   private isStopping = false;
   private readonly onReady: () => void;
@@ -65,7 +68,7 @@ export class NodeProcess {
    * Creates the node from its configuration. Throws a StartFailure if the configuration is invalid.
    * Calls `onReady` when the node is ready to serve.
    */
-  constructor(options: ServeOptions, onReady: () => void) {
+  constructor(options: ServeOptions, onReady: () => void, loadRegistry: RegistryOptions["load"]) {
     this.onReady = () => {
       onReady();
       options.onReady?.(this.config, this.ports.logger);
@@ -114,6 +117,7 @@ export class NodeProcess {
       onReady: () => this.onNodeReady(),
       onStopped: (reason, clean) => this.onNodeStopped(reason, clean),
     });
+    this.registryOptions = { tls: network.tls, load: loadRegistry, run: (turn) => turn() };
     this.warn(loaded);
     if (advice !== null) this.ports.logger.warn(advice, { component: "process", openFiles });
   }
@@ -138,6 +142,7 @@ export class NodeProcess {
       if (!(error instanceof StorageError)) throw error;
       throw new StartFailure(error.message, ExitCode.failure);
     }
+    this.registry = LazyRegistry.attach(this.node, this.registryOptions);
     if (this.config.http !== null) this.serveHttp(this.config.http.host, this.config.http.port);
   }
 
@@ -155,6 +160,7 @@ export class NodeProcess {
       ({ HttpServer }) => {
         if (this.isStopping) return;
         this.http = new HttpServer(this.ports, this.node, this.events, host);
+        if (this.registry !== null) this.http.serveRegistry(this.registry);
         const { faults, volatileDisk, permit } = this;
         if (faults !== null && volatileDisk !== null && permit !== null)
           this.http.allowFaults({ faults, disk: volatileDisk, token: permit.token });

@@ -1,5 +1,6 @@
 import { setFlagsFromString } from "node:v8";
 import { webAssemblyZstd } from "../codecs/zstd.js";
+import type { RegistryOptions } from "../http/lazy-registry.js";
 import { setTimeout } from "../time/real-time.js";
 import { NodeProcess, type ServeOptions } from "./node-process.js";
 import { reportFailures } from "./report-failures.js";
@@ -22,13 +23,17 @@ export interface EntryPoint {
   /** Saves the program's compiled code for the next start. */
   saveCode(): void;
   loadZstd: typeof webAssemblyZstd.load;
+  loadRegistry: RegistryOptions["load"];
 }
 
 /** Runs one node until it is stopped. */
-export async function serveNode(options: ServeOptions, { saveCode, loadZstd }: EntryPoint): Promise<void> {
+export async function serveNode(
+  options: ServeOptions,
+  { saveCode, loadZstd, loadRegistry }: EntryPoint,
+): Promise<void> {
   webAssemblyZstd.load = loadZstd;
   await reportFailures(async () =>
-    new NodeProcess(options, () => setTimeout(finishStartup, FINISH_START_DELAY_MS, saveCode)).start(),
+    new NodeProcess(options, () => setTimeout(finishStartup, FINISH_START_DELAY_MS, saveCode), loadRegistry).start(),
   );
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { protobufSchema } from "./protobuf.js";
+import { createCodec } from "../codec.js";
 
 /**
  * The .proto files that are built into Confluent's deserializers and define messages, each paired
@@ -42,7 +42,7 @@ const ENUMS = [
 ] as const;
 
 function decoded(schema: string, bytes: readonly number[]): unknown {
-  return JSON.parse(JSON.stringify(protobufSchema(schema, []).decode(Uint8Array.from([0, ...bytes])).value));
+  return JSON.parse(JSON.stringify(createCodec("PROTOBUF", schema, []).decode(Uint8Array.from([0, ...bytes])).value));
 }
 
 test("a schema can use every file built into Confluent's deserializers", () => {

@@ -1,4 +1,3 @@
-import { type ShownValue, toShownDecimal } from "../shown-value.js";
 import { DESCRIPTOR_TYPES } from "./descriptor-types.js";
 
 /**
@@ -70,20 +69,3 @@ message Rule { string name = 1; string doc = 2; string expr = 3; string sql = 4;
 message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }
 message Variant { bytes metadata = 1; bytes value = 2; }`,
 ];
-
-/**
- * Formats a value of a built-in type, such as a time or a decimal, for display. Returns other
- * values unchanged.
- */
-export function formatWellKnown(name: string, found: Record<string, ShownValue>): ShownValue {
-  if (name === "confluent.type.Decimal")
-    return toShownDecimal(Buffer.from(String(found.value).slice(2), "hex"), Number(found.scale));
-  if (!name.startsWith("google.protobuf.")) return found;
-  if (name.endsWith("Value") && "value" in found) return found.value;
-  const seconds = Number(found.seconds);
-  const nanos = String(found.nanos ?? 0).padStart(9, "0");
-  if (name === "google.protobuf.Timestamp" && Math.abs(seconds) < 1e11)
-    return `${new Date(seconds * 1000).toISOString().slice(0, -5)}.${nanos}Z`;
-  if (name === "google.protobuf.Duration") return `${seconds + Number(found.nanos) / 1e9}s`;
-  return found;
-}

@@ -1,7 +1,7 @@
+import { exchange, type HttpResponse, requestsRetry, retryAdvice } from "../../../admin/client/http-exchange.js";
+import { CURL_PASSWORD_LOGIN, serviceAddress } from "../../../admin/client/service-address.js";
 import { Failure } from "../../../admin/failure.js";
 import type { ConfigProblem, Connector, ConnectorDetail, ConnectorPlugin } from "../../shapes.js";
-import { exchange, type HttpResponse, requestsRetry, retryAdvice } from "../http-exchange.js";
-import { CURL_PASSWORD_LOGIN, serviceAddress } from "../service-address.js";
 import { HIDDEN, hideEmbeddedSecrets, shownConfigValue } from "./secrets.js";
 
 /** Time limit for a read, in ms. A worker may have to wait for its cluster. */

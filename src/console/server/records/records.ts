@@ -7,12 +7,13 @@ import {
   fetchPartition,
   recordsIn,
 } from "../../../admin/records/fetch-records.js";
+import type { SchemaKey, SchemaRegistry } from "../../../admin/registry/schema-registry.js";
 import { describeTopics } from "../../../admin/topics/topics.js";
 import type { TopicPartition } from "../../../core/base/topic-partition.js";
 import type { RecordInput } from "../../../core/protocol/records/builder.js";
+import { indentJson } from "../../../schemas/json-text.js";
 import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "../../../schemas/schema-id.js";
 import type { Decoded, Message, Shown, Slice } from "../../shapes.js";
-import type { SchemaKey, SchemaRegistry } from "../registry/schema-registry.js";
 
 /** Maximum number of bytes shown per field in lists. `fetchRecord` returns whole fields. */
 export const SHOWN_BYTES = 16 * 1024;
@@ -119,9 +120,9 @@ export async function decodeToText(
   if (registry === null) throw new Failure(NO_REGISTRY);
   const subject = subjectName(topic, "value");
   if (named.id !== null) await registry.load([{ id: named.id, subject }]);
-  const { value, problem } = registry.decode(named, subject);
+  const { json, problem } = registry.decodeToJson(named, subject);
   if (problem !== null) throw new Failure(problem);
-  return JSON.stringify(value, null, 2);
+  return indentJson(json) ?? json;
 }
 
 export interface DisplayOptions {
@@ -184,8 +185,7 @@ export const NO_REGISTRY = "No schema registry is configured: start the console 
 function decode(named: DataWithSchemaId, subject: string, { registry, shownBytes }: DisplayOptions): Decoded {
   const { id, inHeader } = named;
   if (registry === null) return { id, inHeader, type: "", name: "", json: null, cut: false, problem: NO_REGISTRY };
-  const { value, ...about } = registry.decode(named, subject);
+  const { json, ...about } = registry.decodeToJson(named, subject);
   if (about.problem !== null) return { ...about, json: null, cut: false };
-  const json = JSON.stringify(value);
   return { ...about, json: json.slice(0, shownBytes), cut: json.length > shownBytes };
 }

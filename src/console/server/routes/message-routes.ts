@@ -4,6 +4,7 @@ import { Failure } from "../../../admin/failure.js";
 import { fetchRecord } from "../../../admin/records/fetch-records.js";
 import { type LogOffsets, logOffsets, offsetsAt } from "../../../admin/records/partition-offsets.js";
 import { RecordSender } from "../../../admin/records/record-sender.js";
+import type { SchemaRegistry } from "../../../admin/registry/schema-registry.js";
 import { nameOf } from "../../../core/base/topic-partition.js";
 import type { CodecId } from "../../../core/ports/compression.js";
 import type { RecordInput } from "../../../core/protocol/records/builder.js";
@@ -13,7 +14,6 @@ import { fetchMergedSlice, fetchSearchRange } from "../records/merged-slice.js";
 import { fetchNewestSlice } from "../records/newest-slice.js";
 import { encodeProduceRequest } from "../records/produced-records.js";
 import { decodeToText, fetchSlice, findLeader, findPartition, SHOWN_BYTES } from "../records/records.js";
-import type { SchemaRegistry } from "../registry/schema-registry.js";
 import type { Target } from "../target.js";
 import { FieldFailure, wholeNumberParam } from "./request-fields.js";
 

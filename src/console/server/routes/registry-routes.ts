@@ -1,7 +1,7 @@
 import type { Hono } from "hono";
 import { Failure } from "../../../admin/failure.js";
+import { parseNewSchema, type Subjects, UncheckedSchemaFailure } from "../../../admin/registry/subjects.js";
 import type { NewSchema } from "../../shapes.js";
-import { parseNewSchema, type Subjects, UncheckedSchemaFailure } from "../registry/subjects.js";
 import { audit, type ServedCluster } from "../served-cluster.js";
 import { requireTypedName } from "./request-fields.js";
 

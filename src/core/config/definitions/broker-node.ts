@@ -237,6 +237,12 @@ export const brokerNode = [
     "Earlier name of `holdfast.buffered.responses.max.bytes`.",
     { min: 1048576, isInternal: true },
   ),
+  boolean(
+    "holdfast.schema.registry",
+    false,
+    "medium",
+    "Whether the broker serves the schema registry on `http.listeners`.",
+  ),
   text(
     "holdfast.audit.log",
     null,

@@ -210,4 +210,34 @@ export const topicConfigs = [
   int("internal.segment.bytes", null, "medium", "Segment size without the usual lower limit. For testing only.", {
     isInternal: true,
   }),
+  ...validationConfigs("key"),
+  ...validationConfigs("value"),
 ] as const;
+
+/** Apache Kafka does not have these configs, so DescribeConfigs lists them only if they are set. */
+function validationConfigs<Part extends string>(part: Part) {
+  const hidden = { isInternal: true } as const;
+  const oneOf = ["Topic", "Record", "TopicRecord"].map(
+    (each) => `io.confluent.kafka.serializers.subject.${each}NameStrategy`,
+  );
+  return [
+    boolean(
+      `confluent.${part}.schema.validation`,
+      false,
+      "low",
+      `Rejects a ${part} without a registered schema id.`,
+      hidden,
+    ),
+    boolean(
+      `holdfast.${part}.payload.validation`,
+      false,
+      "low",
+      `Rejects a ${part} that does not match its schema.`,
+      hidden,
+    ),
+    text(`confluent.${part}.subject.name.strategy`, oneOf[0], "low", "Selects the subject for validation.", {
+      ...hidden,
+      oneOf,
+    }),
+  ] as const;
+}

@@ -31,6 +31,7 @@ export class AppendPart implements AppendWait, BatchToAppend {
   verifiedEpoch = -1;
   /** Result of the batch's validation in a worker thread; null for a small batch. */
   checked: CheckedBatch | null = null;
+  requiredOffset = -1;
 
   error: number = ErrorCode.NONE;
   message: string | null = null;

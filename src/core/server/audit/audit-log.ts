@@ -3,7 +3,7 @@ import type { Api } from "../../protocol/apis.js";
 import { errorName } from "../../protocol/errors.js";
 import { type KafkaPrincipal, principalText } from "../../security/principal.js";
 import type { RequestContext } from "../front/request-context.js";
-import { changesIn } from "./changes.js";
+import { type Change, changesIn } from "./changes.js";
 
 /** Length to which text from clients is cut. */
 const MAX_TEXT_CHARS = 1000;
@@ -21,8 +21,8 @@ export interface Login {
 }
 
 interface AuditedRequest {
-  readonly api: Api;
-  readonly caller: RequestContext;
+  readonly api: { readonly name: string };
+  readonly caller: Pick<RequestContext, "principal" | "host">;
 }
 
 /** Records who logged in, who was denied, and who changed what (`holdfast.audit.log`). */
@@ -47,17 +47,13 @@ export class AuditLog {
   }
 
   /** Records each change that a request asked for, with its result. Ignores APIs that change nothing. */
-  changes({ api, caller }: AuditedRequest, body: unknown, response: unknown): void {
-    for (const { type, resource, detail, errorCode } of changesIn(api, body, response)) {
-      const fields = {
-        api: api.name,
-        type,
-        resource: cut(resource),
-        detail: cut(detail),
-        result: errorName(errorCode),
-      };
-      this.write("change", caller.principal, caller.host, fields);
-    }
+  changes(request: AuditedRequest & { readonly api: Api }, body: unknown, response: unknown): void {
+    for (const change of changesIn(request.api, body, response)) this.change(request, change);
+  }
+
+  change({ api, caller }: AuditedRequest, { type, resource, detail, errorCode }: Change): void {
+    const fields = { api: api.name, type, resource: cut(resource), detail: cut(detail), result: errorName(errorCode) };
+    this.write("change", caller.principal, caller.host, fields);
   }
 
   private write(event: string, principal: KafkaPrincipal | null, address: string, fields: object): void {

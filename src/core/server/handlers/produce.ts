@@ -4,6 +4,7 @@ import { Apis } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage, errorName } from "../../protocol/errors.js";
 import type { ProduceResponse } from "../../protocol/messages/00-produce.js";
 import type { Input } from "../../protocol/schema.js";
+import { REGISTRY_CLIENT, SCHEMAS_TOPIC, takeRequiredOffset } from "../../replication/conditional-append.js";
 import { AppendOperation, type AppendPart } from "../../replication/operations/append-operation.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import { appendProduced } from "../broker/large-batches.js";
@@ -53,7 +54,14 @@ export const produce = handler({
     }
     const { appends } = scope;
     const append = (): void => appends.append(operation, transactionalId, request.connection);
-    appendProduced(operation, request, scope.replicas, append);
+    appendProduced(operation, request, scope.replicas, () => {
+      // If the connection closes in the meantime, the client resends its batches, unless acks is 0.
+      const resume = (): void => {
+        if (request.connection.isOpen || acks === 0) request.run(append);
+      };
+      if (scope.services.schemaChecks.check(operation.parts, scope.image, resume)) append();
+      else request.connection.holdRequests();
+    });
     request.isCopied = operation.isCopied;
   },
 });
@@ -95,6 +103,8 @@ class ProduceOperation extends AppendOperation {
         if (isDenied) this.rejectPart(part, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
         else if (isReserved) this.rejectPart(part, ErrorCode.INVALID_TOPIC_EXCEPTION);
         else if (records === null) this.rejectPart(part, ErrorCode.INVALID_RECORD);
+        else if (name === SCHEMAS_TOPIC && request.clientId === REGISTRY_CLIENT)
+          part.requiredOffset = takeRequiredOffset(records);
       }
     }
   }

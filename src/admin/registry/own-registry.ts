@@ -1,0 +1,48 @@
+import type { ClientRuntime } from "../client/client-runtime.js";
+import { basicAuthorization } from "../client/service-address.js";
+import { ExitCode, Failure } from "../failure.js";
+import type { RegistryAccess } from "./registry-access.js";
+
+/** Environment variable with the address of the built-in registry of the cluster in `KAFKA_BROKERS`. */
+export const REGISTRY_VARIABLE = "HOLDFAST_REGISTRY_URL";
+
+/** A broker retries for 15 s while the registry's topic changes its leader. */
+const READ_TIMEOUT_MS = 20_000;
+const CONSOLE_CACHE_MS = 2000;
+
+/** Returns the access to a cluster's built-in registry, with the cluster's login; undefined without an address. */
+export function ownRegistry(
+  addresses: readonly string[],
+  runtime: ClientRuntime | undefined,
+): RegistryAccess | undefined {
+  const urls = addresses.filter(Boolean).map((address) => {
+    if (/^https?:/.test(address) && URL.canParse(address)) return new URL(address);
+    throw new Failure(
+      `Invalid address of the schema registry: ${address}.`,
+      "It must begin with http:// or https://.",
+      ExitCode.usage,
+    );
+  });
+  if (urls.length === 0) return undefined;
+  const { userInfo, tls } = runtime?.httpLogin ?? {};
+  // A password that the brokers get through TLS is not sent without it.
+  const logsIn = userInfo !== undefined && (tls === undefined || urls.every(({ protocol }) => protocol === "https:"));
+  return {
+    urls,
+    tls,
+    // A connection that is kept could lead to a broker that a test has killed or paused since.
+    headers: { Connection: "close", ...(logsIn ? { Authorization: basicAuthorization(userInfo) } : {}) },
+    readTimeoutMs: READ_TIMEOUT_MS,
+  };
+}
+
+/** Like `ownRegistry`, for a console. Its pages must not wait long, and it outlives restores, which reuse ids. */
+export const consoleRegistry: typeof ownRegistry = (addresses, runtime) => {
+  const access = ownRegistry(addresses, runtime);
+  return access && { ...access, readTimeoutMs: undefined, cacheMs: CONSOLE_CACHE_MS };
+};
+
+/** Returns the registry's address from the environment, or "" if it is not set or belongs to other brokers. */
+export function registryUrlFromEnvironment(bootstrapServers: string): string {
+  return (process.env.KAFKA_BROKERS === bootstrapServers && process.env[REGISTRY_VARIABLE]) || "";
+}

@@ -1,0 +1,77 @@
+import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "../../schemas/schema-id.js";
+import type { ReadRecord } from "../records/record-reader.js";
+import type { RegistryAccess } from "./registry-access.js";
+import type { SchemaRegistry } from "./schema-registry.js";
+
+/**
+ * Number of lookups without a decoded record after which no more schemas are requested. Binary data
+ * that begins with a zero only seems to have an id, and may have another in each record.
+ */
+const MAX_FRUITLESS_LOOKUPS = 100;
+
+/** The JSON of a record's key and value, as far as they have a schema, and why decoding failed. */
+export type DecodedRecord = { [part in SchemaPart | "problem"]?: string };
+
+/** Decodes the keys and values that a `RecordReader` reads. */
+export class RecordDecoder {
+  private readonly access: RegistryAccess;
+  private readonly parts: readonly SchemaPart[];
+  private readonly onProblem: ((problem: string) => void) | undefined;
+  private readonly fruitlessLookups = { key: 0, value: 0 };
+  private registry: SchemaRegistry | null = null;
+  /** The record for which schemas were loaded last. It is not delayed again, even if that failed. */
+  private prepared = "";
+
+  constructor(
+    access: RegistryAccess,
+    parts: readonly SchemaPart[] = ["key", "value"],
+    onProblem?: (problem: string) => void,
+  ) {
+    this.access = access;
+    this.parts = parts;
+    this.onProblem = onProblem;
+  }
+
+  /** Loads the schemas that `decode` needs for a record. Returns null if there is nothing to wait for. */
+  readonly prepare = (record: ReadRecord): Promise<void> | null => {
+    const keys = this.parts.flatMap((part) => {
+      const id = framed(record, part)?.id ?? null;
+      const key = id === null ? null : { id, subject: `${record.topic}-${part}` };
+      return key === null || this.registry?.isLoaded(key) || this.fruitlessLookups[part]++ >= MAX_FRUITLESS_LOOKUPS
+        ? []
+        : key;
+    });
+    if (keys.length === 0 || this.prepared === placeOf(record)) return null;
+    this.prepared = placeOf(record);
+    return import("./schema-registry.js").then(({ SchemaRegistry }) => {
+      this.registry ??= new SchemaRegistry(this.access);
+      return this.registry.load(keys);
+    });
+  };
+
+  decode(record: ReadRecord): DecodedRecord {
+    const decoded: DecodedRecord = {};
+    for (const part of this.parts) {
+      const named = framed(record, part);
+      if (named === null || this.registry === null) continue;
+      const { json, problem } = this.registry.decodeToJson(named, `${record.topic}-${part}`);
+      if (problem === null) {
+        decoded[part] = json;
+        this.fruitlessLookups[part] = 0;
+      } else {
+        decoded.problem = `The ${part} at ${placeOf(record)}: ${problem}`;
+        this.onProblem?.(decoded.problem);
+      }
+    }
+    return decoded;
+  }
+}
+
+function framed(record: ReadRecord, part: SchemaPart): DataWithSchemaId | null {
+  const named = record[part] && splitSchemaId(part, record[part], record.headers);
+  return named === null || isGuess(named) ? null : named;
+}
+
+function placeOf({ topic, partition, offset }: ReadRecord): string {
+  return `${topic}-${partition}@${offset}`;
+}

@@ -1,0 +1,319 @@
+import { wallMs } from "../../runtime/time/real-time.js";
+import type { Codec } from "../../schemas/codec.js";
+import { compactJson } from "../../schemas/json-text.js";
+import { MAX_REFERENCES } from "../../schemas/limits.js";
+import { type DataWithSchemaId, prependSchemaId, protobufBody } from "../../schemas/schema-id.js";
+import { DecodingError, type ShownValue } from "../../schemas/shown-value.js";
+import { EncodingError, type Reference } from "../../schemas/typed-value.js";
+import { Failure } from "../failure.js";
+import type { RegistryAccess } from "./registry-access.js";
+import { RegistryFailure, RegistryHttp } from "./registry-http.js";
+import type { SchemaChoice } from "./registry-reports.js";
+import { Subjects } from "./subjects.js";
+
+/**
+ * Delay before a failed schema request is retried, in ms. Without this delay, every record on a
+ * page would repeat the request.
+ */
+const RETRY_MS = 5_000;
+/** Delay before an unknown schema is requested again, in ms. */
+const UNKNOWN_RETRY_MS = 300_000;
+/**
+ * Maximum number of parallel requests. A page may need hundreds of schemas, and registries limit
+ * the rate of requests.
+ */
+const MAX_CONCURRENT = 8;
+/** Maximum number of schemas kept in memory. Schemas are evicted in the order they were loaded. */
+const MAX_KNOWN = 2_000;
+
+/** A decoded key or value, or the reason why it could not be decoded. */
+export interface Decoded {
+  /** Id or GUID of the schema; null if the data contains no valid reference. */
+  readonly id: number | string | null;
+  readonly inHeader: boolean;
+  /** "AVRO", "PROTOBUF" or "JSON"; "" if the schema is unknown. */
+  readonly type: string;
+  /** Name of the record or message in the schema. */
+  readonly name: string;
+  readonly value: ShownValue;
+  /** Reason why decoding failed; null if it succeeded. */
+  readonly problem: string | null;
+}
+
+interface Schema {
+  readonly type: string;
+  decode(named: DataWithSchemaId): { readonly name: string; readonly value: ShownValue };
+}
+
+/**
+ * A record's reference to a schema. An id is unique only within a context, which is part of the
+ * subject.
+ */
+export interface SchemaKey {
+  readonly id: number | string;
+  /**
+   * Subject under Confluent's default naming strategy: the topic followed by "-key" or "-value".
+   */
+  readonly subject: string;
+}
+
+interface StoredSchema {
+  readonly id?: number;
+  readonly schema?: string;
+  /** Name of the subject, including its context if there is one. */
+  readonly subject?: string;
+  /** Type of the schema; Avro if omitted. */
+  readonly schemaType?: string;
+  readonly references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
+  /** Rules that serializers apply: domain rules to fields, encoding rules to the encoded data. */
+  readonly ruleSet?: {
+    readonly domainRules?: readonly Rule[] | null;
+    readonly encodingRules?: readonly Rule[] | null;
+  } | null;
+}
+
+interface Rule {
+  readonly name: string;
+  readonly type: string;
+  readonly disabled?: boolean;
+}
+
+type CacheEntry = ({ readonly schema: Schema } | { readonly problem: string }) & { readonly until: number };
+
+/** Thrown if the registry does not have the schema. */
+class UnknownSchemaError extends DecodingError {}
+
+/**
+ * Loads schemas from a registry through Confluent's REST API, which Karapace, Apicurio and Redpanda
+ * also support.
+ */
+export class SchemaRegistry {
+  /** Lists and changes the registry's subjects. */
+  readonly subjects: Subjects;
+  private readonly http: RegistryHttp;
+  private readonly known = new Map<string, CacheEntry>();
+  private readonly cacheMs: number;
+
+  constructor(access: URL | RegistryAccess) {
+    this.http = new RegistryHttp(access instanceof URL ? { urls: [access] } : access);
+    this.cacheMs = (access instanceof URL ? undefined : access.cacheMs) ?? Number.POSITIVE_INFINITY;
+    this.subjects = new Subjects(this.http);
+  }
+
+  /** Address of the registry, without credentials. */
+  get shownUrl(): string {
+    return this.http.shownUrl;
+  }
+
+  /** Options that curl needs to log in, with placeholders for the credentials. */
+  get curlLogin(): readonly string[] {
+    return this.http.curlLogin;
+  }
+
+  /** Returns whether a schema, or the reason why it is missing, is in memory. */
+  isLoaded(key: SchemaKey): boolean {
+    return wallMs() <= (this.known.get(cacheKey(key))?.until ?? 0);
+  }
+
+  /** Loads the schemas that are not in memory yet. Never throws; `decode` reports the errors. */
+  async load(keys: Iterable<SchemaKey>): Promise<void> {
+    const missing = new Map<string, SchemaKey>();
+    for (const key of keys) if (!this.isLoaded(key)) missing.set(cacheKey(key), key);
+    const waiting = missing.entries();
+    const work = async (): Promise<void> => {
+      for (const [name, key] of waiting) this.known.set(name, await this.loadEntry(key));
+    };
+    await Promise.all(Array.from({ length: Math.min(MAX_CONCURRENT, missing.size) }, work));
+    for (const name of this.known.keys()) {
+      if (this.known.size <= MAX_KNOWN) break;
+      if (!missing.has(name)) this.known.delete(name);
+    }
+  }
+
+  private async loadEntry(key: SchemaKey): Promise<CacheEntry> {
+    try {
+      return { schema: await this.loadSchema(key), until: wallMs() + this.cacheMs };
+    } catch (error) {
+      if (!(error instanceof DecodingError)) throw error;
+      const pause = error instanceof UnknownSchemaError ? UNKNOWN_RETRY_MS : RETRY_MS;
+      return { problem: error.message, until: wallMs() + Math.min(pause, this.cacheMs) };
+    }
+  }
+
+  /** Decodes a key or value. `load` must have been called for its schema. */
+  decode(named: DataWithSchemaId, subject: string): Decoded {
+    const { id, inHeader } = named;
+    const known = id === null ? { problem: named.problem } : this.known.get(cacheKey({ id, subject }));
+    if (known === undefined || "problem" in known) {
+      const problem = known?.problem ?? "The schema was not loaded.";
+      return { id, inHeader, type: "", name: "", value: null, problem };
+    }
+    const { type, decode } = known.schema;
+    try {
+      return { id, inHeader, type, problem: null, ...decode(named) };
+    } catch (error) {
+      if (!(error instanceof DecodingError)) throw error;
+      const problem = `The data does not match schema ${id} (${type}): ${error.message}.`;
+      return { id, inHeader, type, name: "", value: null, problem };
+    }
+  }
+
+  /** Like `decode`, but returns JSON on one line. Data that is JSON keeps the digits of its numbers. */
+  decodeToJson(named: DataWithSchemaId, subject: string): Omit<Decoded, "value"> & { readonly json: string } {
+    const { value, ...about } = this.decode(named, subject);
+    const isJson = about.type === "JSON" && about.problem === null;
+    return { ...about, json: isJson ? compactJson(new TextDecoder().decode(named.body)) : JSON.stringify(value) };
+  }
+
+  /**
+   * Encodes JSON with the chosen schema, like Confluent's serializers. Throws an `EncodingError` if
+   * the JSON does not match the schema or the schema cannot be used.
+   */
+  async encode(choice: SchemaChoice, json: string): Promise<Uint8Array> {
+    return (await this.encoder(choice))(json);
+  }
+
+  /** Like `encode`, but loads the schema once for many values. */
+  async encoder({ subject, version, message = null }: SchemaChoice): Promise<(json: string) => Uint8Array> {
+    try {
+      const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}`;
+      const stored = await this.request(
+        path,
+        version === "latest" ? `subject ${subject}` : `version ${version} of ${subject}`,
+      );
+      const { id, schema, schemaType = "AVRO" } = stored;
+      if (id === undefined || schema === undefined)
+        throw new EncodingError(`${this.shownUrl} returned no schema for ${subject}.`);
+      const rule =
+        findEncodingRule(stored) ??
+        stored.ruleSet?.domainRules?.find((each) => !each.disabled && each.type === "ENCRYPT");
+      if (rule !== undefined) throw new EncodingError(`The schema cannot be used: ${unsupportedRule(rule)}.`);
+      const codec = await loadCodec(schemaType, schema, await this.loadReferences(stored));
+      return (json) => {
+        try {
+          return prependSchemaId(id, codec.encode(json, message));
+        } catch (error) {
+          throw asEncodingError(error);
+        }
+      };
+    } catch (error) {
+      throw asEncodingError(error);
+    }
+  }
+
+  private async loadSchema(key: SchemaKey): Promise<Schema> {
+    const { id } = key;
+    const stored = await this.fetchSchema(key);
+    const type = stored.schemaType ?? "AVRO";
+    const text = stored.schema;
+    if (typeof text !== "string") throw new DecodingError(`${this.shownUrl} returned no schema for ${id}.`);
+    try {
+      const rule = findEncodingRule(stored);
+      if (rule !== undefined) throw new DecodingError(unsupportedRule(rule));
+      const { decode } = await loadCodec(type, text, type === "JSON" ? [] : await this.loadReferences(stored));
+      return { type, decode: (named) => decode(type === "PROTOBUF" ? protobufBody(named) : named.body) };
+    } catch (error) {
+      if (!(error instanceof DecodingError)) throw error;
+      throw new DecodingError(`Schema ${id} (${type}) cannot be used: ${error.message}.`);
+    }
+  }
+
+  private async fetchSchema({ id, subject }: SchemaKey): Promise<StoredSchema> {
+    const what = `schema ${id}`;
+    if (typeof id === "string") return this.fetchByGuid(id, what);
+    const found = await this.requestUnlessUnknown(`/schemas/ids/${id}?subject=${encodeURIComponent(subject)}`, what);
+    // A producer may register the schema under another subject, so repeat the request without a
+    // subject.
+    return found ?? this.request(`/schemas/ids/${id}`, what);
+  }
+
+  private async fetchByGuid(guid: string, what: string): Promise<StoredSchema> {
+    const stored = await this.request(`/schemas/guids/${guid}`, what);
+    if (stored.subject !== undefined || (stored.references ?? []).length === 0) return stored;
+    // References are relative to the schema's context, which only this request reveals.
+    const ids = await this.requestUnlessUnknown<{ context: string }[]>(`/schemas/guids/${guid}/ids`, what);
+    const context = ids?.[0]?.context ?? ".";
+    return context === "." ? stored : { ...stored, subject: `:${context}:` };
+  }
+
+  /**
+   * Returns all schemas that a schema references, directly or indirectly. Each of them comes after
+   * the schemas that it references.
+   */
+  private async loadReferences(stored: StoredSchema): Promise<Reference[]> {
+    const found = new Map<string, string>();
+    const visit = async ({ references = [], subject: parent = "" }: StoredSchema): Promise<void> => {
+      const context = subjectContext(parent);
+      for (const { name, subject, version } of references) {
+        if (found.has(name)) continue;
+        if (found.size >= MAX_REFERENCES) throw new DecodingError(`it references more than ${MAX_REFERENCES} schemas`);
+        // Add the name before the schema is loaded, because schemas may reference each other.
+        found.set(name, "");
+        // A reference without a context inherits the context of the referencing schema. A reference
+        // may point to a deleted version.
+        const whole = subjectContext(subject) === "" ? context + subject : subject;
+        const part = await this.request(
+          `/subjects/${encodeURIComponent(whole)}/versions/${version}?deleted=true`,
+          name,
+        );
+        await visit(part);
+        found.delete(name);
+        found.set(name, part.schema ?? "");
+      }
+    };
+    await visit(stored);
+    return Array.from(found, ([name, text]) => ({ name, text }));
+  }
+
+  private async request<T = StoredSchema>(path: string, what: string): Promise<T> {
+    try {
+      return await this.http.request<T>(what, path);
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      const text = `${error.message} ${error.advice}`.trim();
+      throw error instanceof RegistryFailure && error.isUnknown
+        ? new UnknownSchemaError(text)
+        : new DecodingError(text);
+    }
+  }
+
+  /** Requests a schema. Returns null if the registry does not have it. */
+  private async requestUnlessUnknown<T = StoredSchema>(path: string, what: string): Promise<T | null> {
+    try {
+      return await this.request<T>(path, what);
+    } catch (error) {
+      if (error instanceof UnknownSchemaError) return null;
+      throw error;
+    }
+  }
+}
+
+function findEncodingRule({ ruleSet }: StoredSchema): Rule | undefined {
+  return ruleSet?.encodingRules?.find(({ disabled }) => !disabled);
+}
+
+function unsupportedRule({ name, type }: Rule): string {
+  return `its rule ${name} (${type}) transforms the data, and Holdfast cannot apply rules`;
+}
+
+function cacheKey({ id, subject }: SchemaKey): string {
+  // A GUID identifies the same schema in every context, but an id does not.
+  return typeof id === "string" ? id : `${id} ${subject}`;
+}
+
+/**
+ * Returns the context at the start of a subject's name, such as ":.context:", or "" if there is
+ * none.
+ */
+function subjectContext(subject: string): string {
+  return /^:\.[^:]*:/.exec(subject)?.[0] ?? "";
+}
+
+/** Creates a codec. Its code is loaded only now, because most clusters have no schemas. */
+async function loadCodec(type: string, text: string, references: readonly Reference[]): Promise<Codec> {
+  return (await import("../../schemas/codec.js")).createCodec(type, text, references);
+}
+
+function asEncodingError(error: unknown): unknown {
+  return error instanceof DecodingError ? new EncodingError(error.message) : error;
+}

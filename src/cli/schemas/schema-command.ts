@@ -1,0 +1,133 @@
+import { readFile } from "node:fs/promises";
+import { Command, Option } from "commander";
+import { ExitCode, Failure, messageOf } from "../../admin/failure.js";
+import type { NewSchema } from "../../admin/registry/registry-reports.js";
+import { detectSchemaType, parseReference, parseSchemaChoice } from "../../admin/registry/schema-choice.js";
+import type { Subjects } from "../../admin/registry/subjects.js";
+import { parseAssignment } from "../../admin/topics/assignments.js";
+import { decodeTextFile } from "../../core/config/file-text.js";
+import { indentJson } from "../../schemas/json-text.js";
+import { COMPATIBILITY_LEVELS } from "../../schemas/levels.js";
+import { assignment, each, nonEmptyName, schemaRegistryOption } from "../options.js";
+import { print, printJson, table } from "../output/output.js";
+import type { RegistryChoice } from "../which-registry.js";
+import { addCommonOptions, type CommonOptions } from "../with-admin.js";
+
+type Options = CommonOptions & RegistryChoice;
+type FileOptions = Options & { readonly type?: string; readonly reference: readonly string[] };
+
+export function define(): Command {
+  const schema = new Command("schema").description("list, register and check the schemas in the registry");
+  const subjectName = nonEmptyName("subject");
+  const subcommand = (name: string, description: string): Command =>
+    addCommonOptions(schema.command(name).description(description)).addOption(schemaRegistryOption());
+  const withFile = (command: Command): Command =>
+    command
+      .argument("<subject>", "name of the subject, such as orders-value", subjectName)
+      .argument("<file>", "file with the schema; - for standard input")
+      .addOption(
+        new Option("--type <type>", "type of the schema (default: detected)").choices(["avro", "protobuf", "json"]),
+      )
+      .option(
+        "--reference <name=subject>",
+        "a schema that this one uses, NAME=SUBJECT[@VERSION]; repeatable",
+        each(assignment("--reference")),
+        [],
+      );
+  subcommand("list", "list the subjects").action(list);
+  subcommand("get", "print a schema").argument("<subject>", "SUBJECT[@VERSION]", subjectName).action(get);
+  withFile(subcommand("register", "add a version to a subject")).action(register);
+  withFile(subcommand("check", "exit with code 1 if a schema is not compatible with a subject")).action(check);
+  subcommand("compatibility", "show or set the compatibility level")
+    .argument("[subject]", "name of the subject (default: the whole registry)", subjectName)
+    .addOption(new Option("--set <level>", "the new level").choices(COMPATIBILITY_LEVELS))
+    .action(compatibility);
+  subcommand("delete", "delete a subject or one version; records can still be decoded")
+    .argument("<subject>", "SUBJECT[@VERSION]", subjectName)
+    .option("--permanent", "remove what was deleted before, so that its records can no longer be decoded")
+    .action(remove);
+  return schema.addHelpText(
+    "after",
+    `
+Examples:
+  holdfast schema register orders-value order.avsc
+  holdfast schema check orders-value order.proto --reference money.proto=money
+  holdfast schema get orders-value@1`,
+  );
+}
+
+async function subjectsOf(options: Options): Promise<Subjects> {
+  const [{ requireRegistry }, { SchemaRegistry }] = await Promise.all([
+    import("../which-registry.js"),
+    import("../../admin/registry/schema-registry.js"),
+  ]);
+  return new SchemaRegistry(await requireRegistry(options)).subjects;
+}
+
+async function list(options: Options): Promise<void> {
+  const subjects = await (await subjectsOf(options)).list(Number.POSITIVE_INFINITY);
+  const rows = subjects.map(({ name, type, version }) => [name, type, version ?? ""]);
+  if (options.json) printJson(subjects.map(({ name, ...rest }) => ({ subject: name, ...rest })));
+  else if (rows.length > 0) print(table(["subject", "type", "version"], rows));
+}
+
+async function get(choice: string, options: Options): Promise<void> {
+  const wanted = parseSchemaChoice(choice);
+  const found = await (await subjectsOf(options)).fetchVersion(wanted.subject, String(wanted.version));
+  const { subject, version, id, schemaType: type = "AVRO", references = [], schema } = found;
+  if (options.json) printJson({ subject, version, id, type, references, schema });
+  else print(indentJson(schema) ?? schema.trim());
+}
+
+async function register(subject: string, file: string, options: FileOptions): Promise<void> {
+  const schema = await readSchema(file, options);
+  const id = await (await subjectsOf(options)).register(subject, schema);
+  if (options.json) printJson({ subject, id });
+  else print(`Registered schema ${id} in ${subject}.`);
+}
+
+async function check(subject: string, file: string, options: FileOptions): Promise<void> {
+  const schema = await readSchema(file, options);
+  const { isCompatible, messages } = await (await subjectsOf(options)).check(subject, schema);
+  if (options.json) printJson({ subject, compatible: isCompatible, messages });
+  else print([`The schema is ${isCompatible ? "" : "not "}compatible with ${subject}.`, ...messages].join("\n  "));
+  if (!isCompatible) process.exitCode = ExitCode.failure;
+}
+
+async function compatibility(name: string | undefined, options: Options & { readonly set?: string }): Promise<void> {
+  const [subjects, subject] = [await subjectsOf(options), name ?? null];
+  if (options.set !== undefined) await subjects.setLevel(subject, options.set);
+  const level = options.set ?? (await subjects.level(subject));
+  if (options.json) printJson({ subject, compatibility: level });
+  else print(level);
+}
+
+async function remove(choice: string, options: Options & { readonly permanent?: boolean }): Promise<void> {
+  const subjects = await subjectsOf(options);
+  const { subject, version: wanted } = parseSchemaChoice(choice);
+  let version: number | null = null;
+  if (choice !== subject)
+    version = wanted === "latest" ? (await subjects.fetchVersion(subject, wanted)).version : wanted;
+  await subjects.delete(subject, version, options.permanent);
+  if (options.json) printJson({ subject, version, deleted: true });
+  else print(`Deleted ${version === null ? "subject" : `version ${version} of`} ${subject}.`);
+}
+
+async function readSchema(file: string, options: FileOptions): Promise<NewSchema> {
+  let schema: string;
+  try {
+    schema = decodeTextFile(file === "-" ? Buffer.concat(await process.stdin.toArray()) : await readFile(file));
+  } catch (error) {
+    throw new Failure(`The schema ${file} cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);
+  }
+  if (schema.trim() === "") throw new Failure(`The schema ${file} is empty.`, "", ExitCode.usage);
+  const type = (options.type?.toUpperCase() as NewSchema["type"] | undefined) ?? detectSchemaType(schema, file);
+  if (type === null)
+    throw new Failure(
+      `The type of the schema ${file} is not clear.`,
+      "Add --type avro, protobuf or json.",
+      ExitCode.usage,
+    );
+  const references = options.reference.map((word) => parseReference(...parseAssignment(word, "--reference")));
+  return { type, schema, references };
+}

@@ -1,0 +1,30 @@
+import { ExitCode, Failure } from "../admin/failure.js";
+import { ownRegistry, registryUrlFromEnvironment } from "../admin/registry/own-registry.js";
+import type { RegistryAccess } from "../admin/registry/registry-access.js";
+import { runningClusters } from "../cluster/runtime-directory.js";
+import type { ClusterChoice } from "./options.js";
+import { chosenAccess, ownsAddresses } from "./which-cluster.js";
+
+export interface RegistryChoice extends ClusterChoice {
+  readonly schemaRegistry?: readonly URL[];
+}
+
+/** Returns the registry in --schema-registry, or else the chosen cluster's own if its address is known. */
+export async function chosenRegistry(choice: RegistryChoice, own = ownRegistry): Promise<RegistryAccess | undefined> {
+  const { schemaRegistry: urls, commandConfig: file } = choice;
+  if (urls !== undefined)
+    return file === undefined ? { urls } : (await import("./console-clusters.js")).registryFromFile(urls, file);
+  const { bootstrapServers, runtime } = await chosenAccess(choice);
+  const known = (await runningClusters()).find((each) => ownsAddresses(each, bootstrapServers));
+  return own(known?.registryUrls ?? registryUrlFromEnvironment(bootstrapServers).split(","), runtime);
+}
+
+export async function requireRegistry(choice: RegistryChoice): Promise<RegistryAccess> {
+  const access = await chosenRegistry(choice);
+  if (access !== undefined) return access;
+  throw new Failure(
+    "No schema registry is known for this cluster.",
+    "Name one with --schema-registry URL.",
+    ExitCode.usage,
+  );
+}

@@ -1,0 +1,73 @@
+import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { messageOf } from "../../admin/failure.js";
+import type { RegistryAccess } from "../../admin/registry/registry-access.js";
+import type { NewSchema } from "../../admin/registry/registry-reports.js";
+import { detectSchemaType, parseReference } from "../../admin/registry/schema-choice.js";
+import { decodeTextFile } from "../../core/config/file-text.js";
+import { parseMembers } from "../../schemas/json-text.js";
+import { COMPATIBILITY_LEVELS } from "../../schemas/levels.js";
+import { HoldfastError } from "../error.js";
+import { invalidValue, isPlainObject } from "../options.js";
+import { requireFields } from "../secure-options.js";
+
+export interface SeedSchema extends NewSchema {
+  readonly subject: string;
+  readonly compatibility: string | undefined;
+}
+
+const FIELDS = ["subject", "schema", "file", "type", "references", "compatibility"];
+const TYPES = ["AVRO", "PROTOBUF", "JSON"] as const;
+const CODE = "INVALID_OPTION";
+
+/** Parses an item of `schemas`, whose `file` is relative to `folder`. Throws a `HoldfastError` if it is invalid. */
+export function parseSeedSchema(place: string, text: string, folder: string): SeedSchema {
+  const given: unknown = JSON.parse(text);
+  if (!isPlainObject(given) || "schema" in given === "file" in given)
+    throw invalidValue(place, given, "an object with a `subject`, and either `schema` or `file`");
+  requireFields(place, given, FIELDS, CODE);
+  const [file, named, compatibility] = ["file", "type", "compatibility"].map((name) =>
+    optionalText(`${place}.${name}`, given[name]),
+  );
+  const inline = typeof given.schema === "string" ? given.schema : (parseMembers(text).get("schema") as string);
+  const schema = file === undefined ? inline : readSchemaFile(place, resolve(folder, file));
+  const type =
+    named === undefined ? detectSchemaType(schema, file) : TYPES.find((each) => each === named.toUpperCase());
+  if (!type) throw invalidValue(`${place}.type`, named, '"avro", "protobuf" or "json"');
+  if (compatibility !== undefined && !COMPATIBILITY_LEVELS.includes(compatibility))
+    throw invalidValue(`${place}.compatibility`, compatibility, `one of ${COMPATIBILITY_LEVELS.join(", ")}`);
+  const { references: targets = {} } = given;
+  if (!isPlainObject(targets)) throw invalidValue(`${place}.references`, targets, "an object with subjects by name");
+  const references = Object.entries(targets).map(([name, target]) =>
+    parseReference(name, requireText(`${place}.references.${name}`, target)),
+  );
+  return { subject: requireText(`${place}.subject`, given.subject), type, schema, references, compatibility };
+}
+
+/** Registers the schemas in order. A schema that its subject already has adds no version. */
+export async function registerSchemas(schemas: readonly SeedSchema[], access: RegistryAccess): Promise<void> {
+  const { subjects } = new (await import("../../admin/registry/schema-registry.js")).SchemaRegistry(access);
+  for (const each of schemas) {
+    const { subject, compatibility } = each;
+    if (compatibility !== undefined && compatibility !== (await subjects.level(subject)))
+      await subjects.setLevel(subject, compatibility);
+    await subjects.register(subject, each);
+  }
+}
+
+export function optionalText(place: string, value: unknown): string | undefined {
+  return value === undefined ? undefined : requireText(place, value);
+}
+
+function requireText(place: string, value: unknown): string {
+  if (typeof value === "string" && value !== "") return value;
+  throw invalidValue(place, value, "a string that is not empty");
+}
+
+function readSchemaFile(place: string, path: string): string {
+  try {
+    return decodeTextFile(readFileSync(path));
+  } catch (error) {
+    throw new HoldfastError(CODE, `${place}.file cannot be read: ${messageOf(error)}.`);
+  }
+}

@@ -1,0 +1,92 @@
+import { isDeepStrictEqual } from "node:util";
+import { parseJsonTree, printJson, withSortedKeys } from "../../schemas/json-tree.js";
+import { SchemaError } from "../../schemas/limits.js";
+import { formatOf } from "../formats.js";
+import { missingReference, parseSchema, type SubjectSchema } from "../references.js";
+import { type Metadata, mergeMetadata, type SchemaContent, type SchemaReference } from "../schema-content.js";
+import type { StoredVersion } from "../state.js";
+import { contextOf, qualify } from "../subject-names.js";
+import { giveWay, type Task } from "../tasks.js";
+import type { Call } from "./call.js";
+
+/** The property of metadata in which the registry keeps the number of the version. */
+export const VERSION_PROPERTY = "confluent:version";
+
+/** Returns a request's schema as it would be stored. Throws a `SchemaError` if it is invalid. */
+export function* prepare(call: Call, subject: string, given: SchemaContent): Task<SubjectSchema> {
+  if (given.schema.trim() === "") throw new SchemaError("it is empty");
+  const isNormalized = call.flag("normalize") || call.state.effectiveConfig(subject).normalize === true;
+  const references = given.references?.map((each) => pinned(call, subject, each));
+  if (isNormalized) references?.sort((a, b) => (a.name < b.name ? -1 : 1));
+  const content = { ...given, subject, references };
+  const parsed = parseSchema(call.state, content);
+  yield* giveWay();
+  return { ...content, schema: formatOf(given.schemaType).print(parsed, isNormalized) };
+}
+
+/** Replaces the version −1 with the current number. */
+function pinned(call: Call, owner: string, reference: SchemaReference): SchemaReference {
+  const subject = qualify(reference.subject, contextOf(owner));
+  const target = call.state.version(subject, reference.version, true);
+  if (target === undefined || !call.mayRead(target)) call.require("Describe", subject);
+  if (target === undefined) throw missingReference(subject, reference.version);
+  return { ...reference, version: target.version };
+}
+
+/**
+ * Applies the checks that only new schemas must pass, so that an existing schema can always be looked
+ * up. `text` is the schema as the request has it.
+ */
+export function* validateNew({ state }: Call, candidate: SubjectSchema, text: string): Task {
+  for (const { subject, version } of candidate.references ?? [])
+    if (!state.version(qualify(subject, contextOf(candidate.subject)), version))
+      throw missingReference(subject, version);
+  yield* giveWay();
+  if (state.effectiveConfig(candidate.subject).validateNewSchemas !== false)
+    parseSchema(state, { ...candidate, schema: text }, true);
+}
+
+/** Returns the metadata of a new version. If the request has none, that of the latest version applies. */
+export function effectiveMetadata({ state }: Call, { subject, metadata }: SubjectSchema): Metadata | undefined {
+  const { defaultMetadata, overrideMetadata } = state.effectiveConfig(subject);
+  return mergeMetadata(defaultMetadata, metadata ?? state.version(subject, -1)?.metadata, overrideMetadata);
+}
+
+/** Returns the versions with the candidate's schema, whatever their metadata. The best match is last. */
+export function* withSameSchema(
+  { state }: Call,
+  candidate: SubjectSchema,
+  versions: readonly StoredVersion[],
+): Task<StoredVersion[]> {
+  const { schema, schemaType, references } = candidate;
+  const ofType = versions.filter((each) => each.schemaType === schemaType);
+  const found = ofType.filter((each) => each.schema === schema && isDeepStrictEqual(each.references, references));
+  if (found.length > 0 || schemaType !== "AVRO") return found;
+  // Avro's libraries reorder properties, and may include the types that a version references.
+  const sorted = (text: string): string => printJson(withSortedKeys(parseJsonTree(text, { allowsComments: true })));
+  for (const each of ofType) {
+    const isInlined = references === undefined && each.references !== undefined;
+    if (!isInlined && (each.schema.length !== schema.length || !isDeepStrictEqual(each.references, references)))
+      continue;
+    yield* giveWay();
+    const text = isInlined ? formatOf(schemaType).alternative?.print(parseSchema(state, each)) : each.schema;
+    if (text !== undefined && sorted(text) === sorted(schema)) found.push(each);
+  }
+  return found;
+}
+
+/** Returns the latest of the versions that has the candidate's own or effective metadata. */
+export function withSameMetadata(
+  call: Call,
+  candidate: SubjectSchema,
+  versions: readonly StoredVersion[],
+): StoredVersion | undefined {
+  const exact = versions.findLast(({ metadata }) => isDeepStrictEqual(metadata, candidate.metadata));
+  if (exact !== undefined || candidate.metadata?.properties?.[VERSION_PROPERTY] !== undefined) return exact;
+  const wanted = withVersion(effectiveMetadata(call, candidate), 0);
+  return versions.findLast(({ metadata }) => isDeepStrictEqual(withVersion(metadata, 0), wanted));
+}
+
+export function withVersion(metadata: Metadata | undefined, version: number): Metadata | undefined {
+  return mergeMetadata(metadata, { properties: { [VERSION_PROPERTY]: String(version) } });
+}

@@ -1,0 +1,147 @@
+import { FORMATS } from "../formats.js";
+import { parseSchema } from "../references.js";
+import { guidOf } from "../schema-content.js";
+import type { StoredVersion } from "../state.js";
+import { contextName, contextOf, qualify, withoutContext } from "../subject-names.js";
+import { type Call, unknownSchema, unknownSubject, unknownVersion } from "./call.js";
+
+const ALL_CONTEXTS = ":*:";
+const MAX_LISTED_SCHEMAS = 1000;
+
+/** Returns a version in the form that the request asks for, without the `omitted` fields. */
+export function present(
+  call: Call,
+  stored: StoredVersion,
+  ...omitted: (keyof StoredVersion)[]
+): Partial<StoredVersion> {
+  const shown = { ...stored };
+  const alternative = FORMATS.get(stored.schemaType)?.alternative;
+  if (alternative?.name === call.option("format")) shown.schema = alternative.print(parseSchema(call.state, stored));
+  if (call.option("referenceFormat") === "qualified") {
+    const context = contextOf(stored.subject);
+    shown.references = stored.references?.map((each) => ({ ...each, subject: qualify(each.subject, context) }));
+    shown.guid = guidOf({ ...stored, references: shown.references });
+  }
+  return { ...shown, ...Object.fromEntries(omitted.map((name) => [name, undefined])) };
+}
+
+/** Returns the subjects that a name may mean. A name without a context is looked up in all of them. */
+export function searchedSubjects({ state }: Call, subject: string): string[] {
+  return contextOf(subject) === "" ? [...state.contexts].sort().map((context) => context + subject) : [subject];
+}
+
+export function listSubjects(call: Call): string[] {
+  const isListed = (subject: string): boolean =>
+    call.state.versions(subject).length > 0
+      ? !call.flag("deletedOnly")
+      : call.flag("deleted") || call.flag("deletedOnly");
+  return call.page(subjectsWithPrefix(call, call.request.context || ALL_CONTEXTS).filter(isListed));
+}
+
+export function listSchemas(call: Call): object[] {
+  const { state } = call;
+  const versions = subjectsWithPrefix(call, "").flatMap((subject) =>
+    state.versions(subject, call.flag("deleted")).slice(call.flag("latestOnly") ? -1 : 0),
+  );
+  const aliases = new Map<string, string[]>();
+  for (const name of call.flag("aliases") ? state.configs.keys() : []) {
+    const target = state.resolveAlias(name);
+    if (target !== name && call.maySee(name)) aliases.set(target, [...(aliases.get(target) ?? []), name]);
+  }
+  return call.page(versions, MAX_LISTED_SCHEMAS).map((each) => ({ ...each, aliases: aliases.get(each.subject) }));
+}
+
+function subjectsWithPrefix(call: Call, fallback: string): string[] {
+  const given = call.request.query.get("subjectPrefix") ?? fallback;
+  const prefix = qualify(given, call.request.context);
+  const matches = (subject: string): boolean =>
+    given.startsWith(ALL_CONTEXTS)
+      ? withoutContext(subject).startsWith(given.slice(ALL_CONTEXTS.length))
+      : subject.startsWith(prefix) && contextOf(subject) === contextOf(prefix);
+  return call.state.subjectNames().filter((subject) => matches(subject) && call.maySee(subject));
+}
+
+export function listContexts(call: Call): string[] {
+  const names = Array.from(call.state.contexts, contextName).sort();
+  return call.page(names.filter((name) => name.startsWith(call.option("contextPrefix"))));
+}
+
+export function listVersions(call: Call): number[] {
+  const deletedOnly = call.flag("deletedOnly");
+  const versions = requireVersions(call, deletedOnly || call.flag("deleted")).filter(
+    (each) => each.deleted || !deletedOnly,
+  );
+  return call
+    .page(versions)
+    .map(({ version, deleted }) => (deleted && call.flag("deletedAsNegative") ? -version : version));
+}
+
+function requireVersions(call: Call, includesDeleted: boolean): StoredVersion[] {
+  call.require("Describe", call.subject);
+  const versions = call.state.versions(call.subject, includesDeleted);
+  if (versions.length === 0) throw unknownSubject(call.subject);
+  return versions;
+}
+
+export function findVersion(call: Call, includesDeleted = call.flag("deleted")): StoredVersion {
+  const { version } = call;
+  for (const subject of searchedSubjects(call, call.subject)) {
+    const found = call.state.version(subject, version, includesDeleted);
+    if (found !== undefined && call.mayRead(found)) return found;
+  }
+  requireVersions(call, includesDeleted);
+  throw unknownVersion(version);
+}
+
+export function findByMetadata(call: Call): StoredVersion {
+  const [keys, values] = ["key", "value"].map((name) => call.request.query.getAll(name));
+  const found = requireVersions(call, call.flag("deleted")).findLast(({ metadata }) =>
+    keys.every((key, at) => metadata?.properties?.[key] === (values[at] ?? "")),
+  );
+  if (found === undefined) throw unknownSchema();
+  return found;
+}
+
+export function listReferrers(call: Call): number[] {
+  const live = call.state.referrers(findVersion(call, true)).filter(({ deleted }) => !deleted);
+  return call.page([...new Set(live.map(({ id }) => id))].sort((a, b) => a - b));
+}
+
+/** Returns the versions that have the path's id, starting with the best match for `?subject=`. */
+export function findById(call: Call): StoredVersion[] {
+  const { state, request } = call;
+  const wanted = state.resolveAlias(qualify(call.option("subject"), request.context));
+  const holders = (subject: string): StoredVersion[] => state.withId(contextOf(subject), Number(request.params.id));
+  const owner =
+    searchedSubjects(call, wanted).find((each) => holders(each).some(({ subject }) => subject === each)) ?? wanted;
+  const rank = ({ subject, deleted }: StoredVersion): number => (subject === owner ? 0 : 2) + Number(deleted);
+  return readable(call, holders(owner), request.params.id).sort((a, b) => rank(a) - rank(b));
+}
+
+export function getById(call: Call): object {
+  const [found] = findById(call);
+  const maxId = call.flag("fetchMaxId") ? call.state.highestId(contextOf(found.subject)) : undefined;
+  return { ...present(call, found, "id"), maxId };
+}
+
+export function usesOfId(call: Call): { subject: string; version: number }[] {
+  const uses = findById(call).filter(({ deleted }) => !deleted || call.flag("deleted"));
+  return uses.map(({ subject, version }) => ({ subject, version }));
+}
+
+export function findByGuid(call: Call): StoredVersion[] {
+  const { guid } = call.request.params;
+  return readable(call, call.state.withGuid(guid.toLowerCase()), guid);
+}
+
+export function idsOfGuid(call: Call): object[] {
+  const ids = new Map(findByGuid(call).map(({ subject, id }) => [contextName(contextOf(subject)), id]));
+  return Array.from(ids, ([context, id]) => ({ context, id }));
+}
+
+function readable(call: Call, versions: readonly StoredVersion[], id: string): StoredVersion[] {
+  if (versions.length === 0) throw unknownSchema(id);
+  const allowed = versions.filter((each) => call.mayRead(each));
+  if (allowed.length === 0) call.require("Describe", versions[0].subject);
+  return allowed;
+}

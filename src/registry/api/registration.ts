@@ -1,0 +1,144 @@
+import { Code, RegistryError } from "../errors.js";
+import { contextRecord, tombstone, type Version, versionRecord } from "../records.js";
+import { parseSchema, type SubjectSchema } from "../references.js";
+import { contentOf, guidOf, isSameContent, readContent } from "../schema-content.js";
+import { contextOf, withoutContext } from "../subject-names.js";
+import type { Task } from "../tasks.js";
+import { type Call, requireValidName, unknownSchema, unknownSubject } from "./call.js";
+import {
+  effectiveMetadata,
+  prepare,
+  VERSION_PROPERTY,
+  validateNew,
+  withSameMetadata,
+  withSameSchema,
+  withVersion,
+} from "./candidate.js";
+import { incompatibilities } from "./compatibility.js";
+import { keepHighestId } from "./deletes.js";
+import { present, searchedSubjects } from "./reads.js";
+
+/** Finds the version of a subject that has the request's schema. */
+export function* lookUp(call: Call): Task<object> {
+  const given = readContent(call.body());
+  const versionsOf = (subject: string) =>
+    call.state.versions(subject, call.flag("deleted")).filter((each) => call.mayRead(each));
+  const subject = searchedSubjects(call, call.subject).find((each) => versionsOf(each).length > 0);
+  if (subject === undefined) {
+    call.require("Describe", call.subject);
+    throw unknownSubject(call.subject);
+  }
+  if (given.schema === "") throw unknownSchema();
+  const candidate = yield* prepare(call, subject, given);
+  const same = yield* withSameSchema(call, candidate, versionsOf(subject));
+  const found = withSameMetadata(call, candidate, same) ?? (given.metadata === undefined ? same.at(-1) : undefined);
+  if (found === undefined) throw unknownSchema();
+  return present(call, found, "ts", "deleted");
+}
+
+/** Adds a version to a subject, unless the subject already has the request's schema. */
+export function* register(call: Call): Task<object> {
+  const { state, subject } = call;
+  requireValidName(subject);
+  if (withoutContext(subject) === "") throw new RegistryError(Code.invalidSubject, `'${subject}' names no subject.`);
+  // Serializers register the schemas that they import, which often belong to another team.
+  if (!state.versions(subject).some((each) => call.mayRead(each))) call.require("Write", subject);
+  const body = call.body();
+  // Some clients send 0 or −1 for a missing id. The version −1 asks for the next one.
+  const [id, version] = [Math.max(0, body.integer("id") ?? 0), body.integer("version") ?? 0];
+  let given = readContent(body);
+  const latest = state.version(subject, -1);
+  if (given.schema === "" && latest !== undefined && call.mayRead(latest))
+    given = { ...contentOf(latest), metadata: given.metadata };
+  const candidate = yield* prepare(call, subject, given);
+  const eligible = state
+    .versions(subject)
+    .filter((each) => (id === 0 || each.id === id) && (version <= 0 || each.version === version));
+  const existing = withSameMetadata(call, candidate, yield* withSameSchema(call, candidate, eligible));
+  if (existing !== undefined && call.mayRead(existing))
+    return existing.schema === candidate.schema
+      ? present(call, existing, "subject", "ts", "deleted")
+      : present(call, existing, "subject");
+  call.require("Write", subject);
+  requireMode(call, subject, id !== 0);
+  if (id === 0) yield* validateNew(call, candidate, given.schema);
+  const added = id === 0 ? yield* nextVersion(call, candidate, version) : importedVersion(call, candidate, id, version);
+  store(call, added);
+  return present(call, { ...added, guid: guidOf(added), ts: 0 }, "subject", "ts", "deleted");
+}
+
+function requireMode(call: Call, subject: string, hasId: boolean): void {
+  call.requireWritable(subject);
+  if (hasId === (call.state.effectiveMode(subject) === "IMPORT")) return;
+  const problem = hasId
+    ? "is not in import mode, so the request must have no id"
+    : "is in import mode, so the request needs an id";
+  throw new RegistryError(Code.notPermitted, `Subject '${subject}' ${problem}.`);
+}
+
+function* nextVersion(call: Call, candidate: SubjectSchema, wanted: number): Task<Version> {
+  const { state } = call;
+  const { subject } = candidate;
+  const version = nextNumber(call, subject);
+  if (wanted > 0 && wanted !== version)
+    throw new RegistryError(
+      Code.invalidSchema,
+      `The version is ${wanted}, but the next version of '${subject}' is ${version}.`,
+    );
+  const metadata = effectiveMetadata(call, candidate);
+  const isNumbered = wanted !== 0 || metadata?.properties?.[VERSION_PROPERTY] !== undefined;
+  const content = { ...candidate, metadata: isNumbered ? withVersion(metadata, version) : metadata };
+  const reasons = yield* incompatibilities(call, content, state.versions(subject));
+  if (reasons.length > 0) {
+    // Applications look for this wording.
+    const problem = `Schema being registered is incompatible with an earlier schema for subject "${subject}"`;
+    const level = state.effectiveConfig(subject).compatibilityLevel;
+    throw new RegistryError(Code.incompatible, `${problem} (${level}). ${reasons.join(" ")}`);
+  }
+  const context = contextOf(subject);
+  const twin = state
+    .withGuid(guidOf(content))
+    .findLast((each) => contextOf(each.subject) === context && isSameContent(each, content));
+  return { id: twin?.id ?? state.highestId(context) + 1, version, ...content, deleted: false };
+}
+
+function importedVersion(call: Call, candidate: SubjectSchema, id: number, wanted: number): Version {
+  const { state } = call;
+  const { subject } = candidate;
+  // All subjects of a context share its ids, so choosing one affects the others.
+  call.require("AlterConfigs", "");
+  // The text to store may exceed a limit that the request's text did not.
+  parseSchema(state, candidate);
+  if (state.withId(contextOf(subject), id).some((each) => !isSameContent(each, candidate)))
+    throw new RegistryError(Code.notPermitted, `The id ${id} belongs to another schema.`);
+  const version = wanted > 0 ? wanted : nextNumber(call, subject);
+  const replaced = state.version(subject, version, true);
+  if (replaced !== undefined && replaced.id !== id) {
+    if (state.referrers(replaced).length > 0)
+      throw new RegistryError(
+        Code.referenced,
+        `Version ${version} of '${subject}' is referenced, so it cannot be replaced.`,
+      );
+    keepHighestId(call, [replaced]);
+  }
+  return { id, version, ...candidate, deleted: false };
+}
+
+function nextNumber({ state }: Call, subject: string): number {
+  return (state.versions(subject, true).at(-1)?.version ?? 0) + 1;
+}
+
+function store({ state, records }: Call, added: Version): void {
+  if (Math.max(added.id, added.version) >= 2 ** 31)
+    throw new RegistryError(
+      Code.notPermitted,
+      `No id or version is left for '${added.subject}': the limit is ${2 ** 31 - 1}.`,
+    );
+  const context = contextOf(added.subject);
+  if (!state.contexts.has(context)) records.push(contextRecord(context));
+  for (const each of state.versions(added.subject, true)) {
+    const isSuperseded = each.deleted && each.id === added.id && each.version < added.version;
+    if (isSuperseded && state.referrers(each).length === 0) records.push(tombstone(versionRecord(each)));
+  }
+  records.push(versionRecord(added));
+}

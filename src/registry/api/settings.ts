@@ -1,0 +1,94 @@
+// The config and the mode of a subject or context.
+import { COMPATIBILITY_LEVELS } from "../../schemas/levels.js";
+import { Code, RegistryError } from "../errors.js";
+import { JsonFields } from "../json-fields.js";
+import { type Config, readConfig, subjectRecord, tombstone } from "../records.js";
+import { withoutContext } from "../subject-names.js";
+import { type Call, requireValidName, unknownSubject } from "./call.js";
+import { purge } from "./deletes.js";
+
+const MODES = ["READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT"];
+
+export function getConfig(call: Call): Config {
+  const { state, name } = call;
+  if (showsInherited(call)) return state.effectiveConfig(name);
+  if (!state.configs.has(name)) throw new RegistryError(Code.noConfig, `Subject '${name}' has no config of its own.`);
+  return ownConfig(call);
+}
+
+/** Changes the settings that the request names. A null value removes a setting. */
+export function putConfig(call: Call): object {
+  const name = changedName(call);
+  const before = call.state.configs.get(name);
+  const { compatibility = before?.compatibilityLevel, ...others } = call.body().values;
+  const config = readConfig(new JsonFields({ ...before, ...others, compatibilityLevel: compatibility }, "The body"));
+  const { compatibilityLevel: level, ...rest } = config;
+  if (level !== undefined && !COMPATIBILITY_LEVELS.includes(level))
+    throw new RegistryError(
+      Code.invalidLevel,
+      `Invalid compatibility level '${level}'. Use ${COMPATIBILITY_LEVELS.join(", ")}.`,
+    );
+  call.requireWritable(name);
+  call.records.push(subjectRecord("CONFIG", name, config));
+  return { ...rest, compatibility: level };
+}
+
+export function deleteConfig(call: Call): Config {
+  const name = changedName(call);
+  call.requireWritable(name);
+  if (call.state.configs.has(name)) call.records.push(tombstone(subjectRecord("CONFIG", name)));
+  else if (name !== "") throw unknownSubject(name);
+  return ownConfig(call);
+}
+
+export function getMode(call: Call): object {
+  const { state, name } = call;
+  if (showsInherited(call) || state.modes.has(name)) return { mode: state.effectiveMode(name) };
+  throw new RegistryError(Code.noMode, `Subject '${name}' has no mode of its own.`);
+}
+
+export function putMode(call: Call): object {
+  const name = changedName(call);
+  const given = call.body().text("mode") ?? "";
+  const mode = given.toUpperCase();
+  if (!MODES.includes(mode))
+    throw new RegistryError(Code.invalidMode, `Invalid mode '${given}'. Use ${MODES.join(", ")}.`);
+  if (mode === "IMPORT" && call.state.effectiveMode(name) !== mode && !call.flag("force")) clearForImport(call, name);
+  call.records.push(subjectRecord("MODE", name, { mode }));
+  return { mode: given };
+}
+
+export function deleteMode(call: Call): object {
+  const name = changedName(call);
+  if (call.state.modes.has(name)) call.records.push(tombstone(subjectRecord("MODE", name)));
+  else if (name !== "") throw unknownSubject(name);
+  return { mode: call.state.effectiveMode(name) };
+}
+
+function clearForImport(call: Call, name: string): void {
+  const versions = call.state.versionsWithin(name);
+  if (versions.some(({ deleted }) => !deleted))
+    throw new RegistryError(
+      Code.notPermitted,
+      "Cannot import, because schemas exist. Add force=true to import anyway.",
+    );
+  for (const { subject } of versions) call.require("Delete", subject);
+  purge(call, versions);
+  call.records.push(subjectRecord("CLEAR_SUBJECT", name));
+}
+
+function ownConfig({ state, name }: Call): Config {
+  return { ...state.configs.get(name), compatibilityLevel: state.effectiveConfig(name).compatibilityLevel };
+}
+
+/** Authorizes a read, and returns whether it includes inherited settings. Everyone may read a context's. */
+function showsInherited(call: Call): boolean {
+  if (withoutContext(call.name) !== "") call.require("Describe", call.name);
+  return call.request.params.subject === undefined || call.flag("defaultToGlobal");
+}
+
+function changedName(call: Call): string {
+  requireValidName(call.name);
+  call.require("AlterConfigs", call.name);
+  return call.name;
+}

@@ -1,0 +1,184 @@
+import { ImageConfigs } from "../core/metadata/image-configs.js";
+import { ErrorCode } from "../core/protocol/errors.js";
+import { batchFlaw, codecOf } from "../core/protocol/records/batch.js";
+import { RecordCursor } from "../core/protocol/records/cursor.js";
+import { type Rejection, VALIDATION_CONFIGS } from "../core/server/broker/schema-checks.js";
+import type { BrokerScope } from "../core/server/front/scope.js";
+import { type Codec, createCodec } from "../schemas/codec.js";
+import { type DataWithSchemaId, protobufBody, type SchemaPart, splitSchemaId } from "../schemas/schema-id.js";
+import { DecodingError, toShownText } from "../schemas/shown-value.js";
+import { EncodingError } from "../schemas/typed-value.js";
+import { Unavailable } from "./errors.js";
+import { referencedTexts } from "./references.js";
+import type { Registry } from "./registry.js";
+import type { StoredVersion } from "./state.js";
+import { contextOf } from "./subject-names.js";
+import { giveWay, type Task } from "./tasks.js";
+import { runWithin } from "./time-limit.js";
+
+const MAX_DECOMPRESSED_BYTES = 16 * 1024 * 1024;
+const RECORDS_AT_ONCE = 1000;
+/** Time for checking records before other work gets its turn, and the limit for a single record, in ms. */
+const SLICE_MS = 4;
+const RECORD_LIMIT_MS = 250;
+/** Interval at which a broker that validates looks for deleted schemas, and its time limit for that, in ms. */
+const REFRESH_MS = 1000;
+const CATCH_UP_MS = 5000;
+
+type ProducedRecord = Pick<RecordCursor, "index" | "key" | "value" | "headers">;
+
+/** What a topic demands of its keys or of its values. */
+interface Rule {
+  readonly part: SchemaPart;
+  readonly checksPayload: boolean;
+  /** The subject that must have the schema. With `isPrefix`, the beginning of its name. */
+  readonly subject: string;
+  readonly isPrefix: boolean;
+}
+
+/** Checks produced records against the registry, as the topic's configs demand. */
+export class BatchValidator {
+  private readonly scope: BrokerScope;
+  private readonly registry: Registry;
+  private readonly codecs = new WeakMap<StoredVersion, Codec>();
+  private refreshDueMs = 0;
+
+  constructor(scope: BrokerScope, registry: Registry) {
+    this.scope = scope;
+    this.registry = registry;
+  }
+
+  validate(topic: string, batch: Uint8Array, done: (rejection: Rejection | null) => void): void {
+    const { registry } = this;
+    const nowMs = this.scope.ports.clock.monotonicMs();
+    if (nowMs >= this.refreshDueMs) {
+      const onEnded = (): void => {
+        this.refreshDueMs = nowMs + REFRESH_MS;
+      };
+      this.refreshDueMs = Number.POSITIVE_INFINITY;
+      // Known schemas stay valid while the registry is unavailable.
+      registry.scheduler.start(registry.catchUp(nowMs), onEnded, onEnded);
+    }
+    registry.scheduler.start(this.check(topic, batch, nowMs + CATCH_UP_MS), done, (error) => {
+      const code = error instanceof Unavailable ? ErrorCode.REQUEST_TIMED_OUT : ErrorCode.UNKNOWN_SERVER_ERROR;
+      done({ error: code, message: registry.explain(error).message, recordErrors: [] });
+    });
+  }
+
+  private *check(topic: string, batch: Uint8Array, deadlineMs: number): Task<Rejection | null> {
+    // The append reports a malformed batch.
+    if (batchFlaw(batch, 0, batch.length) !== null) return null;
+    const { log } = this.registry;
+    const { position } = log;
+    const rejection = yield* this.scan(topic, batch);
+    if (rejection === null) return null;
+    // Another broker may just have registered the schema.
+    yield* this.registry.catchUp(deadlineMs);
+    return log.isAt(position) ? rejection : yield* this.scan(topic, batch);
+  }
+
+  private *scan(topic: string, batch: Uint8Array): Task<Rejection | null> {
+    const rules = this.rulesOf(topic);
+    const cursor = this.open(batch);
+    if (cursor === null)
+      return invalid(`The batch is damaged, or has more than ${MAX_DECOMPRESSED_BYTES} bytes when decompressed.`);
+    for (;;) {
+      const records: ProducedRecord[] = [];
+      while (records.length < RECORDS_AT_ONCE && cursor.next()) {
+        const { index, key, value, headers } = cursor;
+        records.push({ index, key, value, headers });
+      }
+      const rejection = cursor.flaw === null ? yield* this.checkRecords(records, rules) : invalid(cursor.flaw);
+      if (rejection !== null || records.length < RECORDS_AT_ONCE) return rejection;
+    }
+  }
+
+  private *checkRecords(records: readonly ProducedRecord[], rules: readonly Rule[]): Task<Rejection | null> {
+    const { clock } = this.scope.ports;
+    let problem: string | undefined;
+    let at = 0;
+    const checkSlice = (): void => {
+      for (const endMs = clock.monotonicMs() + SLICE_MS; at < records.length && clock.monotonicMs() < endMs; at++) {
+        for (const rule of rules) problem ??= this.problemOf(records[at], rule);
+        if (problem !== undefined) return;
+      }
+    };
+    while (at < records.length) {
+      yield* giveWay();
+      if (!rules.some(({ checksPayload }) => checksPayload)) checkSlice();
+      else if (!runWithin(RECORD_LIMIT_MS, checkSlice) && at < records.length)
+        problem = `Checking the record takes more than ${RECORD_LIMIT_MS} ms.`;
+      if (problem !== undefined) return invalid(problem, [{ batchIndex: records[at].index, message: problem }]);
+    }
+    return null;
+  }
+
+  /** Returns a cursor whose records stay valid across turns, or null if the batch cannot be decompressed. */
+  private open(batch: Uint8Array): RecordCursor | null {
+    const cursor = new RecordCursor(this.scope.ports.compression, MAX_DECOMPRESSED_BYTES);
+    try {
+      cursor.reset(batch, 0);
+    } catch {
+      // The cursor does not recognize the errors of a broker's program, which has its own classes.
+      return null;
+    }
+    if (codecOf(batch, 0) !== 0) cursor.bytes = new Uint8Array(cursor.bytes);
+    return cursor.flaw === null ? cursor : null;
+  }
+
+  private rulesOf(topic: string): Rule[] {
+    const configs = new ImageConfigs(this.scope.config).valuesOf(topic, this.scope.image);
+    return VALIDATION_CONFIGS.flatMap(({ part, ...names }): Rule | [] => {
+      const checksPayload = configs.boolean(names.payload);
+      if (!checksPayload && !configs.boolean(names.ids)) return [];
+      const strategy = configs.text(names.strategy);
+      if (strategy.endsWith(".TopicNameStrategy"))
+        return {
+          part,
+          checksPayload,
+          subject: this.registry.log.state.resolveAlias(`${topic}-${part}`),
+          isPrefix: false,
+        };
+      return {
+        part,
+        checksPayload,
+        subject: strategy.endsWith(".RecordNameStrategy") ? "" : `${topic}-`,
+        isPrefix: true,
+      };
+    });
+  }
+
+  private problemOf(record: ProducedRecord, { part, checksPayload, subject, isPrefix }: Rule): string | undefined {
+    const bytes = record[part];
+    if (bytes === null) return undefined;
+    const named = splitSchemaId(part, bytes, record.headers);
+    if (named === null || named.id === null) return named?.problem ?? `The ${part} has no schema id.`;
+    const { state } = this.registry.log;
+    const holders =
+      typeof named.id === "string" ? state.withGuid(named.id) : state.withId(contextOf(subject), named.id);
+    const schema = holders.find((each) => (isPrefix ? each.subject.startsWith(subject) : each.subject === subject));
+    if (schema === undefined)
+      return `The ${part}'s schema ${named.id} is not registered under ${subject}${isPrefix ? "*" : ""}.`;
+    try {
+      if (checksPayload) this.checkPayload(schema, named);
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof DecodingError || error instanceof EncodingError)) throw error;
+      return `The ${part} does not match schema ${named.id}: ${error.message.replace(/\.$/, "")}.`;
+    }
+  }
+
+  private checkPayload(version: StoredVersion, named: DataWithSchemaId): void {
+    const { schemaType, schema } = version;
+    const codec =
+      this.codecs.get(version) ?? createCodec(schemaType, schema, referencedTexts(this.registry.log.state, version));
+    this.codecs.set(version, codec);
+    // Any JSON can be decoded, so only encoding applies a JSON Schema.
+    if (schemaType === "JSON") codec.encode(toShownText(named.body));
+    else codec.decode(schemaType === "PROTOBUF" ? protobufBody(named) : named.body);
+  }
+}
+
+function invalid(message: string, recordErrors: Rejection["recordErrors"] = []): Rejection {
+  return { error: ErrorCode.INVALID_RECORD, message, recordErrors };
+}

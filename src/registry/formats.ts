@@ -1,0 +1,61 @@
+import type { Patterns } from "../core/ports/index.js";
+import { AvroComparison } from "../schemas/avro/avro-compatibility.js";
+import { type AvroFile, parseAvro } from "../schemas/avro/avro-parser.js";
+import { printAvro } from "../schemas/avro/avro-printer.js";
+import type { Conflict } from "../schemas/comparison.js";
+import { javaDecimal } from "../schemas/java-numbers.js";
+import { JsonComparison } from "../schemas/json/json-compatibility.js";
+import { type JsonSchemaFile, parseJsonSchema } from "../schemas/json/json-shapes.js";
+import { printJson, withSortedKeys } from "../schemas/json-tree.js";
+import { SchemaError } from "../schemas/limits.js";
+import { toDescriptor } from "../schemas/protobuf/descriptor-writer.js";
+import { protoConflicts } from "../schemas/protobuf/proto-compatibility.js";
+import { normalizeProto } from "../schemas/protobuf/proto-normalizer.js";
+import { printProto } from "../schemas/protobuf/proto-printer.js";
+import { ProtoSchema } from "../schemas/protobuf/proto-schema.js";
+import type { Reference } from "../schemas/typed-value.js";
+
+/** What the registry needs of a type of schema. All methods may throw a `SchemaError`. */
+export interface Format<Parsed = unknown> {
+  parse(text: string, references: readonly Reference[], isStrict: boolean): Parsed;
+  /** Returns the text to store. */
+  print(schema: Parsed, isNormalized: boolean): string;
+  /** The other form that a request can select with `?format=`. */
+  readonly alternative?: { readonly name: string; print(schema: Parsed): string };
+  conflicts(reader: Parsed, writer: Parsed, patterns: Patterns, isLenient: boolean): Iterable<Conflict>;
+  /** Returns the names of the outermost fields. */
+  fieldNames(schema: Parsed): string[];
+}
+
+const AVRO: Format<AvroFile> = {
+  parse: parseAvro,
+  print: (schema, isNormalized) => printAvro(schema, isNormalized ? "normalized" : "plain"),
+  alternative: { name: "resolved", print: (schema) => printAvro(schema, "resolved") },
+  conflicts: (reader, writer) => new AvroComparison().compare(reader.root, writer.root),
+  fieldNames: ({ root }) => (root.kind === "record" ? [...root.fields.keys()] : []),
+};
+
+const PROTOBUF: Format<ProtoSchema> = {
+  parse: (text, references, isStrict) => new ProtoSchema(text, references, isStrict),
+  print: (schema, isNormalized) => printProto(isNormalized ? normalizeProto(schema) : schema.file),
+  alternative: { name: "serialized", print: toDescriptor },
+  conflicts: protoConflicts,
+  fieldNames: ({ file }) => file.messages.flatMap(({ fields }) => fields.map(({ name }) => name)),
+};
+
+const JSON_SCHEMA: Format<JsonSchemaFile> = {
+  parse: parseJsonSchema,
+  print: ({ json }, isNormalized) =>
+    printJson(isNormalized ? withSortedKeys(json) : json, ({ text }) => javaDecimal(text)),
+  conflicts: (reader, writer, patterns, isLenient) =>
+    new JsonComparison(patterns, isLenient).compare(reader.root, writer.root),
+  fieldNames: ({ root }) => (root.kind === "object" ? [...root.properties.keys()] : []),
+};
+
+export const FORMATS = new Map<string, Format>(Object.entries({ JSON: JSON_SCHEMA, PROTOBUF, AVRO }));
+
+export function formatOf(schemaType: string): Format {
+  const format = FORMATS.get(schemaType);
+  if (format === undefined) throw new SchemaError(`schemaType is "${schemaType}"; expected AVRO, PROTOBUF or JSON`);
+  return format;
+}

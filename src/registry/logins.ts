@@ -1,0 +1,135 @@
+import { ListenerValues } from "../core/config/listener-values.js";
+import type { ListenerConfig } from "../core/config/node-config.js";
+import { listenerMechanisms, usesSasl } from "../core/config/security/login-settings.js";
+import { plainUsers } from "../core/config/security/mechanisms/passwords.js";
+import { PrincipalMapping } from "../core/config/security/principal-mapping.js";
+import { AclOperation, AclResource, CLUSTER_NAME } from "../core/metadata/acls.js";
+import { constantTimeEquals } from "../core/protocol/sasl/constant-time.js";
+import {
+  deriveScramKeys,
+  findScramMechanism,
+  MIN_ITERATIONS,
+  type ScramMechanism,
+} from "../core/protocol/sasl/scram-mechanisms.js";
+import type { AuthorizedClient } from "../core/security/authorizer.js";
+import { certificateSubject } from "../core/security/certificate-subject.js";
+import { ANONYMOUS, type KafkaPrincipal, principalText, userPrincipal } from "../core/security/principal.js";
+import type { BrokerScope } from "../core/server/front/scope.js";
+import { ALL_RIGHTS, type Operation, type Rights } from "./api/call.js";
+import { Code, RegistryError } from "./errors.js";
+import { Mutex, type Task, waitFor } from "./tasks.js";
+
+/** Name of the registry in the audit log. */
+export const AUDITED_API = { name: "SchemaRegistry" };
+
+const OPERATIONS: Readonly<Record<Operation, number>> = {
+  Describe: AclOperation.describe,
+  Write: AclOperation.write,
+  Delete: AclOperation.delete,
+  AlterConfigs: AclOperation.alterConfigs,
+};
+const UNKNOWN_USER = { salt: new Uint8Array(16), iterations: MIN_ITERATIONS, storedKey: new Uint8Array(0) };
+
+export interface Credentials {
+  readonly host: string;
+  /** Value of the header Authorization. */
+  readonly authorization: string | undefined;
+  /** The client's verified certificate, if it has one. */
+  readonly certificate: Uint8Array | undefined;
+}
+
+/** Identifies the registry's clients by the users and certificates of one of the broker's listeners. */
+export class Logins {
+  private readonly scope: BrokerScope;
+  private readonly listener: ListenerConfig;
+  private readonly plainUsers: ReadonlyMap<string, string>;
+  private readonly scram: readonly ScramMechanism[];
+  private readonly mapping: ReturnType<typeof PrincipalMapping.parse>;
+  /** Hash of the password that matched each SCRAM credential, because every request repeats it. */
+  private readonly verified = new WeakMap<object, Uint8Array>();
+  /** Derivations take turns, because they share their threads with the broker's disks. */
+  private readonly deriving = new Mutex();
+
+  constructor(scope: BrokerScope, listener: ListenerConfig) {
+    const enabled = listenerMechanisms(scope.config, listener.name);
+    const plain = enabled.find(({ mechanism }) => mechanism.passwordStore === "jaas");
+    this.scope = scope;
+    this.listener = listener;
+    this.plainUsers = plain === undefined ? new Map() : plainUsers(plain);
+    this.scram = enabled.flatMap(({ mechanism }) => findScramMechanism(mechanism.name) ?? []);
+    this.mapping = PrincipalMapping.parse(
+      new ListenerValues(scope.config, listener.name).text("ssl.principal.mapping.rules"),
+    );
+  }
+
+  /** Returns the client's identity. Throws a `RegistryError` if its credentials are wrong. */
+  *identify({ host, authorization = "", certificate }: Credentials): Task<AuthorizedClient> {
+    if (!usesSasl(this.listener.securityProtocol)) return { host, principal: this.ownerOf(certificate) };
+    const login = Buffer.from(/^Basic (.*)/i.exec(authorization)?.[1] ?? "", "base64").toString();
+    const [, user, password] = /^([^:]+):(.+)$/s.exec(login) ?? [];
+    if (user === undefined)
+      throw new RegistryError(Code.unauthenticated, "Log in as a user of the cluster, with HTTP Basic authentication.");
+    const principal = userPrincipal(user);
+    if (yield* this.verify(user, password)) return { host, principal };
+    const failure = "The user name or password is wrong.";
+    this.scope.services.audit?.login({
+      principal,
+      address: host,
+      listener: AUDITED_API.name,
+      mechanism: "Basic",
+      failure,
+    });
+    throw new RegistryError(Code.unauthenticated, failure);
+  }
+
+  rightsOf(caller: AuthorizedClient): Rights {
+    const { authorizer, services } = this.scope;
+    if (authorizer === null) return ALL_RIGHTS;
+    const allows: Rights["allows"] = (operation, topic) =>
+      authorizer.allows(
+        caller,
+        OPERATIONS[operation],
+        topic ? AclResource.topic : AclResource.cluster,
+        topic || CLUSTER_NAME,
+      );
+    return {
+      allows,
+      require(operation, topic) {
+        if (allows(operation, topic)) return;
+        services.audit?.denial({ api: AUDITED_API, caller }, operation, topic || CLUSTER_NAME);
+        const resource = topic ? `the topic ${topic}` : "the cluster";
+        throw new RegistryError(
+          Code.denied,
+          `${principalText(caller.principal)} needs the right ${operation} on ${resource}.`,
+        );
+      },
+    };
+  }
+
+  private ownerOf(certificate: Uint8Array | undefined): KafkaPrincipal {
+    if (certificate === undefined) return ANONYMOUS;
+    const user = this.mapping instanceof PrincipalMapping ? this.mapping.nameOf(certificateSubject(certificate)) : null;
+    if (user === null)
+      throw new RegistryError(Code.unauthenticated, "No rule of ssl.principal.mapping.rules matches the certificate.");
+    return userPrincipal(user);
+  }
+
+  private *verify(user: string, password: string): Task<boolean> {
+    const { secrets } = this.scope.ports;
+    const digestOf = (text: string): Uint8Array => secrets.hash("sha256", Buffer.from(text));
+    const digest = digestOf(password);
+    // An unknown user takes as long as a known one.
+    const credentials = this.scram.map(({ id }) => this.scope.image.scram.get(`${id}:${user}`) ?? UNKNOWN_USER);
+    const known = [digestOf(this.plainUsers.get(user) ?? ""), ...credentials.map((each) => this.verified.get(each))];
+    if (known.some((each) => each !== undefined && constantTimeEquals(each, digest))) return true;
+    for (const [at, { hash }] of this.scram.entries()) {
+      const { salt, iterations, storedKey } = credentials[at];
+      const derive = waitFor<Uint8Array>((resume) => secrets.derive({ hash, password, salt, iterations }, resume));
+      if (!constantTimeEquals(deriveScramKeys(secrets, hash, yield* this.deriving.run(derive)).storedKey, storedKey))
+        continue;
+      this.verified.set(credentials[at], digest);
+      return true;
+    }
+    return false;
+  }
+}

@@ -1,0 +1,175 @@
+import { isDeepStrictEqual } from "node:util";
+import type { TopicImage } from "../core/metadata/image.js";
+import type { Ports } from "../core/ports/index.js";
+import { batchBytes, isControl, LOG_OVERHEAD_BYTES, lastOffset, recordCount } from "../core/protocol/records/batch.js";
+import { buildBatch } from "../core/protocol/records/builder.js";
+import { RecordCursor } from "../core/protocol/records/cursor.js";
+import { SCHEMAS_TOPIC } from "../core/replication/conditional-append.js";
+import type { BrokerScope } from "../core/server/front/scope.js";
+import { Code, RegistryError, Unavailable } from "./errors.js";
+import type { StoreRecord } from "./records.js";
+import { RegistryState } from "./state.js";
+import { Mutex, type Task } from "./tasks.js";
+import { EARLIEST, LATEST, TopicClient } from "./topic-client.js";
+
+const UTF8 = new TextDecoder();
+
+/** The state after all records before `offset`, as read from one leader. */
+interface Copy {
+  /** The topic when the copy was started; null if there was none. */
+  readonly topic: TopicImage | null;
+  readonly state: RegistryState;
+  offset: number;
+}
+
+/** A place in the log. */
+export interface Position {
+  readonly topicId: string | undefined;
+  readonly offset: number;
+}
+
+/** Records that are valid only at the position where they were decided. */
+export interface Change extends Position {
+  readonly records: readonly StoreRecord[];
+  isCommitted: boolean;
+}
+
+/** A broker's copy of the committed records in `_schemas`. It reads only when a request needs it. */
+export class SchemaLog {
+  private readonly ports: Ports;
+  private readonly client: TopicClient;
+  private readonly reading = new Mutex();
+  private copy: Copy = { topic: null, state: new RegistryState(), offset: 0 };
+  /** Number of times that reading has started, and the error of the last time, if any. */
+  private rounds = 0;
+  private failure: unknown = null;
+  /** The change that was sent last. If its response is lost, the log shows whether it was committed. */
+  private sent: Change | null = null;
+
+  constructor(scope: BrokerScope) {
+    this.ports = scope.ports;
+    this.client = new TopicClient(scope);
+  }
+
+  get state(): RegistryState {
+    return this.copy.state;
+  }
+
+  get position(): Position {
+    return { topicId: this.copy.topic?.id, offset: this.copy.offset };
+  }
+
+  isAt({ topicId, offset }: Position): boolean {
+    return topicId === this.copy.topic?.id && offset === this.copy.offset;
+  }
+
+  /** Reads everything that was committed before this call. Callers that wait together share the work. */
+  catchUp(): Task {
+    return this.reading.run(this.readAfterRound(this.rounds));
+  }
+
+  /**
+   * Tries once to append a change at the current position. It is safe to try again, because the leader
+   * accepts only one batch for each position.
+   */
+  *append(change: Change): Task {
+    const { copy, client, ports } = this;
+    const { topic } = copy;
+    if (topic === null) {
+      yield* client.create();
+      return yield* this.catchUp();
+    }
+    yield* client.requireOwnership(topic);
+    const records = change.records.map(({ key, value }) => ({
+      key: Buffer.from(key),
+      value: value === null ? null : Buffer.from(value),
+    }));
+    const batch = buildBatch({ timestamp: ports.clock.wallMs(), codec: 0 }, records, ports);
+    this.sent = change;
+    if (yield* client.append(topic, change.offset, batch)) change.isCommitted = true;
+    // A broker that lost the position learns of the winner's commit first, so it gets the next one.
+    if (!this.apply(copy, yield* client.fetch(topic, change.offset, true))) yield* this.catchUp();
+  }
+
+  private *readAfterRound(earlier: number): Task {
+    if (this.rounds === earlier) {
+      this.rounds++;
+      try {
+        yield* this.read();
+        this.failure = null;
+      } catch (error) {
+        this.failure = error;
+      }
+    }
+    if (this.failure !== null) throw this.failure;
+  }
+
+  private *read(): Task {
+    const { client, copy } = this;
+    const topic = yield* client.find();
+    if (topic === null) {
+      this.copy = { topic, state: new RegistryState(), offset: 0 };
+      return;
+    }
+    const end = yield* client.offset(topic, LATEST);
+    yield* client.confirmLeader(topic);
+    // Another leader may have other records, if its election was unclean.
+    const isSameLeader =
+      topic.id === copy.topic?.id && topic.partitions[0].leaderEpoch === copy.topic.partitions[0].leaderEpoch;
+    if (isSameLeader && (yield* this.readInto(copy, topic, end))) return;
+    const fresh = { topic, state: new RegistryState(), offset: yield* client.offset(topic, EARLIEST) };
+    yield* this.readInto(fresh, topic, end);
+    // Compaction may have removed a record in favour of one that was written during the load.
+    yield* this.readInto(fresh, topic, yield* client.offset(topic, LATEST));
+    this.copy = fresh;
+  }
+
+  /** Reads up to `end`. Returns false if the copy must be replaced. */
+  private *readInto(copy: Copy, topic: TopicImage, end: number): Task<boolean> {
+    while (copy.offset < end) {
+      const { offset } = copy;
+      if (!this.apply(copy, yield* this.client.fetch(topic, offset, false))) return false;
+      if (copy.offset === offset) throw new Unavailable(`${SCHEMAS_TOPIC} has no records at offset ${offset}`);
+    }
+    return true;
+  }
+
+  /** Applies batches. Returns false if compaction overtook the copy in use, which may then miss a deletion. */
+  private apply(copy: Copy, bytes: Uint8Array): boolean {
+    const isWhole = (at: number): boolean =>
+      at + LOG_OVERHEAD_BYTES <= bytes.length && at + batchBytes(bytes, at) <= bytes.length;
+    const cursor = new RecordCursor(this.ports.compression);
+    for (let at = 0; isWhole(at); at += batchBytes(bytes, at)) {
+      const end = lastOffset(bytes, at) + 1;
+      if (end <= copy.offset) continue;
+      if (copy === this.copy && recordCount(bytes, at) !== end - copy.offset) return false;
+      cursor.reset(bytes, at);
+      const records = isControl(bytes, at) ? [] : this.applyRecords(copy.state, cursor);
+      if (this.sent?.offset === end - records.length && isDeepStrictEqual(records, this.sent.records))
+        this.sent.isCommitted = true;
+      copy.offset = end;
+    }
+    return true;
+  }
+
+  private applyRecords(state: RegistryState, cursor: RecordCursor): StoreRecord[] {
+    const records: StoreRecord[] = [];
+    while (cursor.next()) {
+      const { key, value, offset, timestamp } = cursor;
+      const record = { key: UTF8.decode(key ?? undefined), value: value && UTF8.decode(value) };
+      records.push(record);
+      try {
+        state.apply(record, offset, timestamp);
+      } catch (error) {
+        if (!(error instanceof RegistryError)) throw error;
+        this.ports.logger.warn("Skipping an unreadable record of the schema registry.", {
+          offset,
+          reason: error.message,
+        });
+      }
+    }
+    if (cursor.flaw !== null)
+      throw new RegistryError(Code.store, `A batch of ${SCHEMAS_TOPIC} is damaged: ${cursor.flaw}`);
+    return records;
+  }
+}

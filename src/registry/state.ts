@@ -1,0 +1,181 @@
+import { JsonFields } from "./json-fields.js";
+import {
+  type Association,
+  type Config,
+  HIGHEST_ID_SUBJECT,
+  readAssociation,
+  readConfig,
+  type StoreRecord,
+  type Version,
+} from "./records.js";
+import { guidOf, readContent } from "./schema-content.js";
+import { contextOf, GLOBAL_CONTEXT, parseContextName, qualify, withoutContext } from "./subject-names.js";
+
+export interface StoredVersion extends Version {
+  readonly guid: string;
+  /** Timestamp of the version's record, in ms since 1970. */
+  readonly ts: number;
+  deleted: boolean;
+}
+
+/** The contents of the registry. Only `apply` changes them, so all brokers agree. */
+export class RegistryState {
+  readonly configs = new Map<string, Config>();
+  readonly modes = new Map<string, string>();
+  readonly contexts = new Set([""]);
+  /** Associations by the key of their record. */
+  readonly associations = new Map<string, Association & { readonly createTs: number; readonly updateTs: number }>();
+  private readonly subjects = new Map<string, Map<number, StoredVersion>>();
+  /** Versions by id, by GUID and by what they reference (see `indexKeys`). */
+  private readonly index = new Map<string, Set<StoredVersion>>();
+  private readonly highestIds = new Map<string, number>();
+
+  subjectNames(): string[] {
+    return [...this.subjects.keys()].sort();
+  }
+
+  /** Returns a subject's versions, oldest first. */
+  versions(subject: string, includesDeleted = false): StoredVersion[] {
+    const all = [...(this.subjects.get(subject)?.values() ?? [])];
+    return all.filter(({ deleted }) => includesDeleted || !deleted).sort((a, b) => a.version - b.version);
+  }
+
+  /** Returns a version, where −1 means the latest. */
+  version(subject: string, version: number, includesDeleted = false): StoredVersion | undefined {
+    const found = version === -1 ? this.versions(subject).at(-1) : this.subjects.get(subject)?.get(version);
+    return includesDeleted || !found?.deleted ? found : undefined;
+  }
+
+  withId(context: string, id: number): StoredVersion[] {
+    return this.indexed(`id ${context}${id}`);
+  }
+
+  withGuid(guid: string): StoredVersion[] {
+    return this.indexed(`guid ${guid}`);
+  }
+
+  referrers({ subject, version }: Version): StoredVersion[] {
+    return this.indexed(`uses ${version} ${subject}`);
+  }
+
+  /** Returns the highest id that the context has ever issued, or 0. */
+  highestId(context: string): number {
+    return this.highestIds.get(context) ?? 0;
+  }
+
+  /** Returns the subject that `subject` is an alias of, or `subject` itself. */
+  resolveAlias(subject: string): string {
+    const alias = this.configs.get(subject)?.alias;
+    return alias ? qualify(alias, contextOf(subject)) : subject;
+  }
+
+  effectiveConfig(subject: string): Config & { readonly compatibilityLevel: string } {
+    const [global, context, own] = [GLOBAL_CONTEXT, contextOf(subject), subject].map((each) => this.configs.get(each));
+    return { compatibilityLevel: "BACKWARD", ...global, ...context, ...own };
+  }
+
+  effectiveMode(subject: string): string {
+    const [global, context, own] = [GLOBAL_CONTEXT, contextOf(subject), subject].map((each) => this.modes.get(each));
+    return global === "READONLY_OVERRIDE" ? global : (own ?? context ?? global ?? "READWRITE");
+  }
+
+  /** Applies a record. Ignores unknown types, and throws a `RegistryError` if it is malformed. */
+  apply(record: StoreRecord, offset: number, ts: number): void {
+    const key = JsonFields.parse(record.key);
+    const value = record.value === null ? undefined : JsonFields.parse(record.value);
+    // Redpanda's writers race for an offset, and the records of the losers stay in the topic.
+    if (value !== undefined && (key.integer("seq") ?? offset) !== offset) return;
+    const subject = key.text("subject") ?? "";
+    switch (key.text("keytype")) {
+      case "SCHEMA":
+        this.applyVersion(subject, key.requiredInteger("version"), value, ts);
+        break;
+      case "DELETE_SUBJECT":
+        for (const each of this.versions(subject)) each.deleted = each.version <= (value?.integer("version") ?? 0);
+        break;
+      case "CLEAR_SUBJECT":
+        if (value !== undefined) for (const each of this.versionsWithin(subject)) if (each.deleted) this.remove(each);
+        break;
+      case "CONFIG":
+        setOrDelete(this.configs, subject, value && readConfig(value));
+        break;
+      case "MODE":
+        setOrDelete(this.modes, subject, value?.text("mode"));
+        break;
+      case "CONTEXT":
+        this.contexts[value === undefined ? "delete" : "add"](parseContextName(key.requiredText("context")));
+        break;
+      case "ASSOC": {
+        const association = value && readAssociation(value.requiredText("guid"), value);
+        setOrDelete(this.associations, record.key, association && { ...association, createTs: ts, updateTs: ts });
+        break;
+      }
+      case "NOOP":
+        if (withoutContext(subject) === HIGHEST_ID_SUBJECT) this.noteId(subject, value?.integer("id") ?? 0);
+    }
+  }
+
+  /** Returns all versions of a subject or of a whole context, including deleted ones. */
+  versionsWithin(name: string): StoredVersion[] {
+    const subjects =
+      withoutContext(name) === "" ? this.subjectNames().filter((each) => contextOf(each) === name) : [name];
+    return subjects.flatMap((each) => this.versions(each, true));
+  }
+
+  private applyVersion(subject: string, version: number, value: JsonFields | undefined, ts: number): void {
+    const stored = value && readVersion(subject, version, value, ts);
+    const previous = this.subjects.get(subject)?.get(version);
+    if (previous !== undefined) this.remove(previous);
+    if (stored === undefined) return;
+    this.subjects.set(subject, (this.subjects.get(subject) ?? new Map()).set(version, stored));
+    for (const key of indexKeys(stored))
+      this.index.set(key, (this.index.get(key) ?? new Set<StoredVersion>()).add(stored));
+    this.noteId(subject, stored.id);
+  }
+
+  private remove(stored: StoredVersion): void {
+    removeMember(this.subjects, stored.subject, stored.version);
+    for (const key of indexKeys(stored)) removeMember(this.index, key, stored);
+  }
+
+  private noteId(subject: string, id: number): void {
+    const context = contextOf(subject);
+    this.highestIds.set(context, Math.max(id, this.highestId(context)));
+  }
+
+  private indexed(key: string): StoredVersion[] {
+    return [...(this.index.get(key) ?? [])];
+  }
+}
+
+function readVersion(subject: string, version: number, value: JsonFields, ts: number): StoredVersion {
+  const content = readContent(value);
+  const [id, deleted] = [value.requiredInteger("id"), value.flag("deleted") ?? false];
+  return {
+    subject,
+    version,
+    id,
+    guid: guidOf(content),
+    ...content,
+    ruleSet: value.object("ruleSet")?.values,
+    ts,
+    deleted,
+  };
+}
+
+function indexKeys({ subject, id, guid, references = [] }: StoredVersion): string[] {
+  const context = contextOf(subject);
+  const used = references.map((each) => `uses ${each.version} ${qualify(each.subject, context)}`);
+  return [`id ${context}${id}`, `guid ${guid}`, ...used];
+}
+
+function setOrDelete<T>(map: Map<string, T>, key: string, value: T | undefined): void {
+  if (value === undefined) map.delete(key);
+  else map.set(key, value);
+}
+
+function removeMember<T>(groups: Map<string, Pick<Set<T>, "delete" | "size">>, key: string, member: T): void {
+  const group = groups.get(key);
+  group?.delete(member);
+  if (group?.size === 0) groups.delete(key);
+}

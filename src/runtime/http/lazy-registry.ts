@@ -1,0 +1,104 @@
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import type { ListenerConfig, NodeConfig } from "../../core/config/node-config.js";
+import { usesTls } from "../../core/config/security/login-settings.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
+import type { BrokerScope } from "../../core/server/front/scope.js";
+import type { HoldfastNode } from "../../core/server/node.js";
+import type { RegistryHost, RegistryServer } from "../../registry/server.js";
+import type { TlsContexts } from "../network/tls-contexts.js";
+
+const PATHS = /^\/+(schemas|subjects|compatibility|config|mode|contexts|associations|v1|\?|$)/;
+const TLS_HANDSHAKE = 0x16;
+const FIRST_BYTE_TIMEOUT_MS = 60_000;
+
+export interface RegistryOptions extends Pick<RegistryHost, "run"> {
+  readonly tls: TlsContexts | undefined;
+  load(): Promise<{ readonly RegistryServer: typeof RegistryServer }>;
+}
+
+/** A broker's schema registry, whose code is loaded when it is first used. */
+export class LazyRegistry {
+  private readonly node: HoldfastNode;
+  private readonly options: RegistryOptions;
+  private readonly scope: BrokerScope;
+  private server: RegistryServer | null = null;
+
+  private constructor(node: HoldfastNode, scope: BrokerScope, options: RegistryOptions) {
+    this.node = node;
+    this.scope = scope;
+    this.options = options;
+    scope.services.schemaChecks.validator = (topic, batch, done) =>
+      this.use(
+        (server) => server.batches.validate(topic, batch, done),
+        (message) => done({ error: ErrorCode.REQUEST_TIMED_OUT, message, recordErrors: [] }),
+      );
+  }
+
+  /** Adds the registry to a node that has started. Returns null if the node is not configured to have one. */
+  static attach(node: HoldfastNode, options: RegistryOptions): LazyRegistry | null {
+    const scope = node.brokerScope;
+    return scope?.config.boolean("holdfast.schema.registry") ? new LazyRegistry(node, scope, options) : null;
+  }
+
+  serves({ url = "" }: IncomingMessage): boolean {
+    return PATHS.test(url);
+  }
+
+  handle(request: IncomingMessage, response: ServerResponse): void {
+    this.use(
+      (server) => server.handle(request, response),
+      (message) => response.writeHead(500).end(JSON.stringify({ error_code: 500, message })),
+    );
+  }
+
+  /** If the registry requires TLS, makes `server` accept it next to the plain HTTP of health checks. */
+  secure(server: Server): void {
+    const { name, securityProtocol } = strictestListener(this.node.config);
+    const { tls } = this.options;
+    if (tls === undefined || !usesTls(securityProtocol)) return;
+    const serveHttp = (server.listeners("connection")[0] as (socket: Socket) => void).bind(server);
+    const secured = process.getBuiltinModule("node:tls").createServer(tls.server(name), serveHttp);
+    tls.keepCurrent(name, secured);
+    secured.on("tlsClientError", (_, socket) => socket.destroy());
+    server.removeAllListeners("connection").on("connection", (socket: Socket) => {
+      const close = (): void => void socket.destroy();
+      socket.on("error", close).setTimeout(FIRST_BYTE_TIMEOUT_MS, close);
+      socket.once("readable", () => {
+        const first = socket.setTimeout(0, close).read() as Buffer | null;
+        if (first === null) return close();
+        socket.unshift(first);
+        if (first[0] === TLS_HANDSHAKE) secured.emit("connection", socket);
+        else serveHttp(socket);
+      });
+    });
+  }
+
+  private use(work: (server: RegistryServer) => void, onFailed: (reason: string) => void): void {
+    const { node, scope, server } = this;
+    const { load, run } = this.options;
+    if (server !== null) {
+      run(() => work(server));
+      return;
+    }
+    const host = { scope, listener: strictestListener(node.config), isReady: () => node.status.ready, run };
+    load().then(
+      (loaded) => run(() => work((this.server ??= new loaded.RegistryServer(host)))),
+      (error: Error) => run(() => onFailed(`The schema registry cannot be loaded: ${error.message}`)),
+    );
+  }
+}
+
+/**
+ * Returns the listener whose security the registry takes over: the one with the strongest protocol,
+ * and among those preferably one that brokers do not use themselves.
+ */
+function strictestListener({
+  listeners,
+  controllerListenerNames,
+  interBrokerListenerName,
+}: NodeConfig): ListenerConfig {
+  const rank = ({ name, securityProtocol }: ListenerConfig): number =>
+    2 * securityProtocol + Number(name !== interBrokerListenerName);
+  return listeners.filter(({ name }) => !controllerListenerNames.includes(name)).sort((a, b) => rank(b) - rank(a))[0];
+}

@@ -1,0 +1,80 @@
+import { decodeAvro } from "./avro/avro-decoder.js";
+import { encodeAvro } from "./avro/avro-encoder.js";
+import { parseAvro } from "./avro/avro-parser.js";
+import { typeName } from "./avro/avro-types.js";
+import { jsonValidator } from "./json/json-validator.js";
+import { quoteLongNumbers } from "./json-text.js";
+import { type Json, parseJsonTree } from "./json-tree.js";
+import { SchemaError } from "./limits.js";
+import { decodeProtobuf } from "./protobuf/proto-decoder.js";
+import { encodeProtobuf } from "./protobuf/proto-encoder.js";
+import { ProtoLayouts } from "./protobuf/proto-layouts.js";
+import { ProtoSchema } from "./protobuf/proto-schema.js";
+import { DecodingError, type ShownValue, toShownText } from "./shown-value.js";
+import { EncodingError, type Reference } from "./typed-value.js";
+
+/** Converts between JSON and the bytes after a schema id. Encoding a decoded value gives the same data. */
+export interface Codec {
+  /** Returns a value and the name of its type. Throws a `DecodingError` if the bytes do not match. */
+  decode(bytes: Uint8Array): { readonly name: string; readonly value: ShownValue };
+  /**
+   * Throws an `EncodingError` if the JSON does not match. `message` selects a Protobuf message other
+   * than the first.
+   */
+  encode(json: string, message?: string | null): Uint8Array;
+}
+
+/** Returns the codec of a schema. Throws a `SchemaError` if the schema is invalid. */
+export function createCodec(type: string, text: string, references: readonly Reference[] = []): Codec {
+  if (type === "AVRO") return avroCodec(text, references);
+  if (type === "PROTOBUF") return protobufCodec(text, references);
+  if (type === "JSON") return jsonCodec(text, references);
+  throw new SchemaError(`the type ${type} is not supported`);
+}
+
+function avroCodec(text: string, references: readonly Reference[]): Codec {
+  // Some registries store the name of a type without quotes.
+  const { root } = parseAvro(text.trim().replace(/^[\w.]+$/, '"$&"'), references);
+  return {
+    decode: (bytes) => ({ name: typeName(root), value: decodeAvro(root, bytes) }),
+    encode: (json) => encodeAvro(root, parseValue(json)),
+  };
+}
+
+function protobufCodec(text: string, references: readonly Reference[]): Codec {
+  const layouts = new ProtoLayouts(new ProtoSchema(text, references));
+  return {
+    decode: (bytes) => decodeProtobuf(layouts, bytes),
+    encode: (json, message = null) => encodeProtobuf(layouts, message, parseValue(json)),
+  };
+}
+
+function jsonCodec(text: string, references: readonly Reference[]): Codec {
+  let validate: ((value: unknown) => void) | undefined;
+  return {
+    decode(bytes) {
+      const json = toShownText(bytes).replace(/^\uFEFF/, "");
+      try {
+        JSON.parse(json);
+      } catch (error) {
+        throw new DecodingError((error as Error).message);
+      }
+      return { name: "", value: JSON.parse(quoteLongNumbers(json)) as ShownValue };
+    },
+    encode(json) {
+      parseValue(json);
+      validate ??= jsonValidator(text, references);
+      validate(JSON.parse(json));
+      // The text is sent unchanged, because parsing would round large numbers.
+      return new TextEncoder().encode(json);
+    },
+  };
+}
+
+function parseValue(json: string): Json {
+  try {
+    return parseJsonTree(json);
+  } catch (error) {
+    throw new EncodingError(`Invalid JSON: ${(error as Error).message}.`);
+  }
+}

@@ -1,0 +1,185 @@
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import { concatBytes } from "../../core/base/bytes.js";
+import { ByteSource } from "../byte-source.js";
+import {
+  DecodingError,
+  MAX_ELEMENTS,
+  newObject,
+  nextDepth,
+  type ShownValue,
+  toShownBytes,
+  toShownFloat,
+  toShownFloat32,
+  toShownInteger,
+  toShownText,
+} from "../shown-value.js";
+import { parseBytes } from "../typed-value.js";
+import { type FieldLayout, isMessage, isPackable, type ProtoLayouts, type ScalarType } from "./proto-layouts.js";
+import type { EnumType, MessageType } from "./proto-schema.js";
+import { ANY, hasInlineFields, SHORT_FORMS } from "./short-forms.js";
+
+type Fields = Record<string, ShownValue>;
+
+const ZEROS = new Uint8Array(8);
+/** The type as which a field that is not in the schema is shown. */
+const UNKNOWN_TYPES: Partial<Record<WireType, ScalarType>> = {
+  [WireType.Varint]: "uint64",
+  [WireType.Bit64]: "fixed64",
+  [WireType.Bit32]: "fixed32",
+  [WireType.LengthDelimited]: "bytes",
+};
+
+/**
+ * Decodes a value as serializers write it: the indexes of its message in the file, where a single 0
+ * means the first, and then the message. Throws a `DecodingError` if the bytes do not match.
+ */
+export function decodeProtobuf(layouts: ProtoLayouts, bytes: Uint8Array): { name: string; value: ShownValue } {
+  const source = new ByteSource(bytes);
+  const length = source.checkedLength(source.zigzag());
+  const indexes = length === 0 ? [0] : Array.from({ length }, () => Number(source.zigzag()));
+  const type = layouts.messageAt(indexes);
+  if (type === undefined)
+    throw new DecodingError(
+      `it refers to message ${indexes.slice(0, 10).join(".")} of the schema, which does not exist`,
+    );
+  const decoder = new ProtoDecoder(layouts, MAX_ELEMENTS + 10 * bytes.length);
+  try {
+    return { name: type.name, value: decoder.readMessage(type, new BinaryReader(source.take(source.left)), 0) };
+  } catch (error) {
+    // The library reports malformed data with plain errors.
+    throw error instanceof DecodingError ? error : new DecodingError((error as Error).message);
+  }
+}
+
+class ProtoDecoder {
+  private readonly layouts: ProtoLayouts;
+  private readonly maxFields: number;
+  private fieldCount = 0;
+
+  constructor(layouts: ProtoLayouts, maxFields: number) {
+    this.layouts = layouts;
+    this.maxFields = maxFields;
+  }
+
+  readMessage(type: MessageType, reader: BinaryReader, depth: number, group?: number): ShownValue {
+    const fields = this.readFields(type, reader, depth, group);
+    if (hasInlineFields(type.name) || Object.keys(fields).length > type.message.fields.length) return fields;
+    return (type.name === ANY ? this.unpack(fields, depth) : SHORT_FORMS.get(type.name)?.show?.(fields)) ?? fields;
+  }
+
+  /** Reads fields up to the end of the data, or of the group with this number. */
+  private readFields(type: MessageType | null, reader: BinaryReader, outer: number, group?: number): Fields {
+    const depth = nextDepth(outer);
+    const byNumber = type === null ? new Map<number, FieldLayout>() : this.layouts.of(type).byNumber;
+    const found = this.defaults(byNumber);
+    const chosen = new Map<string, FieldLayout>();
+    // The parts of a message that occurs several times are merged.
+    const parts = new Map<FieldLayout, Uint8Array[]>();
+    while (group !== undefined || reader.pos < reader.len) {
+      const [number, wireType] = reader.tag();
+      if (wireType === WireType.EndGroup) {
+        if (number === group) break;
+        throw new DecodingError(`group ${number} ends without a start`);
+      }
+      const field = byNumber.get(number);
+      if (field === undefined) {
+        const shownAs = UNKNOWN_TYPES[wireType];
+        found[number] =
+          shownAs === undefined ? this.readFields(null, reader, depth, number) : readSimple(shownAs, reader);
+        continue;
+      }
+      if (field.oneof !== undefined) {
+        const rival = chosen.get(field.oneof) ?? field;
+        chosen.set(field.oneof, field);
+        if (rival !== field) {
+          parts.delete(rival);
+          delete found[rival.name];
+        }
+      }
+      if (field.kind === "single" && isMessage(field.target) && wireType === WireType.LengthDelimited) {
+        if (!parts.has(field)) parts.set(field, []);
+        parts.get(field)?.push(reader.bytes());
+        found[field.name] = null;
+      } else this.readField(found, field, wireType, reader, depth);
+    }
+    for (const [{ name, target }, each] of parts)
+      found[name] = this.readMessage(
+        target as MessageType,
+        new BinaryReader(each.length === 1 ? each[0] : concatBytes(each)),
+        depth,
+      );
+    for (const { label, name } of byNumber.values())
+      if (label === "required" && !(name in found)) throw new DecodingError(`the required field ${name} is missing`);
+    return found;
+  }
+
+  private defaults(fields: ReadonlyMap<number, FieldLayout>): Fields {
+    this.fieldCount += fields.size;
+    if (this.fieldCount > this.maxFields) throw new DecodingError(`it has more than ${this.maxFields} fields`);
+    const found = newObject();
+    for (const field of fields.values()) {
+      if (field.kind !== "single") found[field.name] = field.kind === "list" ? [] : newObject();
+      else if (!field.hasPresence) found[field.name] = defaultOf(field);
+    }
+    return found;
+  }
+
+  private readField(found: Fields, field: FieldLayout, wireType: WireType, reader: BinaryReader, depth: number): void {
+    const { name, kind, target } = field;
+    const store = (value: ShownValue): void => {
+      if (kind === "list") (found[name] as ShownValue[]).push(value);
+      else found[name] = value;
+    };
+    const isDelimited = wireType === WireType.LengthDelimited;
+    if (!isMessage(target)) {
+      if (wireType === field.wireType) store(readSimple(target, reader));
+      else if (kind === "list" && isDelimited && isPackable(field.wireType))
+        for (const packed = new BinaryReader(reader.bytes()); packed.pos < packed.len; )
+          store(readSimple(target, packed));
+      else throw wrongWireType(field, wireType);
+    } else if (kind === "map" && isDelimited) {
+      const entry = this.readFields(target, new BinaryReader(reader.bytes()), depth - 1);
+      const [key, value] = Array.from(
+        this.layouts.of(target).byNumber.values(),
+        (each) => entry[each.name] ?? defaultOf(each),
+      );
+      (found[name] as Fields)[String(key)] = value;
+    } else if (isDelimited) store(this.readMessage(target, new BinaryReader(reader.bytes()), depth));
+    else if (kind !== "map" && wireType === WireType.StartGroup)
+      store(this.readMessage(target, reader, depth, field.number));
+    else throw wrongWireType(field, wireType);
+  }
+
+  /** Shows the content of an `Any`, if the schema has its type. */
+  private unpack({ type_url: url, value }: Fields, depth: number): ShownValue | undefined {
+    const [type, bytes] = [this.layouts.messageOfUrl(String(url)), parseBytes(value)];
+    if (type === undefined || bytes === undefined) return undefined;
+    try {
+      const content = this.readMessage(type, new BinaryReader(bytes), nextDepth(depth));
+      return { "@type": url, ...(hasInlineFields(type.name) ? (content as Fields) : { value: content }) };
+    } catch {
+      // The sender may have another version of the type, so the bytes are shown instead.
+      return undefined;
+    }
+  }
+}
+
+function readSimple(type: ScalarType | EnumType, reader: BinaryReader): ShownValue {
+  if (typeof type !== "string") {
+    const number = reader.int32();
+    return type.values.find((each) => each.number === number)?.name ?? number;
+  }
+  if (type === "string") return toShownText(reader.bytes());
+  if (type === "bytes") return toShownBytes(reader.bytes());
+  if (type === "float") return toShownFloat32(reader.float());
+  if (type === "double") return toShownFloat(reader.double());
+  return type === "bool" ? reader.bool() : toShownInteger(BigInt(reader[type]()));
+}
+
+function defaultOf({ target }: FieldLayout): ShownValue {
+  return isMessage(target) ? null : readSimple(target, new BinaryReader(ZEROS));
+}
+
+function wrongWireType({ name, type, wireType }: FieldLayout, found: WireType): DecodingError {
+  return new DecodingError(`field ${name} (${type}) is encoded as wire type ${found}, not ${wireType}`);
+}

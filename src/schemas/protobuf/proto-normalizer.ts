@@ -1,0 +1,102 @@
+import { qualifiedName } from "../limits.js";
+import { normalizedOptions } from "./proto-options.js";
+import type { ProtoSchema } from "./proto-schema.js";
+import {
+  type Container,
+  type Enum,
+  entryName,
+  type Field,
+  type Message,
+  type Option,
+  type Payload,
+  type ProtoFile,
+  type Range,
+  SCALAR_TYPES,
+} from "./proto-tree.js";
+
+/**
+ * Returns a file in its normal form: names are absolute, and everything whose order has no meaning
+ * is sorted. Messages keep their order, because records refer to them by position.
+ */
+export function normalizeProto(schema: ProtoSchema): ProtoFile {
+  const absolute = (scope: string, type: string): string =>
+    SCALAR_TYPES.has(type) ? type : `.${schema.resolve(scope, type).name}`;
+
+  function withOptions<T extends { readonly options: Option[] }>(scope: string, owner: T): T {
+    return { ...owner, options: normalizedOptions(owner.options, (name) => schema.extensionName(scope, name)) };
+  }
+
+  function normalizeContainer<T extends Container>(scope: string, container: T): T {
+    return {
+      ...withOptions(scope, container),
+      messages: container.messages.map((each) => normalizeMessage(scope, each)),
+      enums: container.enums.map((each) => normalizeEnum(scope, each)),
+      extends: container.extends.map(({ type, fields }) => ({
+        type: absolute(scope, type),
+        fields: normalizeFields(scope, fields),
+      })),
+    };
+  }
+
+  function normalizeMessage(outer: string, message: Message): Message {
+    const scope = qualifiedName(outer, message.name);
+    const withMaps = message.fields.map((each) => schema.asMap(scope, each));
+    const entries = new Set(
+      withMaps.filter((each, at) => each !== message.fields[at]).map(({ name }) => entryName(name)),
+    );
+    const fields = normalizeFields(scope, withMaps);
+    const oneofs = new Map<string | undefined, Message["oneofs"][number]>(
+      message.oneofs.map((each) => [each.name, withOptions(scope, each)]),
+    );
+    return normalizeContainer(scope, {
+      ...message,
+      fields,
+      oneofs: [...new Set(fields.flatMap(({ oneof }) => oneofs.get(oneof) ?? []))],
+      messages: message.messages.filter(({ name }) => !entries.has(name)),
+      reserved: onePerStatement(message.reserved),
+      extensions: onePerStatement(message.extensions) as Range[][],
+    });
+  }
+
+  function normalizeFields(scope: string, fields: readonly Field[]): Field[] {
+    return fields
+      .toSorted((a, b) => a.number - b.number)
+      .map((field) => ({
+        ...withOptions(scope, field),
+        ...(field.group ? { group: normalizeMessage(scope, field.group) } : { type: absolute(scope, field.type) }),
+      }));
+  }
+
+  function normalizeEnum(scope: string, declared: Enum): Enum {
+    const values = declared.values.toSorted((a, b) => a.number - b.number || (a.name < b.name ? -1 : 1));
+    return {
+      ...withOptions(scope, declared),
+      values: values.map((each) => withOptions(scope, each)),
+      reserved: onePerStatement(declared.reserved),
+    };
+  }
+
+  const { file } = schema;
+  const scope = file.package;
+  const payload = ({ type, isStream }: Payload): Payload => ({ type: absolute(scope, type), isStream });
+  return {
+    ...normalizeContainer(scope, file),
+    syntax: file.syntax === "proto2" ? "" : file.syntax,
+    imports: [...new Set(file.imports)].sort(),
+    publicImports: [...new Set(file.publicImports)].sort(),
+    services: file.services.map((service) => ({
+      ...withOptions(scope, service),
+      methods: service.methods.map((each) => ({
+        ...withOptions(scope, each),
+        input: payload(each.input),
+        output: payload(each.output),
+      })),
+    })),
+  };
+}
+
+function onePerStatement(statements: readonly (Range | string)[][]): (Range | string)[][] {
+  const items = statements.flat();
+  const ranges = items.filter((each) => typeof each !== "string").sort((a, b) => a[0] - b[0]);
+  return [...ranges, ...items.filter((each) => typeof each === "string").sort()].map((each) => [each]);
+}

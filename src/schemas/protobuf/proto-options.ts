@@ -1,0 +1,46 @@
+import { javaDouble } from "../java-numbers.js";
+import { MAX_NESTING, SchemaError } from "../limits.js";
+import { addMember, isLiteral, type Option, type OptionValue, parseInteger } from "./proto-tree.js";
+
+/**
+ * Returns options in their normal form: sorted, and with `(a).b = 1` and `(a).c = 2` merged into
+ * `(a) = { b: 1, c: 2 }`. `fullName` resolves the name of an extension.
+ */
+export function normalizedOptions(options: readonly Option[], fullName = (name: string): string => name): Option[] {
+  const merged = new Map<string, OptionValue>();
+  for (const { name, value } of options) {
+    const path = (name.match(/\([^)]*\)|[^.]+/g) ?? []).map((part, at) => {
+      if (!part.startsWith("(")) return part;
+      return at === 0 ? `(${fullName(part.slice(1, -1))})` : `[${part.slice(1, -1)}]`;
+    });
+    if (path.length > MAX_NESTING) throw new SchemaError(`an option is nested more than ${MAX_NESTING} levels deep`);
+    let members = merged;
+    for (const part of path.slice(0, -1)) {
+      const known = members.get(part);
+      const inner = known instanceof Map ? known : new Map<string, OptionValue>();
+      if (inner !== known) addMember(members, part, inner);
+      members = inner;
+    }
+    // Normalizing also copies the value, which later options may add to.
+    addMember(members, path[path.length - 1], normalizedValue(value));
+  }
+  return sortedMembers(merged).flatMap(([name, values]) => [values].flat().map((value) => ({ name, value })));
+}
+
+function sortedMembers(members: ReadonlyMap<string, OptionValue>): [string, OptionValue][] {
+  const bare = (name: string): string => name.replace(/[()]/g, "");
+  return [...members]
+    .sort(([a], [b]) => (bare(a) < bare(b) ? -1 : 1))
+    .map(([name, each]) => [name, normalizedValue(each)]);
+}
+
+function normalizedValue(value: OptionValue): OptionValue {
+  if (Array.isArray(value)) return value.length === 1 ? normalizedValue(value[0]) : value.map(normalizedValue);
+  if (!isLiteral(value)) return new Map(sortedMembers(value));
+  if (value.isString) return value;
+  const float = Number(value.text);
+  return {
+    ...value,
+    text: parseInteger(value.text)?.toString() ?? (Number.isFinite(float) ? javaDouble(float) : value.text),
+  };
+}

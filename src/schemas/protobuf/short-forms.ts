@@ -1,0 +1,159 @@
+// Some built-in messages, such as times, are shown as a single value. Their fields can always be
+// entered too, and are shown if the short form would lose something.
+import { type Json, JsonNumber, type JsonObject } from "../json-tree.js";
+import { MAX_SCALE, type ShownValue, toShownBytes, toShownDecimal } from "../shown-value.js";
+import { parseBytes, parseDecimal, twosComplement } from "../typed-value.js";
+
+interface ShortForm {
+  /** Description of the form, for errors. */
+  readonly expected: string;
+  /** Returns the short form, or undefined to show the fields. */
+  show?(fields: Readonly<Record<string, ShownValue>>): ShownValue | undefined;
+  /** Returns the fields, or undefined if the value is not in the short form. */
+  parse(value: Json): JsonObject | undefined;
+}
+
+const NANOS = 1e9;
+const FIRST_SECOND = Date.parse("0001-01-01T00:00:00Z") / 1000;
+const LAST_SECOND = Date.parse("9999-12-31T23:59:59Z") / 1000;
+const VALUE_KINDS = ["null_value", "number_value", "string_value", "bool_value", "struct_value", "list_value"];
+
+const TIMESTAMP: ShortForm = {
+  expected: "a time like 2026-01-31T12:00:00Z",
+  show(fields) {
+    const [seconds, nanos] = [Number(fields.seconds), Number(fields.nanos)];
+    if (!(seconds >= FIRST_SECOND && seconds <= LAST_SECOND && nanos >= 0 && nanos < NANOS)) return undefined;
+    return `${new Date(seconds * 1000).toISOString().slice(0, -5)}.${String(nanos).padStart(9, "0")}Z`;
+  },
+  parse(value) {
+    const [, time, fraction = "", zone] = match(
+      /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/,
+      value,
+    );
+    const ms = Date.parse(`${time}${zone}`);
+    // Date.parse turns 30 February into a day in March.
+    if (Number.isNaN(ms) || !new Date(`${time}Z`).toISOString().startsWith(time)) return undefined;
+    return object({ seconds: String(ms / 1000), nanos: fraction.padEnd(9, "0") });
+  },
+};
+
+const DURATION: ShortForm = {
+  expected: "a duration like 1.5s",
+  show({ seconds, nanos }) {
+    if (typeof seconds !== "number" || typeof nanos !== "number" || seconds * nanos < 0 || Math.abs(nanos) >= NANOS)
+      return undefined;
+    const fraction = `.${String(Math.abs(nanos)).padStart(9, "0")}`.replace(/\.?0*$/, "");
+    return `${seconds + nanos < 0 ? "-" : ""}${Math.abs(seconds)}${fraction}s`;
+  },
+  parse(value) {
+    const [, sign, seconds, fraction = ""] = match(/^(-?)(\d+)(?:\.(\d{1,9}))?s$/, value);
+    return seconds === undefined
+      ? undefined
+      : object({ seconds: sign + seconds, nanos: sign + fraction.padEnd(9, "0") });
+  },
+};
+
+const DECIMAL: ShortForm = {
+  expected: "a decimal number",
+  show({ value, scale }) {
+    const bytes = parseBytes(value);
+    return bytes?.length && Number(scale) >= 0 && Number(scale) <= MAX_SCALE
+      ? toShownDecimal(bytes, Number(scale))
+      : undefined;
+  },
+  parse(value) {
+    const { unscaled, scale } = parseDecimal(value) ?? {};
+    if (unscaled === undefined) return undefined;
+    const precision = String(unscaled).replace("-", "").length;
+    return object({
+      value: toShownBytes(twosComplement(unscaled) as Buffer),
+      precision: String(precision),
+      scale: String(scale),
+    });
+  },
+};
+
+const WRAPPER: ShortForm = {
+  expected: "a value",
+  show: ({ value }) => value,
+  parse: (value) => (value instanceof Map ? undefined : object({ value })),
+};
+
+// The other forms are those of Protobuf's JSON, which are accepted but not shown.
+const FIELD_MASK: ShortForm = {
+  expected: "paths like user.displayName,photo",
+  parse(value) {
+    if (typeof value !== "string") return undefined;
+    return object({
+      paths: value
+        .replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
+        .split(",")
+        .filter(Boolean),
+    });
+  },
+};
+
+const STRUCT: ShortForm = {
+  expected: "an object",
+  parse(value) {
+    if (!(value instanceof Map)) return undefined;
+    const fields = value.get("fields");
+    return value.size === 1 && fields instanceof Map && [...fields.values()].every(isValueMessage)
+      ? undefined
+      : structOf(value);
+  },
+};
+
+export const SHORT_FORMS: ReadonlyMap<string, ShortForm> = new Map([
+  ["google.protobuf.Timestamp", TIMESTAMP],
+  ["google.protobuf.Duration", DURATION],
+  ["google.protobuf.FieldMask", FIELD_MASK],
+  ["google.protobuf.Struct", STRUCT],
+  [
+    "google.protobuf.Value",
+    { expected: "a value", parse: (value) => (isValueMessage(value) ? undefined : valueMessageOf(value)) },
+  ],
+  [
+    "google.protobuf.ListValue",
+    { expected: "a list", parse: (value) => (Array.isArray(value) ? listOf(value) : undefined) },
+  ],
+  ["confluent.type.Decimal", DECIMAL],
+  ..."Double Float Int64 UInt64 Int32 UInt32 Bool String Bytes"
+    .split(" ")
+    .map((name) => [`google.protobuf.${name}Value`, WRAPPER] as const),
+]);
+
+export const ANY = "google.protobuf.Any";
+
+/** Returns whether a message is always an object of its fields, which an `Any` then shows next to `@type`. */
+export function hasInlineFields(name: string): boolean {
+  return name !== ANY && !SHORT_FORMS.has(name);
+}
+
+function isValueMessage(value: Json): boolean {
+  return value instanceof Map && value.size <= 1 && [...value.keys()].every((name) => VALUE_KINDS.includes(name));
+}
+
+function valueMessageOf(value: Json): JsonObject {
+  if (value === null) return object({ null_value: "NULL_VALUE" });
+  if (value instanceof Map) return object({ struct_value: structOf(value) });
+  if (Array.isArray(value)) return object({ list_value: listOf(value) });
+  if (value instanceof JsonNumber) return object({ number_value: value });
+  return object(typeof value === "string" ? { string_value: value } : { bool_value: value });
+}
+
+function structOf(members: JsonObject): JsonObject {
+  return object({ fields: new Map(Array.from(members, ([name, each]) => [name, valueMessageOf(each)])) });
+}
+
+function listOf(items: readonly Json[]): JsonObject {
+  return object({ values: items.map(valueMessageOf) });
+}
+
+function object(members: Record<string, Json>): JsonObject {
+  return new Map(Object.entries(members));
+}
+
+function match(pattern: RegExp, value: Json): string[] {
+  return pattern.exec(typeof value === "string" ? value : "") ?? [];
+}

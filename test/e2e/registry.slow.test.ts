@@ -1,0 +1,105 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { writeFile } from "node:fs/promises";
+import { type AddressInfo, createServer } from "node:net";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+import { CommandLine } from "../support/command-line.js";
+import type { Running } from "../support/main-process.js";
+import { askRegistry, ORDER_SCHEMA } from "../support/registry-requests.js";
+import { unlessAllVariants } from "../support/variants.js";
+
+let cli: CommandLine;
+let up: Running;
+let ready: { registryUrl: string; registryUrls: string[]; console: string; brokers: { httpPort: number }[] };
+
+before(async () => {
+  cli = await CommandLine.open();
+  up = cli.start(["up", "--brokers", "1", "--any-port", "--json"]);
+  ready = JSON.parse((await up.lines(1))[0]);
+});
+after(async () => {
+  await cli.stop(up);
+  await cli.close();
+});
+
+async function file(name: string, content: string | Uint8Array): Promise<string> {
+  await writeFile(join(cli.scratch, name), content);
+  return join(cli.scratch, name);
+}
+
+test("up serves the registry on the brokers' HTTP ports, and its console uses it", async () => {
+  assert.deepEqual(ready.registryUrls, [`http://127.0.0.1:${ready.brokers[0].httpPort}`]);
+  assert.deepEqual((await askRegistry(ready.registryUrl, "GET /subjects")).json, []);
+  assert.equal(Object((await askRegistry(ready.registryUrl, "GET /exporters")).json).error_code, 404);
+  assert.equal(Object((await askRegistry(ready.console, "GET api/status")).json).schemaRegistry, ready.registryUrl);
+});
+
+test("produce --schema encodes JSON, and consume shows it again", async () => {
+  const avsc = await file("order.avsc", Buffer.from(`\ufeff${ORDER_SCHEMA}\r\n`, "utf16le"));
+  assert.equal(await cli.out("schema", "register", "orders-value", avsc), "Registered schema 1 in orders-value.\n");
+  const produced = await cli.run(
+    ["produce", "orders", "--schema", "orders-value"],
+    '{"id":1}\n{"id":2}\n{"id":true}\n',
+  );
+  assert.equal(produced.code, 2);
+  assert.match(
+    produced.stderr,
+    /record 3 does not match orders-value. id is true; expected a 64-bit integer.\s+2 records/,
+  );
+  for (const from of [["--from-beginning"], ["--last", "2"], ["--from-beginning", "--group", "g"]])
+    assert.equal(await cli.out("consume", "orders", ...from), '{"id":1}\n{"id":2}\n');
+  assert.equal(await cli.out("consume", "orders", "--last", "1", "--raw"), "\0\0\0\0\x01\x04\n");
+  const line = await cli.out("consume", "orders", "--last", "1", "--json");
+  assert.deepEqual(JSON.parse(line).decodedValue, { id: 2 });
+  assert.doesNotMatch((await cli.run(["produce", "copy", "--input", "json"], line)).stderr, /Ignored/);
+  assert.equal(await cli.out("consume", "copy", "--last", "1"), '{"id":2}\n');
+});
+
+test("consume prints data with an unknown schema unchanged, and gives the reason once", async () => {
+  const input = "\0\0\0\0xa\n\0\0\0\0yb\n";
+  await cli.run(["produce", "unknown"], input);
+  const { stdout, stderr } = await cli.run(["consume", "unknown", "--from-beginning"]);
+  assert.equal(stdout, input);
+  assert.match(stderr, /^Data that cannot be decoded .* has no schema 120.\n$/);
+});
+
+test("schema registers, checks, shows and deletes schemas", async () => {
+  await cli.run(["schema", "register", "money", "-"], 'syntax = "proto3"; message Money { int64 cents = 1; }');
+  const bill = (type: string) =>
+    file("bill.proto", `syntax = "proto3"; import "m.proto"; message A {} message Bill { ${type} net = 1; }`);
+  await cli.out("schema", "register", "bills-value", await bill("Money"), "--reference", "m.proto=money");
+  await cli.out("produce", "bills", "--schema", "bills-value@1#Bill", '{"net":{"cents":5}}');
+  const checked = await cli.run(["schema", "check", "bills-value", await bill("string")]);
+  assert.equal(checked.code, 1);
+  assert.match(checked.stdout, /cannot read version 1 at Bill.net: Money cannot be read as string/);
+  await cli.out("schema", "compatibility", "bills-value", "--set", "NONE");
+  assert.equal(await cli.out("schema", "compatibility"), "BACKWARD\n");
+  await cli.out("schema", "register", "bills-value", await bill("string"));
+  assert.match(await cli.out("schema", "list"), /bills-value +PROTOBUF +2/);
+  assert.match(await cli.out("schema", "get", "bills-value@1"), /Money net = 1/);
+  assert.equal(await cli.out("schema", "delete", "bills-value@latest"), "Deleted version 2 of bills-value.\n");
+  await cli.out("schema", "delete", "bills-value");
+  assert.equal(await cli.out("consume", "bills", "--last", "1"), '{"net":{"cents":5}}\n');
+  await cli.out("schema", "delete", "bills-value", "--permanent");
+  assert.match((await cli.run(["schema", "register", "s", "-"], "{}")).stderr, /Add --type avro, protobuf or json/);
+});
+
+test("--registry-port must be free, and commands log in there on a secured cluster", {
+  skip: unlessAllVariants,
+}, async () => {
+  const other = createServer().listen(0, "127.0.0.1");
+  await once(other, "listening");
+  const { port } = other.address() as AddressInfo;
+  const args = ["up", "--brokers", "1", "--any-port", "--json", "--no-console", "--registry-port", String(port)];
+  const refused = await cli.start(args).ended.finally(() => other.close());
+  assert.equal(refused.code, 4, refused.stderr);
+  const secured = cli.start([...args, "--secure"]);
+  try {
+    const { registryUrl, bootstrapServers } = JSON.parse((await secured.lines(1))[0]);
+    assert.equal(registryUrl, `https://127.0.0.1:${port}`);
+    assert.equal(await cli.out("schema", "list", "--json", "--bootstrap-server", bootstrapServers), "[]\n");
+  } finally {
+    await cli.stop(secured);
+  }
+});

@@ -1,0 +1,167 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import kafkajs from "kafkajs";
+import { basicAuthorization } from "../../src/admin/client/service-address.js";
+import { Holdfast } from "../../src/index.js";
+import { askRegistry, ORDER_SCHEMA, type RequestOptions, registerSchema } from "../support/registry-requests.js";
+import { sample } from "../support/variants.js";
+
+const { CompressionTypes, Kafka, logLevel, Partitioners } = kafkajs;
+const ORDER = { schema: ORDER_SCHEMA };
+const framed = (id: number, ...bytes: number[]) => ({ value: Buffer.of(0, 0, 0, 0, id, ...bytes) });
+
+test("records are encoded and decoded through registryUrl, which outlasts each broker", async () => {
+  await using cluster = await Holdfast.start({ topics: ["orders:1"] });
+  const url = cluster.registryUrl;
+  assert.deepEqual((await askRegistry(url, "GET /subjects")).json, []);
+  await assert.rejects(cluster.records("_schemas"), /_schemas/, "reading creates nothing");
+  await registerSchema(url, "orders-value", ORDER);
+  await (await cluster.leader("_schemas")).kill();
+  await registerSchema(url, "orders-key", { schema: '"string"' });
+  const schemas = { schema: "orders-value", keySchema: "orders-key@1" };
+  await cluster.produce("orders", [{ key: '"a"', value: { id: 7 } }], schemas);
+  await assert.rejects(cluster.produce("orders", ['{"id":1}', '{"id":"x"}'], schemas), {
+    code: "INVALID_ARGUMENT",
+    message: 'The value of `records[1]` does not match orders-value. id is "x"; expected a 64-bit integer.',
+  });
+  await cluster.produce("orders", ['{"plain":true}', framed(99)]);
+  const [order, plain, unknown] = await cluster.records("orders");
+  assert.deepEqual([order.keyJson(), order.json(), plain.json()], ["a", { id: 7 }, { plain: true }]);
+  assert.deepEqual([...(order.value ?? [])], [0, 0, 0, 0, 1, 14]);
+  assert.throws(() => unknown.json(), /has no schema 99/);
+  await using connected = await Holdfast.connect({ bootstrapServers: cluster.bootstrapServers, registryUrl: url });
+  await connected.waitFor("record", { topic: "orders", where: (record) => record.json<{ id: number }>().id === 7 });
+});
+
+test("a restore brings back the schemas of its snapshot", async () => {
+  await using cluster = await Holdfast.start({ brokers: 1 });
+  await registerSchema(cluster.registryUrl, "orders-value", ORDER);
+  const snapshot = await cluster.snapshot();
+  for (const [schema, value] of [
+    ['"int"', "5"],
+    ['"string"', '"five"'],
+  ]) {
+    assert.equal(await registerSchema(cluster.registryUrl, "later-value", { schema }), 2);
+    await cluster.produce("later", [value], { schema: "later-value" });
+    assert.equal((await cluster.records("later"))[0].json(), JSON.parse(value));
+    await cluster.restore(snapshot);
+    assert.deepEqual((await askRegistry(cluster.registryUrl, "GET /subjects")).json, ["orders-value"]);
+  }
+});
+
+test("requests that are too large, or that any web page could send, are rejected", async () => {
+  await using cluster = await Holdfast.start({ brokers: 1 });
+  const url = `${cluster.registryUrl}/subjects/s/versions`;
+  const large = await fetch(url, { method: "POST", body: Buffer.alloc(5 << 20, " ") });
+  assert.deepEqual(await large.json(), { error_code: 413, message: "The request has more than 4194304 bytes." });
+  const untyped = await fetch(url, {
+    method: "POST",
+    headers: { Origin: "null" },
+    body: Buffer.from(JSON.stringify(ORDER)),
+  });
+  assert.equal(untyped.status, 415);
+});
+
+test("without the registry, there is no address, and a topic with validation accepts nothing", async () => {
+  const topics = [{ name: "orders", configs: { "confluent.value.schema.validation": "true" } }];
+  await using cluster = await Holdfast.start({
+    brokers: 1,
+    topics,
+    properties: { "holdfast.schema.registry": "false" },
+  });
+  assert.equal(cluster.registryUrl, "");
+  await assert.rejects(cluster.produce("orders", ["x"]), /holdfast.schema.registry=false/);
+});
+
+for (const mode of sample(["in-process", "processes"] as const)) {
+  test(`${mode}: a secured registry requires TLS, a login, and rights on the subject's topic`, async () => {
+    await using cluster = await Holdfast.start({ mode, brokers: 1, secure: { users: { shop: "a:b", audit: "c" } } });
+    await cluster.createAcl({ user: "shop", operation: "write", topic: "orders" });
+    await cluster.createAcl({ user: "audit", operation: "read", topic: "orders" });
+    const url = cluster.registryUrl;
+    const { ssl, sasl } = cluster.clientSettings!.kafkajs;
+    const as = (login: string): RequestOptions => ({ ...ssl, headers: { Authorization: basicAuthorization(login) } });
+    const [admin, shop, audit] = [`admin:${sasl.password}`, "shop:a:b", "audit:c"].map(as);
+    await registerSchema(url, "secret-value", { schema: '"int"' }, admin);
+    await registerSchema(url, "shared", ORDER, admin);
+    const references = [{ name: "Order", subject: "shared", version: 1 }];
+    await registerSchema(url, "orders-value", { schema: '["Order"]', references }, admin);
+    const next = { schema: '["null","Order"]', references };
+    const cases: [RequestOptions, string, number, object?][] = [
+      [ssl, "GET /subjects", 401],
+      [shop, "GET /schemas/ids/3", 200],
+      [as("shop:wrong"), "GET /schemas/ids/3", 401],
+      [as("nobody:"), "GET /subjects", 401],
+      [audit, "GET /subjects/shared/versions/1", 200],
+      [audit, "GET /schemas/ids/1", 403],
+      [audit, "GET /subjects/secret-value/versions/1", 403],
+      [audit, "POST /subjects/orders-value/versions", 403, next],
+      [shop, "POST /subjects/shared/versions", 200, ORDER],
+      [shop, "POST /subjects/shared", 200, ORDER],
+      [shop, "POST /subjects/orders-value/versions", 200, next],
+      [
+        shop,
+        "POST /subjects/orders-key/versions",
+        403,
+        { ...ORDER, references: [{ name: "x", subject: "secret-value", version: 1 }] },
+      ],
+      [shop, "DELETE /subjects/orders-value", 403],
+      [shop, "PUT /config/orders-value", 403, { compatibility: "NONE" }],
+      [shop, "PUT /mode", 403, { mode: "READONLY" }],
+    ];
+    for (const [login, line, status, body] of cases)
+      assert.equal((await askRegistry(url, line, body, login)).status, status, line);
+    assert.deepEqual((await askRegistry(url, "GET /subjects", undefined, audit)).json, ["orders-value"]);
+    const plain = url.replace("https", "http");
+    assert.match((await askRegistry(plain, "GET /subjects")).text, /requires TLS/);
+    if (mode === "processes") assert.equal((await askRegistry(plain, "GET /healthz")).status, 200);
+    await cluster.produce("orders", [{ value: { id: 1 } }], { schema: "orders-value" });
+    assert.deepEqual((await cluster.records("orders"))[0].json(), { id: 1 });
+  });
+
+  test(`${mode}: a topic with validation rejects unknown ids and, on request, wrong payloads`, async () => {
+    const topics = [
+      { name: "ids", partitions: 1, configs: { "confluent.value.schema.validation": "true" } },
+      { name: "payloads", partitions: 1, configs: { "holdfast.value.payload.validation": "true" } },
+    ] as const;
+    await using cluster = await Holdfast.start({ mode, brokers: 1, topics });
+    const url = cluster.registryUrl;
+    await assert.rejects(cluster.produce("ids", [framed(1, 2)]), /schema 1 is not registered under ids-value/);
+    await askRegistry(url, "PUT /config", { compatibility: "NONE" });
+    for (const { name } of topics) await registerSchema(url, `${name}-value`, ORDER);
+    await registerSchema(url, "payloads-value", {
+      schemaType: "JSON",
+      schema: '{"type":"string","pattern":"^(a+)+$"}',
+    });
+    await registerSchema(url, "payloads-value", {
+      schemaType: "PROTOBUF",
+      schema: "message M { required int32 a = 1; }",
+    });
+    await cluster.produce("ids", [framed(1, 2), framed(1), { key: "gone", value: null }]);
+    await assert.rejects(cluster.produce("ids", [framed(1, 2), "text"]), /The value has no schema id/);
+    await assert.rejects(cluster.produce("ids", [framed(2)]), /schema 2 is not registered under ids-value/);
+    assert.equal((await cluster.records("ids")).length, 3);
+
+    const json = (text: string) => framed(2, ...Buffer.from(JSON.stringify(text)));
+    await cluster.produce("payloads", [framed(1, 2), json("aa"), framed(3, 0, 8, 1)]);
+    await assert.rejects(cluster.produce("payloads", [framed(1, 2, 2)]), /does not match schema 1: data remains/);
+    await assert.rejects(cluster.produce("payloads", [json("b")]), /does not match schema 2: .*pattern/);
+    await assert.rejects(cluster.produce("payloads", [framed(3, 0)]), /the required field a is missing/);
+    await assert.rejects(cluster.produce("payloads", [json(`${"a".repeat(60)}b`)]), /takes more than 250 ms/);
+
+    const kafka = new Kafka({ brokers: cluster.brokerList, logLevel: logLevel.NOTHING });
+    const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+    await producer.connect();
+    const send = (last: { value: Buffer }) =>
+      producer.send({
+        topic: "payloads",
+        compression: CompressionTypes.GZIP,
+        messages: [...Array(1500).fill(framed(1, 2)), last],
+      });
+    await send(framed(1, 2));
+    await assert.rejects(
+      send(framed(1)).finally(() => producer.disconnect()),
+      { type: "INVALID_RECORD" },
+    );
+  });
+}
