@@ -114,6 +114,21 @@ export const ROWS: Readonly<Record<string, Row>> = {
     },
     measure: async (engine) => (engine === "kafka" ? {} : (await import("./registry.js")).registryFigures()),
   },
+  control: {
+    isOnDemand: true,
+    figures: {
+      "extra time to write a record through `holdfast control`": { unit: "ms", better: "lower", bound: "≤ 5" },
+      "extra time to read 100 records through it": { unit: "ms", better: "lower", bound: "≤ 5" },
+    },
+    measure: async (engine): Promise<Record<string, number>> => {
+      if (engine === "kafka") return {};
+      const { produce, records } = await (await import("./control.js")).controlOverheads();
+      return {
+        "extra time to write a record through `holdfast control`": median(produce),
+        "extra time to read 100 records through it": median(records),
+      };
+    },
+  },
   memory: {
     figures: { "memory of a broker when idle": { unit: "MB", better: "lower", bound: "≤ 80" } },
     measure: (engine) =>

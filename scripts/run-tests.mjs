@@ -63,10 +63,10 @@ function testFiles() {
 
 /**
  * Returns whether a suite is selected by its name or its stage. "interop" selects all "interop-…"
- * suites, and "platform" also selects "platform-…".
+ * suites, and so do "platform" and "bindings" for theirs.
  */
 function isNamed({ name, stage }, names) {
-  const family = /^(interop|platform)-/.exec(name)?.[1];
+  const family = /^(interop|platform|bindings)-/.exec(name)?.[1];
   return [name, stage, family].some((each) => names.includes(each));
 }
 

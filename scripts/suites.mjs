@@ -100,6 +100,13 @@ export const SUITES = [
   { name: "interop-kcat", stage: "gate", needs: ["kcat"], files: matching(/^test\/interop\/kcat\./) },
   { name: "interop-python", stage: "gate", needs: ["python"], files: matching(/^test\/interop\/python-clients\./) },
   { name: "interop-go", stage: "gate", needs: ["go"], files: matching(/^test\/interop\/go-client\./) },
+  ...Object.entries({ node: [], python: ["python"], java: ["java", "maven"], go: ["go"] }).map(([language, needs]) => ({
+    name: `bindings-${language}`,
+    stage: "gate",
+    needs,
+    timeoutMs: HOUR_MS / 4,
+    files: (path) => path.startsWith(`test/bindings/${language}.`),
+  })),
   {
     name: "interop-on-kafka",
     stage: "gate",

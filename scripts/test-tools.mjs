@@ -18,6 +18,7 @@ const TOOLS = {
     if (spawnSync("mvn", ["-v"]).status === 0) return null;
     return "Apache Kafka 4.3.1 is needed: set KAFKA_HOME, or install Maven, which fetches it";
   },
+  maven: () => (spawnSync("mvn", ["-v"]).status === 0 ? null : "Maven (mvn) is not on the PATH"),
   kcat: () => (spawnSync("kcat", ["-V"]).status === 0 ? null : "kcat is not on the PATH"),
   // The clients are downloaded once and then cached.
   python: () =>

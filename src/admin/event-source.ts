@@ -149,7 +149,7 @@ export class EventSource {
 export function requireHttp(ports: readonly (number | null)[]): void {
   if (ports.every((port) => port === null)) {
     throw new Failure(
-      "This cluster's brokers do not publish events over HTTP. Apache Kafka and `exec --in-process` do not support this.",
+      "This cluster's brokers do not publish events over HTTP. Apache Kafka and `--in-process` do not support this.",
       "Use a cluster started by `holdfast up`, or pass its `http.listeners` with --http.",
     );
   }

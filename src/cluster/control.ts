@@ -101,7 +101,7 @@ async function saveTo(cluster: RunningCluster, file: string): Promise<SnapshotSu
 /** Resets the cluster to the snapshot in a file. Returns the time on the brokers' clocks. */
 async function restoreFrom(cluster: RunningCluster, file: string): Promise<number> {
   if (cluster.restore === undefined || cluster.now === undefined)
-    throw inProcessFailure("Only a cluster started with `holdfast exec --in-process` can be restored.");
+    throw inProcessFailure("Only a cluster started with --in-process can be restored.");
   const { readSnapshotFile } = await import("./snapshots/snapshot-file.js");
   await cluster.restore(await readSnapshotFile(file));
   return cluster.now();
@@ -110,13 +110,17 @@ async function restoreFrom(cluster: RunningCluster, file: string): Promise<numbe
 /** Skips time. Returns the time on the brokers' clocks. */
 async function skipTimeOn(cluster: RunningCluster, ms: number, areSilent: boolean): Promise<number> {
   if (cluster.advance === undefined || cluster.now === undefined)
-    throw inProcessFailure("Only a cluster started with `holdfast exec --in-process` can skip time.");
+    throw inProcessFailure("Only a cluster started with --in-process can skip time.");
   await cluster.advance(ms, areSilent);
   return cluster.now();
 }
 
 function inProcessFailure(problem: string): Failure {
-  return new Failure(problem, "Run your tests with `holdfast exec --in-process -- COMMAND`.", ExitCode.usage);
+  return new Failure(
+    problem,
+    "Use `holdfast up --in-process`, or run your tests with `holdfast exec --in-process -- COMMAND`.",
+    ExitCode.usage,
+  );
 }
 
 /** Sends one command to the supervisor that listens at `path`. */

@@ -228,7 +228,7 @@ export function topicRecord(fetched: ReadRecord, decoder?: RecordDecoder): Topic
   const decoded = decoder?.decode(fetched) ?? {};
   const [key, value] = [fetched.key?.slice() ?? null, fetched.value?.slice() ?? null];
   const headers = Object.fromEntries(fetched.headers.map((each) => [toText(each.key), each.value?.slice() ?? null]));
-  return {
+  const record: TopicRecord = {
     ...{ topic, partition, offset, timestamp, key, value, headers },
     text: () => toText(value),
     json: <T>(): T => parseJson(decoded.value ?? toText(value), decoded.problem) as T,
@@ -236,6 +236,15 @@ export function topicRecord(fetched: ReadRecord, decoder?: RecordDecoder): Topic
     keyText: () => toText(key),
     headerText: (name) => (Object.hasOwn(headers, name) ? toText(headers[name]) : null),
   };
+  if (decoded.key || decoded.value) DECODED.set(record, { decodedKey: decoded.key, decodedValue: decoded.value });
+  return record;
+}
+
+const DECODED = new WeakMap<TopicRecord, object>();
+
+/** Returns the key and value that schemas decoded, as JSON text, in which long numbers are still exact. */
+export function decodedFields(record: TopicRecord): object {
+  return DECODED.get(record) ?? {};
 }
 
 /** Parses JSON. If that fails because the data could not be decoded, the error gives `problem` as the reason. */

@@ -49,9 +49,6 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   "npx holdfast snapshot save bug.snapshot": "test/e2e/snapshot.slow.test.ts",
   "npx holdfast config alter broker/1 listener.name.clients.ssl.keystore.location=broker.pem":
     "test/interop/both-engines-secured.test.ts",
-  "npm install --global ../holdfast/holdfast-0.1.0.tgz": "it changes the machine",
-  "pytest -n 2 test_orders.py": "test/embedded/pytest.slow.test.ts",
-  "import json": "test/embedded/pytest.slow.test.ts",
   "npm run site": "test/browser/site.test.ts",
   "npm run site -- --into path/of/the/site": "test/browser/site.test.ts",
 };
@@ -102,6 +99,8 @@ function runsElsewhere({ page, language, code }: Example): boolean {
   // test/e2e/three-machines.slow.test.ts follows this page.
   if (page === "docs/guide/three-machines.md") return true;
   const [first] = code.split("\n");
+  // test/bindings/ runs the guides of the other languages.
+  if (/\/(pytest|junit|go)\.md$/.test(page)) return true;
   if (Object.values(SERVERS).some((beginning) => first.startsWith(beginning))) return true;
   return first in NOT_RUN_HERE || (/\/(recipes|snapshots|time)\.md$/.test(page) && language === "ts");
 }

@@ -67,3 +67,19 @@ test("options that need separate processes are rejected with --in-process", asyn
     assert.match(stderr, /^holdfast: --in-process and --.* cannot be combined\.$/m);
   }
 });
+
+test("`up --in-process` has a console, skips time and restores a snapshot", async (context) => {
+  const file = join(cli.scratch, "up.snapshot");
+  const running = cli.start(["up", "--in-process", "--any-port", "--topic", "orders", "--json"]);
+  context.after(() => running.child.kill());
+  const ready = JSON.parse((await running.lines(1))[0]);
+  await cli.out("produce", "orders", "tea");
+  await cli.out("snapshot", "save", file);
+  await cli.out("time", "advance", "8d");
+  assert.equal(await cli.out("consume", "orders", "--from-beginning"), "");
+  await cli.out("snapshot", "restore", file);
+  assert.equal(await cli.out("consume", "orders", "--from-beginning"), "tea\n");
+  assert.match(await (await fetch(new URL("/api/topics", ready.console))).text(), /"orders"/);
+  assert.deepEqual(await (await fetch(`${ready.registryUrl}/subjects`)).json(), []);
+  assert.equal((await cli.stop(running)).code, 0);
+});

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { filesBelow, read } from "./source.js";
 
-const code = ["src", "test", "bench", "proof", "scripts", "examples"].flatMap((folder) =>
-  filesBelow(folder, /\.(ts|tsx|mjs|java|py|sh)$/),
+const code = ["src", "test", "bench", "proof", "scripts", "examples", "bindings"].flatMap((folder) =>
+  filesBelow(folder, /\.(ts|tsx|mjs|java|py|go|sh)$/),
 );
 const prose = [
   ...filesBelow("docs", /\.md$/),

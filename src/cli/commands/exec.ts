@@ -10,10 +10,6 @@ import { clientPropertiesPath } from "../../cluster/security/cluster-security.js
 import type { StopSignal, StopSignals } from "../launch/stop-signals.js";
 import { addClusterShapeOptions, explicitOptionChecker, type UpOptions } from "./up.js";
 
-interface ExecOptions extends UpOptions {
-  readonly inProcess?: boolean;
-}
-
 export function define(): Command {
   return addClusterShapeOptions(
     new Command("exec")
@@ -37,7 +33,7 @@ Examples:
 
 The command can run any other holdfast command, because holdfast is on its PATH. Those commands find this cluster through KAFKA_BROKERS.`,
     )
-    .action(async (words: string[], options: ExecOptions, command: Command) => {
+    .action(async (words: string[], options: UpOptions, command: Command) => {
       const [{ Guardian }, { clusterOptionsFrom }, { note }, { StopSignals }, { registerCluster }] = await Promise.all([
         import("../../cluster/guardian.js"),
         import("../launch/cluster-options.js"),
@@ -54,7 +50,8 @@ The command can run any other holdfast command, because holdfast is on its PATH.
       let unregister: () => Promise<void> = async () => undefined;
       try {
         if (options.inProcess) {
-          cluster = await startInProcess(shape, isExplicit("port"), note, stop);
+          const { startInProcess } = await import("../launch/start-in-process.js");
+          cluster = await startInProcess(shape, isExplicit("port") ? "exact" : "any", stop);
           guardian = new Guardian();
         } else {
           cluster = await startProcesses(shape, isExplicit("port"), note, stop);
@@ -105,60 +102,6 @@ async function startProcesses(
   const cluster = await LocalCluster.start({ ...shape, anyPort }, observer, stop.cancel);
   observer.onBrokerDied = (broker, end) => note(describeEnd(broker, end));
   return cluster;
-}
-
-/** Default timeout for starting in-process brokers, in ms. */
-const READY_TIMEOUT_MS = 30_000;
-
-async function startInProcess(
-  shape: LocalClusterOptions,
-  isPortExplicit: boolean,
-  note: (text: string) => void,
-  stop: StopSignals,
-): Promise<InProcessCluster> {
-  const { brokers, properties, from = null, topics, readyTimeoutMs } = shape;
-  const conflicting = [
-    shape.dataDir !== null && "--data-dir",
-    shape.engine !== "holdfast" && `--engine ${shape.engine}`,
-    shape.secure && "--secure",
-    shape.advertise.length > 0 && "--listen, --advertise or --docker",
-  ].find((each) => typeof each === "string");
-  if (conflicting !== undefined)
-    throw new Failure(`--in-process and ${conflicting} cannot be combined.`, "Omit one of them.", ExitCode.usage);
-  const [{ InProcessCluster }, { waitForTopics }, { wallMs }] = await Promise.all([
-    import("../../cluster/in-process/in-process-cluster.js"),
-    import("../../admin/readiness.js"),
-    import("../../runtime/time/real-time.js"),
-  ]);
-  const timeoutMs = readyTimeoutMs > 0 ? readyTimeoutMs : READY_TIMEOUT_MS;
-  const deadline = wallMs() + timeoutMs;
-  const ports = isPortExplicit ? Array.from({ length: brokers }, (_, index) => shape.port + index) : null;
-  const cluster = await InProcessCluster.start({
-    ...{
-      brokers: from === null || shape.isBrokerCountExplicit ? brokers : null,
-      dataDir: null,
-      ports,
-      properties,
-      from,
-    },
-    readyTimeoutMs: timeoutMs,
-  });
-  try {
-    for (const broker of cluster.brokers)
-      broker.stateListeners.add(({ state, plan, lastEnd }) => {
-        if (state === "died") note(`Broker ${plan.id} exited: ${lastEnd}`);
-      });
-    const addresses = cluster.plan.brokers.map(({ port }) => ({ host: cluster.plan.host, port }));
-    const watch = { deadline, check: async () => stop.cancel.throwIfAborted() };
-    const unready = topics.length === 0 ? null : await waitForTopics(addresses, topics, watch, note);
-    if (unready !== null)
-      throw new Failure(`The cluster was not ready within ${timeoutMs / 1000} s: ${unready}.`, "", ExitCode.notReady);
-    stop.cancel.throwIfAborted();
-    return cluster;
-  } catch (error) {
-    await cluster.stopNow();
-    throw error;
-  }
 }
 
 /** Runs the command to completion, with `variables` in its environment, and returns its exit code. */

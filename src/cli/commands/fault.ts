@@ -4,7 +4,7 @@ import { DAMAGES, type Damage } from "../../cluster/faults/corruption.js";
 import type { ControlRequest, FaultVerb } from "../../cluster/faults/faults.js";
 import { METADATA_TOPIC } from "../../core/storage/files/file-names.js";
 import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty, topicName, wholeNumber } from "../options.js";
-import { requestFaultCommands } from "./request-fault.js";
+import { requestFaultCommands } from "../request-fault.js";
 
 const DESCRIPTIONS: Record<FaultVerb, string> = {
   kill: "SIGKILL: the process exits immediately",

@@ -38,7 +38,7 @@ The file contains all records, including deleted ones that are still on disk, bu
   });
   const restore = snapshot
     .command("restore")
-    .description("restore a cluster started with `holdfast exec --in-process` from a file that `snapshot save` wrote")
+    .description("restore a cluster started with --in-process from a file that `snapshot save` wrote")
     .argument("<file>", "the file to read")
     .addHelpText(
       "after",

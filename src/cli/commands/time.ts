@@ -13,7 +13,7 @@ export function define(): Command {
   const advance = time
     .command("advance")
     .description(
-      "move the brokers' clocks forwards, and wait until everything that became due is done; needs a cluster started with `holdfast exec --in-process`",
+      "move the brokers' clocks forwards, and wait until everything that became due is done; needs a cluster started with --in-process",
     )
     .argument("<time>", "such as 8d, 12h, 90m, 30s or 1d12h", parseDuration)
     .addOption(

@@ -41,6 +41,7 @@ export interface UpOptions {
   readonly endWithParent?: boolean;
   readonly engine: "holdfast" | "kafka";
   readonly restart?: boolean;
+  readonly inProcess?: boolean;
   readonly readyTimeout: number;
 }
 
@@ -66,6 +67,10 @@ export function define(): Command {
     .option("--ports-file <file>", "write the line of --json to this file when ready", nonEmpty("--ports-file"))
     .option("--exit-with-parent", "stop when the parent process exits")
     .addOption(new Option("--end-with-parent").hideHelp())
+    .option(
+      "--in-process",
+      "run the brokers within this process, with their data in memory, for `holdfast time advance` and `snapshot restore`",
+    )
     .option("--restart", "restart a broker that dies")
     .addOption(jsonOption())
     .addHelpText(

@@ -1,12 +1,13 @@
 import type { LocalCluster } from "../../cluster/local-cluster.js";
-import { bracketIpv6 } from "../../cluster/plan.js";
+import { bootstrapServersOf, bracketIpv6 } from "../../cluster/plan.js";
+import type { RunningCluster } from "../../cluster/running-cluster.js";
 import { type ClusterSecurity, clientPropertiesPath, clientSettings } from "../../cluster/security/cluster-security.js";
 import { formatProperties } from "../../core/config/properties.js";
 import { bold, counted, dim } from "../output/output.js";
 
 /** Returns the text that `up` prints when the cluster is ready. */
 export function banner(
-  cluster: LocalCluster,
+  cluster: Pick<LocalCluster, "plan"> & Pick<RunningCluster, "engine">,
   consoleUrl: string | null,
   readyMs: number,
   registryUrls: readonly string[] = [],
@@ -17,7 +18,7 @@ export function banner(
     "",
     `  ${bold(software)}  ${counted(plan.brokers.length, "broker")}, ready in ${(readyMs / 1000).toFixed(2)} s`,
     "",
-    `  Brokers      ${bold(cluster.bootstrapServers)}`,
+    `  Brokers      ${bold(bootstrapServersOf(plan))}`,
     `  Controllers  ${plan.brokers.map((broker) => `${plan.host}:${broker.controllerPort}`).join(",")}`,
   ];
   const http = plan.brokers

@@ -1,6 +1,6 @@
 import { messageOf } from "../../admin/failure.js";
 import { executeCommand, type FaultVerb } from "../../cluster/faults/faults.js";
-import type { LocalCluster } from "../../cluster/local-cluster.js";
+import type { RunningCluster } from "../../cluster/running-cluster.js";
 import { note } from "../output/output.js";
 import { processLine } from "./process-line.js";
 
@@ -11,7 +11,7 @@ const HELP = `
 
 /** Handles key presses in the terminal. Returns a function that restores the terminal. */
 export function listenForKeys(
-  cluster: LocalCluster,
+  cluster: RunningCluster,
   consoleUrl: string | null,
   open: (url: string) => Promise<void>,
   quit: () => void,

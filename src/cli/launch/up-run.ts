@@ -2,7 +2,10 @@ import { access, constants, readFile, rm, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { ExitCode, Failure, messageOf } from "../../admin/failure.js";
 import { consoleRegistry } from "../../admin/registry/own-registry.js";
+import { Guardian } from "../../cluster/guardian.js";
+import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
 import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.js";
+import { bootstrapServersOf, type ClusterPlan } from "../../cluster/plan.js";
 import { brokerRegistryUrls, openRegistryPort } from "../../cluster/registry/registry-port.js";
 import { clientSettings } from "../../cluster/security/cluster-security.js";
 import { asFailure } from "../../cluster/system-failure.js";
@@ -42,7 +45,9 @@ async function runCluster(shape: LaunchOptions, options: UpOptions, stop: StopSi
       if (!stop.requested) endReporter.add(broker, end, startsAgain);
     },
   };
-  const cluster = await LocalCluster.launch(shape, observer, stop.cancel);
+  const processes = options.inProcess ? null : await LocalCluster.launch(shape, observer, stop.cancel);
+  const cluster = processes ?? (await (await import("./start-in-process.js")).startInProcess(shape, "preferred", stop));
+  const guardian = processes?.guardian ?? new Guardian();
   const cleanUp: (() => Promise<void> | void)[] = [];
   stop.onSecondRequest = () => void cluster.stopNow().then(() => process.exit(1));
   try {
@@ -51,19 +56,25 @@ async function runCluster(shape: LaunchOptions, options: UpOptions, stop: StopSi
     // console of a secured cluster has to wait: it logs in as the cluster's user, which exists once
     // the brokers are ready.
     const isSecure = cluster.plan.security !== null;
-    if (isSecure) await cluster.waitUntilReady(shape, stop.cancel);
-    const consoleUrl = await startConsole(cluster, cleanUp, options);
-    if (!isSecure) await cluster.waitUntilReady(shape, stop.cancel);
+    if (isSecure) await processes?.waitUntilReady(shape, stop.cancel);
+    const consoleUrl = await startConsole(
+      cluster,
+      cleanUp,
+      options,
+      processes ? brokerRegistryUrls(cluster) : registryUrls,
+    );
+    if (!isSecure) await processes?.waitUntilReady(shape, stop.cancel);
     await shape.seed?.applyTo(cluster, registryUrls.join(), note);
     isReady = true;
-    endReporter.cluster = cluster;
+    endReporter.cluster = processes;
     // Watch the script before anything is printed, because a program that reads the ready line may
     // terminate the parent immediately.
     stop.starter.watchScript();
     const readyMs = Math.round(performance.now() - startMs);
-    cleanUp.push(await registerCluster(cluster, cluster.guardian, { console: consoleUrl, registryUrls }, stop));
+    cleanUp.push(await registerCluster(cluster, guardian, { console: consoleUrl, registryUrls }, stop));
     const line = readyLine(cluster, consoleUrl, registryUrls, readyMs);
-    if (options.portsFile !== undefined) cleanUp.push(await reportPorts(cluster, resolve(options.portsFile), line));
+    if (options.portsFile !== undefined)
+      cleanUp.push(await reportPorts(cluster.plan, guardian, resolve(options.portsFile), line));
     if (options.json) print(line);
     else {
       const { banner } = await import("./banner.js");
@@ -81,6 +92,7 @@ async function runCluster(shape: LaunchOptions, options: UpOptions, stop: StopSi
     // A temporary cluster that never became ready has no data to preserve, so it need not stop
     // cleanly.
     await (isReady || !cluster.plan.ephemeral ? cluster.stop() : cluster.stopNow());
+    if (processes === null) guardian.close();
   }
 }
 
@@ -114,14 +126,15 @@ async function checkOutputs({ open, console: wantsConsole, portsFile }: UpOption
   }
 }
 
-/** Opens --registry-port, if it is given. Returns the addresses for the registry's clients. */
+/** Opens a port for --registry-port or --in-process. Returns the addresses for the registry's clients. */
 async function serveRegistry(
-  cluster: LocalCluster,
+  cluster: LocalCluster | InProcessCluster,
   cleanUp: (() => Promise<void> | void)[],
-  { registryPort }: UpOptions,
+  { registryPort, inProcess }: UpOptions,
 ): Promise<string[]> {
-  if (registryPort === undefined) return brokerRegistryUrls(cluster);
+  if (registryPort === undefined && !inProcess) return brokerRegistryUrls(cluster);
   const port = await openRegistryPort(cluster, registryPort);
+  if (port === null && registryPort === undefined) return [];
   if (port === null)
     throw new Failure(
       "--registry-port cannot be combined with --engine kafka or holdfast.schema.registry=false.",
@@ -134,17 +147,16 @@ async function serveRegistry(
 
 /** Starts the console. Returns its URL, or null if the cluster has no console. */
 async function startConsole(
-  cluster: LocalCluster,
+  cluster: LocalCluster | InProcessCluster,
   cleanUp: (() => Promise<void> | void)[],
   { readOnly = false, schemaRegistry, connect }: UpOptions,
+  registryUrls: readonly string[],
 ): Promise<string | null> {
   if (cluster.plan.consolePort === null) return null;
   const { serveConsole } = await import("../../console/server/serve.js");
   const server = await serveConsole(cluster, cluster.plan.host, cluster.plan.consolePort, {
     readOnly,
-    schemaRegistry: schemaRegistry
-      ? { urls: schemaRegistry }
-      : consoleRegistry(brokerRegistryUrls(cluster), cluster.runtime),
+    schemaRegistry: schemaRegistry ? { urls: schemaRegistry } : consoleRegistry(registryUrls, cluster.runtime),
     connect,
   });
   cleanUp.push(() => server.close());
@@ -153,7 +165,7 @@ async function startConsole(
 
 /** Returns the line that scripts wait for. Its format is documented. */
 function readyLine(
-  cluster: LocalCluster,
+  cluster: LocalCluster | InProcessCluster,
   console: string | null,
   registryUrls: readonly string[],
   readyMs: number,
@@ -161,7 +173,7 @@ function readyLine(
   const { plan } = cluster;
   return JSON.stringify({
     clusterId: plan.clusterId,
-    bootstrapServers: cluster.bootstrapServers,
+    bootstrapServers: bootstrapServersOf(plan),
     brokers: cluster.brokers.map((broker) => ({
       id: broker.plan.id,
       pid: broker.pid,
@@ -182,12 +194,16 @@ function readyLine(
  * never read an incomplete line or a line from an earlier cluster. Returns a function that deletes
  * the file.
  */
-async function reportPorts(cluster: LocalCluster, path: string, line: string): Promise<() => Promise<void>> {
-  const { clusterId } = cluster.plan;
-  cluster.guardian.removeFileWith(clusterId, path);
+async function reportPorts(
+  { clusterId, security }: ClusterPlan,
+  guardian: Guardian,
+  path: string,
+  line: string,
+): Promise<() => Promise<void>> {
+  guardian.removeFileWith(clusterId, path);
   try {
     // The line of a secured cluster has its password.
-    await replaceFile(path, `${line}\n`, cluster.plan.security ? 0o600 : 0o666);
+    await replaceFile(path, `${line}\n`, security ? 0o600 : 0o666);
   } catch (error) {
     throw new Failure(`--ports-file ${path} cannot be written: ${messageOf(error)}.`);
   }

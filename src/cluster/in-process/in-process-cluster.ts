@@ -53,6 +53,8 @@ export interface InProcessOptions {
   readonly dataDir: string | null;
   /** Client ports, one per broker; null for any free ports. */
   readonly ports: readonly number[] | null;
+  /** Ports from `choosePorts`, which replace `ports`. The cluster releases them. */
+  readonly reservedPorts?: ClusterPorts;
   readonly properties: Readonly<Record<string, string>>;
   readonly readyTimeoutMs: number;
   /** Whether clients must use TLS and log in. */
@@ -163,7 +165,8 @@ export class InProcessCluster implements RunningCluster {
           : await openSecurity(directory, HOSTS, { isDurable: true });
       const security = options.from?.security ?? created;
       const properties = { ...options.from?.properties, ...options.properties };
-      const plan = { ...buildPlan(clusterId, directory, opened === null, ports, properties), security };
+      const consolePort = options.reservedPorts?.console ?? null;
+      const plan = { ...buildPlan(clusterId, directory, opened === null, ports, properties), security, consolePort };
       const shared = new SharedPorts();
       const disks = opened === null ? plan.brokers.map(() => new MemoryDisk(clusterId)) : null;
       const clients = new ConnectedClients((...adoption) => {
@@ -517,6 +520,7 @@ export class InProcessCluster implements RunningCluster {
 }
 
 async function chooseClusterPorts(options: InProcessOptions): Promise<ClusterPorts> {
+  if (options.reservedPorts !== undefined) return options.reservedPorts;
   if (options.ports !== null) return portsForBrokers(options.ports, HOST);
   const brokers = options.brokers ?? options.from?.disks.length ?? DEFAULT_BROKERS;
   const preferences = { brokers, host: HOST, port: 0, consolePort: null, advertised: 0, any: true, strict: true };

@@ -1,7 +1,7 @@
 import { Command } from "commander";
-import { ExitCode, Failure } from "../../admin/failure.js";
-import type { ApiName, DelayFault, ErrorFault, ErrorName, ResetFault } from "../../embedded/faults.js";
-import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty, topicName, wholeNumber } from "../options.js";
+import { ExitCode, Failure } from "../admin/failure.js";
+import type { ApiName, DelayFault, ErrorFault, ErrorName, ResetFault } from "../embedded/faults.js";
+import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty, topicName, wholeNumber } from "./options.js";
 
 interface Options extends ClusterChoice {
   readonly api: readonly string[];
@@ -56,11 +56,11 @@ function addOptions(command: Command): Command {
 async function inject(effect: Effect, options: Options): Promise<void> {
   const [{ sendControl }, { resolveFault, toClusterFaults }, { HoldfastError }, { chosenCluster }, output] =
     await Promise.all([
-      import("../../cluster/control.js"),
-      import("../../embedded/faults.js"),
-      import("../../embedded/error.js"),
-      import("../which-cluster.js"),
-      import("../output/output.js"),
+      import("../cluster/control.js"),
+      import("../embedded/faults.js"),
+      import("../embedded/error.js"),
+      import("./which-cluster.js"),
+      import("./output/output.js"),
     ]);
   const { topic, clientId, broker, times } = options;
   const spec = { ...effect, api: options.api as readonly ApiName[], topic, clientId, broker, times };

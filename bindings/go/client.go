@@ -1,0 +1,80 @@
+package holdfast
+
+// Client has the methods that clusters and namespaces share.
+type Client struct{ remote }
+
+// Topic is a topic to create. By default, it has one partition and up to three replicas.
+type Topic struct {
+	Name              string            `json:"name"`
+	Partitions        int               `json:"partitions,omitempty"`
+	ReplicationFactor int               `json:"replicationFactor,omitempty"`
+	Configs           map[string]string `json:"configs,omitempty"`
+}
+
+// CreateTopic creates a topic, and waits until its replicas are in sync.
+func (c Client) CreateTopic(topic Topic) {
+	c.t.Helper()
+	must[any](c.remote, "createTopic", Fields{"topic": topic})
+}
+
+// Produce writes records with acks=all, and returns their positions in the same order.
+func (c Client) Produce(topic string, records ...NewRecord) []Position {
+	c.t.Helper()
+	return must[[]Position](c.remote, "produce", Fields{"topic": topic, "records": encodeRecords(records)})
+}
+
+// ProduceWith is Produce with the options "transaction" ("commit" or "abort"), "schema" and "keySchema".
+func (c Client) ProduceWith(topic string, options Fields, records ...NewRecord) []Position {
+	c.t.Helper()
+	params := merged(options, Fields{"topic": topic, "records": encodeRecords(records)})
+	return must[[]Position](c.remote, "produce", params)
+}
+
+// Records returns the records of a topic, ordered by partition and offset.
+// The options are "partition", "from" and "isolation".
+func (c Client) Records(topic string, options ...Fields) []Record {
+	c.t.Helper()
+	var records []Record
+	for _, each := range must[[]wireRecord](c.remote, "records", merged(Fields{"topic": topic}, merged(options...))) {
+		records = append(records, each.decode())
+	}
+	return records
+}
+
+// WaitForRecord waits for the first record that where accepts, or for any record if where is nil.
+// The options are "partition" and "timeoutMs" (default: 15,000).
+func (c Client) WaitForRecord(topic string, where func(Record) bool, options ...Fields) Record {
+	c.t.Helper()
+	var found wireRecord
+	params := Fields{"target": c.handle, "event": "record", "topic": topic, "where": where != nil}
+	c.check(c.process.call("waitFor", merged(params, merged(options...)), &found, where))
+	return found.decode()
+}
+
+// WaitFor waits for the condition "caught-up", "group", "leader", "isr" or "hw".
+// The match may include "timeoutMs" (default: 15,000).
+func (c Client) WaitFor(event string, match Fields) Fields {
+	c.t.Helper()
+	return must[Fields](c.remote, "waitFor", merged(match, Fields{"event": event}))
+}
+
+// Why explains why a consumer group has not received a record.
+func (c Client) Why(topic string, at Position, group string) Fields {
+	c.t.Helper()
+	return must[Fields](c.remote, "why", Fields{"topic": topic, "partition": at.Partition, "offset": at.Offset, "group": group})
+}
+
+// Namespace has topics and groups with a common prefix. Its methods accept names without the prefix.
+type Namespace struct{ Client }
+
+// Name returns the full name of a topic or a group.
+func (n Namespace) Name(name string) string {
+	n.t.Helper()
+	return must[string](n.remote, "topic", Fields{"name": name})
+}
+
+// Reset deletes the topics and groups.
+func (n Namespace) Reset() {
+	n.t.Helper()
+	must[any](n.remote, "reset", nil)
+}

@@ -1,0 +1,115 @@
+package holdfast
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func equal(t *testing.T, got, want any) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Fatalf("got %#v, want %#v", got, want)
+	}
+}
+
+func codeOf(err error) string {
+	var failure *Error
+	if errors.As(err, &failure) {
+		return failure.Code
+	}
+	return ""
+}
+
+func contains(got, want any) bool {
+	switch want := want.(type) {
+	case map[string]any:
+		fields, ok := got.(map[string]any)
+		for name, value := range want {
+			ok = ok && contains(fields[name], value)
+		}
+		return ok
+	case []any:
+		items, ok := got.([]any)
+		return ok && slices.EqualFunc(items, want, contains)
+	}
+	return got == want
+}
+
+func TestExampleExchanges(t *testing.T) {
+	var exchanges []struct {
+		Method, Error  string
+		Params, Result any
+	}
+	text, err := os.ReadFile("../exchanges.json")
+	equal(t, err, nil)
+	equal(t, json.Unmarshal(text, &exchanges), nil)
+	p, err := startProcess()
+	equal(t, err, nil)
+	defer p.close()
+	for _, each := range exchanges {
+		var result any
+		if err := p.call(each.Method, each.Params, &result, nil); codeOf(err) != each.Error || !contains(result, each.Result) {
+			t.Fatalf("%+v: got %v, %v", each, result, err)
+		}
+	}
+}
+
+func TestSeededCluster(t *testing.T) {
+	shared := Start(t, SeedFile("../seed.json"), With("secure", true), Properties(map[string]string{"holdfast.ack.after": "fsync"}))
+	t.Run("records keep their bytes", func(t *testing.T) {
+		names, partition := shared.For(t).Namespace(), 1
+		defer names.Reset()
+		names.CreateTopic(Topic{Name: "t", Partitions: 2})
+		names.ProduceWith("t", Fields{"transaction": "abort"}, Text("aborted"))
+		sent := NewRecord{[]byte{}, nil, map[string][]byte{"a": {0xff}}, &partition, time.UnixMilli(time.Now().UnixMilli())}
+		equal(t, names.Produce("t", sent), []Position{{1, 0}})
+		equal(t, names.Records("t"), []Record{{Position{1, 0}, names.Name("t"), sent.Timestamp, sent.Key, nil, sent.Headers, "", ""}})
+		names.ProduceWith("t", Fields{"schema": "id"}, Text("7"))
+		equal(t, names.Records("t")[0].DecodedValue, "7")
+		equal(t, strings.HasPrefix(shared.RegistryURL, "https://"), true)
+	})
+	t.Run("users get settings and permissions", func(t *testing.T) {
+		cluster, acl := shared.For(t), Fields{"user": "alice", "operation": "read", "topic": "t"}
+		equal(t, strings.Contains(cluster.Login("alice")["ssl.ca.pem"], "CERTIFICATE"), true)
+		cluster.CreateACL(acl)
+		cluster.DeleteACL(acl)
+	})
+	t.Run("brokers break and recover", func(t *testing.T) {
+		cluster := shared.For(t)
+		events := cluster.Events()
+		cluster.Snapshot().Save(filepath.Join(t.TempDir(), "file"))
+		cluster.AdvanceSilently(time.Hour)
+		cluster.Delay(Requests{API: "Fetch", Times: 1}, time.Second)
+		cluster.Disconnect(Requests{API: "Fetch", Broker: 1, ClientID: "a"})
+		cluster.Partition([]int{1}, []int{2}).Heal()
+		cluster.Broker(1).SlowDisk(time.Millisecond).Heal()
+		cluster.Broker(1).Pause()
+		equal(t, cluster.Broker(1).IsUp(), false)
+		equal(t, len(cluster.PowerLoss()), 3)
+		cluster.HealAll()
+		equal(t, events.Next()["kind"] != nil, true)
+		equal(t, string(cluster.WaitForRecord("customers", nil).Value), "Alice")
+	})
+	t.Run("calls fail when the child dies", func(t *testing.T) {
+		wait := Fields{"target": shared.handle, "event": "record", "topic": "customers", "where": true, "timeoutMs": 120_000}
+		kill := func(Record) bool { return shared.process.child.Process.Kill() != nil }
+		equal(t, codeOf(shared.process.call("waitFor", wait, nil, kill)), "EXITED")
+		equal(t, codeOf(shared.Call("now", nil, nil)), "EXITED")
+	})
+}
+
+func TestErrorHasLastLogLines(t *testing.T) {
+	t.Setenv("NODE_OPTIONS", "--no-such-option")
+	p, err := startProcess()
+	equal(t, err, nil)
+	if err := p.call("start", Fields{}, nil, nil); err == nil || !strings.Contains(err.Error(), "--no-such-option") {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,164 @@
+package holdfast
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	protocolVersion = 1
+	maxLogBytes     = 4096
+)
+
+// Error is a failed call.
+type Error struct {
+	// Code is stable, such as "TIMEOUT" or "UNKNOWN_BROKER". It is "EXITED" if Holdfast has died.
+	Code    string
+	Message string
+}
+
+func (e *Error) Error() string { return "holdfast: " + e.Message }
+
+// message is a response, or a request to test a record.
+type message struct {
+	ID     json.RawMessage
+	Method string
+	Params struct {
+		Request json.RawMessage
+		Record  wireRecord
+	}
+	Result json.RawMessage
+	Error  *struct {
+		Message string
+		Data    struct{ Code string }
+	}
+}
+
+// process runs `holdfast control`, which ends when this program does.
+type process struct {
+	child   *exec.Cmd
+	input   io.WriteCloser
+	log     logTail
+	lastID  atomic.Int64
+	inboxes sync.Map
+	closed  atomic.Bool
+	ended   chan struct{}
+	end     *Error // Set before ended is closed.
+}
+
+func startProcess() (*process, error) {
+	program := os.Getenv("HOLDFAST_BIN")
+	if program == "" {
+		program = "holdfast"
+	}
+	p := &process{child: exec.Command(program, "control"), ended: make(chan struct{})}
+	p.child.Stderr = &p.log
+	p.child.WaitDelay = time.Second
+	output, err := p.child.StdoutPipe()
+	if err == nil {
+		p.input, err = p.child.StdinPipe()
+	}
+	if err == nil {
+		err = p.child.Start()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("holdfast: %w; put holdfast on the PATH, or set HOLDFAST_BIN to its absolute path", err)
+	}
+	go p.read(bufio.NewReader(output))
+	return p, nil
+}
+
+func (p *process) read(output *bufio.Reader) {
+	for {
+		line, err := output.ReadBytes('\n')
+		if err != nil {
+			break
+		}
+		var m message
+		if json.Unmarshal(line, &m) != nil {
+			_, _ = p.log.Write(line)
+			continue
+		}
+		request := m.ID
+		if m.Method != "" {
+			request = m.Params.Request
+		}
+		if inbox, ok := p.inboxes.Load(string(request)); ok {
+			inbox.(chan message) <- m
+		}
+	}
+	_ = p.child.Wait() // ProcessState has the outcome.
+	p.end = &Error{"EXITED", strings.TrimSpace(fmt.Sprintf("Holdfast exited (%v).\n%s", p.child.ProcessState, &p.log))}
+	if p.closed.Load() {
+		p.end = &Error{"STOPPED", "The cluster was stopped."}
+	}
+	close(p.ended)
+}
+
+// call decodes the response into result, unless that is nil. It runs where in the calling goroutine.
+func (p *process) call(method string, params, result any, where func(Record) bool) error {
+	id := p.lastID.Add(1)
+	// At most one question and the response are unread, so the reader never blocks.
+	inbox := make(chan message, 2)
+	p.inboxes.Store(fmt.Sprint(id), inbox)
+	defer p.inboxes.Delete(fmt.Sprint(id))
+	for outgoing := (Fields{"id": id, "method": method, "params": params}); ; {
+		outgoing["jsonrpc"] = "2.0"
+		line, err := json.Marshal(outgoing)
+		if err != nil {
+			return fmt.Errorf("holdfast: %w", err)
+		}
+		// An os.File keeps concurrent writes apart. If the pipe is broken, the reader reports why.
+		_, _ = p.input.Write(append(line, '\n'))
+		select {
+		case <-p.ended:
+			return p.end
+		case m := <-inbox:
+			switch {
+			case m.Method != "":
+				outgoing = Fields{"id": m.ID, "result": where == nil || where(m.Params.Record.decode())}
+			case m.Error != nil:
+				return &Error{m.Error.Data.Code, m.Error.Message}
+			case result == nil:
+				return nil
+			default:
+				return json.Unmarshal(m.Result, result)
+			}
+		}
+	}
+}
+
+// close stops the clusters, and waits for the child to exit.
+func (p *process) close() {
+	p.closed.Store(true)
+	_ = p.input.Close() // It is already closed if the child has died.
+	<-p.ended
+}
+
+// logTail keeps the end of the child's log.
+type logTail struct {
+	mutex sync.Mutex
+	text  []byte
+}
+
+func (l *logTail) Write(more []byte) (int, error) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.text = append(l.text, more...)
+	l.text = l.text[max(0, len(l.text)-maxLogBytes):]
+	return len(more), nil
+}
+
+func (l *logTail) String() string {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	return string(l.text)
+}

@@ -1,0 +1,178 @@
+package holdfast;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** A running cluster, which stops when it is closed or this JVM ends. It is thread-safe. */
+public final class Cluster extends Client implements AutoCloseable {
+  private static final int PROTOCOL = 1;
+
+  private Cluster(Remote remote) {
+    super(remote);
+  }
+
+  /** Starts a cluster. Tests with {@link HoldfastTest} get one as a parameter instead. */
+  public static Cluster start(Options options) {
+    var process = new ControlProcess(Installation.controlCommand());
+    try {
+      return new Cluster(new Remote(process, process.call("start", options.with("protocol", PROTOCOL).fields, null)));
+    } catch (RuntimeException error) {
+      process.close();
+      throw error;
+    }
+  }
+
+  /** Returns the brokers' addresses, separated by commas. */
+  public String bootstrapServers() {
+    return remote.text("bootstrapServers");
+  }
+
+  /** Returns the address of the built-in schema registry. */
+  public String registryUrl() {
+    return remote.text("registryUrl");
+  }
+
+  /** Returns the cluster's id. */
+  public String clusterId() {
+    return remote.text("clusterId");
+  }
+
+  /** Returns the address of the web console, or null without the option "console". */
+  public String consoleUrl() {
+    return remote.text("consoleUrl");
+  }
+
+  /** Returns new properties for Kafka's clients: the addresses, and the admin's login if the cluster is secured. */
+  public Map<String, Object> clientProperties() {
+    boolean isSecured = remote.fields().getAsJsonObject().has("clientSettings");
+    return isSecured ? login("admin") : Json.with(Map.of(), "bootstrap.servers", bootstrapServers());
+  }
+
+  /** Returns the client properties for a user of a secured cluster. */
+  public Map<String, Object> login(String user) {
+    return login(user, null);
+  }
+
+  /** Returns client properties that fail with a problem such as "wrong-password". */
+  public Map<String, Object> login(String user, String problem) {
+    JsonObject login = remote.call("login", Json.with(Map.of("user", user), "problem", problem)).getAsJsonObject();
+    return Json.with(Json.map(login.get("java")), "bootstrap.servers", Json.text(login, "bootstrapServers"));
+  }
+
+  /** Adds an ACL entry, such as {@code Map.of("user", "alice", "operation", "read", "topic", "orders")}. */
+  public void createAcl(Map<String, ?> acl) {
+    remote.call("createAcl", acl);
+  }
+
+  /** Deletes the ACL entry with exactly these fields. */
+  public void deleteAcl(Map<String, ?> acl) {
+    remote.call("deleteAcl", acl);
+  }
+
+  /** Returns a new namespace with a unique prefix. */
+  public Namespace namespace() {
+    return new Namespace(remote.open("namespace", Map.of()));
+  }
+
+  /** Returns a broker. Ids start at 1. */
+  public Broker broker(int id) {
+    return new Broker(remote.open("broker", Map.of("id", id)));
+  }
+
+  /** Returns the leader of partition 0. */
+  public Broker leader(String topic) {
+    return leader(topic, 0);
+  }
+
+  /** Returns the leader of a partition, waiting until there is one. */
+  public Broker leader(String topic, int partition) {
+    return new Broker(remote.open("leader", Map.of("topic", topic, "partition", partition)));
+  }
+
+  /** Responds to requests with one of Kafka's errors, such as "NOT_ENOUGH_REPLICAS". */
+  public Fault fail(Requests requests, String error) {
+    return fault("error", Json.with(requests.fields, "error", error));
+  }
+
+  /** Delays the processing of requests. */
+  public Fault delay(Requests requests, Duration delay) {
+    return fault("delay", Json.with(requests.fields, "ms", delay.toMillis()));
+  }
+
+  /** Closes the client's connection instead of processing a request. */
+  public Fault disconnect(Requests requests) {
+    return fault("reset", requests.fields);
+  }
+
+  /** Partitions the network between two groups of brokers. */
+  public Fault partition(List<Integer> a, List<Integer> b) {
+    return fault("partition", Map.of("a", a, "b", b));
+  }
+
+  /** Injects any fault of the embedded API. */
+  public Fault fault(String type, Map<String, ?> spec) {
+    return new Fault(remote.open("fault", Json.with(spec, "type", type)));
+  }
+
+  /** Kills these brokers (default: all), and discards the data that they have not synced. */
+  public List<Map<String, Object>> powerLoss(int... brokers) {
+    JsonElement losses = remote.call("powerLoss", brokers.length == 0 ? Map.of() : Map.of("brokers", brokers));
+    return Json.items(losses).map(Json::map).toList();
+  }
+
+  /** Ends all faults, starts the brokers that are down, and waits until all replicas are in sync. */
+  public void healAll() {
+    remote.call("healAll");
+  }
+
+  /** Returns the time on the brokers' clocks. */
+  public Instant now() {
+    return Instant.ofEpochMilli(remote.call("now").getAsLong());
+  }
+
+  /** Skips time, and waits for the work that became due. Group members keep their sessions. */
+  public void advance(Duration time) {
+    remote.call("advance", Map.of("seconds", time.toMillis() / 1000.0));
+  }
+
+  /** Like {@link #advance}, but the sessions of all group members expire first. */
+  public void advanceSilently(Duration time) {
+    remote.call("advance", Map.of("seconds", time.toMillis() / 1000.0, "clients", "silent"));
+  }
+
+  /** Takes a snapshot without stopping the cluster. */
+  public Snapshot snapshot() {
+    return new Snapshot(remote.open("snapshot", Map.of()));
+  }
+
+  /** Resets the cluster to one of its snapshots. */
+  public void restore(Snapshot snapshot) {
+    if (snapshot.remote.process() != remote.process()) {
+      throw new IllegalArgumentException("The snapshot belongs to another cluster. Save it, and restore its file.");
+    }
+    remote.call("restore", Map.of("snapshot", Map.of("handle", snapshot.remote.text("handle"))));
+  }
+
+  /** Resets the cluster to a snapshot file. */
+  public void restore(Path file) {
+    remote.call("restore", Map.of("snapshot", file.toString()));
+  }
+
+  /** Returns an endless stream of the brokers' events from now on, which waits up to 15 s for each. */
+  public Stream<Map<String, Object>> events() {
+    Remote reader = remote.open("events", Map.of());
+    return Stream.generate(() -> Json.map(reader.call("next"))).takeWhile(event -> event != null);
+  }
+
+  /** Stops the cluster. Further calls do nothing. */
+  @Override
+  public void close() {
+    remote.process().close();
+  }
+}

@@ -1,0 +1,72 @@
+package holdfast;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** A record to produce. Each method returns a changed copy. */
+public final class NewRecord {
+  final Map<String, Object> fields;
+
+  private NewRecord(Map<String, Object> fields) {
+    this.fields = fields;
+  }
+
+  /** Returns a record with this text as its value. */
+  public static NewRecord of(String value) {
+    return tombstone().with("value", value);
+  }
+
+  /** Returns a record with these bytes as its value. */
+  public static NewRecord of(byte[] value) {
+    return tombstone().with("value", Json.encode(value));
+  }
+
+  /** Returns a record whose value is written as JSON, with Gson. */
+  public static NewRecord json(Object value) {
+    return of(Json.GSON.toJson(value));
+  }
+
+  /** Returns a record without a value. */
+  public static NewRecord tombstone() {
+    return new NewRecord(Map.of("headers", Map.of())).with("value", null);
+  }
+
+  /** Sets the key. */
+  public NewRecord key(String key) {
+    return with("key", key);
+  }
+
+  /** Sets a binary key. */
+  public NewRecord key(byte[] key) {
+    return with("key", Json.encode(key));
+  }
+
+  /** Sets a header. */
+  public NewRecord header(String name, String value) {
+    return header(name, value.getBytes(UTF_8));
+  }
+
+  /** Sets a binary header. */
+  public NewRecord header(String name, byte[] value) {
+    var headers = new LinkedHashMap<Object, Object>((Map<?, ?>) fields.get("headers"));
+    headers.put(name, Json.encode(value));
+    return with("headers", headers);
+  }
+
+  /** Sets the partition. Default: the hash of the key, or 0 without a key. */
+  public NewRecord partition(int partition) {
+    return with("partition", partition);
+  }
+
+  /** Sets the timestamp. Default: now. */
+  public NewRecord timestamp(Instant time) {
+    return with("timestamp", time.toEpochMilli());
+  }
+
+  private NewRecord with(String name, Object value) {
+    return new NewRecord(Json.with(fields, name, value));
+  }
+}

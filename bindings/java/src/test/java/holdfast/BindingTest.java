@@ -1,0 +1,78 @@
+package holdfast;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@HoldfastTest(seedFile = "../seed.json", secure = true, properties = "num.partitions=1")
+class BindingTest {
+  @BeforeAll
+  static void addCustomer(Cluster cluster) {
+    cluster.produce("customers", "Bob");
+  }
+
+  @Nested
+  class EachTest {
+    @RepeatedTest(2)
+    void startsWithTheSameData(Cluster cluster) {
+      assertEquals(List.of("Alice", "Bob"), cluster.records("customers").stream().map(TopicRecord::text).toList());
+      cluster.produce("customers", "Carol");
+      cluster.broker(1).wipe();
+      cluster.partition(List.of(2), List.of(3));
+    }
+  }
+
+  @Test
+  void recordsKeepTheirBytesAndLongNumbers(Cluster cluster) {
+    try (Namespace names = cluster.namespace()) {
+      names.createTopic("t", 2, Map.of());
+      NewRecord full = NewRecord.json(Long.MAX_VALUE).key(new byte[] {-1}).header("a", "é").timestamp(cluster.now());
+      assertEquals(new Position(1, 0), names.produce("t", full.partition(1), NewRecord.tombstone()).get(0));
+      assertNull(names.records("t").get(0).value());
+      TopicRecord read = names.waitForRecord("t", record -> record.key() != null);
+      assertEquals(names.name("t"), read.topic());
+      assertEquals(Long.MAX_VALUE, read.json(Long.class));
+      assertArrayEquals(new byte[] {-1}, read.key());
+      assertArrayEquals("é".getBytes(UTF_8), read.headers().get("a"));
+      assertThrows(ArithmeticException.class, () -> names.waitForRecord("t", record -> 1 / record.offset() > 0));
+    }
+  }
+
+  @Test
+  void schemasEncodeAndDecodeValues(Cluster cluster) {
+    assertTrue(cluster.registryUrl().startsWith("https://"));
+    cluster.produce("customers", List.of(NewRecord.json(7)), Map.of("schema", "id"));
+    assertEquals(7, cluster.waitForRecord("customers", record -> record.value()[0] == 0).json(Integer.class));
+  }
+
+  @Test
+  void brokersBreakAndRecover(Cluster cluster, @TempDir Path folder) {
+    var events = cluster.events();
+    cluster.snapshot().save(folder.resolve("file"));
+    cluster.advanceSilently(Duration.ofHours(1));
+    cluster.delay(Requests.of("Fetch").times(1), Duration.ofSeconds(1));
+    cluster.disconnect(Requests.of("Fetch").broker(1).clientId("a"));
+    cluster.broker(1).slowDisk(Duration.ofMillis(1)).heal();
+    cluster.broker(1).pause();
+    assertFalse(cluster.broker(1).isUp());
+    assertEquals(3, cluster.powerLoss().size());
+    cluster.restore(folder.resolve("file"));
+    assertTrue(events.anyMatch(event -> event.get("kind").equals("leader")));
+    assertEquals("Alice", cluster.waitForRecord("customers").text());
+    assertEquals("SASL_SSL", cluster.login("alice").get("security.protocol"));
+  }
+}

@@ -1,0 +1,65 @@
+package holdfast;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ControlProcessTest {
+  @Test
+  void exampleExchangesGetTheirResponses() throws IOException {
+    try (var process = new ControlProcess(Installation.controlCommand())) {
+      for (var each : JsonParser.parseString(Files.readString(Path.of("../exchanges.json"))).getAsJsonArray()) {
+        JsonObject exchange = each.getAsJsonObject();
+        try {
+          JsonElement result = process.call(Json.text(exchange, "method"), exchange.get("params"), null);
+          assertTrue(contains(result, exchange.get("result")), exchange + ": " + result);
+        } catch (HoldfastException error) {
+          assertEquals(Json.text(exchange, "error"), error.code(), exchange + ": " + error);
+        }
+      }
+    }
+  }
+
+  @Test
+  void callsFailWhenTheChildDies() {
+    try (Cluster cluster = Cluster.start(Options.defaults().brokers(1).topics("t"))) {
+      cluster.produce("t", "a");
+      Predicate<TopicRecord> kill = record -> !cluster.remote.process().child.toHandle().destroyForcibly();
+      var error = assertThrows(HoldfastException.class, () -> cluster.waitForRecord("t", kill, Duration.ofHours(1)));
+      assertEquals("EXITED", error.code());
+      assertEquals("EXITED", assertThrows(HoldfastException.class, cluster::now).code());
+    }
+  }
+
+  @Test
+  void theErrorHasTheLastLogLines() {
+    try (var process = new ControlProcess(List.of(Installation.controlCommand().get(0), "--no-such-option"))) {
+      String message = assertThrows(HoldfastException.class, () -> process.call("start", Map.of(), null)).getMessage();
+      assertTrue(message.contains("--no-such-option"), message);
+    }
+  }
+
+  private static boolean contains(JsonElement actual, JsonElement expected) {
+    if (expected instanceof JsonObject wanted && actual instanceof JsonObject fields) {
+      return wanted.keySet().stream().allMatch(name -> fields.has(name) && contains(fields.get(name), wanted.get(name)));
+    }
+    if (expected == null || !expected.isJsonArray()) return actual.equals(expected);
+    var items = actual.getAsJsonArray();
+    var wanted = expected.getAsJsonArray();
+    return items.size() == wanted.size()
+        && IntStream.range(0, items.size()).allMatch(at -> contains(items.get(at), wanted.get(at)));
+  }
+}

@@ -1,0 +1,109 @@
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, Literal
+
+from ._process import Process, Remote
+from ._records import NewRecord, Position, Record, decode_record, encode_record
+
+
+class Client(Remote):
+    """The methods that clusters, connections and namespaces share. Timeouts are in seconds."""
+
+    def create_topic(
+        self,
+        name: str,
+        *,
+        partitions: int | None = None,
+        replication_factor: int | None = None,
+        configs: Mapping[str, str] | None = None,
+    ) -> str:
+        """Creates a topic, waits until its replicas are in sync, and returns its full name."""
+        topic = {"name": name, "partitions": partitions, "replicationFactor": replication_factor, "configs": configs}
+        return self._call("createTopic", topic=topic) or name
+
+    def produce(
+        self,
+        topic: str,
+        records: Iterable[str | bytes | NewRecord],
+        *,
+        transaction: Literal["commit", "abort"] | None = None,
+        schema: str | None = None,
+        key_schema: str | None = None,
+    ) -> list[Position]:
+        """Writes records with acks=all, and returns their positions in the same order. Schemas are subjects."""
+        if isinstance(records, str | bytes | Mapping):
+            raise TypeError(f"records is {records!r}, but must be a list of records.")
+        encoded = [encode_record(each) for each in records]
+        written = self._call(
+            "produce", topic=topic, records=encoded, transaction=transaction, schema=schema, key_schema=key_schema
+        )
+        return [Position(each["partition"], each["offset"]) for each in written]
+
+    def records(
+        self,
+        topic: str,
+        *,
+        partition: int | None = None,
+        from_offset: int | None = None,
+        isolation: Literal["read_committed", "read_uncommitted"] = "read_committed",
+    ) -> list[Record]:
+        """Returns the records of a topic, ordered by partition and offset."""
+        found = self._call("records", topic=topic, partition=partition, from_=from_offset, isolation=isolation)
+        return [decode_record(each) for each in found]
+
+    def wait_for_record(
+        self,
+        topic: str,
+        where: Callable[[Record], object] | None = None,
+        *,
+        partition: int | None = None,
+        timeout: float = 15,
+    ) -> Record:
+        """Returns the first record for which `where` is true, waiting until there is one."""
+        params = {
+            "target": self._handle,
+            "event": "record",
+            "topic": topic,
+            "partition": partition,
+            "where": where is not None,
+            "timeoutMs": timeout * 1000,
+        }
+        test = None if where is None else lambda fields: where(decode_record(fields))
+        return decode_record(self._process.call("waitFor", params, test))
+
+    def wait_for(
+        self, event: Literal["caught-up", "group", "leader", "isr", "hw"], *, timeout: float = 15, **match: object
+    ) -> dict[str, Any]:
+        """Waits until a condition is true, as in `wait_for("caught-up", group="billing")`."""
+        return dict(self._call("waitFor", event=event, timeout_ms=timeout * 1000, **match))
+
+    def why(self, topic: str, *, offset: int, group: str, partition: int = 0) -> dict[str, Any]:
+        """Explains why a consumer group has not received a record."""
+        return dict(self._call("why", topic=topic, partition=partition, offset=offset, group=group))
+
+
+class Namespace(Client):
+    """Topics and groups with a common prefix. The end of a `with` block deletes them."""
+
+    def __init__(self, process: Process, fields: Mapping[str, Any]) -> None:
+        super().__init__(process, fields)
+        self.prefix: str = fields["prefix"]
+
+    def topic(self, name: str) -> str:
+        """Returns the full name of a topic."""
+        return str(self._call("topic", name=name))
+
+    def group(self, name: str) -> str:
+        """Returns the full name of a group."""
+        return str(self._call("group", name=name))
+
+    def reset(self) -> None:
+        """Deletes the topics and groups."""
+        self._call("reset")
+
+    def __enter__(self) -> Namespace:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.reset()

@@ -1,0 +1,90 @@
+import json
+from base64 import b64decode, b64encode
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any, NamedTuple, TypedDict
+
+
+class _Value(TypedDict):
+    value: object
+
+
+class NewRecord(_Value, total=False):
+    """A record to produce. A value other than str, bytes or None is written as JSON."""
+
+    key: str | bytes | None
+    headers: Mapping[str, str | bytes]
+    partition: int
+    timestamp: int
+
+
+class Position(NamedTuple):
+    """The place where a record was written."""
+
+    partition: int
+    offset: int
+
+
+@dataclass(frozen=True)
+class Record:
+    """A record read from a topic. Its timestamp is in ms since 1970."""
+
+    topic: str
+    partition: int
+    offset: int
+    timestamp: int
+    key: bytes | None
+    value: bytes | None
+    headers: Mapping[str, bytes | None]
+    # JSON text, if the key or the value has a schema in the registry.
+    decoded_key: str | None = None
+    decoded_value: str | None = None
+
+    def text(self) -> str | None:
+        """Returns the value as a string, or None for a tombstone."""
+        return None if self.value is None else self.value.decode()
+
+    def json(self) -> Any:
+        """Returns the value decoded with its schema or parsed as JSON, or None for a tombstone."""
+        return None if self.value is None else json.loads(self.decoded_value or self.value)
+
+    def key_json(self) -> Any:
+        """Like `json`, for the key."""
+        return None if self.key is None else json.loads(self.decoded_key or self.key)
+
+
+def encode_record(record: str | bytes | NewRecord) -> dict[str, Any]:
+    fields: dict[str, Any] = dict(record) if isinstance(record, Mapping) else {"value": record}
+    for name in fields.keys() & {"key", "value"}:
+        fields[name] = _encode(fields[name])
+    if fields.get("headers") is not None:
+        fields["headers"] = {name: _encode(value) for name, value in fields["headers"].items()}
+    return fields
+
+
+def decode_record(fields: Mapping[str, Any]) -> Record:
+    key, value = _decode(fields["key"]), _decode(fields["value"])
+    headers = {name: _decode(each) for name, each in fields["headers"].items()}
+    return Record(
+        fields["topic"],
+        fields["partition"],
+        fields["offset"],
+        fields["timestamp"],
+        key,
+        value,
+        headers,
+        fields.get("decodedKey"),
+        fields.get("decodedValue"),
+    )
+
+
+def _encode(value: object) -> object:
+    if value is None or isinstance(value, str):
+        return value
+    if isinstance(value, bytes | bytearray | memoryview):
+        return {"base64": b64encode(value).decode()}
+    return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+
+
+def _decode(value: Mapping[str, str] | None) -> bytes | None:
+    return None if value is None else b64decode(value["base64"])

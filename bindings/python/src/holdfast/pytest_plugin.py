@@ -1,0 +1,63 @@
+"""The `holdfast` fixture. Each pytest process, and so each xdist worker, has its own cluster."""
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from ._cluster import Cluster, Snapshot
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addini("holdfast_topics", "topics of the cluster, such as orders:3", type="args")
+    parser.addini("holdfast_seed_file", "file with the cluster's topics, users and records")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "holdfast(**options): give the test its own cluster with these options")
+
+
+@pytest.fixture(scope="session")
+def holdfast_options(pytestconfig: pytest.Config) -> dict[str, Any]:
+    """The arguments of `Cluster`. Override this fixture in conftest.py to change them."""
+    seed_file = pytestconfig.getini("holdfast_seed_file")
+    folder = pytestconfig.inipath.parent if pytestconfig.inipath else pytestconfig.rootpath
+    return {"topics": pytestconfig.getini("holdfast_topics"), "seed_file": folder / seed_file if seed_file else None}
+
+
+@pytest.fixture(scope="session")
+def holdfast_session(holdfast_options: dict[str, Any]) -> Iterator[Cluster]:
+    """The shared cluster, for fixtures with a wider scope than one test. Their changes are kept."""
+    with Cluster(**holdfast_options) as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def holdfast(request: pytest.FixtureRequest, holdfast_options: dict[str, Any]) -> Iterator[Cluster]:
+    """A Kafka cluster, whose addresses are also in KAFKA_BROKERS. The test's changes are undone afterwards."""
+    marker = request.node.get_closest_marker("holdfast")
+    if marker is None and _can_restore(holdfast_options):
+        cluster: Cluster = request.getfixturevalue("holdfast_session")
+        before = cluster.snapshot()
+        request.addfinalizer(lambda: _reset(cluster, before))
+    else:
+        if marker and marker.args:
+            raise TypeError('The holdfast marker takes only keyword arguments, such as topics=["orders"].')
+        cluster = Cluster(**{**holdfast_options, **(marker.kwargs if marker else {})})
+        request.addfinalizer(cluster.close)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("KAFKA_BROKERS", cluster.bootstrap_servers)
+        patch.setenv("KAFKA_BOOTSTRAP_SERVERS", cluster.bootstrap_servers)
+        patch.setenv("HOLDFAST_REGISTRY_URL", cluster.registry_url)
+        yield cluster
+
+
+def _can_restore(options: dict[str, Any]) -> bool:
+    return options.get("mode") != "processes" and options.get("engine") != "kafka" and not options.get("data_dir")
+
+
+def _reset(cluster: Cluster, snapshot: Snapshot) -> None:
+    # The restore comes first, because a cluster with damaged data may never heal.
+    cluster.restore(snapshot)
+    cluster.heal_all()
+    snapshot.release()

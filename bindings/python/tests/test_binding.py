@@ -1,0 +1,109 @@
+import json
+import os
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from datetime import datetime, timedelta, timezone
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from holdfast import Cluster, Connection, HoldfastError
+from holdfast._process import Process
+
+BINDINGS = Path(__file__).parents[2]
+
+
+def contains(actual: Any, expected: Any) -> bool:
+    if isinstance(expected, dict):
+        return all(contains(actual[name], value) for name, value in expected.items())
+    if isinstance(expected, list):
+        return len(actual) == len(expected) and all(map(contains, actual, expected))
+    return bool(actual == expected)
+
+
+def test_example_exchanges() -> None:
+    with closing(Process()) as process:
+        for exchange in json.loads((BINDINGS / "exchanges.json").read_bytes()):
+            try:
+                result = process.call(exchange["method"], exchange["params"])
+            except HoldfastError as error:
+                assert error.code == exchange.get("error"), exchange
+            else:
+                assert contains(result, exchange["result"]), exchange
+
+
+@pytest.mark.parametrize("attempt", [1, 2])
+def test_each_test_gets_a_clean_cluster(holdfast: Cluster, attempt: int) -> None:
+    assert os.environ["KAFKA_BROKERS"] == holdfast.bootstrap_servers
+    assert holdfast.now() < datetime.now(timezone.utc) + timedelta(days=1)
+    holdfast.create_topic("orders")
+    holdfast.advance(timedelta(days=2))
+    holdfast.broker(1).wipe()
+    holdfast.partition([2], [3])
+
+
+def test_records_keep_their_bytes_and_long_numbers(holdfast: Cluster) -> None:
+    with Connection() as connection, connection.namespace() as names:
+        assert names.create_topic("t", partitions=2) == names.topic("t")
+        names.produce("t", ["aborted"], transaction="abort")
+        names.produce("t", [b"", {"value": {"id": 2**63 - 1}, "key": b"\xff", "headers": {"a": "é"}, "partition": 1}])
+        empty, full = names.records("t")
+        assert (empty.key, empty.value) == (None, b"")
+        assert (full.key, full.json(), full.headers) == (b"\xff", {"id": 2**63 - 1}, {"a": "é".encode()})
+
+
+def test_a_wait_does_not_block_other_calls(holdfast: Cluster) -> None:
+    events = holdfast.events()
+    holdfast.create_topic("t")
+    with ThreadPoolExecutor() as pool:
+        waiting = pool.submit(holdfast.wait_for_record, "t", lambda record: record.text() == "b")
+        holdfast.produce("t", ["a", "b"])
+        assert waiting.result().offset == 1
+    assert any(event["kind"] == "appended" for event in events)
+    with pytest.raises(ZeroDivisionError):
+        holdfast.wait_for_record("t", lambda record: 1 / record.offset)
+    with pytest.raises(TimeoutError):
+        holdfast.wait_for("leader", topic="t", not_=holdfast.leader("t").id, timeout=0)
+    with pytest.raises(ValueError, match="Broker 9 does not exist"):
+        holdfast.broker(9)
+
+
+def test_brokers_break_and_recover(holdfast: Cluster, tmp_path: Path) -> None:
+    holdfast.create_topic("t")
+    holdfast.produce("t", ["a"])
+    holdfast.snapshot().save(tmp_path / "file")
+    broker = holdfast.broker(1)
+    with broker.slow_disk(ms_per_write=1), broker.pause():
+        assert not broker.is_up
+    broker.corrupt("flip-bit", "t")
+    assert len(holdfast.power_loss()) == 3
+    holdfast.restore(tmp_path / "file")
+    assert holdfast.wait_for_record("t").text() == "a"
+
+
+@pytest.mark.holdfast(brokers=1, secure=True, seed_file=BINDINGS / "seed.json")
+def test_a_seed_file_defines_users_schemas_and_records(holdfast: Cluster) -> None:
+    assert holdfast.records("customers")[0].text() == "Alice"
+    assert holdfast.registry_url.startswith("https://")
+    holdfast.produce("customers", [{"key": "7", "value": 2**63 - 1}], schema="id", key_schema="id")
+    encoded = holdfast.records("customers")[1]
+    assert (encoded.decoded_key, encoded.key_json(), encoded.json()) == ("7", 7, str(2**63 - 1))
+    assert holdfast.client_config("alice")["sasl.username"] == "alice"
+    holdfast.create_acl("alice", "write", transactional_id="a")
+    holdfast.delete_acl("alice", "write", transactional_id="a")
+
+
+@pytest.mark.holdfast(brokers=1, topics=["t"])
+def test_calls_fail_when_the_child_dies(holdfast: Cluster) -> None:
+    holdfast.produce("t", ["a"])
+    with pytest.raises(HoldfastError, match="exited"):
+        holdfast.wait_for_record("t", lambda _: holdfast._process.child.kill(), timeout=3600)
+    with pytest.raises(HoldfastError, match="exited"):
+        holdfast.now()
+
+
+def test_the_error_has_the_last_log_lines(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("NODE_OPTIONS", "--no-such-option")
+    with pytest.raises(HoldfastError, match="--no-such-option"):
+        Cluster()

@@ -1,0 +1,44 @@
+import { Command } from "commander";
+
+export function define(): Command {
+  return new Command("control")
+    .description("start and control clusters with JSON-RPC on standard input and output, for tests in any language")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  holdfast control    then send one request per line, such as these:
+
+    {"jsonrpc":"2.0","id":1,"method":"start","params":{"topics":["orders"]}}
+    {"jsonrpc":"2.0","id":2,"method":"advance","params":{"target":"cluster-1","days":8}}
+
+The end of the input stops all clusters. docs/guide/control.md lists the methods.`,
+    )
+    .action(serve);
+}
+
+async function serve(): Promise<void> {
+  const { ControlSession } = await import("../../embedded/control/session.js");
+  const { stdin, stdout } = process;
+  const session = new ControlSession((line) => stdout.write(`${line}\n`));
+  // Node's readline also splits at U+2028, which JSON allows within strings.
+  let unfinished = "";
+  stdin.setEncoding("utf8").on("data", (chunk: string) => {
+    const lines = chunk.split("\n");
+    lines[0] = unfinished + lines[0];
+    unfinished = lines.pop() as string;
+    for (const line of lines) void session.receive(line);
+  });
+  await new Promise<unknown>((end) => {
+    stdin.on("error", end).on("end", () => end(void session.receive(unfinished)));
+    // Other commands exit as soon as their reader is gone, but this one must stop its clusters.
+    stdout.removeAllListeners("error").on("error", end);
+    process.once("SIGTERM", end).once("SIGHUP", end);
+    // Ctrl-C also reaches the caller, which may still need the cluster for its cleanup or its debugger.
+    process.on("SIGINT", stdin.isTTY ? end : () => undefined);
+  });
+  stdin.destroy();
+  await session.close();
+  // A wait whose caller is gone would otherwise keep the process alive until its timeout.
+  setImmediate(() => stdout.write("", () => process.exit()));
+}

@@ -1,0 +1,79 @@
+import { ExitCode, Failure } from "../../admin/failure.js";
+import { waitForTopics } from "../../admin/readiness.js";
+import { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
+import type { LocalClusterOptions } from "../../cluster/local-cluster.js";
+import { type ClusterPorts, choosePorts } from "../../cluster/port-plan.js";
+import { wallMs } from "../../runtime/time/real-time.js";
+import { note } from "../output/output.js";
+import type { StopSignals } from "./stop-signals.js";
+
+/** Default timeout for starting in-process brokers, in ms. */
+const READY_TIMEOUT_MS = 30_000;
+
+/**
+ * Starts the cluster of `--in-process`, with its topics. "preferred" ports include the console's,
+ * and are shifted if they are taken.
+ */
+export async function startInProcess(
+  shape: LocalClusterOptions,
+  portChoice: "any" | "exact" | "preferred",
+  stop: StopSignals,
+): Promise<InProcessCluster> {
+  const { brokers, properties, from = null, topics, readyTimeoutMs } = shape;
+  const conflicting = [
+    shape.dataDir !== null && "--data-dir",
+    shape.engine !== "holdfast" && `--engine ${shape.engine}`,
+    shape.secure && "--secure",
+    shape.respawn && "--restart",
+    shape.advertise.length > 0 && "--listen, --advertise or --docker",
+  ].find((each) => typeof each === "string");
+  if (conflicting !== undefined)
+    throw new Failure(`--in-process and ${conflicting} cannot be combined.`, "Omit one of them.", ExitCode.usage);
+  const timeoutMs = readyTimeoutMs > 0 ? readyTimeoutMs : READY_TIMEOUT_MS;
+  const deadline = wallMs() + timeoutMs;
+  const ports = portChoice === "exact" ? Array.from({ length: brokers }, (_, index) => shape.port + index) : null;
+  const cluster = await InProcessCluster.start({
+    ...{
+      brokers: from === null || shape.isBrokerCountExplicit ? brokers : null,
+      dataDir: null,
+      ports,
+      properties,
+      from,
+    },
+    readyTimeoutMs: timeoutMs,
+    ...(portChoice === "preferred" ? { reservedPorts: await reservePreferredPorts(shape) } : {}),
+  });
+  try {
+    for (const broker of cluster.brokers)
+      broker.stateListeners.add(({ state, plan, lastEnd }) => {
+        if (state === "died") note(`Broker ${plan.id} exited: ${lastEnd}`);
+      });
+    const addresses = cluster.plan.brokers.map(({ port }) => ({ host: cluster.plan.host, port }));
+    const watch = { deadline, check: async () => stop.cancel.throwIfAborted() };
+    const unready = topics.length === 0 ? null : await waitForTopics(addresses, topics, watch, note);
+    if (unready !== null)
+      throw new Failure(`The cluster was not ready within ${timeoutMs / 1000} s: ${unready}.`, "", ExitCode.notReady);
+    stop.cancel.throwIfAborted();
+    return cluster;
+  } catch (error) {
+    await cluster.stopNow();
+    throw error;
+  }
+}
+
+async function reservePreferredPorts(shape: LocalClusterOptions): Promise<ClusterPorts> {
+  const { ports, conflictingPort, consoleMovedFrom } = await choosePorts({
+    brokers: shape.from && !shape.isBrokerCountExplicit ? shape.from.disks.length : shape.brokers,
+    host: "127.0.0.1",
+    port: shape.port,
+    consolePort: shape.consolePort,
+    isConsolePortExplicit: shape.isConsolePortExplicit === true,
+    advertised: 0,
+    any: shape.anyPort,
+    strict: shape.strictPorts,
+  });
+  if (conflictingPort !== null) note(`Port ${conflictingPort} is taken; using ${ports.brokers.join(", ")} instead.`);
+  if (consoleMovedFrom !== null)
+    note(`Port ${consoleMovedFrom} is taken, so the console is using ${ports.console} instead.`);
+  return ports;
+}

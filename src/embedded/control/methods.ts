@@ -1,0 +1,153 @@
+// The methods of the control protocol (docs/guide/control.md).
+
+import type { BrokerHandle } from "../broker-handle.js";
+import { formatValue, HoldfastError } from "../error.js";
+import type { Fault } from "../faults.js";
+import { Holdfast } from "../holdfast.js";
+import { invalidValue, isPlainObject } from "../options.js";
+import type { TopicRecord } from "../records.js";
+import type { Snapshot } from "../snapshot.js";
+import { EventReader } from "./event-reader.js";
+import type { Handles, Kind, Targets } from "./handles.js";
+import { decodeRecords, encodeRecord, withoutNulls } from "./wire-records.js";
+
+/** New methods, parameters and fields do not change the version. */
+export const PROTOCOL_VERSION = 1;
+
+export interface CallContext {
+  readonly handles: Handles;
+  /** Returns whether the caller accepts this record. */
+  where(record: object): Promise<boolean>;
+}
+
+// biome-ignore lint/suspicious/noExplicitAny: the embedded API validates its arguments at run time
+type Params = any;
+export type Method<T> = (target: T, params: Params, context: CallContext) => unknown;
+type MethodName<T> = { [K in keyof T]-?: T[K] extends (...args: never[]) => unknown ? K : never }[keyof T] & string;
+/** Requires an entry for each method of `T`, so that the protocol cannot fall behind the embedded API. */
+type Methods<T> = Record<MethodName<T>, Method<T>> & Record<string, Method<T>>;
+type Client = Targets["cluster" | "connection" | "namespace"];
+
+/** The methods without a target. */
+export const ROOT_METHODS: Methods<typeof Holdfast> = {
+  async start(_, { protocol, from, ...options }, { handles }) {
+    checkVersion(protocol);
+    const cluster = await Holdfast.start({ ...options, from: snapshotOf("`from`", from, handles) });
+    return { protocol: PROTOCOL_VERSION, handle: handles.add("cluster", cluster), ...cluster };
+  },
+  async connect(_, { protocol, ...options }, { handles }) {
+    checkVersion(protocol);
+    const connection = await Holdfast.connect(options);
+    return { protocol: PROTOCOL_VERSION, handle: handles.add("connection", connection), ...connection };
+  },
+  release: taking(["handle"], (_, { handle }, { handles }) => handles.release(handle)),
+};
+
+const CLIENT_METHODS = {
+  createTopic: taking<Client>(["topic"], (client, { topic }) =>
+    client.createTopic(isPlainObject(topic) ? withoutNulls(topic) : (topic as Params)),
+  ),
+  produce: (client, { topic, records, ...options }) => client.produce(topic, decodeRecords(records), options),
+  records: async (client, { topic, ...options }) => (await client.records(topic, options)).map(encodeRecord),
+  why: (client, question) => client.why(question),
+  async waitFor(client, { event, timeoutMs, where = false, ...match }, context) {
+    if (typeof where !== "boolean") throw invalidValue("`where`", where, "true or false", "INVALID_ARGUMENT");
+    if (where) match.where = (record: TopicRecord) => context.where(encodeRecord(record));
+    const result = await client.waitFor(event, match, timeoutMs);
+    return event === "record" ? encodeRecord(result) : result;
+  },
+} satisfies Record<string, Method<Client>>;
+
+const namespace = taking<Targets["cluster" | "connection"]>(["prefix"], async (client, { prefix }, { handles }) => {
+  const created = await client.namespace(prefix);
+  return { handle: handles.add("namespace", created), prefix: created.prefix };
+});
+
+/** The methods of each kind of target. */
+export const METHODS: { readonly [K in Kind]: Methods<Targets[K]> } = {
+  cluster: {
+    ...CLIENT_METHODS,
+    namespace,
+    broker: taking(["id"], (cluster, { id }, context) => brokerResult(cluster.broker(id), context)),
+    leader: taking(["topic", "partition"], async (cluster, { topic, partition }, context) =>
+      brokerResult(await cluster.leader(topic, partition), context),
+    ),
+    login: (cluster, options) => cluster.login(options),
+    createAcl: (cluster, acl) => cluster.createAcl(acl),
+    deleteAcl: (cluster, acl) => cluster.deleteAcl(acl),
+    fault: (cluster, spec, context) => faultResult(cluster.fault(spec), context),
+    partition: taking(["a", "b"], (cluster, { a, b }, context) => faultResult(cluster.partition(a, b), context)),
+    powerLoss: taking(["brokers"], (cluster, { brokers }) => cluster.powerLoss(brokers)),
+    healAll: taking([], (cluster) => cluster.healAll()),
+    now: taking([], (cluster) => Math.floor(cluster.now())),
+    advance: (cluster, spec) => cluster.advance(spec),
+    snapshot: taking([], async (cluster, _, { handles }) => {
+      const snapshot = await cluster.snapshot();
+      return { handle: handles.add("snapshot", snapshot), takenAt: Math.floor(snapshot.takenAt) };
+    }),
+    restore: taking(["snapshot"], (cluster, { snapshot }, { handles }) =>
+      cluster.restore(snapshotOf("`snapshot`", snapshot, handles)),
+    ),
+    events: taking(["since"], (cluster, options, { handles }) => ({
+      handle: handles.add("events", new EventReader(cluster, options)),
+    })),
+    stop: (cluster, options) => cluster.stop(options),
+  },
+  connection: { ...CLIENT_METHODS, namespace, close: taking([], (connection) => connection.close()) },
+  namespace: {
+    ...CLIENT_METHODS,
+    topic: taking(["name"], (names, { name }) => names.topic(name)),
+    group: taking(["name"], (names, { name }) => names.group(name)),
+    reset: taking([], (names) => names.reset()),
+  },
+  broker: {
+    isUp: taking([], (broker) => broker.isUp),
+    kill: taking([], (broker) => broker.kill()),
+    stop: taking([], (broker) => broker.stop()),
+    restart: taking([], (broker) => broker.restart()),
+    wipe: taking([], (broker) => broker.wipe()),
+    corrupt: (broker, spec) => broker.corrupt(spec),
+    powerLoss: taking([], (broker) => broker.powerLoss()),
+    pause: taking([], (broker, _, context) => faultResult(broker.pause(), context)),
+    slowDisk: taking(["msPerWrite"], (broker, options, context) => faultResult(broker.slowDisk(options), context)),
+  },
+  fault: { heal: taking([], (fault) => fault.heal()) },
+  snapshot: { save: taking(["file"], (snapshot, { file }) => snapshot.save(file)) },
+  events: {
+    next: taking(["timeoutMs"], (events, { timeoutMs }) => events.next(timeoutMs)),
+    close: taking([], (events) => events.close()),
+  },
+};
+
+/** Makes a method reject parameters other than `names`, where the embedded API would not see them. */
+function taking<T>(names: readonly string[], method: Method<T>): Method<T> {
+  return (target, params, context) => {
+    const unknown = Object.keys(params).find((name) => !names.includes(name));
+    if (unknown === undefined) return method(target, params, context);
+    const allowed = names.length === 0 ? "This method has none." : `The parameters are ${names.join(", ")}.`;
+    throw new HoldfastError("INVALID_ARGUMENT", `Unknown parameter ${formatValue(unknown)}. ${allowed}`);
+  };
+}
+
+function checkVersion(version: unknown = PROTOCOL_VERSION): void {
+  if (version === PROTOCOL_VERSION) return;
+  const text = `The caller needs version ${formatValue(version)} of the control protocol, but this Holdfast has version ${PROTOCOL_VERSION}.`;
+  throw new HoldfastError("UNSUPPORTED", `${text} Use a binding and a Holdfast of the same release.`);
+}
+
+/** Resolves `{ handle }` to its snapshot. Anything else is left to the embedded API, which accepts a path. */
+function snapshotOf(subject: string, given: unknown, handles: Handles): Snapshot | string {
+  if (!isPlainObject(given)) return given as string;
+  const { kind, value } = handles.get(`The handle in ${subject}`, given.handle);
+  if (kind !== "snapshot") throw invalidValue(subject, given, "a snapshot or a path", "INVALID_ARGUMENT");
+  return value;
+}
+
+function brokerResult(broker: BrokerHandle, { handles }: CallContext): object {
+  return { handle: handles.add("broker", broker), id: broker.id, host: broker.host, port: broker.port };
+}
+
+async function faultResult(injecting: Promise<Fault>, { handles }: CallContext): Promise<object> {
+  const fault = await injecting;
+  return { handle: handles.add("fault", fault), spec: fault.spec };
+}

@@ -1,0 +1,59 @@
+// Records as JSON. Bindings serialize objects themselves, because JavaScript would round long numbers.
+
+import { invalidValue, isPlainObject } from "../options.js";
+import { decodedFields, type NewRecord, type TopicRecord } from "../records.js";
+
+const FIELDS = ["value", "key", "headers", "partition", "timestamp"];
+
+/** Converts the `records` of a request. Throws a `HoldfastError` if they are invalid. */
+export function decodeRecords(records: unknown): (string | NewRecord)[] {
+  if (!Array.isArray(records)) throw invalid("records", records, "an array");
+  return records.map((record: unknown, index) => {
+    const path = `records[${index}]`;
+    if (typeof record === "string") return record;
+    if (!isPlainObject(record) || !("value" in record) || Object.keys(record).some((name) => !FIELDS.includes(name)))
+      throw invalid(path, record, `a string, or an object with a value and optionally ${FIELDS.slice(1).join(", ")}`);
+    const { value, key, headers = {}, ...position } = withoutNulls(record);
+    if (!isPlainObject(headers)) throw invalid(`${path}.headers`, headers, "an object");
+    return {
+      ...position,
+      value: value === undefined ? null : decodeBytes(`${path}.value`, value),
+      key: key === undefined ? null : decodeBytes(`${path}.key`, key),
+      headers: Object.fromEntries(
+        Object.entries(headers).map(([name, each]) => [name, decodeBytes(`${path}.headers.${name}`, each)]),
+      ),
+    };
+  });
+}
+
+export function encodeRecord(record: TopicRecord): object {
+  const { topic, partition, offset, timestamp, key, value, headers } = record;
+  return {
+    ...{ topic, partition, offset, timestamp, key: encodeBytes(key), value: encodeBytes(value) },
+    headers: Object.fromEntries(Object.entries(headers).map(([name, each]) => [name, encodeBytes(each)])),
+    ...decodedFields(record),
+  };
+}
+
+/** Removes the fields that are null, which is how most languages write an omitted argument. */
+export function withoutNulls(fields: Record<string, unknown>): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
+}
+
+function decodeBytes(path: string, given: unknown): string | Uint8Array {
+  if (typeof given === "string") return given;
+  if (isPlainObject(given) && typeof given.base64 === "string" && Object.keys(given).length === 1) {
+    const bytes = Buffer.from(given.base64, "base64");
+    // Node skips invalid characters instead of rejecting them.
+    if (bytes.toString("base64") === given.base64) return bytes;
+  }
+  throw invalid(path, given, 'a string, or { "base64": … } with padded Base64');
+}
+
+function encodeBytes(bytes: Uint8Array | null): { base64: string } | null {
+  return bytes && { base64: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("base64") };
+}
+
+function invalid(path: string, value: unknown, allowed: string): Error {
+  return invalidValue(`\`${path}\``, value, allowed, "INVALID_ARGUMENT");
+}

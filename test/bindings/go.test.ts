@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { after, before, describe, test } from "node:test";
+import { read, root } from "../house/source.js";
+import { blocksOf, UserProject, unlessOnLinux } from "./user-project.js";
+
+describe("the Go module, in another module", { skip: unlessOnLinux }, () => {
+  const [install, runTests] = blocksOf("go", "sh");
+  let project: UserProject;
+
+  before(async () => {
+    project = new UserProject();
+    project.environment.HOLDFAST_BIN = join(root, "bin", "holdfast.js");
+    project.write("go.mod", read("test/interop/go/go.mod").replace(/^module .*/, "module shop"));
+    project.write("go.sum", read("test/interop/go/go.sum"));
+    await project.run(install);
+  });
+  after(() => project?.close());
+
+  test("the guide's examples pass", async () => {
+    project.writeExamples(blocksOf("go", "go"));
+    assert.equal((await project.run(runTests)).match(/^--- PASS/gm)?.length, 4);
+  });
+
+  test("the binding's own tests pass", async () => {
+    await project.run("go -C ../bindings/go test -count=1 .");
+  });
+
+  test("killing the test leaves no process or directory", async () => {
+    project.write(
+      "killed/waits_test.go",
+      `package killed
+      import ("holdfast"; "testing")
+      func TestWaits(t *testing.T) {
+        cluster := holdfast.Start(t, holdfast.Brokers(1), holdfast.With("mode", "processes"))
+        println("started")
+        cluster.WaitForRecord("orders", nil, holdfast.Fields{"timeoutMs": 3_600_000})
+      }`,
+    );
+    await project.run("go test -c ./killed");
+    await project.assertKillLeavesNothing("./killed.test");
+  });
+});

@@ -1,0 +1,88 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { after, before, describe, test } from "node:test";
+import { read } from "../house/source.js";
+import { CACHE } from "../support/tools.js";
+import { unlessAllVariants } from "../support/variants.js";
+import { blocksOf, UserProject, unlessOnLinux } from "./user-project.js";
+
+/** The tests install the jars here, instead of in the developer's own repository. */
+const REPOSITORY = join(CACHE, "maven");
+const forThisMachine = (text: string): string => text.replaceAll("linux-x64", `linux-${process.arch}`);
+
+/** Returns a Spring Boot project with the guide's dependencies. */
+function pom(bootVersion: string, kafka: string): string {
+  const coordinates = (name: string) => name.replace(/(.*):(.*)/, "<groupId>$1</groupId><artifactId>$2</artifactId>");
+  return `<project>
+    <modelVersion>4.0.0</modelVersion>
+    <parent>${coordinates("org.springframework.boot:spring-boot-starter-parent")}<version>${bootVersion}</version></parent>
+    ${coordinates("shop:shop")}
+    <dependencies>
+      <dependency>${coordinates("org.springframework.boot:spring-boot-starter-test")}</dependency>
+      <dependency>${coordinates(kafka)}</dependency>
+      ${forThisMachine(blocksOf("junit", "xml")[0])}
+    </dependencies>
+  </project>`;
+}
+
+describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
+  let project: UserProject;
+
+  before(async () => {
+    project = new UserProject();
+    const { MAVEN_OPTS = "", JAVA_TOOL_OPTIONS = "" } = process.env;
+    Object.assign(project.environment, {
+      MAVEN_OPTS: `${MAVEN_OPTS} -Dmaven.repo.local=${REPOSITORY}`,
+      JAVA_TOOL_OPTIONS: `${JAVA_TOOL_OPTIONS} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData`,
+      XDG_CACHE_HOME: join(project.folder, "cache"),
+    });
+    await project.run(forThisMachine(blocksOf("junit", "sh").join("")));
+    project.writeExamples(blocksOf("junit", "java"));
+    // One run of Maven serves both the guide and the binding's own tests.
+    await project.run("cp -R ../bindings/java/src/test src; cp ../bindings/*.json ..");
+  });
+  after(() => project?.close());
+
+  async function assertTestsPass(
+    options = "",
+    classes = ["BillingTest", "ShopTest", "BindingTest", "ControlProcessTest"],
+  ) {
+    const output = await project.run(
+      `mvn --batch-mode --no-transfer-progress test -Dlogging.level.root=warn ${options}`,
+    );
+    for (const name of classes) assert.match(output, new RegExp(`Tests run: [1-9].* in \\w+\\.${name}`));
+  }
+
+  test("the guide's examples and the binding's own tests pass with Spring Boot 3 and JUnit 5", async () => {
+    project.write("pom.xml", pom("3.5.6", "org.springframework.kafka:spring-kafka"));
+    await assertTestsPass();
+  });
+
+  test("the extension works without Spring on the class path", { skip: unlessAllVariants }, async () => {
+    const spring = ["test", "context", "beans", "core"].map((name) => `org.springframework:spring-${name}`);
+    await assertTestsPass(`-Dtest=BillingTest -Dmaven.test.dependency.excludes=${spring}`, ["BillingTest"]);
+  });
+
+  test("the same tests pass with Spring Boot 4 and JUnit 6", { skip: unlessAllVariants }, async () => {
+    project.write("pom.xml", pom("4.0.0", "org.springframework.boot:spring-boot-starter-kafka"));
+    await assertTestsPass();
+  });
+
+  test("killing the JVM leaves no process or directory", async () => {
+    project.write(
+      "Waits.java",
+      `import holdfast.*;
+      class Waits {
+        public static void main(String[] args) {
+          Cluster cluster = Cluster.start(Options.defaults().brokers(1).with("mode", "processes"));
+          System.out.println("started");
+          cluster.waitForRecord("orders", record -> true, java.time.Duration.ofHours(1));
+        }
+      }`,
+    );
+    const [, gson] = /gson<\/artifactId>\s*<version>(.*)</.exec(read("bindings/java/pom.xml")) ?? [];
+    await project.assertKillLeavesNothing(
+      `java -cp 'vendor/*:${REPOSITORY}/com/google/code/gson/gson/${gson}/*' Waits.java`,
+    );
+  });
+});

@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { after, before, describe, test } from "node:test";
+import { read } from "../house/source.js";
+import { blocksOf, UserProject, unlessOnLinux } from "./user-project.js";
+
+describe("the wheel, in an empty virtual environment without Node", { skip: unlessOnLinux }, () => {
+  const [build, install, runTests] = blocksOf("pytest", "sh");
+  let project: UserProject;
+
+  before(async () => {
+    project = new UserProject();
+    await project.run(`${build}python3 -m venv .venv`);
+    project.write("versions.txt", `${read("test/interop/python/requirements.txt")}pytest-xdist==3.9.0\n`);
+    Object.assign(project.environment, {
+      PATH: join(project.folder, ".venv", "bin"),
+      PIP_CONSTRAINT: "versions.txt",
+      PIP_COMPILE: "false",
+    });
+    await project.run(install);
+  });
+  after(() => project?.close());
+
+  test("the guide's examples pass", async () => {
+    project.writeExamples(blocksOf("pytest", "python"));
+    assert.match(await project.run(runTests), /\b5 passed\b/);
+  });
+
+  test("the binding's own tests pass", async () => {
+    await project.run("pytest -W error ../bindings/python/tests");
+  });
+
+  test("the command has the package's version", async () => {
+    const { version } = JSON.parse(read("package.json"));
+    const packaged = `python -c 'from importlib.metadata import version; print(version("holdfast"))'`;
+    assert.equal(await project.run(`holdfast --version; ${packaged}`), `${version}\n${version}\n`);
+  });
+
+  test("killing pytest leaves no process or directory of the configured cluster", async () => {
+    project.write(
+      "killed/pytest.ini",
+      "[pytest]\nholdfast_topics = a b:2\nholdfast_seed_file = ../../bindings/seed.json\n",
+    );
+    project.write(
+      "killed/waits.py",
+      `import pytest
+@pytest.mark.holdfast(mode="processes", brokers=1, secure=True)
+def test_waits(holdfast):
+    assert holdfast.records("customers") and holdfast.leader("b", 1)
+    print("started", flush=True)
+    holdfast.wait_for_record("a", timeout=3600)
+`,
+    );
+    await project.assertKillLeavesNothing("pytest -s killed/waits.py");
+  });
+});

@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ConnectedCluster } from "../../src/embedded/connected-cluster.js";
+import { METHODS, ROOT_METHODS } from "../../src/embedded/control/methods.js";
+import { ControlSession } from "../../src/embedded/control/session.js";
+import { Holdfast } from "../../src/embedded/holdfast.js";
+import { read } from "../house/source.js";
+
+/** Returns a session, and functions that send a line or a request and return the response. */
+function open() {
+  const lines: string[] = [];
+  const session = new ControlSession((line) => lines.push(line));
+  const send = async (line: string) => {
+    await session.receive(line);
+    return JSON.parse(lines.pop() ?? "null");
+  };
+  const call = (method: string, params: unknown) => send(JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }));
+  return { session, send, call };
+}
+
+/** Returns `actual` without the fields that `expected` omits. */
+function narrowed(actual: unknown, expected: unknown): unknown {
+  if (!(actual instanceof Object && expected instanceof Object)) return actual;
+  if (Array.isArray(actual)) return actual.map((each, index) => narrowed(each, Reflect.get(expected, index)));
+  return Object.fromEntries(
+    Object.entries(expected).map(([name, each]) => [name, narrowed(Reflect.get(actual, name), each)]),
+  );
+}
+
+// The compiler checks the same for brokers, faults, snapshots and namespaces.
+test("the protocol has every method of the embedded API", () => {
+  for (const [api, methods] of [
+    [Holdfast, ROOT_METHODS],
+    [Holdfast.prototype, METHODS.cluster],
+    [ConnectedCluster.prototype, METHODS.connection],
+  ]) {
+    const missing = Object.getOwnPropertyNames(api).filter((name) => !(name in methods || name in class {}));
+    assert.deepEqual(missing, []);
+  }
+});
+
+test("the guide lists every method", () => {
+  const guide = read("docs/guide/control.md");
+  const names = [ROOT_METHODS, ...Object.values(METHODS)].flatMap(Object.keys);
+  assert.deepEqual(
+    names.filter((name) => !guide.includes(`\`${name}\``)),
+    [],
+  );
+});
+
+test("the example exchanges get their responses", async (context) => {
+  const { session, call } = open();
+  context.after(() => session.close());
+  for (const { method, params, result, error } of JSON.parse(read("bindings/exchanges.json"))) {
+    const response = await call(method, params);
+    const expected = error === undefined ? { result } : { error: { data: { code: error } } };
+    assert.deepEqual(narrowed(response, expected), expected, `${method}: ${JSON.stringify(response)}`);
+  }
+});
+
+test("invalid messages get the errors of JSON-RPC, and notifications get no response", async () => {
+  const { send, call } = open();
+  assert.equal((await send("{")).error.code, -32700);
+  for (const line of ["null", "7", "[]", "\ufeff{}\r", '{"id":1,"method":"start"}'])
+    assert.equal((await send(line)).error.code, -32600, line);
+  assert.equal((await call("toString", {})).error.code, -32601);
+  assert.equal((await call("start", [])).error.code, -32602);
+  const notification = '{"jsonrpc":"2.0","method":"none"}';
+  assert.equal(await send(notification), null);
+  assert.equal((await send(`[1,${notification},2]`)).length, 2);
+});
+
+test("every method of a cluster rejects an unknown parameter", async (context) => {
+  const { session, call } = open();
+  context.after(() => session.close());
+  const { handle: target } = (await call("start", { brokers: 1 })).result;
+  for (const method of Object.keys(METHODS.cluster))
+    assert.equal((await call(method, { target, typo: 1 })).error?.code, -32000, method);
+});
+
+test("closing a session stops a cluster that is still starting", async () => {
+  const { session, call } = open();
+  const [{ result }] = await Promise.all([call("start", { brokers: 1 }), session.close()]);
+  await assert.rejects(Holdfast.connect(result.bootstrapServers), { name: "HoldfastError" });
+});
