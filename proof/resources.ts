@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
+import { median } from "../bench/statistics.js";
 
 /** A shorter soak is not judged, because the heap is still growing to its working size. */
 const MIN_JUDGED_MINUTES = 30;
@@ -35,8 +36,4 @@ export function findLeaks(samples: readonly Sample[]): string[] {
     if (fourth <= third * (1 + MAX_GROWTH)) return [];
     return [`The median grew from ${third} to ${fourth} ${unit} between the soak's last two quarters.`];
   });
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[values.length >> 1];
 }

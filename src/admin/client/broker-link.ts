@@ -1,6 +1,7 @@
 import { type SentRequest, Session, type SessionOwner } from "../../core/client/session.js";
 import type { NetworkError } from "../../core/ports/index.js";
 import { type Api, Apis } from "../../core/protocol/apis.js";
+import { OWN_SOFTWARE } from "../../core/protocol/messages/18-api-versions.js";
 import type { Input, Value } from "../../core/protocol/schema.js";
 import { type Failure, NoResponseFailure } from "../failure.js";
 import type { ClientRuntime, ScheduledCall } from "./client-runtime.js";
@@ -84,7 +85,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   }
 
   private async open(timeoutMs: number): Promise<BrokerLink> {
-    const request = { clientSoftwareName: "holdfast", clientSoftwareVersion: "0.1.0" };
+    const request = { clientSoftwareName: OWN_SOFTWARE, clientSoftwareVersion: "0.1.0" };
     try {
       const response = await this.send(Apis.ApiVersions, 3, request, timeoutMs);
       if (!this.session.learnVersions(response, 3))

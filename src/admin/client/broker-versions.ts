@@ -1,6 +1,7 @@
 import { METADATA_VERSION } from "../../core/metadata/feature-levels.js";
 import { metadataVersionName } from "../../core/metadata/release-versions.js";
 import { Apis, apiByKey } from "../../core/protocol/apis.js";
+import { OWN_SOFTWARE } from "../../core/protocol/messages/18-api-versions.js";
 import { RELEASE } from "../../runtime/release.js";
 import type { BrokerVersions } from "../reports.js";
 import type { BrokerLink } from "./broker-link.js";
@@ -13,7 +14,7 @@ export async function fetchVersions(link: BrokerLink): Promise<BrokerVersions> {
   // and the first response omits features at level 0.
   const { apiKeys, supportedFeatures, finalizedFeatures } = await link.call(
     Apis.ApiVersions,
-    { clientSoftwareName: "holdfast", clientSoftwareVersion: RELEASE },
+    { clientSoftwareName: OWN_SOFTWARE, clientSoftwareVersion: RELEASE },
     TIMEOUT_MS,
   );
   const levels = new Map(finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]));

@@ -1,5 +1,6 @@
 import type { Loop, Ports } from "../ports/index.js";
 import { Apis, type ResponseOf } from "../protocol/apis.js";
+import { OWN_SOFTWARE } from "../protocol/messages/18-api-versions.js";
 import { PeerLink, type PeerLinkListener } from "./peer-link.js";
 import { SlowestResponse } from "./slowest-response.js";
 
@@ -87,7 +88,7 @@ export class LivenessProbe implements PeerLinkListener {
   }
 
   private send(link: PeerLink): void {
-    const body = { clientSoftwareName: "holdfast", clientSoftwareVersion: "0" };
+    const body = { clientSoftwareName: OWN_SOFTWARE, clientSoftwareVersion: "0" };
     link.call(Apis.ApiVersions, 3, body, {
       onResponse: (response) => this.onResponse(link, response),
       onNoResponse: () => {},

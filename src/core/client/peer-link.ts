@@ -1,5 +1,6 @@
 import type { NetworkError, Ports, Timer, TimerTask } from "../ports/index.js";
 import { type Api, Apis, type ResponseOf } from "../protocol/apis.js";
+import { OWN_SOFTWARE } from "../protocol/messages/18-api-versions.js";
 import type { Input } from "../protocol/schema.js";
 import { type SentRequest, Session, type SessionOwner } from "./session.js";
 
@@ -130,7 +131,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
     this.session = new Session<PendingCall>(this.ports.network, peer, this);
     if (this.options.isUrgent === true) this.startConnectTimeout();
     if (negotiateVersions === true) {
-      const body = { clientSoftwareName: "holdfast", clientSoftwareVersion: "0" };
+      const body = { clientSoftwareName: OWN_SOFTWARE, clientSoftwareVersion: "0" };
       this.send(Apis.ApiVersions, 3, body, new Negotiation(this), requestTimeoutMs);
     }
   }

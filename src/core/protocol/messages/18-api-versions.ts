@@ -12,6 +12,9 @@
  */
 import { array, bool, int16, int32, int64, message, string, type Value } from "../schema.js";
 
+/** The `clientSoftwareName` of Holdfast's nodes and commands. */
+export const OWN_SOFTWARE = "holdfast";
+
 export const ApiVersionsRequest = message("ApiVersionsRequest", "0-4", "3+", {
   clientSoftwareName: string("3+", { ignorable: true }),
   clientSoftwareVersion: string("3+", { ignorable: true }),

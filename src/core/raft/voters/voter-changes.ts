@@ -3,6 +3,7 @@ import { type CallHandler, type NoResponse, PeerLink } from "../../client/peer-l
 import type { Ports } from "../../ports/index.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode, errorName } from "../../protocol/errors.js";
+import { OWN_SOFTWARE } from "../../protocol/messages/18-api-versions.js";
 import type { AwakeClock } from "../awake-clock.js";
 import { kraftVersionRecord, votersRecord } from "../control-records.js";
 import type { DurableElection } from "../election/durable-election.js";
@@ -93,7 +94,7 @@ export class VoterChanges {
     link.call(
       Apis.ApiVersions,
       4,
-      { clientSoftwareName: "holdfast", clientSoftwareVersion: "0" },
+      { clientSoftwareName: OWN_SOFTWARE, clientSoftwareVersion: "0" },
       new ApiVersionsCall(this, change, voter, endpoints),
     );
   }

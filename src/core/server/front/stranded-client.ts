@@ -1,4 +1,5 @@
 import { NO_LEADER, type TopicImage } from "../../metadata/image.js";
+import { OWN_SOFTWARE } from "../../protocol/messages/18-api-versions.js";
 import type { ClientConnection } from "./request.js";
 import type { BrokerScope } from "./scope.js";
 
@@ -16,7 +17,7 @@ export function releaseIfStranded(connection: ClientConnection, scope: BrokerSco
     return;
   }
   // Our own clients compare the views of all brokers.
-  if (connection.clientSoftwareName === "holdfast" || !topics().some((topic) => hasSteppedDown(topic, scope))) return;
+  if (connection.clientSoftwareName === OWN_SOFTWARE || !topics().some((topic) => hasSteppedDown(topic, scope))) return;
   const now = scope.ports.clock.monotonicMs();
   connection.strandedSinceMs ??= now;
   if (now - connection.strandedSinceMs >= STRANDED_MS)

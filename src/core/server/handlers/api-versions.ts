@@ -2,6 +2,7 @@ import { KRAFT_VERSION, METADATA_VERSION, SUPPORTED_FEATURES } from "../../metad
 import type { FeaturesImage } from "../../metadata/image.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
+import { OWN_SOFTWARE } from "../../protocol/messages/18-api-versions.js";
 import { STEPS_DOWN_FEATURES } from "../controller/silence-detector.js";
 import { toAdvertisedApi } from "../front/advertised.js";
 import { sharedHandler } from "../front/handler.js";
@@ -16,8 +17,6 @@ const SOFTWARE_PATTERN = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
  */
 const LEVEL_ZERO_FROM = 4;
 const SOFTWARE_FROM = 3;
-/** Client software name of this cluster's nodes. */
-const PEER_SOFTWARE = "holdfast";
 
 export const apiVersions = sharedHandler({
   api: Apis.ApiVersions,
@@ -34,7 +33,7 @@ export const apiVersions = sharedHandler({
     }
     const { features, offset } = scope.image;
     const supported = supportedFeatures(version);
-    if (body.clientSoftwareName === PEER_SOFTWARE) {
+    if (body.clientSoftwareName === OWN_SOFTWARE) {
       for (const name of STEPS_DOWN_FEATURES) supported.push({ name, minVersion: 1, maxVersion: 1 });
     }
     request.respond({

@@ -50,9 +50,13 @@ export class DiskReserve {
 
   /** Returns whether `writer` may add `bytes` to the disk. */
   hasRoom(writer: DiskWriter, bytes: number): boolean {
-    if (writer === "producer") return !this.isLow && this.hasRoom("replica", bytes);
     this.measureIfDue();
-    return this.bytes === 0 || this.measuredFreeBytes - this.addedBytes - bytes >= this.bytes * KEPT_FREE[writer];
+    if (writer === "producer") return !this.wasLow && this.fits(bytes, KEPT_FREE.replica);
+    return this.fits(bytes, KEPT_FREE[writer]);
+  }
+
+  private fits(bytes: number, keptFree: number): boolean {
+    return this.bytes === 0 || this.measuredFreeBytes - this.addedBytes - bytes >= this.bytes * keptFree;
   }
 
   onAdded(bytes: number): void {
