@@ -31,6 +31,8 @@ export async function chosenBootstrapServers(choice: ClusterChoice): Promise<str
 export interface ClusterAccess {
   readonly bootstrapServers: string;
   readonly runtime: ClientRuntime | undefined;
+  /** The cluster's record; undefined unless this user runs it on this machine. */
+  readonly known: ClusterRecord | undefined;
 }
 
 /**
@@ -41,9 +43,9 @@ export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess
   const bootstrapServers = await chosenBootstrapServers(choice);
   const known = (await runningClusters()).find((each) => ownsAddresses(each, bootstrapServers));
   const file = choice.commandConfig ?? known?.clientProperties;
-  if (file === undefined) return { bootstrapServers, runtime: undefined };
+  if (file === undefined) return { bootstrapServers, runtime: undefined, known };
   const { runtimeFromFile } = await import("../admin/client/client-security.js");
-  return { bootstrapServers, runtime: runtimeFromFile(file) };
+  return { bootstrapServers, runtime: runtimeFromFile(file), known };
 }
 
 type Brokers = Pick<ClusterRecord, "brokers">;

@@ -1,9 +1,8 @@
 import { ExitCode, Failure } from "../admin/failure.js";
 import { ownRegistry, registryUrlFromEnvironment } from "../admin/registry/own-registry.js";
 import type { RegistryAccess } from "../admin/registry/registry-access.js";
-import { runningClusters } from "../cluster/runtime-directory.js";
 import type { ClusterChoice } from "./options.js";
-import { chosenAccess, ownsAddresses } from "./which-cluster.js";
+import { chosenAccess } from "./which-cluster.js";
 
 export interface RegistryChoice extends ClusterChoice {
   readonly schemaRegistry?: readonly URL[];
@@ -14,8 +13,7 @@ export async function chosenRegistry(choice: RegistryChoice, own = ownRegistry):
   const { schemaRegistry: urls, commandConfig: file } = choice;
   if (urls !== undefined)
     return file === undefined ? { urls } : (await import("./console-clusters.js")).registryFromFile(urls, file);
-  const { bootstrapServers, runtime } = await chosenAccess(choice);
-  const known = (await runningClusters()).find((each) => ownsAddresses(each, bootstrapServers));
+  const { bootstrapServers, runtime, known } = await chosenAccess(choice);
   return own(known?.registryUrls ?? registryUrlFromEnvironment(bootstrapServers).split(","), runtime);
 }
 

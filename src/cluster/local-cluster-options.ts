@@ -5,6 +5,8 @@ import type { EngineName } from "./engine.js";
 import type { ClusterPlan, ExtraListener } from "./plan.js";
 import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
 
+export const MAX_LOCAL_BROKERS = 9;
+
 export interface LocalClusterOptions {
   readonly brokers: number;
   /**

@@ -113,17 +113,7 @@ export async function makePlan(
       const ports = await portsForBrokers(options.brokerPorts, HOST);
       return { ports, conflictingPort: null, consoleMovedFrom: null };
     }
-    return choosePorts({
-      brokers,
-      host: HOST,
-      secondHost,
-      port: options.port,
-      consolePort: options.consolePort,
-      isConsolePortExplicit: options.isConsolePortExplicit === true,
-      advertised: options.advertise.length,
-      any: options.anyPort,
-      strict: options.strictPorts,
-    });
+    return choosePortsFor(options, brokers, secondHost);
   }
 
   function checkExisting(directory: string, saved: ExistingCluster): void {
@@ -237,4 +227,23 @@ export async function releaseResources(plan: ClusterPlan): Promise<void> {
   releasePorts(plan.ports);
   if (plan.ephemeral) await removeTemporary(plan.directory);
   else await release(plan.directory);
+}
+
+/** Reserves the ports that `options` prefer for a new cluster, or others if these are taken. */
+export function choosePortsFor(
+  options: LocalClusterOptions,
+  brokers: number,
+  secondHost: string | null,
+): Promise<ChosenPorts> {
+  return choosePorts({
+    brokers,
+    host: HOST,
+    secondHost,
+    port: options.port,
+    consolePort: options.consolePort,
+    isConsolePortExplicit: options.isConsolePortExplicit === true,
+    advertised: options.advertise.length,
+    any: options.anyPort,
+    strict: options.strictPorts,
+  });
 }

@@ -1,5 +1,6 @@
 import { Failure, messageOf } from "../admin/failure.js";
 import { type TopicSpec as ParsedTopic, parseTopicSpec } from "../admin/topics/topic-spec.js";
+import { MAX_LOCAL_BROKERS } from "../cluster/local-cluster-options.js";
 import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.js";
 import { asHoldfastError, formatValue, HoldfastError, type HoldfastErrorCode } from "./error.js";
 import type { SecureOptions } from "./secure-options.js";
@@ -106,7 +107,6 @@ const OPTION_NAMES: readonly (keyof ClusterOptions)[] = [
   "strict",
   "readyTimeoutMs",
 ];
-const MAX_BROKERS = 9;
 /**
  * Properties that users cannot set, because the cluster sets them for each broker. Each value gives
  * the reason or names the option to use instead.
@@ -153,7 +153,9 @@ export function resolveOptions(options: ClusterOptions = {}): ResolvedOptions {
   const ports = resolvePorts(options.ports);
   const from = resolveSnapshot(options, engine);
   const brokers =
-    options.brokers === undefined ? (from?.disks.length ?? null) : checkCount("brokers", options.brokers, MAX_BROKERS);
+    options.brokers === undefined
+      ? (from?.disks.length ?? null)
+      : checkCount("brokers", options.brokers, MAX_LOCAL_BROKERS);
   if (from !== null && brokers !== from.disks.length) {
     throw invalidValue("The option `brokers`", brokers, `${from.disks.length}, the number of brokers in the snapshot`);
   }

@@ -1,5 +1,6 @@
 import { Command, Option } from "commander";
 import { parseTopicSpec } from "../../admin/topics/topic-spec.js";
+import { MAX_LOCAL_BROKERS } from "../../cluster/local-cluster-options.js";
 import {
   assignment,
   connectOption,
@@ -116,7 +117,7 @@ export function addClusterShapeOptions(command: Command, defaultPort?: string): 
       new Option("-n, --brokers <count>", "number of brokers")
         .env("HOLDFAST_BROKERS")
         .default(3)
-        .argParser(wholeNumber("--brokers", 1, 9, "HOLDFAST_BROKERS")),
+        .argParser(wholeNumber("--brokers", 1, MAX_LOCAL_BROKERS, "HOLDFAST_BROKERS")),
     )
     .addOption(
       new Option("--data-dir <dir>", "keep the data in this directory (default: deleted at exit)").env(

@@ -2,7 +2,8 @@ import { ExitCode, Failure } from "../../admin/failure.js";
 import { waitForTopics } from "../../admin/readiness.js";
 import { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
 import type { LocalClusterOptions } from "../../cluster/local-cluster.js";
-import { type ClusterPorts, choosePorts } from "../../cluster/port-plan.js";
+import { choosePortsFor } from "../../cluster/make-plan.js";
+import type { ClusterPorts } from "../../cluster/port-plan.js";
 import { wallMs } from "../../runtime/time/real-time.js";
 import { note } from "../output/output.js";
 import type { StopSignals } from "./stop-signals.js";
@@ -62,16 +63,8 @@ export async function startInProcess(
 }
 
 async function reservePreferredPorts(shape: LocalClusterOptions): Promise<ClusterPorts> {
-  const { ports, conflictingPort, consoleMovedFrom } = await choosePorts({
-    brokers: shape.from && !shape.isBrokerCountExplicit ? shape.from.disks.length : shape.brokers,
-    host: "127.0.0.1",
-    port: shape.port,
-    consolePort: shape.consolePort,
-    isConsolePortExplicit: shape.isConsolePortExplicit === true,
-    advertised: 0,
-    any: shape.anyPort,
-    strict: shape.strictPorts,
-  });
+  const brokers = shape.from && !shape.isBrokerCountExplicit ? shape.from.disks.length : shape.brokers;
+  const { ports, conflictingPort, consoleMovedFrom } = await choosePortsFor(shape, brokers, null);
   if (conflictingPort !== null) note(`Port ${conflictingPort} is taken; using ${ports.brokers.join(", ")} instead.`);
   if (consoleMovedFrom !== null)
     note(`Port ${consoleMovedFrom} is taken, so the console is using ${ports.console} instead.`);

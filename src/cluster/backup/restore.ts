@@ -24,6 +24,7 @@ import { makeDirectoriesDurably, replaceFileDurably, syncEntries } from "../../r
 import { createNodePorts } from "../../runtime/process/ports.js";
 import { RELEASE } from "../../runtime/release.js";
 import { RESTORED_FILE } from "../data-directory.js";
+import { MAX_LOCAL_BROKERS } from "../local-cluster-options.js";
 import { asFailure } from "../system-failure.js";
 import type { Backup } from "./backup.js";
 import { brokerIdsOf, RESTORED_BROKER_EPOCH, restoredRecords } from "./restored-records.js";
@@ -33,7 +34,6 @@ import { SegmentWriter } from "./segment-writer.js";
 const STAGING = "holdfast.restoring";
 /** Retention deletes whole segments, so they are kept smaller than the default. */
 const MAX_SEGMENT_BYTES = 128 * 1024 * 1024;
-const MAX_LOCAL_BROKERS = 9;
 
 export interface Restored {
   readonly nodes: readonly number[];

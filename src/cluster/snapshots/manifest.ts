@@ -1,4 +1,5 @@
 import type { TimeSkip } from "../../runtime/time/skipping-clock.js";
+import { MAX_LOCAL_BROKERS } from "../local-cluster-options.js";
 
 /**
  * The first line of an uncompressed snapshot file. The contents of the brokers' files follow it.
@@ -33,7 +34,6 @@ export interface ManifestFile {
 }
 
 const MANIFEST_START = '{"format":"holdfast-snapshot",';
-const MAX_BROKERS = 9;
 /** Maximum total size of the file contents, in bytes, because readers hold them in memory. */
 export const MAX_CONTENT_BYTES = 4 * 1024 ** 3;
 
@@ -59,7 +59,7 @@ export function parseManifest(line: string): Manifest {
   const { brokers, contents: lengths, files } = manifest;
   const checks: Readonly<Record<string, boolean>> = {
     clusterId: isString(manifest.clusterId),
-    brokers: isCount(brokers) && brokers > 0 && brokers <= MAX_BROKERS,
+    brokers: isCount(brokers) && brokers > 0 && brokers <= MAX_LOCAL_BROKERS,
     takenAt: isCount(manifest.takenAt),
     skips: isListOf(manifest.skips, ({ atMs, ms }) => Number.isFinite(atMs) && Number.isFinite(ms)),
     properties: isRecordOf(manifest.properties, isString),

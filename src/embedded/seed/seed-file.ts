@@ -55,7 +55,8 @@ export function parseSeed(text: string, folder = "."): Seed {
   const file = parseJson(text);
   if (!isPlainObject(file)) throw new HoldfastError(CODE, `it must be an object with ${FILE_FIELDS.join(", ")}.`);
   requireFields("it", file, FILE_FIELDS, CODE);
-  const topics = itemsOf("topics", parseMembers(text).get("topics")).map(parseTopic);
+  const members = parseMembers(text);
+  const topics = itemsOf("topics", members.get("topics")).map(parseTopic);
   const names = new Set<string>();
   for (const [index, { name }] of topics.entries()) {
     if (names.has(name)) throw invalidValue(`topics[${index}]`, name, "a topic that appears only once");
@@ -64,7 +65,7 @@ export function parseSeed(text: string, folder = "."): Seed {
   const users = resolveUsers(file.users, "users");
   const { acls = [] } = file;
   if (!Array.isArray(acls)) throw invalidValue("acls", acls, "an array");
-  const schemas = itemsOf("schemas", parseMembers(text).get("schemas")).map((each, at) =>
+  const schemas = itemsOf("schemas", members.get("schemas")).map((each, at) =>
     parseSeedSchema(`schemas[${at}]`, each, folder),
   );
   return {
