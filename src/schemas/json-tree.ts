@@ -1,6 +1,6 @@
 // Parses and prints JSON without losing the digits of numbers or the order of keys.
 import { endOfString } from "./json-text.js";
-import { MAX_NESTING, type PartCount, SchemaError } from "./limits.js";
+import { checkNesting, type PartCount, SchemaError } from "./limits.js";
 
 export class JsonNumber {
   readonly text: string;
@@ -73,7 +73,7 @@ export function parseJsonTree(text: string, options: JsonOptions = {}): Json {
   }
 
   function readValue(depth: number): Json {
-    if (depth > MAX_NESTING) throw new SchemaError(`it is nested more than ${MAX_NESTING} levels deep`);
+    checkNesting(depth);
     options.parts?.add();
     if (peek() === '"') return readString();
     if (accept("[")) {
@@ -136,4 +136,14 @@ export function withSortedKeys<T extends Json>(value: T): T {
 export function describeJson(value: Json | undefined): string {
   const text = value === undefined ? "missing" : printJson(value);
   return text.length > 60 ? `${text.slice(0, 60)}…` : text;
+}
+
+/** Returns the error for a part of a schema that has the wrong form. */
+export function invalid(what: string, value: Json | undefined, expected: string): SchemaError {
+  return new SchemaError(`${what} is ${describeJson(value)}; expected ${expected}`);
+}
+
+export function requireStrings(value: Json | undefined, what: string): string[] {
+  if (Array.isArray(value) && value.every((each) => typeof each === "string")) return value;
+  throw invalid(what, value, "a list of strings");
 }

@@ -13,6 +13,11 @@ const MAX_WALK_DEPTH = 400;
 /** Thrown if a schema is invalid or exceeds a limit. The message is a clause without a full stop. */
 export class SchemaError extends DecodingError {}
 
+/** Throws a `SchemaError` if `depth` exceeds `MAX_NESTING`. */
+export function checkNesting(depth: number): void {
+  if (depth > MAX_NESTING) throw new SchemaError(`it is nested more than ${MAX_NESTING} levels deep`);
+}
+
 /** Joins a namespace and a name. Throws a `SchemaError` if the result is too long. */
 export function qualifiedName(scope: string, name: string): string {
   const full = scope === "" ? name : `${scope}.${name}`;

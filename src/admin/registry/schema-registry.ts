@@ -1,3 +1,4 @@
+import { contextOf } from "../../registry/subject-names.js";
 import { wallMs } from "../../runtime/time/real-time.js";
 import type { Codec } from "../../schemas/codec.js";
 import { compactJson } from "../../schemas/json-text.js";
@@ -243,7 +244,7 @@ export class SchemaRegistry {
   private async loadReferences(stored: StoredSchema): Promise<Reference[]> {
     const found = new Map<string, string>();
     const visit = async ({ references = [], subject: parent = "" }: StoredSchema): Promise<void> => {
-      const context = subjectContext(parent);
+      const context = contextOf(parent);
       for (const { name, subject, version } of references) {
         if (found.has(name)) continue;
         if (found.size >= MAX_REFERENCES) throw new DecodingError(`it references more than ${MAX_REFERENCES} schemas`);
@@ -251,7 +252,7 @@ export class SchemaRegistry {
         found.set(name, "");
         // A reference without a context inherits the context of the referencing schema. A reference
         // may point to a deleted version.
-        const whole = subjectContext(subject) === "" ? context + subject : subject;
+        const whole = contextOf(subject) === "" ? context + subject : subject;
         const part = await this.request(
           `/subjects/${encodeURIComponent(whole)}/versions/${version}?deleted=true`,
           name,
@@ -299,14 +300,6 @@ function unsupportedRule({ name, type }: Rule): string {
 function cacheKey({ id, subject }: SchemaKey): string {
   // A GUID identifies the same schema in every context, but an id does not.
   return typeof id === "string" ? id : `${id} ${subject}`;
-}
-
-/**
- * Returns the context at the start of a subject's name, such as ":.context:", or "" if there is
- * none.
- */
-function subjectContext(subject: string): string {
-  return /^:\.[^:]*:/.exec(subject)?.[0] ?? "";
 }
 
 /** Creates a codec. Its code is loaded only now, because most clusters have no schemas. */

@@ -1,4 +1,5 @@
-import { describeJson, type Json, JsonNumber, type JsonObject, parseJsonTree } from "../json-tree.js";
+import { repeatedValues } from "../../core/base/repeats.js";
+import { invalid, type Json, JsonNumber, type JsonObject, parseJsonTree, requireStrings } from "../json-tree.js";
 import { Budget, PartCount, qualifiedName, SchemaError, scopeOf } from "../limits.js";
 import type { Reference } from "../typed-value.js";
 import { normalizedDefault } from "./avro-defaults.js";
@@ -82,7 +83,7 @@ class AvroParser {
       return { kind, size: size.value, ...named };
     }
     if (kind !== "enum") return { kind: "record", isError: kind === "error", fields: new Map(), ...named };
-    const symbols = strings(json.get("symbols"), `"symbols" of ${name}`);
+    const symbols = requireStrings(json.get("symbols"), `"symbols" of ${name}`);
     for (const each of symbols) this.checkName(each);
     requireDistinct(symbols, `the enum ${name}`);
     const fallback = optionalText(json, "default");
@@ -159,10 +160,6 @@ class AvroParser {
   }
 }
 
-function invalid(what: string, value: Json | undefined, expected: string): SchemaError {
-  return new SchemaError(`${what} is ${describeJson(value)}; expected ${expected}`);
-}
-
 function fullName(name: string, namespace: string): string {
   return name.includes(".") ? qualifiedName("", name.replace(/^\./, "")) : qualifiedName(namespace, name);
 }
@@ -178,13 +175,8 @@ function requireName(json: JsonObject, owner: string): string {
   return name;
 }
 
-function strings(value: Json | undefined, what: string): string[] {
-  if (Array.isArray(value) && value.every((each) => typeof each === "string")) return value;
-  throw invalid(what, value, "a list of strings");
-}
-
 function aliasesOf(json: JsonObject, owner: string): string[] {
-  return strings(json.get("aliases") ?? [], `"aliases" of ${owner}`);
+  return requireStrings(json.get("aliases") ?? [], `"aliases" of ${owner}`);
 }
 
 function fieldsOf(json: JsonObject, record: string): JsonObject[] {
@@ -194,11 +186,8 @@ function fieldsOf(json: JsonObject, record: string): JsonObject[] {
 }
 
 function requireDistinct(names: readonly string[], owner: string): void {
-  const seen = new Set<string>();
-  for (const name of names) {
-    if (seen.has(name)) throw new SchemaError(`${owner} has ${name} twice`);
-    seen.add(name);
-  }
+  const [repeated] = repeatedValues(names);
+  if (repeated !== undefined) throw new SchemaError(`${owner} has ${repeated} twice`);
 }
 
 function without(json: JsonObject, keys: readonly string[]): JsonObject {

@@ -1,5 +1,13 @@
-import { describeJson, type Json, JsonNumber, type JsonObject, printJson, withSortedKeys } from "../json-tree.js";
-import { Budget, SchemaError } from "../limits.js";
+import {
+  invalid,
+  type Json,
+  JsonNumber,
+  type JsonObject,
+  printJson,
+  requireStrings,
+  withSortedKeys,
+} from "../json-tree.js";
+import { Budget } from "../limits.js";
 import type { Reference } from "../typed-value.js";
 import { JsonDocuments } from "./json-documents.js";
 
@@ -192,10 +200,6 @@ class ShapeReader {
   }
 }
 
-function invalid(what: string, value: Json, expected: string): SchemaError {
-  return new SchemaError(`${what} is ${describeJson(value)}; expected ${expected}`);
-}
-
 function enumOf(values: readonly Json[]): Shape {
   const printNumber = ({ isInteger, text, value }: JsonNumber): string => (isInteger ? text : String(value));
   return { kind: "enum", values: new Set(values.map((each) => printJson(withSortedKeys(each), printNumber))) };
@@ -246,6 +250,5 @@ function membersAt(json: JsonObject, key: string): [string, Json][] {
 }
 
 function namesIn(value: Json, what: string): Set<string> {
-  if (Array.isArray(value) && value.every((each) => typeof each === "string")) return new Set(value);
-  throw invalid(what, value, "a list of strings");
+  return new Set(requireStrings(value, what));
 }

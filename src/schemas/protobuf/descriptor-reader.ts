@@ -1,7 +1,7 @@
 import { type DescMessage, fromBinary, isFieldSet } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import * as wkt from "@bufbuild/protobuf/wkt";
-import { MAX_NESTING, type PartCount, SchemaError } from "../limits.js";
+import { checkNesting, type PartCount, SchemaError } from "../limits.js";
 import { readOptions } from "./descriptor-options.js";
 import type { Enum, Extend, Field, Message, ProtoFile, Range, Service } from "./proto-tree.js";
 
@@ -29,7 +29,7 @@ export function fromDescriptor(text: string, parts: PartCount): ProtoFile {
 
 /** Applies the limits before the library builds its objects. A nested message stands for three tokens. */
 function countParts(type: DescMessage, bytes: Uint8Array, parts: PartCount, depth: number): void {
-  if (depth > MAX_NESTING) throw new SchemaError(`it is nested more than ${MAX_NESTING} levels deep`);
+  checkNesting(depth);
   for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
     const [number, wireType] = reader.tag();
     const inner = type.fields.find((field) => field.number === number)?.message;

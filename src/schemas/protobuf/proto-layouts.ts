@@ -33,10 +33,11 @@ export interface MessageLayout {
 
 /** The encoding of a schema's messages, which the decoder and the encoder share. */
 export class ProtoLayouts {
-  readonly schema: ProtoSchema;
+  private readonly schema: ProtoSchema;
   /** The file whose messages records refer to by index. */
   private readonly file: ProtoFile;
   private readonly layouts = new Map<Message, MessageLayout>();
+  private indexes: ReadonlyMap<string, readonly number[]> | undefined;
 
   constructor(schema: ProtoSchema) {
     this.schema = schema;
@@ -59,7 +60,8 @@ export class ProtoLayouts {
   }
 
   /** Returns the indexes of each message by its name, starting with the first message. */
-  indexesByName(): Map<string, number[]> {
+  indexesByName(): ReadonlyMap<string, readonly number[]> {
+    if (this.indexes !== undefined) return this.indexes;
     const found = new Map<string, number[]>();
     const visit = (scope: string, messages: readonly Message[], outer: readonly number[]): void => {
       for (const [at, message] of messages.entries()) {
@@ -69,6 +71,7 @@ export class ProtoLayouts {
       }
     };
     visit(this.file.package, this.file.messages, []);
+    this.indexes = found;
     return found;
   }
 

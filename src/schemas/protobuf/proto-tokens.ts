@@ -1,5 +1,5 @@
 import { describePosition, endOfComment } from "../json-tree.js";
-import { MAX_NESTING, type PartCount, SchemaError } from "../limits.js";
+import { checkNesting, type PartCount, SchemaError } from "../limits.js";
 import { parseInteger } from "./proto-tree.js";
 
 const SPACE = /\s*/y;
@@ -95,7 +95,7 @@ export class ProtoTokens {
   /** Calls `readItem` for everything between two brackets. */
   block(readItem: () => void, [open, close] = "{}"): void {
     this.expect(open);
-    if (++this.depth > MAX_NESTING) throw new SchemaError(`it is nested more than ${MAX_NESTING} levels deep`);
+    checkNesting(++this.depth);
     while (!this.accept(close)) if (!this.accept(";")) readItem();
     this.depth--;
   }
