@@ -198,6 +198,8 @@ test("typed values keep their digits and get the branch that suits them", () => 
     ],
     [avro(["int", "bytes"], { default: "ÿ" }), "{}", '{"f":"0xff"}'],
     [proto('Group f = 1 [json_name = "g"]'), '{"g":{"id":"a"}}', '{"f":{"id":"a"}}'],
+    [proto("google.protobuf.Value f = 1"), '{"f":{}}', '{"f":{"struct_value":{"fields":{}}}}'],
+    [proto("map<string, google.protobuf.Value> f = 1"), '{"f":{"a":null}}', '{"f":{"a":{"null_value":"NULL_VALUE"}}}'],
     [proto("google.protobuf.Struct f = 1"), '{"f":{"a":true}}', '{"f":{"fields":{"a":{"bool_value":true}}}}'],
     [
       proto("google.protobuf.Any f = 1"),

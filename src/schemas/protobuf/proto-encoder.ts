@@ -13,7 +13,7 @@ import {
 } from "../typed-value.js";
 import { type FieldLayout, type IntegerType, isMessage, type ProtoLayouts, type ScalarType } from "./proto-layouts.js";
 import type { EnumType, MessageType } from "./proto-schema.js";
-import { ANY, hasInlineFields, SHORT_FORMS } from "./short-forms.js";
+import { ANY, hasInlineFields, SHORT_FORMS, VALUE } from "./short-forms.js";
 
 /**
  * Encodes the message `name`, or the first if `name` is null, after its indexes. Throws an
@@ -83,6 +83,7 @@ class ProtoEncoder {
   private writeMap({ number, target, keyType }: FieldLayout, entries: Json, place: string): void {
     if (!(entries instanceof Map)) throw notAllowed(place, entries, "an object");
     const [keyField, valueField] = this.layouts.of(target as MessageType).byNumber.values();
+    const omitsNull = isMessage(valueField.target) && valueField.target.name !== VALUE;
     for (const [key, value] of entries) {
       this.writer.tag(number, WireType.LengthDelimited).fork();
       this.writeValue(
@@ -90,7 +91,7 @@ class ProtoEncoder {
         keyType === "bool" && /^(true|false)$/.test(key) ? key === "true" : key,
         `A key of ${place}`,
       );
-      if (value !== null || !isMessage(valueField.target)) this.writeValue(valueField, value, fieldPath(place, key));
+      if (value !== null || !omitsNull) this.writeValue(valueField, value, fieldPath(place, key));
       this.writer.join();
     }
   }

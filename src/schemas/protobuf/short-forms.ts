@@ -104,15 +104,14 @@ const STRUCT: ShortForm = {
   },
 };
 
+export const VALUE = "google.protobuf.Value";
+
 export const SHORT_FORMS: ReadonlyMap<string, ShortForm> = new Map([
   ["google.protobuf.Timestamp", TIMESTAMP],
   ["google.protobuf.Duration", DURATION],
   ["google.protobuf.FieldMask", FIELD_MASK],
   ["google.protobuf.Struct", STRUCT],
-  [
-    "google.protobuf.Value",
-    { expected: "a value", parse: (value) => (isValueMessage(value) ? undefined : valueMessageOf(value)) },
-  ],
+  [VALUE, { expected: "a value", parse: (value) => (isValueMessage(value) ? undefined : valueMessageOf(value)) }],
   [
     "google.protobuf.ListValue",
     { expected: "a list", parse: (value) => (Array.isArray(value) ? listOf(value) : undefined) },
@@ -131,7 +130,7 @@ export function hasInlineFields(name: string): boolean {
 }
 
 function isValueMessage(value: Json): boolean {
-  return value instanceof Map && value.size <= 1 && [...value.keys()].every((name) => VALUE_KINDS.includes(name));
+  return value instanceof Map && value.size === 1 && [...value.keys()].every((name) => VALUE_KINDS.includes(name));
 }
 
 function valueMessageOf(value: Json): JsonObject {
