@@ -35,6 +35,9 @@ export interface ClusterAccess {
   readonly known: ClusterRecord | undefined;
 }
 
+/** The settings in each command's --command-config, which may be a pipe that can be read only once. */
+const runtimes = new WeakMap<ClusterChoice, ClientRuntime>();
+
 /**
  * Like `chosenBootstrapServers`, but adds the credentials and TLS settings from --command-config.
  * For a secured cluster started by `up` on this machine, these settings are found automatically.
@@ -45,7 +48,9 @@ export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess
   const file = choice.commandConfig ?? known?.clientProperties;
   if (file === undefined) return { bootstrapServers, runtime: undefined, known };
   const { runtimeFromFile } = await import("../admin/client/client-security.js");
-  return { bootstrapServers, runtime: runtimeFromFile(file), known };
+  const runtime = runtimes.get(choice) ?? runtimeFromFile(file);
+  if (choice.commandConfig !== undefined) runtimes.set(choice, runtime);
+  return { bootstrapServers, runtime, known };
 }
 
 type Brokers = Pick<ClusterRecord, "brokers">;

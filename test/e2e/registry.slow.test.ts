@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
@@ -8,6 +9,7 @@ import { CommandLine } from "../support/command-line.js";
 import type { Running } from "../support/main-process.js";
 import { askRegistry, ORDER_SCHEMA } from "../support/registry-requests.js";
 import { unlessAllVariants } from "../support/variants.js";
+import { unlessOnWindows } from "../support/windows.js";
 
 let cli: CommandLine;
 let up: Running;
@@ -62,6 +64,19 @@ test("consume prints data with an unknown schema unchanged, and gives the reason
   const { stdout, stderr } = await cli.run(["consume", "unknown", "--from-beginning"]);
   assert.equal(stdout, input);
   assert.match(stderr, /^Data that cannot be decoded .* has no schema 120.\n$/);
+});
+
+test("consume accepts a pipe as --command-config", {
+  skip: unlessOnWindows("named pipes"),
+}, async () => {
+  await cli.out("produce", "piped", "hello");
+  const pipe = join(cli.scratch, "client.properties");
+  execFileSync("mkfifo", [pipe]);
+  const [output] = await Promise.all([
+    cli.out("consume", "piped", "--from-beginning", "--command-config", pipe),
+    writeFile(pipe, "security.protocol=PLAINTEXT\n"),
+  ]);
+  assert.equal(output, "hello\n");
 });
 
 test("schema registers, checks, shows and deletes schemas", async () => {

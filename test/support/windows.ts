@@ -10,6 +10,7 @@ const REASONS = {
   "limit of open files": "Windows has no ulimit",
   "snapshot of running processes": "brokers cannot be paused while their files are read on Windows",
   "programs as shell scripts": "Windows has no POSIX shell",
+  "named pipes": "Windows has no mkfifo",
 } as const;
 
 /**
