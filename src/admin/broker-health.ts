@@ -88,6 +88,11 @@ export function summarizeDisks(reports: HealthReports): Pick<ClusterStatus, "ful
   };
 }
 
+/** Returns whether a broker reports topics that this user may not describe. */
+export function hidesTopics(reports: HealthReports): boolean {
+  return [...reports.values()].some((health) => typeof health !== "number" && health.state?.hidesTopics === true);
+}
+
 type Damage = Pick<ReplicaEvidence, "damage" | "holes">;
 
 export function damageOf({ damage, holes }: ReplicaHealth): Damage {

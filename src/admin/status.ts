@@ -3,7 +3,7 @@ import { nameOf } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
 import { onCluster, rightText } from "./access/rights.js";
 import { type Admin, findController, type QuorumView } from "./admin.js";
-import { type DamageSummary, fetchHealth, summarizeDamage, summarizeDisks } from "./broker-health.js";
+import { type DamageSummary, fetchHealth, hidesTopics, summarizeDamage, summarizeDisks } from "./broker-health.js";
 import { unfencedBrokers } from "./client/metadata-views.js";
 import { withFormerNames } from "./former-names.js";
 import type { ClusterStatus, Loss, TopicReport } from "./reports.js";
@@ -72,7 +72,7 @@ export async function clusterStatus(
     offline,
     hasController: controller.exists,
     usesZooKeeper: !controller.hasQuorum,
-    isRestricted: controller.isDenied,
+    isRestricted: controller.isDenied || hidesTopics(reports),
     missing: new Map(missingBrokers.map(({ id, end }) => [id, end])),
     behind: sortedIds(behind).filter((id) => !missing.has(id)),
     lost,

@@ -376,8 +376,12 @@ test("Topics: a stuck reassignment can be throttled and cancelled", async () => 
   await openTopicTab(page, "Groups");
   await page.getByText("they have no coordinator: 1 partition of __consumer_offsets is offline.").waitFor();
   await openTopicTab(page, "Partitions");
+  await page.getByRole("button", { name: "Move replicas" }).click();
+  await expect(page.getByRole("spinbutton", { name: "Replicas" })).toHaveValue("1");
+  await page.keyboard.press("Escape");
   await page.getByRole("button", { name: "Set the throttle" }).click();
   await page.getByLabel("Throttle per broker and second").fill("20MB");
+  await page.getByText(`Broker ${target.plan.id} is down and does not get this rate.`).waitFor();
   assert.equal(await axe(page), "");
   await shoot(page, "throttle");
   await page.getByRole("button", { name: "Set it" }).click();

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { onCluster, onTopic } from "../../src/admin/access/rights.js";
+import { startMoves } from "../../src/admin/moves/moves.js";
+import { removeThrottles, throttledTopics } from "../../src/admin/moves/throttles.js";
+import { RecordSender } from "../../src/admin/records/record-sender.js";
+import { fetchReassignments } from "../../src/admin/topics/reassignments.js";
 import { createTopic } from "../../src/admin/topics/topics.js";
 import { CommandTarget, targetProperties } from "../support/command-target.js";
 import { commandTests } from "../support/command-tests.js";
@@ -74,4 +78,36 @@ test("`config alter` warns about a listener that the broker does not have", asyn
   assert.match(stdout, /password = \[hidden\]/);
   assert.match(stderr, /listener\.name\.client\.ssl\.keystore\.password has no effect.* clients, controller\./);
   assert.equal((await alter("clients")).stderr, "");
+});
+
+test("`status --wait` neither denies nor names the topics that the user may not describe", async () => {
+  for (const name of ["shown", "hidden"])
+    await createTopic(target.admin, { name, partitions: 1, replicationFactor: 1 }, {}, false);
+  await target.grantOnly([onCluster("describe")]);
+  assert.match((await target.run("status")).stdout, /^All 2 brokers are up; no topic is visible to this user\./);
+  const wait = "status --wait --wait-timeout 0";
+  assert.match((await target.run(wait)).text, /replication factor is too low.*: \d+ partitions\./);
+  await target.grantOnly([onCluster("describe"), onTopic("describe", "shown")]);
+  assert.match((await target.run("status")).stdout, /the only partition visible to this user has its full ISR/);
+  assert.match((await target.run(wait)).text, /replication factor is too low.*: shown-0 and \d+ more\./);
+});
+
+test("a user who may not remove a throttle can cancel its move, and learns that the throttle stays", async () => {
+  const { admin } = target;
+  const topic = "throttled";
+  await createTopic(admin, { name: topic, partitions: null, replicationFactor: null }, {}, false, [[1]]);
+  const sender = new RecordSender(admin, topic, await admin.runtime.recordPorts(), 0);
+  await sender.open();
+  await sender.send([{ key: null, value: Buffer.from("tea") }]);
+  await startMoves(admin, [{ topic, partition: 0, before: [1], after: [2] }], 0);
+  await target.grantOnly([onCluster("alter"), onTopic("describe", topic), onTopic("describe-configs", topic)]);
+  const preview = await target.run(`topic reassign ${topic} --cancel --dry-run --json`);
+  assert.deepEqual(JSON.parse(preview.stdout), { topic, dryRun: true, cancelled: 1 });
+  const { code, stdout, stderr } = await target.run(`topic reassign ${topic} --cancel --json`);
+  assert.equal(code, 0, stderr);
+  assert.deepEqual(JSON.parse(stdout), { topic, dryRun: false, cancelled: 1 });
+  assert.match(stderr, /The throttle stays.*lacks AlterConfigs on topic throttled/);
+  assert.deepEqual(await fetchReassignments(admin, topic), []);
+  assert.deepEqual([...(await throttledTopics(admin, null)).keys()], [topic]);
+  await removeThrottles(admin, null);
 });

@@ -9,9 +9,10 @@ import {
   surveyBrokers,
   unregisterBroker,
 } from "../../src/admin/moves/brokers.js";
-import { cancelMoves, startMoves } from "../../src/admin/moves/moves.js";
+import { cancelMoves, startMoves, throttleRunningMoves } from "../../src/admin/moves/moves.js";
 import { waitForMoves } from "../../src/admin/moves/progress.js";
 import { fetchRates, releaseThrottles, throttledTopics } from "../../src/admin/moves/throttles.js";
+import { drain } from "../../src/cli/moves/broker-actions.js";
 import { MovesCluster } from "./moves-cluster.js";
 
 /** Starts a cluster whose topic `t` has 40 records in four partitions on brokers 2, 3 and 4. */
@@ -120,4 +121,48 @@ test("a rejected move leaves no throttle behind, apart from the operator's own l
     leader: "*",
     follower: "",
   });
+});
+
+test("the end of a move removes its own throttle, but no list that was set by hand", async () => {
+  const cluster = withTopic();
+  const handSet = { one: ["", "0:3"], same: ["0:2,0:3", "0:2,0:3"], apart: ["0:2", "1:3"] };
+  for (const [name, [leader, follower]] of Object.entries(handSet)) {
+    cluster.createTopic(name, [[2, 3]]);
+    await cluster.admin((admin) =>
+      alterConfigs(admin, { type: "topic", name }, [
+        { name: "leader.replication.throttled.replicas", value: leader || null },
+        { name: "follower.replication.throttled.replicas", value: follower },
+      ]),
+    );
+  }
+  const moves = [{ topic: "t", partition: 0, before: [2, 3, 4], after: [2, 3, 5] }];
+  await cluster.admin(async (admin) => {
+    await startMoves(admin, moves, 1_000_000);
+    await waitForMoves(admin, moves, () => undefined);
+    assert.deepEqual(await releaseThrottles(admin, null), ["t"]);
+  });
+  assert.deepEqual(new Set(await throttles(cluster)), new Set([...Object.keys(handSet), 2, 3, 4, 5]));
+});
+
+test("a new rate names the dead brokers that did not get it", async () => {
+  const cluster = withTopic();
+  const moves = [{ topic: "t", partition: 0, before: [2, 3, 4], after: [2, 3, 5] }];
+  assert.deepEqual(await cluster.admin((admin) => startMoves(admin, moves, 1024)), []);
+  cluster.kill(5);
+  cluster.run(5000);
+  assert.deepEqual(await cluster.admin((admin) => throttleRunningMoves(admin, null, 2048)), [5]);
+});
+
+test("a drain whose moves are rejected lifts its cordon, but not an earlier one", async () => {
+  const cluster = withTopic();
+  const stateAfterRejection = async (): Promise<string | undefined> => {
+    await assert.rejects(
+      cluster.admin((admin) => drain(admin, { wait: true, throttle: -1 }, 4)),
+      /throttled\.rate/,
+    );
+    return (await cluster.admin(surveyBrokers)).brokers.find(({ id }) => id === 4)?.state;
+  };
+  assert.equal(await stateAfterRejection(), "running");
+  await cluster.admin((admin) => setCordoned(admin, 4, true));
+  assert.equal(await stateAfterRejection(), "cordoned");
 });

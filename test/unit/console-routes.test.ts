@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { BrokerLink } from "../../src/admin/client/broker-link.js";
 import type { Status, Topic } from "../../src/console/shapes.js";
+import { Apis } from "../../src/core/protocol/apis.js";
 import { SimulatedConsole } from "../support/simulated-console.js";
 
 // Tests the console's routes, and the admin queries behind them, on simulated brokers.
@@ -70,7 +72,7 @@ test("a reassignment moves replicas and their records, but its preview moves not
   assert.deepEqual(await offsets(simulated), [0, 1]);
 });
 
-test("a move's throttle can be changed, and is removed when the move ends", async () => {
+test("a move's throttle can be changed, and is removed when the move ends", async (context) => {
   const simulated = await withOrders();
   const [moves, throttle] = ["/api/topics/orders/reassignments", "/api/topics/orders/throttle"];
   for (let i = 0; i < 4; i++)
@@ -81,6 +83,11 @@ test("a move's throttle can be changed, and is removed when the move ends", asyn
   await simulated.route(moves, { ...request, throttle: "1kB" });
   await simulated.pass(3000);
   assert.deepEqual(await simulated.route(throttle), { rate: 1024 });
+  for (let i = 0; i < 3; i++) await simulated.route(throttle, { throttle: "1kB" });
+  const { mock } = context.mock.method(BrokerLink.prototype, "call");
+  await simulated.pass(5000);
+  const polls = mock.calls.filter((call) => call.arguments[0] === Apis.ListPartitionReassignments);
+  assert.ok([2, 3].includes(polls.length), `${polls.length} polls in 5 s are not one every 2 s`);
   await simulated.route(throttle, { throttle: "1MB" });
   await simulated.pass(3000);
   assert.deepEqual((await partitions(simulated))?.[0].replicas, [3]);

@@ -39,9 +39,13 @@ export async function settledReplicas(
   }
 }
 
-/** Starts moves. Unless `rate` is null, they are first throttled to that many bytes per second. */
-export async function startMoves(admin: Admin, moves: readonly Move[], rate: number | null): Promise<void> {
+/**
+ * Starts moves. Unless `rate` is null, they are first throttled to that many bytes per second. Returns
+ * the brokers that are down and so did not get the rate.
+ */
+export async function startMoves(admin: Admin, moves: readonly Move[], rate: number | null): Promise<number[]> {
   const topics = topicsOf(moves);
+  let skipped: number[] = [];
   if (rate !== null) {
     const running = (await fetchReassignments(admin, null)).filter(({ topic }) => topics.includes(topic));
     const planned = moves.map((move) => {
@@ -54,7 +58,7 @@ export async function startMoves(admin: Admin, moves: readonly Move[], rate: num
         removing: [],
       };
     });
-    await throttleMoves(admin, [...running, ...planned], rate);
+    skipped = await throttleMoves(admin, [...running, ...planned], rate);
   }
   try {
     await alterReassignments(
@@ -65,24 +69,37 @@ export async function startMoves(admin: Admin, moves: readonly Move[], rate: num
     if (rate !== null) await releaseThrottles(admin, topics);
     throw error;
   }
+  return skipped;
 }
 
-/** Cancels moves, which restores the previous replicas, and removes their throttles. */
-export async function cancelMoves(admin: Admin, moves: readonly TopicPartition[]): Promise<void> {
-  if (moves.length === 0) return;
+/**
+ * Cancels moves, which restores the previous replicas, and removes their throttles. That takes more
+ * rights than cancelling, so a denial is returned as a warning. Returns null otherwise.
+ */
+export async function cancelMoves(admin: Admin, moves: readonly TopicPartition[]): Promise<string | null> {
+  if (moves.length === 0) return null;
   await alterReassignments(
     admin,
     moves.map(({ topic, partition }) => ({ topic, partition, replicas: null })),
   );
-  await releaseThrottles(admin, topicsOf(moves));
+  try {
+    await releaseThrottles(admin, topicsOf(moves));
+    return null;
+  } catch (error) {
+    if (!(error instanceof DeniedFailure)) throw error;
+    return `The throttle stays. ${error.message}`;
+  }
 }
 
-/** Sets the rate of a topic's running moves, or of all if `topic` is null. Throws a `Failure` if there are none. */
-export async function throttleRunningMoves(admin: Admin, topic: string | null, rate: number): Promise<void> {
+/**
+ * Sets the rate of a topic's running moves, or of all if `topic` is null. Returns the brokers that
+ * are down and so did not get it. Throws a `Failure` if there are no moves.
+ */
+export async function throttleRunningMoves(admin: Admin, topic: string | null, rate: number): Promise<number[]> {
   const running = await fetchReassignments(admin, topic);
   if (running.length === 0)
     throw new Failure(
       `${topic === null ? "No partition is" : `${topic} is not`} being moved, so there is nothing to throttle.`,
     );
-  await throttleMoves(admin, running, rate);
+  return throttleMoves(admin, running, rate);
 }

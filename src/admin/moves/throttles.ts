@@ -11,19 +11,20 @@ import type { Reassignment } from "../reports.js";
 import { fetchReassignments } from "../topics/reassignments.js";
 import { topicConfigs } from "../topics/topic-configs.js";
 import { describeTopics } from "../topics/topics.js";
+import { isThrottleOfMove, type ThrottleLists } from "./throttle-lists.js";
 
 /** Longest value that a config can have. */
 const MAX_LIST_LENGTH = 32_767;
 
-/** A topic's lists of throttled replicas; "" if a list is not set. */
-type Lists = Readonly<Record<ThrottleSide, string>>;
-
 /** Returns the lists of those topics that have any. Null means all topics. Omits topics whose configs are hidden. */
-export async function throttledTopics(admin: Admin, topics: readonly string[] | null): Promise<Map<string, Lists>> {
+export async function throttledTopics(
+  admin: Admin,
+  topics: readonly string[] | null,
+): Promise<Map<string, ThrottleLists>> {
   const names = topics ?? (await describeTopics(admin, null)).map(({ name }) => name);
   const leaders = await topicConfigs(admin, names, THROTTLE_CONFIGS.leader.replicas);
   const followers = await topicConfigs(admin, names, THROTTLE_CONFIGS.follower.replicas);
-  const lists = names.map((name): [string, Lists] => [
+  const lists = names.map((name): [string, ThrottleLists] => [
     name,
     { leader: leaders.get(name) ?? "", follower: followers.get(name) ?? "" },
   ]);
@@ -33,9 +34,10 @@ export async function throttledTopics(admin: Admin, topics: readonly string[] | 
 /**
  * Limits each broker of the moves to `rate` bytes per second, with the configs that Apache Kafka's
  * tool sets. `moves` must include the running moves of their topics, because the lists are replaced.
- * A list of `*` is the operator's own, and stays.
+ * A list of `*` is the operator's own, and stays. Returns the brokers that did not get the rate,
+ * because only a running broker accepts changes to its configs.
  */
-export async function throttleMoves(admin: Admin, moves: readonly Reassignment[], rate: number): Promise<void> {
+export async function throttleMoves(admin: Admin, moves: readonly Reassignment[], rate: number): Promise<number[]> {
   const copying = moves.filter(({ adding }) => adding.length > 0);
   const wanted = new Map<string, Record<ThrottleSide, string[]>>();
   for (const { topic, partition, replicas, adding } of copying) {
@@ -52,9 +54,11 @@ export async function throttleMoves(admin: Admin, moves: readonly Reassignment[]
   ]);
   // Without the right to change a topic, no rate must be left behind.
   for (const [name, lists] of changes) await alterConfigs(admin, { type: "topic", name }, lists, true);
-  const involved = new Set(copying.flatMap(({ replicas }) => replicas));
-  for (const id of await runningBrokers(admin)) if (involved.has(id)) await setRate(admin, id, String(rate));
+  const involved = [...new Set(copying.flatMap(({ replicas }) => replicas))].sort((a, b) => a - b);
+  const running = await runningBrokers(admin);
+  for (const id of involved) if (running.includes(id)) await setRate(admin, id, String(rate));
   for (const [name, lists] of changes) await alterConfigs(admin, { type: "topic", name }, lists);
+  return involved.filter((id) => !running.includes(id));
 }
 
 function listChange(topic: string, side: ThrottleSide, items: readonly string[]): ConfigChange {
@@ -71,16 +75,17 @@ export async function removeThrottles(admin: Admin, topics: readonly string[] | 
   return removeLists(admin, await throttledTopics(admin, topics), () => true);
 }
 
-/** Like `removeThrottles`, but spares the topics that are still being moved, and lists of `*`. */
+/** Like `removeThrottles`, but spares the topics that are still being moved, and an operator's own lists. */
 export async function releaseThrottles(admin: Admin, topics: readonly string[] | null): Promise<string[]> {
   const throttled = await throttledTopics(admin, topics);
+  for (const [name, lists] of throttled) if (!isThrottleOfMove(lists)) throttled.delete(name);
   if (throttled.size > 0) for (const { topic } of await fetchReassignments(admin, null)) throttled.delete(topic);
   return removeLists(admin, throttled, (list) => list !== "*");
 }
 
 async function removeLists(
   admin: Admin,
-  topics: ReadonlyMap<string, Lists>,
+  topics: ReadonlyMap<string, ThrottleLists>,
   isRemovable: (list: string) => boolean,
 ): Promise<string[]> {
   const removed = new Set<string>();

@@ -11,15 +11,16 @@ import {
   surveyBrokers,
   unregisterBroker,
 } from "../../admin/moves/brokers.js";
-import { addedBy, cancelMoves } from "../../admin/moves/moves.js";
+import { addedBy } from "../../admin/moves/moves.js";
 import { withProgress } from "../../admin/moves/progress.js";
 import { fetchRates, releaseThrottles, throttledTopics } from "../../admin/moves/throttles.js";
+import type { Reassignment } from "../../admin/reports.js";
 import { fetchReassignments } from "../../admin/topics/reassignments.js";
 import { formatBytes } from "../../console/units.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import { counted, note, print, printJson, table } from "../output/output.js";
 import type { CommonOptions } from "../with-admin.js";
-import { changeThrottle, followMoves, type MoveOptions, noteRemoved, runMoves } from "./run-moves.js";
+import { changeThrottle, followMoves, type MoveOptions, noteRemoved, runCancel, runMoves } from "./run-moves.js";
 
 export interface BrokerOptions extends CommonOptions, MoveOptions {
   readonly dryRun?: boolean;
@@ -70,7 +71,12 @@ export async function drain(admin: Admin, options: BrokerOptions, id: number): P
         : `Broker ${id} cannot be cordoned, so new partitions may get replicas on it until it is unregistered.`,
     );
   }
-  await carryOut(admin, survey, moved, options);
+  const onRejected = async (): Promise<void> => {
+    if (state !== "running" || !cordoned || (await movesOff(admin, id)).length > 0) return;
+    await setCordoned(admin, id, false);
+    note(`No move has started, so broker ${id} is no longer cordoned.`);
+  };
+  await carryOut(admin, survey, moved, { ...options, onRejected });
   const left =
     dryRun || !wait ? 0 : ((await surveyBrokers(admin)).brokers.find((each) => each.id === id)?.replicas ?? 0);
   if (left > 0)
@@ -86,13 +92,17 @@ export async function drain(admin: Admin, options: BrokerOptions, id: number): P
 
 export async function cancelDrain(admin: Admin, { json }: BrokerOptions, id: number): Promise<void> {
   const { state, bytes } = requireBroker(await surveyBrokers(admin), id);
-  const open = (await fetchReassignments(admin, null)).filter(({ removing }) => removing.includes(id));
-  await cancelMoves(admin, open);
+  const open = await movesOff(admin, id);
+  await runCancel(admin, open);
   if (state === "cordoned") await setCordoned(admin, id, false);
   if (bytes === null) note(`Broker ${id} does not respond. If it was cordoned, repeat this command when it runs.`);
   if (json) printJson({ broker: id, cancelled: open.length });
   else
     print(`Cancelled ${counted(open.length, "move")}.${bytes === null ? "" : ` Broker ${id} accepts new partitions.`}`);
+}
+
+async function movesOff(admin: Admin, id: number): Promise<Reassignment[]> {
+  return (await fetchReassignments(admin, null)).filter(({ removing }) => removing.includes(id));
 }
 
 /** Shows a plan, and runs it unless --dry-run is given. */
@@ -144,7 +154,7 @@ export async function moves(admin: Admin, { json, throttle, cancel, wait }: Brok
   if (throttle !== undefined) await changeThrottle(admin, null, throttle);
   const running = await fetchReassignments(admin, null);
   if (cancel) {
-    await cancelMoves(admin, running);
+    await runCancel(admin, running);
     note(`Cancelled ${counted(running.length, "move")}.`);
   } else if (wait) {
     const goals = running.map((move) => ({

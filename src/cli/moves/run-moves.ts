@@ -1,9 +1,10 @@
 import type { Admin } from "../../admin/admin.js";
-import { startMoves, throttleRunningMoves, topicsOf } from "../../admin/moves/moves.js";
+import { cancelMoves, startMoves, throttleRunningMoves, topicsOf } from "../../admin/moves/moves.js";
 import type { Move } from "../../admin/moves/plan.js";
 import { waitForMoves } from "../../admin/moves/progress.js";
 import { releaseThrottles, removeThrottles } from "../../admin/moves/throttles.js";
 import { formatBytes, formatDuration } from "../../console/units.js";
+import type { TopicPartition } from "../../core/base/topic-partition.js";
 import { note } from "../output/output.js";
 import type { Throttle } from "./throttle-option.js";
 
@@ -13,13 +14,21 @@ const STALL_MS = 30_000;
 export interface MoveOptions {
   readonly throttle?: Throttle;
   readonly wait: boolean;
+  /** Runs before the error is thrown if the moves could not all be started. */
+  readonly onRejected?: () => Promise<void>;
 }
 
 /** Starts moves. Unless --no-wait is given, waits for them and removes their throttle. */
-export async function runMoves(admin: Admin, moves: readonly Move[], { throttle, wait }: MoveOptions): Promise<void> {
+export async function runMoves(admin: Admin, moves: readonly Move[], options: MoveOptions): Promise<void> {
+  const { throttle, wait, onRejected } = options;
   const rate = typeof throttle === "number" ? throttle : null;
-  if (throttle === "off") await removeThrottles(admin, topicsOf(moves));
-  await startMoves(admin, moves, rate);
+  try {
+    if (throttle === "off") await removeThrottles(admin, topicsOf(moves));
+    noteSkipped(await startMoves(admin, moves, rate));
+  } catch (error) {
+    await onRejected?.();
+    throw error;
+  }
   if (rate !== null) {
     const when = wait ? "If you interrupt this command, run" : "Run";
     note(
@@ -58,8 +67,21 @@ export async function changeThrottle(admin: Admin, topic: string | null, throttl
     noteRemoved(removed);
     return;
   }
-  await throttleRunningMoves(admin, topic, throttle);
+  noteSkipped(await throttleRunningMoves(admin, topic, throttle));
   note(`Throttled to ${formatBytes(throttle)}/s. \`holdfast broker moves --wait\` removes the throttle at the end.`);
+}
+
+function noteSkipped(brokers: readonly number[]): void {
+  for (const id of brokers)
+    note(
+      `Broker ${id} is down and did not get the rate. If it returns, set it again with \`holdfast broker moves --throttle RATE\`.`,
+    );
+}
+
+/** Cancels moves, and warns if their throttle could not be removed. */
+export async function runCancel(admin: Admin, moves: readonly TopicPartition[]): Promise<void> {
+  const warning = await cancelMoves(admin, moves);
+  if (warning !== null) note(warning);
 }
 
 export function noteRemoved(topics: readonly string[]): void {

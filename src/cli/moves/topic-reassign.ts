@@ -71,8 +71,8 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
     options,
     async (admin) => {
       const [
-        { cancelMoves, settledReplicas },
-        { changeThrottle, runMoves },
+        { settledReplicas },
+        { changeThrottle, runCancel, runMoves },
         { fetchReassignments, spreadReplicas },
         { describeTopics },
         { counted, note, print, printJson },
@@ -86,8 +86,8 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
       if (options.cancel === true) {
         const open = await fetchReassignments(admin, topic);
         const cancelled = open.length;
-        if (options.dryRun !== true) await cancelMoves(admin, open);
-        if (options.json) printJson({ topic, cancelled });
+        if (options.dryRun !== true) await runCancel(admin, open);
+        if (options.json) printJson({ topic, dryRun: options.dryRun === true, cancelled });
         else
           print(
             cancelled === 0

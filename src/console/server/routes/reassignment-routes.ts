@@ -1,5 +1,5 @@
 import type { Hono } from "hono";
-import { cancelMoves, startMoves, throttleRunningMoves } from "../../../admin/moves/moves.js";
+import { cancelMoves, settledReplicas, startMoves, throttleRunningMoves } from "../../../admin/moves/moves.js";
 import { parseRate, RATE_RULE } from "../../../admin/moves/rate.js";
 import { fetchRates, removeThrottles, throttledTopics } from "../../../admin/moves/throttles.js";
 import { fetchReassignments, spreadReplicas } from "../../../admin/topics/reassignments.js";
@@ -8,12 +8,13 @@ import { counted } from "../../../core/base/text.js";
 import type { TopicThrottle } from "../../shapes.js";
 import { audit, type ServedCluster } from "../served-cluster.js";
 import { FieldFailure } from "./request-fields.js";
-import { releaseAfterMove } from "./throttle-watch.js";
+import { ThrottleWatch } from "./throttle-watch.js";
 
 /** Adds the routes for partition reassignment. */
 export function addReassignmentRoutes(app: Hono, served: ServedCluster): void {
   const { target, feed } = served;
-  addThrottleRoutes(app, served);
+  const watch = new ThrottleWatch(served);
+  addThrottleRoutes(app, served, watch);
   const path = "/api/topics/:name/reassignments";
   app.get(path, async (context) => {
     const name = context.req.param("name");
@@ -46,7 +47,7 @@ export function addReassignmentRoutes(app: Hono, served: ServedCluster): void {
     const rate = rateOf(body.throttle);
     const moves = await target.ask(async (admin) => {
       const [{ partitions }] = await describeTopics(admin, [name]);
-      const found = spreadReplicas(partitions, brokers, replicationFactor).flatMap(
+      const found = spreadReplicas(await settledReplicas(admin, name, partitions), brokers, replicationFactor).flatMap(
         ({ partition, replicas: after }, index) => {
           const before = partitions[index].replicas;
           return before.join() === after.join() ? [] : [{ partition, before, after }];
@@ -57,12 +58,12 @@ export function addReassignmentRoutes(app: Hono, served: ServedCluster): void {
       return found;
     });
     if (body.dryRun === false) audit(feed, `started to move ${counted(moves.length, "partition")} of topic ${name}`);
-    if (body.dryRun === false && rate !== null && moves.length > 0) releaseAfterMove(served, name);
+    if (body.dryRun === false && rate !== null && moves.length > 0) watch.add(name);
     return context.json(moves);
   });
 }
 
-function addThrottleRoutes(app: Hono, served: ServedCluster): void {
+function addThrottleRoutes(app: Hono, served: ServedCluster, watch: ThrottleWatch): void {
   const { target, feed } = served;
   const path = "/api/topics/:name/throttle";
   app.get(path, async (context) => {
@@ -81,7 +82,7 @@ function addThrottleRoutes(app: Hono, served: ServedCluster): void {
     } else {
       await target.ask((admin) => throttleRunningMoves(admin, name, rate));
       audit(feed, `throttled the move of topic ${name} to ${rate} bytes per second`);
-      releaseAfterMove(served, name);
+      watch.add(name);
     }
     return context.json({ rate } satisfies TopicThrottle);
   });

@@ -14,12 +14,25 @@ interface Move {
   readonly after: readonly number[];
 }
 
+function useReassignments(topic: string) {
+  return useQuery({
+    queryKey: ["reassignments", topic],
+    queryFn: () => ask<readonly Reassignment[]>(`/api/topics/${encodeURIComponent(topic)}/reassignments`),
+    refetchInterval: 2000,
+  });
+}
+
 /** Renders a dialog that reassigns a topic's replicas to the chosen brokers, after a preview. */
 export function MoveDialog({ topic, onClose }: { topic: TopicDetail; onClose(): void }) {
   const client = useQueryClient();
   const status = useStatus();
   const [chosen, setChosen] = useState<readonly number[] | null>(null);
-  const [factor, setFactor] = useState(topic.partitions[0]?.replicas.length ?? 1);
+  const [chosenFactor, setFactor] = useState<number | null>(null);
+  const open = useReassignments(topic.name);
+  // During a move, a partition's replicas include those that are leaving.
+  const first = open.data?.find(({ partition }) => partition === 0);
+  const settled = first && first.replicas.length - first.removing.length;
+  const factor = chosenFactor ?? settled ?? topic.partitions[0]?.replicas.length ?? 1;
   const [throttle, setThrottle] = useState("");
   const known = status.data?.status?.brokers.map(({ id }) => id) ?? [];
   const brokers = chosen ?? known;
@@ -28,7 +41,7 @@ export function MoveDialog({ topic, onClose }: { topic: TopicDetail; onClose(): 
   const plan = useQuery({
     queryKey: ["reassignment", topic.name, brokers.join(), factor],
     queryFn: () => command<readonly Move[]>(path, { brokers, replicationFactor: factor, dryRun: true }),
-    enabled: canHold && factor > 0,
+    enabled: canHold && factor > 0 && !open.isPending,
     gcTime: 0,
   });
   const work = useMutation({
@@ -107,11 +120,7 @@ export function MoveDialog({ topic, onClose }: { topic: TopicDetail; onClose(): 
 /** Shows the progress of the topic's ongoing reassignments, with buttons that throttle and cancel them. */
 export function MoveProgress({ topic, readOnly }: { topic: string; readOnly: boolean }) {
   const path = `/api/topics/${encodeURIComponent(topic)}/reassignments`;
-  const open = useQuery({
-    queryKey: ["reassignments", topic],
-    queryFn: () => ask<readonly Reassignment[]>(path),
-    refetchInterval: 2000,
-  });
+  const open = useReassignments(topic);
   const [isAsking, setIsAsking] = useState(false);
   const cancel = useMutation({
     mutationFn: () => command(path, { cancel: true }),
@@ -152,9 +161,7 @@ export function MoveProgress({ topic, readOnly }: { topic: string; readOnly: boo
           Nothing is being moved, but replicas that fall behind are throttled to {formatBytes(rate)}/s. {throttleButton}
         </div>
       ) : null}
-      {isThrottling ? (
-        <ThrottleDialog topic={topic} isMoving={moving.length > 0} onClose={() => setIsThrottling(false)} />
-      ) : null}
+      {isThrottling ? <ThrottleDialog topic={topic} moving={moving} onClose={() => setIsThrottling(false)} /> : null}
       {isAsking ? (
         <DialogForm
           title={`Cancel the move of ${topic}`}

@@ -1,8 +1,10 @@
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
+import type { Reassignment } from "../../shapes";
 import { command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
 import { DialogForm } from "../ui/parts";
+import { useStatus } from "../ui/status";
 
 export function ThrottleField({ value, onChange }: { value: string; onChange(value: string): void }) {
   return (
@@ -18,7 +20,18 @@ export function ThrottleField({ value, onChange }: { value: string; onChange(val
 }
 
 /** Renders a dialog that changes the throttle of a running move, or removes a topic's throttle. */
-export function ThrottleDialog({ topic, isMoving, onClose }: { topic: string; isMoving: boolean; onClose(): void }) {
+export function ThrottleDialog({
+  topic,
+  moving,
+  onClose,
+}: {
+  topic: string;
+  moving: readonly Reassignment[];
+  onClose(): void;
+}) {
+  const isMoving = moving.length > 0;
+  const missing = useStatus().data?.status?.missingBrokers ?? [];
+  const down = missing.filter(({ id }) => moving.some(({ replicas }) => replicas.includes(id)));
   const client = useQueryClient();
   const [text, setText] = useState("");
   const throttle = isMoving ? text.trim() : "";
@@ -42,6 +55,11 @@ export function ThrottleDialog({ topic, isMoving, onClose }: { topic: string; is
           ? "Without a throttle, replicas catch up as fast as they can."
           : "All throttled moves of a broker share this rate. New records count against it, but never wait."}
       </p>
+      {(throttle === "" ? [] : down).map(({ id }) => (
+        <p className="warn" role="status" key={id}>
+          Broker {id} is down and does not get this rate. Set it again if the broker returns.
+        </p>
+      ))}
       <Equivalent words={["topic", "reassign", topic, "--throttle", throttle || "off"]} />
     </DialogForm>
   );

@@ -93,6 +93,8 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
       /** Whether `holdfast.sync` is false. */
       isTemporary: bool("2+"),
       fullDirectories: array("2+").of("string"),
+      /** Whether there are topics that the client may not describe. */
+      hidesTopics: bool("2+", { tag: 0 }),
     }),
   }),
   stopObstacles: array("2+", { nullable: "2+", default: null, tag: 10_001 }).of("string"),

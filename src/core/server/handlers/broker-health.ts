@@ -12,6 +12,7 @@ export function brokerHealth(
   replicas: ReplicaManager,
   raft: RaftNode,
   isRequested: (topic: string, index: number) => boolean,
+  hidesTopics: boolean,
 ): Health {
   const { logs, controller, config } = replicas.options;
   const { holesRepaired, logsRefetched, indexesRebuilt } = logs.context.repairStats;
@@ -37,6 +38,7 @@ export function brokerHealth(
       acksAfterSync: logs.context.flushAfterWrite,
       isTemporary: !config.boolean("holdfast.sync"),
       fullDirectories: logs.fullDirectories(),
+      hidesTopics,
     },
   };
 }

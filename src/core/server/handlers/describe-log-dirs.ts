@@ -2,6 +2,8 @@ import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describe-log-dirs.js";
 import type { Input } from "../../protocol/schema.js";
+import { API_RULES } from "../../security/authorizer-rules.js";
+import { isAuthorized } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import { brokerHealth } from "./broker-health.js";
 
@@ -47,11 +49,15 @@ export const describeLogDirs = handler({
       const topics = [...(byDirectory.get(path) ?? [])].map(([name, partitions]) => ({ name, partitions }));
       return { errorCode: ErrorCode.NONE, logDir: path, topics, isCordoned, ...replicas.options.logs.spaceOf(path) };
     });
-    const health = request.body.includeHealth ? brokerHealth(replicas, scope.raft, isRequested) : null;
+    const mayDescribe = (topic: string): boolean => isAuthorized(request, scope, API_RULES.Metadata.topic, topic);
+    const hidesTopics = (): boolean =>
+      scope.authorizer !== null && ![...scope.image.topics.byName.keys()].every(mayDescribe);
+    const health = request.body.includeHealth ? brokerHealth(replicas, scope.raft, isRequested, hidesTopics()) : null;
     const respond = (stopObstacles: readonly string[] | null): void =>
       request.respond({ errorCode: ErrorCode.NONE, results, health, stopObstacles });
     const { stopCheck } = request.body;
     if (stopCheck === null) respond(null);
-    else scope.services.stopChecks.ask(scope, { nodeId: null, ...stopCheck }, request.wrapCallback(respond));
+    else
+      scope.services.stopChecks.ask(scope, { nodeId: null, ...stopCheck, mayDescribe }, request.wrapCallback(respond));
   },
 });

@@ -11,7 +11,14 @@ import type { DescribeQuorumResponse } from "../../protocol/messages/55-describe
 import { portsToBrokers } from "../../security/login/peer-ports.js";
 import { METADATA_TOPIC } from "../../storage/files/file-names.js";
 import { BrokerLinks } from "../../transactions/broker-links.js";
-import { type BrokerEvidence, type StopEvidence, type StopQuestion, stopObstacles } from "./stop-obstacles.js";
+import {
+  type BrokerEvidence,
+  obstacleText,
+  type StopEvidence,
+  type StopObstacle,
+  type StopQuestion,
+  stopObstacles,
+} from "./stop-obstacles.js";
 
 type QuorumState = DescribeQuorumResponse["topics"][number]["partitions"][number];
 
@@ -125,13 +132,16 @@ export class StopChecks {
   /** Answers the current questions. A string is the reason why there is no evidence. */
   private finish(source: ImageSource, evidence: StopEvidence | string): void {
     const configs = new ImageConfigs(this.config);
-    const answers = new Map<string, string[]>();
+    const answers = new Map<string, StopObstacle[]>();
     for (const { question, done } of this.current.splice(0)) {
       const key = `${question.nodeId} ${question.allowsDowntime}`;
       const obstacles =
-        answers.get(key) ?? (typeof evidence === "string" ? [evidence] : stopObstacles(question, evidence, configs));
+        answers.get(key) ??
+        (typeof evidence === "string"
+          ? [{ problem: evidence, partitions: [] }]
+          : stopObstacles(question, evidence, configs));
       answers.set(key, obstacles);
-      done(obstacles);
+      done(obstacles.map((each) => obstacleText(each, question)));
     }
     this.startNext(source);
   }

@@ -1,4 +1,5 @@
 import { counted } from "../../base/text.js";
+import { nameOf, type TopicPartition } from "../../base/topic-partition.js";
 import type { MetadataImage, PartitionImage } from "../../metadata/image.js";
 import type { ImageConfigs } from "../../metadata/image-configs.js";
 
@@ -7,6 +8,15 @@ export interface StopQuestion {
   readonly nodeId: number | null;
   /** Whether to accept the downtime of a partition or quorum that is too small to spare a node. */
   readonly allowsDowntime: boolean;
+  /** Returns whether the answer may name a topic. If absent, it may name all. */
+  readonly mayDescribe?: (topic: string) => boolean;
+}
+
+/** A reason not to stop a node. */
+export interface StopObstacle {
+  /** A whole sentence if there are no `partitions`, or else the words before their names. */
+  readonly problem: string;
+  readonly partitions: readonly TopicPartition[];
 }
 
 /** A broker's response to a stop check. */
@@ -27,22 +37,23 @@ export interface StopEvidence {
 
 const MAX_NAMES = 3;
 
-/** Returns a sentence for each reason not to stop the node; none if it is safe. */
-export function stopObstacles(question: StopQuestion, evidence: StopEvidence, configs: ImageConfigs): string[] {
+/** Returns the reasons not to stop the node; none if it is safe. */
+export function stopObstacles(question: StopQuestion, evidence: StopEvidence, configs: ImageConfigs): StopObstacle[] {
   const { image, voters } = evidence;
-  const affected = new Map<string, string[]>();
+  const affected = new Map<string, TopicPartition[]>();
   for (const topic of image.topics.byId.values()) {
     const { minInsyncReplicas } = configs.valuesOf(topic.name, image);
     for (const partition of topic.partitions) {
-      const name = `${topic.name}-${partition.index}`;
+      const place = { topic: topic.name, partition: partition.index };
+      const name = nameOf(place);
       // A replica that is still being added is not needed yet.
       const members = partition.replicas.filter((id) => !partition.addingReplicas.includes(id));
       const needed = Math.max(minInsyncReplicas, Math.ceil(members.length / 2));
       const problemOf = (id: number): string | null => replicaProblem(evidence, partition, name, id);
       for (const problem of groupProblems(question, members, needed, problemOf, TOO_FEW_REPLICAS)) {
-        const names = affected.get(problem);
-        if (names === undefined) affected.set(problem, [name]);
-        else names.push(name);
+        const places = affected.get(problem);
+        if (places === undefined) affected.set(problem, [place]);
+        else places.push(place);
       }
     }
   }
@@ -50,13 +61,24 @@ export function stopObstacles(question: StopQuestion, evidence: StopEvidence, co
     voters.get(id) ? null : `Controller ${id} is down or behind the metadata log.`;
   const majority = Math.floor(voters.size / 2) + 1;
   const tooFewVoters = `A quorum of ${counted(voters.size, "controller")} cannot spare one (see allow-downtime).`;
+  const quorumProblems = groupProblems(question, [...voters.keys()], majority, voterProblem, tooFewVoters);
   return [
-    ...groupProblems(question, [...voters.keys()], majority, voterProblem, tooFewVoters),
-    ...[...affected].map(([problem, names]) => {
-      const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : "";
-      return `${problem}: ${names.slice(0, MAX_NAMES).join(", ")}${more}.`;
-    }),
+    ...quorumProblems.map((problem) => ({ problem, partitions: [] })),
+    ...[...affected].map(([problem, partitions]) => ({ problem, partitions })),
   ];
+}
+
+/** Returns an obstacle as a sentence. It counts all partitions, but names only those that the asker may describe. */
+export function obstacleText({ problem, partitions }: StopObstacle, { mayDescribe }: StopQuestion): string {
+  if (partitions.length === 0) return problem;
+  const names: string[] = [];
+  for (const each of partitions) {
+    if (names.length === MAX_NAMES) break;
+    if (mayDescribe?.(each.topic) ?? true) names.push(nameOf(each));
+  }
+  if (names.length === 0) return `${problem}: ${counted(partitions.length, "partition")}.`;
+  const more = partitions.length - names.length;
+  return `${problem}: ${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}.`;
 }
 
 const TOO_FEW_REPLICAS = "The replication factor is too low to spare a replica (see allow-downtime)";
