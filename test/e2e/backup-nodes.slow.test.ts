@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
 import kafkajs from "kafkajs";
+import type { ClusterStatus } from "../../src/admin/reports.js";
 import { newUuid } from "../../src/cluster/engines/meta-properties.js";
 import {
   brokerSettings,
@@ -145,6 +146,10 @@ test("an exactly-once application resumes on restored nodes, with the same users
   );
   for (const id of IDS) await cli.out(...restore(id), "--initial-controllers", restored.initialControllers);
   await restored.start();
+  await until("each broker leads partitions", 60_000, async () => {
+    const { brokers } = JSON.parse(await restored.run("status --json")) as ClusterStatus;
+    return brokers.every(({ leaders }) => leaders > 0);
+  });
   assert.deepEqual(await copyInputs(restored.kafka, async () => undefined), INPUTS.slice(20));
   // A backup also waits for the markers of the last commit.
   await cli.out("backup", "create", join(cli.scratch, "next"), ...restored.asBackup);

@@ -4,13 +4,17 @@ import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
 import { commitOffsets, committedOffsets } from "../../src/admin/groups/groups.js";
+import { setCordoned, surveyBrokers } from "../../src/admin/moves/brokers.js";
+import { startMoves } from "../../src/admin/moves/moves.js";
+import { fetchRates, throttledTopics } from "../../src/admin/moves/throttles.js";
 import { deleteRecords, planDeletion } from "../../src/admin/records/delete-records.js";
-import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
+import { createTopic, deleteTopicAndWait } from "../../src/admin/topics/topics.js";
 import { Backup } from "../../src/cluster/backup/backup.js";
 import { createBackup } from "../../src/cluster/backup/create.js";
 import { DirectoryStore } from "../../src/cluster/backup/directory-store.js";
 import { restoreCluster } from "../../src/cluster/backup/restore.js";
 import { type ClusterOptions, Holdfast } from "../../src/index.js";
+import { until } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
 import { MemoryStore } from "../support/memory-store.js";
 import { ORDER_SCHEMA, registerSchema } from "../support/registry-requests.js";
@@ -218,4 +222,30 @@ test("a restored cluster decodes its records, and continues the ids of its schem
   const { cluster: restored } = await start(context, { dataDir });
   assert.deepEqual((await restored.records("orders"))[0].json(), { id: 7 });
   assert.equal(await registerSchema(restored.registryUrl, "orders-key", { schema: '"int"' }), 2);
+});
+
+test("a restore spreads the leaders, keeps cordons, and ends moves with their throttles", async (context) => {
+  const { cluster, admin } = await start(context, { brokers: 3 });
+  const replicas = [
+    [1, 2],
+    [2, 1],
+    [3, 1],
+  ];
+  const configs = { "min.insync.replicas": "1" };
+  await createTopic(admin, { name: "orders", partitions: null, replicationFactor: null }, configs, false, replicas);
+  await cluster.produce("orders", [{ partition: 0, value: "tea" }]);
+  await startMoves(admin, [{ topic: "orders", partition: 0, before: [1, 2], after: [1, 3] }], 0);
+  await setCordoned(admin, 2, true);
+  const store = new MemoryStore();
+  await createBackup(admin, store);
+  const restored = await restore(context, store);
+  await until("each partition has its preferred leader", 60_000, async () =>
+    (await surveyBrokers(restored.admin)).partitions.every((each) => each.leader === each.replicas[0]),
+  );
+  assert.deepEqual(
+    (await surveyBrokers(restored.admin)).brokers.map(({ state }) => state),
+    ["running", "cordoned", "running"],
+  );
+  assert.deepEqual([...(await throttledTopics(restored.admin, null)), ...(await fetchRates(restored.admin))], []);
+  assert.deepEqual(await contents(restored.cluster, "orders"), ["0@0 null=tea"]);
 });

@@ -201,3 +201,24 @@ test("a manifest is rejected with any flipped bit, any lost end, or a name that 
   assert.equal(parseManifest(encodeManifest({ ...manifest, logs: [{ ...manifest.logs[0], topic: "../x" }] })), null);
   assert.equal(parseManifest(encodeManifest({ ...manifest, metadata: { sha256: "../x", bytes: 1 } })), null);
 });
+
+test("a cluster whose metadata is too large to restore is not backed up", async () => {
+  const simulated = await SimulatedConsole.start();
+  const store = new MemoryStore();
+  const addQuotas = (from: number, count: number): Promise<unknown> =>
+    simulated.admin(async (admin) => {
+      const entries = Array.from({ length: count }, (_, at) => ({
+        entity: [{ entityType: "client-id", entityName: String(from + at).padEnd(32_000) }],
+        ops: [{ key: "producer_byte_rate", value: 1000, remove: false }],
+      }));
+      return (await admin.anyWithController()).call(Apis.AlterClientQuotas, { entries });
+    });
+  await addQuotas(0, 260);
+  await simulated.admin((admin) => createBackup(admin, store));
+  await addQuotas(260, 3);
+  await assert.rejects(
+    simulated.admin((admin) => createBackup(admin, store)),
+    /metadata takes 8,4\d\d,\d+ bytes, but a restore can write at most 8,3\d\d,\d+/,
+  );
+  assert.equal((await Backup.open(store)).manifest.id, 1);
+});

@@ -1,4 +1,5 @@
 import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.js";
+import type { MetadataImage } from "../../core/metadata/image.js";
 import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
 import { Apis } from "../../core/protocol/apis.js";
 import type { DescribeClusterResponse } from "../../core/protocol/messages/60-describe-cluster.js";
@@ -27,6 +28,7 @@ export interface CutLog extends LeaderState {
  */
 export interface Cut extends Pick<BrokerState, "clusterId" | "metadata" | "lacksUsers"> {
   readonly takenAt: number;
+  readonly image: MetadataImage;
   readonly logs: readonly CutLog[];
 }
 
@@ -103,7 +105,7 @@ async function attempt(admin: Admin): Promise<Cut | string> {
       logs.push({ ...report, ...empty, topic, leader });
     }
   }
-  return { clusterId, metadata, lacksUsers, takenAt, logs };
+  return { clusterId, metadata, lacksUsers, takenAt, image, logs };
 }
 
 function byLeaderEpoch(states: readonly BrokerState[]): Map<string, LeaderState> {

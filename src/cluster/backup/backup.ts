@@ -20,6 +20,7 @@ import { buildEndTransactionMarker } from "../../core/protocol/records/control.j
 import { decodeBootstrap } from "../../core/server/bootstrap-file.js";
 import { Positions } from "./positions.js";
 import { DAMAGE_ADVICE, Repository } from "./repository.js";
+import { requireRestorable } from "./restored-records.js";
 import type { BackupStore } from "./store.js";
 
 /** One backup, opened for reading. */
@@ -56,7 +57,9 @@ export class Backup {
     // The image keeps views of these bytes.
     const bytes = new Uint8Array(await repository.read(manifest.metadata, "The metadata"));
     try {
-      return new Backup(repository, manifest, imageFromSnapshot(decodeBootstrap(bytes, ports), 0, 0), ports);
+      const image = imageFromSnapshot(decodeBootstrap(bytes, ports), 0, 0);
+      requireRestorable(image);
+      return new Backup(repository, manifest, image, ports);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
       const advice = `Use Holdfast ${manifest.release}, which wrote it, or a newer release.`;

@@ -7,6 +7,7 @@ import { loadDigest } from "../../runtime/codecs/digest.js";
 import { RELEASE } from "../../runtime/release.js";
 import { newUuid } from "../engines/meta-properties.js";
 import { Repository } from "./repository.js";
+import { requireRestorable } from "./restored-records.js";
 import type { BackupStore } from "./store.js";
 
 const MAX_PASSES = 20;
@@ -107,6 +108,7 @@ async function copyLogs(
 ): Promise<{ cut: Cut; logs: SavedLog[] }> {
   const copies = new Map<string, LogCopy>();
   for (let cut = firstCut, pass = 1; ; pass++) {
+    requireRestorable(cut.image);
     const logs: SavedLog[] = [];
     let problem: string | null = null;
     const silent = new Set<number>();

@@ -54,7 +54,7 @@ export async function restoreCluster(backup: Backup, path: string): Promise<Rest
     const text = `The backup has ${ids.length} brokers, but \`holdfast up\` runs at most ${MAX_LOCAL_BROKERS}.`;
     throw new Failure(text, "Restore each node with --config.", ExitCode.usage);
   }
-  const records = [...restoredRecords(backup.image, (id) => ids.indexOf(id) + 1)];
+  const records = [...restoredRecords(backup.image, ids)];
   const nodes = ids.map((_, index) => index + 1);
   const root = resolve(path);
   await fillDirectories([root], async () => {
@@ -90,7 +90,7 @@ export async function restoreNode(
     initialVoters,
   };
   const directories = [...new Set([...logDirs, metadataLogDir])];
-  await fillDirectories(directories, () => writeNode(backup, [...restoredRecords(backup.image, (id) => id)], layout));
+  await fillDirectories(directories, () => writeNode(backup, [...restoredRecords(backup.image)], layout));
   return { nodes: [nodeId], directories };
 }
 

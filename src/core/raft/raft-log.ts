@@ -34,7 +34,7 @@ export type ValidOffsetAndEpoch =
   | { readonly kind: "snapshot"; readonly id: SnapshotId };
 
 const VALID: ValidOffsetAndEpoch = { kind: "valid" };
-const MAX_BATCH_BYTES = 8 * 1024 * 1024;
+export const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
 /**
  * The metadata log and its snapshots, along with the voters and versions set by its control records

@@ -48,6 +48,11 @@ export function activationRecords(
   return records;
 }
 
+/** Returns whether the bootstrap records come from `holdfast backup restore`, which registers brokers without addresses. */
+export function isFromBackup(bootstrap: readonly MetadataRecord[]): boolean {
+  return bootstrap.some(({ kind, value }) => kind === "RegisterBrokerRecord" && value.endPoints.length === 0);
+}
+
 function findFeatureLevel(records: readonly MetadataRecord[], feature: string): number {
   let level = 0;
   for (const record of records) {

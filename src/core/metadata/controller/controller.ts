@@ -4,7 +4,7 @@ import { errorResponse } from "../../protocol/error-response.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.js";
 import type { MetadataImage } from "../image.js";
-import { activationRecords } from "./activation.js";
+import { activationRecords, isFromBackup } from "./activation.js";
 import { BrokerSessions } from "./broker-sessions.js";
 import { fenceBrokers } from "./brokers.js";
 import { electUncleanLeaders, rebalanceLeaders } from "./elections.js";
@@ -26,6 +26,8 @@ const RECORDS_PER_TURN = 500;
 const TURN_MS = 8;
 /** Number of records to process between checks of the clock. */
 const CHECK_EVERY = 32;
+/** Time for which a cluster that was restored from a backup hands partitions to their preferred leaders, in ms. */
+const SPREAD_MS = 300_000;
 const TOO_MANY_CHANGES = "The request changes too much at once. Split it into several requests.";
 
 export interface Activation {
@@ -61,6 +63,7 @@ export class Controller implements TimerTask {
   private queuedWork: Work[] = [];
   private isWorking = false;
   private nextRebalanceMs = 0;
+  private spreadUntilMs = 0;
   private nextUncleanElectionMs = 0;
   private nextNoOpMs = 0;
 
@@ -96,6 +99,8 @@ export class Controller implements TimerTask {
     this.nextRebalanceMs = now + this.options.leaderImbalanceCheckMs;
     this.nextUncleanElectionMs = now + this.options.uncleanElectionIntervalMs;
     this.nextNoOpMs = now + this.options.maxIdleIntervalMs;
+    // In a restored cluster, the first broker to start is elected for all its partitions.
+    this.spreadUntilMs = state.metadataVersion === 0 && isFromBackup(activation.bootstrap) ? now + SPREAD_MS : 0;
     this.append(activationRecords(state, activation.bootstrap, activation.inTransaction, this.options));
     this.ports.logger.info("The controller is active.", { epoch, offset: image.offset });
   }
@@ -170,7 +175,8 @@ export class Controller implements TimerTask {
     const now = this.ports.clock.monotonicMs();
     const expired = scope.sessions.endExpired();
     if (expired.length > 0) this.fence(expired, "its session timed out");
-    if (this.options.leaderImbalanceCheckMs > 0 && now >= this.nextRebalanceMs) {
+    if (scope.state.imbalanced.isEmpty) this.spreadUntilMs = 0;
+    if (now < this.spreadUntilMs || (this.options.leaderImbalanceCheckMs > 0 && now >= this.nextRebalanceMs)) {
       const hasMore = this.appendDecision(rebalanceLeaders(scope));
       this.nextRebalanceMs = hasMore ? now + 10 : now + this.options.leaderImbalanceCheckMs;
     }
