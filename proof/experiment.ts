@@ -81,7 +81,13 @@ async function recordHistory(bed: Testbed, experiment: Experiment): Promise<Hist
     }
     // The control may leave a transaction open, and the records behind it must not count as lost.
     const isolation = experiment.isControl ? "read_uncommitted" : "read_committed";
-    for (const id of BROKER_IDS) if (bed.broker(id).isUp) logs.push(await readLog(bed, id, isolation));
+    for (const id of BROKER_IDS.filter((each) => bed.broker(each).isUp)) {
+      // The other replicas show whether the records of an unreadable one survive.
+      await readLog(bed, id, isolation).then(
+        (log) => logs.push(log),
+        (error: unknown) => onProblem(`The log of broker ${id} could not be read. ${messageOf(error)}`),
+      );
+    }
   } catch (error) {
     onProblem(error);
   }

@@ -57,10 +57,14 @@ const FULL_DISK: Fault = {
   async inject(bed, victim) {
     const broker = bed.broker(victim);
     const filler = join(broker.plan.dataDir, "filler");
-    const { bavail, bsize } = statfsSync(broker.plan.dataDir);
-    appendFileSync(filler, Buffer.alloc(Math.max(0, bavail * bsize - NEARLY_FULL_BYTES)));
-    // The broker must give up its partitions without exiting. No reserve helps against the rest of the filler.
-    await untilOutOfSync(bed, victim);
+    // Apache Kafka keeps no reserve, and stops when a write fails.
+    const hasReserve = bed.setup.engine === "holdfast";
+    if (hasReserve) {
+      const { bavail, bsize } = statfsSync(broker.plan.dataDir);
+      appendFileSync(filler, Buffer.alloc(Math.max(0, bavail * bsize - NEARLY_FULL_BYTES)));
+      // The broker must give up its partitions without exiting. No reserve helps against the rest of the filler.
+      await untilOutOfSync(bed, victim);
+    }
     bed.mayExit.add(victim);
     try {
       appendFileSync(filler, Buffer.alloc(DISK_MEGABYTES * 2 ** 20));
@@ -73,7 +77,7 @@ const FULL_DISK: Fault = {
     return downUntilHealed(
       bed,
       [victim],
-      `filled the disk of broker ${victim}, which left the ISR and then stopped with ${broker.lastEnd}`,
+      `filled the disk of broker ${victim}, which ${hasReserve ? "left the ISR and then " : ""}stopped with ${broker.lastEnd}`,
     );
   },
 };

@@ -183,3 +183,16 @@ test("all invariants hold when reassignments and throttles are mixed with faults
   for (const name of ["partition reassigned", "replica moved back", "replication throttled"])
     assert.ok(counters.has(name), name);
 });
+
+/** Seeds with several faults that damage files. */
+const DAMAGING_SEEDS = [45, 105, 50, 51, 67, 81, 97, 111, 124, 135];
+
+for (const seed of sample(DAMAGING_SEEDS, 2)) {
+  test(`all invariants hold when a disk is damaged while partitions move (seed ${seed})`, () => {
+    const scenario = { ...scenarioWithoutMoves(seed), hasMoves: true, groups: [], transactions: null };
+    const { violation, counters } = runScenario(scenario, productionParts(), { verbose: false });
+    assert.equal(violation, null);
+    assert.ok(counters.has("partition reassigned"));
+    assert.ok([...counters.keys()].some((name) => /^files damaged|^fault: wipe/.test(name)));
+  });
+}
