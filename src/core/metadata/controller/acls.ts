@@ -6,6 +6,7 @@ import type { DeleteAclsRequest, DeleteAclsResponse } from "../../protocol/messa
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import {
   type Acl,
+  type AclFilter,
   AclOperation,
   AclPattern,
   AclPermission,
@@ -109,10 +110,33 @@ function creationError(creation: Creation): string | null {
 
 type FilterResult = NonNullable<Input<DeleteAclsResponse>["filterResults"]>[number];
 
+/**
+ * Returns a function that lists the ACLs which a filter may match, so that a filter with a resource
+ * name or a principal is not compared with every ACL.
+ */
+function aclCandidates<Each extends Acl>(acls: Iterable<Each>): (filter: AclFilter) => readonly Each[] {
+  const all = [...acls];
+  const [byName, byPrincipal] = (["resourceName", "principal"] as const).map((field) => {
+    const index = new Map<string, Each[]>();
+    for (const acl of all) {
+      const known = index.get(acl[field]);
+      if (known === undefined) index.set(acl[field], [acl]);
+      else known.push(acl);
+    }
+    return index;
+  });
+  return ({ resourceName, patternType, principal }) => {
+    const named = resourceName === null || patternType === AclPattern.match ? all : (byName.get(resourceName) ?? []);
+    const owned = principal === null ? all : (byPrincipal.get(principal) ?? []);
+    return named.length < owned.length ? named : owned;
+  };
+}
+
 /** Handles DeleteAcls, which removes the ACLs that match any of the filters. */
 export function deleteAcls(scope: HandlerScope, _version: number, request: DeleteAclsRequest): ControllerDecision {
   const deleted = new Set<Uuid>();
   const filterResults: FilterResult[] = [];
+  const candidatesOf = aclCandidates(scope.state.acls.byId.values());
   for (const { resourceTypeFilter, resourceNameFilter, patternTypeFilter, ...rest } of request.filters) {
     const { principalFilter, hostFilter, operation, permissionType } = rest;
     const filter = {
@@ -130,7 +154,7 @@ export function deleteAcls(scope: HandlerScope, _version: number, request: Delet
       continue;
     }
     const matchingAcls: Acl[] = [];
-    for (const acl of scope.state.acls.byId.values()) {
+    for (const acl of candidatesOf(filter)) {
       if (!matchesAcl(filter, acl)) continue;
       matchingAcls.push(acl);
       deleted.add(acl.id);
