@@ -1,5 +1,6 @@
 import type { Uuid } from "../../base/uuid.js";
 import { hasPartition } from "../modern/partitions.js";
+import { cached } from "../modern/topic-lists.js";
 import {
   type Assignor,
   type AssignorMember,
@@ -68,14 +69,17 @@ function assignSameTopics(
   return assignment;
 }
 
+const positionsIn = cached((topics: readonly Uuid[]) => new Map(topics.map((topicId, at) => [topicId, at])));
+
 /** Yields the partitions in `target` that still exist and belong to subscribed topics, in order. */
 function* keepablePartitions(
   target: AssignorMember["target"],
   topics: readonly Uuid[],
   partitionCounts: ReadonlyMap<Uuid, number>,
 ): Generator<Partition, undefined> {
-  if (target.size === 0) return;
-  for (const topicId of topics) {
+  const positions = positionsIn(topics);
+  const kept = [...target.keys()].filter((topicId) => positions.has(topicId));
+  for (const topicId of kept.sort((a, b) => (positions.get(a) as number) - (positions.get(b) as number))) {
     const count = partitionCounts.get(topicId) ?? 0;
     for (const index of [...(target.get(topicId)?.keys() ?? [])].sort((a, b) => a - b)) {
       if (index < count) yield [topicId, index];

@@ -5,6 +5,7 @@ import type { Group } from "../group.js";
 import type { CommitRequest, FetchRequest } from "../group-request.js";
 import { ModernGroup } from "../modern/group.js";
 import { NO_PARTITIONS, type Partitions, type PartitionsWithEpochs } from "../modern/partitions.js";
+import { mergeLists, topicSet, unionOf } from "../modern/topic-lists.js";
 import { type ConsumerMember, MemberState } from "./member.js";
 import { groupTombstones } from "./records.js";
 
@@ -79,11 +80,7 @@ export class ConsumerGroup extends ModernGroup<ConsumerMember> implements Group 
 
   /** Names of all topics that members subscribe to, whether or not they exist. */
   get subscribedTopics(): ReadonlySet<string> {
-    if (this.topics === null) {
-      const topics = new Set<string>();
-      for (const member of this.members.values()) for (const topic of this.topicsOf(member)) topics.add(topic);
-      this.topics = topics;
-    }
+    this.topics ??= topicSet(unionOf(Array.from(this.members.values(), (member) => this.topicsOf(member))));
     return this.topics;
   }
 
@@ -98,7 +95,7 @@ export class ConsumerGroup extends ModernGroup<ConsumerMember> implements Group 
   ): readonly string[] {
     const matching = regex === "" ? undefined : regexes.get(regex)?.topics;
     if (matching === undefined || matching.length === 0) return topics;
-    return topics.length === 0 ? matching : [...new Set([...topics, ...matching])].sort();
+    return topics.length === 0 ? matching : mergeLists(matching)(topics);
   }
 
   targetOf(memberId: string): Partitions {

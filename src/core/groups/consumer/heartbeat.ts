@@ -8,6 +8,7 @@ import type { ConsumerHeartbeatRequest, ConsumerHeartbeatResponse, GroupClient }
 import type { GroupSettings } from "../group-settings.js";
 import { haveSamePartitions, listPartitions, type Partitions, toPartitions } from "../modern/partitions.js";
 import { Rejection } from "../modern/rejection.js";
+import { topicSet } from "../modern/topic-lists.js";
 import { type ConvertedGroup, toConsumerGroup } from "./conversion.js";
 import { ConsumerGroup } from "./group.js";
 import { identifySender, type Sender } from "./identity.js";
@@ -175,7 +176,7 @@ export class ConsumerHeartbeats {
   ): ConsumerMember {
     const { group, assignmentEpoch } = plan;
     const { byId } = this.context.image.topics;
-    const topics = new Set(group.topicsOf(member));
+    const topics = topicSet(group.topicsOf(member));
     const isSubscribed = (topicId: Uuid) => topics.has(byId.get(topicId)?.name ?? "");
     const isFree = (topicId: Uuid, index: number) => {
       const owner = group.ownerOf(topicId, index);

@@ -3,6 +3,7 @@ import type { TopicsImage } from "../../metadata/image.js";
 import { metadataHash } from "../modern/metadata-hash.js";
 import { haveSamePartitions, type Partitions } from "../modern/partitions.js";
 import { computeTargets } from "../modern/target-assignment.js";
+import { unionOf } from "../modern/topic-lists.js";
 import { assignorNamed, preferredAssignor } from "./assignors.js";
 import type { ConsumerGroup, ResolvedRegex } from "./group.js";
 import type { ConsumerMember } from "./member.js";
@@ -105,9 +106,7 @@ export class GroupPlan {
   hashOf(image: TopicsImage): string {
     const { group, members, regexes } = this;
     if (members === group.members && regexes === group.regexes) return metadataHash(group.subscribedTopics, image);
-    const topics = new Set<string>();
-    for (const member of members.values()) for (const topic of group.topicsOf(member, regexes)) topics.add(topic);
-    return metadataHash(topics, image);
+    return metadataHash(unionOf(Array.from(members.values(), (member) => group.topicsOf(member, regexes))), image);
   }
 
   /** Increases the group epoch, which leads to a new target assignment. */

@@ -1,5 +1,6 @@
 import type { MetadataDelta } from "../../metadata/delta.js";
 import type { TopicsImage } from "../../metadata/image.js";
+import { cached } from "./topic-lists.js";
 
 /** Metadata hash of a group whose members subscribe to no topics. */
 export const NO_METADATA = "0000000000000000";
@@ -10,6 +11,13 @@ export const NO_METADATA = "0000000000000000";
  * loaded from an Apache Kafka log rebalances once.
  */
 export function metadataHash(topics: Iterable<string>, image: TopicsImage): string {
+  return hashesIn(image)(topics);
+}
+
+/** Collections of topics and images never change, so each pair is hashed only once. */
+const hashesIn = cached((image: TopicsImage) => cached((topics: Iterable<string>) => computeHash(topics, image)));
+
+function computeHash(topics: Iterable<string>, image: TopicsImage): string {
   const parts: string[] = [];
   for (const name of topics) {
     const topic = image.byName.get(name);

@@ -2,6 +2,7 @@ import type { Uuid } from "../../base/uuid.js";
 import type { TopicsImage } from "../../metadata/image.js";
 import type { Assignor, AssignorMember } from "../assignors/assignor.js";
 import type { Partitions } from "./partitions.js";
+import { listKey } from "./topic-lists.js";
 
 /** Computes a new target assignment. Returns the partitions of each member, by member id. */
 export function computeTargets<Member extends Pick<AssignorMember, "memberId" | "instanceId">>(
@@ -14,7 +15,7 @@ export function computeTargets<Member extends Pick<AssignorMember, "memberId" | 
   const partitionCounts = new Map<Uuid, number>();
   const idsByTopics = new Map<string, readonly Uuid[]>();
   const idsOf = (topics: readonly string[]) => {
-    const key = topics.join();
+    const key = listKey(topics);
     let ids = idsByTopics.get(key);
     if (ids === undefined) {
       const existing = topics.flatMap((name) => image.byName.get(name) ?? []);
