@@ -224,10 +224,8 @@ test("a batch that does not fit into a fetch is returned once its partition is l
   const starving = fetch(TOPIC_ID, other);
   assert.ok(starving.parts[0].bytes > 0);
   assert.equal(starving.parts[1].bytes, 0, "the batch exceeds the partition's limit");
-  assert.equal(starving.hasOmittedBatch, true, "the session can then move the other partition to the front");
   const turned = fetch(other, TOPIC_ID);
   assert.ok(turned.parts[0].bytes > 2000);
-  assert.equal(turned.hasOmittedBatch, false);
 });
 
 test("DeleteRecords is rejected for a compact-only topic", () => {

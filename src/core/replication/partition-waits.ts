@@ -65,12 +65,16 @@ export interface WaitingFetch {
   forceComplete(): void;
 }
 
-/** A partition's entry in a follower's fetch session. */
-export interface FollowerPart {
-  readonly replica: RemoteReplica | null;
+/** A partition's entry in a fetch session. */
+export interface SessionPart {
   readonly watched: { readonly operation: WaitingFetch | null } | null;
   /** Marks the partition as changed, so that the waiting fetch or the next fetch checks it. */
   markStale(): void;
+}
+
+/** A partition's entry in a follower's fetch session. */
+export interface FollowerPart extends SessionPart {
+  readonly replica: RemoteReplica | null;
   /** Called when records have been appended at `offset`. */
   onAppended(offset: number): void;
 }

@@ -11,6 +11,7 @@ import {
   type DeleteWait,
   type FetcherPart,
   type FollowerPart,
+  type SessionPart,
   type WaitingFetch,
 } from "./partition-waits.js";
 import { RemoteReplica } from "./remote-replica.js";
@@ -95,11 +96,12 @@ export class Partition implements LogListener {
   /** Batches with acks=1 that the leader has yet to write (or sync, if `ack.after=fsync`). */
   readonly writeWaits = new AppendWaits();
   readonly deleteWaits: DeleteWait[] = [];
-  /** Waiting fetches from consumers, and from followers without a fetch session. */
+  /** Waiting fetches without a fetch session. */
   readonly followerFetches: WaitingFetch[] = [];
   readonly consumerFetches: WaitingFetch[] = [];
-  /** Entries in the followers' fetch sessions, updated even while no fetch is waiting. */
+  /** Entries in fetch sessions, updated even while no fetch is waiting. */
   readonly followerParts: FollowerPart[] = [];
+  readonly consumerParts: SessionPart[] = [];
   /** Whether the coordinator will be notified of the high watermark at the end of this turn. */
   hasPendingNotice = false;
   readonly manager: PartitionOwner;
@@ -352,7 +354,7 @@ export class Partition implements LogListener {
     this.reportHighWatermark(offset);
     const isUnderMinIsr = this.isr.length < this.effectiveMinIsr;
     this.commitWaits.completeTo(offset, isUnderMinIsr ? ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND : ErrorCode.NONE);
-    for (const fetch of this.consumerFetches) this.manager.operations.wake(fetch);
+    this.wakeConsumers();
     this.completeFollowerFetches();
     this.manager.coordinators.onHighWatermark(this);
   }
@@ -386,7 +388,7 @@ export class Partition implements LogListener {
     if (bounded <= log.highWatermark) return;
     log.setHighWatermark(bounded);
     this.reportHighWatermark(bounded);
-    for (const fetch of this.consumerFetches) this.manager.operations.wake(fetch);
+    this.wakeConsumers();
   }
 
   /** Whether this broker may act as leader; false if it may have been replaced. */
@@ -408,11 +410,19 @@ export class Partition implements LogListener {
     for (const fetch of this.followerFetches) manager.operations.wake(fetch);
     for (const part of this.followerParts) {
       part.onAppended(offset);
-      this.wakeFollower(part);
+      this.wakeSession(part);
     }
   }
 
-  private wakeFollower(part: FollowerPart): void {
+  private wakeConsumers(): void {
+    for (const fetch of this.consumerFetches) this.manager.operations.wake(fetch);
+    for (const part of this.consumerParts) {
+      part.markStale();
+      this.wakeSession(part);
+    }
+  }
+
+  private wakeSession(part: SessionPart): void {
     const operation = part.watched?.operation ?? null;
     if (operation !== null) this.manager.operations.wake(operation);
   }
@@ -461,7 +471,7 @@ export class Partition implements LogListener {
   }
 
   onLogStartMoved(): void {
-    for (const part of this.followerParts) part.markStale();
+    for (const part of [...this.followerParts, ...this.consumerParts]) part.markStale();
     this.fetchState?.fetcher.markStale(this.fetchState);
   }
 
@@ -507,8 +517,8 @@ export class Partition implements LogListener {
     for (const fetch of this.followerFetches) this.manager.operations.wake(fetch);
     for (const part of this.followerParts) {
       part.markStale();
-      this.wakeFollower(part);
+      this.wakeSession(part);
     }
-    for (const fetch of this.consumerFetches) this.manager.operations.wake(fetch);
+    this.wakeConsumers();
   }
 }

@@ -92,6 +92,11 @@ export class StandardAuthorizer implements MetadataPublisher {
     this.clearCache();
   }
 
+  /** Returns an object that stays the same only as long as the client and its rights do. */
+  rightsOf(client: AuthorizedClient): object {
+    return this.decisionsFor(client);
+  }
+
   /** Returns whether the client may perform the operation on the resource. */
   allows(client: AuthorizedClient, operation: number, resourceType: number, name: string): boolean {
     return (this.allowedOperations(client, resourceType, name) & (1 << operation)) !== 0;

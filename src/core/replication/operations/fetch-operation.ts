@@ -3,7 +3,7 @@ import type { Timer, TimerTask } from "../../ports/index.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { type AbortedTransaction, LogRead } from "../../storage/log-read.js";
 import type { Partition } from "../partition.js";
-import type { WaitingFetch } from "../partition-waits.js";
+import type { SessionPart, WaitingFetch } from "../partition-waits.js";
 import type { RemoteReplica } from "../remote-replica.js";
 import { LeaderThrottle } from "../throttles/leader-throttle.js";
 import { type FetchReplicaContext, preparePart } from "./partition-read.js";
@@ -31,6 +31,8 @@ export class FetchPart extends LogRead {
   followerLogStart = -1;
   /** Whether the follower states that all its records below the fetch offset are committed. */
   isWitness = false;
+  /** Whether the client may not read the partition. */
+  isDenied = false;
 
   errorCode: number = ErrorCode.NONE;
   /** Whether the topic or partition is unknown and was also unknown in earlier fetches. */
@@ -58,9 +60,7 @@ export class FetchPart extends LogRead {
   readEpoch = -1;
   operation: FetchOperation | null = null;
 
-  /**
-   * The partitions of the follower's session; null for consumers and for fetches without a session.
-   */
+  /** The partitions of the session; null for a fetch without a session. */
   watched: WatchedParts | null = null;
   /** Whether `watched.due` contains this part. */
   isDue = false;
@@ -100,11 +100,15 @@ export class FetchPart extends LogRead {
   subscribe(partition: Partition | null): void {
     if (this.watched === null || partition === this.partition) return;
     this.unsubscribe();
-    partition?.followerParts.push(this);
+    this.subscribersOf(partition)?.push(this);
+  }
+
+  private subscribersOf(partition: Partition | null): SessionPart[] | undefined {
+    return this.watched?.isFollower ? partition?.followerParts : partition?.consumerParts;
   }
 
   private unsubscribe(): void {
-    const parts = this.partition?.followerParts ?? [];
+    const parts = this.subscribersOf(this.partition) ?? [];
     const at = parts.indexOf(this);
     if (at >= 0) parts.splice(at, 1);
   }
@@ -120,11 +124,27 @@ export class FetchPart extends LogRead {
   }
 
   /**
-   * Whether the follower is in sync and has all records. If so, the partition need not be checked
-   * again until it changes.
+   * Whether a follower is in sync and has all records, or a consumer has all that the leader has
+   * committed and knows the log's offsets. If so, the partition need not be checked again until it
+   * changes.
    */
   get isUpToDate(): boolean {
-    return this.replica?.inMaximalIsr === true && this.startOffset >= this.maxOffset;
+    if (this.watched?.isFollower) return this.replica?.inMaximalIsr === true && this.startOffset >= this.maxOffset;
+    return this.partition?.isLeader === true && this.fetchOffset >= this.highWatermark && !this.hasChanged;
+  }
+
+  /**
+   * Whether an incremental response must include the partition. Errors are always included, because
+   * the client must handle them.
+   */
+  get hasChanged(): boolean {
+    return (
+      this.bytes > 0 ||
+      this.mustRespondNow ||
+      this.sentError !== ErrorCode.NONE ||
+      this.highWatermark !== this.sentHighWatermark ||
+      this.logStart !== this.sentLogStart
+    );
   }
 
   resetResult(): void {
@@ -188,10 +208,10 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   isRepair = false;
   /** Partitions to check, in the order in which they are read. */
   parts: readonly FetchPart[] = NO_PARTS;
-  /**
-   * All partitions of the follower's session; null for consumers and for fetches without a session.
-   */
+  /** All partitions of the session; null for a fetch without a session. */
   watched: WatchedParts | null = null;
+  /** Number of partitions that the client may not read. */
+  protected deniedCount = 0;
 
   /** Bytes read from all partitions. */
   bytes = 0;
@@ -204,8 +224,6 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   private maxReadBytes: number;
   /** Whether the response has room for records that have not been appended yet. */
   private canGrow = false;
-  /** Whether a partition has more data, but its next batch did not fit into the response. */
-  hasOmittedBatch = false;
   isDone = false;
   isWoken = false;
   private manager: FetchReplicaContext | null = null;
@@ -246,6 +264,11 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     return this.replicaId >= 0;
   }
 
+  /** Number of partitions that the client may read, including those that need no check. */
+  private get allowedCount(): number {
+    return (this.watched?.all.size ?? this.parts.length) - this.deniedCount;
+  }
+
   /** Returns how many bytes the response may use now. Subclasses override this to limit memory. */
   protected availableBytes(): number {
     return this.maxBytes;
@@ -269,7 +292,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     if (this.isFromFollower && !this.isRepair) manager.followers.onFetch(this.replicaId);
     this.deadlineMs = manager.ports.clock.monotonicMs() + this.maxWaitMs;
     this.watched?.begin(this, manager.activeMs());
-    if (this.maxWaitMs <= 0 || (this.watched?.isEmpty ?? this.parts.length === 0)) this.isOverdue = true;
+    if (this.maxWaitMs <= 0 || this.allowedCount === 0) this.isOverdue = true;
     this.readAll();
   }
 
@@ -309,7 +332,6 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     this.bytes = 0;
     this.bytesReadable = 0;
     this.canGrow = false;
-    this.hasOmittedBatch = false;
     this.unknownCount = 0;
     this.next = 0;
     this.throttle = null;
@@ -325,6 +347,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     this.maxReadBytes = Math.min(this.maxBytes, this.availableBytes());
     while (this.next < parts.length) {
       const part = parts[this.next++];
+      if (part.isDenied) continue;
       part.operation = this;
       const log = preparePart(manager, this, part);
       if (log === null) {
@@ -364,7 +387,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
       // A consumer of several topics must not fetch in a tight loop because one of them was
       // deleted. A follower must retry soon, because this broker may learn about the partition at
       // any moment.
-      if (this.isFromFollower || this.unknownCount === this.parts.length) this.mustRespondNow = true;
+      if (this.isFromFollower || this.unknownCount === this.allowedCount) this.mustRespondNow = true;
     } else if (part.mustRespondNow) {
       this.mustRespondNow = true;
     } else {
@@ -381,7 +404,6 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
       part.clear();
       part.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     } else {
-      if (part.bytes === 0 && this.bytes > 0 && part.startOffset < part.maxOffset) this.hasOmittedBatch = true;
       const isFull = part.nextOffset < part.maxOffset && (part.bytes > 0 || !part.minOneBatch);
       if (!isFull) this.canGrow = true;
       this.bytesReadable += isFull ? Math.max(part.bytes, part.maxBytes) : part.bytes;
@@ -430,10 +452,12 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   }
 
   private updateStats(): void {
-    for (const { partition, errorCode, bytes } of this.parts) {
-      if (partition === null) continue;
+    for (const { partition, isDenied } of this.watched?.all ?? this.parts) {
+      if (partition !== null && !isDenied) partition.stats.fetchRequests++;
+    }
+    for (const { partition, isDenied, errorCode, bytes } of this.parts) {
+      if (partition === null || isDenied) continue;
       const { stats } = partition;
-      stats.fetchRequests++;
       if (errorCode !== ErrorCode.NONE) stats.failedFetchRequests++;
       stats.bytesOut += bytes;
     }

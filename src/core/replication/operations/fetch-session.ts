@@ -37,19 +37,13 @@ export class FetchSession {
   createdMs: number;
   /** Whether a request in this session is in progress. */
   isBusy = false;
-  /**
-   * The follower's partitions; null for a consumer, because each of its fetches reads all
-   * partitions.
-   */
-  readonly watched: WatchedParts | null;
+  readonly watched: WatchedParts;
   /** Approximate memory of the session's topics and partitions. */
   bytes = 0;
   /** Called when the session ends for any reason. */
   onEnded: () => void;
   /** Partitions by topic id or name, then by index. */
   private readonly topics = new Map<string, Map<number, FetchPart>>();
-  private ordered: FetchPart[] = [];
-  private isOrderStale = false;
 
   constructor(id: number, isPrivileged: boolean, usesTopicIds: boolean, nowMs: number) {
     this.id = id;
@@ -57,14 +51,12 @@ export class FetchSession {
     this.usesTopicIds = usesTopicIds;
     this.lastUsedMs = nowMs;
     this.createdMs = nowMs;
-    this.watched = isPrivileged ? new WatchedParts() : null;
+    this.watched = new WatchedParts(isPrivileged);
     this.onEnded = () => {};
   }
 
   get size(): number {
-    let size = 0;
-    for (const parts of this.topics.values()) size += parts.size;
-    return size;
+    return this.watched.all.size;
   }
 
   get isEmpty(): boolean {
@@ -73,21 +65,7 @@ export class FetchSession {
 
   /** The partitions that a fetch must check, in the order in which they are read. */
   get parts(): readonly FetchPart[] {
-    if (this.watched !== null) return this.watched.due;
-    if (this.isOrderStale) {
-      this.isOrderStale = false;
-      // The remaining partitions keep their order, so that they are served fairly.
-      const kept = this.ordered.filter((part) => this.find(part) === part);
-      const known = new Set(kept);
-      for (const parts of this.topics.values())
-        for (const part of parts.values()) if (!known.has(part)) kept.push(part);
-      this.ordered = kept;
-    }
-    return this.ordered;
-  }
-
-  private find(part: FetchPart): FetchPart | undefined {
-    return this.topics.get(this.usesTopicIds ? part.topicId : part.topic)?.get(part.index);
+    return this.watched.due;
   }
 
   update(request: FetchRequest): void {
@@ -114,8 +92,7 @@ export class FetchSession {
           part = newPart(topic, data.partition, this.usesTopicIds);
           parts.set(data.partition, part);
           this.bytes += ENTRY_BYTES;
-          this.isOrderStale = true;
-          this.watched?.add(part);
+          this.watched.add(part);
         }
         setRequestFields(part, data);
         part.markStale();
@@ -134,27 +111,13 @@ export class FetchSession {
         if (part === undefined) continue;
         parts.delete(index);
         this.bytes -= ENTRY_BYTES;
-        this.isOrderStale = true;
         forgotten.push(part);
       }
       if (parts.size > 0) continue;
       this.topics.delete(key);
       this.bytes -= ENTRY_BYTES + 2 * key.length;
     }
-    this.watched?.remove(forgotten);
-  }
-
-  /**
-   * Moves the partitions that returned data to the end of the order, because one response may not
-   * have room for all partitions.
-   */
-  rotate(): void {
-    // For followers, `WatchedParts.updateDue` changes the order.
-    if (this.watched !== null) return;
-    const filled: FetchPart[] = [];
-    const rest: FetchPart[] = [];
-    for (const part of this.parts) (part.bytes > 0 ? filled : rest).push(part);
-    this.ordered = rest.concat(filled);
+    this.watched.remove(forgotten);
   }
 }
 
@@ -236,6 +199,7 @@ export class FetchSessions {
       const temporary = new FetchSession(0, false, byId, 0);
       temporary.addPartitions(request);
       context.parts = temporary.parts;
+      temporary.watched.close();
       return context;
     }
     const session = this.sessions.get(sessionId);
@@ -287,7 +251,7 @@ export class FetchSessions {
     if (session === undefined) return;
     this.sessions.delete(id);
     if (!session.isPrivileged) this.consumerBytes -= session.bytes;
-    session.watched?.close();
+    session.watched.close();
     session.onEnded();
   }
 

@@ -1,7 +1,7 @@
 import type { FetchOperation, FetchPart } from "./fetch-operation.js";
 
 /**
- * The partitions of a follower's fetch session. Each partition reports its changes, so a fetch
+ * The partitions of a fetch session. Each partition reports its changes, so a fetch
  * checks only the partitions that changed or are listed in the request. The cost of a fetch
  * therefore depends on the amount of new data, not on the number of partitions.
  */
@@ -12,12 +12,13 @@ export class WatchedParts {
   operation: FetchOperation | null = null;
   /** Time of the last fetch, measured with `ReplicaManager.activeMs`. */
   fetchedMs = 0;
-  /** Broker epoch in the follower's last fetch. */
-  private replicaEpoch = -1;
-  private readonly all = new Set<FetchPart>();
+  readonly isFollower: boolean;
+  readonly all = new Set<FetchPart>();
+  /** The value last passed to `markAllIfChanged`. */
+  private condition: unknown = null;
 
-  get isEmpty(): boolean {
-    return this.all.size === 0;
+  constructor(isFollower: boolean) {
+    this.isFollower = isFollower;
   }
 
   add(part: FetchPart): void {
@@ -26,7 +27,7 @@ export class WatchedParts {
     part.markStale();
   }
 
-  /** Removes partitions that the follower no longer fetches. */
+  /** Removes partitions that the client no longer fetches. */
   remove(parts: readonly FetchPart[]): void {
     for (const part of parts) {
       this.all.delete(part);
@@ -46,10 +47,16 @@ export class WatchedParts {
   begin(operation: FetchOperation, nowMs: number): void {
     this.operation = operation;
     this.fetchedMs = nowMs;
-    if (operation.replicaEpoch === this.replicaEpoch) return;
-    // Each partition stores the follower's broker epoch, so all of them must be checked after the
-    // epoch has changed.
-    this.replicaEpoch = operation.replicaEpoch;
+    if (this.isFollower) this.markAllIfChanged(operation.replicaEpoch);
+  }
+
+  /**
+   * Makes all partitions due if something has changed that each of them depends on: a follower's
+   * broker epoch, or a consumer's rights.
+   */
+  markAllIfChanged(condition: unknown): void {
+    if (condition === this.condition) return;
+    this.condition = condition;
     for (const part of this.all) part.markStale();
   }
 

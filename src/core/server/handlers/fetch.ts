@@ -59,7 +59,7 @@ export const fetch = handler({
       return;
     }
     const { session, isIncremental } = context;
-    if (session?.watched && !isIncremental) {
+    if (session?.isPrivileged && !isIncremental) {
       // A follower starts a new session on its next connection, so end the current session when its
       // connection closes. Otherwise the session would continue to collect changes.
       const { connection } = request;
@@ -78,8 +78,6 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
   private readonly session: FetchSession | null;
   private readonly sessionId: number;
   private readonly isIncremental: boolean;
-  /** Partitions that the client may not read. */
-  private readonly denied: readonly FetchPart[];
   private isComplete = false;
   /** Part of the fetched data that is counted in `BufferedResponses`. */
   private heldBytes = 0;
@@ -106,10 +104,12 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
     this.session = context.session;
     this.sessionId = context.sessionId;
     this.isIncremental = context.isIncremental;
-    this.denied = scope.authorizer === null || replicaId >= 0 ? NO_PARTS : deniedParts(request, scope, context.parts);
-    const denied = new Set(this.denied);
-    this.parts = denied.size === 0 ? context.parts : context.parts.filter((part) => !denied.has(part));
+    this.parts = context.parts;
     this.watched = context.session?.watched ?? null;
+    if (scope.authorizer !== null && replicaId < 0) {
+      this.watched?.markAllIfChanged(scope.authorizer.rightsOf(request.caller));
+      this.deniedCount = denyParts(request, scope, this.parts);
+    }
     if (this.session !== null) this.session.isBusy = true;
     request.connection.observe(this);
   }
@@ -175,8 +175,8 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
     const responses: TopicResponse[] = [];
     let partitions: PartitionResponse[] = [];
     let last: FetchPart | null = null;
-    for (const part of this.denied.length === 0 ? this.parts : [...this.parts, ...this.denied]) {
-      if (this.isIncremental && !hasChanged(part)) continue;
+    for (const part of this.parts) {
+      if (this.isIncremental && !part.hasChanged) continue;
       if (last === null || last.topicId !== part.topicId || last.topic !== part.topic) {
         partitions = [];
         responses.push({ topic: part.topic, topicId: part.topicId === "" ? undefined : part.topicId, partitions });
@@ -192,7 +192,6 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
     } else {
       request.respond({ sessionId, responses });
     }
-    if (this.session !== null && (this.hasOmittedBatch || this.bytes >= this.maxBytes)) this.session.rotate();
   }
 
   private responseFor(part: FetchPart, leaders: Set<number>): PartitionResponse {
@@ -240,22 +239,20 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
   }
 }
 
-const NO_PARTS: readonly FetchPart[] = [];
-
-/**
- * Returns the partitions that the client may not read, each with its error. Called for every
- * request in a session, because rights may have changed.
- */
-function deniedParts(request: Request<Fetch>, scope: BrokerScope, parts: readonly FetchPart[]): readonly FetchPart[] {
+/** Fails the partitions that the client may not read, and returns their number. */
+function denyParts(request: Request<Fetch>, scope: BrokerScope, parts: readonly FetchPart[]): number {
   const { topics } = scope.image;
-  return parts.filter((part) => {
+  let count = 0;
+  for (const part of parts) {
     const name = part.topicId === "" ? part.topic : findTopic(topics, part.topic, part.topicId)?.name;
     // An unknown topic id is not denied here. It fails with its own error later.
-    if (name === undefined || authorize(request, scope, API_RULES.Fetch.topic, name)) return false;
+    part.isDenied = name !== undefined && !authorize(request, scope, API_RULES.Fetch.topic, name);
+    if (!part.isDenied) continue;
     part.resetResult();
     part.fail(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-    return true;
-  });
+    count++;
+  }
+  return count;
 }
 
 function collectLoans(parts: readonly FetchPart[]): readonly Loan[] {
@@ -265,17 +262,3 @@ function collectLoans(parts: readonly FetchPart[]): readonly Loan[] {
 }
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
-
-/**
- * Returns whether an incremental response must include the partition. Errors are always included,
- * because the client must handle them.
- */
-function hasChanged(part: FetchPart): boolean {
-  return (
-    part.bytes > 0 ||
-    part.mustRespondNow ||
-    part.sentError !== ErrorCode.NONE ||
-    part.highWatermark !== part.sentHighWatermark ||
-    part.logStart !== part.sentLogStart
-  );
-}
