@@ -194,6 +194,29 @@ export const ROWS: Readonly<Record<string, Row>> = {
         };
       }),
   },
+  codecs: {
+    isOnDemand: true,
+    figures: {
+      "gzip from Java's producer, per CPU second of one broker": { unit: "MB", better: "higher", bound: "" },
+      "zstd, the same": { unit: "MB", better: "higher", bound: "≥ gzip / 3" },
+    },
+    measure: async (engine) => (await import("./cliffs.js")).codecFigures(engine),
+  },
+  "regex-group": {
+    isOnDemand: true,
+    figures: {
+      "CPU to join 100 members that match 5,000 topics": { unit: "ms", better: "lower", bound: "≤ 3" },
+    },
+    measure: async (engine) => (await import("./cliffs.js")).regexJoinFigures(engine),
+  },
+  "idle-partitions": {
+    isOnDemand: true,
+    figures: {
+      "CPU of a consumer's fetch with 100 idle partitions": { unit: "µs", better: "lower", bound: "" },
+      "with 1,000, as a multiple of that": { unit: "×", better: "lower", bound: "≤ 2" },
+    },
+    measure: async (engine) => (await import("./cliffs.js")).idleFetchFigures(engine),
+  },
   floor: {
     isOnDemand: true,
     figures: {
