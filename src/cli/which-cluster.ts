@@ -102,7 +102,9 @@ export async function chosenCluster(choice: ClusterChoice): Promise<ClusterRecor
   if (running.length === 0) {
     throw new Failure(
       "You have no running cluster on this machine.",
-      "Start one with `holdfast up`, or choose one with --bootstrap-server or KAFKA_BROKERS.",
+      (choice.bootstrapServer ?? process.env.KAFKA_BROKERS)
+        ? "This command needs a cluster from `holdfast up` or `holdfast exec`. If a test started the cluster, call its methods instead."
+        : "Start one with `holdfast up`, or choose one with --bootstrap-server or KAFKA_BROKERS.",
       ExitCode.usage,
     );
   }

@@ -243,6 +243,12 @@ for (const [what, args, code, message] of [
   ["`start`, which is called `up`", ["start"], 2, /unknown command 'start'\n\(Did you mean up\?\)/],
   ["an unknown option", ["up", "--warp"], 2, /unknown option '--warp'/],
   ["no running cluster", ["status"], 2, /no running cluster/],
+  [
+    "a cluster of a test",
+    ["time", "advance", "1d", "--bootstrap-server", "localhost:1"],
+    2,
+    /call its methods instead/,
+  ],
   ["no broker at the address", ["status", "--bootstrap-server", "127.0.0.1:1"], 1, /No broker is responding/],
 ] as const) {
   test(`${what} results in exit code ${code} and a clear error`, async () => {
