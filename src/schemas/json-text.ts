@@ -137,7 +137,7 @@ function isRepresentable(token: string): boolean {
 }
 
 /** Yields the tokens of valid JSON. */
-function* tokenize(text: string): Generator<string> {
+export function* tokenize(text: string): Generator<string> {
   for (let at = 0; at < text.length; ) {
     const char = text[at];
     if (isSpace(char)) {

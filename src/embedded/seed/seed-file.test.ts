@@ -7,9 +7,9 @@ const withRecord = (record: string): string => `{"topics":[{"name":"a","partitio
 
 test("a seed's JSON values keep their digits and the order of their fields", () => {
   const [{ value, key }] = parseSeed(
-    withRecord('{ "key": {"base64": "AP8="}, "value": { "2": 9007199254740993, "1": 1.50 } }'),
+    withRecord('{ "key": {"base64": "AP8="}, "value": { "2": 9007199254740993, "1": 1.50, "1": 2 } }'),
   ).topics[0].records;
-  assert.equal(String(value), '{"2":9007199254740993,"1":1.50}');
+  assert.equal(String(value), '{"2":9007199254740993,"1":1.50,"1":2}');
   assert.deepEqual(key, Uint8Array.of(0, 255));
 });
 
@@ -20,6 +20,13 @@ test("the error for an invalid seed names the place, but no password", () => {
     ['{"topics": ["a",]}', /^invalid JSON at line 1, column 17\.$/],
     ['[{"users":{"shop":"canary"}}]', /^it must be an object with topics, users, acls/],
     ['{"topic":[]}', /the field `topic`, but each field must be one of topics, users, acls/],
+    ['{"topics":["a"],"t\\u006fpics":["b"]}', /^the field "topics" is given twice/],
+    [
+      '{"users":{"shop":"canary","shop":"canary"}}',
+      /^the field "users.shop" is given twice, but may appear only once.$/,
+    ],
+    [withRecord('"a",{"value":1,"headers":{"h":1,"h":2}}'), /"topics\[0\].records\[1\].headers.h" is given twice/],
+    [withRecord('{"value":{"base64":"","base64":""}}'), /value.base64" is given twice/],
     ['{"topics":"a"}', /^topics is "a", but must be an array/],
     ['{"topics":["a","a:2"]}', /^topics\[1\] is "a", but must be a topic that appears only once/],
     ['{"topics":[{"name":"a","partitions":0}]}', /topics\[0\].partitions`? is 0, but must be a whole number/],

@@ -6,9 +6,10 @@ import { type IgnoredInput, parseJsonRecord } from "../../admin/records/json-rec
 import { decodeTextFile } from "../../core/config/file-text.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { parseMembers } from "../../schemas/json-text.js";
-import { HoldfastError } from "../error.js";
+import { formatValue, HoldfastError } from "../error.js";
 import { invalidValue, isPlainObject, type ResolvedTopic, resolveTopic } from "../options.js";
 import { requireFields, resolveAcl, resolveUsers } from "../secure-options.js";
+import { findRepeatedName } from "./repeated-names.js";
 import { optionalText, parseSeedSchema, type SeedSchema } from "./seed-schemas.js";
 
 export interface SeedRecord extends RecordInput {
@@ -55,6 +56,9 @@ export function parseSeed(text: string, folder = "."): Seed {
   const file = parseJson(text);
   if (!isPlainObject(file)) throw new HoldfastError(CODE, `it must be an object with ${FILE_FIELDS.join(", ")}.`);
   requireFields("it", file, FILE_FIELDS, CODE);
+  const repeated = findRepeatedName(text);
+  if (repeated !== null)
+    throw new HoldfastError(CODE, `the field ${formatValue(repeated)} is given twice, but may appear only once.`);
   const members = parseMembers(text);
   const topics = itemsOf("topics", members.get("topics")).map(parseTopic);
   const names = new Set<string>();
