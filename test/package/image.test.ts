@@ -60,6 +60,7 @@ describe("the image", { skip: skipWithoutContainers }, () => {
     await assertServesClients(9092);
     assert.equal(await node.stop("SIGTERM"), 0, node.log);
     assert.doesNotMatch(node.log, /"level":"error"|"component":"config"/);
+    await shell(container, '[ ! -e "$HOLDFAST_READY_FILE" ]');
     await started(container);
     assert.equal(await shell(container, "id -u; holdfast consume greetings --from-beginning"), "1000\nhello\n");
   });
@@ -87,6 +88,8 @@ describe("the image", { skip: skipWithoutContainers }, () => {
     for (const node of nodes) await node.untilLogged(READY);
     await containers[0].run(JSON.parse(/test: (.*)/.exec(COMPOSE)?.[1] ?? "").slice(1)).output();
     await nodes[0].stop("SIGKILL");
+    // With --help, only the start script can remove the killed node's ready file.
+    await shell(containers[0], '/etc/kafka/docker/run --help; [ ! -e "$HOLDFAST_READY_FILE" ]');
     await shell(containers[1], "holdfast produce customers Carol --key carol --bootstrap-server localhost:9093");
     await started(containers[0]);
     const output = await shell(containers[0], "holdfast consume customers --from-beginning");
@@ -110,7 +113,19 @@ describe("the image", { skip: skipWithoutContainers }, () => {
     });
   }
 
-  test("a topic that cannot be created stops a new node, but not one with data", {
+  test("a rejected seed stops a node at each start, and the error names what is missing", async () => {
+    const files = { "/mnt/seed": JSON.stringify({ schemas: [{ subject: "id", schema: '"long"', type: "avro" }] }) };
+    const container = network.create({ variables: { HOLDFAST_SEED_FILE: "/mnt/seed" }, files });
+    for (let start = 0; start < 2; start++) {
+      const node = container.run();
+      await node.untilLogged("holdfast.schema.registry=true and, in a container, http.listeners");
+      await node.untilLogged("The node stopped.");
+      assert.equal(await node.ended, 1, node.log);
+      assert.ok(!node.log.includes(READY), node.log);
+    }
+  });
+
+  test("a topic that cannot be created stops a new node, but not one that has been ready", {
     skip: unlessAllVariants,
   }, async () => {
     const variables = {
@@ -124,6 +139,9 @@ describe("the image", { skip: skipWithoutContainers }, () => {
     assert.equal(await first.ended, 1, first.log);
     assert.ok(!first.log.includes(READY));
     const reason = "Could not create topic orders";
+    const corrected = container.run(["env", "KAFKA_CREATE_TOPICS=other", "/etc/kafka/docker/run"]);
+    await corrected.untilLogged(READY);
+    await corrected.stop("SIGTERM");
     for (const node of [first, await started(container)]) await node.untilLogged(reason);
   });
 

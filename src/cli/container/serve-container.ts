@@ -1,5 +1,5 @@
 import { rmSync, writeFileSync } from "node:fs";
-import { messageOf } from "../../admin/failure.js";
+import { Failure, messageOf } from "../../admin/failure.js";
 import { parseAssignments } from "../../admin/topics/assignments.js";
 import { environmentProperties } from "../../core/config/environment.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
@@ -12,13 +12,15 @@ import { note, print } from "../output/output.js";
 import { newClusterId } from "./container-cluster-id.js";
 import { containerProperties, isSingleNode } from "./container-properties.js";
 import { takeSeed } from "./container-seed.js";
+import { FirstStart } from "./first-start.js";
 
 const FIELDS = { component: "container" };
 
 /** Returns the options of `serve --container`, and adds the image's defaults to the environment. */
 export async function containerOptions(options: ServeOptions): Promise<ServeOptions> {
   const readyFile = process.env.HOLDFAST_READY_FILE;
-  if (readyFile) rmSync(readyFile, { force: true });
+  const removeReadyFile = (): void => void (readyFile && rmSync(readyFile, { force: true }));
+  removeReadyFile();
   const seed = await takeSeed(process.env);
   const overrides = parseAssignments(options.set, "--set");
   const given = new Map([
@@ -37,12 +39,17 @@ export async function containerOptions(options: ServeOptions): Promise<ServeOpti
     else process.env[`KAFKA_${name.toUpperCase().replaceAll(".", "_")}`] = value;
     given.set(name, value);
   }
-  const storedId = storedClusterId(given);
+  const directories = directoriesOf(given);
+  const storedId = directories.map((each) => propertiesIn(`${each}/meta.properties`).get("cluster.id")).find(Boolean);
+  const firstStart = new FirstStart(directories[0], storedId !== undefined);
+  if (seed !== null) firstStart.begin();
   const onReady = async (config: NodeConfig, logger: Logger): Promise<void> => {
-    if (seed !== null && config.isBroker && !(await trySeed(seed, config, logger, { isSingle, isNew: !storedId })))
-      return;
+    const isNew = firstStart.isPending;
+    if (seed !== null && config.isBroker && !(await trySeed(seed, config, logger, { isSingle, isNew }))) return;
+    firstStart.end();
     try {
       if (readyFile) writeFileSync(readyFile, "");
+      for (const event of ["SIGTERM", "SIGINT", "exit"]) process.once(event, removeReadyFile);
     } catch (error) {
       logger.warn(`HOLDFAST_READY_FILE cannot be written: ${messageOf(error)}`, FIELDS);
     }
@@ -72,7 +79,7 @@ async function trySeed(
     if (isStopping) return false;
     logger.error("KAFKA_CREATE_TOPICS or HOLDFAST_SEED_FILE could not be applied.", {
       ...FIELDS,
-      reason: messageOf(error),
+      reason: error instanceof Failure ? `${error.message} ${error.advice}`.trim() : messageOf(error),
     });
     if (!isNew) return true;
     process.once("exit", () => (process.exitCode = 1));
@@ -81,10 +88,9 @@ async function trySeed(
   return !isStopping;
 }
 
-function storedClusterId(given: ReadonlyMap<string, string>): string | undefined {
+function directoriesOf(given: ReadonlyMap<string, string>): string[] {
   const lists = [given.get("metadata.log.dir"), given.get("log.dirs") ?? given.get("log.dir")];
-  const directories = lists.flatMap((list) => list?.split(",") ?? []);
-  return directories.map((each) => propertiesIn(`${each.trim()}/meta.properties`).get("cluster.id")).find(Boolean);
+  return lists.flatMap((list) => list?.split(",") ?? []).map((each) => each.trim());
 }
 
 /** Returns a file's properties, or none if it cannot be read, which the node reports itself. */

@@ -1,0 +1,33 @@
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+const MARKER = "holdfast.unseeded";
+
+/**
+ * Remembers across restarts that a node has never been ready. Its cluster id cannot show that,
+ * because the node stores the id before it applies the seed.
+ */
+export class FirstStart {
+  /** Whether the node has never been ready. */
+  readonly isPending: boolean;
+  private readonly directory: string;
+
+  constructor(directory: string, isFormatted: boolean) {
+    this.directory = directory;
+    this.isPending = !isFormatted || existsSync(join(directory, MARKER));
+  }
+
+  begin(): void {
+    if (!this.isPending) return;
+    try {
+      mkdirSync(this.directory, { recursive: true });
+      writeFileSync(join(this.directory, MARKER), "");
+    } catch {
+      // The node reports a directory that cannot be written, with advice.
+    }
+  }
+
+  end(): void {
+    rmSync(join(this.directory, MARKER), { force: true });
+  }
+}
