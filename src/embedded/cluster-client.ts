@@ -1,5 +1,5 @@
 import type { Admin } from "../admin/admin.js";
-import { NoResponseFailure } from "../admin/failure.js";
+import { Failure, NoResponseFailure } from "../admin/failure.js";
 import { topicExists } from "../admin/lookups.js";
 import { pause } from "../admin/readiness.js";
 import type { RegistryAccess } from "../admin/registry/registry-access.js";
@@ -21,6 +21,7 @@ import {
   readRecords,
   type TopicRecord,
 } from "./records.js";
+import { RestoredFailure } from "./restore-queue.js";
 import {
   checkField,
   checkMatch,
@@ -115,13 +116,8 @@ export class ClusterClient {
     // The producer retries by itself. A second producer could write duplicates.
     return this.#run(async () => {
       checkField("topic", topic, "The topic");
-      return produceRecords(
-        await this.#access.admin(),
-        topic,
-        records,
-        named,
-        transactionalIdPrefix,
-        this.#access.registry,
+      return this.#withAdmin((admin) =>
+        produceRecords(admin, topic, records, named, transactionalIdPrefix, this.#access.registry),
       );
     });
   }
@@ -130,7 +126,7 @@ export class ClusterClient {
     const named = checkOptionNames(options, "partition", "from", "isolation");
     return this.#run(async () => {
       checkField("topic", topic, "The topic");
-      return this.retry((admin) => readRecords(admin, topic, named, this.#access.registry));
+      return this.#read((admin) => readRecords(admin, topic, named, this.#access.registry));
     });
   }
 
@@ -140,7 +136,7 @@ export class ClusterClient {
     return this.#run(async () => {
       for (const [field, value] of Object.entries(complete)) checkField(field, value, `\`${field}\``);
       const { why } = await import("../admin/why/why.js");
-      return this.retry(async (admin) => why(admin, await admin.runtime.recordPorts(), complete));
+      return this.#read(async (admin) => why(admin, await admin.runtime.recordPorts(), complete));
     });
   }
 
@@ -170,11 +166,34 @@ export class ClusterClient {
     for (;;) {
       access.requireOpen();
       try {
-        return await work(await access.admin());
+        return await this.#withAdmin(work);
       } catch (error) {
         if (!(error instanceof NoResponseFailure) || !access.isKnownToRun() || awakeMs() > deadline) throw error;
       }
       await pause(RETRY_PAUSE_MS);
+    }
+  }
+
+  /** Like `retry`, but also starts again after a restore. A write must not, because the restore is meant to undo it. */
+  async #read<T>(work: (admin: Admin) => Promise<T>): Promise<T> {
+    for (;;) {
+      try {
+        return await this.retry(work);
+      } catch (error) {
+        if (!(error instanceof RestoredFailure)) throw error;
+      }
+    }
+  }
+
+  /** Runs `work` with the current client. If it fails because that client was closed, throws the cause instead. */
+  async #withAdmin<T>(work: (admin: Admin) => Promise<T>): Promise<T> {
+    const admin = await this.#access.admin();
+    try {
+      return await work(admin);
+    } catch (error) {
+      if (!(error instanceof Failure) || this.#access.isCurrent(admin)) throw error;
+      this.#access.requireOpen();
+      throw new RestoredFailure();
     }
   }
 

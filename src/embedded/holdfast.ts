@@ -5,7 +5,7 @@ import { Failure } from "../admin/failure.js";
 import { pause } from "../admin/readiness.js";
 import { consoleRegistry, ownRegistry } from "../admin/registry/own-registry.js";
 import type { Explanation } from "../admin/reports.js";
-import { awakeRuntime } from "../cluster/awake-runtime.js";
+import { awakeRuntime, closableRuntime } from "../cluster/awake-runtime.js";
 import type { Corruption, CorruptionSpec } from "../cluster/faults/corruption.js";
 import type { PowerLoss } from "../cluster/faults/power-losses.js";
 import type { InProcessCluster } from "../cluster/in-process/in-process-cluster.js";
@@ -13,7 +13,6 @@ import { DEFAULT_OPTIONS, LocalCluster } from "../cluster/local-cluster.js";
 import { openRegistryPort, type RegistryPort } from "../cluster/registry/registry-port.js";
 import type { RunningBroker, RunningCluster } from "../cluster/running-cluster.js";
 import { type ClientSettings, clientSettings } from "../cluster/security/cluster-security.js";
-import { TaskQueue } from "../cluster/task-queue.js";
 import { nodeVersionProblem } from "../runtime/node-version.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
 import type { AccessControl } from "./access-control.js";
@@ -37,6 +36,7 @@ import {
   withSnapshot,
 } from "./options.js";
 import type { NewRecord, ProducedRecord, ProduceOptions, RecordsOptions, TopicRecord } from "./records.js";
+import { RestoredFailure, RestoreQueue } from "./restore-queue.js";
 import { type AclSpec, type ResolvedSecureOptions, resolveAcl, resolveSecureOptions } from "./secure-options.js";
 import type { ClusterSeed } from "./seed/cluster-seed.js";
 import { readSnapshot, type Snapshot, unwrapSnapshot, usersOf, wrapSnapshot } from "./snapshot.js";
@@ -68,6 +68,8 @@ export class Holdfast implements AsyncDisposable {
   readonly clusterId: string;
   /** TLS and login settings of the user "admin", if the `secure` option is set. */
   readonly clientSettings?: ClientSettings;
+  /** Problems that did not prevent the start, such as a misspelt property. Each is also a process warning. */
+  readonly warnings: string[] = [];
   readonly #cluster: LocalOrInProcessCluster;
   readonly #handles: ReadonlyMap<number, BrokerHandle>;
   readonly #options: ResolvedOptions;
@@ -81,8 +83,7 @@ export class Holdfast implements AsyncDisposable {
   readonly #client: ClusterClient;
   readonly #console: ConsoleHandle | null;
   readonly #registry: RegistryPort | null;
-  /** Keeps restores in the order of their calls, even if one has to read a file first. */
-  readonly #restores = new TaskQueue();
+  readonly #restores = new RestoreQueue();
   #admin: Promise<Admin> | null = null;
   /** The value of `#admin`; null while it is connecting. */
   #currentAdmin: Admin | null = null;
@@ -176,11 +177,12 @@ export class Holdfast implements AsyncDisposable {
       views: this.#views,
       events: this.#log,
       registry: ownRegistry([this.registryUrl], cluster.runtime),
-      admin: async () => {
-        // A client that connected during a restore could still see the old data.
-        await this.#restores.run(async () => this.#requireRunning());
-        return this.#connectedAdmin();
-      },
+      // A client that connected during a restore could still see the old data.
+      admin: () =>
+        this.#restores.repeating(() => {
+          this.#requireRunning();
+          return this.#connectedAdmin();
+        }),
       isCurrent: (admin) => admin === this.#currentAdmin,
       isKnownToRun: () => this.#isMajorityRunning(),
       requireOpen: () => this.#requireRunning(),
@@ -215,8 +217,12 @@ export class Holdfast implements AsyncDisposable {
       );
       try {
         const { topics, readyTimeoutMs } = resolved;
+        if (Object.keys(options.properties ?? {}).length > 0) {
+          const { propertyWarnings } = await import("./property-warnings.js");
+          for (const text of propertyWarnings(running.plan, resolved.properties)) cluster.#warn(text);
+        }
         await Promise.all(topics.map((topic) => cluster.#client.createInSync(topic, true, readyTimeoutMs)));
-        await seed?.applyTo(running, cluster.registryUrl, (text) => process.emitWarning(text));
+        await seed?.applyTo(running, cluster.registryUrl, (text) => cluster.#warn(text));
         if (secure !== null) await cluster.#createUsersAndAcls(secure);
       } catch (error) {
         cluster.#views.close();
@@ -387,14 +393,16 @@ export class Holdfast implements AsyncDisposable {
    * brokers are serving clients and all replicas are in sync. Damaged or deleted data is not restored.
    */
   async healAll(): Promise<void> {
-    await this.#run(async () => {
+    const heal = async (): Promise<void> => {
+      this.#requireRunning();
       const { brokers, faults } = this.#cluster;
       await faults.heal(null);
       await Promise.all(brokers.map(async (broker) => (broker.isUp ? broker.resume() : broker.start())));
       await Promise.all(brokers.map((broker) => this.#waitUntilServing(broker, "after healing")));
       const { topics } = await this.#client.retry((admin) => admin.metadata(null));
       for (const { name } of topics) await this.#waitUntilInSync(name ?? "", this.#options.readyTimeoutMs);
-    });
+    };
+    await withHoldfastErrors(() => this.#restores.repeating(heal));
   }
 
   /**
@@ -437,7 +445,8 @@ export class Holdfast implements AsyncDisposable {
       await this.#closeAdmin();
       await cluster.restore(state);
     };
-    await this.#run(() => this.#restores.run(restore), "INVALID_ARGUMENT");
+    this.#requireRunning();
+    await withHoldfastErrors(() => this.#restores.run(restore), "INVALID_ARGUMENT");
   }
 
   /**
@@ -506,9 +515,14 @@ export class Holdfast implements AsyncDisposable {
     }
   }
 
+  #warn(text: string): void {
+    this.warnings.push(text);
+    process.emitWarning(text);
+  }
+
   async #restart(broker: RunningBroker): Promise<void> {
     await this.#cluster.restart(broker.plan.id);
-    await this.#waitUntilServing(broker, "after its restart");
+    await this.#restores.repeating(() => this.#waitUntilServing(broker, "after its restart"));
   }
 
   async #waitUntilServing(broker: RunningBroker, when: string): Promise<void> {
@@ -556,13 +570,16 @@ export class Holdfast implements AsyncDisposable {
 
   async #waitUntilInSync(topic: string, timeoutMs: number): Promise<void> {
     const deadline = awakeMs() + timeoutMs;
+    const { begun } = this.#restores;
     for (;;) {
       const reason = await this.#views.whyNotInSync(topic).catch((error: unknown) => {
+        if (this.#restores.begun !== begun) throw new RestoredFailure();
         // Running brokers may be silent because the machine is busy.
         if (error instanceof Failure && this.#isMajorityRunning()) return error.message.replace(/\.$/, "");
         throw asHoldfastError(error);
       });
       if (reason === null) return;
+      if (this.#restores.begun !== begun) throw new RestoredFailure();
       if (awakeMs() > deadline) {
         throw new HoldfastError("NOT_READY", `The topic ${topic} was not in sync within ${timeoutMs} ms: ${reason}.`);
       }
@@ -591,7 +608,7 @@ export class Holdfast implements AsyncDisposable {
       this.bootstrapServers,
       undefined,
       undefined,
-      this.#runtime,
+      closableRuntime(this.#runtime, () => this.#admin === connecting),
       isRunning,
     ).then(
       (admin) => {
@@ -620,7 +637,11 @@ export class Holdfast implements AsyncDisposable {
 
   #run<T>(work: () => Promise<T>, usage?: "UNSUPPORTED" | "INVALID_ARGUMENT"): Promise<T> {
     this.#requireRunning();
-    return withHoldfastErrors(work, usage);
+    const start = (): Promise<T> => {
+      this.#requireRunning();
+      return work();
+    };
+    return withHoldfastErrors(() => this.#restores.after(start), usage);
   }
 
   #requireRunning(): void {

@@ -5,7 +5,7 @@ import { recordPorts } from "../admin/client/record-ports.js";
 import { Failure, NoResponseFailure } from "../admin/failure.js";
 import { describeIfExists, isRebalancing, topicExists } from "../admin/lookups.js";
 import { pause } from "../admin/readiness.js";
-import { LATEST, offsetsAt } from "../admin/records/partition-offsets.js";
+import { committedEnds } from "../admin/records/committed-ends.js";
 import { RecordReader } from "../admin/records/record-reader.js";
 import { RecordDecoder } from "../admin/registry/record-decoder.js";
 import { describeTopics } from "../admin/topics/topics.js";
@@ -143,11 +143,16 @@ export async function waitForCaughtUp(
 ): Promise<CaughtUpGroup> {
   const deadline = awakeMs() + timeoutMs;
   const endsByTopic = new Map<string, readonly PartitionEnd[]>();
-  for (; ; await pause(POLL_MS)) {
+  for (let lastAdmin: Admin | null = null; ; await pause(POLL_MS)) {
     access.requireOpen();
-    const result = await checkCaughtUp(await access.admin(), match, endsByTopic).catch((error: unknown) => {
+    const admin = await access.admin();
+    // After a restore, the topics may end earlier.
+    if (admin !== lastAdmin) endsByTopic.clear();
+    lastAdmin = admin;
+    const result = await checkCaughtUp(admin, match, endsByTopic).catch((error: unknown) => {
       access.requireOpen();
-      if (!(error instanceof NoResponseFailure)) throw error;
+      if (!(error instanceof Failure) || (access.isCurrent(admin) && !(error instanceof NoResponseFailure)))
+        throw error;
       return error.message.replace(/\.$/, "");
     });
     if (typeof result !== "string") return result;
@@ -188,7 +193,7 @@ async function checkCaughtUp(
 async function fetchEndOffsets(admin: Admin, topic: string): Promise<PartitionEnd[]> {
   const [{ partitions }] = await describeTopics(admin, [topic]);
   const produced = partitions.map(({ partition }) => ({ topic, partition }));
-  const ends = await offsetsAt(admin, produced, LATEST, "read_committed");
+  const ends = await committedEnds(admin, produced);
   return produced.map((each) => ({ ...each, end: ends.get(nameOf(each)) ?? 0 }));
 }
 

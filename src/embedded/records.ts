@@ -1,5 +1,6 @@
 import type { Admin } from "../admin/admin.js";
 import { recordPorts } from "../admin/client/record-ports.js";
+import { committedEnds } from "../admin/records/committed-ends.js";
 import type { Isolation } from "../admin/records/isolation.js";
 import { partitionForKey } from "../admin/records/partitioner.js";
 import { ProducerTransaction } from "../admin/records/producer-transaction.js";
@@ -9,6 +10,7 @@ import { RecordDecoder } from "../admin/registry/record-decoder.js";
 import type { RecordEncoder } from "../admin/registry/record-encoder.js";
 import type { RegistryAccess } from "../admin/registry/registry-access.js";
 import { describeTopics } from "../admin/topics/topics.js";
+import { nameOf } from "../core/base/topic-partition.js";
 import type { RecordInput } from "../core/protocol/records/builder.js";
 import { HoldfastError, withHoldfastErrors } from "./error.js";
 import { invalidValue, isPlainObject } from "./options.js";
@@ -17,7 +19,7 @@ import { invalidValue, isPlainObject } from "./options.js";
 export interface NewRecord {
   readonly value: string | Uint8Array | object | null;
   readonly key?: string | Uint8Array | null;
-  readonly headers?: Readonly<Record<string, string | Uint8Array>>;
+  readonly headers?: Readonly<Record<string, string | Uint8Array | null>>;
   /**
    * Partition to write to. Default: chosen by hashing the key, as Kafka's producer does, or 0 if
    * there is no key.
@@ -187,7 +189,10 @@ function toRecordInput(
   return {
     key: key === null ? null : toBytes(key),
     value: value === null ? null : toBytes(value),
-    headers: Object.entries(headers).map(([name, each]) => ({ key: toBytes(name), value: toBytes(each) })),
+    headers: Object.entries(headers).map(([name, each]) => ({
+      key: toBytes(name),
+      value: each === null ? null : toBytes(each),
+    })),
     ...(timestamp === undefined ? {} : { timestamp }),
     partition,
   };
@@ -209,9 +214,12 @@ export async function readRecords(
   const partitions = partition === undefined ? null : [partition];
   const [{ partitions: known }] = await describeTopics(admin, [topic]);
   const starts = new Map(known.map((each) => [each.partition, from]));
+  const chosen = (partitions ?? [...starts.keys()]).map((each) => ({ topic, partition: each }));
+  const ends = isolation === "read_committed" ? await committedEnds(admin, chosen) : null;
+  const to = new Map(ends === null ? [] : chosen.map((each) => [each.partition, ends.get(nameOf(each)) ?? 0]));
   const decoder = registry && new RecordDecoder(registry);
   const reader = new RecordReader(admin, topic, await recordPorts(), {
-    ...{ partitions, fromBeginning: true, from: starts, follow: false, isolation },
+    ...{ partitions, fromBeginning: true, from: starts, to, follow: false, isolation },
     prepare: decoder?.prepare,
   });
   const found: TopicRecord[] = [];

@@ -4,6 +4,7 @@ import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import { isInSync, waitOnEveryBroker } from "../admin/every-broker.js";
 import { NoResponseFailure } from "../admin/failure.js";
 import { ownRegistry } from "../admin/registry/own-registry.js";
+import { closableRuntime } from "../cluster/awake-runtime.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
 import type { ClusterAccess } from "./cluster-client.js";
@@ -40,10 +41,11 @@ export class RemoteAccess implements ClusterAccess {
   static async open(bootstrapServers: string, runtime: ClientRuntime, registryUrl = ""): Promise<RemoteAccess> {
     const registry = ownRegistry(registryUrl.split(","), runtime);
     const state = { isOpen: false };
+    const isOpen = (): boolean => state.isOpen;
     for (const deadline = awakeMs() + WAIT_TIMEOUT_MS; ; ) {
       let admin: Admin | undefined;
       try {
-        admin = await Admin.connect(bootstrapServers, undefined, undefined, runtime, () => state.isOpen);
+        admin = await Admin.connect(bootstrapServers, undefined, undefined, closableRuntime(runtime, isOpen), isOpen);
         const { brokers, clusterId } = await admin.metadata([]);
         state.isOpen = true;
         return new RemoteAccess(admin, state, brokers.length, clusterId ?? "", registry);

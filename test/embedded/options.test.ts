@@ -252,6 +252,15 @@ describe("methods of a running cluster", () => {
     await response.text();
   });
 
+  test("a misspelt property causes a warning that names the likely one", async (context) => {
+    const emitted = context.mock.method(process, "emitWarning", () => undefined);
+    const properties = { "auto.create.topic.enable": "false", "num.partitions": "2" };
+    await using other = await Holdfast.start({ brokers: 1, properties });
+    assert.equal(other.warnings.length, 1);
+    assert.match(other.warnings[0], /auto.create.topic.enable.*did you mean auto.create.topics.enable\?/);
+    assert.deepEqual(emitted.mock.calls[0].arguments, other.warnings);
+  });
+
   test("after `stop`, every method except `stop` reports that the cluster is stopped", async () => {
     const other = await Holdfast.start({ brokers: 1 });
     await Promise.all([other.stop(), other.stop(), other[Symbol.asyncDispose]()]);

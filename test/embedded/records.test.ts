@@ -42,12 +42,21 @@ test("records can be produced and read without a client", async () => {
 test("records of an aborted transaction are returned only with read_uncommitted", async () => {
   await cluster.produce("ledger", ["yes"], { transaction: "commit" });
   await cluster.produce("ledger", ["no"], { transaction: "abort" });
-  // The coordinator writes the markers after it has responded.
-  await cluster.waitFor("hw", { topic: "ledger", hw: 4 });
   const texts = async (isolation: "read_committed" | "read_uncommitted") =>
     (await cluster.records("ledger", { isolation })).map((each) => each.text());
   assert.deepEqual(await texts("read_committed"), ["yes"]);
   assert.deepEqual(await texts("read_uncommitted"), ["yes", "no"]);
+});
+
+test("the records of a committed transaction are returned although its markers are late", async () => {
+  await cluster.createTopic("late:3");
+  await using _late = await cluster.fault({ type: "delay", api: "WriteTxnMarkers", ms: 200 });
+  const records = [0, 1, 2].map((partition) => ({ partition, value: "paid", headers: { empty: null } }));
+  await cluster.produce("late", records, { transaction: "commit" });
+  assert.deepEqual(
+    (await cluster.records("late")).map(({ headers }) => headers),
+    records.map(({ headers }) => headers),
+  );
 });
 
 test("`waitFor` resolves with the matching record, even if the topic is created later", async () => {

@@ -381,13 +381,16 @@ export class InProcessCluster implements RunningCluster {
     const { brokers, shared } = this;
     await this.powerCuts;
     this.credentials = latestImage(brokers)?.scram ?? this.credentials;
-    for (const broker of brokers) {
-      if (broker.image !== null) this.floors.raiseTo(broker.image);
-      broker.kill();
-      broker.forgetImage();
-    }
-    // The brokers' listeners do not release their ports until the current task ends.
-    await new Promise((resolve) => setImmediate(resolve));
+    // A restart that was in progress may start its broker again, which must not run while its disk is replaced.
+    do {
+      for (const broker of brokers) {
+        if (broker.image !== null) this.floors.raiseTo(broker.image);
+        broker.kill();
+        broker.forgetImage();
+      }
+      // The brokers' listeners do not release their ports until the current task ends.
+      await new Promise((resolve) => setImmediate(resolve));
+    } while (brokers.some(({ isUp }) => isUp));
     this.requireNotStopped();
     shared.clock.skips = snapshot.skips;
     this.powerLosses.clear();

@@ -17,8 +17,8 @@ export function decodeRecords(records: unknown): (string | NewRecord)[] {
     if (!isPlainObject(headers)) throw invalid(`${path}.headers`, headers, "an object");
     return {
       ...position,
-      value: value === undefined ? null : decodeBytes(`${path}.value`, value),
-      key: key === undefined ? null : decodeBytes(`${path}.key`, key),
+      value: decodeBytes(`${path}.value`, value),
+      key: decodeBytes(`${path}.key`, key),
       headers: Object.fromEntries(
         Object.entries(headers).map(([name, each]) => [name, decodeBytes(`${path}.headers.${name}`, each)]),
       ),
@@ -40,14 +40,15 @@ export function withoutNulls(fields: Record<string, unknown>): Record<string, un
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
 }
 
-function decodeBytes(path: string, given: unknown): string | Uint8Array {
+function decodeBytes(path: string, given: unknown): string | Uint8Array | null {
+  if (given === undefined || given === null) return null;
   if (typeof given === "string") return given;
   if (isPlainObject(given) && typeof given.base64 === "string" && Object.keys(given).length === 1) {
     const bytes = Buffer.from(given.base64, "base64");
     // Node skips invalid characters instead of rejecting them.
     if (bytes.toString("base64") === given.base64) return bytes;
   }
-  throw invalid(path, given, 'a string, or { "base64": … } with padded Base64');
+  throw invalid(path, given, 'a string, null, or { "base64": … } with padded Base64');
 }
 
 function encodeBytes(bytes: Uint8Array | null): { base64: string } | null {
