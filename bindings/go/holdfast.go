@@ -27,21 +27,25 @@ type Cluster struct {
 // Start starts a cluster, which stops when the test and its subtests have ended.
 func Start(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
+	params, err := combine(options)
+	if err != nil {
+		t.Fatal(err)
+	}
 	p, err := startProcess()
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(p.close)
-	params := Fields{"protocol": protocolVersion}
-	for _, option := range options {
-		params[option.name] = option.value
-	}
 	var started struct {
 		Cluster
-		Handle string
+		Handle   string
+		Warnings []string
 	}
-	if err := p.call("start", params, &started, nil); err != nil {
+	if err := p.call("start", merged(Fields{"protocol": protocolVersion}, params), &started, nil); err != nil {
 		t.Fatal(err)
+	}
+	for _, warning := range started.Warnings {
+		t.Log("holdfast: " + warning)
 	}
 	started.remote = remote{t, p, started.Handle}
 	return &started.Cluster

@@ -3,6 +3,7 @@ package holdfast
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -61,14 +62,38 @@ func TestExampleExchanges(t *testing.T) {
 	}
 }
 
+type logRecorder struct {
+	testing.TB
+	text string
+}
+
+func (l *logRecorder) Log(args ...any) { l.text += fmt.Sprint(args...) }
+
+func TestRepeatedOptionsAddUp(t *testing.T) {
+	params, err := combine([]Option{
+		With("topics", []Topic{{Name: "a"}, {Name: "b"}}), Topics("b:2", "c"), Topics(), Brokers(1), Brokers(2),
+		Properties(map[string]string{"x": "1", "y": "1"}), Properties(map[string]string{"y": "2"}), Properties(nil),
+	})
+	equal(t, err, nil)
+	topics := []any{map[string]any{"name": "a"}, "b:2", "c"}
+	equal(t, params, Fields{"topics": topics, "brokers": 2, "properties": Fields{"x": "1", "y": "2"}})
+}
+
+func TestRecordIsShownAsText(t *testing.T) {
+	equal(t, fmt.Sprint(Record{Topic: "t", Value: []byte("tea\xff")}), `t-0@0 key="" value="tea\xff" headers=map[]`)
+}
+
 func TestSeededCluster(t *testing.T) {
-	shared := Start(t, SeedFile("../seed.json"), With("secure", true), Properties(map[string]string{"holdfast.ack.after": "fsync"}))
+	logged := &logRecorder{TB: t}
+	shared := Start(logged, SeedFile("../seed.json"), With("secure", true),
+		Properties(map[string]string{"num.partition": "1"}), Properties(map[string]string{"holdfast.ack.after": "fsync"}))
+	equal(t, strings.Contains(logged.text, "did you mean num.partitions?"), true)
 	t.Run("records keep their bytes", func(t *testing.T) {
 		names, partition := shared.For(t).Namespace(), 1
 		defer names.Reset()
 		names.CreateTopic(Topic{Name: "t", Partitions: 2})
 		names.ProduceWith("t", Fields{"transaction": "abort"}, Text("aborted"))
-		sent := NewRecord{[]byte{}, nil, map[string][]byte{"a": {0xff}}, &partition, time.UnixMilli(time.Now().UnixMilli())}
+		sent := NewRecord{[]byte{}, nil, map[string][]byte{"a": {0xff}, "none": nil}, &partition, time.UnixMilli(time.Now().UnixMilli())}
 		equal(t, names.Produce("t", sent), []Position{{1, 0}})
 		equal(t, names.Records("t"), []Record{{Position{1, 0}, names.Name("t"), sent.Timestamp, sent.Key, nil, sent.Headers, "", ""}})
 		names.ProduceWith("t", Fields{"schema": "id"}, Text("7"))

@@ -1,6 +1,14 @@
 package holdfast
 
-// Option is an option of [Start].
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Option is an option of [Start]. Repeated topics and properties add up, and the last of a name counts.
+// Any other option replaces its earlier value.
 type Option struct {
 	name  string
 	value any
@@ -23,3 +31,48 @@ func SeedFile(path string) Option { return With("seedFile", path) }
 
 // From starts the cluster with the data of a snapshot file.
 func From(path string) Option { return With("from", path) }
+
+// combine returns the parameters that the options stand for.
+func combine(options []Option) (Fields, error) {
+	params, topics, properties := Fields{}, []any{}, Fields{}
+	for _, option := range options {
+		var err error
+		switch option.name {
+		case "topics":
+			var more []any
+			err = convert(option.value, &more)
+			for _, added := range more {
+				topics = slices.DeleteFunc(topics, func(topic any) bool { return nameOf(topic) == nameOf(added) })
+			}
+			topics = append(topics, more...)
+			params["topics"] = topics
+		case "properties":
+			var more Fields
+			err = convert(option.value, &more)
+			properties = merged(properties, more)
+			params["properties"] = properties
+		default:
+			params[option.name] = option.value
+		}
+		if err != nil {
+			return nil, fmt.Errorf("holdfast: invalid option %s: %w", option.name, err)
+		}
+	}
+	return params, nil
+}
+
+func convert(value, result any) error {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, result)
+}
+
+func nameOf(topic any) string {
+	if fields, ok := topic.(map[string]any); ok {
+		topic = fields["name"]
+	}
+	name, _, _ := strings.Cut(fmt.Sprint(topic), ":")
+	return name
+}

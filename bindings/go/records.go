@@ -1,6 +1,9 @@
 package holdfast
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // NewRecord is a record to produce. A nil Value is a tombstone.
 type NewRecord struct {
@@ -30,6 +33,11 @@ type Record struct {
 	Headers    map[string][]byte
 	// DecodedKey and DecodedValue are JSON text, if they have a schema in the registry.
 	DecodedKey, DecodedValue string
+}
+
+// String shows the key, the value and the headers as quoted text.
+func (r Record) String() string {
+	return fmt.Sprintf("%s-%d@%d key=%q value=%q headers=%q", r.Topic, r.Partition, r.Offset, r.Key, r.Value, r.Headers)
 }
 
 type wireBytes struct {

@@ -8,6 +8,9 @@ import { blocksOf, UserProject, unlessOnLinux } from "./user-project.js";
 
 /** The tests install the jars here, instead of in the developer's own repository. */
 const REPOSITORY = join(CACHE, "maven");
+const CLASSES = ["Billing", "Shop", "Binding", "ControlProcess", "Isolation", "DirtyContext", "Values"].map(
+  (name) => `${name}Test`,
+);
 const forThisMachine = (text: string): string => text.replaceAll("linux-x64", `linux-${process.arch}`);
 
 /** Returns a Spring Boot project with the guide's dependencies. */
@@ -43,19 +46,19 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
   });
   after(() => project?.close());
 
-  async function assertTestsPass(
-    options = "",
-    classes = ["BillingTest", "ShopTest", "BindingTest", "ControlProcessTest"],
-  ) {
+  async function assertTestsPass(options = "", classes = CLASSES): Promise<string> {
     const output = await project.run(
       `mvn --batch-mode --no-transfer-progress test -Dlogging.level.root=warn ${options}`,
     );
     for (const name of classes) assert.match(output, new RegExp(`Tests run: [1-9].* in \\w+\\.${name}`));
+    return output;
   }
 
   test("the guide's examples and the binding's own tests pass with Spring Boot 3 and JUnit 5", async () => {
     project.write("pom.xml", pom("3.5.6", "org.springframework.kafka:spring-kafka"));
-    await assertTestsPass();
+    const output = await assertTestsPass();
+    assert.match(output, /num.partition\b.*did you mean num.partitions\?/);
+    assert.match(output, /DirtyContextTest: .* the changes of @BeforeAll are lost/);
   });
 
   test("the extension works without Spring on the class path", { skip: unlessAllVariants }, async () => {
@@ -66,6 +69,14 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
   test("the same tests pass with Spring Boot 4 and JUnit 6", { skip: unlessAllVariants }, async () => {
     project.write("pom.xml", pom("4.0.0", "org.springframework.boot:spring-boot-starter-kafka"));
     await assertTestsPass();
+  });
+
+  test("JUnit 5.11 runs the guide's tests, and rejects concurrent ones", { skip: unlessAllVariants }, async () => {
+    project.write("pom.xml", pom("3.5.6", "org.springframework.kafka:spring-kafka"));
+    const old = "-Djunit-jupiter.version=5.11.4 -Dmaven.test.failure.ignore -Dtest=BillingTest,IsolationTest";
+    const output = await assertTestsPass(old, []);
+    assert.match(output, /Tests run: 4, Failures: 0, Errors: 0, .* in shop.BillingTest/);
+    assert.match(output, /Remove @Execution\(CONCURRENT\), or use JUnit 5.12/);
   });
 
   test("killing the JVM leaves no process or directory", async () => {

@@ -94,6 +94,26 @@ def test_a_seed_file_defines_users_schemas_and_records(holdfast: Cluster) -> Non
     holdfast.delete_acl("alice", "write", transactional_id="a")
 
 
+def test_a_misspelt_property_causes_a_warning() -> None:
+    with pytest.warns(UserWarning, match="did you mean num.partitions"):
+        Cluster(brokers=1, properties={"num.partition": "1"}).close()
+
+
+@pytest.mark.holdfast(brokers=1, topics=["a", "b"], properties={"num.partitions": "2"})
+@pytest.mark.holdfast(topics=["b:3"], properties={"log.retention.hours": "1"})
+def test_markers_add_up(holdfast: Cluster) -> None:
+    assert holdfast.leader("b", 2).id == 1
+    holdfast.create_topic("c")
+    assert holdfast.records("a") == holdfast.records("c", partition=1) == []
+
+
+def test_times_are_iso_strings_and_headers_may_be_none(holdfast: Cluster) -> None:
+    holdfast.create_topic("t")
+    holdfast.produce("t", [{"value": {"at": datetime(2020, 1, 2, tzinfo=timezone.utc)}, "headers": {"a": None}}])
+    (record,) = holdfast.records("t")
+    assert (record.json(), record.headers) == ({"at": "2020-01-02T00:00:00+00:00"}, {"a": None})
+
+
 @pytest.mark.holdfast(brokers=1, topics=["t"])
 def test_calls_fail_when_the_child_dies(holdfast: Cluster) -> None:
     holdfast.produce("t", ["a"])

@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import os
+import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
@@ -93,6 +94,9 @@ class _Owner(Client):
         process = Process()
         try:
             self._fields = process.call(method, {**wire_names(options), "protocol": PROTOCOL})
+            # A filter may turn a warning into an exception.
+            for warning in self._fields.get("warnings", ()):
+                warnings.warn(warning, stacklevel=3)
         except BaseException:
             process.close()
             raise

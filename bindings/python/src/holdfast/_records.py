@@ -2,6 +2,7 @@ import json
 from base64 import b64decode, b64encode
 from collections.abc import Mapping
 from dataclasses import dataclass
+from datetime import date, time
 from typing import Any, NamedTuple, TypedDict
 
 
@@ -10,10 +11,10 @@ class _Value(TypedDict):
 
 
 class NewRecord(_Value, total=False):
-    """A record to produce. A value other than str, bytes or None is written as JSON."""
+    """A record to produce. A value other than str, bytes or None is written as JSON, with times in ISO 8601."""
 
     key: str | bytes | None
-    headers: Mapping[str, str | bytes]
+    headers: Mapping[str, str | bytes | None]
     partition: int
     timestamp: int
 
@@ -83,7 +84,13 @@ def _encode(value: object) -> object:
         return value
     if isinstance(value, bytes | bytearray | memoryview):
         return {"base64": b64encode(value).decode()}
-    return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+    return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_iso_format)
+
+
+def _iso_format(value: object) -> str:
+    if isinstance(value, date | time):
+        return value.isoformat()
+    raise TypeError(f"{value!r} cannot be converted to JSON.")
 
 
 def _decode(value: Mapping[str, str] | None) -> bytes | None:

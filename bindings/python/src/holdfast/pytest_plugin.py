@@ -1,6 +1,6 @@
 """The `holdfast` fixture. Each pytest process, and so each xdist worker, has its own cluster."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 import pytest
@@ -35,21 +35,39 @@ def holdfast_session(holdfast_options: dict[str, Any]) -> Iterator[Cluster]:
 @pytest.fixture
 def holdfast(request: pytest.FixtureRequest, holdfast_options: dict[str, Any]) -> Iterator[Cluster]:
     """A Kafka cluster, whose addresses are also in KAFKA_BROKERS. The test's changes are undone afterwards."""
-    marker = request.node.get_closest_marker("holdfast")
-    if marker is None and _can_restore(holdfast_options):
+    markers = list(request.node.iter_markers("holdfast"))
+    if not markers and _can_restore(holdfast_options):
         cluster: Cluster = request.getfixturevalue("holdfast_session")
         before = cluster.snapshot()
         request.addfinalizer(lambda: _reset(cluster, before))
     else:
-        if marker and marker.args:
-            raise TypeError('The holdfast marker takes only keyword arguments, such as topics=["orders"].')
-        cluster = Cluster(**{**holdfast_options, **(marker.kwargs if marker else {})})
+        cluster = Cluster(**{**holdfast_options, **_combine(markers)})
         request.addfinalizer(cluster.close)
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("KAFKA_BROKERS", cluster.bootstrap_servers)
         patch.setenv("KAFKA_BOOTSTRAP_SERVERS", cluster.bootstrap_servers)
         patch.setenv("HOLDFAST_REGISTRY_URL", cluster.registry_url)
         yield cluster
+
+
+def _combine(markers: list[pytest.Mark]) -> dict[str, Any]:
+    """Returns the options of all markers, of which the first takes precedence. Topics and properties add up."""
+    options: dict[str, Any] = {}
+    for marker in reversed(markers):
+        if marker.args:
+            raise TypeError('The holdfast marker takes only keyword arguments, such as topics=["orders"].')
+        added = dict(marker.kwargs)
+        if options.get("topics") and added.get("topics"):
+            names = set(map(_name_of, added["topics"]))
+            added["topics"] = [*(each for each in options["topics"] if _name_of(each) not in names), *added["topics"]]
+        if options.get("properties") and added.get("properties"):
+            added["properties"] = {**options["properties"], **added["properties"]}
+        options |= added
+    return options
+
+
+def _name_of(topic: str | Mapping[str, object]) -> object:
+    return topic.partition(":")[0] if isinstance(topic, str) else topic.get("name")
 
 
 def _can_restore(options: dict[str, Any]) -> bool:

@@ -1,5 +1,7 @@
 package holdfast;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import com.google.gson.JsonElement;
 import java.time.Duration;
 import java.util.List;
@@ -69,7 +71,7 @@ public abstract class Client {
 
   /** Waits for the first record that {@code where} accepts. */
   public TopicRecord waitForRecord(String topic, Predicate<TopicRecord> where, Duration timeout) {
-    var params = Map.of("event", "record", "topic", topic, "where", true, "timeoutMs", timeout.toMillis());
+    var params = Map.of("event", "record", "topic", topic, "where", true, "timeoutMs", MILLISECONDS.convert(timeout));
     return TopicRecord.decode(remote.call("waitFor", params, where));
   }
 
@@ -81,7 +83,7 @@ public abstract class Client {
   /** Waits for the condition "caught-up", "group", "leader", "isr" or "hw". */
   public Map<String, Object> waitFor(String event, Map<String, ?> match, Duration timeout) {
     var params = Json.with(match, "event", event);
-    params.putIfAbsent("timeoutMs", timeout.toMillis());
+    params.putIfAbsent("timeoutMs", MILLISECONDS.convert(timeout));
     return Json.map(remote.call("waitFor", params));
   }
 

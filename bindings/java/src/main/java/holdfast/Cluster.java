@@ -1,5 +1,6 @@
 package holdfast;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import java.nio.file.Path;
@@ -21,11 +22,20 @@ public final class Cluster extends Client implements AutoCloseable {
   public static Cluster start(Options options) {
     var process = new ControlProcess(Installation.controlCommand());
     try {
-      return new Cluster(new Remote(process, process.call("start", options.with("protocol", PROTOCOL).fields, null)));
+      JsonElement started = process.call("start", options.with("protocol", PROTOCOL).fields, null);
+      // An older Holdfast in HOLDFAST_BIN reports no warnings.
+      if (started.getAsJsonObject().get("warnings") instanceof JsonArray warnings) {
+        warnings.forEach(warning -> warn(warning.getAsString()));
+      }
+      return new Cluster(new Remote(process, started));
     } catch (RuntimeException error) {
       process.close();
       throw error;
     }
+  }
+
+  static void warn(String text) {
+    System.getLogger("holdfast").log(System.Logger.Level.WARNING, text);
   }
 
   /** Returns the brokers' addresses, separated by commas. */

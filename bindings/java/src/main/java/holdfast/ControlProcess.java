@@ -79,6 +79,10 @@ final class ControlProcess implements AutoCloseable {
     }
   }
 
+  boolean isClosed() {
+    return closed;
+  }
+
   /** Stops the clusters, and waits for the child to exit. */
   @Override
   public void close() {

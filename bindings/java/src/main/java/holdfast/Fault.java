@@ -16,6 +16,6 @@ public final class Fault implements AutoCloseable {
   /** Heals the fault. */
   @Override
   public void close() {
-    heal();
+    Remote.cleanUp(this::heal);
   }
 }

@@ -1,20 +1,33 @@
 package holdfast;
 
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Method;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.BeforeTestExecutionCallback;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.platform.commons.support.AnnotationSupport;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Implements {@link HoldfastTest}. A nested class without the annotation uses the enclosing class's cluster. */
 final class HoldfastExtension
-    implements BeforeAllCallback, AfterAllCallback, BeforeEachCallback, AfterEachCallback, ParameterResolver {
+    implements BeforeAllCallback, AfterAllCallback, BeforeEachCallback, BeforeTestExecutionCallback, AfterEachCallback,
+        InvocationInterceptor, ParameterResolver {
+  private static final String PARALLEL = "junit.jupiter.execution.parallel.enabled";
+  private static final String LOCKS_PROVIDER = "org.junit.jupiter.api.parallel.ResourceLocksProvider";
   private static final String SPRING = "org.springframework.test.context.junit.jupiter.SpringExtension";
 
   /** A cluster that JUnit stops with its class. Older versions of JUnit only close a CloseableResource. */
@@ -25,27 +38,54 @@ final class HoldfastExtension
     }
   }
 
-  private record Saved(Cluster cluster, Snapshot snapshot) {}
+  /** The cluster that a {@code @BeforeAll} method received. */
+  private record Setup(Cluster cluster, AtomicBoolean isReported) {}
 
   @Override
   public void beforeAll(ExtensionContext context) {
-    // A cluster that outlives the class must also lose what @BeforeAll wrote.
-    if (usesSpring(context) || annotated(context) != context) save(context);
+    requireOneThread(context);
+    if (usesSpring(context) || annotated(context) != context) save(context, context);
+  }
+
+  @Override
+  public void interceptBeforeAllMethod(
+      Invocation<Void> invocation, ReflectiveInvocationContext<Method> call, ExtensionContext context)
+      throws Throwable {
+    if (usesSpring(context) && call.getArguments().stream().anyMatch(Cluster.class::isInstance)) {
+      store(context).put(Setup.class, new Setup(cluster(context), new AtomicBoolean()));
+    }
+    invocation.proceed();
   }
 
   @Override
   public void afterAll(ExtensionContext context) {
-    reset(context);
+    changes(context).close();
   }
 
   @Override
   public void beforeEach(ExtensionContext context) {
-    save(context);
+    requireOneThread(context);
+    save(context, context);
+  }
+
+  /** Saves again, because Spring's callback may have replaced the cluster after {@link #beforeEach}. */
+  @Override
+  public void interceptBeforeEachMethod(
+      Invocation<Void> invocation, ReflectiveInvocationContext<Method> call, ExtensionContext context)
+      throws Throwable {
+    save(context, context);
+    invocation.proceed();
+  }
+
+  @Override
+  public void beforeTestExecution(ExtensionContext context) {
+    save(context, context);
+    warnIfSetupIsLost(context);
   }
 
   @Override
   public void afterEach(ExtensionContext context) {
-    reset(context);
+    changes(context).close();
   }
 
   @Override
@@ -59,31 +99,41 @@ final class HoldfastExtension
     return cluster(context);
   }
 
-  private static void save(ExtensionContext context) {
-    Cluster cluster = cluster(context);
-    if (annotation(annotated(context)).orElseThrow().reset()) {
-      store(context).put(Saved.class, new Saved(cluster, cluster.snapshot()));
-    }
+  /** Ensures that the end of {@code scope} undoes all further changes to the cluster of {@code user}. */
+  static void save(ExtensionContext scope, ExtensionContext user) {
+    Cluster cluster = cluster(user);
+    ExtensionContext owner = annotated(user);
+    // A cluster that outlives a class must also lose what @BeforeAll wrote.
+    boolean outlivesScope = usesSpring(user) || owner != scope;
+    if (outlivesScope && annotation(owner).orElseThrow().reset()) changes(scope).track(cluster);
   }
 
-  private static void reset(ExtensionContext context) {
-    Saved saved = store(context).remove(Saved.class, Saved.class);
-    if (saved == null) return;
-    try {
-      // The restore comes first, because a cluster with damaged data may never heal.
-      saved.cluster().restore(saved.snapshot());
-      saved.cluster().healAll();
-      saved.snapshot().release();
-    } catch (HoldfastException error) {
-      // Spring's @DirtiesContext may have stopped the cluster already.
-      if (!error.code().equals("STOPPED")) throw error;
+  private static Changes changes(ExtensionContext context) {
+    // A store also returns the values of its parents, so the key names the context.
+    return store(context).getOrComputeIfAbsent(List.of(context.getUniqueId()), key -> new Changes(), Changes.class);
+  }
+
+  private static void warnIfSetupIsLost(ExtensionContext context) {
+    Setup setup = store(context).get(Setup.class, Setup.class);
+    if (setup == null || !setup.cluster().remote.process().isClosed() || setup.isReported().getAndSet(true)) return;
+    Cluster.warn(context.getRequiredTestClass().getName() + ": Spring has replaced the application context and its"
+        + " cluster, so the changes of @BeforeAll are lost. With @DirtiesContext, use @BeforeEach or a seed file.");
+  }
+
+  /** Throws if tests may overlap, which {@link ClusterLocks} prevents only from JUnit 5.12 on. */
+  private static void requireOneThread(ExtensionContext context) {
+    boolean isParallel = context.getConfigurationParameter(PARALLEL).map(Boolean::parseBoolean).orElse(false);
+    if (!isParallel || ReflectionSupport.tryToLoadClass(LOCKS_PROVIDER).toOptional().isPresent()) return;
+    if (context.getExecutionMode() == ExecutionMode.CONCURRENT && annotated(context) != context) {
+      throw new ExtensionConfigurationException(
+          "The tests of a @HoldfastTest share a cluster. Remove @Execution(CONCURRENT), or use JUnit 5.12 or newer.");
     }
   }
 
   private static Cluster cluster(ExtensionContext context) {
     if (usesSpring(context)) return SpringSupport.cluster(context);
     ExtensionContext owner = annotated(context);
-    Options options = Options.of(annotation(owner).orElseThrow());
+    Options options = Options.of(annotation(owner).orElseThrow(), text -> text);
     return store(owner)
         .getOrComputeIfAbsent(owner.getUniqueId(), id -> new Owned(Cluster.start(options)), Owned.class)
         .cluster();
@@ -98,12 +148,16 @@ final class HoldfastExtension
     return AnnotationSupport.findAnnotation(context.getElement(), HoldfastTest.class);
   }
 
-  /** Compares names, because Spring may not be on the class path. */
   private static boolean usesSpring(ExtensionContext context) {
-    boolean isDeclared = AnnotationSupport.findRepeatableAnnotations(context.getElement(), ExtendWith.class).stream()
+    return context.getElement().map(HoldfastExtension::declaresSpring).orElse(false)
+        || context.getParent().map(HoldfastExtension::usesSpring).orElse(false);
+  }
+
+  /** Compares names, because Spring may not be on the class path. */
+  static boolean declaresSpring(AnnotatedElement element) {
+    return AnnotationSupport.findRepeatableAnnotations(element, ExtendWith.class).stream()
         .flatMap(extensions -> Arrays.stream(extensions.value()))
         .anyMatch(extension -> extension.getName().equals(SPRING));
-    return isDeclared || context.getParent().map(HoldfastExtension::usesSpring).orElse(false);
   }
 
   private static ExtensionContext.Store store(ExtensionContext context) {

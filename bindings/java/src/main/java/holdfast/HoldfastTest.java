@@ -9,6 +9,8 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Runs a test class with a Kafka cluster, and undoes each test's changes to it. Constructors, tests
@@ -19,8 +21,10 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Inherited
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
-@ExtendWith(HoldfastExtension.class)
+@ExtendWith({HoldfastExtension.class, ConstructorInterceptor.class})
 @Execution(ExecutionMode.SAME_THREAD)
+// The provider has the real lock. JUnit before 5.12 ignores providers, and requires a value.
+@ResourceLock(value = "holdfast", mode = ResourceAccessMode.READ, providers = ClusterLocks.class)
 public @interface HoldfastTest {
   /** Topics to create: "orders", "orders:3" (3 partitions) or "orders:3:2" (and 2 replicas). */
   String[] topics() default {};
@@ -31,10 +35,10 @@ public @interface HoldfastTest {
   /** Broker configs, such as "log.retention.hours=1". */
   String[] properties() default {};
 
-  /** Path of a file with topics, users and records. */
+  /** Path of a file with topics, users and records, or a resource such as "classpath:seed.json". */
   String seedFile() default "";
 
-  /** Path of a snapshot file to start from. */
+  /** Path or "classpath:" resource of a snapshot file to start from. */
   String from() default "";
 
   /** Whether clients must use TLS and log in. */

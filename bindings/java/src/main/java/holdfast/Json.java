@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /** Converts between Java's values and those of the control protocol. */
 final class Json {
-  static final Gson GSON = new GsonBuilder()
+  static final Gson GSON = JavaTimeAdapters.addTo(new GsonBuilder())
       .serializeNulls()
       .disableHtmlEscaping()
       .setObjectToNumberStrategy(ToNumberPolicy.LONG_OR_DOUBLE)

@@ -16,6 +16,6 @@ public final class Namespace extends Client implements AutoCloseable {
   /** Deletes the topics and groups. */
   @Override
   public void close() {
-    remote.call("reset");
+    Remote.cleanUp(() -> remote.call("reset"));
   }
 }

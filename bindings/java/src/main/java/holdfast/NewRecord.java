@@ -44,9 +44,9 @@ public final class NewRecord {
     return with("key", Json.encode(key));
   }
 
-  /** Sets a header. */
+  /** Sets a header, whose value may be null. */
   public NewRecord header(String name, String value) {
-    return header(name, value.getBytes(UTF_8));
+    return header(name, value == null ? null : value.getBytes(UTF_8));
   }
 
   /** Sets a binary header. */

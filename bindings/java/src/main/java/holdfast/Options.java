@@ -1,9 +1,14 @@
 package holdfast;
 
+import java.net.URI;
+import java.net.URL;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** Options of {@link Cluster#start(Options)}. Each method returns a changed copy. */
 public final class Options {
@@ -18,9 +23,16 @@ public final class Options {
     return new Options(Map.of());
   }
 
-  /** Creates topics: "orders", "orders:3" (3 partitions) or "orders:3:2" (and 2 replicas). */
+  /** Adds topics: "orders", "orders:3" (3 partitions) or "orders:3:2" (and 2 replicas). The last of a name counts. */
   public Options topics(String... topics) {
-    return with("topics", List.of(topics));
+    var byName = new LinkedHashMap<Object, Object>();
+    if (Json.map(Json.GSON.toJsonTree(fields)).get("topics") instanceof List<?> earlier) {
+      for (Object topic : earlier) {
+        byName.put(topic instanceof Map<?, ?> spec ? spec.get("name") : nameOf(String.valueOf(topic)), topic);
+      }
+    }
+    for (String topic : topics) byName.remove(nameOf(topic));
+    return with("topics", Stream.concat(byName.values().stream(), Stream.of(topics)).toList());
   }
 
   /** Sets the number of brokers. */
@@ -28,9 +40,12 @@ public final class Options {
     return with("brokers", count);
   }
 
-  /** Sets broker configs, using Kafka's names. */
+  /** Adds broker configs, using Kafka's names. */
   public Options properties(Map<String, String> properties) {
-    return with("properties", Map.copyOf(properties));
+    var all = new HashMap<Object, Object>();
+    if (fields.get("properties") instanceof Map<?, ?> earlier) all.putAll(earlier);
+    all.putAll(properties);
+    return with("properties", all);
   }
 
   /** Creates the topics, users and records of a seed file. */
@@ -48,7 +63,8 @@ public final class Options {
     return new Options(Json.with(fields, name, value instanceof Path ? value.toString() : value));
   }
 
-  static Options of(HoldfastTest test) {
+  /** Returns the options of an annotation. {@code resolve} replaces the placeholders in its strings. */
+  static Options of(HoldfastTest test, UnaryOperator<String> resolve) {
     var properties = new HashMap<String, String>();
     for (String property : test.properties()) {
       String[] parts = property.split("=", 2);
@@ -57,14 +73,29 @@ public final class Options {
       }
       properties.put(parts[0].strip(), parts[1].strip());
     }
+    // Kafka's config providers have placeholders of the same form.
+    if (!properties.containsKey("config.providers")) properties.replaceAll((name, value) -> resolve.apply(value));
     return defaults()
-        .topics(test.topics())
+        .topics(Stream.of(test.topics()).map(resolve).toArray(String[]::new))
         .properties(properties)
         .with("brokers", test.brokers() == 0 ? null : test.brokers())
-        .with("seedFile", test.seedFile().isEmpty() ? null : test.seedFile())
-        .with("from", test.from().isEmpty() ? null : test.from())
+        .with("seedFile", pathOf("seedFile", resolve.apply(test.seedFile())))
+        .with("from", pathOf("from", resolve.apply(test.from())))
         .with("secure", test.secure() ? true : null)
         .with("strict", test.strict())
         .with("console", test.console());
+  }
+
+  private static String nameOf(String topic) {
+    return topic.split(":", 2)[0];
+  }
+
+  /** Returns the path of a file or a class path resource, or null if {@code location} is empty. */
+  private static String pathOf(String attribute, String location) {
+    if (!location.startsWith("classpath:")) return location.isEmpty() ? null : location;
+    URL found = Thread.currentThread().getContextClassLoader().getResource(location.replaceFirst("^classpath:/?", ""));
+    if (found != null && found.getProtocol().equals("file")) return Path.of(URI.create(found.toString())).toString();
+    String problem = found == null ? "the class path has no such resource" : "it must be in a folder, not in " + found;
+    throw new HoldfastException("INVALID_OPTION", "%s is \"%s\", but %s.".formatted(attribute, location, problem));
   }
 }

@@ -22,6 +22,16 @@ record Remote(ControlProcess process, JsonElement fields) {
     return process.call(method, Json.with(params, "target", text("handle")), where);
   }
 
+  /** Runs the calls of a cleanup, even if a test has left its thread's interrupt flag set. */
+  static void cleanUp(Runnable calls) {
+    boolean wasInterrupted = Thread.interrupted();
+    try {
+      calls.run();
+    } finally {
+      if (wasInterrupted) Thread.currentThread().interrupt();
+    }
+  }
+
   /** Returns the object whose handle a call returns. */
   Remote open(String method, Map<String, ?> params) {
     return new Remote(process, call(method, params));

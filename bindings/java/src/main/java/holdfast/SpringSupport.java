@@ -41,7 +41,7 @@ final class SpringSupport implements ContextCustomizerFactory {
   private record Customizer(HoldfastTest test) implements ContextCustomizer {
     @Override
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration config) {
-      Cluster cluster = Cluster.start(Options.of(test));
+      Cluster cluster = Cluster.start(Options.of(test, context.getEnvironment()::resolveRequiredPlaceholders));
       var beans = (DefaultSingletonBeanRegistry) context.getBeanFactory();
       beans.registerSingleton(BEAN, cluster);
       // The first bean is destroyed last, so the application's clients can close cleanly.

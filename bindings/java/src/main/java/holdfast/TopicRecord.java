@@ -5,8 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -30,6 +33,44 @@ public record TopicRecord(
   /** Returns the value, decoded with its schema if it has one, and parsed with Gson. */
   public <T> T json(Class<T> type) {
     return Json.GSON.fromJson(decodedValue != null ? decodedValue : text(), type);
+  }
+
+  /** Compares the contents of keys, values and headers. */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof TopicRecord record && contents().equals(record.contents());
+  }
+
+  @Override
+  public int hashCode() {
+    return contents().hashCode();
+  }
+
+  /** Shows bytes as text if they are printable UTF-8, and otherwise in hexadecimal. */
+  @Override
+  public String toString() {
+    return "TopicRecord[%s-%s@%s, timestamp=%s, key=%s, value=%s, headers=%s]".formatted(
+        topic, partition, offset, timestamp, decodedKey != null ? decodedKey : show(key),
+        decodedValue != null ? decodedValue : show(value), shownHeaders());
+  }
+
+  private List<Object> contents() {
+    return Arrays.asList(
+        topic, partition, offset, timestamp, show(key), show(value), shownHeaders(), decodedKey, decodedValue);
+  }
+
+  private Map<String, String> shownHeaders() {
+    var shown = new LinkedHashMap<String, String>();
+    headers.forEach((name, bytes) -> shown.put(name, show(bytes)));
+    return shown;
+  }
+
+  /** Returns a different string for all different bytes. */
+  private static String show(byte[] bytes) {
+    if (bytes == null) return "null";
+    String text = new String(bytes, UTF_8);
+    boolean isPrintable = text.chars().noneMatch(each -> each == 0xfffd || Character.isISOControl(each));
+    return isPrintable ? '"' + text + '"' : "0x" + HexFormat.of().formatHex(bytes);
   }
 
   static TopicRecord decode(JsonElement record) {

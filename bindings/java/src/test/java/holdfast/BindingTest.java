@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
@@ -41,8 +42,10 @@ class BindingTest {
     try (Namespace names = cluster.namespace()) {
       names.createTopic("t", 2, Map.of());
       NewRecord full = NewRecord.json(Long.MAX_VALUE).key(new byte[] {-1}).header("a", "é").timestamp(cluster.now());
-      assertEquals(new Position(1, 0), names.produce("t", full.partition(1), NewRecord.tombstone()).get(0));
+      NewRecord empty = NewRecord.tombstone().header("none", (String) null);
+      assertEquals(new Position(1, 0), names.produce("t", full.partition(1), empty).get(0));
       assertNull(names.records("t").get(0).value());
+      assertEquals(Collections.singletonMap("none", null), names.records("t").get(0).headers());
       TopicRecord read = names.waitForRecord("t", record -> record.key() != null);
       assertEquals(names.name("t"), read.topic());
       assertEquals(Long.MAX_VALUE, read.json(Long.class));
