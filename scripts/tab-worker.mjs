@@ -30,6 +30,15 @@ const REPLACEMENTS = {
   "core/server/stopping/stop-checks": "export class StopChecks {}",
   // Only the command line takes backups.
   "core/server/handlers/backup-state": "export const respondToBackup = undefined;",
+  // The course has no share groups.
+  "admin/groups/share-offsets":
+    "export const fetchStartOffsets = () => [], alterStartOffsets = undefined, deleteStartOffsets = () => null;",
+  "core/groups/share/share-groups": "export class ShareGroups { recordTypes = []; }",
+  "core/server/handlers/shares/handlers": "export const SHARE_HANDLERS = [];",
+  "core/shares/shares": `export class Shares {
+    groups = { deleteState: (_, reply) => reply(new Map()) };
+    start() {} stop() {} onMetadata() {} expireNow() { return true; }
+  }`,
   // The page has no schema registry.
   "core/server/broker/schema-checks": "export class SchemaChecks { check() { return true; } }",
   "core/replication/conditional-append":

@@ -5,10 +5,9 @@ import { test } from "node:test";
 import { repositoryRoot } from "../support/repository.js";
 import { SequencePlayer, type Step } from "./sequence-player.js";
 
-// Replays recorded sequences of consumer group requests. The responses must match those that Apache
-// Kafka 4.3.1 returned. The sequences in generated-*.json are random and contain many invalid
-// requests. Sequences for share and streams groups are omitted, because Holdfast does not support
-// these groups yet.
+// Replays recorded sequences of requests for consumer and share groups. The responses must match
+// those that Apache Kafka 4.3.1 returned. The sequences in generated-*.json are random and contain
+// many invalid requests. Requests for streams groups are omitted, because Holdfast lacks these groups.
 
 const FOLDER = join(repositoryRoot(), "test", "conformance", "group-sequences");
 
@@ -21,6 +20,14 @@ const PROPERTIES = {
   "group.consumer.min.heartbeat.interval.ms": "500",
   "group.consumer.assignment.interval.ms": "0",
   "group.consumer.max.size": "3",
+  "group.share.min.session.timeout.ms": "1000",
+  "group.share.min.heartbeat.interval.ms": "500",
+  "group.share.assignment.interval.ms": "0",
+  "group.share.max.size": "3",
+  "group.share.min.record.lock.duration.ms": "1000",
+  "share.coordinator.state.topic.num.partitions": "1",
+  "share.coordinator.state.topic.replication.factor": "1",
+  "share.coordinator.state.topic.min.isr": "1",
 };
 
 /** Additional configs, by file name prefix. */
@@ -30,12 +37,18 @@ const OTHER_PROPERTIES: Readonly<Record<string, Readonly<Record<string, string>>
   "policy-upgrade": { "group.consumer.migration.policy": "upgrade" },
 };
 
-const DISABLE_CONSUMER_GROUPS: Step = {
+const DISABLE_GROUPS: Step = {
   client: "admin",
   request: {
     api: "UpdateFeatures",
     version: 1,
-    body: { featureUpdates: [{ feature: "group.version", maxVersionLevel: 0, upgradeType: 2 }] },
+    body: {
+      featureUpdates: ["group.version", "share.version"].map((feature) => ({
+        feature,
+        maxVersionLevel: 0,
+        upgradeType: 2,
+      })),
+    },
   },
   response: { body: { errorCode: 0 } },
 };
@@ -43,7 +56,7 @@ const DISABLE_CONSUMER_GROUPS: Step = {
 for (const file of readdirSync(FOLDER)) {
   test(`${file.replace(".json", "").replaceAll("-", " ")}: the responses match Apache Kafka's`, () => {
     const recorded = JSON.parse(readFileSync(join(FOLDER, file), "utf8")) as Step[];
-    const steps = file.startsWith("feature-levels-0") ? [DISABLE_CONSUMER_GROUPS, ...recorded] : recorded;
+    const steps = file.startsWith("feature-levels-0") ? [DISABLE_GROUPS, ...recorded] : recorded;
     const own = Object.keys(OTHER_PROPERTIES).find((beginning) => file.startsWith(beginning)) ?? "";
     const player = new SequencePlayer({ ...PROPERTIES, ...OTHER_PROPERTIES[own] });
     const [first] = player.play(steps);

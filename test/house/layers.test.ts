@@ -21,6 +21,7 @@ const LAYERS = [
   "core/coordinator",
   "core/groups",
   "core/transactions",
+  "core/shares",
   "core/security",
   "core/server",
   "sim",

@@ -11,7 +11,7 @@ import { filesBelow, read } from "./source.js";
 
 /** Folders whose code runs in a broker's process. */
 const BROKER_FOLDERS =
-  /^src\/(core\/(config|storage|raft|metadata|replication|coordinator|groups|transactions|security|server)|runtime)\//;
+  /^src\/(core\/(config|storage|raft|metadata|replication|coordinator|groups|transactions|shares|security|server)|runtime)\//;
 /**
  * Files that validate, describe or group configs. A config that is mentioned in these files is not
  * necessarily implemented.

@@ -6,17 +6,17 @@ import { findRebalance } from "../../src/admin/groups/group-rebalance.js";
 import type { RebalanceReport } from "../../src/admin/groups/group-rebalance-report.js";
 import { RecordSender } from "../../src/admin/records/record-sender.js";
 import { createTopic } from "../../src/admin/topics/topics.js";
-import { engine, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
+import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
 import { sendHeartbeat } from "../support/group-heartbeat.js";
 import { kafkaTool } from "../support/java.js";
+import { SHARE_PROPERTIES, startAtEarliest } from "../support/share-tests.js";
 
 const CONSUMERS = "org.apache.kafka.tools.consumer";
-/** Holdfast does not support share groups yet. */
-const KINDS = engine === "kafka" ? ["classic", "consumer", "share"] : ["classic", "consumer"];
+const KINDS = ["classic", "consumer", "share"];
 
 test("every group that `group list` shows can be described, whichever group protocol its consumers use", async (t) => {
-  const cluster = await startCluster();
+  const cluster = await startCluster({ properties: SHARE_PROPERTIES });
   const line = await CommandLine.open();
   try {
     const topic = await makeTopic(cluster, "read:2:3");
@@ -25,6 +25,7 @@ test("every group that `group list` shows can be described, whichever group prot
       await sender.open();
       for (const partition of [0, 1]) await sender.sendTo(partition, [{ key: null, value: Uint8Array.of(65) }]);
     });
+    await startAtEarliest(cluster, "share");
     const from = ["--bootstrap-server", cluster.bootstrapServers, "--topic", topic];
     const consume = (protocol: string) =>
       kafkaTool(`${CONSUMERS}.ConsoleConsumer`, [
@@ -34,9 +35,7 @@ test("every group that `group list` shows can be described, whichever group prot
     await Promise.all([
       consume("classic"),
       consume("consumer"),
-      ...(KINDS.includes("share")
-        ? [kafkaTool(`${CONSUMERS}.ConsoleShareConsumer`, [...from, "--group", "share", "--timeout-ms", "20000"])]
-        : []),
+      kafkaTool(`${CONSUMERS}.ConsoleShareConsumer`, [...from, "--group", "share", "--max-messages", "2"]),
     ]);
     const json = async (...args: string[]) =>
       JSON.parse(await line.out(...args, "--json", "--bootstrap-server", cluster.bootstrapServers));

@@ -12,6 +12,8 @@ import type { Acknowledged, Read } from "./history.js";
  *     transact BOOTSTRAP TOPIC PARTITIONS COUNT ID                       COUNT transactions with one record per partition, "ack …" once committed;
  *                                                                        every third one is preceded by an aborted transaction
  *     group BOOTSTRAP TOPIC GROUP                                        "assigned PARTITION …", "record …"; until standard input ends
+ *     share BOOTSTRAP TOPIC GROUP accept|hold                            "record … DELIVERY_COUNT", and "ack …" once it is accepted; until standard
+ *                                                                        input ends. With "hold", the first records are never acknowledged
  *
  * and "done" at the end. Any other line reports an error. A record's value begins with its sequence
  * number in decimal and a space; its partition is the sequence number modulo PARTITIONS.
@@ -19,6 +21,8 @@ import type { Acknowledged, Read } from "./history.js";
 export class ExchangeClient {
   readonly acknowledged: Acknowledged[] = [];
   readonly read: Read[] = [];
+  /** Records that a share consumer received with a delivery count above 1. */
+  readonly redelivered: Read[] = [];
   /**
    * Partitions assigned to a group member, in ascending order; null before the first assignment.
    */
@@ -79,7 +83,8 @@ export class ExchangeClient {
 
   private onLine(line: string): void {
     const [kind, ...numbers] = line.split(" ");
-    const [partition, offset, sequence] = numbers.map(Number);
+    const [partition, offset, sequence, deliveryCount] = numbers.map(Number);
+    if (kind === "record" && deliveryCount > 1) this.redelivered.push({ partition, offset, sequence });
     if (kind === "ack") this.acknowledged.push({ partition, offset, sequence });
     else if (kind === "record") this.read.push({ partition, offset, sequence });
     else if (kind === "assigned") {

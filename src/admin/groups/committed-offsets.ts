@@ -3,6 +3,7 @@ import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import type { OffsetFetchResponse } from "../../core/protocol/messages/09-offset-fetch.js";
 import type { BrokerLink } from "../client/broker-link.js";
+import { fetchStartOffsets } from "./share-offsets.js";
 
 /** Last version of OffsetFetch that identifies topics by name. */
 const LAST_VERSION_WITH_NAMES = 9;
@@ -12,6 +13,8 @@ const RESPONSE_TIMEOUT_MS = 4_000;
 
 export interface CommittedOffset extends TopicPartition {
   readonly committed: number;
+  /** Number of unfinished records, for a share group only. It may have finished records above `committed`. */
+  readonly unfinished?: number;
 }
 
 export interface CommittedOffsets {
@@ -47,28 +50,9 @@ export async function fetchCommitted(
   // The response contains no offsets for share groups, so their start offsets are requested
   // separately.
   const others = [...found].filter(([, { offsets }]) => offsets.length === 0).map(([group]) => group);
-  if (others.length > 0 && link.versionOf(Apis.DescribeShareGroupOffsets) !== null)
-    for (const [group, starts] of await fetchShareStartOffsets(link, others))
-      if (starts.errorCode === ErrorCode.NONE) found.set(group, starts);
+  for (const { groupId, offsets } of await fetchStartOffsets(link, others))
+    found.set(groupId, { errorCode: ErrorCode.NONE, offsets });
   return found;
-}
-
-async function fetchShareStartOffsets(
-  link: BrokerLink,
-  groups: readonly string[],
-): Promise<Map<string, CommittedOffsets>> {
-  const request = { groups: groups.map((groupId) => ({ groupId, topics: null })) };
-  const response = await link.call(Apis.DescribeShareGroupOffsets, request, RESPONSE_TIMEOUT_MS);
-  return new Map(
-    response.groups.map(({ groupId, errorCode, topics }) => {
-      const offsets = topics.flatMap(({ topicName: topic, partitions }) =>
-        partitions
-          .filter((each) => each.errorCode === ErrorCode.NONE && each.startOffset >= 0)
-          .map((each) => ({ topic, partition: each.partitionIndex, committed: each.startOffset })),
-      );
-      return [groupId, { errorCode, offsets }];
-    }),
-  );
 }
 
 function parseCommittedOffsets({

@@ -8,6 +8,7 @@ import type { BrokerLink } from "../client/broker-link.js";
 import { LATEST, offsetsAt } from "../records/partition-offsets.js";
 import { type CommittedOffset, fetchCommitted } from "./committed-offsets.js";
 import { callCoordinator, groupNotFound } from "./groups.js";
+import { partitionLag } from "./partition-lag.js";
 
 export interface GroupMember {
   readonly memberId: string;
@@ -59,7 +60,10 @@ export interface GroupPartition extends TopicPartition {
   readonly committed: number | null;
   /** High watermark, which is the end of the log for consumers. */
   readonly end: number;
-  /** Number of offsets between the committed offset and `end`; null without a committed offset. */
+  /**
+   * Number of offsets between the committed offset and `end`, less those that a share group has
+   * finished; null without a committed offset.
+   */
   readonly lag: number | null;
   /**
    * Id of the member that owns the partition; null if there is none. In a share group, a partition
@@ -244,7 +248,7 @@ async function withLags(
   committedOffsets: readonly CommittedOffset[],
   members: readonly GroupMember[],
 ): Promise<GroupPartition[]> {
-  const committed = new Map(committedOffsets.map((each) => [nameOf(each), each.committed]));
+  const committed = new Map(committedOffsets.map((each) => [nameOf(each), each]));
   const all = new Map<string, TopicPartition>(committedOffsets.map((each) => [nameOf(each), each]));
   const owners = new Map<string, string[]>();
   for (const { memberId, partitions } of members) {
@@ -261,12 +265,12 @@ async function withLags(
   return existing
     .map(({ topic, partition }) => {
       const name = nameOf({ topic, partition });
-      const offset = committed.get(name) ?? null;
+      const known = committed.get(name);
       const end = ends.get(name) as number;
-      const lag = offset === null ? null : Math.max(0, end - offset);
+      const lag = known === undefined ? null : partitionLag({ ...known, start: -1, end });
       const memberIds = owners.get(name) ?? [];
       const memberId = memberIds.length === 0 ? null : memberIds.join(",");
-      return { topic, partition, committed: offset, end, lag, memberId, memberIds };
+      return { topic, partition, committed: known?.committed ?? null, end, lag, memberId, memberIds };
     })
     .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
 }

@@ -8,6 +8,7 @@ import { errorFailure } from "../error-failure.js";
 import { Failure, NoResponseFailure } from "../failure.js";
 import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.js";
 import { type CommittedOffsets, fetchCommitted } from "./committed-offsets.js";
+import { alterStartOffsets, deleteStartOffsets, type PartitionErrors } from "./share-offsets.js";
 
 export interface GroupListing {
   readonly group: string;
@@ -144,7 +145,10 @@ export async function commitOffsets(admin: Admin, group: string, resets: readonl
   }));
   const request = { groupId: group, generationIdOrMemberEpoch: -1, memberId: "", topics };
   const response = await sendChange(admin, group, async (link) => {
-    const result = await link.call(Apis.OffsetCommit, request, 30_000, LAST_COMMIT_WITH_NAMES);
+    let result: PartitionErrors = await link.call(Apis.OffsetCommit, request, 30_000, LAST_COMMIT_WITH_NAMES);
+    // A commit creates a missing group, so this error means a share group.
+    if (result.topics[0]?.partitions[0].errorCode === ErrorCode.GROUP_ID_NOT_FOUND)
+      result = await alterStartOffsets(link, group, topics);
     const errorCode = result.topics
       .flatMap(({ partitions }) => partitions.map((each) => each.errorCode))
       .find(isCoordinatorUnavailable);
@@ -205,7 +209,9 @@ export async function deleteOffsets(
     topics: [{ name: topic, partitions: wanted.map(({ partition }) => ({ partitionIndex: partition })) }],
   };
   const response = await sendChange(admin, group, async (link) => {
-    const result = await link.call(Apis.OffsetDelete, request);
+    const direct = await link.call(Apis.OffsetDelete, request);
+    const mayBeShare = direct.errorCode === ErrorCode.GROUP_ID_NOT_FOUND;
+    const result = (mayBeShare && (await deleteStartOffsets(link, group, topic, partitions))) || direct;
     return { errorCode: result.errorCode, result };
   });
   throwIfError(response.errorCode, null, `Group ${group}`, onGroup("delete", group));

@@ -13,7 +13,7 @@ export interface ConsumerGroupConfig {
 
 /** Provides each group's effective configs, which can change while the broker is running. */
 export class GroupConfigs {
-  private readonly node: NodeConfig;
+  readonly node: NodeConfig;
   private readonly configs: ImageConfigs;
 
   constructor(node: NodeConfig) {
@@ -21,12 +21,18 @@ export class GroupConfigs {
     this.configs = new ImageConfigs(node);
   }
 
-  consumerConfig(groupId: string, image: MetadataImage): ConsumerGroupConfig {
+  /** Returns a group's values, and a function that returns one of them within the broker's limits. */
+  of(groupId: string, image: MetadataImage) {
     const values = this.configs.groupValues(groupId, image);
     // The broker's limits may have changed after the group's config was set, so apply the limits
     // again.
     const limited = (name: GroupNames["number"], min: BrokerNames["number"], max: BrokerNames["number"]) =>
       Math.min(Math.max(values.number(name), this.node.number(min)), this.node.number(max));
+    return { values, limited };
+  }
+
+  consumerConfig(groupId: string, image: MetadataImage): ConsumerGroupConfig {
+    const { limited } = this.of(groupId, image);
     return {
       sessionTimeoutMs: limited(
         "consumer.session.timeout.ms",

@@ -15,11 +15,7 @@ export interface InternalTopicSpec {
 export interface CoordinatorType {
   /** Id of the type in FindCoordinator (Kafka: CoordinatorType). */
   readonly keyType: number;
-  /** Name for the kind of entity that the coordinator manages, used in error messages. */
-  readonly subject: string;
   readonly topic: string;
-  /** Whether brokers support this coordinator. If not, FindCoordinator fails. */
-  readonly isServed: boolean;
   topicSpec(config: NodeConfig): Omit<InternalTopicSpec, "name">;
   /** Returns the partition of `topic` that stores a key's state. */
   partitionOf(key: string, partitionCount: number): number;
@@ -27,9 +23,7 @@ export interface CoordinatorType {
 
 export const GROUP_COORDINATOR: CoordinatorType = {
   keyType: 0,
-  subject: "groups",
   topic: "__consumer_offsets",
-  isServed: true,
   topicSpec: (config) => ({
     numPartitions: config.number("offsets.topic.num.partitions"),
     replicationFactor: config.number("offsets.topic.replication.factor"),
@@ -44,9 +38,7 @@ export const GROUP_COORDINATOR: CoordinatorType = {
 
 export const TRANSACTION_COORDINATOR: CoordinatorType = {
   keyType: 1,
-  subject: "transactions",
   topic: "__transaction_state",
-  isServed: true,
   topicSpec: (config) => ({
     numPartitions: config.number("transaction.state.log.num.partitions"),
     replicationFactor: config.number("transaction.state.log.replication.factor"),
@@ -62,11 +54,9 @@ export const TRANSACTION_COORDINATOR: CoordinatorType = {
 };
 
 /** Coordinator of share groups. Its keys have the form "group:topic id:partition". */
-const SHARE_COORDINATOR: CoordinatorType = {
+export const SHARE_COORDINATOR: CoordinatorType = {
   keyType: 2,
-  subject: "share groups' state",
   topic: "__share_group_state",
-  isServed: false,
   topicSpec: (config) => ({
     numPartitions: config.number("share.coordinator.state.topic.num.partitions"),
     replicationFactor: config.number("share.coordinator.state.topic.replication.factor"),

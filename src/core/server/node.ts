@@ -398,7 +398,8 @@ export class HoldfastNode
     let broker: BrokerService | null = null;
     if (config.isBroker) {
       const parts = { config, clusterId, events, incarnationId, logs, loader, raft, channel, producerIds };
-      broker = new BrokerService(portsToBrokers(ports, config), parts, this);
+      const createInternalTopic = (name: string): void => scope.services.topicCreation.createInternal(name);
+      broker = new BrokerService(portsToBrokers(ports, config), { ...parts, createInternalTopic }, this);
       loader.addPublisher(broker);
     }
     loader.addPublisher(new MetadataEvents(events, { nodeId: config.nodeId, incarnationId }));
@@ -651,9 +652,9 @@ function nodeScopes(
   broker: BrokerService | null,
   controller: ControllerService | null,
 ): NodeScopes {
-  const brokerScope = ({ replicas, groups, transactions }: BrokerService): BrokerScope => {
+  const brokerScope = ({ replicas, groups, transactions, shares }: BrokerService): BrokerScope => {
     const appends = new TransactionalAppends(server.config, replicas, transactions.verifier);
-    return Object.assign(server, { replicas, groups, transactions, appends });
+    return Object.assign(server, { replicas, groups, transactions, shares, appends });
   };
   const controllerScope = ({ controller, failureDetector, propagation }: ControllerService): ControllerScope =>
     Object.assign(server, { controller, failureDetector, propagation });

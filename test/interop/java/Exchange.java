@@ -12,9 +12,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -40,6 +42,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  *                                                                   of group ID with them, until standard input ends
  * group   BOOTSTRAP TOPIC GROUP [PROTOCOL [SESSION_MS]]             joins the group, and prints "assigned PARTITION …" whenever its partitions change, and
  *                                                                   "record …", until standard input ends
+ * share   BOOTSTRAP TOPIC GROUP accept|hold                         joins the share group, and prints "record … DELIVERY_COUNT", and "ack …" once a record
+ *                                                                   is accepted; with "hold", keeps its first records without acknowledging them
  * </pre>
  *
  * A record's value is its sequence number in decimal, padded to BYTES. Its partition is the sequence
@@ -53,6 +57,7 @@ public final class Exchange {
       case "transact" -> transact(args);
       case "transform" -> transform(args);
       case "group" -> group(args);
+      case "share" -> share(args);
       default -> throw new IllegalArgumentException(args[0]);
     }
   }
@@ -227,15 +232,52 @@ public final class Exchange {
           for (TopicPartition partition : assigned) line.append(' ').append(partition.partition());
           System.out.println(line);
         }
-        for (ConsumerRecord<byte[], byte[]> record : records) {
-          String value = new String(record.value(), StandardCharsets.UTF_8);
-          System.out.println("record " + record.partition() + " " + record.offset() + " " + value.substring(0, value.indexOf(' ')));
-        }
+        for (ConsumerRecord<byte[], byte[]> record : records) System.out.println("record " + describe(record));
         System.out.flush();
       }
     }
     System.out.println("done");
     System.out.flush();
+  }
+
+  private static void share(String[] args) throws Exception {
+    Properties properties = new Properties();
+    properties.put("bootstrap.servers", args[1]);
+    properties.put("group.id", args[3]);
+    properties.put("share.acknowledgement.mode", "explicit");
+    properties.put("max.poll.records", "5");
+    properties.put("key.deserializer", ByteArrayDeserializer.class.getName());
+    properties.put("value.deserializer", ByteArrayDeserializer.class.getName());
+    AtomicBoolean isStopping = stopsWithInput();
+    try (KafkaShareConsumer<byte[], byte[]> consumer = new KafkaShareConsumer<>(properties)) {
+      consumer.subscribe(List.of(args[2]));
+      while (!isStopping.get()) {
+        ConsumerRecords<byte[], byte[]> records = consumer.poll(Duration.ofMillis(200));
+        if (records.isEmpty()) continue;
+        for (ConsumerRecord<byte[], byte[]> record : records) {
+          System.out.println("record " + describe(record) + " " + record.deliveryCount().orElseThrow());
+        }
+        if (args[4].equals("hold")) {
+          while (!isStopping.get()) Thread.sleep(50);
+          break;
+        }
+        for (ConsumerRecord<byte[], byte[]> record : records) consumer.acknowledge(record, AcknowledgeType.ACCEPT);
+        consumer.commitSync().forEach((partition, failure) -> {
+          if (failure.isPresent()) return;
+          for (ConsumerRecord<byte[], byte[]> record : records.records(partition.topicPartition())) {
+            System.out.println("ack " + describe(record));
+          }
+        });
+      }
+    }
+    System.out.println("done");
+    System.out.flush();
+  }
+
+  /** Returns "PARTITION OFFSET SEQUENCE". */
+  private static String describe(ConsumerRecord<byte[], byte[]> record) {
+    String value = new String(record.value(), StandardCharsets.UTF_8);
+    return record.partition() + " " + record.offset() + " " + value.substring(0, value.indexOf(' '));
   }
 
   /** Returns a flag that is set when standard input ends. */

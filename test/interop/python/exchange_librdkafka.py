@@ -9,7 +9,7 @@ import sys
 import threading
 import time
 
-from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, ShareConsumer, TopicPartition
 
 
 # Additional settings of the client, such as those for TLS and login.
@@ -139,6 +139,40 @@ def group(bootstrap, topic, name, protocol="classic"):
     print_line("done")
 
 
+def share(bootstrap, topic, name, mode):
+    consumer = ShareConsumer(
+        {
+            "bootstrap.servers": bootstrap,
+            "group.id": name,
+            "share.acknowledgement.mode": "explicit",
+            "max.poll.records": 5,
+            "reconnect.backoff.max.ms": 500,
+            **more_settings,
+        }
+    )
+    ended = threading.Event()
+    threading.Thread(target=lambda: (sys.stdin.read(), ended.set()), daemon=True).start()
+    consumer.subscribe([topic])
+    while not ended.is_set():
+        records = list(consumer.poll(0.1))
+        if not records:
+            continue
+        places = [(each.partition(), each.offset(), each.value().split(b" ")[0].decode()) for each in records]
+        for record, place in zip(records, places):
+            print_line("record", *place, record.delivery_count())
+        if mode == "hold":
+            ended.wait()
+            break
+        for record in records:
+            consumer.acknowledge(record)
+        stored = {each.partition for each, error in consumer.commit_sync().items() if error is None}
+        for place in places:
+            if place[0] in stored:
+                print_line("ack", *place)
+    consumer.close()
+    print_line("done")
+
+
 def transact(bootstrap, topic, partitions, count, name):
     producer = Producer({"bootstrap.servers": bootstrap, "transactional.id": name, "reconnect.backoff.max.ms": 500})
     retry(producer.init_transactions)
@@ -192,5 +226,5 @@ def send_round(producer, topic, partitions, number):
 
 
 # "committed" is the same as "read", because librdkafka reads only committed records by default.
-commands = {"produce": produce, "read": read, "committed": read, "group": group, "transact": transact}
+commands = {"produce": produce, "read": read, "committed": read, "group": group, "share": share, "transact": transact}
 commands[sys.argv[1]](*sys.argv[2:])

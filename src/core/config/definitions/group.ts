@@ -20,85 +20,54 @@ export const groupConfigs = [
     "Minimum time between assignment updates for this consumer group.",
     { min: 0, synonyms: ["group.consumer.assignment.interval.ms"] },
   ),
-  ignored(
-    int(
-      "share.session.timeout.ms",
-      45000,
-      "medium",
-      "Time without a heartbeat after which a member of this share group is removed.",
-      { min: 1, synonyms: ["group.share.session.timeout.ms"] },
-    ),
+  int(
+    "share.session.timeout.ms",
+    45000,
+    "medium",
+    "Time without a heartbeat after which a member of this share group is removed.",
+    { min: 1, synonyms: ["group.share.session.timeout.ms"] },
   ),
-  ignored(
-    int("share.heartbeat.interval.ms", 5000, "medium", "How often members of this share group send heartbeats.", {
-      min: 1,
-      synonyms: ["group.share.heartbeat.interval.ms"],
-    }),
+  int("share.heartbeat.interval.ms", 5000, "medium", "How often members of this share group send heartbeats.", {
+    min: 1,
+    synonyms: ["group.share.heartbeat.interval.ms"],
+  }),
+  int("share.assignment.interval.ms", 1000, "medium", "Minimum time between assignment updates for this share group.", {
+    min: 0,
+    synonyms: ["group.share.assignment.interval.ms"],
+  }),
+  text(
+    "share.auto.offset.reset",
+    "latest",
+    "medium",
+    "Where a share group starts in a new partition: earliest, latest, or by_duration: with an ISO 8601 duration.",
+    {
+      pattern: /^(latest|earliest|by_duration:[Pp](?!$)(\d+[Dd])?([Tt](?=\d)(\d+[Hh])?(\d+[Mm])?(\d+(\.\d+)?[Ss])?)?)$/,
+      patternDescription: "latest, earliest or by_duration:PnDTnHnMn.nS",
+    },
   ),
-  ignored(
-    int(
-      "share.assignment.interval.ms",
-      1000,
-      "medium",
-      "Minimum time between assignment updates for this share group.",
-      {
-        min: 0,
-        synonyms: ["group.share.assignment.interval.ms"],
-      },
-    ),
+  text(
+    "share.isolation.level",
+    "read_uncommitted",
+    "medium",
+    "Whether a share group receives records of open and aborted transactions.",
+    { oneOf: ["read_committed", "read_uncommitted"] },
   ),
-  ignored(
-    text(
-      "share.auto.offset.reset",
-      "latest",
-      "medium",
-      "Where a share group starts in a new partition: earliest, latest, or by_duration: with an ISO 8601 duration.",
-      {
-        pattern:
-          /^(latest|earliest|by_duration:[Pp](?!$)(\d+[Dd])?([Tt](?=\d)(\d+[Hh])?(\d+[Mm])?(\d+(\.\d+)?[Ss])?)?)$/,
-        patternDescription: "latest, earliest or by_duration:PnDTnHnMn.nS",
-      },
-    ),
+  int("share.delivery.count.limit", 5, "medium", "Maximum number of times that a record is delivered.", {
+    min: 2,
+    synonyms: ["group.share.delivery.count.limit"],
+  }),
+  int("share.record.lock.duration.ms", 30000, "medium", "How long an acquired record stays locked for its consumer.", {
+    min: 1000,
+    synonyms: ["group.share.record.lock.duration.ms"],
+  }),
+  int(
+    "share.partition.max.record.locks",
+    2000,
+    "medium",
+    "Maximum number of records per partition that the group has in flight.",
+    { min: 100, synonyms: ["group.share.partition.max.record.locks"] },
   ),
-  ignored(
-    text(
-      "share.isolation.level",
-      "read_uncommitted",
-      "medium",
-      "Whether a share group receives records of open and aborted transactions.",
-      { oneOf: ["read_committed", "read_uncommitted"] },
-    ),
-  ),
-  ignored(
-    int("share.delivery.count.limit", 5, "medium", "Maximum number of times that a record is delivered.", {
-      min: 2,
-      synonyms: ["group.share.delivery.count.limit"],
-    }),
-  ),
-  ignored(
-    int(
-      "share.record.lock.duration.ms",
-      30000,
-      "medium",
-      "How long an acquired record stays locked for its consumer.",
-      {
-        min: 1000,
-        synonyms: ["group.share.record.lock.duration.ms"],
-      },
-    ),
-  ),
-  ignored(
-    int(
-      "share.partition.max.record.locks",
-      2000,
-      "medium",
-      "Maximum number of records per partition that the group has in flight.",
-      { min: 100, synonyms: ["group.share.partition.max.record.locks"] },
-    ),
-  ),
-  ignored(
-    boolean("share.renew.acknowledge.enable", true, "medium", "Whether consumers may renew the lock on a record."),
-  ),
+  boolean("share.renew.acknowledge.enable", true, "medium", "Whether consumers may renew the lock on a record."),
   ignored(
     int(
       "streams.session.timeout.ms",

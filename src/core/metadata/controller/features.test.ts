@@ -2,7 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../protocol/errors.js";
 import { registration, TestCluster } from "../controller.test.support.js";
-import { ELR_VERSION, GROUP_VERSION, KRAFT_VERSION, METADATA_VERSION, TRANSACTION_VERSION } from "../feature-levels.js";
+import {
+  ELR_VERSION,
+  GROUP_VERSION,
+  KRAFT_VERSION,
+  METADATA_VERSION,
+  SHARE_VERSION,
+  TRANSACTION_VERSION,
+} from "../feature-levels.js";
 import { ConfigResource } from "../image.js";
 
 const UPGRADE = 1;
@@ -21,6 +28,7 @@ test("a new cluster writes its bootstrap feature levels in one metadata transact
     [
       [ELR_VERSION, 1],
       [GROUP_VERSION, 1],
+      [SHARE_VERSION, 1],
       [TRANSACTION_VERSION, 2],
     ],
   );
@@ -29,6 +37,7 @@ test("a new cluster writes its bootstrap feature levels in one metadata transact
     c.log.records.map((record) => record.kind),
     [
       "BeginTransactionRecord",
+      "FeatureLevelRecord",
       "FeatureLevelRecord",
       "FeatureLevelRecord",
       "FeatureLevelRecord",

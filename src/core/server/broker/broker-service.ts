@@ -14,6 +14,7 @@ import type { RaftNode } from "../../raft/raft-node.js";
 import type { Partition } from "../../replication/partition.js";
 import { ReplicaManager } from "../../replication/replica-manager.js";
 import { replicaReports } from "../../replication/replica-reports.js";
+import { Shares } from "../../shares/shares.js";
 import type { LoadCompletion, LogDirectoryInfo, LogManager } from "../../storage/log-manager.js";
 import { countRemovable } from "../../storage/segment-lifecycle.js";
 import { Transactions } from "../../transactions/transactions.js";
@@ -52,6 +53,7 @@ export interface BrokerServiceDependencies {
   readonly raft: RaftNode;
   readonly channel: ControllerChannel;
   readonly producerIds: ProducerIdPool;
+  readonly createInternalTopic: (name: string) => void;
 }
 
 /**
@@ -63,6 +65,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   readonly replicas: ReplicaManager;
   readonly groups: GroupCoordinator;
   readonly transactions: Transactions;
+  readonly shares: Shares;
   readonly lifecycle: BrokerLifecycle;
   /** All coordinators of this broker. */
   private readonly coordinators: readonly Coordinator[];
@@ -105,7 +108,8 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     const takeProducerId = (receive: (producerId: number) => void) =>
       parts.producerIds.take({ onProducerId: receive, onNoProducerId: () => receive(-1) });
     this.transactions = new Transactions(ports, config, this.replicas, this.groups, takeProducerId, events);
-    this.coordinators = [this.groups, this.transactions];
+    this.shares = new Shares(ports, config, this.replicas, this.groups, parts.createInternalTopic);
+    this.coordinators = [this.groups, this.transactions, this.shares];
     this.lifecycle = new BrokerLifecycle(ports, config, channel, this, parts.incarnationId);
     logs.context.clockCheck = this.lifecycle.clockCheck;
   }
@@ -145,6 +149,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     // contains a new offset for the same partition.
     if (!this.transactions.coordinator.expireNow()) return "a transaction that timed out has not ended";
     if (!this.groups.expireNow()) return "the deletion of expired offsets is not committed";
+    if (!this.shares.expireNow()) return "the end of record locks is not committed";
     logs.applyRetention();
     const unreplicated = this.replicas.partitions().find((each) => hasUnreplicatedOldSegments(each, logs));
     if (unreplicated !== undefined)

@@ -62,7 +62,7 @@ export function unmetRule(request: Request, scope: ServerScope): Rule | null {
   for (const rule of REQUEST_RULES.get(request.api.name as ApiName) ?? []) {
     const { field, minVersion = 0, maxVersion = Number.POSITIVE_INFINITY, listener = kind } = rule;
     if (request.version < minVersion || request.version > maxVersion || listener !== kind) continue;
-    const name = field === undefined ? CLUSTER_NAME : ((request.body as Record<string, unknown>)[field] as string);
+    const name = field === undefined ? CLUSTER_NAME : ((request.body as Record<string, string | null>)[field] ?? "");
     if (!authorize(request, scope, rule, name)) return rule;
   }
   return null;

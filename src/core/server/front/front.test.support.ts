@@ -24,6 +24,7 @@ import { decodeResponse, encodeRequest, FrameReader } from "../../protocol/frame
 import type { Input } from "../../protocol/schema.js";
 import { ReplicaManager } from "../../replication/replica-manager.js";
 import type { StandardAuthorizer } from "../../security/authorizer.js";
+import { Shares } from "../../shares/shares.js";
 import type { StorageConfig } from "../../storage/log-config.js";
 import { openManager } from "../../storage/testing/opened.js";
 import { TestPorts } from "../../storage/testing/ports.js";
@@ -217,6 +218,7 @@ export class FrontBench {
   replicas: ReplicaManager | null = null;
   groups: GroupCoordinator | null = null;
   transactions: Transactions | null = null;
+  shares: Shares | null = null;
   appends: TransactionalAppends | null = null;
   authorizer: StandardAuthorizer | null = null;
   private readonly config: NodeConfig;
@@ -305,6 +307,9 @@ export class FrontBench {
       get transactions() {
         return bench.transactions;
       },
+      get shares() {
+        return bench.shares;
+      },
       get appends() {
         return bench.appends;
       },
@@ -355,10 +360,13 @@ export class FrontBench {
       this.services.producerIds.take({ onProducerId: receive, onNoProducerId: () => receive(-1) });
     this.transactions = new Transactions(this.ports, this.config, replicas, this.groups, takeProducerId, this.events);
     this.appends = new TransactionalAppends(this.config, replicas, this.transactions.verifier);
-    this.publishers.push(replicas, this.groups, this.transactions);
+    const createTopic = (name: string) => this.services.topicCreation.createInternal(name);
+    this.shares = new Shares(this.ports, this.config, replicas, this.groups, createTopic);
+    this.publishers.push(replicas, this.groups, this.transactions, this.shares);
     replicas.start(this.cluster.image);
     this.groups.start(this.cluster.image);
     this.transactions.start(this.cluster.image);
+    this.shares.start(this.cluster.image);
     this.testPorts.settle();
   }
 

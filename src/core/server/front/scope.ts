@@ -8,6 +8,7 @@ import type { Ports, TlsStores } from "../../ports/index.js";
 import type { RaftNode } from "../../raft/raft-node.js";
 import type { ReplicaManager } from "../../replication/replica-manager.js";
 import type { StandardAuthorizer } from "../../security/authorizer.js";
+import type { Shares } from "../../shares/shares.js";
 import type { Transactions } from "../../transactions/transactions.js";
 import type { TransactionalAppends } from "../broker/transactional-appends.js";
 import type { FailureDetector } from "../controller/failure-detector.js";
@@ -41,6 +42,7 @@ export interface BrokerScope extends ServerScope {
   readonly replicas: ReplicaManager;
   readonly groups: GroupCoordinator;
   readonly transactions: Transactions;
+  readonly shares: Shares;
   /** Service that verifies and appends producers' batches. */
   readonly appends: TransactionalAppends;
 }

@@ -87,6 +87,25 @@ const joinOfConsumer = {
   rebalanceTimeoutMs: 60_000,
   topicPartitions: [],
 };
+const joinOfShareMember = { groupId: "billing-4", memberId: "m", memberEpoch: 0, subscribedTopicNames: ["orders"] };
+const shareFetchBody = (bench: FrontBench) => ({ ...topicOfGroup(bench), memberId: "m", maxRecords: 1 });
+const shareOffsetsBody = { groupId: "billing-4", topics: [{ topicName: "orders", partitions: [partition] }] };
+const describeShareOffsets = {
+  body: { groups: [{ groupId: "billing-4", topics: [{ topicName: "orders", partitions: [0] }] }] },
+};
+/** Returns a case whose group has had the requests of `prepare` from a client with all rights. */
+const preparedCase = (prepare: (bench: FrontBench) => void, body: (bench: FrontBench) => object): Case => ({
+  body: (bench) => {
+    const { authorizer } = bench;
+    bench.authorizer = null;
+    bench.cluster.createTopicWithReplicas("__share_group_state", [1]);
+    prepare(bench);
+    bench.authorizer = authorizer;
+    return body(bench);
+  },
+});
+const stateCase = { node: preparedCase(() => {}, topicOfGroup) };
+const createShareGroup = (bench: FrontBench) => sendRequest(bench, Apis.AlterShareGroupOffsets, 0, shareOffsetsBody);
 const createOrders = { topics: [{ name: "orders-2", numPartitions: 1, replicationFactor: 1 }], timeoutMs: 1000 };
 const deleteOrders = (bench: FrontBench) => ({ topics: [{ topicId: ordersId(bench) }], timeoutMs: 1000 });
 
@@ -177,6 +196,32 @@ const CASES: { readonly [A in ApiName]?: { readonly [R in keyof (typeof API_RULE
     topic: { body: { groupIds: ["billing-2"] } },
   },
   DescribeTopicPartitions: { topic: { body: { topics: [{ name: "orders" }], responsePartitionLimit: 10 } } },
+  ShareGroupHeartbeat: { topic: { body: joinOfShareMember } },
+  ShareGroupDescribe: {
+    group: { body: { groupIds: ["billing-4"] } },
+    topic: preparedCase(
+      (bench) => {
+        createShareGroup(bench);
+        sendRequest(bench, Apis.ShareGroupHeartbeat, 1, joinOfShareMember);
+      },
+      () => ({ groupIds: ["billing-4"] }),
+    ),
+  },
+  ShareFetch: { topic: { body: shareFetchBody } },
+  ShareAcknowledge: {
+    topic: preparedCase(
+      (bench) => sendRequest(bench, Apis.ShareFetch, 2, { groupId: "billing", memberId: "m" }),
+      (bench) => ({ ...shareFetchBody(bench), shareSessionEpoch: 1 }),
+    ),
+  },
+  InitializeShareGroupState: stateCase,
+  ReadShareGroupState: stateCase,
+  WriteShareGroupState: stateCase,
+  DeleteShareGroupState: stateCase,
+  ReadShareGroupStateSummary: stateCase,
+  DescribeShareGroupOffsets: { group: describeShareOffsets, topic: describeShareOffsets },
+  AlterShareGroupOffsets: { topic: preparedCase(createShareGroup, () => shareOffsetsBody) },
+  DeleteShareGroupOffsets: { topic: preparedCase(createShareGroup, () => shareOffsetsBody) },
 };
 
 function grant({ operation, resourceType }: Right, host = CLIENT): Acl {

@@ -19,9 +19,11 @@ export const deleteGroups = handler({
       request.respond({
         results: [...names.map((groupId) => ({ groupId, errorCode: errorOf(groupId) })), ...denied],
       });
-    scope.groups.deleteGroups(
-      names,
-      request.wrapCallback((errors) => respond((groupId) => errors.get(groupId) ?? ErrorCode.NONE)),
-    );
+    const deleteOthers = (failed: ReadonlyMap<string, number>) =>
+      scope.groups.deleteGroups(
+        names.filter((groupId) => !failed.has(groupId)),
+        request.wrapCallback((errors) => respond((id) => failed.get(id) ?? errors.get(id) ?? ErrorCode.NONE)),
+      );
+    scope.shares.groups.deleteState(names, request.wrapCallback(deleteOthers));
   },
 });

@@ -1,4 +1,5 @@
-import { COORDINATOR_TYPES } from "../../metadata/coordinator-types.js";
+import { isUuid } from "../../base/uuid.js";
+import { COORDINATOR_TYPES, SHARE_COORDINATOR } from "../../metadata/coordinator-types.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";
 import { API_RULES, type Rule } from "../../security/authorizer-rules.js";
@@ -25,6 +26,7 @@ interface Coordinator {
 
 /** First version that supports several keys. */
 const KEYS_FROM = 4;
+const SHARE_KEYS_FROM = 6;
 
 /**
  * FindCoordinator (key 10): hashes the key to a partition of the coordinator's topic, and returns
@@ -39,8 +41,9 @@ export const findCoordinator = handler({
     const { topicCreation } = scope.services;
     const keys = request.version < KEYS_FROM ? [key] : coordinatorKeys;
     const denied = new Set(keys.filter((each) => rule !== undefined && !authorize(request, scope, rule, each)));
-    const isReady = type?.isServed !== true || scope.image.topics.byName.has(type.topic);
-    if (isReady || (denied.size > 0 && keys.every((each) => denied.has(each)))) {
+    const isRejected = (each: string) => denied.has(each) || !isValidKey(request, each);
+    const isReady = type === undefined || scope.image.topics.byName.has(type.topic);
+    if (isReady || (keys.length > 0 && keys.every(isRejected))) {
       respond(request, scope, denied);
       return;
     }
@@ -57,10 +60,11 @@ type FindCoordinatorRequest = Request<typeof Apis.FindCoordinator>;
 
 function respond(request: FindCoordinatorRequest, scope: BrokerScope, denied: ReadonlySet<string>): void {
   const { version, body, caller } = request;
-  const coordinator = (key: string): Coordinator =>
-    denied.has(key)
-      ? noCoordinator(RULES[body.keyType].errorCode)
-      : lookUpCoordinator(body.keyType, key, caller.listener, scope);
+  const coordinator = (key: string): Coordinator => {
+    if (denied.has(key)) return noCoordinator(RULES[body.keyType].errorCode);
+    if (isValidKey(request, key)) return lookUpCoordinator(body.keyType, key, caller.listener, scope);
+    return noCoordinator(ErrorCode.INVALID_REQUEST, "Share keys need version 6 and the form group:topicId:partition.");
+  };
   if (version < KEYS_FROM) {
     request.respond(coordinator(body.key));
     return;
@@ -69,11 +73,14 @@ function respond(request: FindCoordinatorRequest, scope: BrokerScope, denied: Re
   request.respond({ coordinators });
 }
 
+function isValidKey({ version, body }: FindCoordinatorRequest, key: string): boolean {
+  if (body.keyType !== SHARE_COORDINATOR.keyType) return true;
+  return version >= SHARE_KEYS_FROM && isUuid(/.:([^:]+):\d+$/s.exec(key)?.[1] ?? "");
+}
+
 function lookUpCoordinator(keyType: number, key: string, listener: string, scope: BrokerScope): Coordinator {
   const type = COORDINATOR_TYPES.find((known) => known.keyType === keyType);
   if (type === undefined) return noCoordinator(ErrorCode.INVALID_REQUEST, `Unknown coordinator type ${keyType}.`);
-  if (!type.isServed)
-    return noCoordinator(ErrorCode.UNSUPPORTED_VERSION, `This broker does not support ${type.subject}.`);
   const { image } = scope;
   const topic = image.topics.byName.get(type.topic);
   if (topic === undefined) return noCoordinator(ErrorCode.COORDINATOR_NOT_AVAILABLE);

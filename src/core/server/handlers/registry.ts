@@ -10,7 +10,7 @@ import { alterPartitionReassignments, listPartitionReassignments } from "../../m
 import { registerBroker, registerController } from "../../metadata/controller/registration.js";
 import { alterUserScramCredentials } from "../../metadata/controller/scram.js";
 import { createTopics } from "../../metadata/controller/topics.js";
-import { type ApiName, Apis } from "../../protocol/apis.js";
+import { type Api, type ApiName, Apis } from "../../protocol/apis.js";
 import { handledByController } from "../controller/controller-decision.js";
 import { servedByQuorum } from "../controller/quorum-handler.js";
 import { forward } from "../front/forwarding.js";
@@ -56,6 +56,7 @@ import { offsetFetch } from "./offset-fetch.js";
 import { offsetForLeaderEpoch } from "./offset-for-leader-epoch.js";
 import { produce } from "./produce.js";
 import { saslAuthenticate, saslHandshake } from "./sasl.js";
+import { SHARE_HANDLERS } from "./shares/handlers.js";
 import { syncGroup } from "./sync-group.js";
 import { txnOffsetCommit } from "./txn-offset-commit.js";
 import { writeTxnMarkers } from "./write-txn-markers.js";
@@ -170,27 +171,31 @@ export const API_REGISTRY: Readonly<Record<ApiName, ServedApi>> = {
   AssignReplicasToDirs: served(handledByController(Apis.AssignReplicasToDirs, assignReplicasToDirectories)),
   ListConfigResources: served(listConfigResources),
   DescribeTopicPartitions: served(describeTopicPartitions),
-  ShareGroupHeartbeat: served(),
-  ShareGroupDescribe: served(),
-  ShareFetch: served(),
-  ShareAcknowledge: served(),
+  ShareGroupHeartbeat: servedForShareGroups(Apis.ShareGroupHeartbeat),
+  ShareGroupDescribe: servedForShareGroups(Apis.ShareGroupDescribe),
+  ShareFetch: servedForShareGroups(Apis.ShareFetch),
+  ShareAcknowledge: servedForShareGroups(Apis.ShareAcknowledge),
   AddRaftVoter: forwarded(servedByQuorum(Apis.AddRaftVoter)),
   RemoveRaftVoter: forwarded(servedByQuorum(Apis.RemoveRaftVoter)),
   UpdateRaftVoter: served(servedByQuorum(Apis.UpdateRaftVoter)),
-  InitializeShareGroupState: served(),
-  ReadShareGroupState: served(),
-  WriteShareGroupState: served(),
-  DeleteShareGroupState: served(),
-  ReadShareGroupStateSummary: served(),
+  InitializeShareGroupState: servedForShareGroups(Apis.InitializeShareGroupState),
+  ReadShareGroupState: servedForShareGroups(Apis.ReadShareGroupState),
+  WriteShareGroupState: servedForShareGroups(Apis.WriteShareGroupState),
+  DeleteShareGroupState: servedForShareGroups(Apis.DeleteShareGroupState),
+  ReadShareGroupStateSummary: servedForShareGroups(Apis.ReadShareGroupStateSummary),
   StreamsGroupHeartbeat: served(),
   StreamsGroupDescribe: served(),
-  DescribeShareGroupOffsets: served(),
-  AlterShareGroupOffsets: served(),
-  DeleteShareGroupOffsets: served(),
+  DescribeShareGroupOffsets: servedForShareGroups(Apis.DescribeShareGroupOffsets),
+  AlterShareGroupOffsets: servedForShareGroups(Apis.AlterShareGroupOffsets),
+  DeleteShareGroupOffsets: servedForShareGroups(Apis.DeleteShareGroupOffsets),
 };
 
 function served(...handlers: readonly Handler[]): ServedApi {
   return { handlers, isForwardable: false };
+}
+
+function servedForShareGroups(api: Api): ServedApi {
+  return served(...SHARE_HANDLERS.filter((handler) => handler.api === api));
 }
 
 /** Declares a forwardable API. Unless its handler has `onBroker`, a broker forwards the whole request. */

@@ -1,0 +1,61 @@
+import type { Uuid } from "../../base/uuid.js";
+import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
+import { ErrorCode } from "../../protocol/errors.js";
+import type { Group } from "../group.js";
+import { ModernGroup } from "../modern/group.js";
+import { NO_PARTITIONS, type Partitions } from "../modern/partitions.js";
+import type { ShareMember } from "./member.js";
+import { groupTombstones } from "./records.js";
+import { NO_STATE, type StateTopics } from "./state-topics.js";
+
+/**
+ * A share group (Kafka: ShareGroup). Several members can have the same partition, so none has to
+ * revoke one. The group's progress is stored by the share coordinator, not as committed offsets.
+ */
+export class ShareGroup extends ModernGroup<ShareMember> implements Group {
+  readonly type = "share";
+  readonly protocolType = "share";
+  /** The partitions for which the share coordinator has, or may have, state. */
+  stateTopics: StateTopics = NO_STATE;
+
+  get state(): string {
+    return this.isEmpty ? "Empty" : "Stable";
+  }
+
+  override get isRemovable(): boolean {
+    return false;
+  }
+
+  override get isReplaceable(): boolean {
+    return false;
+  }
+
+  targetOf(memberId: string): Partitions {
+    return this.targets.get(memberId) ?? NO_PARTITIONS;
+  }
+
+  initializedPartitions(topicId: Uuid): readonly number[] {
+    return this.stateTopics.initialized.get(topicId)?.partitions ?? [];
+  }
+
+  isSubscribedTo(topic: string): boolean {
+    for (const { topics } of this.members.values()) if (topics.includes(topic)) return true;
+    return false;
+  }
+
+  commitError(): number {
+    return ErrorCode.GROUP_ID_NOT_FOUND;
+  }
+
+  fetchError(): number {
+    return 0;
+  }
+
+  override offsetDeleteError(): number {
+    return ErrorCode.GROUP_ID_NOT_FOUND;
+  }
+
+  tombstones(): CoordinatorRecord[] {
+    return groupTombstones(this.groupId, [...this.members.keys()]);
+  }
+}

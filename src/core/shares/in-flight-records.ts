@@ -1,0 +1,134 @@
+import { Rejection } from "../groups/modern/rejection.js";
+import type { ShareGroupConfig } from "../groups/share/config.js";
+import { ErrorCode } from "../protocol/errors.js";
+import { type AcknowledgementBatch, AcknowledgeType, forEachRun } from "./acknowledgements.js";
+import {
+  addChange,
+  beginChange,
+  type Changes,
+  isAvailable,
+  type RecordRange,
+  RecordRanges,
+  sizeOf,
+} from "./record-ranges.js";
+import { DeliveryState, isFinished } from "./state-batches.js";
+
+/**
+ * The state machine of a share partition's records. Methods return the changes to store. A record is
+ * finished only once that is stored, so the start offset never passes a record that a new leader
+ * would deliver again.
+ *
+ * available ──fetch──▶ acquired ──accept──▶ acknowledged
+ * acquired ──reject──▶ archived
+ * acquired ──release, lock ends──▶ available, or archived at the delivery limit
+ */
+export class InFlightRecords extends RecordRanges {
+  /** Returns the offset at which to read; −1 if no record can be acquired until others are finished. */
+  nextFetchOffset(maxRecordLocks: number): number {
+    const available = this.all.find(isAvailable);
+    if (available !== undefined) return available.firstOffset;
+    return this.endOffset - this.startOffset < maxRecordLocks ? this.endOffset : -1;
+  }
+
+  /** Number of records in flight that are finished, or will be after the pending writes. */
+  get completeCount(): number {
+    let count = 0;
+    for (const range of this.all) if (isFinished(range.write ? range.nextState : range.state)) count += sizeOf(range);
+    return count;
+  }
+
+  /** Time at which the first lock ends, in ms; infinity if there is none. */
+  get nextDeadlineMs(): number {
+    let deadlineMs = Number.POSITIVE_INFINITY;
+    for (const range of this.all) if (isLocked(range)) deadlineMs = Math.min(deadlineMs, range.lockDeadlineMs);
+    return deadlineMs;
+  }
+
+  /** Applies all acknowledgements or none. Those below the start offset are ignored. */
+  acknowledge(
+    memberId: string,
+    batches: readonly AcknowledgementBatch[],
+    config: ShareGroupConfig,
+    nowMs: number,
+  ): Changes | Rejection {
+    const rejection = this.rejectionOf(memberId, batches, config);
+    if (rejection !== null) return rejection;
+    const changes: Changes = [];
+    for (const batch of batches) {
+      forEachRun(batch, (firstOffset, lastOffset, type) => {
+        for (const range of this.between(firstOffset, lastOffset)) {
+          if (type === AcknowledgeType.renew) range.lockDeadlineMs = nowMs + config.lockDurationMs;
+          else beginChange(changes, range, stateAfter(type, range, config));
+        }
+      });
+    }
+    return changes;
+  }
+
+  private rejectionOf(
+    memberId: string,
+    batches: readonly AcknowledgementBatch[],
+    config: ShareGroupConfig,
+  ): Rejection | null {
+    const { all } = this;
+    const invalid = (message: string) => new Rejection(ErrorCode.INVALID_RECORD_STATE, message);
+    let previousOffset = -1;
+    for (const { firstOffset, lastOffset, acknowledgeTypes } of batches) {
+      if (lastOffset < this.startOffset) continue;
+      if (lastOffset >= this.endOffset) {
+        const message = `Batch record not found. Offset ${lastOffset} is past the acquired records.`;
+        return new Rejection(ErrorCode.INVALID_REQUEST, message);
+      }
+      if (!config.allowsRenewal && acknowledgeTypes.includes(AcknowledgeType.renew))
+        return invalid("Renewing acquisition locks is not enabled for the group.");
+      if (firstOffset <= previousOffset) return invalid(`Offset ${firstOffset} is acknowledged twice.`);
+      for (let i = this.indexOf(firstOffset); i < all.length && all[i].firstOffset <= lastOffset; i++) {
+        const offset = Math.max(firstOffset, all[i].firstOffset);
+        if (!isLocked(all[i])) return invalid(`Offset ${offset} cannot be acknowledged, because it is not acquired.`);
+        if (all[i].memberId !== memberId) return invalid(`Member is not the owner of offset ${offset}.`);
+      }
+      previousOffset = lastOffset;
+    }
+    return null;
+  }
+
+  /** Makes a member's locks due, including those that a failed write would restore. */
+  endLocksOf(memberId: string): void {
+    for (const range of this.all) if (range.memberId === memberId) range.lockDeadlineMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Ends the locks that are due. Records become available immediately, because the write only stores their count. */
+  expireLocks(config: ShareGroupConfig, nowMs: number): Changes {
+    const changes: Changes = [];
+    for (const range of this.all) {
+      if (!isLocked(range) || range.lockDeadlineMs > nowMs) continue;
+      const state = stateAfter(AcknowledgeType.release, range, config);
+      if (isFinished(state)) beginChange(changes, range, state);
+      else {
+        range.state = state;
+        addChange(changes, range, state);
+      }
+    }
+    return changes;
+  }
+
+  /** Ends a write. If it has failed, its records keep their previous state. */
+  completeWrite(changes: Changes, hasSucceeded: boolean): void {
+    for (const range of this.all) {
+      if (range.write !== changes) continue;
+      range.write = null;
+      if (hasSucceeded) range.state = range.nextState;
+    }
+    this.dropFinished();
+  }
+}
+
+function isLocked({ state, write }: RecordRange): boolean {
+  return state === DeliveryState.acquired && write === null;
+}
+
+function stateAfter(type: number, { deliveryCount }: RecordRange, { deliveryLimit }: ShareGroupConfig): number {
+  if (type === AcknowledgeType.accept) return DeliveryState.acknowledged;
+  const isRetried = type === AcknowledgeType.release && deliveryCount < deliveryLimit;
+  return isRetried ? DeliveryState.available : DeliveryState.archived;
+}

@@ -1,0 +1,76 @@
+import type { NodeConfig } from "../config/node-config.js";
+import type { Coordinator } from "../coordinator/coordinator.js";
+import type { GroupCoordinator } from "../groups/group-coordinator.js";
+import { SHARE_COORDINATOR } from "../metadata/coordinator-types.js";
+import type { MetadataDelta } from "../metadata/delta.js";
+import { SHARE_VERSION } from "../metadata/feature-levels.js";
+import type { MetadataImage } from "../metadata/image.js";
+import type { Ports } from "../ports/index.js";
+import type { ReplicaManager } from "../replication/replica-manager.js";
+import { BrokerLinks } from "../transactions/broker-links.js";
+import { Persister } from "./persister.js";
+import { ShareCoordinator } from "./share-coordinator.js";
+import { ShareGroupService } from "./share-group-service.js";
+import { ShareLeader } from "./share-leader.js";
+import { ShareOffsets } from "./share-offsets.js";
+
+/**
+ * A broker's parts for share groups (KIP-932): the share coordinator, the share partitions that the
+ * broker leads, and what joins its group coordinator to the share coordinators. Until a share group
+ * exists, they have no state, timers or connections.
+ */
+export class Shares implements Coordinator {
+  readonly coordinator: ShareCoordinator;
+  readonly leader: ShareLeader;
+  readonly groups: ShareGroupService;
+  readonly offsets: ShareOffsets;
+  private readonly links: BrokerLinks;
+  private readonly persister: Persister;
+
+  constructor(
+    ports: Ports,
+    config: NodeConfig,
+    replicas: ReplicaManager,
+    groups: GroupCoordinator,
+    createInternalTopic: (name: string) => void,
+  ) {
+    const { nodeId, interBrokerListenerName: listener } = config;
+    // A coordinator responds within its write timeout, so a longer silence means a broken connection.
+    const requestTimeoutMs = config.number("share.coordinator.write.timeout.ms") + 1000;
+    this.links = new BrokerLinks(ports, { clientId: String(nodeId), listener, requestTimeoutMs });
+    this.coordinator = new ShareCoordinator(ports, config, replicas);
+    const createStateTopic = () => createInternalTopic(SHARE_COORDINATOR.topic);
+    this.persister = new Persister(ports, nodeId, this.links, this.coordinator, createStateTopic);
+    this.leader = new ShareLeader(ports, config, replicas, this.persister);
+    this.groups = new ShareGroupService(groups, this.persister, replicas);
+    this.offsets = new ShareOffsets(replicas, this.persister, this.links);
+  }
+
+  start(image: MetadataImage): void {
+    this.coordinator.start(image);
+  }
+
+  stop(): void {
+    this.persister.stop();
+    this.leader.closeAllSessions();
+    this.coordinator.stop();
+    this.links.close();
+  }
+
+  onMetadata(delta: MetadataDelta, image: MetadataImage): void {
+    this.coordinator.onMetadata(delta, image);
+    for (const brokerId of delta.brokersChanged) this.links.closeIfGone(brokerId, image);
+    if (supportsShareGroups(image)) this.leader.onMetadata();
+    else this.leader.closeAllSessions();
+  }
+
+  /** Ends the locks that are due now, after time was skipped. Returns whether all changes are stored. */
+  expireNow(): boolean {
+    for (const share of this.leader.sharePartitions()) share.expireLocks();
+    return this.leader.sharePartitions().every(({ pendingExpiries }) => pendingExpiries === 0);
+  }
+}
+
+export function supportsShareGroups({ features }: MetadataImage): boolean {
+  return (features.finalized.get(SHARE_VERSION) ?? 0) >= 1;
+}
