@@ -7,6 +7,7 @@ import { DATA_DIRECTORIES } from "./data-directories.js";
 import { observerFor } from "./observer.js";
 import type { Recorder } from "./recorder.js";
 import type { Scenario } from "./scenario.js";
+import { SHARE_PROPERTIES } from "./workload/share-group.js";
 import { Workload } from "./workload/workload.js";
 import type { WorldParts } from "./world.js";
 
@@ -84,6 +85,7 @@ function brokerProperties(scenario: Scenario): Record<string, string> {
     // Damage that no client reads must be found before the run ends.
     ...(damagesFiles(scenario) ? { "holdfast.scrub.interval.ms": "5000" } : {}),
     ...(scenario.hasAuthorizer ? AUTHORIZER : {}),
+    ...(scenario.shareGroup === undefined ? {} : SHARE_PROPERTIES),
     ...(scenario.isStrict ? { "holdfast.strict": "true" } : {}),
     ...(scenario.setsTimeouts ? timeoutProperties(scenario) : {}),
     // The checkers compare replicas batch by batch, so compaction is simulated separately in

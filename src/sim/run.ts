@@ -89,6 +89,8 @@ export function shrink(scenario: Scenario, parts: WorldParts, invariant: number,
   }
   const simpler = simplerGroups(current.groups).find((groups) => stillFails({ ...current, groups }));
   if (simpler !== undefined) current = { ...current, groups: simpler };
+  if (current.shareGroup !== undefined && stillFails({ ...current, shareGroup: undefined }))
+    current = { ...current, shareGroup: undefined };
   for (const producers of [1, 2]) {
     if (producers < current.producers && stillFails({ ...current, producers })) {
       current = { ...current, producers };

@@ -46,6 +46,8 @@ export interface Scenario {
   readonly endMs: number;
   readonly faults: readonly Fault[];
   readonly groups: readonly GroupPlan[];
+  /** A share group that consumes all topics; undefined if there is none. */
+  readonly shareGroup?: ShareGroupPlan;
   /** Plan for the transactional producers; null if there are none. */
   readonly transactions: TransactionPlan | null;
   /**
@@ -103,6 +105,8 @@ export interface GroupPlan {
   readonly heartbeatMs: number;
   readonly faults: readonly MemberFault[];
 }
+
+export type ShareGroupPlan = Pick<GroupPlan, "members" | "faults">;
 
 /** A fault in which a member crashes, stalls or leaves, and then returns after `durationMs`. */
 export interface MemberFault {
@@ -221,9 +225,18 @@ const WORKERS: readonly WorkerPlan[] = [
 ];
 
 export function scenarioFromSeed(seed: number): Scenario {
-  const scenario = scenarioWithoutMoves(seed);
+  const scenario = withDrawnShareGroup(scenarioWithoutMoves(seed));
   const hasMoves = scenario.restore === undefined && new SeededRandom(seed + 16_000_057).fork().chance(0.08);
   return hasMoves ? withMoves(scenario) : scenario;
+}
+
+/** Adds a share group to some scenarios. Its checker cannot be reset, so they have no restore. */
+function withDrawnShareGroup(scenario: Scenario): Scenario {
+  const { seed, restore, chaosFromMs, chaosToMs } = scenario;
+  const random = new SeededRandom(seed + 17_000_023).fork();
+  if (restore !== undefined || !random.chance(0.25)) return scenario;
+  const members = random.between(2, 4);
+  return { ...scenario, shareGroup: { members, faults: drawMemberFaults(random, members, chaosFromMs, chaosToMs) } };
 }
 
 /**
@@ -486,6 +499,7 @@ export function withRestore(scenario: Scenario, takenAtMs: number, atMs: number)
     ...scenario,
     faults: scenario.faults.filter(({ kind }) => !DAMAGING.has(kind)),
     groups: [],
+    shareGroup: undefined,
     transactions: null,
     hasAuthorizer: false,
     hasQuotas: false,
@@ -534,13 +548,22 @@ export function describeFault(fault: Fault): string {
   return `${(fault.atMs / 1000).toFixed(3)} s: ${fault.kind} ${target} for ${fault.durationMs} ms (${fault.a}, ${fault.b})`;
 }
 
+function describeMemberFaults(faults: readonly MemberFault[]): string {
+  return faults
+    .map(
+      ({ atMs, kind, member, durationMs }) => `${(atMs / 1000).toFixed(3)} s ${kind} m${member} for ${durationMs} ms`,
+    )
+    .join(", ");
+}
+
+function describeShareGroup({ members, faults }: ShareGroupPlan): string {
+  return `share group on all topics: ${members} members; ${describeMemberFaults(faults)}`;
+}
+
 function describeGroup(group: GroupPlan): string {
-  const faults = group.faults.map(
-    ({ atMs, kind, member, durationMs }) => `${(atMs / 1000).toFixed(3)} s ${kind} m${member} for ${durationMs} ms`,
-  );
   return (
     `group ${group.name} on ${group.topics.join(", ")}: ${group.members} members (${group.staticMembers} static), ` +
-    `${group.protocol === "classic" ? (group.cooperative ? "cooperative" : "eager") : `${group.protocol} protocol`}, session ${group.sessionMs} ms, rebalance ${group.rebalanceMs} ms; ${faults.join(", ")}`
+    `${group.protocol === "classic" ? (group.cooperative ? "cooperative" : "eager") : `${group.protocol} protocol`}, session ${group.sessionMs} ms, rebalance ${group.rebalanceMs} ms; ${describeMemberFaults(group.faults)}`
   );
 }
 
@@ -571,6 +594,7 @@ export function describeScenario(scenario: Scenario): string[] {
     `${scenario.producers} producers (${scenario.inFlight} in flight), ${scenario.consumers} consumers, ${scenario.batchesPerSecond} batches/s`,
     `${scenario.logDirectories ?? 1} log directories, up to ${scenario.partitionsPerRequest ?? 1} partitions written at once`,
     ...scenario.groups.map(describeGroup),
+    ...(scenario.shareGroup === undefined ? [] : [describeShareGroup(scenario.shareGroup)]),
     ...(scenario.hasAuthorizer ? ["access control entries are created and deleted"] : []),
     ...(scenario.hasMoves ? ["partitions are reassigned, and replication is throttled"] : []),
     ...(scenario.hasQuotas ? ["client quotas are set and removed"] : []),

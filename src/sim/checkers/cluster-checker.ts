@@ -1,4 +1,4 @@
-import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.js";
+import { COORDINATOR_TYPES } from "../../core/metadata/coordinator-types.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import { DATA_DIRECTORIES } from "../data-directories.js";
 import type { SimEvent } from "../kernel/event-queue.js";
@@ -23,7 +23,7 @@ import { Violation } from "./violation.js";
  * Topics that no scenario lists: the coordinators' internal topics and the topic to which
  * transactional producers write. All of them have min.insync.replicas=2.
  */
-const UNLISTED_TOPICS: ReadonlySet<string> = new Set([GROUP_COORDINATOR.topic, TRANSACTION_COORDINATOR.topic, LEDGER]);
+const UNLISTED_TOPICS: ReadonlySet<string> = new Set([...COORDINATOR_TYPES.map(({ topic }) => topic), LEDGER]);
 const METADATA_TOPIC = "__cluster_metadata";
 
 /** A cluster with its current checker, which a restore replaces. */

@@ -442,8 +442,9 @@ function describeDifference(shard: CoordinatorPartitionProbe["shard"], replay: G
     }
     if (differs !== null) return `group ${name} ${differs}`;
   }
-  for (const name of shard.groups.keys()) {
-    if (!replay.groups.has(name) && !replay.groupsOfTransactions.has(name))
+  for (const [name, { type }] of shard.groups) {
+    // Share groups are checked from their members' side, in share-checker.ts.
+    if (type !== "share" && !replay.groups.has(name) && !replay.groupsOfTransactions.has(name))
       return `a group ${name}, which is not in the log`;
   }
   return null;

@@ -13,6 +13,7 @@ import { Operator } from "./operator.js";
 import { ProduceRequests } from "./produce-requests.js";
 import { ProducerLane } from "./producer.js";
 import { QuotaWorkload } from "./quotas.js";
+import { ShareWorkload } from "./share-group.js";
 import { TransactionWorkload } from "./transactions.js";
 
 /**
@@ -42,6 +43,7 @@ export class Workload {
   readonly history: History;
   readonly groups: GroupWorkload;
   readonly transactions: TransactionWorkload;
+  private readonly shares: ShareWorkload | null;
   private readonly acls: AclWorkload;
   private readonly quotas: QuotaWorkload;
   private readonly moves: MoveWorkload;
@@ -71,6 +73,8 @@ export class Workload {
     this.history = earlier?.history ?? new History(world);
     this.groups = new GroupWorkload(world, this.history);
     this.transactions = new TransactionWorkload(world);
+    const { shareGroup } = world.scenario;
+    this.shares = shareGroup === undefined ? null : new ShareWorkload(world, this.history, shareGroup);
     this.acls = new AclWorkload(world);
     this.quotas = new QuotaWorkload(world);
     this.moves = new MoveWorkload(world);
@@ -129,6 +133,7 @@ export class Workload {
       });
     });
     if (scenario.groups.length > 0) this.world.later(700_000, () => this.groups.start());
+    if (this.shares !== null) this.world.later(750_000, () => this.shares?.start());
     if (scenario.transactions !== null) this.world.later(800_000, () => this.transactions.start());
     if (scenario.hasAuthorizer) this.world.later(900_000, () => this.acls.start());
     if (scenario.hasQuotas) this.world.later(950_000, () => this.quotas.start());
@@ -366,6 +371,7 @@ export class Workload {
       this.history.onReadToEnd(reader.topic, reader.partition, reader.logStart, reader.highWatermark);
     }
     this.groups.finish();
+    this.shares?.finish();
     this.transactions.finish();
     this.acls.finish();
     this.quotas.finish();

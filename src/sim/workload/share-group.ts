@@ -1,0 +1,128 @@
+import { ConfigResource, configKey } from "../../core/metadata/image.js";
+import { Apis } from "../../core/protocol/apis.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.js";
+import { SharePartitionChecker } from "../checkers/share-checker.js";
+import type { SimProcess } from "../kernel/process.js";
+import type { MemberFault, ShareGroupPlan } from "../scenario.js";
+import { type ClusterClient, clientFor } from "./client.js";
+import type { History } from "./history.js";
+import type { AssignedPartition } from "./share-fetcher.js";
+import { type MemberGroup, ShareMember } from "./share-member.js";
+
+const LOCK_MS = 2000;
+
+/** Broker properties for runs with a share group. */
+export const SHARE_PROPERTIES: Readonly<Record<string, string>> = {
+  "group.share.min.session.timeout.ms": "1000",
+  "group.share.session.timeout.ms": "3000",
+  "group.share.min.heartbeat.interval.ms": "100",
+  "group.share.heartbeat.interval.ms": "500",
+  "group.share.assignment.interval.ms": "300",
+  "group.share.min.record.lock.duration.ms": "1000",
+  "group.share.record.lock.duration.ms": String(LOCK_MS),
+  "group.share.partition.max.record.locks": "200",
+  // No record reaches this limit, so only members finish records.
+  "group.share.max.delivery.count.limit": "25",
+  "share.coordinator.state.topic.num.partitions": "2",
+  "share.coordinator.snapshot.update.records.per.snapshot": "20",
+  "share.coordinator.cold.partition.snapshot.interval.ms": "5000",
+  "share.coordinator.state.topic.prune.interval.ms": "3000",
+};
+
+const GROUP_CONFIGS = [
+  { name: "share.auto.offset.reset", configOperation: 0, value: "earliest" },
+  { name: "share.delivery.count.limit", configOperation: 0, value: "25" },
+];
+
+/** Runs the share group of a world, and injects the faults of its members. */
+export class ShareWorkload implements MemberGroup {
+  readonly world: CheckedCluster;
+  readonly history: History;
+  readonly groupId = "s0";
+  readonly topics: readonly string[];
+  private readonly plan: ShareGroupPlan;
+  private readonly checkers: readonly SharePartitionChecker[];
+  private readonly places = new Map<SharePartitionChecker, AssignedPartition>();
+  private readonly slots: ({ readonly process: SimProcess; readonly member: ShareMember } | null)[];
+  private startCount = 0;
+
+  constructor(world: CheckedCluster, history: History, plan: ShareGroupPlan) {
+    this.world = world;
+    this.history = history;
+    this.plan = plan;
+    const { topics } = world.scenario;
+    this.topics = topics.map(({ name }) => name);
+    this.slots = Array.from({ length: plan.members }, () => null);
+    this.checkers = topics.flatMap(({ name, partitions }) =>
+      Array.from({ length: partitions }, (_, index) => new SharePartitionChecker(world, name, index, LOCK_MS)),
+    );
+  }
+
+  start(): void {
+    const { world } = this;
+    const process = world.simulation.startProcess(world.clientMachines[0], "share-admin");
+    const admin = clientFor(world, process, "share-admin");
+    world.simulation.runAs(process, () => this.configure(admin));
+    for (const fault of this.plan.faults) world.later(fault.atMs * 1000, () => this.injectFault(fault));
+    world.later(world.scenario.chaosToMs * 1000, () => {
+      for (const slot of this.slots) if (slot !== null) world.simulation.unstall(slot.process);
+    });
+  }
+
+  partitionOf(topicId: string, index: number): AssignedPartition {
+    const name = this.world.checker.committed?.topics.byId.get(topicId)?.name;
+    const checker = this.checkers.find(({ topic, partition }) => topic === name && partition === index);
+    if (checker === undefined) throw new Error(`a share member is assigned the unknown partition ${topicId}-${index}`);
+    const place = this.places.get(checker) ?? { topicId, checker };
+    this.places.set(checker, place);
+    return place;
+  }
+
+  finish(): void {
+    for (const each of this.checkers) each.finish(this.history.of(each.topic, each.partition).deletedBelow);
+  }
+
+  /** Sets the group's configs, and starts the members once all brokers have them. */
+  private configure(admin: ClusterClient): void {
+    const { world, groupId } = this;
+    const key = configKey(ConfigResource.group, groupId);
+    if (world.checker.states.every(({ image }) => image?.configs.byResource.has(key))) {
+      for (const index of this.slots.keys()) world.later(1, () => this.startMember(index));
+      return;
+    }
+    const resources = [{ resourceType: ConfigResource.group, resourceName: groupId, configs: GROUP_CONFIGS }];
+    const checkAgain = () => admin.ports.timers.schedule(200, { onTimer: () => this.configure(admin) });
+    admin.anyLink().send(Apis.IncrementalAlterConfigs, 1, { resources }, 2000, checkAgain, checkAgain);
+  }
+
+  private startMember(index: number): void {
+    const { simulation, clientMachines } = this.world;
+    const memberId = `${this.groupId}-m${index}.${this.startCount++}`;
+    const process = simulation.startProcess(clientMachines[index % 2], memberId);
+    const member = new ShareMember(this, process, memberId);
+    this.slots[index] = { process, member };
+    simulation.runAs(process, () => member.start());
+  }
+
+  private injectFault({ kind, member: index, durationMs }: MemberFault): void {
+    const { world } = this;
+    const slot = this.slots[index];
+    if (slot === null || slot.process.stalled) return;
+    world.note(`member ${slot.member.memberId}: ${kind} for ${durationMs} ms`);
+    const healsInUs = () => Math.max(1, world.scenario.chaosToMs * 1000 - world.simulation.nowUs);
+    const afterwards = (body: () => void) => world.later(Math.min(durationMs * 1000, healsInUs()), body);
+    const restart = () => {
+      if (this.slots[index] !== slot) return;
+      world.simulation.killProcess(slot.process, false);
+      this.slots[index] = null;
+      afterwards(() => this.startMember(index));
+    };
+    if (kind === "crash") restart();
+    else if (kind === "leave")
+      world.simulation.runAs(slot.process, () => slot.member.leave(() => world.later(1, restart)));
+    else {
+      world.simulation.stall(slot.process);
+      afterwards(() => world.simulation.unstall(slot.process));
+    }
+  }
+}
