@@ -1,4 +1,8 @@
-import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.js";
+import {
+  GROUP_COORDINATOR,
+  SHARE_COORDINATOR,
+  TRANSACTION_COORDINATOR,
+} from "../../core/metadata/coordinator-types.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
 import { Apis } from "../../core/protocol/apis.js";
@@ -32,6 +36,7 @@ export interface Cut extends Pick<BrokerState, "clusterId" | "metadata" | "lacks
   readonly logs: readonly CutLog[];
 }
 
+const POSITION_TOPICS: ReadonlySet<string> = new Set([GROUP_COORDINATOR.topic, SHARE_COORDINATOR.topic]);
 const RESPONSE_TIMEOUT_MS = 5_000;
 const RETRY_LIMIT_MS = 60_000;
 const RETRY_PAUSE_MS = 200;
@@ -99,7 +104,7 @@ async function attempt(admin: Admin): Promise<Cut | string> {
       const reports = rounds.flatMap((each) => each.get(`${keyOf({ topicId, partition })}:${leaderEpoch}`) ?? []);
       if (reports.length < rounds.length) return `${topic}-${partition} has no leader that is ready.`;
       // Schemas come last, so that the cut has the schema of each of its records.
-      const report = reports[topic === GROUP_COORDINATOR.topic ? 1 : topic === SCHEMAS_TOPIC ? 3 : 2];
+      const report = reports[POSITION_TOPICS.has(topic) ? 1 : topic === SCHEMAS_TOPIC ? 3 : 2];
       // A restore ends all transactions, so their coordinators start without state.
       const empty = topic === TRANSACTION_COORDINATOR.topic ? { logStartOffset: 0, highWatermark: 0 } : {};
       logs.push({ ...report, ...empty, topic, leader });

@@ -4,7 +4,7 @@ import type { RecordPorts } from "../../admin/client/client-runtime.js";
 import { recordPorts } from "../../admin/client/record-ports.js";
 import { Failure } from "../../admin/failure.js";
 import { nameOf } from "../../core/base/topic-partition.js";
-import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
+import { GROUP_COORDINATOR, SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
 import { ProtocolError } from "../../core/protocol/protocol-error.js";
@@ -21,6 +21,7 @@ import { decodeBootstrap } from "../../core/server/bootstrap-file.js";
 import { Positions } from "./positions.js";
 import { DAMAGE_ADVICE, Repository } from "./repository.js";
 import { requireRestorable } from "./restored-records.js";
+import { SavedShareGroups } from "./share-groups.js";
 import type { BackupStore } from "./store.js";
 
 /** One backup, opened for reading. */
@@ -33,6 +34,7 @@ export class Backup {
   private readonly ports: RecordPorts;
   private readonly logs: ReadonlyMap<string, SavedLog>;
   private readonly leaderEpochs = new Map<string, number>();
+  private shareGroups: SavedShareGroups | null = null;
 
   private constructor(repository: Repository, manifest: Manifest, image: MetadataImage, ports: RecordPorts) {
     this.repository = repository;
@@ -76,7 +78,13 @@ export class Backup {
     if (log.topic === GROUP_COORDINATOR.topic) {
       const positions = new Positions(this.ports);
       await this.readSaved(log, (batch) => positions.replay(batch));
-      for (const batch of positions.toBatches(this.logs, { ...added, baseOffset: log.start })) visit(batch);
+      const count = this.image.topics.byName.get(log.topic)?.partitions.length ?? 1;
+      this.shareGroups ??= await this.readShareGroups();
+      const shares = this.shareGroups.toRecords(
+        this.image.topics,
+        (group) => GROUP_COORDINATOR.partitionOf(group, count) === log.partition && !positions.hasGroup(group),
+      );
+      for (const batch of positions.toBatches(this.logs, { ...added, baseOffset: log.start }, shares)) visit(batch);
       return;
     }
     const openEpochs = new Map<number, number>();
@@ -103,10 +111,22 @@ export class Backup {
         problems.push(error.message);
       }
     }
-    return problems;
+    return [...new Set(problems)];
   }
 
-  private async readSaved(log: SavedLog, visit: (batch: Uint8Array) => void): Promise<void> {
+  private async readShareGroups(): Promise<SavedShareGroups> {
+    const groups = new SavedShareGroups(this.ports);
+    // These logs count as progress when they are restored themselves.
+    for (const log of this.manifest.logs)
+      if (log.topic === SHARE_COORDINATOR.topic) await this.readSaved(log, (batch) => groups.replay(batch), null);
+    return groups;
+  }
+
+  private async readSaved(
+    log: SavedLog,
+    visit: (batch: Uint8Array) => void,
+    onProgress = this.onProgress,
+  ): Promise<void> {
     const name = nameOf(log);
     let end = 0;
     for (const chunk of log.chunks) {
@@ -116,7 +136,7 @@ export class Backup {
         end = lastOffset(batch, 0) + 1;
         if (end > log.start) visit(batch);
       }
-      this.onProgress?.(chunk.bytes);
+      onProgress?.(chunk.bytes);
     }
     if (Math.max(end, log.start) !== log.end)
       throw new Failure(`${name}: the records end at offset ${end} instead of ${log.end}.`, DAMAGE_ADVICE);

@@ -53,12 +53,20 @@ export class Positions {
     }
   }
 
-  /** Yields a log that contains the positions in `logs`, which are keyed by name. None is beyond its log's end. */
+  hasGroup(group: string): boolean {
+    return this.offsets.committed.hasGroup(group);
+  }
+
+  /**
+   * Yields a log that contains `others` and the positions in `logs`, which are keyed by name. None is
+   * beyond its log's end.
+   */
   *toBatches(
     logs: ReadonlyMap<string, SavedLog>,
     first: { readonly baseOffset: number; readonly leaderEpoch: number; readonly timestamp: number },
+    others: readonly RecordInput[],
   ): Generator<Uint8Array> {
-    const records: RecordInput[] = [];
+    const records: RecordInput[] = [...others];
     this.offsets.committed.forEach((group, topic, partition, { offset, leaderEpoch, metadata, topicId }) => {
       const log = logs.get(nameOf({ topic, partition }));
       if (log === undefined || (topicId !== ZERO_UUID && topicId !== log.topicId)) return;

@@ -15,6 +15,7 @@ const STATEFUL_APIS: ReadonlySet<number> = new Set(
   [
     ...[Apis.Produce, Apis.InitProducerId, Apis.AddPartitionsToTxn, Apis.AddOffsetsToTxn, Apis.TxnOffsetCommit],
     ...[Apis.EndTxn, Apis.JoinGroup, Apis.SyncGroup, Apis.Heartbeat, Apis.ConsumerGroupHeartbeat, Apis.OffsetCommit],
+    Apis.ShareGroupHeartbeat,
   ].map(({ key }) => key),
 );
 
@@ -73,7 +74,9 @@ export class ConnectedClients {
     if (!this.mayHaveLostGroups) return request;
     if (isRequestFor(Apis.ConsumerGroupHeartbeat, request) && request.body.memberEpoch !== 0)
       return withResponseHook(request, (response) => ({ ...response, errorCode: asUnknownMember(response.errorCode) }));
-    if (!isRequestFor(Apis.OffsetCommit, request)) return request;
+    if (isRequestFor(Apis.ShareGroupHeartbeat, request) && request.body.memberEpoch !== 0)
+      return withResponseHook(request, (response) => ({ ...response, errorCode: asUnknownMember(response.errorCode) }));
+    if (!isRequestFor(Apis.OffsetCommit, request) || request.body.memberId === "") return request;
     const { memberId } = request.body;
     return withCommitErrors(request, (errorCode) =>
       this.staticMembers.commitError(memberId, asUnknownMember(errorCode)),

@@ -5,6 +5,8 @@ import type { NodeConfig } from "../../core/config/node-config.js";
 import { nodeConfigFrom } from "../../core/config/node-config-from.js";
 import { usesTls } from "../../core/config/security/login-settings.js";
 import type { LeaveRequest } from "../../core/groups/group-request.js";
+import { ShareGroup } from "../../core/groups/share/group.js";
+import { ShareGroups } from "../../core/groups/share/share-groups.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import type { Disk } from "../../core/ports/index.js";
 import type { ReplicaManager } from "../../core/replication/replica-manager.js";
@@ -328,7 +330,17 @@ export class InProcessBroker implements RunningBroker {
     if (gate === null || gate.isPaused || !node?.groups) return Promise.resolve(false);
     const { groups } = node;
     return new Promise((resolve) => {
-      gate.run(() => groups.leave({ groupId, memberId: "", members }, ({ errorCode = 0 }) => resolve(errorCode === 0)));
+      gate.run(() => {
+        // Share groups have no request that removes other members.
+        if (groups.find(groupId) instanceof ShareGroup) {
+          groups.write(
+            groupId,
+            (shard) => shard.manager(ShareGroups).removeAllMembers(groupId, members[0].reason ?? ""),
+            () => resolve(true),
+            () => resolve(false),
+          );
+        } else groups.leave({ groupId, memberId: "", members }, ({ errorCode = 0 }) => resolve(errorCode === 0));
+      });
     });
   }
 

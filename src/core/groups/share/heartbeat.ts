@@ -135,11 +135,16 @@ export function planHeartbeat(
   return { records, groupEpoch: epoch, member, hasNewAssignment, uninitialized };
 }
 
-/** Returns the records that remove a member. The next heartbeat reassigns its partitions. */
-export function removalRecords(group: ShareGroup, memberId: string, image: TopicsImage): CoordinatorRecord[] {
-  const others = [...group.members.values()].filter((member) => member.memberId !== memberId);
+/** Returns the records that remove members. The next heartbeat reassigns their partitions. */
+export function removalRecords(
+  group: ShareGroup,
+  memberIds: readonly string[],
+  image: TopicsImage,
+): CoordinatorRecord[] {
+  const others = [...group.members.values()].filter(({ memberId }) => !memberIds.includes(memberId));
   const hash = metadataHash(subscribedTopics(others), image);
-  return [...memberTombstones(group.groupId, memberId), groupEpochRecord(group.groupId, group.epoch + 1, hash)];
+  const tombstones = memberIds.flatMap((memberId) => memberTombstones(group.groupId, memberId));
+  return [...tombstones, groupEpochRecord(group.groupId, group.epoch + 1, hash)];
 }
 
 function subscribedTopics(members: Iterable<ShareMember>): Set<string> {

@@ -68,7 +68,7 @@ export class ShareGroups implements GroupManager<ShareGroup>, ShareGroupStore {
     const rejection = senderRejection(group, request, config.maxSize);
     if (rejection !== null) return rejected(rejection);
     if (memberEpoch === LEAVE_EPOCH) {
-      const result = this.remove(group, memberId, `${memberId} left`);
+      const result = this.remove(group, [memberId], `${memberId} left`);
       return { result, response: { memberId, memberEpoch }, initialization: null };
     }
 
@@ -90,6 +90,12 @@ export class ShareGroups implements GroupManager<ShareGroup>, ShareGroupStore {
     const initialization = topics.length === 0 ? null : { stateEpoch: plan.groupEpoch, topics };
     const cause = group.members.has(memberId) ? null : `${memberId} joined`;
     return { result: this.published(resultOf(plan.records), groupId, cause), response, initialization };
+  }
+
+  /** Returns the result that removes all members of a group, after a restore or a skip of time. */
+  removeAllMembers(groupId: string, cause: string): CoordinatorResult {
+    const group = this.own.get(groupId);
+    return group === undefined || group.isEmpty ? EMPTY_RESULT : this.remove(group, [...group.members.keys()], cause);
   }
 
   /** Returns the result that changes a group's list of state. It is empty if the group no longer exists. */
@@ -151,12 +157,12 @@ export class ShareGroups implements GroupManager<ShareGroup>, ShareGroupStore {
       if (!group?.members.has(memberId)) return EMPTY_RESULT;
       // If the removal cannot be written, it is retried. A successful removal cancels this timer.
       this.restartSessionTimeout(groupId, memberId, timeoutMs);
-      return this.remove(group, memberId, `the session of ${memberId} expired`);
+      return this.remove(group, [memberId], `the session of ${memberId} expired`);
     });
   }
 
-  private remove(group: ShareGroup, memberId: string, cause: string): CoordinatorResult {
-    const records = removalRecords(group, memberId, this.context.image.topics);
+  private remove(group: ShareGroup, memberIds: readonly string[], cause: string): CoordinatorResult {
+    const records = removalRecords(group, memberIds, this.context.image.topics);
     return this.published(resultOf(records), group.groupId, cause);
   }
 
