@@ -5,12 +5,15 @@ import { after, afterEach, before, test } from "node:test";
 import { fetchStopObstacles } from "../../src/admin/safe-to-stop.js";
 import { clusterStatus } from "../../src/admin/status.js";
 import { describeTopics } from "../../src/admin/topics/topics.js";
+import { clusterDefaults } from "../../src/cluster/cluster-defaults.js";
 import type { EngineName } from "../../src/cluster/engine.js";
 import { makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
+import { CommandLine } from "../support/command-line.js";
 import type { ExchangeClient } from "../support/exchange-client.js";
 import { assertExactlyOnceInOrder } from "../support/history.js";
 import { javaClient, KafkaTools } from "../support/java.js";
 import { type FreePorts, freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
+import { SHARE_PROPERTIES } from "../support/share-tests.js";
 import { unlessAllVariants } from "../support/variants.js";
 import { Workload } from "../support/workload.js";
 
@@ -116,6 +119,40 @@ test("each node of a cluster with a separate controller can switch engines and k
   await later.progress(50);
   await later.stop();
   await later.verify();
+});
+
+test("a share group keeps its progress when its node switches to Apache Kafka and back", {
+  skip: unlessAllVariants,
+}, async () => {
+  const ports = await freePorts(1);
+  const spec = combinedNode(1, ports);
+  const properties = { ...spec.properties, ...clusterDefaults(1), ...SHARE_PROPERTIES };
+  const nodes = await NodeGroup.make([{ ...spec, properties }]);
+  group = nodes;
+  await nodes.format(1);
+  await nodes.start();
+  await untilServing(nodes, 120_000);
+  const topic = await makeTopic(nodes, "queue:1:1");
+  const line = await CommandLine.open();
+  const holdfast = (...args: string[]) => line.out(...args, "--bootstrap-server", nodes.bootstrapServers);
+  const consume = (...args: string[]) => holdfast("consume", topic, "--share", "workers", "--from-beginning", ...args);
+  const switchTo = async (engine: EngineName): Promise<void> => {
+    await nodes.node(1).stop(30_000);
+    await nodes.setEngine(1, engine);
+    await nodes.start();
+    await untilServing(nodes, 120_000);
+  };
+  try {
+    await holdfast("produce", topic, ..."abcdef");
+    assert.equal(await consume("--max-messages", "2"), "a\nb\n");
+    await switchTo("kafka");
+    assert.equal(await consume("--max-messages", "2"), "c\nd\n");
+    assert.match(await holdfast("why", `${topic}:0@3`, "--group", "workers"), /delivered once, then accepted/);
+    await switchTo("holdfast");
+    assert.equal(await consume(), "e\nf\n");
+  } finally {
+    await line.close();
+  }
 });
 
 test("a cluster in which one of three nodes switches to Apache Kafka under load survives the loss of a node of either engine", {

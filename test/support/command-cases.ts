@@ -76,5 +76,6 @@ export const COMMAND_CASES: readonly CommandCase[] = [
   run("topic delete-records", "orders --before-offset 1 --yes", /^Deleted these records/m),
   run("group delete --topic", "orders:1 billing", /deleted the offsets/),
   run("group delete", "billing", /^Deleted billing/),
+  run("consume --share", "billing orders --from-beginning --max-messages 1", /^(second|last)\n$/, { since: "4.2" }),
   run("topic delete", "orders", /^Deleted orders/),
 ];

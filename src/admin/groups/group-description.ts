@@ -34,6 +34,7 @@ export interface GroupDescription {
    * group.
    */
   readonly assignmentEpoch: number | null;
+  readonly isShareGroup?: boolean;
   readonly members: readonly (GroupMember & {
     /**
      * Size of an assignment that is not in the consumer protocol's format, in bytes; 0 if there is
@@ -186,7 +187,7 @@ async function describeShare(link: BrokerLink, group: string) {
   const [{ errorCode, groupState: state, assignorName: protocol, groupEpoch: epoch, assignmentEpoch, members }] =
     groups;
   const found = members.map((member) => toMember(member, null, partitionsOf(member.assignment)));
-  return { errorCode, found: { state, protocol, epoch, assignmentEpoch, members: found } };
+  return { errorCode, found: { state, protocol, epoch, assignmentEpoch, members: found, isShareGroup: true } };
 }
 
 async function describeStreams(link: BrokerLink, group: string) {

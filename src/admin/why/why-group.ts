@@ -4,12 +4,14 @@ import { counted } from "../../core/base/text.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import type { Admin } from "../admin.js";
+import type { RecordPorts } from "../client/client-runtime.js";
 import { fetchMembers, type GroupDescription } from "../groups/group-description.js";
 import { callCoordinator, committedOffsets } from "../groups/groups.js";
 import { isRebalancing } from "../lookups.js";
 import type { Cause } from "./why-causes.js";
 import type { LogInquiry } from "./why-log.js";
 import type { Evidence, Finding, WhyQuestion } from "./why-report.js";
+import { explainShareGroup } from "./why-share.js";
 
 const POLL_MS = 200;
 
@@ -35,12 +37,14 @@ export class GroupInquiry {
   /** Latest committed offset in the partition; null if there is none. */
   committed: number | null = null;
   private readonly admin: Admin;
+  private readonly ports: RecordPorts;
   private readonly question: WhyQuestion;
   private readonly log: LogInquiry;
   private readonly evidence: Evidence;
 
-  constructor(admin: Admin, question: WhyQuestion, log: LogInquiry, evidence: Evidence) {
+  constructor(admin: Admin, ports: RecordPorts, question: WhyQuestion, log: LogInquiry, evidence: Evidence) {
     this.admin = admin;
+    this.ports = ports;
     this.question = question;
     this.log = log;
     this.evidence = evidence;
@@ -53,6 +57,7 @@ export class GroupInquiry {
     let before: number | null = null;
     for (let isFirst = true; ; isFirst = false) {
       const state = await this.observe();
+      if (typeof state.description === "object" && state.description.isShareGroup) return this.explainShared();
       const { committed } = state;
       this.committed = committed;
       if (isFirst || committed !== before) this.addOffset(committed, isFirst);
@@ -63,6 +68,13 @@ export class GroupInquiry {
       before = committed;
       await runtime.pause(POLL_MS);
     }
+  }
+
+  private async explainShared(): Promise<Finding> {
+    const finding = await explainShareGroup(this.admin, this.ports, this.question, this.evidence);
+    const hasPassed = finding.reason === "already-read" || finding.reason === "archived";
+    this.committed = hasPassed ? this.question.offset + 1 : null;
+    return finding;
   }
 
   private async observe(): Promise<GroupState> {

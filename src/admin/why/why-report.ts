@@ -22,6 +22,7 @@ export interface Explanation {
     | "no-group"
     | "offset-beyond-log"
     | "already-read"
+    | "archived"
     | "transaction-open"
     | "no-members"
     | "rebalancing"

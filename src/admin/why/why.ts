@@ -49,7 +49,7 @@ async function investigate(
   const log = new LogInquiry(admin, ports, question, evidence);
   const inLog = await log.explain();
   if (inLog !== null) return inLog;
-  const group = new GroupInquiry(admin, question, log, evidence);
+  const group = new GroupInquiry(admin, ports, question, log, evidence);
   const inGroup = await group.explain(watchMs);
   const causes: Cause[] = [...(inGroup.causes ?? []), ...log.unexcluded];
   if (log.stable > question.offset) return { ...inGroup, causes };

@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
 import { onTopic } from "../../admin/access/rights.js";
 import type { Admin } from "../../admin/admin.js";
-import { ExitCode, Failure } from "../../admin/failure.js";
+import { ExitCode, Failure, NoResponseFailure } from "../../admin/failure.js";
 import { ISOLATIONS, type Isolation } from "../../admin/records/isolation.js";
 import type { ReadOptions, ReadRecord } from "../../admin/records/record-reader.js";
 import { RecordDecoder } from "../../admin/registry/record-decoder.js";
@@ -21,6 +21,7 @@ interface ConsumeOptions extends CommonOptions, RecordFormat, RegistryChoice {
   readonly partition: number[];
   readonly offset?: number;
   readonly group?: string;
+  readonly share?: string;
   readonly assignor: Assignor[];
   readonly last?: number;
   readonly isolation: Isolation;
@@ -64,6 +65,11 @@ export function define(): Command {
       nonEmpty("--group"),
     )
     .option(
+      "--share <group>",
+      "read as a member of this share group, whose members take single records, and accept printed records",
+      nonEmpty("--share"),
+    )
+    .option(
       "--assignor <name>",
       `how partitions are assigned to the members of --group: ${ASSIGNORS.slice(0, 3).join(", ")}, or kafkajs's ${ASSIGNORS[3]}; repeatable, the first is preferred (default: all)`,
       addAssignor,
@@ -91,7 +97,8 @@ Examples:
   holdfast consume orders --last 10
   holdfast consume orders --partition 0 --offset 42 --max-messages 1
   holdfast consume orders --group billing --from-beginning
-  holdfast consume orders --group billing --assignor cooperative-sticky`,
+  holdfast consume orders --group billing --assignor cooperative-sticky
+  holdfast consume jobs --share workers --max-messages 1`,
     )
     .action(run);
 }
@@ -117,6 +124,7 @@ async function run(topic: string, options: ConsumeOptions): Promise<void> {
       };
       if (options.last !== undefined) await readNewest(admin, topic, options, options.last, output);
       else if (options.group !== undefined) await readAsGroup(admin, options.group, topic, options, output);
+      else if (options.share !== undefined) await readShared(admin, options.share, topic, options, output);
       else await read(admin, topic, partitions, options, output);
       await gaps.flush();
     },
@@ -138,7 +146,7 @@ async function decoderFor(options: ConsumeOptions): Promise<RecordDecoder | null
 const parsePartition = wholeNumber("--partition", 0, 1_000_000);
 
 function checkCombinations(options: ConsumeOptions): void {
-  const { offset, group, fromBeginning, assignor, last, partition: partitions } = options;
+  const { offset, group, share, fromBeginning, assignor, last, partition: partitions } = options;
   let problem = "";
   if (offset !== undefined && partitions.length !== 1) problem = "--offset needs exactly one --partition.";
   else if (offset !== undefined && fromBeginning) problem = "--offset and --from-beginning cannot be combined.";
@@ -147,6 +155,10 @@ function checkCombinations(options: ConsumeOptions): void {
   else if (group === undefined && assignor.length > 0) problem = "--assignor needs --group.";
   else if (last !== undefined && (offset !== undefined || fromBeginning || group !== undefined))
     problem = "--last cannot be combined with --offset, --from-beginning or --group.";
+  else if (share !== undefined && ([offset, group, last].some((each) => each !== undefined) || partitions.length > 0))
+    problem = "--share cannot be combined with --group, --partition, --offset or --last.";
+  else if (share !== undefined && options.isolation === "read_committed")
+    problem = `A share group has one isolation level. Set it with \`holdfast group alter ${share} share.isolation.level=read_committed\`.`;
   if (problem !== "") throw new Failure(problem, "", ExitCode.usage);
 }
 
@@ -223,6 +235,43 @@ async function readAsGroup(
   });
   // On Ctrl-C, the reader commits the offsets of printed records and leaves the group. Otherwise,
   // its partitions would not be reassigned until the session timed out.
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => reader.stop());
+  await reader.read(show).catch(async (error: unknown) => {
+    if (error instanceof Failure && !(error instanceof NoResponseFailure)) await rejectShareGroup(admin, group);
+    throw error;
+  });
+}
+
+/** A share group rejects other members as if their assignors did not fit. */
+async function rejectShareGroup(admin: Admin, group: string): Promise<void> {
+  const { describeGroupWithoutLags } = await import("../../admin/groups/group-description.js");
+  const found = await describeGroupWithoutLags(admin, group).catch((error: unknown) => {
+    if (!(error instanceof Failure)) throw error;
+  });
+  if (found?.isShareGroup) throw new Failure(`Group ${group} is a share group.`, "Use --share instead of --group.");
+}
+
+async function readShared(
+  admin: Admin,
+  group: string,
+  topic: string,
+  { fromBeginning = false, follow = false, maxMessages = Number.POSITIVE_INFINITY }: ConsumeOptions,
+  { show, prepare }: Output,
+): Promise<void> {
+  const [{ ShareReader }, { recordPorts }, { requireTopicRight }, { randomUUID }] = await Promise.all([
+    import("../../admin/groups/share-reader.js"),
+    import("../../admin/client/record-ports.js"),
+    import("../../admin/access/topic-rights.js"),
+    import("node:crypto"),
+  ]);
+  await requireTopicRight(admin, "read", topic);
+  const reader = new ShareReader(admin, group, topic, await recordPorts(), {
+    memberId: randomUUID(),
+    fromBeginning,
+    follow: follow || !fromBeginning,
+    maxRecords: maxMessages,
+    prepare,
+  });
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => reader.stop());
   await reader.read(show);
 }

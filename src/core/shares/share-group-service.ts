@@ -92,13 +92,17 @@ export class ShareGroupService {
       (group) => planAlteration(group, requested, this.metadata.image.topics),
       (initialization) => {
         this.initialize(groupId, initialization, true, (errors) => {
+          const byName = new Map(
+            initialization.topics.map(({ topicName, topicId, partitions }) => {
+              const byIndex = new Map(partitions.map((index, i) => [index, errors.get(topicId)?.[i]]));
+              return [topicName, { topicId, byIndex }];
+            }),
+          );
           const altered = requested.map(({ topicName, partitions }) => {
-            const topic = initialization.topics.find((each) => each.topicName === topicName);
-            const topicId = topic?.topicId ?? ZERO_UUID;
-            const byIndex = new Map(topic?.partitions.map((index, i) => [index, errors.get(topicId)?.[i]]));
+            const { topicId = ZERO_UUID, byIndex } = byName.get(topicName) ?? {};
             const outcomes = partitions.map(({ partitionIndex }) => ({
               partitionIndex,
-              ...outcomeOf(byIndex.get(partitionIndex) ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
+              ...outcomeOf(byIndex?.get(partitionIndex) ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
             }));
             return { topicName, topicId, partitions: outcomes };
           });
@@ -117,8 +121,9 @@ export class ShareGroupService {
       (group) => planDeletion(group, names, this.metadata.image.topics),
       ({ topics }) => {
         const onDeleted = (errors: Errors) => {
-          const outcomes = [...new Set(names ?? topics.map(({ topicName }) => topicName))].map((topicName) => {
-            const topicId = topics.find((each) => each.topicName === topicName)?.topicId;
+          const ids = new Map(topics.map(({ topicName, topicId }) => [topicName, topicId]));
+          const outcomes = [...new Set(names ?? ids.keys())].map((topicName) => {
+            const topicId = ids.get(topicName);
             if (topicId === undefined) return { topicName, ...NOTHING_TO_DELETE };
             return { topicName, topicId, ...outcomeOf(errors.get(topicId)?.find(Boolean) ?? ErrorCode.NONE) };
           });
@@ -291,9 +296,10 @@ function planDeletion(
   names: readonly string[] | null,
   image: TopicsImage,
 ): { readonly result: CoordinatorResult; readonly topics: readonly StateTopic[] } {
+  const wanted = names && new Set(names);
   const topics = [...listedTopicIds(stateTopics)].flatMap((topicId) => {
     const topic = image.byId.get(topicId);
-    if (topic === undefined || names?.includes(topic.name) === false) return [];
+    if (topic === undefined || wanted?.has(topic.name) === false) return [];
     return { topicId, topicName: topic.name, partitions: otherPartitions(topic.partitions.length, []) };
   });
   const records = topics.length === 0 ? [] : [stateTopicsRecord(groupId, withDeleting(stateTopics, topics))];

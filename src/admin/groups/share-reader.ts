@@ -1,0 +1,258 @@
+import { nameOf } from "../../core/base/topic-partition.js";
+import { Apis } from "../../core/protocol/apis.js";
+import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.js";
+import type { ShareFetchResponse } from "../../core/protocol/messages/78-share-fetch.js";
+import { batchBytes, isControl } from "../../core/protocol/records/batch.js";
+import { RecordCursor } from "../../core/protocol/records/cursor.js";
+import { type AcknowledgementBatch, AcknowledgeType } from "../../core/shares/acknowledgements.js";
+import { needing } from "../access/rights.js";
+import type { Admin } from "../admin.js";
+import type { BrokerLink } from "../client/broker-link.js";
+import type { RecordPorts } from "../client/client-runtime.js";
+import { UnsupportedFailure } from "../client/kafka-releases.js";
+import { errorFailure } from "../error-failure.js";
+import { Failure, NoResponseFailure } from "../failure.js";
+import { EARLIEST, offsetsAt } from "../records/partition-offsets.js";
+import { type ReadOptions, type ReadRecord, requireTopic } from "../records/record-reader.js";
+import { describeGroup } from "./group-description.js";
+import { callCoordinator, committedOffsets } from "./groups.js";
+import { ShareMember } from "./share-member.js";
+import { alterStartOffsets } from "./share-offsets.js";
+
+export interface ShareReadOptions {
+  /** Unique id of the member, of at most 36 characters. */
+  readonly memberId: string;
+  /** Whether a group without members starts at the oldest record in partitions where it has no offset. */
+  readonly fromBeginning: boolean;
+  /** Whether to wait for new records. If false, the reader stops once the group has finished all records. */
+  readonly follow: boolean;
+  /** Number of records after which to stop. The reader does not lock more than these. */
+  readonly maxRecords: number;
+  readonly prepare?: ReadOptions["prepare"];
+}
+
+/** A share session with one leader. */
+interface Session {
+  readonly link: BrokerLink;
+  /** The session's partitions, as JSON. */
+  readonly key: string;
+  epoch: number;
+}
+
+type Fetched = ShareFetchResponse["responses"][number]["partitions"][number];
+
+const RECORDS_PER_FETCH = 500;
+const FETCH_BYTES = 8 * 1024 * 1024;
+const RECORD_LIMIT_MODE = 1;
+/** Time that a leader may wait for records after a round without any, in ms. */
+const IDLE_WAIT_MS = 100;
+const RESPONSE_TIMEOUT_MS = 20_000;
+const RETRY_LIMIT_MS = 60_000;
+const CLOSE_EPOCH = -1;
+
+/** Reads a topic as a member of a share group, and accepts each record after it was delivered. */
+export class ShareReader {
+  private readonly admin: Admin;
+  private readonly topic: string;
+  private readonly options: ShareReadOptions;
+  private readonly member: ShareMember;
+  private readonly cursor: RecordCursor;
+  /** Sessions by broker id. */
+  private readonly sessions = new Map<number, Session>();
+  /** The assigned partitions, by leader. */
+  private led = new Map<number, { topicId: string; partitions: { partitionIndex: number }[] }[]>();
+  private remaining: number;
+  private isStopping = false;
+  /** Why the latest round of fetches was incomplete; null if it was not. */
+  private problem: string | null = null;
+
+  constructor(admin: Admin, group: string, topic: string, ports: RecordPorts, options: ShareReadOptions) {
+    this.admin = admin;
+    this.topic = topic;
+    this.options = options;
+    this.member = new ShareMember(admin, group, topic, options.memberId);
+    this.cursor = new RecordCursor(ports.compression);
+    this.remaining = options.maxRecords;
+  }
+
+  /** Calls `onRecord` for each record that the member gets, and leaves the group at the end. */
+  read(onRecord: (record: ReadRecord) => void): Promise<void> {
+    return needing(this.member.rights, () => this.joinAndRead(onRecord));
+  }
+
+  /** Ends `read` cleanly. */
+  stop(): void {
+    this.isStopping = true;
+  }
+
+  private async joinAndRead(onRecord: (record: ReadRecord) => void): Promise<void> {
+    const link = await this.admin.any();
+    if (link.versionOf(Apis.ShareFetch) === null) throw new UnsupportedFailure(link.name, "share groups", "4.2");
+    const { partitions } = await requireTopic(this.admin, this.topic);
+    if (this.options.fromBeginning) await this.startAtBeginning(partitions.map((each) => each.partitionIndex));
+    try {
+      await this.readUntilStopped(onRecord);
+    } catch (error) {
+      // The member would otherwise keep its partitions until its session timed out.
+      await this.leave().catch((second: unknown) => {
+        if (!(second instanceof Failure)) throw second;
+      });
+      throw error;
+    }
+    await this.leave();
+  }
+
+  private async readUntilStopped(onRecord: (record: ReadRecord) => void): Promise<void> {
+    const { runtime } = this.admin;
+    let progressMs = runtime.wallMs();
+    for (let isIdle = false; !this.isStopping && this.remaining > 0; ) {
+      if ((await this.member.heartbeatIfDue()) || this.problem !== null) await this.findLeaders();
+      const waitMs: number = isIdle ? IDLE_WAIT_MS : 0;
+      let count = 0;
+      this.problem = null;
+      // One leader is asked at a time, so that no more records are locked than are wanted.
+      for (const leader of this.led.keys()) if (this.remaining > 0) count += await this.poll(leader, waitMs, onRecord);
+      isIdle = count === 0;
+      if (this.problem === null || !isIdle) progressMs = runtime.wallMs();
+      else if (runtime.wallMs() - progressMs > RETRY_LIMIT_MS)
+        throw new Failure(
+          `Topic ${this.topic} cannot be read: ${this.problem}`,
+          "`holdfast status` shows what is down.",
+        );
+      if (this.led.size === 0 || this.problem !== null) await runtime.pause(IDLE_WAIT_MS / 2);
+      else if (isIdle && waitMs > 0 && !this.options.follow && (await this.hasGroupFinished())) return;
+    }
+  }
+
+  /** A group that has members or another type keeps its offsets. */
+  private async startAtBeginning(indexes: readonly number[]): Promise<void> {
+    const { admin, topic } = this;
+    const { groupId } = this.member;
+    const known = await committedOffsets(admin, groupId);
+    const missing = indexes.map((partition) => ({ topic, partition })).filter((each) => !known.has(nameOf(each)));
+    if (missing.length === 0) return;
+    const starts = await offsetsAt(admin, missing, EARLIEST);
+    const partitions = missing.map((each) => ({
+      partitionIndex: each.partition,
+      committedOffset: starts.get(nameOf(each)) as number,
+    }));
+    await callCoordinator(admin, groupId, async (link) => {
+      const { topics } = await alterStartOffsets(link, groupId, [{ name: topic, partitions }]);
+      const failed = topics[0].partitions.find(({ errorCode }) => isRetriable(errorCode));
+      // The first heartbeat reports any other error.
+      return { errorCode: failed?.errorCode ?? ErrorCode.NONE, result: undefined };
+    });
+  }
+
+  private async hasGroupFinished(): Promise<boolean> {
+    const { offsets } = await describeGroup(this.admin, this.member.groupId);
+    return offsets.every(({ topic, lag }) => topic !== this.topic || (lag ?? 0) === 0);
+  }
+
+  private async findLeaders(): Promise<void> {
+    const { topicId, partitions } = await requireTopic(this.admin, this.topic);
+    const assigned = this.member.assigned.find((each) => each.topicId === topicId)?.partitions ?? [];
+    this.led = new Map();
+    for (const { partitionIndex, leaderId } of partitions.toSorted((a, b) => a.partitionIndex - b.partitionIndex)) {
+      if (!assigned.includes(partitionIndex)) continue;
+      if (!this.led.has(leaderId)) this.led.set(leaderId, [{ topicId, partitions: [] }]);
+      this.led.get(leaderId)?.[0].partitions.push({ partitionIndex });
+    }
+  }
+
+  /** Fetches from one leader, and delivers and acknowledges the records. Returns how many partitions had any. */
+  private async poll(leader: number, maxWaitMs: number, onRecord: (record: ReadRecord) => void): Promise<number> {
+    const topics = this.led.get(leader) ?? [];
+    try {
+      if (leader < 0) throw new NoResponseFailure(`partition ${topics[0].partitions[0].partitionIndex} has no leader.`);
+      const session = await this.sessionWith(leader, JSON.stringify(topics));
+      const maxRecords = Math.min(this.remaining, RECORDS_PER_FETCH);
+      const limits = { maxWaitMs, minBytes: 1, maxBytes: FETCH_BYTES, maxRecords, batchSize: maxRecords };
+      const request = { ...this.nextRequest(session), ...limits, shareAcquireMode: RECORD_LIMIT_MODE, topics };
+      const response = await session.link.call(Apis.ShareFetch, request, RESPONSE_TIMEOUT_MS);
+      if (!this.succeeds(response.errorCode)) this.sessions.delete(leader);
+      const partitions = [];
+      for (const fetched of response.responses[0]?.partitions ?? []) {
+        if (!this.succeeds(fetched.errorCode) || fetched.acquiredRecords.length === 0) continue;
+        const acknowledgementBatches = await this.deliver(fetched, onRecord);
+        partitions.push({ partitionIndex: fetched.partitionIndex, acknowledgementBatches });
+      }
+      if (partitions.length === 0) return 0;
+      // If this fails, the group gets the records again.
+      const acknowledgement = { ...this.nextRequest(session), topics: [{ topicId: topics[0].topicId, partitions }] };
+      const { errorCode } = await session.link.call(Apis.ShareAcknowledge, acknowledgement, RESPONSE_TIMEOUT_MS);
+      if (!this.succeeds(errorCode)) this.sessions.delete(leader);
+      return partitions.length;
+    } catch (error) {
+      if (!(error instanceof NoResponseFailure)) throw error;
+      this.sessions.delete(leader);
+      this.problem = error.message;
+      return 0;
+    }
+  }
+
+  /** Returns the leader's session, or a new one if its connection or its partitions have changed. */
+  private async sessionWith(leader: number, key: string): Promise<Session> {
+    const link = await this.admin.broker(leader);
+    const known = this.sessions.get(leader);
+    const session = known?.link === link && known.key === key ? known : { link, key, epoch: 0 };
+    this.sessions.set(leader, session);
+    return session;
+  }
+
+  private nextRequest(session: Session) {
+    return { groupId: this.member.groupId, memberId: this.member.memberId, shareSessionEpoch: session.epoch++ };
+  }
+
+  /** Returns whether there is no error. Throws a `Failure` if a retry cannot help. */
+  private succeeds(errorCode: number): boolean {
+    if (errorCode === ErrorCode.NONE) return true;
+    // Brokers report a share partition without state as an unknown error, until the next heartbeat has created it.
+    if (!isRetriable(errorCode) && errorCode !== ErrorCode.UNKNOWN_SERVER_ERROR) {
+      throw errorFailure(errorCode, null, `Topic ${this.topic}`, ...this.member.rights);
+    }
+    this.problem = `its leader responds with ${errorName(errorCode)}.`;
+    return false;
+  }
+
+  /** Calls `onRecord` for the acquired records, and returns their acknowledgements. */
+  private async deliver(fetched: Fetched, onRecord: (record: ReadRecord) => void): Promise<AcknowledgementBatch[]> {
+    const { cursor, topic } = this;
+    const { partitionIndex: partition, acquiredRecords } = fetched;
+    const records = fetched.records ?? new Uint8Array(0);
+    const batches = acquiredRecords.map(({ firstOffset, lastOffset }) => {
+      const acknowledgeTypes = new Array<number>(lastOffset - firstOffset + 1).fill(AcknowledgeType.gap);
+      return { firstOffset, lastOffset, acknowledgeTypes };
+    });
+    let next = 0;
+    for (let at = 0; at + 12 <= records.length && at + batchBytes(records, at) <= records.length; ) {
+      for (cursor.reset(records, at); !isControl(records, at) && cursor.next(); ) {
+        const { offset, timestamp, exactTimestamp, key, value, headers } = cursor;
+        while (next < batches.length && batches[next].lastOffset < offset) next++;
+        if (next === batches.length || offset < batches[next].firstOffset) continue;
+        const isWanted = this.remaining > 0;
+        const { acknowledgeTypes, firstOffset } = batches[next];
+        acknowledgeTypes[offset - firstOffset] = isWanted ? AcknowledgeType.accept : AcknowledgeType.release;
+        if (!isWanted) continue;
+        const record = { topic, partition, offset, timestamp, exactTimestamp, key, value, headers };
+        await this.options.prepare?.(record);
+        onRecord(record);
+        this.remaining--;
+      }
+      if (cursor.flaw !== null) throw new Failure(`${topic}-${partition}: a record batch is damaged: ${cursor.flaw}`);
+      at += batchBytes(records, at);
+    }
+    return batches;
+  }
+
+  private async leave(): Promise<void> {
+    for (const session of this.sessions.values()) {
+      const request = { ...this.nextRequest(session), shareSessionEpoch: CLOSE_EPOCH, topics: [] };
+      // A session also ends with its connection.
+      await session.link.call(Apis.ShareAcknowledge, request, RESPONSE_TIMEOUT_MS).catch((error: unknown) => {
+        if (!(error instanceof NoResponseFailure)) throw error;
+      });
+    }
+    await this.member.leave();
+  }
+}

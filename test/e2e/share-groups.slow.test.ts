@@ -1,0 +1,182 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { after, before, beforeEach, test } from "node:test";
+import { Admin } from "../../src/admin/admin.js";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
+import { callCoordinator } from "../../src/admin/groups/groups.js";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
+import { RecordSender } from "../../src/admin/records/record-sender.js";
+import { Backup } from "../../src/cluster/backup/backup.js";
+import { createBackup } from "../../src/cluster/backup/create.js";
+import { restoreCluster } from "../../src/cluster/backup/restore.js";
+import { describeGroup, listGroups, resetGroup } from "../../src/console/server/groups.js";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { errorName } from "../../src/core/protocol/errors.js";
+import { AcknowledgeType } from "../../src/core/shares/acknowledgements.js";
+import { Holdfast, type Snapshot } from "../../src/index.js";
+import { CommandLine } from "../support/command-line.js";
+import { MemoryStore } from "../support/memory-store.js";
+import { ScriptedShareConsumer } from "../support/scripted-share-consumer.js";
+
+// Tests share groups together with the commands, the console, restores, skipped time and backups.
+
+const { accept, release, reject } = AcknowledgeType;
+const properties = {
+  "offsets.topic.num.partitions": "2",
+  "transaction.state.log.num.partitions": "1",
+  "share.coordinator.state.topic.num.partitions": "2",
+  "group.share.assignment.interval.ms": "0",
+  "group.share.max.record.lock.duration.ms": "3600000",
+  "group.share.record.lock.duration.ms": "3600000",
+};
+const cli = await CommandLine.open();
+let cluster: Holdfast;
+let admin: Admin;
+/** The cluster with the records a, b, c and d, before it has any share group. */
+let seeded: Snapshot;
+
+before(async () => {
+  cluster = await Holdfast.start({ brokers: 1, topics: ["jobs:1"], properties });
+  admin = await Admin.connect(cluster.bootstrapServers);
+  await cluster.produce("jobs", [..."abcd"]);
+  seeded = await cluster.snapshot();
+});
+beforeEach(() => cluster.restore(seeded));
+after(async () => {
+  admin?.close();
+  await cluster?.stop();
+  await cli.close();
+});
+
+function holdfast(line: string, target = cluster): Promise<string> {
+  return cli.out(...line.split(" "), "--bootstrap-server", target.bootstrapServers);
+}
+
+async function assertFails(line: string, expected: RegExp): Promise<void> {
+  const { code, stderr } = await cli.run([...line.split(" "), "--bootstrap-server", cluster.bootstrapServers]);
+  assert.match(stderr, expected);
+  assert.notEqual(code, 0);
+}
+
+const CONSUME = "consume jobs --share workers --from-beginning";
+
+/** Returns a member of `workers`, which starts at the oldest record. */
+async function joinWorkers(memberId = "ann"): Promise<ScriptedShareConsumer> {
+  await holdfast("group alter workers share.auto.offset.reset=earliest share.delivery.count.limit=2");
+  return ScriptedShareConsumer.join(admin, "workers", "jobs", memberId);
+}
+
+async function why(offset: number): Promise<string> {
+  const { reason, message } = await cluster.why({ topic: "jobs", partition: 0, offset, group: "workers" });
+  return `${reason}: ${message}`;
+}
+
+test("`consume --share` takes only the records that it prints, and `group` describes, resets and deletes its group", async () => {
+  assert.equal(await holdfast(`${CONSUME} --max-messages 1`), "a\n");
+  assert.match(await holdfast("group list"), /^workers +Empty +share +share +1$/m);
+  assert.match(await holdfast("group describe workers"), /^jobs +0 +0 +4 +3 +-$/m);
+  assert.equal(await holdfast(CONSUME), "b\nc\nd\n");
+  assert.match(await why(3), /^already-read: The record was delivered once, then accepted/);
+  assert.equal(await holdfast(CONSUME), "");
+
+  await holdfast("group reset workers --topic jobs --to-offset 2");
+  assert.match(await why(3), /^no-members: workers has no members\. Possible/);
+  assert.equal(await holdfast(CONSUME), "c\nd\n");
+  await assertFails("group delete workers --topic jobs:0", /can only be deleted for a whole topic/);
+  await holdfast("group delete workers --topic jobs");
+  assert.equal(await holdfast(`${CONSUME} --max-messages 2`), "a\nb\n");
+  await holdfast("group delete workers");
+  assert.equal(await holdfast("group list"), "");
+  assert.equal(await holdfast(CONSUME), "a\nb\nc\nd\n");
+});
+
+test("`consume --share` skips transaction markers, and aborted records if its group reads only committed ones", async () => {
+  await holdfast("produce jobs e --transactional-id committer");
+  const transaction = new ProducerTransaction(admin, "aborter");
+  const sender = new RecordSender(admin, "jobs", await recordPorts(), 0, { transaction });
+  await sender.open();
+  await sender.sendTo(0, [{ key: null, value: Buffer.from("f") }]);
+  await transaction.end(false);
+  await holdfast("produce jobs g");
+  await holdfast("group alter workers share.isolation.level=read_committed");
+  assert.equal(await holdfast(CONSUME), "a\nb\nc\nd\ne\ng\n");
+  assert.equal(await holdfast("consume jobs --share others --from-beginning"), "a\nb\nc\nd\ne\nf\ng\n");
+});
+
+test("commands explain what does not fit a share group", async () => {
+  await holdfast("group create billing --topic jobs");
+  await assertFails("consume jobs --share billing", /Group billing is not a share group/);
+  await assertFails("consume jobs --share workers --partition 0", /--share cannot be combined/);
+  await assertFails("consume jobs --share workers --isolation read_committed", /share\.isolation\.level/);
+  await joinWorkers();
+  await assertFails("consume jobs --group workers", /Group workers is a share group/);
+  await assertFails("group reset workers --topic jobs --to-earliest", /has active members/);
+  await assertFails("group delete workers", /has active members/);
+});
+
+test("`why` and the console show what a group has accepted, archived and left", async () => {
+  const member = await joinWorkers();
+  assert.deepEqual(await member.fetch(), ["0#1", "1#1", "2#1", "3#1"]);
+  assert.match(await why(0), /^behind: .* a member holds the record/);
+  await member.acknowledge(1, [accept, release, reject]);
+  assert.match(await why(2), /^behind: .* delivered at least once, and released/);
+  assert.deepEqual(await member.fetch(), ["2#2"]);
+  await member.acknowledge(2, [release]);
+  assert.match(await why(2), /^archived: The record was delivered 2 times, then archived\./);
+  assert.match(await why(3), /^archived: The record was delivered once, .* a member rejected the record\.$/);
+
+  assert.deepEqual(await listGroups(admin), [{ group: "workers", type: "share", state: "Stable", coordinator: 1 }]);
+  const { partitions, totals } = await describeGroup(admin, "workers");
+  assert.deepEqual([partitions[0].lag, partitions[0].owners, totals.lag], [1, ["ann"], 1]);
+  await member.leave();
+  await resetGroup(admin, "workers", { to: "offset", value: 3, dryRun: false });
+  assert.equal(await holdfast(CONSUME), "d\n");
+});
+
+test("skipped time ends the locks that become due, and archives records at the delivery limit", async () => {
+  const member = await joinWorkers();
+  await member.fetch();
+  await member.acknowledge(1, [accept, accept, accept]);
+  await cluster.advance({ minutes: 30 });
+  assert.match(await why(0), /^behind: The group has not finished the record\. Possible/);
+  await cluster.advance({ minutes: 31 });
+  assert.deepEqual(await member.fetch(), ["0#2"]);
+  await cluster.advance({ minutes: 61, clients: "silent" });
+  assert.match(await why(0), /^archived/);
+  assert.match(await holdfast("group list"), /^workers +Empty /m);
+});
+
+test("a restore brings back what the group had finished, and makes its members rejoin", async () => {
+  const member = await joinWorkers();
+  await member.fetch();
+  await member.acknowledge(1, [accept, accept]);
+  const partly = await cluster.snapshot();
+  await member.acknowledge(0, [accept]);
+  const heartbeatError = () =>
+    callCoordinator(admin, "workers", async (link) => {
+      const request = { groupId: "workers", memberId: "ann", memberEpoch: member.epoch };
+      return { errorCode: 0, result: errorName((await link.call(Apis.ShareGroupHeartbeat, request)).errorCode) };
+    });
+
+  await cluster.restore(partly);
+  assert.equal(await heartbeatError(), "UNKNOWN_MEMBER_ID");
+  assert.equal(await holdfast(CONSUME), "a\nd\n");
+  await cluster.restore(seeded);
+  assert.equal(await heartbeatError(), "UNKNOWN_MEMBER_ID", "GROUP_ID_NOT_FOUND would end a Java consumer");
+});
+
+test("a cluster that is restored from a backup delivers exactly the unfinished records", async (context) => {
+  const member = await joinWorkers();
+  await member.fetch();
+  await member.acknowledge(1, [accept, reject]);
+  const store = new MemoryStore();
+  await createBackup(admin, store);
+  const dataDir = join(cli.scratch, "restored");
+  await restoreCluster(await Backup.open(store), dataDir);
+  const restored = await Holdfast.start({ brokers: 1, dataDir, properties });
+  context.after(() => restored.stop());
+  assert.match(await holdfast("group describe workers", restored), /^workers: Empty.*^jobs +0 +0 +4 +2 /ms);
+  assert.equal(await holdfast(CONSUME, restored), "a\nd\n");
+  await holdfast("group reset workers --topic jobs --to-offset 2", restored);
+  assert.equal(await holdfast(CONSUME, restored), "c\nd\n");
+});
