@@ -2,11 +2,43 @@
 // without dependencies.
 import { join, relative, sep } from "node:path";
 
+/** Returns a replacement for the schemas of an API that the page's brokers do not serve. */
+function withoutFields(file) {
+  const api = file.replace(/^\d+/, "").replace(/-(\w)/g, (_, letter) => letter.toUpperCase());
+  const code = `import { message } from "../schema.js";
+    export const ${api}Request = message("", "0", "0+", {}), ${api}Response = ${api}Request;`;
+  return [`core/protocol/messages/${file}`, code];
+}
+
+const UNSERVED_MESSAGES = [
+  "38-create-delegation-token",
+  "39-renew-delegation-token",
+  "40-expire-delegation-token",
+  "41-describe-delegation-token",
+  "71-get-telemetry-subscriptions",
+  "72-push-telemetry",
+  "76-share-group-heartbeat",
+  "77-share-group-describe",
+  "78-share-fetch",
+  "79-share-acknowledge",
+  "83-initialize-share-group-state",
+  "84-read-share-group-state",
+  "85-write-share-group-state",
+  "86-delete-share-group-state",
+  "87-read-share-group-state-summary",
+  "88-streams-group-heartbeat",
+  "89-streams-group-describe",
+  "90-describe-share-group-offsets",
+  "91-alter-share-group-offsets",
+  "92-delete-share-group-offsets",
+];
+
 /**
  * Replacements for modules that the simulated cluster never uses. They either work only in Node or
  * would make the download larger.
  */
 const REPLACEMENTS = {
+  ...Object.fromEntries(UNSERVED_MESSAGES.map(withoutFields)),
   // This module provides real sockets and clocks.
   "admin/client/this-process": "export const THIS_PROCESS = undefined;",
   // These modules request events, clock readings and server names from brokers over HTTP.
@@ -33,6 +65,7 @@ const REPLACEMENTS = {
   // The course has no share groups.
   "admin/groups/share-offsets":
     "export const fetchStartOffsets = () => [], alterStartOffsets = undefined, deleteStartOffsets = () => null;",
+  "admin/why/why-share": "export const explainShareGroup = undefined;",
   "core/groups/share/share-groups": "export class ShareGroups { recordTypes = []; }",
   "core/server/handlers/shares/handlers": "export const SHARE_HANDLERS = [];",
   "core/shares/shares": `export class Shares {

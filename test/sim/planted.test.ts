@@ -17,7 +17,7 @@ const LIKELY_SEEDS: Record<string, number> = {
   "heartbeat-answered-early": 4,
   "epoch-without-targets": 4,
   "old-epoch-commits": 4,
-  "late-end-not-fenced": 11,
+  "late-end-not-fenced": 13,
   "no-leader-taken-for-deleted": 2,
   "isr-ignored-in-a-restore": 2,
 };

@@ -14,6 +14,8 @@ export function withContestedTransactions(scenario: Scenario): Scenario {
   return {
     ...scenario,
     groups: [],
+    // The checkers of transactions cannot be reset to an earlier state.
+    restore: undefined,
     producers: 1,
     consumers: 1,
     batchesPerSecond: 2,
@@ -42,7 +44,6 @@ export function withFailingCoordinators(scenario: Scenario): Scenario {
   const producers = PRODUCERS.map((name) => ({ name, isV2: true }));
   return {
     ...withContestedTransactions(scenario),
-    restore: undefined,
     network: { ...scenario.network, spikeOneOf: 10, spikeUs: 20_000 },
     faults,
     transactions: { partitions: 3, timeoutMs: 5000, producers, takeovers: [] },
