@@ -228,7 +228,7 @@ export class ShareGroupService {
     const decide = (manager: ShareGroups) => {
       const group = manager.find(groupId, creates);
       if (group instanceof Rejection) return group;
-      return group.isEmpty ? plan(group) : rejectionOf(ErrorCode.NON_EMPTY_GROUP);
+      return group.isEmpty ? plan(group) : new Rejection(ErrorCode.NON_EMPTY_GROUP, "The group is not empty.");
     };
     if (groupId === "") onRejected(rejectionOf(ErrorCode.INVALID_GROUP_ID));
     else this.decide(groupId, decide, onCommitted, onRejected);
