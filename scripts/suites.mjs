@@ -107,6 +107,7 @@ export const SUITES = [
     timeoutMs: HOUR_MS / 4,
     files: (path) => path.startsWith(`test/bindings/${language}.`),
   })),
+  { name: "chaos", stage: "gate", timeoutMs: HOUR_MS / 2, files: matching(/^test\/chaos\//) },
   {
     name: "interop-on-kafka",
     stage: "gate",

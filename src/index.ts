@@ -5,8 +5,17 @@
 export type { Explanation } from "./admin/reports.js";
 export type { Corruption, CorruptionSpec, Damage } from "./cluster/faults/corruption.js";
 export type { PowerLoss } from "./cluster/faults/power-losses.js";
+export type { ClientRequest, RequestedPartition } from "./cluster/requests/client-request.js";
 export type { ClientSettings } from "./cluster/security/cluster-security.js";
 export type { BrokerHandle } from "./embedded/broker-handle.js";
+export type { ChaosOptions } from "./embedded/chaos/options.js";
+export type {
+  ChaosFinding,
+  ChaosProgress,
+  ChaosReport,
+  ScenarioName,
+  ScenarioResult,
+} from "./embedded/chaos/report.js";
 export type { WhyQuestion } from "./embedded/cluster-client.js";
 export type { ConnectedCluster, ConnectOptions } from "./embedded/connected-cluster.js";
 export { HoldfastError, type HoldfastErrorCode } from "./embedded/error.js";
@@ -38,6 +47,7 @@ export type {
   SlowDiskFault,
 } from "./embedded/faults.js";
 export { Holdfast } from "./embedded/holdfast.js";
+export type { HeldRequest, Hold, HoldSpec, InspectedRequest } from "./embedded/holds.js";
 export type { Login, LoginOptions, LoginProblem } from "./embedded/logins.js";
 export { Namespace } from "./embedded/namespace.js";
 export type { ClusterOptions, TopicSpec } from "./embedded/options.js";

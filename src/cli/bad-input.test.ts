@@ -169,6 +169,10 @@ test("every command rejects an option that lacks its value or is given twice", a
   for (const line of await commandLines()) {
     for (const option of line.command.options) {
       const flag = option.long as string;
+      if (option.optional && !option.required) {
+        await assertRejected(withOption(line, `${flag}=x`), flag, DESCRIBES_VALID_VALUES);
+        continue;
+      }
       if (!option.required) {
         await assertRejected(withOption(line, `${flag}=1`), `unknown option '${flag}=1'`);
         continue;
@@ -258,6 +262,15 @@ const VALID_VALUES: Readonly<Record<string, string>> = {
   "--before-offset": "5",
   "--before-datetime": "2026-01-31T12:00:00Z",
   "--throttle": "20MB",
+  "chaos --output": "invoices",
+  "chaos --output-file": "ledger.txt",
+  "chaos --check": "true",
+  "chaos --dead-letter": "failed",
+  "chaos --record": "{{id}}",
+  "chaos --seed": "seed.json",
+  "chaos --expect": "exactly-once",
+  "chaos --patience": "5s",
+  "chaos --junit": "chaos.xml",
   "topic reassign --brokers": "1,2,3",
 };
 
@@ -286,6 +299,19 @@ const INVALID_VALUES: Readonly<Record<string, readonly string[] | string>> = {
   "schema compatibility --set": ["", "SIDEWAYS"],
   "--topic": NAMES,
   "up --topic": ["", ":3", "a b", "..", "a:0", "a:x", "a:1:101", "a:1:1:1", "a:10001", "é", "a".repeat(250)],
+  "chaos --input": ["", "a b"],
+  "chaos --output": ["", "a b"],
+  "chaos --dead-letter": ["", "a b"],
+  "chaos --output-file": NAMES,
+  "chaos --check": NAMES,
+  "chaos --record": NAMES,
+  "chaos --key": NAMES,
+  "chaos --seed": NAMES,
+  "chaos --junit": NAMES,
+  "chaos --expect": ["", "twice"],
+  "chaos --only": ["", "zombies", "zombie,"],
+  "chaos --skip": ["", "zombies"],
+  "chaos --patience": ["", "soon", "0s", "61m"],
   "exec --topic": ["", "a b", "a:0"],
   "group create --topic": ["", ":0", "t:", "t:x", "t:0,", "t:-1"],
   "group delete --topic": ["", ":0", "t:x"],

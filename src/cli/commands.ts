@@ -10,6 +10,7 @@ export const COMMANDS: Record<string, () => Promise<{ define(): Command }>> = {
   format: () => import("./commands/format.js"),
   stop: () => import("./commands/stop.js"),
   exec: () => import("./commands/exec.js"),
+  chaos: () => import("./chaos/command.js"),
   control: () => import("./commands/control.js"),
   console: () => import("./commands/console.js"),
   topic: () => import("./commands/topic.js"),

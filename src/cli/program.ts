@@ -29,7 +29,7 @@ export async function run(words: readonly string[]): Promise<void> {
  * Commands that detect the exit of their parent process themselves, because they must stop their
  * brokers first.
  */
-const SELF_CHECKING_COMMANDS: ReadonlySet<string> = new Set(["up", "exec"]);
+const SELF_CHECKING_COMMANDS: ReadonlySet<string> = new Set(["up", "exec", "chaos"]);
 /**
  * Time before the first check of the parent process, in ms. Most commands have finished by then.
  */

@@ -31,6 +31,11 @@ export class Guardian {
     this.send("-", String(pid));
   }
 
+  /** Registers a process group, which gets SIGKILL. `forget` takes the negated id. */
+  addProcessGroup(id: number): void {
+    this.send("+", String(-id));
+  }
+
   /** Registers the user's own program for cleanup. It gets SIGTERM instead of SIGKILL. */
   addUserProgram(pid: number): void {
     this.send("t", String(pid));

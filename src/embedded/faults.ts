@@ -146,47 +146,36 @@ const FIELDS: Readonly<Record<FaultSpec["type"], readonly string[]>> = {
 };
 
 function checkRequestFault(spec: ErrorFault | DelayFault | ResetFault, brokers: readonly number[]): void {
-  const apis = listApis(spec);
-  if (apis.length === 0) throw invalidValue("The fault's `api`", spec.api, "at least one API", "INVALID_ARGUMENT");
-  for (const api of apis) {
-    if (typeof api === "string" && Object.hasOwn(Apis, api) && Apis[api].listeners.includes("broker")) continue;
-    throw invalidValue(
-      "The fault's `api`",
-      api,
-      'the name of an API, such as "Produce" or "Fetch"',
-      "INVALID_ARGUMENT",
-    );
-  }
-  if (spec.clientId !== undefined && typeof spec.clientId !== "string") {
-    throw invalidValue("The fault's `clientId`", spec.clientId, "a string", "INVALID_ARGUMENT");
-  }
-  if (spec.topic !== undefined) checkTopic(spec.topic, apis);
-  if (spec.broker !== undefined) checkBroker(spec.broker, brokers);
-  if (spec.times !== undefined && (!Number.isInteger(spec.times) || spec.times < 1)) {
-    throw invalidValue("The fault's `times`", spec.times, "a whole number of at least 1", "INVALID_ARGUMENT");
-  }
+  checkRequestMatch("The fault's", spec, brokers);
   if (spec.type === "delay") checkMilliseconds("ms", spec.ms);
-  if (spec.type === "error" && (!Object.hasOwn(ErrorCode, spec.error) || (spec.error as string) === "NONE")) {
-    throw invalidValue(
-      "The fault's `error`",
-      spec.error,
-      'a name such as "NOT_LEADER_OR_FOLLOWER"',
-      "INVALID_ARGUMENT",
-    );
-  }
+  if (spec.type === "error") checkErrorName("The fault's `error`", spec.error);
 }
 
-function checkTopic(topic: unknown, apis: readonly ApiName[]): void {
-  if (typeof topic !== "string" || !isTopicName(topic))
-    throw invalidValue("The fault's `topic`", topic, TOPIC_NAMES, "INVALID_ARGUMENT");
-  const other = apis.find((api) => !TOPIC_APIS.includes(api));
-  if (other !== undefined)
-    throw invalidValue(
-      "The fault's `api`",
-      other,
-      `one of ${TOPIC_APIS.join(", ")} if \`topic\` is set`,
-      "INVALID_ARGUMENT",
-    );
+/** Throws a `HoldfastError` if the match is invalid. Its message begins with `owner` and the field. */
+export function checkRequestMatch(owner: string, spec: RequestMatch, brokers: readonly number[]): void {
+  const invalid = (field: keyof RequestMatch, value: unknown, allowed: string): HoldfastError =>
+    invalidValue(`${owner} \`${field}\``, value, allowed, "INVALID_ARGUMENT");
+  const { clientId, topic, broker, times } = spec;
+  const apis = listApis(spec);
+  if (apis.length === 0) throw invalid("api", spec.api, "at least one API");
+  for (const api of apis) {
+    if (typeof api === "string" && Object.hasOwn(Apis, api) && Apis[api].listeners.includes("broker")) continue;
+    throw invalid("api", api, 'the name of an API, such as "Produce" or "Fetch"');
+  }
+  if (clientId !== undefined && typeof clientId !== "string") throw invalid("clientId", clientId, "a string");
+  if (topic !== undefined) {
+    if (typeof topic !== "string" || !isTopicName(topic)) throw invalid("topic", topic, TOPIC_NAMES);
+    const other = apis.find((api) => !TOPIC_APIS.includes(api));
+    if (other !== undefined) throw invalid("api", other, `one of ${TOPIC_APIS.join(", ")} if \`topic\` is set`);
+  }
+  if (broker !== undefined) checkBroker(broker, brokers);
+  if (times !== undefined && (!Number.isInteger(times) || times < 1))
+    throw invalid("times", times, "a whole number of at least 1");
+}
+
+export function checkErrorName(subject: string, error: string): void {
+  if (Object.hasOwn(ErrorCode, error) && error !== "NONE") return;
+  throw invalidValue(subject, error, 'a name such as "NOT_LEADER_OR_FOLLOWER"', "INVALID_ARGUMENT");
 }
 
 function checkBroker(id: unknown, brokers: readonly number[]): void {
@@ -209,7 +198,7 @@ function checkMilliseconds(name: string, ms: unknown): void {
   throw invalidValue(`The fault's \`${name}\``, ms, "a number of milliseconds from 0 to 3600000", "INVALID_ARGUMENT");
 }
 
-function listApis({ api }: RequestMatch): readonly ApiName[] {
+export function listApis({ api }: RequestMatch): readonly ApiName[] {
   return typeof api === "string" || !Array.isArray(api) ? [api as ApiName] : api;
 }
 

@@ -18,6 +18,8 @@ import { nodeVersionProblem } from "../runtime/node-version.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
 import type { AccessControl } from "./access-control.js";
 import type { BrokerHandle } from "./broker-handle.js";
+import type { ChaosOptions } from "./chaos/options.js";
+import type { ChaosReport } from "./chaos/report.js";
 import { ClusterClient, type WhyQuestion } from "./cluster-client.js";
 import { type ConnectedCluster, type ConnectOptions, connect } from "./connected-cluster.js";
 import { resolveCorruption } from "./corruption.js";
@@ -25,6 +27,7 @@ import { WAIT_TIMEOUT_MS } from "./default-timeout.js";
 import { asHoldfastError, formatValue, HoldfastError, withHoldfastErrors } from "./error.js";
 import { EventIterable, EventLog, type HoldfastEvent } from "./events.js";
 import { createFaultHandle, type Fault, type FaultSpec, resolveFault, toClusterFaults } from "./faults.js";
+import type { Hold, HoldSpec } from "./holds.js";
 import { type Login, type LoginOptions, Logins } from "./logins.js";
 import { Namespace } from "./namespace.js";
 import type { TopicSpec } from "./options.js";
@@ -42,6 +45,7 @@ import type { ClusterSeed } from "./seed/cluster-seed.js";
 import { readSnapshot, type Snapshot, unwrapSnapshot, usersOf, wrapSnapshot } from "./snapshot.js";
 import { type AdvanceSpec, requireInProcess, resolveAdvance } from "./time.js";
 import type { WaitMatches, WaitName, WaitResults } from "./wait.js";
+import { checkField } from "./wait.js";
 
 /** Time that brokers may need to learn about a new topic, in ms. */
 const NEW_TOPIC_TIMEOUT_MS = 2_000;
@@ -83,6 +87,7 @@ export class Holdfast implements AsyncDisposable {
   readonly #registry: RegistryPort | null;
   /** Keeps restores in the order of their calls, even if one has to read a file first. */
   readonly #restores = new TaskQueue();
+  readonly #holds = new Set<Hold>();
   #admin: Promise<Admin> | null = null;
   /** The value of `#admin`; null while it is connecting. */
   #currentAdmin: Admin | null = null;
@@ -241,6 +246,15 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
+   * Runs a program against a cluster of its own, breaks one thing at a time, and reports the records
+   * that were lost, duplicated, reordered or stuck. Resolves even if there are findings.
+   */
+  static async chaos(options: ChaosOptions): Promise<ChaosReport> {
+    const { chaos } = await import("./chaos/run.js");
+    return withHoldfastErrors(() => chaos(options));
+  }
+
+  /**
    * Returns the broker with this id. Throws a `HoldfastError` with the code UNKNOWN_BROKER if there
    * is none.
    */
@@ -383,12 +397,53 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Ends all faults, resumes paused brokers and starts those that are down. Resolves when all
+   * Holds the matching requests of clients before their brokers handle them, until the test releases,
+   * fails or drops each one. Later requests on the same connection wait. Requires `mode: "in-process"`.
+   */
+  async hold(spec: HoldSpec): Promise<Hold> {
+    return this.#run(async () => {
+      const [{ checkHold, RequestHold }, ports] = await Promise.all([
+        import("./holds.js"),
+        this.#runtime.recordPorts(),
+      ]);
+      this.#requireRunning();
+      checkHold(spec, [...this.#handles.keys()]);
+      return new RequestHold(spec, requireInProcess(this.#cluster, "hold").tap, ports, this.#holds);
+    });
+  }
+
+  /**
+   * Removes one member from a group, as if its session had expired. `member` is its member id,
+   * instance id or client id. Resolves to the member id. The client notices with its next request.
+   */
+  async expireMember(group: string, member: string): Promise<string> {
+    return this.#run(async () => {
+      checkField("group", group, "The group");
+      if (typeof member !== "string") throw invalidValue("The member", member, "a string", "INVALID_ARGUMENT");
+      const { removeMember } = await import("../admin/groups/remove-member.js");
+      return removeMember(await this.#client.retry(async (admin) => admin), group, member);
+    }, "INVALID_ARGUMENT");
+  }
+
+  /**
+   * Starts a rebalance of a group. The members of a classic group must rejoin. With the consumer
+   * protocol, they get a new epoch and keep their partitions. Requires `mode: "in-process"`.
+   */
+  async rebalance(group: string): Promise<void> {
+    await this.#run(async () => {
+      checkField("group", group, "The group");
+      await requireInProcess(this.#cluster, "rebalance").rebalance(group);
+    }, "INVALID_ARGUMENT");
+  }
+
+  /**
+   * Ends all faults and holds, resumes paused brokers and starts those that are down. Resolves when all
    * brokers are serving clients and all replicas are in sync. Damaged or deleted data is not restored.
    */
   async healAll(): Promise<void> {
     await this.#run(async () => {
       const { brokers, faults } = this.#cluster;
+      await this.#endHolds();
       await faults.heal(null);
       await Promise.all(brokers.map(async (broker) => (broker.isUp ? broker.resume() : broker.start())));
       await Promise.all(brokers.map((broker) => this.#waitUntilServing(broker, "after healing")));
@@ -493,6 +548,7 @@ export class Holdfast implements AsyncDisposable {
 
   async #stop({ keepData }: { keepData?: boolean }): Promise<void> {
     const { dataDir } = this.#options;
+    await this.#endHolds();
     await this.#log.close();
     this.#views.close();
     await this.#closeAdmin();
@@ -504,6 +560,10 @@ export class Holdfast implements AsyncDisposable {
       const { rm } = await import("node:fs/promises");
       await rm(dataDir, { recursive: true, force: true, maxRetries: 5 });
     }
+  }
+
+  async #endHolds(): Promise<void> {
+    await Promise.all([...this.#holds].map((hold) => hold.end()));
   }
 
   async #restart(broker: RunningBroker): Promise<void> {

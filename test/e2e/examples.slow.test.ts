@@ -49,6 +49,10 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   "npx holdfast snapshot save bug.snapshot": "test/e2e/snapshot.slow.test.ts",
   "npx holdfast config alter broker/1 listener.name.clients.ssl.keystore.location=broker.pem":
     "test/interop/both-engines-secured.test.ts",
+  'const report = await Holdfast.chaos({ input: "orders", output: "invoices", command: ["python", "app.py"] });':
+    "test/chaos/python.test.ts",
+  'const hold = await cluster.hold({ api: "OffsetCommit", topic: "orders", times: 1 });':
+    "test/embedded/holds.slow.test.ts",
   "npm run site": "test/browser/site.test.ts",
   "npm run site -- --into path/of/the/site": "test/browser/site.test.ts",
 };

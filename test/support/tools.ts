@@ -42,6 +42,11 @@ export function pythonSkipReason(): string | false {
   return "Python 3 with pip (python3 -m pip) is not on the PATH";
 }
 
+/** Like `pythonSkipReason`, for any tool. `probe` is an argument with which the tool succeeds. */
+export function toolSkipReason(tool: string, probe: string): string | false {
+  return process.env.CI !== "true" && spawnSync(tool, [probe]).status !== 0 && `${tool} is not on the PATH`;
+}
+
 /** Returns the path of the program in test/interop/go, built with the modules in its go.sum. */
 export async function goProgram(): Promise<string> {
   const source = join(repositoryRoot(), "test", "interop", "go");

@@ -31,8 +31,10 @@ import { SkippingClock } from "../../runtime/time/skipping-clock.js";
 import { NodeTimers } from "../../runtime/time/timers.js";
 import type { BrokerPlan } from "../plan.js";
 import { removeTree } from "../remove-tree.js";
+import type { RequestTap } from "../requests/request-tap.js";
 import { type BrokerState, type RunningBroker, STOP_LIMIT_MS } from "../running-cluster.js";
 import type { ConnectedClients } from "./connected-clients.js";
+import { forceRebalance, type RebalanceOutcome } from "./forced-rebalance.js";
 import { GatedNetwork, OpenSockets } from "./gated-network.js";
 import { GatedDisk, GatedLoop, GatedSecrets, GatedTimers, GatedWorker } from "./gated-ports.js";
 import { GatedRegistry } from "./gated-registry.js";
@@ -48,6 +50,7 @@ export interface InProcessBrokerOptions {
   readonly properties: Readonly<Record<string, string>>;
   readonly disk: Disk;
   readonly clients: ConnectedClients;
+  readonly tap: RequestTap;
   /** Returns the number of power losses that were injected into the broker. */
   readonly powerLosses: () => number;
   /** Called when the broker has stopped and its locks and files are released. */
@@ -182,7 +185,11 @@ export class InProcessBroker implements RunningBroker {
       events: this.events,
       tlsStores: network.tlsStores,
       audit,
-      interceptor: options.clients.interceptor(faults.requests, gated.timers, () => node.replicas as ReplicaManager),
+      interceptor: options.tap.interceptor(
+        this.plan.id,
+        (turn) => gate.run(turn),
+        options.clients.interceptor(faults.requests, gated.timers, () => node.replicas as ReplicaManager),
+      ),
       onReady: () => this.resolveWaiters(gate),
       onStopped: (reason, clean) => this.handleSelfStop(gate, reason, clean),
     });
@@ -332,6 +339,23 @@ export class InProcessBroker implements RunningBroker {
     });
   }
 
+  /** See `forceRebalance`. A broker that is down or paused is not a coordinator. */
+  rebalance(groupId: string): Promise<RebalanceOutcome> {
+    const { gate, node } = this;
+    if (gate === null || gate.isPaused || !node?.groups) return Promise.resolve("not-coordinator");
+    const { groups } = node;
+    return new Promise((resolve) => {
+      const resource = { onProcessKilled: () => resolve("not-coordinator") };
+      gate.addResource(resource);
+      gate.run(() =>
+        forceRebalance(groups, groupId, (outcome) => {
+          gate.removeResource(resource);
+          resolve(outcome);
+        }),
+      );
+    });
+  }
+
   /** See `HoldfastNode.adoptProducer`. Does nothing if the broker is down or paused. */
   adoptProducer(transactionalId: string, producer: AdoptedProducer, onAdopted: () => void): void {
     if (this.state === "running") this.gate?.run(() => this.node?.adoptProducer(transactionalId, producer, onAdopted));
@@ -379,6 +403,7 @@ export class InProcessBroker implements RunningBroker {
     this.lastImage = this.image;
     this.node = null;
     this.state = state;
+    this.options.tap.onBrokerEnded(this.plan.id);
     this.options.onEnded();
     const waiters = this.readyWaiters;
     this.readyWaiters = [];

@@ -5,6 +5,7 @@ import { ExitCode, Failure } from "../../admin/failure.js";
 import { pause, waitForBrokers } from "../../admin/readiness.js";
 import type { Loss } from "../../admin/reports.js";
 import type { BrokerEvent } from "../../core/base/events.js";
+import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import { MetadataFloors } from "../../core/metadata/restored-metadata.js";
 import { adoptCopy } from "../../core/storage/directories/log-directory.js";
@@ -21,6 +22,7 @@ import { type PowerLoss, PowerLosses, powerLossOf } from "../faults/power-losses
 import { hasLogBytes } from "../log-bytes.js";
 import { type BrokerPlan, brokerProperties, type ClusterPlan } from "../plan.js";
 import { type ClusterPorts, choosePorts, portsForBrokers, releasePorts, requirePorts } from "../port-plan.js";
+import { RequestTap } from "../requests/request-tap.js";
 import { type RunningCluster, requireBroker, subscribeToAll } from "../running-cluster.js";
 import { createClusterUser } from "../security/cluster-login.js";
 import { newSecurity, openSecurity, requireAuthorizedBrokers, wasSecured } from "../security/cluster-security.js";
@@ -87,6 +89,7 @@ export class InProcessCluster implements RunningCluster {
   readonly engine = { name: "holdfast" } as const;
   readonly brokers: readonly InProcessBroker[];
   readonly faults: ClusterFaults;
+  readonly tap: RequestTap;
   readonly losses: Loss[] = [];
   runtime: ClientRuntime | undefined;
   private readonly shared: SharedPorts;
@@ -110,6 +113,7 @@ export class InProcessCluster implements RunningCluster {
     brokers: readonly InProcessBroker[],
     shared: SharedPorts,
     clients: ConnectedClients,
+    tap: RequestTap,
     disks: readonly MemoryDisk[] | null,
     directory: string | null,
     readyTimeoutMs: number,
@@ -119,6 +123,7 @@ export class InProcessCluster implements RunningCluster {
     this.faults = new ClusterFaults(plan.brokers, async (id, state) => this.broker(id).setFaults(state));
     this.shared = shared;
     this.clients = clients;
+    this.tap = tap;
     this.disks = disks;
     this.directory = directory;
     this.readyTimeoutMs = readyTimeoutMs;
@@ -172,6 +177,7 @@ export class InProcessCluster implements RunningCluster {
       const clients = new ConnectedClients((...adoption) => {
         for (const broker of brokers) broker.adoptProducer(...adoption);
       });
+      const tap = new RequestTap();
       const brokers: InProcessBroker[] = plan.brokers.map((each, index) => {
         return new InProcessBroker(
           {
@@ -185,6 +191,7 @@ export class InProcessCluster implements RunningCluster {
             },
             disk: disks === null ? new NodeDisk() : disks[index],
             clients,
+            tap,
             powerLosses: () => cluster.powerLosses.countOf(each.id),
             onEnded: () => disks?.[index].releaseLocks(),
           },
@@ -196,6 +203,7 @@ export class InProcessCluster implements RunningCluster {
         brokers,
         shared,
         clients,
+        tap,
         disks,
         opened?.directory ?? null,
         options.readyTimeoutMs,
@@ -302,6 +310,20 @@ export class InProcessCluster implements RunningCluster {
       this.brokers.flatMap(({ state, node }) => (state === "running" ? (node?.endingTransactions() ?? []) : []));
     const awaited = new Set(ending());
     await pollWhile(() => ending().some((each) => awaited.has(each)));
+  }
+
+  /** Starts a rebalance of a group. Throws a `Failure` if the group has no consumers or no coordinator. */
+  async rebalance(groupId: string): Promise<void> {
+    const deadline = awakeMs() + DUE_WORK_TIMEOUT_MS;
+    for (let next = 0; awakeMs() < deadline; next++) {
+      this.requireNotStopped();
+      const hasGroups = latestImage(this.brokers)?.topics.byName.has(GROUP_COORDINATOR.topic);
+      const outcome = hasGroups ? await this.brokers[next % this.brokers.length].rebalance(groupId) : "no-members";
+      if (outcome === "started") return;
+      if (outcome === "no-members") throw new Failure(`Group ${groupId} has no consumers.`, "", ExitCode.usage);
+      await pause(DUE_WORK_POLL_MS);
+    }
+    throw new Failure(`Group ${groupId} has no coordinator.`, "Start the brokers that are down.", ExitCode.notReady);
   }
 
   /** Returns a point-in-time snapshot of all brokers, without stopping them. */

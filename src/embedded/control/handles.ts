@@ -2,6 +2,7 @@ import type { BrokerHandle } from "../broker-handle.js";
 import type { ConnectedCluster } from "../connected-cluster.js";
 import type { Fault } from "../faults.js";
 import type { Holdfast } from "../holdfast.js";
+import type { HeldRequest, Hold } from "../holds.js";
 import type { Namespace } from "../namespace.js";
 import { invalidValue } from "../options.js";
 import type { Snapshot } from "../snapshot.js";
@@ -14,6 +15,8 @@ export interface Targets {
   namespace: Namespace;
   broker: BrokerHandle;
   fault: Fault;
+  hold: Hold;
+  request: HeldRequest;
   snapshot: Snapshot;
   events: EventReader;
 }
@@ -47,10 +50,11 @@ export class Handles {
     throw invalidValue(subject, handle, "a handle that a call returned, and that was not released", "INVALID_ARGUMENT");
   }
 
-  /** Forgets a handle. Stops a cluster, and closes a connection or an event reader. */
+  /** Forgets a handle. Stops a cluster, ends a hold, and closes a connection or an event reader. */
   async release(handle: unknown): Promise<void> {
     const { kind, value } = this.get("`handle`", handle);
     if (kind === "cluster") await value.stop();
+    else if (kind === "hold") await value.end();
     else if (kind === "connection" || kind === "events") await value.close();
     this.entries.delete(handle);
   }

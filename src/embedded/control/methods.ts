@@ -16,6 +16,8 @@ export const PROTOCOL_VERSION = 1;
 
 export interface CallContext {
   readonly handles: Handles;
+  /** Signal that is aborted when the session ends. */
+  readonly closing: AbortSignal;
   /** Returns whether the caller accepts this record. */
   where(record: object): Promise<boolean>;
 }
@@ -40,6 +42,7 @@ export const ROOT_METHODS: Methods<typeof Holdfast> = {
     const connection = await Holdfast.connect(options);
     return { protocol: PROTOCOL_VERSION, handle: handles.add("connection", connection), ...connection };
   },
+  chaos: (_, options, { closing }) => Holdfast.chaos({ ...options, signal: closing }),
   release: taking(["handle"], (_, { handle }, { handles }) => handles.release(handle)),
 };
 
@@ -78,6 +81,11 @@ export const METHODS: { readonly [K in Kind]: Methods<Targets[K]> } = {
     fault: (cluster, spec, context) => faultResult(cluster.fault(spec), context),
     partition: taking(["a", "b"], (cluster, { a, b }, context) => faultResult(cluster.partition(a, b), context)),
     powerLoss: taking(["brokers"], (cluster, { brokers }) => cluster.powerLoss(brokers)),
+    hold: taking(["api", "clientId", "broker", "topic", "times"], async (cluster, spec, { handles }) => ({
+      handle: handles.add("hold", await cluster.hold(spec)),
+    })),
+    expireMember: taking(["group", "member"], (cluster, { group, member }) => cluster.expireMember(group, member)),
+    rebalance: taking(["group"], (cluster, { group }) => cluster.rebalance(group)),
     healAll: taking([], (cluster) => cluster.healAll()),
     now: taking([], (cluster) => Math.floor(cluster.now())),
     advance: (cluster, spec) => cluster.advance(spec),
@@ -112,6 +120,20 @@ export const METHODS: { readonly [K in Kind]: Methods<Targets[K]> } = {
     slowDisk: taking(["msPerWrite"], (broker, options, context) => faultResult(broker.slowDisk(options), context)),
   },
   fault: { heal: taking([], (fault) => fault.heal()) },
+  hold: {
+    next: taking(["timeoutMs"], async (hold, { timeoutMs }, { handles }) => {
+      const request = await hold.next(timeoutMs);
+      const { state: _, records, ...fields } = request;
+      return { handle: handles.add("request", request), ...fields, records: records.map(encodeRecord) };
+    }),
+    end: taking([], (hold) => hold.end()),
+  },
+  request: {
+    state: taking([], (request) => request.state),
+    release: taking([], (request) => request.release()),
+    fail: taking(["error"], (request, { error }) => request.fail(error)),
+    drop: taking([], (request) => request.drop()),
+  },
   snapshot: { save: taking(["file"], (snapshot, { file }) => snapshot.save(file)) },
   events: {
     next: taking(["timeoutMs"], (events, { timeoutMs }) => events.next(timeoutMs)),

@@ -29,6 +29,7 @@ export class ControlSession {
   private readonly rootCalls = new Set<unknown>();
   /** Callbacks for the responses to `where` requests, by id. */
   private readonly questions = new Map<unknown, (isMatch: boolean) => void>();
+  private readonly closing = new AbortController();
   private questionCount = 0;
 
   constructor(send: (line: string) => void) {
@@ -54,6 +55,7 @@ export class ControlSession {
 
   /** Stops all clusters, including those that are still starting. */
   async close(): Promise<void> {
+    this.closing.abort(new HoldfastError("STOPPED", "The session has ended."));
     await Promise.allSettled(this.rootCalls);
     await this.handles.releaseAll();
   }
@@ -96,7 +98,8 @@ export class ControlSession {
         this.questions.set(question, resolve);
         this.send(JSON.stringify({ jsonrpc: "2.0", id: question, method: "where", params: { request, record } }));
       });
-    const running = methods[name](entry?.value ?? Holdfast, params, { handles: this.handles, where });
+    const context = { handles: this.handles, closing: this.closing.signal, where };
+    const running = methods[name](entry?.value ?? Holdfast, params, context);
     if (entry === null) this.rootCalls.add(running);
     try {
       return await running;

@@ -5,6 +5,7 @@ import { decode, encode } from "../../protocol/codec.js";
 import { ErrorCode, errorName } from "../../protocol/errors.js";
 import { MetadataResponse } from "../../protocol/messages/03-metadata.js";
 import type { Input } from "../../protocol/schema.js";
+import { OWN_CLIENT } from "../clients/own-requests.js";
 import type { Request, Responder } from "./request.js";
 import {
   failTopic,
@@ -45,12 +46,6 @@ export interface RequestFault {
   /** Number of requests to affect; null for all requests until the fault is removed. */
   readonly times: number | null;
 }
-
-/**
- * Client ids of brokers, quorum members and Holdfast's own tools. These clients are affected only
- * by faults that name them.
- */
-const OWN_CLIENT = /^(broker-\d+-|raft-client-\d+$|holdfast-cli$)/;
 
 /**
  * The faults injected into one broker. Without faults, the overhead is one comparison per request.
@@ -138,7 +133,8 @@ function affects(fault: RequestFault, request: Request): boolean {
   return fault.clientId === null ? !OWN_CLIENT.test(clientId) : fault.clientId === clientId;
 }
 
-function respondWithFault(
+/** Fails a request, or only the part that `isTopic` selects, as Kafka would report the error. */
+export function respondWithFault(
   request: Request,
   errorCode: number,
   isTopic: TopicTest | null,

@@ -1,0 +1,35 @@
+import { Apis } from "../../core/protocol/apis.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
+import { onGroup } from "../access/rights.js";
+import { type Admin, throwIfError } from "../admin.js";
+import { ExitCode, Failure } from "../failure.js";
+import { describeGroupWithoutLags } from "./group-description.js";
+import { callCoordinator } from "./groups.js";
+
+/**
+ * Removes the member with this member id, instance id or client id from a group, and returns its
+ * member id. Throws a usage `Failure` unless exactly one member matches.
+ */
+export async function removeMember(admin: Admin, group: string, name: string): Promise<string> {
+  const { members } = await describeGroupWithoutLags(admin, group);
+  const matching = members.filter(({ memberId, instanceId, clientId }) =>
+    [memberId, instanceId, clientId].includes(name),
+  );
+  if (matching.length !== 1) {
+    const ids = (matching.length === 0 ? members : matching).map(({ memberId }) => memberId);
+    throw new Failure(
+      `Group ${group} has ${matching.length === 0 ? "no member" : `${matching.length} members`} named "${name}".`,
+      ids.length === 0 ? "The group is empty." : `Use one of these member ids: ${ids.join(", ")}.`,
+      ExitCode.usage,
+    );
+  }
+  const [{ memberId }] = matching;
+  const errorCode = await callCoordinator(admin, group, async (link) => {
+    const response = await link.call(Apis.LeaveGroup, { groupId: group, members: [{ memberId }] });
+    return { errorCode: response.errorCode, result: response.members[0]?.errorCode ?? ErrorCode.NONE };
+  });
+  // The member may have left in the meantime, or an earlier attempt may have removed it.
+  if (errorCode !== ErrorCode.UNKNOWN_MEMBER_ID)
+    throwIfError(errorCode, null, `Could not remove ${memberId} from group ${group}`, onGroup("read", group));
+  return memberId;
+}

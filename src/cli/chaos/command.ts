@@ -1,0 +1,103 @@
+import { Command, Option } from "commander";
+import { ExitCode, Failure } from "../../admin/failure.js";
+import { isTopicName, TOPIC_NAMES } from "../../admin/topics/topic-spec.js";
+import { SCENARIO_NAMES } from "../../embedded/chaos/report.js";
+import { jsonOption, nonEmpty, wholeNumber } from "../options.js";
+import type { ChaosFlags } from "./action.js";
+
+const HELP = `
+Scenarios: ${SCENARIO_NAMES.join(", ")}.
+
+Examples:
+  holdfast chaos --input orders --output invoices -- python app.py
+  holdfast chaos --input orders --output-file ledger.txt -- ./consumer
+  holdfast chaos --output orders -- ./producer
+
+The program finds the cluster in KAFKA_BROKERS, and is restarted when it exits. Without --input, it gets one record per line on standard input, and must print the id of each record that it considers sent.
+
+Exit codes: 0 no findings, 1 findings, 2 usage, 3 inconclusive.`;
+
+export function define(): Command {
+  return new Command("chaos")
+    .description("run a program, break one thing at a time at the worst moment, and report the records that it loses")
+    .argument("<command...>", "the program to test, after --")
+    .option("--input <topic>", "topic that the program reads", topic("--input"))
+    .option("--output <topic>", "topic that the program writes", topic("--output"))
+    .option(
+      "--output-file <file>",
+      "file to which the program appends a line for each record",
+      nonEmpty("--output-file"),
+    )
+    .option(
+      "--output-http [port]",
+      "serve an endpoint that the program calls; its address is in HOLDFAST_OUTPUT_URL",
+      wholeNumber("--output-http", 1, 65_535),
+    )
+    .option(
+      "--check <command>",
+      "shell command that prints a line for each record that the program has stored",
+      nonEmpty("--check"),
+    )
+    .option("--dead-letter <topic>", "topic whose records do not count as lost", topic("--dead-letter"))
+    .option(
+      "--record <template>",
+      'value of each record, with {{id}} or {{marker}} (default: {"id":{{id}}})',
+      nonEmpty("--record"),
+    )
+    .option("--key <template>", "key of each record (default: key-{{key}})", nonEmpty("--key"))
+    .option(
+      "--schema <file>",
+      "encode the values with this .avsc, .proto or .json schema, or with a subject from --seed",
+      nonEmpty("--schema"),
+    )
+    .option("--key-schema <file>", "like --schema, for the keys", nonEmpty("--key-schema"))
+    .option("--seed <file>", "create the other topics and schemas in this seed file", nonEmpty("--seed"))
+    .addOption(
+      new Option(
+        "--expect <guarantee>",
+        "whether duplicates fail (default: exactly-once if the program uses transactions)",
+      ).choices(["at-least-once", "exactly-once"]),
+    )
+    .option("--transactional-input", "fail if the program processes records of aborted transactions")
+    .option("--only <scenario,…>", "run only these scenarios after the baseline; repeatable", scenarios("--only"), [])
+    .option("--skip <scenario,…>", "leave out these scenarios; repeatable", scenarios("--skip"), [])
+    .option(
+      "--patience <time>",
+      "time without progress after which the program counts as stalled (default: 30s)",
+      patience,
+    )
+    .option(
+      "--port <port>",
+      "first of three broker ports, for a program with a fixed address (default: any)",
+      wholeNumber("--port", 1, 65_533),
+    )
+    .option("--show-output", "show what the program prints")
+    .option("--junit <file>", "also write the report as JUnit XML", nonEmpty("--junit"))
+    .addOption(jsonOption())
+    .passThroughOptions()
+    .addHelpText("after", HELP)
+    .action(async (words: string[], flags: ChaosFlags) => (await import("./action.js")).runChaos(words, flags));
+}
+
+function topic(option: string): (name: string) => string {
+  return (name) => {
+    if (isTopicName(name)) return name;
+    throw new Failure(`Invalid ${option}: "${name}".`, `Use ${TOPIC_NAMES}.`, ExitCode.usage);
+  };
+}
+
+function scenarios(option: string): (text: string, before: readonly string[]) => string[] {
+  return (text, before) => {
+    const names = text.split(",").map((name) => name.trim());
+    if (names.every((name) => SCENARIO_NAMES.some((known) => known === name))) return [...before, ...names];
+    throw new Failure(`Invalid ${option}: "${text}".`, `Use any of ${SCENARIO_NAMES.join(", ")}.`, ExitCode.usage);
+  };
+}
+
+/** Parses a time such as "30s" or "2m", and returns it in ms. */
+function patience(text: string): number {
+  const [, count, unit] = /^(\d+)(s|m|)$/.exec(text) ?? [];
+  const seconds = Number(count) * (unit === "m" ? 60 : 1);
+  if (seconds >= 1 && seconds <= 3600) return seconds * 1000;
+  throw new Failure(`Invalid --patience: "${text}".`, "Use a time from 1s to 60m.", ExitCode.usage);
+}

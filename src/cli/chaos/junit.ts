@@ -1,0 +1,45 @@
+import { escapeControls } from "../../core/base/control-characters.js";
+import type { ChaosReport, ScenarioResult } from "../../embedded/chaos/report.js";
+import { findingLines, outputLines, type Repeat } from "./report-text.js";
+
+/** Returns the report as JUnit XML. A scenario that was not triggered is skipped, and an inconclusive one is an error. */
+export function junitXml({ program, notes, scenarios }: ChaosReport, repeat: Repeat): string {
+  const count = (wanted: ScenarioResult["status"]): number =>
+    scenarios.filter(({ status }) => status === wanted).length;
+  const seconds = scenarios.reduce((sum, { durationMs }) => sum + durationMs, 0) / 1000;
+  const totals = `tests="${scenarios.length}" failures="${count("failed")}" errors="${count("inconclusive")}" skipped="${count("not-triggered")}"`;
+  return [
+    '<?xml version="1.0" encoding="UTF-8"?>',
+    "<testsuites>",
+    `  <testsuite name="holdfast chaos" ${totals} time="${seconds}">`,
+    ...scenarios.flatMap((scenario) => testCase(scenario, repeat)),
+    `    <system-out>${escapeXml([program, ...notes].join("\n"))}</system-out>`,
+    "  </testsuite>",
+    "</testsuites>\n",
+  ].join("\n");
+}
+
+function testCase(scenario: ScenarioResult, repeat: Repeat): string[] {
+  const { name, status, reason, findings, notes, durationMs } = scenario;
+  const details = findings.flatMap((each) => [each.summary, ...findingLines(each, repeat(name)), ...each.evidence]);
+  const message = `message="${escapeXml(reason ?? findings.map(({ summary }) => summary).join(" "))}"`;
+  const printed = [...notes, ...outputLines(scenario)];
+  const children = [
+    status === "failed" && `<failure type="${findings[0].kind}" ${message}>${escapeXml(details.join("\n"))}</failure>`,
+    status === "inconclusive" && `<error type="inconclusive" ${message}/>`,
+    status === "not-triggered" && `<skipped ${message}/>`,
+    printed.length > 0 && `<system-out>${escapeXml(printed.join("\n"))}</system-out>`,
+  ];
+  return [
+    `    <testcase classname="chaos" name="${name}" time="${durationMs / 1000}">`,
+    ...children.filter(Boolean).map((child) => `      ${child}`),
+    "    </testcase>",
+  ];
+}
+
+/** Escapes markup, and the characters that XML does not allow at all. */
+function escapeXml(text: string): string {
+  return escapeControls(text)
+    .replace(/[\ufffe\uffff]/g, "\ufffd")
+    .replace(/[<>&"]/g, (character) => `&#${character.charCodeAt(0)};`);
+}

@@ -1,0 +1,54 @@
+import { counted } from "../../core/base/text.js";
+import type { ChaosFinding, ChaosReport, ScenarioName, ScenarioResult } from "../../embedded/chaos/report.js";
+
+/** Returns the command line that runs one scenario again. */
+export type Repeat = (name: ScenarioName) => string;
+
+const LABEL_WIDTH = 12;
+const INDENT = " ".repeat(LABEL_WIDTH + 2);
+
+export function reportText({ program, notes, scenarios }: ChaosReport, repeat: Repeat): string {
+  const lines = program === "" ? [] : [`Your program: ${program}.`];
+  const add = (label: string, text: string): number => lines.push(`  ${label.padEnd(LABEL_WIDTH)}${text}`);
+  const passed = scenarios.filter(({ status }) => status === "passed");
+  if (passed.length > 0) add("ok", namesOf(passed));
+  for (const scenario of scenarios) {
+    const { name, status, reason, findings } = scenario;
+    for (const finding of findings) {
+      add(finding.kind === "aborted-read" ? "ABORTED" : finding.kind.toUpperCase(), `${name}: ${finding.summary}`);
+      lines.push(...findingLines(finding, repeat(name)).map((line) => INDENT + line));
+    }
+    const alike = scenarios.filter((other) => other.status === status && other.reason === reason);
+    if (reason !== null && alike[0] === scenario)
+      add(status === "inconclusive" ? "UNKNOWN" : "untested", `${namesOf(alike)}: ${reason}`);
+    if (status === "inconclusive" || findings.some(({ kind }) => kind === "stalled"))
+      lines.push(...outputLines(scenario).map((line) => INDENT + line));
+  }
+  for (const { name, notes } of scenarios) for (const note of notes) add("note", `${name}: ${note}`);
+  for (const note of notes) add("note", note);
+  return [...lines, summaryOf(scenarios)].join("\n");
+}
+
+export function findingLines({ when, because, advice }: ChaosFinding, command: string): string[] {
+  return [`When:    ${when}`, `Because: ${because}`, `Change:  ${advice}`, `Repeat:  ${command}`];
+}
+
+export function outputLines({ programOutput }: ScenarioResult): string[] {
+  return programOutput.length === 0 ? [] : ["The program's last output:", ...programOutput.map((line) => `| ${line}`)];
+}
+
+function namesOf(scenarios: readonly ScenarioResult[]): string {
+  return scenarios.map(({ name }) => name).join(", ");
+}
+
+function summaryOf(scenarios: readonly ScenarioResult[]): string {
+  const count = (wanted: ScenarioResult["status"]): number =>
+    scenarios.filter(({ status }) => status === wanted).length;
+  const total = counted(scenarios.length, "scenario");
+  const parts = [
+    count("failed") > 0 ? `${count("failed")} of ${total} failed` : `${count("passed")} of ${total} passed`,
+    count("not-triggered") > 0 && `${count("not-triggered")} not triggered`,
+    count("inconclusive") > 0 && `${count("inconclusive")} inconclusive`,
+  ];
+  return `${parts.filter(Boolean).join(", ")}.`;
+}

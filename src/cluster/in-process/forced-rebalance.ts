@@ -1,0 +1,38 @@
+import { EMPTY_RESULT } from "../../core/coordinator/coordinator-result.js";
+import { ClassicGroups } from "../../core/groups/classic/classic-groups.js";
+import { ClassicGroup } from "../../core/groups/classic/group.js";
+import { ConsumerGroups } from "../../core/groups/consumer/consumer-groups.js";
+import { ConsumerGroup } from "../../core/groups/consumer/group.js";
+import { GroupPlan } from "../../core/groups/consumer/plan.js";
+import type { GroupCoordinator } from "../../core/groups/group-coordinator.js";
+
+const REASON = "a test forced a rebalance";
+
+export type RebalanceOutcome = "started" | "no-members" | "not-coordinator";
+
+/** Starts a new generation of a classic group, or a new epoch of a group with the consumer protocol. */
+export function forceRebalance(
+  groups: GroupCoordinator,
+  groupId: string,
+  onDone: (outcome: RebalanceOutcome) => void,
+): void {
+  let outcome: RebalanceOutcome = "no-members";
+  groups.write(
+    groupId,
+    (shard) => {
+      const group = shard.groups.get(groupId);
+      if (group === undefined || group.isEmpty) return EMPTY_RESULT;
+      if (group instanceof ClassicGroup) {
+        outcome = "started";
+        return shard.manager(ClassicGroups).rebalance.rebalanceOrCompleteJoin(group, REASON);
+      }
+      if (!(group instanceof ConsumerGroup)) return EMPTY_RESULT;
+      outcome = "started";
+      const plan = new GroupPlan(group);
+      plan.advanceEpoch(REASON, plan.hashOf(shard.context.image.topics));
+      return shard.manager(ConsumerGroups).resultOf(plan);
+    },
+    () => onDone(outcome),
+    () => onDone("not-coordinator"),
+  );
+}

@@ -1,0 +1,19 @@
+import { Apis } from "../../protocol/apis.js";
+import { REGISTRY_CLIENT } from "../../replication/conditional-append.js";
+import type { Request } from "../front/request.js";
+
+/**
+ * Client ids of brokers, quorum members and Holdfast's own tools. These clients are affected only
+ * by faults that name them.
+ */
+export const OWN_CLIENT = /^(broker-\d+-|raft-client-\d+$|holdfast-cli$)/;
+
+/** First version of AddPartitionsToTxn that brokers send. */
+const BROKERS_ADD_PARTITIONS_FROM = 4;
+
+/** Returns whether a request comes from another node, the schema registry or Holdfast's own tools. */
+export function isOwnRequest({ api, version, clientId, connection }: Request): boolean {
+  if (connection.listener.kind !== "broker" || api.key === Apis.WriteTxnMarkers.key) return true;
+  if (api.key === Apis.AddPartitionsToTxn.key && version >= BROKERS_ADD_PARTITIONS_FROM) return true;
+  return clientId !== null && (clientId === REGISTRY_CLIENT || OWN_CLIENT.test(clientId));
+}

@@ -1,0 +1,65 @@
+/** Name of a scenario. Scenarios run in this order. */
+export type ScenarioName =
+  | "baseline"
+  | "first-batch-fails"
+  | "send-fails"
+  | "kill-after-commit"
+  | "kill-before-commit"
+  | "idle-restart"
+  | "zombie"
+  | "leader-dies"
+  | "aborted-input"
+  | "poison";
+
+export const SCENARIO_NAMES: readonly ScenarioName[] = [
+  ...(["baseline", "first-batch-fails", "send-fails", "kill-after-commit", "kill-before-commit"] as const),
+  ...(["idle-restart", "zombie", "leader-dies", "aborted-input", "poison"] as const),
+];
+
+/** The result of `Holdfast.chaos`, and the output of `holdfast chaos --json`. */
+export interface ChaosReport {
+  /** Whether no scenario failed or was inconclusive. */
+  readonly ok: boolean;
+  /** The settings that the program's requests revealed, as one line. */
+  readonly program: string;
+  /** Risky settings, and limits of this run. */
+  readonly notes: readonly string[];
+  readonly scenarios: readonly ScenarioResult[];
+}
+
+export interface ScenarioResult {
+  readonly name: ScenarioName;
+  /** "not-triggered" if the moment for the fault never came; "inconclusive" if the run cannot judge the program. */
+  readonly status: "passed" | "failed" | "not-triggered" | "inconclusive";
+  /** Why the scenario was not triggered or is inconclusive; otherwise null. */
+  readonly reason: string | null;
+  readonly findings: readonly ChaosFinding[];
+  /** Observations that are not failures, such as duplicates without transactions. */
+  readonly notes: readonly string[];
+  /** The last lines that the program printed, if the scenario failed or is inconclusive. */
+  readonly programOutput: readonly string[];
+  readonly durationMs: number;
+}
+
+export interface ChaosFinding {
+  readonly kind: "lost" | "duplicated" | "reordered" | "stalled" | "aborted-read";
+  /** Ids of the affected input records. */
+  readonly ids: readonly number[];
+  /** What happened to the records. */
+  readonly summary: string;
+  /** The fault that was injected. */
+  readonly when: string;
+  readonly because: string;
+  /** What to change, for the program's client library if it was recognized. */
+  readonly advice: string;
+  /** The position of each affected input record, and its number of outputs. */
+  readonly evidence: readonly string[];
+}
+
+/** A scenario that is about to run. */
+export interface ChaosProgress {
+  readonly name: ScenarioName;
+  /** Position of the scenario in this run, starting at 1. */
+  readonly index: number;
+  readonly total: number;
+}

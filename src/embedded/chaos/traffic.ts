@@ -1,0 +1,162 @@
+import { isRequestFor } from "../../cluster/in-process/requests.js";
+import type { ClientRequest } from "../../cluster/requests/client-request.js";
+import type { RequestWatcher } from "../../cluster/requests/request-tap.js";
+import { Apis } from "../../core/protocol/apis.js";
+import { ObservedSettings } from "../../core/server/clients/observed-settings.js";
+import type { Request } from "../../core/server/front/request.js";
+import { type Library, libraryOf } from "./libraries.js";
+import { PARTITIONS } from "./templates.js";
+
+/** The fields of the responses that `Traffic` reads. */
+interface Response {
+  readonly errorCode?: number;
+  readonly memberId?: string;
+  readonly topics?: readonly { readonly partitions?: readonly { readonly errorCode?: number }[] }[];
+}
+
+/** The timestamps with which ListOffsets asks for the ends of a log. */
+const [LATEST, EARLIEST] = [-1, -2];
+
+/** Follows the requests of the program under test. */
+export class Traffic implements RequestWatcher {
+  /** Settings of the clients that read the input and write the output. */
+  readonly settings = new ObservedSettings();
+  library: Library | null = null;
+  hasConnected = false;
+  hasTriedLogin = false;
+  /** Whether the program first asked only for the end of the input, as auto.offset.reset=latest does. */
+  startsAtLatest = false;
+  readonly groups = new Set<string>();
+  readonly topicsRead = new Set<string>();
+  readonly topicsWritten = new Set<string>();
+  readonly openConnections = new Set<number>();
+  /** The committed offset of each input partition. */
+  readonly committed = new Map<number, number>();
+  /** Member ids that coordinators have handed out, by group. They include members that have not joined yet. */
+  readonly memberIds = new Map<string, Set<string>>();
+  private readonly input: string | undefined;
+  private readonly output: string | null;
+  private readonly fetched = new Set<number>();
+  private readonly askedTimestamps = new Set<number>();
+  /** Produce requests for the output that have no response yet. */
+  private readonly pending = new Set<ClientRequest>();
+  /** Offsets that take effect when their transaction commits, by transactional id. */
+  private readonly uncommitted = new Map<string | null, ClientRequest[]>();
+
+  constructor(input: string | undefined, output: string | null) {
+    this.input = input;
+    this.output = output;
+  }
+
+  /** Whether the current instance of the program has fetched from all input partitions. */
+  get isReading(): boolean {
+    return this.fetched.size === PARTITIONS;
+  }
+
+  get hasPendingSends(): boolean {
+    return this.pending.size > 0;
+  }
+
+  onInstanceStarted(): void {
+    this.fetched.clear();
+  }
+
+  /** Returns whether a commit would move the offset of an input partition forward. */
+  advances({ partitions }: ClientRequest): boolean {
+    return partitions.some(
+      ({ topic, partition, offset }) => topic === this.input && (offset ?? 0) > (this.committed.get(partition) ?? 0),
+    );
+  }
+
+  onRequest(summary: ClientRequest, request: Request): Request {
+    const { api, partitions, transactionalId } = summary;
+    const ofInput = partitions.filter(({ topic }) => topic === this.input);
+    const isOutput = api === "Produce" && partitions.some(({ topic }) => topic === this.output);
+    this.hasConnected = true;
+    this.openConnections.add(summary.connection);
+    if (api !== "ApiVersions") this.library = libraryOf(request, this.library);
+    if (isOutput || ofInput.length > 0 || api === "JoinGroup" || api === "ConsumerGroupHeartbeat") {
+      this.settings.update(request);
+      if (this.settings.groupId !== "") this.groups.add(this.settings.groupId);
+    }
+    switch (api) {
+      case "SaslHandshake":
+        this.hasTriedLogin = true;
+        return request;
+      case "ListOffsets":
+        if (ofInput.length > 0 && isRequestFor(Apis.ListOffsets, request))
+          for (const { timestamp } of request.body.topics.flatMap((topic) => topic.partitions))
+            this.askedTimestamps.add(timestamp);
+        return request;
+      case "Fetch":
+        if (ofInput.length > 0 && !this.topicsRead.has(ofInput[0].topic))
+          this.startsAtLatest = this.askedTimestamps.has(LATEST) && !this.askedTimestamps.has(EARLIEST);
+        for (const { topic } of partitions) this.topicsRead.add(topic);
+        for (const { partition } of ofInput) this.fetched.add(partition);
+        return request;
+      case "Produce":
+        for (const { topic } of partitions) this.topicsWritten.add(topic);
+        if (!isOutput) return request;
+        this.pending.add(summary);
+        return onCompletion(request, () => this.pending.delete(summary));
+      case "JoinGroup":
+        return onCompletion(request, (response) => {
+          const group = summary.group ?? "";
+          if (response?.memberId) this.memberIds.set(group, new Set(this.memberIds.get(group)).add(response.memberId));
+        });
+      case "OffsetCommit":
+        return onSuccess(request, () => this.commit(summary));
+      case "TxnOffsetCommit":
+        return onSuccess(request, () =>
+          this.uncommitted.set(transactionalId, [...(this.uncommitted.get(transactionalId) ?? []), summary]),
+        );
+      case "InitProducerId":
+        return onSuccess(request, () => this.uncommitted.delete(transactionalId));
+      case "EndTxn":
+        return onSuccess(request, () => {
+          if (isRequestFor(Apis.EndTxn, request) && request.body.committed)
+            for (const commit of this.uncommitted.get(transactionalId) ?? []) this.commit(commit);
+          this.uncommitted.delete(transactionalId);
+        });
+      default:
+        return request;
+    }
+  }
+
+  onConnectionClosed(connection: number): void {
+    this.openConnections.delete(connection);
+    for (const each of this.pending) if (each.connection === connection) this.pending.delete(each);
+  }
+
+  private commit({ partitions }: ClientRequest): void {
+    for (const { topic, partition, offset } of partitions)
+      if (topic === this.input && offset !== null) this.committed.set(partition, offset);
+  }
+}
+
+function onSuccess(request: Request, hook: () => void): Request {
+  return onCompletion(request, (response) => {
+    const parts = [response, ...(response?.topics ?? []).flatMap(({ partitions = [] }) => partitions)];
+    if (parts.every((part) => part !== null && !part.errorCode)) hook();
+  });
+}
+
+/** Returns a copy of the request that calls `hook` with its response, or with null if it gets none. */
+function onCompletion(request: Request, hook: (response: Response | null) => void): Request {
+  return request.withResponder({
+    respond(copy, response) {
+      hook(response as Response);
+      request.throttle(copy.throttleMs);
+      request.respond(response as object);
+    },
+    finish() {
+      hook(null);
+      request.finish();
+    },
+    abort(_copy, reason) {
+      hook(null);
+      request.abort(reason);
+    },
+    onThrown: (_copy, error) => request.fail(error),
+  });
+}

@@ -1,0 +1,116 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, before, describe, test } from "node:test";
+import { isAlive } from "../../src/cluster/process-identity.js";
+import type { ChaosReport } from "../../src/embedded/chaos/report.js";
+import { read, root } from "../house/source.js";
+import { until } from "../support/cluster.js";
+import { CommandLine } from "../support/command-line.js";
+import { pythonClients, pythonPath, pythonSkipReason } from "../support/tools.js";
+import { sample, unlessAllVariants } from "../support/variants.js";
+import { PROGRAMS } from "./samples.js";
+
+const TOPICS = ["--input", "orders", "--output", "invoices"];
+const BILLING = [process.execPath, join(PROGRAMS, "billing.mjs"), "plain"];
+const script = (code: string): string[] => [process.execPath, "-e", code];
+
+let cli: CommandLine;
+before(async () => {
+  cli = await CommandLine.open();
+});
+after(() => cli.close());
+
+test("the guide's faulty example loses a record, and the report says why", { skip: pythonSkipReason() }, async () => {
+  const junit = join(cli.scratch, "reports", "chaos.xml");
+  const program = ["python3", join(root, "examples", "chaos", "faulty.py")];
+  const { code, stdout, stderr } = await cli.run(
+    ["chaos", "--only", "kill-after-commit", "--junit", junit, ...TOPICS, "--", ...program],
+    "",
+    pythonPath(await pythonClients()),
+  );
+  assert.equal(code, 1, stdout + stderr);
+  assert.equal(stderr, "[1/2] baseline\n[2/2] kill-after-commit\n");
+  const [, documented] = /```text\n\$ .*\n([^`]*)/.exec(read("docs/guide/chaos.md")) ?? [];
+  const general = (text: string): string => text.replace(/\d+/g, "N").replace(/ -- .*/, "");
+  assert.equal(general(stdout), general(documented));
+  const xml = readFileSync(junit, "utf8");
+  assert.match(xml, /<testsuite name="holdfast chaos" tests="2" failures="1" errors="0" skipped="0"/);
+  assert.match(xml, /name="kill-after-commit".*\n *<failure type="lost" message="1 of 12 records never reached &#34;/);
+});
+
+test("invalid options are rejected before anything starts", async () => {
+  const cases: [string[], RegExp][] = [
+    [["--input", "orders"], /output is unknown/],
+    [[...TOPICS, "--output-file", "x"], /--output and --output-file cannot be combined/],
+    [[...TOPICS, "--record", "{}"], /--record.*\{\{id\}\}/],
+    [["--output", "orders", "--only", "zombie"], /zombie needs --input/],
+    [[...TOPICS, "--schema", "missing.avsc"], /missing\.avsc/],
+  ];
+  for (const [args, message] of sample(cases, 2)) {
+    const { code, stderr } = await cli.run(["chaos", ...args, "--", "program"]);
+    assert.equal(code, 2, stderr);
+    assert.match(stderr, message);
+  }
+});
+
+test("a command that does not exist is a usage error", { skip: unlessAllVariants }, async () => {
+  const { code, stderr } = await cli.run(["chaos", ...TOPICS, "--", "no-such-program"]);
+  assert.equal(code, 2);
+  assert.match(stderr, /no-such-program could not be started: it was not found/);
+});
+
+describe("the run is inconclusive, and names the cause, if the program", () => {
+  const cases: [string, string[], RegExp][] = [
+    [
+      "exits",
+      [...TOPICS, "--", ...script('console.error("no licence"); process.exit(7)')],
+      /exited with code 7 before it connected.*no licence/s,
+    ],
+    [
+      "never connects",
+      [...TOPICS, "--patience", "1s", "--", ...script("setInterval(() => {}, 1000)")],
+      /did not connect.*KAFKA_BROKERS/,
+    ],
+    [
+      "reads another topic",
+      ["--input", "payments", "--output", "invoices", "--patience", "10s", "--", ...BILLING],
+      /connected, but did not read "payments"/,
+    ],
+    [
+      "writes another topic",
+      ["--input", "orders", "--output", "bills", "--patience", "10s", "--", ...BILLING],
+      /wrote to "invoices", but not to "bills"/,
+    ],
+    [
+      "writes nothing",
+      [...TOPICS, "--record", "order {{id}}", "--patience", "10s", "--", ...BILLING],
+      /wrote nothing to "invoices".*--record/,
+    ],
+  ];
+  for (const [title, args, message] of sample(cases)) {
+    test(title, async () => {
+      const { code, stdout, stderr } = await cli.run(["chaos", "--json", ...args]);
+      assert.equal(code, 3, stdout + stderr);
+      const { ok, scenarios }: ChaosReport = JSON.parse(stdout);
+      assert.equal(ok, false);
+      assert.deepEqual(new Set(scenarios.map(({ status }) => status)), new Set(["inconclusive"]));
+      assert.match([scenarios[0].reason, ...scenarios[0].programOutput].join("\n"), message);
+    });
+  }
+});
+
+const withoutSignals = process.platform === "win32" && "Windows has no signals";
+
+for (const signal of sample(["SIGINT", "SIGKILL"] as const)) {
+  test(`${signal} ends the program and its children`, { skip: withoutSignals }, async () => {
+    const file = join(cli.scratch, signal);
+    const program = ["sh", "-c", `trap '' INT TERM; sleep 1000 & echo $$ $! > "$0"; wait`, file];
+    const { child, ended } = cli.start(["chaos", ...TOPICS, "--", ...program]);
+    await until("the program runs", 60_000, async () => readFileSync(file, "utf8").endsWith("\n"));
+    const pids = readFileSync(file, "utf8").split(" ").map(Number);
+    child.kill(signal);
+    assert.equal((await ended).code, signal === "SIGINT" ? 130 : null);
+    await until("all have ended", 60_000, async () => !pids.some((pid) => isAlive({ pid, started: "" })));
+  });
+}

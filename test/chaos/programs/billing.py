@@ -1,0 +1,120 @@
+"""Sample programs with confluent-kafka. The argument selects a variant; test/chaos/python.test.ts has the verdicts."""
+
+import json
+import os
+import sys
+import urllib.error
+import urllib.request
+import uuid
+
+from confluent_kafka import Consumer, KafkaException, Producer
+
+VARIANT = sys.argv[1]
+BROKERS = {"bootstrap.servers": os.environ["KAFKA_BROKERS"]}
+
+
+def subscribe():
+    group = f"billing-{uuid.uuid4()}" if VARIANT == "random-group" else "billing"
+    protocol = "consumer" if VARIANT == "http" else "classic"
+    settings = {"group.id": group, "group.protocol": protocol, "enable.auto.commit": VARIANT == "auto-commit"}
+    consumer = Consumer({**BROKERS, **settings, "auto.offset.reset": "earliest"})
+    consumer.subscribe(["orders"])
+    return consumer
+
+
+def batches(consumer):
+    while True:
+        messages = [message for message in consumer.consume(100, 0.1) if not message.error()]
+        if messages:
+            yield messages
+
+
+def invoices(messages):
+    for message in messages:
+        try:
+            yield message.key(), json.dumps({"order": json.loads(message.value())["id"]})
+        except (KeyError, TypeError, ValueError):
+            print(f"Skipping offset {message.offset()}", file=sys.stderr)
+
+
+def exit_on_error(error, _message):
+    if error is not None:
+        sys.exit(str(error))
+
+
+def forward():
+    consumer = subscribe()
+    producer = Producer({**BROKERS, "enable.idempotence": True})
+    for messages in batches(consumer):
+        for key, invoice in invoices(messages):
+            producer.produce("invoices", invoice, key, on_delivery=exit_on_error)
+        if VARIANT != "auto-commit":
+            producer.flush()
+            consumer.commit(asynchronous=False)
+
+
+def transact():
+    producer = Producer({**BROKERS, "transactional.id": f"billing-{uuid.uuid4()}"})
+    producer.init_transactions()
+    consumer = subscribe()
+    for messages in batches(consumer):
+        metadata = consumer.consumer_group_metadata()
+        offsets = consumer.position(consumer.assignment())
+        producer.begin_transaction()
+        try:
+            for key, invoice in invoices(messages):
+                producer.produce("invoices", invoice, key)
+            if VARIANT != "offsets-outside":
+                producer.send_offsets_to_transaction(offsets, metadata)
+            producer.commit_transaction()
+        except KafkaException:
+            producer.abort_transaction()
+            if VARIANT != "no-rewind":
+                raise
+        if VARIANT == "offsets-outside":
+            consumer.commit(asynchronous=False)
+
+
+def call_service():
+    consumer = subscribe()
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    for messages in batches(consumer):
+        for _, invoice in invoices(messages):
+            try:
+                opener.open(os.environ["HOLDFAST_OUTPUT_URL"], invoice.encode()).close()
+            except urllib.error.HTTPError:
+                if VARIANT != "http-ignores-status":
+                    raise
+        consumer.commit(asynchronous=False)
+
+
+def append_to_file():
+    consumer = subscribe()
+    for messages in batches(consumer):
+        if VARIANT == "file-commits-first":
+            consumer.commit(asynchronous=False)
+        with open("ledger.txt", "a") as ledger:
+            ledger.writelines(f"{invoice}\n" for _, invoice in invoices(messages))
+        if VARIANT == "file":
+            consumer.commit(asynchronous=False)
+
+
+def produce():
+    producer = Producer({**BROKERS, **({"acks": 1} if VARIANT == "producer-acks-1" else {"enable.idempotence": True})})
+    for line in sys.stdin:
+        order = str(json.loads(line)["id"])
+        producer.produce("orders", line, order, on_delivery=exit_on_error)
+        producer.flush()
+        print(order, flush=True)
+
+
+if VARIANT in ("transactions", "offsets-outside", "no-rewind"):
+    transact()
+elif VARIANT.startswith("http"):
+    call_service()
+elif VARIANT.startswith("file"):
+    append_to_file()
+elif VARIANT.startswith("producer"):
+    produce()
+else:
+    forward()

@@ -1,0 +1,37 @@
+import { join } from "node:path";
+import { repositoryRoot } from "../support/repository.js";
+import { pythonClients, pythonPath, pythonSkipReason } from "../support/tools.js";
+import { PROGRAMS, testSamples } from "./samples.js";
+
+const HTTP = { output: undefined, outputHttp: true } as const;
+const FILE = { output: undefined, outputFile: "ledger.txt" };
+const PRODUCER = { input: undefined, output: "orders" };
+
+testSamples(
+  "Python",
+  pythonSkipReason(),
+  async (variant) => ({
+    command: variant.endsWith(".py")
+      ? ["python3", join(repositoryRoot(), "examples", "chaos", variant)]
+      : ["python3", join(PROGRAMS, "billing.py"), variant],
+    env: pythonPath(await pythonClients()),
+  }),
+  [
+    { variant: "corrected.py", isInGate: true },
+    { variant: "transactions", options: { transactionalInput: true } },
+    { variant: "http", options: HTTP },
+    { variant: "file", options: { output: undefined, check: "touch ledger.txt && cat ledger.txt" } },
+    { variant: "producer", options: PRODUCER },
+    { variant: "auto-commit", bug: ["kill-after-commit", "lost", /enable\.auto\.commit=false/] },
+    { variant: "random-group", bug: ["idle-restart", "duplicated", /new group id each time/] },
+    { variant: "offsets-outside", bug: ["kill-before-commit", "duplicated", /send_offsets_to_transaction/] },
+    { variant: "no-rewind", bug: ["send-fails", "lost", /seek back/] },
+    { variant: "http-ignores-status", options: HTTP, bug: ["send-fails", "lost", /status of every call/] },
+    {
+      variant: "file-commits-first",
+      options: FILE,
+      bug: ["kill-after-commit", "lost", /before the output was stored/],
+    },
+    { variant: "producer-acks-1", options: PRODUCER, bug: ["leader-dies", "lost", /acks=1/] },
+  ],
+);

@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { reportText } from "../../src/cli/chaos/report-text.js";
+import type { ChaosOptions } from "../../src/embedded/chaos/options.js";
+import type { ChaosFinding, ScenarioName } from "../../src/embedded/chaos/report.js";
+import { Holdfast } from "../../src/embedded/holdfast.js";
+import { repositoryRoot } from "../support/repository.js";
+import { unlessAllVariants } from "../support/variants.js";
+
+export const PROGRAMS = join(repositoryRoot(), "test", "chaos", "programs");
+
+export interface Sample {
+  readonly variant: string;
+  readonly options?: Partial<ChaosOptions>;
+  /** The scenario that finds the bug, the kind of finding, and a part of its cause or advice. Absent for a correct program. */
+  readonly bug?: readonly [ScenarioName, ChaosFinding["kind"], RegExp];
+  /** Whether `.ci/run` tests this sample. */
+  readonly isInGate?: boolean;
+}
+
+/** Tests that each correct sample passes all scenarios, and that each faulty one fails the scenario for its bug. */
+export function testSamples(
+  language: string,
+  skipReason: string | false,
+  launch: (variant: string) => Promise<Pick<ChaosOptions, "command" | "env">>,
+  samples: readonly Sample[],
+): void {
+  for (const { variant, options, bug, isInGate } of samples) {
+    const title = `${language}: ${variant} ${bug === undefined ? "is correct" : `fails ${bug[0]}`}`;
+    test(title, { skip: (!isInGate && unlessAllVariants) || skipReason }, async (context) => {
+      const cwd = await mkdtemp(join(tmpdir(), "holdfast-chaos-"));
+      context.after(() => rm(cwd, { recursive: true, force: true }));
+      const report = await Holdfast.chaos({
+        ...{ input: "orders", output: "invoices", cwd, only: bug && [bug[0]] },
+        ...(await launch(variant)),
+        ...options,
+      });
+      const text = reportText(report, (name) => name);
+      context.diagnostic(report.scenarios.map(({ name, durationMs }) => `${name} ${durationMs} ms`).join(", "));
+      if (bug === undefined) {
+        assert.ok(report.ok && report.scenarios.every(({ status }) => status === "passed"), text);
+        return;
+      }
+      const [scenario, kind, explanation] = bug;
+      const finding = report.scenarios
+        .find(({ name }) => name === scenario)
+        ?.findings.find((each) => each.kind === kind);
+      assert.ok(finding !== undefined && !report.ok, text);
+      assert.match(`${finding.because} ${finding.advice}`, explanation, text);
+    });
+  }
+}
