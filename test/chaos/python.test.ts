@@ -25,7 +25,6 @@ testSamples(
     { variant: "auto-commit", bug: ["kill-after-commit", "lost", /enable\.auto\.commit=false/] },
     { variant: "random-group", bug: ["idle-restart", "duplicated", /new group id each time/] },
     { variant: "offsets-outside", bug: ["kill-before-commit", "duplicated", /send_offsets_to_transaction/] },
-    { variant: "no-rewind", bug: ["send-fails", "lost", /seek back/] },
     { variant: "http-ignores-status", options: HTTP, bug: ["send-fails", "lost", /status of every call/] },
     {
       variant: "file-commits-first",

@@ -7,7 +7,7 @@ import urllib.error
 import urllib.request
 import uuid
 
-from confluent_kafka import Consumer, KafkaException, Producer
+from confluent_kafka import Consumer, Producer
 
 VARIANT = sys.argv[1]
 BROKERS = {"bootstrap.servers": os.environ["KAFKA_BROKERS"]}
@@ -61,16 +61,11 @@ def transact():
         metadata = consumer.consumer_group_metadata()
         offsets = consumer.position(consumer.assignment())
         producer.begin_transaction()
-        try:
-            for key, invoice in invoices(messages):
-                producer.produce("invoices", invoice, key)
-            if VARIANT != "offsets-outside":
-                producer.send_offsets_to_transaction(offsets, metadata)
-            producer.commit_transaction()
-        except KafkaException:
-            producer.abort_transaction()
-            if VARIANT != "no-rewind":
-                raise
+        for key, invoice in invoices(messages):
+            producer.produce("invoices", invoice, key)
+        if VARIANT == "transactions":
+            producer.send_offsets_to_transaction(offsets, metadata)
+        producer.commit_transaction()
         if VARIANT == "offsets-outside":
             consumer.commit(asynchronous=False)
 
@@ -108,7 +103,7 @@ def produce():
         print(order, flush=True)
 
 
-if VARIANT in ("transactions", "offsets-outside", "no-rewind"):
+if VARIANT in ("transactions", "offsets-outside"):
     transact()
 elif VARIANT.startswith("http"):
     call_service()

@@ -285,6 +285,8 @@ func main() {
 		franzGroup(brokers, os.Args[3], os.Args[4:])
 	case "registry":
 		registry(strings.Split(os.Args[2], ","))
+	case "billing":
+		bill(os.Args[2])
 	default:
 		must(fmt.Errorf("no command %q", os.Args[1]))
 	}

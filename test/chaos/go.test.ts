@@ -1,0 +1,15 @@
+import { goProgram, toolSkipReason } from "../support/tools.js";
+import { testSamples } from "./samples.js";
+
+testSamples(
+  "Go",
+  toolSkipReason("go", "version"),
+  async (variant) => ({ command: [await goProgram(), "billing", variant] }),
+  [
+    { variant: "sarama" },
+    { variant: "franz" },
+    { variant: "sarama-default-acks", bug: ["leader-dies", "lost", /sarama\.WaitForAll/] },
+    { variant: "sarama-marks-first", bug: ["kill-after-commit", "lost", /MarkMessage/] },
+    { variant: "franz-ignores-sends", bug: ["send-fails", "lost", /FirstErr/] },
+  ],
+);

@@ -1,0 +1,24 @@
+import { KAFKA_VERSION } from "../../src/cluster/engines/kafka.js";
+import { javaCommand, mavenClassPath, unlessJava } from "./java-programs.js";
+import { testSamples } from "./samples.js";
+
+testSamples(
+  "Java",
+  unlessJava,
+  async (variant) => {
+    const jars = await mavenClassPath(`org.apache.kafka:kafka-clients:${KAFKA_VERSION}`);
+    return { command: [...(await javaCommand("Billing.java", "Billing", jars)), variant] };
+  },
+  [
+    { variant: "plain" },
+    { variant: "transactions", options: { transactionalInput: true } },
+    { variant: "ignores-sends", bug: ["send-fails", "lost", /call get\(\) on the Future/] },
+    { variant: "acks-1", bug: ["leader-dies", "lost", /acks=1/] },
+    { variant: "no-idempotence", bug: ["first-batch-fails", "reordered", /enable\.idempotence=true/] },
+    {
+      variant: "read-uncommitted",
+      options: { transactionalInput: true },
+      bug: ["aborted-input", "aborted-read", /isolation\.level=read_committed/],
+    },
+  ],
+);
