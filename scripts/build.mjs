@@ -16,6 +16,7 @@ const COMPILED = ["src", "test", "bench", "proof"];
 /** Files that the console's pages import from outside the console and course folders. */
 const IMPORTED_BY_PAGES = [
   "docs/guide/concepts.md",
+  "src/admin/clients/client-reports.ts",
   "src/admin/groups/group-rebalance-report.ts",
   "src/admin/registry/registry-reports.ts",
   "src/admin/reports.ts",

@@ -30,6 +30,10 @@ const REPLACEMENTS = {
   "core/server/stopping/stop-checks": "export class StopChecks {}",
   // Only the command line takes backups.
   "core/server/handlers/backup-state": "export const respondToBackup = undefined;",
+  // The page has no clients but its own.
+  "core/server/clients/connected-settings": "export class ConnectedSettings { onRequest() {} }",
+  "core/server/handlers/connected-clients": "export const respondWithClients = undefined;",
+  "core/protocol/describe-cluster-fields": "export const OWN_REQUEST_FIELDS = {}, OWN_RESPONSE_FIELDS = {};",
   // The page has no schema registry.
   "core/server/broker/schema-checks": "export class SchemaChecks { check() { return true; } }",
   "core/replication/conditional-append":

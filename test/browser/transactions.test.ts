@@ -48,6 +48,17 @@ function cell(page: Page, transaction: string, text: string) {
   return page.getByRole("region", { name: transaction, exact: true }).getByRole("cell", { name: text });
 }
 
+test("Brokers: a connected producer is listed with its risky settings", async (context) => {
+  const topic = await makeTopic(stage.cluster, "hasty:1:1");
+  const producer = kafkaJs(stage.cluster.bootstrapServers).producer();
+  context.after(() => producer.disconnect());
+  await producer.connect();
+  await producer.send({ topic, acks: 1, messages: [{ value: "x" }] });
+  const page = await stage.visit("brokers", PHONE);
+  await cell(page, "Clients", "With acks=1, acknowledged records are lost").waitFor();
+  await checkLooks(page, "clients");
+});
+
 test("a hanging transaction that blocks consumers can be aborted", async () => {
   const page = await stage.visit("transactions", PHONE);
   await page.getByRole("heading", { name: "No open transactions" }).waitFor();

@@ -19,6 +19,8 @@ export const OWN_FIELDS: readonly string[] = [
   "DescribeLogDirsResponse.health",
   "DescribeClusterRequest.backup",
   "DescribeClusterResponse.backup",
+  "DescribeClusterRequest.includeClients",
+  "DescribeClusterResponse.clients",
   "DescribeLogDirsRequest.stopCheck",
   "DescribeLogDirsResponse.stopObstacles",
 ];

@@ -7,6 +7,7 @@ import { type ClusterChoice, clusterOptions, jsonOption, wholeNumber } from "../
 
 interface StatusOptions extends ClusterChoice {
   readonly json?: boolean;
+  readonly clients?: boolean;
   readonly wait?: boolean;
   readonly waitTimeout?: number;
   readonly allowDowntime?: boolean;
@@ -17,6 +18,7 @@ const WAIT_SECONDS = 600;
 export function define(): Command {
   const command = new Command("status")
     .description("show the health of brokers, controllers and partitions; the exit code is 0 even if unhealthy")
+    .option("--clients", "list the connected producers and consumers instead, with their risky settings")
     .option("--wait", "first wait until all nodes have caught up, and any one of them can stop safely")
     .option(
       "--wait-timeout <seconds>",
@@ -37,6 +39,7 @@ export function define(): Command {
         ExitCode.usage,
       );
     }
+    if (options.clients) return printClients(options);
     const [{ clusterStatus }, { connectToChosen }, { damageSections }, output] = await Promise.all([
       import("../../admin/status.js"),
       import("../which-cluster.js"),
@@ -87,6 +90,23 @@ export function define(): Command {
       admin.close();
     }
   });
+}
+
+async function printClients(options: StatusOptions): Promise<void> {
+  const [{ reportClients }, { connectToChosen }, { clientsText }, output] = await Promise.all([
+    import("../../admin/clients/connected-clients.js"),
+    import("../which-cluster.js"),
+    import("../output/clients-text.js"),
+    import("../output/output.js"),
+  ]);
+  const admin = await connectToChosen(options);
+  try {
+    const report = await reportClients(admin);
+    if (options.json) output.printJson(report);
+    else output.print(clientsText(report));
+  } finally {
+    admin.close();
+  }
 }
 
 /** Returns the command that restarts or resumes brokers whose processes are down or paused. */

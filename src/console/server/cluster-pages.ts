@@ -14,6 +14,7 @@ import { ProcessHistory } from "./feed/process-history.js";
 import { type GuardOptions, guard } from "./guard.js";
 import { HistoryRecorder } from "./history-recorder.js";
 import { addAccessRoutes } from "./routes/access-routes.js";
+import { addClientRoutes } from "./routes/client-routes.js";
 import { addConnectRoutes } from "./routes/connect-routes.js";
 import { addRegistryRoutes } from "./routes/registry-routes.js";
 import { addRoutes } from "./routes/routes.js";
@@ -86,6 +87,7 @@ export class ClusterPages {
       addRegistryRoutes(app, cluster);
       addConnectRoutes(app, cluster);
       addAccessRoutes(app, cluster);
+      addClientRoutes(app, cluster);
       courseRoutes(scratch)(app, cluster);
     });
     app.mount("/scratch", (request) => scratch.fetch(request));

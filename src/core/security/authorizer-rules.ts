@@ -208,6 +208,7 @@ export const API_RULES = {
     cluster: perRequest("Alter Cluster", { listener: "controller" }, "controllers' listeners"),
     operations: perResource("Describe Cluster", "to see the allowed operations"),
     backup: inHandler("ClusterAction Cluster", "backups"),
+    clients: inHandler("Describe Cluster", "connected clients"),
   },
   DescribeProducers: { topic: perResource("Read Topic") },
   BrokerRegistration: CLUSTER_ACTION,

@@ -5,6 +5,7 @@ import { AuditLog } from "./audit/audit-log.js";
 import { ProducerIdPool } from "./broker/producer-id-pool.js";
 import { SchemaChecks } from "./broker/schema-checks.js";
 import { TopicCreation } from "./broker/topic-creation.js";
+import { ConnectedSettings } from "./clients/connected-settings.js";
 import { BufferedResponses, maxBufferedResponseBytes } from "./front/buffered-responses.js";
 import { RateLimitedLogger } from "./front/rate-limited-logger.js";
 import { ServerMetrics } from "./front/server-metrics.js";
@@ -22,6 +23,7 @@ export class FrontServices {
   readonly loggers: LogLevels;
   readonly encodedTopics = new EncodedTopics();
   readonly schemaChecks = new SchemaChecks();
+  readonly connectedSettings = new ConnectedSettings();
   readonly quotas: ClientQuotas;
   readonly stopChecks: StopChecks;
   /** Rate-limited log for denied requests. */

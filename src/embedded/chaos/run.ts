@@ -1,4 +1,4 @@
-import { risksOf, settingsText } from "../../admin/client-risks.js";
+import { risksOf, settingsText } from "../../admin/clients/client-risks.js";
 import { counted } from "../../core/base/text.js";
 import { awakeMs } from "../../runtime/time/awake-time.js";
 import { performance } from "../../runtime/time/real-time.js";

@@ -3,11 +3,13 @@ import { Link, useSearch } from "@tanstack/react-router";
 import { useEffect, useRef } from "react";
 import type { BrokerReport, BrokerVersions, ConfigEntry, Process, ProcessChange, Software } from "../../shapes";
 import { ask } from "../ui/api";
+import { backend } from "../ui/backend";
 import { ConfigList } from "../ui/config-list";
 import { BrokerTag, Copy, count, counted, ErrorNote, formatBytes, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 import { BrokerHistory } from "./broker-history";
+import { ConnectedClients } from "./connected-clients";
 import { MissingBroker } from "./missing-broker";
 
 interface ProcessWithHistory extends Process {
@@ -131,6 +133,7 @@ export function Page() {
           <Versions id={broker} />
         </>
       )}
+      {backend.isInPage ? null : <ConnectedClients />}
     </div>
   );
 }

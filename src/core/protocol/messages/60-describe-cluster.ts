@@ -4,21 +4,15 @@
  * - 0: first version
  * - 1: request and response add endpointType
  * - 2: request adds includeFencedBrokers; response adds isFenced
- *
- * The fields `backup` are Holdfast extensions for `holdfast backup create`. Apache Kafka ignores
- * unknown tags.
  */
-import { array, bool, bytes, int8, int16, int32, int64, message, string, struct, uuid, type Value } from "../schema.js";
+import { OWN_REQUEST_FIELDS, OWN_RESPONSE_FIELDS } from "../describe-cluster-fields.js";
+import { array, bool, int8, int16, int32, message, string, type Value } from "../schema.js";
 
 export const DescribeClusterRequest = message("DescribeClusterRequest", "0-2", "0+", {
   includeClusterAuthorizedOperations: bool("0+"),
   endpointType: int8("1+", { default: 1 }),
   includeFencedBrokers: bool("2+"),
-  backup: struct("2+", { nullable: "2+", default: null, tag: 10_000 }).of({
-    /** Whether the broker delays the commits of transactions until the next request, or a timeout. */
-    holdCommits: bool("2+"),
-    includeMetadata: bool("2+"),
-  }),
+  ...OWN_REQUEST_FIELDS,
 });
 export type DescribeClusterRequest = Value<typeof DescribeClusterRequest>;
 
@@ -37,27 +31,6 @@ export const DescribeClusterResponse = message("DescribeClusterResponse", "0-2",
     isFenced: bool("2+"),
   }),
   clusterAuthorizedOperations: int32("0+", { default: -2147483648 }),
-  backup: struct("2+", { nullable: "2+", default: null, tag: 10_000 }).of({
-    metadataOffset: int64("2+"),
-    /** The metadata, as a batch of metadata records; empty unless it was requested. */
-    metadata: bytes("2+"),
-    /** Whether `metadata` lacks credentials that the client may not see. */
-    lacksUsers: bool("2+"),
-    /** Number of transactions that this broker has committed since it started. */
-    commits: int64("2+"),
-    /** Whether a committed transaction may still lack a marker. */
-    isCommitting: bool("2+"),
-    /** The partitions that this broker leads, and whose high watermark it knows. */
-    partitions: array("2+").of({
-      topicId: uuid("2+"),
-      partition: int32("2+"),
-      leaderEpoch: int32("2+"),
-      logStartOffset: int64("2+"),
-      highWatermark: int64("2+"),
-      cleanedOffset: int64("2+"),
-      deleteRetentionMs: int64("2+"),
-      sizeBytes: int64("2+"),
-    }),
-  }),
+  ...OWN_RESPONSE_FIELDS,
 });
 export type DescribeClusterResponse = Value<typeof DescribeClusterResponse>;

@@ -51,6 +51,7 @@ export class Dispatcher {
   dispatch(handler: Handler, request: Request): void {
     this.metrics.requests[request.api.key]++;
     const { ports, services, image } = this.scope;
+    services.connectedSettings.onRequest(request);
     if (!services.quotas.hasRequestTimeQuota(image.clientQuotas) || isFromBroker(request)) {
       this.startHandling(handler, request);
       return;

@@ -159,6 +159,7 @@ const CASES: { readonly [A in ApiName]?: { readonly [R in keyof (typeof API_RULE
   OffsetDelete: { topic: { body: { groupId: "billing", ...byName } } },
   DescribeCluster: {
     backup: { body: { backup: { includeMetadata: true } } },
+    clients: { body: { includeClients: true } },
     operations: {
       body: { includeClusterAuthorizedOperations: true },
       isDenied: (response) => !lacks('"clusterAuthorizedOperations":0')(response),

@@ -7,6 +7,7 @@ import type { ServerScope } from "../front/scope.js";
 import { clusterOperations, NO_OPERATIONS } from "./authorized-operations.js";
 import { respondToBackup } from "./backup-state.js";
 import { brokerNodes, randomAliveBrokerId } from "./cluster-view.js";
+import { respondWithClients } from "./connected-clients.js";
 
 type Node = ResponseOf<typeof Apis.DescribeCluster>["brokers"][number];
 
@@ -17,8 +18,9 @@ const CONTROLLERS = 2;
 export const describeCluster = handler({
   api: Apis.DescribeCluster,
   onBroker(request, scope) {
-    if (request.body.backup === null) describe(request, scope);
-    else respondToBackup(request, request.body.backup, scope);
+    if (request.body.includeClients) respondWithClients(request, scope);
+    else if (request.body.backup) respondToBackup(request, request.body.backup, scope);
+    else describe(request, scope);
   },
   onController: describe,
 });

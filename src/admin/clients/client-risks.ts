@@ -1,17 +1,7 @@
-import type { ObservedSettings } from "../core/server/clients/observed-settings.js";
+import type { ObservedSettings } from "../../core/server/clients/observed-settings.js";
+import type { ClientRisk } from "./client-reports.js";
 
 export type ClientSettingsSeen = Omit<ObservedSettings, "update">;
-
-export interface ClientRisk {
-  readonly kind:
-    | "acks-0"
-    | "acks-1"
-    | "no-idempotence"
-    | "read-uncommitted"
-    | "offsets-outside-transaction"
-    | "no-generation";
-  readonly message: string;
-}
 
 /** Lists the settings that a client's requests have revealed, such as "acks=all". */
 export function settingsText(settings: ClientSettingsSeen): string[] {

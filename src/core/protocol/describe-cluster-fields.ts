@@ -1,0 +1,58 @@
+// Holdfast's extensions of DescribeCluster, for `holdfast backup create` and `holdfast status --clients`.
+// Apache Kafka ignores unknown tags.
+
+import { array, bool, bytes, int16, int32, int64, string, struct, uuid } from "./schema.js";
+
+export const OWN_REQUEST_FIELDS = {
+  backup: struct("2+", { nullable: "2+", default: null, tag: 10_000 }).of({
+    /** Whether the broker delays the commits of transactions until the next request, or a timeout. */
+    holdCommits: bool("2+"),
+    includeMetadata: bool("2+"),
+  }),
+  includeClients: bool("2+", { tag: 10_001 }),
+};
+
+export const OWN_RESPONSE_FIELDS = {
+  backup: struct("2+", { nullable: "2+", default: null, tag: 10_000 }).of({
+    metadataOffset: int64("2+"),
+    /** The metadata, as a batch of metadata records; empty unless it was requested. */
+    metadata: bytes("2+"),
+    /** Whether `metadata` lacks credentials that the client may not see. */
+    lacksUsers: bool("2+"),
+    /** Number of transactions that this broker has committed since it started. */
+    commits: int64("2+"),
+    /** Whether a committed transaction may still lack a marker. */
+    isCommitting: bool("2+"),
+    /** The partitions that this broker leads, and whose high watermark it knows. */
+    partitions: array("2+").of({
+      topicId: uuid("2+"),
+      partition: int32("2+"),
+      leaderEpoch: int32("2+"),
+      logStartOffset: int64("2+"),
+      highWatermark: int64("2+"),
+      cleanedOffset: int64("2+"),
+      deleteRetentionMs: int64("2+"),
+      sizeBytes: int64("2+"),
+    }),
+  }),
+  clients: struct("2+", { nullable: "2+", default: null, tag: 10_001 }).of({
+    /** The fields after `user` are those of `ObservedSettings`. */
+    connections: array("2+").of({
+      clientId: string("2+"),
+      software: string("2+"),
+      host: string("2+"),
+      user: string("2+"),
+      hasProduced: bool("2+"),
+      acks: int16("2+"),
+      isIdempotent: bool("2+"),
+      isTransactional: bool("2+"),
+      hasFetched: bool("2+"),
+      readsUncommitted: bool("2+"),
+      groupId: string("2+"),
+      sessionTimeoutMs: int32("2+"),
+      commitsDirectly: bool("2+"),
+      commitsInTransactions: bool("2+"),
+      omitsGeneration: bool("2+"),
+    }),
+  }),
+};

@@ -1,0 +1,43 @@
+import type { DescribeClusterResponse } from "../../protocol/messages/60-describe-cluster.js";
+import { principalText } from "../../security/principal.js";
+import type { ClientConnection, ConnectionObserver, Request } from "../front/request.js";
+import { ObservedSettings } from "./observed-settings.js";
+import { isOwnRequest } from "./own-requests.js";
+
+type ConnectionReport = NonNullable<DescribeClusterResponse["clients"]>["connections"][number];
+
+/** The name and the version together could exceed the length of a string in the protocol. */
+const MAX_SOFTWARE_LENGTH = 200;
+
+/** The settings that each open client connection has revealed. */
+export class ConnectedSettings implements ConnectionObserver {
+  /** The value is null for a connection of another node or of Holdfast's own tools. */
+  private readonly connections = new Map<ClientConnection, { clientId: string; settings: ObservedSettings } | null>();
+
+  onRequest(request: Request): void {
+    const { connection } = request;
+    let client = this.connections.get(connection);
+    if (client === undefined) {
+      client = isOwnRequest(request) ? null : { clientId: request.clientId ?? "", settings: new ObservedSettings() };
+      this.connections.set(connection, client);
+      connection.observe(this);
+    }
+    client?.settings.update(request);
+  }
+
+  onConnectionClosed(connection: ClientConnection): void {
+    this.connections.delete(connection);
+  }
+
+  /** Lists the connections that have produced, fetched or used a group. */
+  report(): ConnectionReport[] {
+    return [...this.connections].flatMap(([connection, client]) => {
+      if (client === null) return [];
+      const { clientId, settings } = client;
+      if (!settings.hasProduced && !settings.hasFetched && settings.groupId === "") return [];
+      const { clientSoftwareName: name, clientSoftwareVersion: version, remoteAddress: host } = connection;
+      const software = name === "unknown" ? "" : `${name} ${version}`.slice(0, MAX_SOFTWARE_LENGTH);
+      return { ...settings, clientId, software, host, user: principalText(connection.authentication.principal) };
+    });
+  }
+}
