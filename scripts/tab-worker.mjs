@@ -72,6 +72,10 @@ const REPLACEMENTS = {
     groups = { deleteState: (_, reply) => reply(new Map()) };
     start() {} stop() {} onMetadata() {} expireNow() { return true; }
   }`,
+  // The page has no clients but its own.
+  "core/server/clients/connected-settings": "export class ConnectedSettings { onRequest() {} }",
+  "core/server/handlers/connected-clients": "export const respondWithClients = undefined;",
+  "core/protocol/describe-cluster-fields": "export const OWN_REQUEST_FIELDS = {}, OWN_RESPONSE_FIELDS = {};",
   // The page has no schema registry.
   "core/server/broker/schema-checks": "export class SchemaChecks { check() { return true; } }",
   "core/replication/conditional-append":
