@@ -40,7 +40,7 @@ export async function waitForRecord(
     access.requireOpen();
     try {
       const admin = await access.admin();
-      // After a restore, the same offsets may hold other records, and the same ids other schemas.
+      // After a restore, the same offsets may hold other records, and an import may reuse schema ids.
       if (admin !== lastAdmin) {
         from.clear();
         decoder = access.registry && new RecordDecoder(access.registry);

@@ -153,9 +153,7 @@ export class BatchValidator {
     if (bytes === null) return undefined;
     const named = splitSchemaId(part, bytes, record.headers);
     if (named === null || named.id === null) return named?.problem ?? `The ${part} has no schema id.`;
-    const { state } = this.registry.log;
-    const holders =
-      typeof named.id === "string" ? state.withGuid(named.id) : state.withId(contextOf(subject), named.id);
+    const holders = this.registry.log.state.resolve(contextOf(subject), named.id);
     const schema = holders.find((each) => (isPrefix ? each.subject.startsWith(subject) : each.subject === subject));
     if (schema === undefined)
       return `The ${part}'s schema ${named.id} is not registered under ${subject}${isPrefix ? "*" : ""}.`;

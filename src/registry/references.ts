@@ -27,7 +27,8 @@ export function referencedTexts(state: RegistryState, root: SubjectSchema): Refe
       if (names.has(name)) continue;
       if (names.add(name).size > MAX_REFERENCES)
         throw new SchemaError(`it references more than ${MAX_REFERENCES} schemas`);
-      const target = state.version(qualify(subject, contextOf(owner)), version, true);
+      const qualified = qualify(subject, contextOf(owner));
+      const target = state.issued?.version(qualified, version) ?? state.version(qualified, version, true);
       if (target === undefined) throw missingReference(subject, version);
       visit(target);
       found.push({ name, text: target.schema });

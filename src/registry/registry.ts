@@ -3,6 +3,7 @@ import { SchemaError } from "../schemas/limits.js";
 import { Call, type Rights, type RoutedRequest } from "./api/call.js";
 import { type Route, route, runHandler } from "./api/routes.js";
 import { Code, RegistryError, type RegistryResponse, Unavailable } from "./errors.js";
+import type { IssuedSchemas } from "./issued-schemas.js";
 import { type Change, SchemaLog } from "./schema-log.js";
 import { Mutex, Scheduler, sleep, type Task, waitFor } from "./tasks.js";
 
@@ -33,10 +34,10 @@ export class Registry {
   private readonly scope: BrokerScope;
   private readonly writing = new Mutex();
 
-  constructor(scope: BrokerScope) {
+  constructor(scope: BrokerScope, issued?: IssuedSchemas) {
     this.scope = scope;
     this.scheduler = new Scheduler(scope.ports);
-    this.log = new SchemaLog(scope);
+    this.log = new SchemaLog(scope, issued);
   }
 
   /** Returns the task that handles a request of Confluent's REST API. Run it with `start`. */

@@ -7,6 +7,7 @@ import { RecordCursor } from "../core/protocol/records/cursor.js";
 import { SCHEMAS_TOPIC } from "../core/replication/conditional-append.js";
 import type { BrokerScope } from "../core/server/front/scope.js";
 import { Code, RegistryError, Unavailable } from "./errors.js";
+import type { IssuedSchemas } from "./issued-schemas.js";
 import type { StoreRecord } from "./records.js";
 import { RegistryState } from "./state.js";
 import { Mutex, type Task } from "./tasks.js";
@@ -39,16 +40,19 @@ export class SchemaLog {
   private readonly ports: Ports;
   private readonly client: TopicClient;
   private readonly reading = new Mutex();
-  private copy: Copy = { topic: null, state: new RegistryState(), offset: 0 };
+  private readonly issued: IssuedSchemas | undefined;
+  private copy: Copy;
   /** Number of times that reading has started, and the error of the last time, if any. */
   private rounds = 0;
   private failure: unknown = null;
   /** The change that was sent last. If its response is lost, the log shows whether it was committed. */
   private sent: Change | null = null;
 
-  constructor(scope: BrokerScope) {
+  constructor(scope: BrokerScope, issued?: IssuedSchemas) {
     this.ports = scope.ports;
     this.client = new TopicClient(scope);
+    this.issued = issued;
+    this.copy = this.emptyCopy(null, 0);
   }
 
   get state(): RegistryState {
@@ -86,7 +90,10 @@ export class SchemaLog {
     }));
     const batch = buildBatch({ timestamp: ports.clock.wallMs(), codec: 0 }, records, ports);
     this.sent = change;
-    if (yield* client.append(topic, change.offset, batch)) change.isCommitted = true;
+    if (yield* client.append(topic, change.offset, batch)) {
+      change.isCommitted = true;
+      for (const each of change.records) copy.state.onCommitted(each, ports.clock.wallMs());
+    }
     // A broker that lost the position learns of the winner's commit first, so it gets the next one.
     if (!this.apply(copy, yield* client.fetch(topic, change.offset, true))) yield* this.catchUp();
   }
@@ -108,7 +115,7 @@ export class SchemaLog {
     const { client, copy } = this;
     const topic = yield* client.find();
     if (topic === null) {
-      this.copy = { topic, state: new RegistryState(), offset: 0 };
+      this.copy = this.emptyCopy(null, 0);
       return;
     }
     const end = yield* client.offset(topic, LATEST);
@@ -117,11 +124,15 @@ export class SchemaLog {
     const isSameLeader =
       topic.id === copy.topic?.id && topic.partitions[0].leaderEpoch === copy.topic.partitions[0].leaderEpoch;
     if (isSameLeader && (yield* this.readInto(copy, topic, end))) return;
-    const fresh = { topic, state: new RegistryState(), offset: yield* client.offset(topic, EARLIEST) };
+    const fresh = this.emptyCopy(topic, yield* client.offset(topic, EARLIEST));
     yield* this.readInto(fresh, topic, end);
     // Compaction may have removed a record in favour of one that was written during the load.
     yield* this.readInto(fresh, topic, yield* client.offset(topic, LATEST));
     this.copy = fresh;
+  }
+
+  private emptyCopy(topic: TopicImage | null, offset: number): Copy {
+    return { topic, state: new RegistryState(this.issued), offset };
   }
 
   /** Reads up to `end`. Returns false if the copy must be replaced. */

@@ -8,6 +8,7 @@ import { usesTls } from "../core/config/security/login-settings.js";
 import type { BrokerScope } from "../core/server/front/scope.js";
 import { BatchValidator } from "./batch-validator.js";
 import { Code, RegistryError, Unavailable } from "./errors.js";
+import type { IssuedSchemas } from "./issued-schemas.js";
 import { AUDITED_API, Logins } from "./logins.js";
 import { type Outcome, Registry } from "./registry.js";
 import { sleep, type Task, waitFor } from "./tasks.js";
@@ -26,6 +27,8 @@ export interface RegistryHost {
   readonly scope: BrokerScope;
   /** The listener whose TLS settings and users apply. */
   readonly listener: ListenerConfig;
+  /** The ids that outlast a restore; undefined if the cluster cannot be restored. */
+  readonly issued?: IssuedSchemas;
   isReady(): boolean;
   /** Runs code as part of the broker: later if it is paused, and never if it was killed. */
   run(turn: () => void): void;
@@ -42,7 +45,7 @@ export class RegistryServer {
 
   constructor(host: RegistryHost) {
     this.host = host;
-    this.registry = new Registry(host.scope);
+    this.registry = new Registry(host.scope, host.issued);
     this.batches = new BatchValidator(host.scope, this.registry);
     this.logins = new Logins(host.scope, host.listener);
   }

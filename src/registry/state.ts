@@ -1,3 +1,4 @@
+import { BY_ID_SUBJECT, type IssuedSchemas } from "./issued-schemas.js";
 import { JsonFields } from "./json-fields.js";
 import {
   type Association,
@@ -8,7 +9,7 @@ import {
   type StoreRecord,
   type Version,
 } from "./records.js";
-import { guidOf, readContent } from "./schema-content.js";
+import { guidOf, isSameContent, readContent, type SchemaContent, type SchemaReference } from "./schema-content.js";
 import { contextOf, GLOBAL_CONTEXT, parseContextName, qualify, withoutContext } from "./subject-names.js";
 
 export interface StoredVersion extends Version {
@@ -20,6 +21,8 @@ export interface StoredVersion extends Version {
 
 /** The contents of the registry. Only `apply` changes them, so all brokers agree. */
 export class RegistryState {
+  /** The ids that outlast a restore; undefined if the cluster cannot be restored. */
+  readonly issued: IssuedSchemas | undefined;
   readonly configs = new Map<string, Config>();
   readonly modes = new Map<string, string>();
   readonly contexts = new Set([""]);
@@ -29,6 +32,10 @@ export class RegistryState {
   /** Versions by id, by GUID and by what they reference (see `indexKeys`). */
   private readonly index = new Map<string, Set<StoredVersion>>();
   private readonly highestIds = new Map<string, number>();
+
+  constructor(issued?: IssuedSchemas) {
+    this.issued = issued;
+  }
 
   subjectNames(): string[] {
     return [...this.subjects.keys()].sort();
@@ -54,11 +61,35 @@ export class RegistryState {
     return this.indexed(`guid ${guid}`);
   }
 
+  /** Like `withId` or `withGuid`, followed by the versions that a restore has removed. */
+  resolve(context: string, id: number | string): StoredVersion[] {
+    const stored = typeof id === "string" ? this.withGuid(id) : this.withId(context, id);
+    const carried = (typeof id === "string" ? this.issued?.withGuid(id) : this.issued?.withId(context, id)) ?? [];
+    if (carried.length === 0) return stored;
+    const subjects = new Set(stored.map(({ subject }) => subject));
+    return [...stored, ...carried.filter(({ subject }) => !subjects.has(subject))];
+  }
+
+  /** Returns the id that a schema has in the subject's context, or had before a restore, or else a new one. */
+  idFor(subject: string, content: SchemaContent): number {
+    const [context, guid] = [contextOf(subject), guidOf(content)];
+    const carried = this.issued?.originals(guid, this.referencesById(subject, content)) ?? [];
+    const twin = [...carried, ...this.withGuid(guid)].findLast(
+      (each) => contextOf(each.subject) === context && isSameContent(each, content),
+    );
+    return twin?.id ?? this.highestIssuedId(context) + 1;
+  }
+
   referrers({ subject, version }: Version): StoredVersion[] {
     return this.indexed(`uses ${version} ${subject}`);
   }
 
-  /** Returns the highest id that the context has ever issued, or 0. */
+  /** Returns the highest id that the context has ever issued, even before a restore, or 0. */
+  highestIssuedId(context: string): number {
+    return Math.max(this.highestId(context), this.issued?.highestId(context) ?? 0);
+  }
+
+  /** Returns the highest id that the topic has for the context, or 0. */
   highestId(context: string): number {
     return this.highestIds.get(context) ?? 0;
   }
@@ -115,6 +146,15 @@ export class RegistryState {
     }
   }
 
+  /** Remembers the id in a committed record, because a restore may come before the record is read. */
+  onCommitted(record: StoreRecord, ts: number): void {
+    if (this.issued === undefined || record.value === null) return;
+    const key = JsonFields.parse(record.key);
+    if (key.text("keytype") !== "SCHEMA") return;
+    const value = JsonFields.parse(record.value);
+    this.remember(readVersion(key.requiredText("subject"), key.requiredInteger("version"), value, ts));
+  }
+
   /** Returns all versions of a subject or of a whole context, including deleted ones. */
   versionsWithin(name: string): StoredVersion[] {
     const subjects =
@@ -126,11 +166,26 @@ export class RegistryState {
     const stored = value && readVersion(subject, version, value, ts);
     const previous = this.subjects.get(subject)?.get(version);
     if (previous !== undefined) this.remove(previous);
-    if (stored === undefined) return;
+    if (stored === undefined) {
+      if (previous !== undefined) this.issued?.onPurged(previous);
+      return;
+    }
+    this.remember(stored);
     this.subjects.set(subject, (this.subjects.get(subject) ?? new Map()).set(version, stored));
     for (const key of indexKeys(stored))
       this.index.set(key, (this.index.get(key) ?? new Set<StoredVersion>()).add(stored));
     this.noteId(subject, stored.id);
+  }
+
+  private remember(stored: StoredVersion): void {
+    this.issued?.add(stored, this.referencesById(stored.subject, stored));
+  }
+
+  private referencesById(owner: string, { references }: SchemaContent): SchemaReference[] | undefined {
+    return references?.map((each) => {
+      const target = this.version(qualify(each.subject, contextOf(owner)), each.version, true);
+      return target ? { ...each, subject: contextOf(each.subject) + BY_ID_SUBJECT, version: target.id } : each;
+    });
   }
 
   private remove(stored: StoredVersion): void {

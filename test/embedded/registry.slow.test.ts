@@ -33,20 +33,62 @@ test("records are encoded and decoded through registryUrl, which outlasts each b
   await connected.waitFor("record", { topic: "orders", where: (record) => record.json<{ id: number }>().id === 7 });
 });
 
-test("a restore brings back the schemas of its snapshot", async () => {
-  await using cluster = await Holdfast.start({ brokers: 1 });
-  await registerSchema(cluster.registryUrl, "orders-value", ORDER);
+test("a restore brings back the subjects of its snapshot, and later ids keep their schemas", async () => {
+  const topics = [{ name: "later", partitions: 1, configs: { "holdfast.value.payload.validation": "true" } }];
+  await using cluster = await Holdfast.start({ brokers: 1, topics });
+  const url = cluster.registryUrl;
+  const get = async (path: string) => Object((await askRegistry(url, `GET ${path}`)).json);
+  await registerSchema(url, "orders-value", ORDER);
   const snapshot = await cluster.snapshot();
-  for (const [schema, value] of [
-    ['"int"', "5"],
-    ['"string"', '"five"'],
-  ]) {
-    assert.equal(await registerSchema(cluster.registryUrl, "later-value", { schema }), 2);
-    await cluster.produce("later", [value], { schema: "later-value" });
-    assert.equal((await cluster.records("later"))[0].json(), JSON.parse(value));
+  // The outer schema has the same text and reference in each round, but not the same meaning.
+  const registerList = async (type: string): Promise<number> => {
+    await registerSchema(url, "item", {
+      schema: `{"type":"record","name":"I","fields":[{"name":"v","type":"${type}"}]}`,
+    });
+    const references = [{ name: "I", subject: "item", version: 1 }];
+    return registerSchema(url, "later-value", { schema: '{"type":"array","items":"I"}', references });
+  };
+  const ids: number[] = [];
+  for (const type of ["int", "string", "int"]) {
+    ids.push(await registerList(type));
     await cluster.restore(snapshot);
-    assert.deepEqual((await askRegistry(cluster.registryUrl, "GET /subjects")).json, ["orders-value"]);
+    assert.deepEqual(await get("/subjects?deleted=true"), ["orders-value"]);
   }
+  assert.deepEqual(ids, [3, 5, 3]);
+  assert.deepEqual(await get("/schemas/ids/3/versions?deleted=true"), []);
+  const { guid } = await get("/schemas/ids/2");
+  assert.match((await get(`/schemas/guids/${guid}`)).schema, /"int"/);
+
+  assert.equal(await registerList("boolean"), 7);
+  await cluster.produce("later", [framed(3, 2, 10, 0), framed(5, 2, 2, 97, 0), framed(7, 2, 1, 0)]);
+  const values = (await cluster.records("later")).map((each) => each.json());
+  assert.deepEqual(values, [[{ v: 5 }], [{ v: "a" }], [{ v: true }]]);
+  await assert.rejects(cluster.produce("later", [framed(5, 2, 10, 0)]), /does not match schema 5/);
+
+  await cluster.restore(snapshot);
+  assert.equal(await registerList("int"), 3);
+  for (const query of ["", "?permanent=true"]) await askRegistry(url, `DELETE /subjects/later-value${query}`);
+  assert.equal((await get("/schemas/ids/3")).error_code, 40403);
+  assert.equal(await registerList("int"), 8);
+});
+
+test("after a restore, a user may read the removed schemas of its topics and what they reference", async () => {
+  await using cluster = await Holdfast.start({ brokers: 1, secure: { users: { shop: "a" } } });
+  await cluster.createAcl({ user: "shop", operation: "read", topic: "orders" });
+  const snapshot = await cluster.snapshot();
+  const url = cluster.registryUrl;
+  const { ssl, sasl } = cluster.clientSettings!.kafkajs;
+  const as = (login: string): RequestOptions => ({ ...ssl, headers: { Authorization: basicAuthorization(login) } });
+  const [admin, shop] = [`admin:${sasl.password}`, "shop:a"].map(as);
+  await registerSchema(url, "secret-value", { schema: '"int"' }, admin);
+  await registerSchema(url, "shared", ORDER, admin);
+  const references = [{ name: "Order", subject: "shared", version: 1 }];
+  await registerSchema(url, "orders-value", { schema: '["Order"]', references }, admin);
+  await cluster.restore(snapshot);
+  const get = (path: string) => askRegistry(url, `GET ${path}`, undefined, shop);
+  const [{ subject, version }] = Object((await get("/schemas/ids/3")).json).references;
+  assert.equal(Object((await get(`/subjects/${subject}/versions/${version}`)).json).schema, ORDER_SCHEMA);
+  for (const path of ["/schemas/ids/1", `/subjects/${subject}/versions/1`]) assert.equal((await get(path)).status, 403);
 });
 
 test("requests that are too large, or that any web page could send, are rejected", async () => {

@@ -36,7 +36,7 @@ export function ownRegistry(
   };
 }
 
-/** Like `ownRegistry`, for a console. Its pages must not wait long, and it outlives restores, which reuse ids. */
+/** Like `ownRegistry`, for a console. Its pages must not wait long, and must show new and imported ids soon. */
 export const consoleRegistry: typeof ownRegistry = (addresses, runtime) => {
   const access = ownRegistry(addresses, runtime);
   return access && { ...access, readTimeoutMs: undefined, cacheMs: CONSOLE_CACHE_MS };

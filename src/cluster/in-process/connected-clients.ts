@@ -4,6 +4,7 @@ import { ErrorCode } from "../../core/protocol/errors.js";
 import type { ReplicaManager } from "../../core/replication/replica-manager.js";
 import type { Request } from "../../core/server/front/request.js";
 import type { RequestInterceptor } from "../../core/server/front/request-faults.js";
+import { IssuedSchemas } from "../../registry/issued-schemas.js";
 import { isRequestFor, withCommitErrors, withResponseHook } from "./requests.js";
 import { type Adopt, ReturningProducers } from "./returning-producers.js";
 import { StaticMembers } from "./static-members.js";
@@ -24,6 +25,7 @@ const STATEFUL_APIS: ReadonlySet<number> = new Set(
  */
 export class ConnectedClients {
   readonly producers: ReturningProducers;
+  readonly schemas = new IssuedSchemas();
   /** Whether a restore or skipped time may have deleted groups whose consumers are still running. */
   mayHaveLostGroups = false;
   private readonly staticMembers = new StaticMembers();

@@ -1,6 +1,7 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import type { HoldfastNode } from "../../core/server/node.js";
+import type { IssuedSchemas } from "../../registry/issued-schemas.js";
 import { LOOPBACK_ADVICE, namesLoopback } from "../../runtime/http/host-header.js";
 import { LazyRegistry } from "../../runtime/http/lazy-registry.js";
 import type { TlsContexts } from "../../runtime/network/tls-contexts.js";
@@ -12,10 +13,11 @@ export class GatedRegistry {
   private readonly registry: LazyRegistry | null;
   private server: Server | null = null;
 
-  constructor(node: HoldfastNode, gate: ProcessGate, tls: TlsContexts | undefined) {
+  constructor(node: HoldfastNode, gate: ProcessGate, tls: TlsContexts | undefined, issued: IssuedSchemas) {
     this.gate = gate;
     this.registry = LazyRegistry.attach(node, {
       tls,
+      issued,
       load: () => import("../../registry/server.js"),
       run: (turn) => gate.run(turn),
     });

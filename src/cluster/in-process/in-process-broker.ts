@@ -199,7 +199,7 @@ export class InProcessBroker implements RunningBroker {
       this.finishRun("died");
       throw new Failure(`Broker ${this.plan.id} could not be started: ${messageOf(error)}`);
     }
-    this.registry = new GatedRegistry(node, gate, network.tlsStores);
+    this.registry = new GatedRegistry(node, gate, network.tlsStores, options.clients.schemas);
     this.notifyState();
   }
 

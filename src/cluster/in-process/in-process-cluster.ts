@@ -386,6 +386,7 @@ export class InProcessCluster implements RunningCluster {
       broker.kill();
       broker.forgetImage();
     }
+    this.clients.schemas.onRestored();
     // The brokers' listeners do not release their ports until the current task ends.
     await new Promise((resolve) => setImmediate(resolve));
     this.requireNotStopped();

@@ -84,9 +84,11 @@ function requireVersions(call: Call, includesDeleted: boolean): StoredVersion[] 
 }
 
 export function findVersion(call: Call, includesDeleted = call.flag("deleted")): StoredVersion {
-  const { version } = call;
+  const { version, state } = call;
+  const byId = state.issued?.version(call.subject, version);
+  if (byId !== undefined && state.issued?.subjectsNeeding(byId).some((each) => call.maySee(each))) return byId;
   for (const subject of searchedSubjects(call, call.subject)) {
-    const found = call.state.version(subject, version, includesDeleted);
+    const found = state.version(subject, version, includesDeleted);
     if (found !== undefined && call.mayRead(found)) return found;
   }
   requireVersions(call, includesDeleted);
@@ -111,7 +113,7 @@ export function listReferrers(call: Call): number[] {
 export function findById(call: Call): StoredVersion[] {
   const { state, request } = call;
   const wanted = state.resolveAlias(qualify(call.option("subject"), request.context));
-  const holders = (subject: string): StoredVersion[] => state.withId(contextOf(subject), Number(request.params.id));
+  const holders = (subject: string): StoredVersion[] => state.resolve(contextOf(subject), Number(request.params.id));
   const owner =
     searchedSubjects(call, wanted).find((each) => holders(each).some(({ subject }) => subject === each)) ?? wanted;
   const rank = ({ subject, deleted }: StoredVersion): number => (subject === owner ? 0 : 2) + Number(deleted);
@@ -120,18 +122,20 @@ export function findById(call: Call): StoredVersion[] {
 
 export function getById(call: Call): object {
   const [found] = findById(call);
-  const maxId = call.flag("fetchMaxId") ? call.state.highestId(contextOf(found.subject)) : undefined;
+  const maxId = call.flag("fetchMaxId") ? call.state.highestIssuedId(contextOf(found.subject)) : undefined;
   return { ...present(call, found, "id"), maxId };
 }
 
 export function usesOfId(call: Call): { subject: string; version: number }[] {
-  const uses = findById(call).filter(({ deleted }) => !deleted || call.flag("deleted"));
+  const uses = findById(call).filter(
+    (each) => call.state.version(each.subject, each.version, call.flag("deleted")) === each,
+  );
   return uses.map(({ subject, version }) => ({ subject, version }));
 }
 
 export function findByGuid(call: Call): StoredVersion[] {
   const { guid } = call.request.params;
-  return readable(call, call.state.withGuid(guid.toLowerCase()), guid);
+  return readable(call, call.state.resolve("", guid.toLowerCase()), guid);
 }
 
 export function idsOfGuid(call: Call): object[] {

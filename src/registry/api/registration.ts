@@ -95,11 +95,7 @@ function* nextVersion(call: Call, candidate: SubjectSchema, wanted: number): Tas
     const level = state.effectiveConfig(subject).compatibilityLevel;
     throw new RegistryError(Code.incompatible, `${problem} (${level}). ${reasons.join(" ")}`);
   }
-  const context = contextOf(subject);
-  const twin = state
-    .withGuid(guidOf(content))
-    .findLast((each) => contextOf(each.subject) === context && isSameContent(each, content));
-  return { id: twin?.id ?? state.highestId(context) + 1, version, ...content, deleted: false };
+  return { id: state.idFor(subject, content), version, ...content, deleted: false };
 }
 
 function importedVersion(call: Call, candidate: SubjectSchema, id: number, wanted: number): Version {

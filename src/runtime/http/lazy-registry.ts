@@ -12,7 +12,7 @@ const PATHS = /^\/+(schemas|subjects|compatibility|config|mode|contexts|associat
 const TLS_HANDSHAKE = 0x16;
 const FIRST_BYTE_TIMEOUT_MS = 60_000;
 
-export interface RegistryOptions extends Pick<RegistryHost, "run"> {
+export interface RegistryOptions extends Pick<RegistryHost, "run" | "issued"> {
   readonly tls: TlsContexts | undefined;
   load(): Promise<{ readonly RegistryServer: typeof RegistryServer }>;
 }
@@ -76,12 +76,12 @@ export class LazyRegistry {
 
   private use(work: (server: RegistryServer) => void, onFailed: (reason: string) => void): void {
     const { node, scope, server } = this;
-    const { load, run } = this.options;
+    const { load, run, issued } = this.options;
     if (server !== null) {
       run(() => work(server));
       return;
     }
-    const host = { scope, listener: strictestListener(node.config), isReady: () => node.status.ready, run };
+    const host = { scope, listener: strictestListener(node.config), isReady: () => node.status.ready, run, issued };
     load().then(
       (loaded) => run(() => work((this.server ??= new loaded.RegistryServer(host)))),
       (error: Error) => run(() => onFailed(`The schema registry cannot be loaded: ${error.message}`)),

@@ -1,5 +1,6 @@
 """Confluent's serializers for Python, driven by test/support/registry-clients.ts."""
 
+import functools
 import json
 import sys
 
@@ -49,11 +50,19 @@ def with_protobuf(order, version):
     return message(**order), ProtobufSerializer(message, client()), ProtobufDeserializer(message, {}, client())
 
 
+def create(topic, number):
+    prepare = {"avro": with_avro, "json": with_json, "protobuf": with_protobuf}[topic]
+    return prepare({"id": int(number), "counts": {"é": 2}}, f"v{number}")
+
+
+# A line that is repeated uses the same serializer and deserializer, with the ids that they have cached.
+create_once = functools.cache(create)
 for line in sys.stdin:
     topic, number = line.split()
-    prepare = {"avro": with_avro, "json": with_json, "protobuf": with_protobuf}[topic]
-    value, serialize, deserialize = prepare({"id": int(number), "counts": {"é": 2}}, f"v{number}")
+    value, serialize, deserialize = create_once(topic, number)
     context = SerializationContext(topic, MessageField.VALUE)
     data = serialize(value, context)
     assert deserialize(data, context) == value
+    new_value, _, new_deserializer = create(topic, number)
+    assert new_deserializer(data, context) == new_value
     print(data.hex(), flush=True)
