@@ -6,7 +6,7 @@ import { type Rejection, VALIDATION_CONFIGS } from "../core/server/broker/schema
 import type { BrokerScope } from "../core/server/front/scope.js";
 import { type Codec, createCodec } from "../schemas/codec.js";
 import { type DataWithSchemaId, protobufBody, type SchemaPart, splitSchemaId } from "../schemas/schema-id.js";
-import { DecodingError, toShownText } from "../schemas/shown-value.js";
+import { DecodingError } from "../schemas/shown-value.js";
 import { EncodingError } from "../schemas/typed-value.js";
 import { Unavailable } from "./errors.js";
 import { referencedTexts } from "./references.js";
@@ -171,9 +171,7 @@ export class BatchValidator {
     const codec =
       this.codecs.get(version) ?? createCodec(schemaType, schema, referencedTexts(this.registry.log.state, version));
     this.codecs.set(version, codec);
-    // Any JSON can be decoded, so only encoding applies a JSON Schema.
-    if (schemaType === "JSON") codec.encode(toShownText(named.body));
-    else codec.decode(schemaType === "PROTOBUF" ? protobufBody(named) : named.body);
+    codec.validate(schemaType === "PROTOBUF" ? protobufBody(named) : named.body);
   }
 }
 

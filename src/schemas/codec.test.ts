@@ -120,6 +120,7 @@ function protoField(random: SeededRandom, number: number, depth: number): Genera
       2,
       (to) => to.fork().tag(1, 2).fork().tag(1, 2).string("fields").tag(2, 2).bytes(Buffer.of(8, 0)).join().join(),
     ],
+    ["google.protobuf.Struct", 2, (to) => to.bytes(Buffer.of())],
     [`M${number}`, 2, (to) => [writeBody(to.fork()), to.join()]],
   ]);
   const single = (to: BinaryWriter) => write(to.tag(number, wireType));
@@ -198,7 +199,12 @@ test("typed values keep their digits and get the branch that suits them", () => 
     ],
     [avro(["int", "bytes"], { default: "ÿ" }), "{}", '{"f":"0xff"}'],
     [proto('Group f = 1 [json_name = "g"]'), '{"g":{"id":"a"}}', '{"f":{"id":"a"}}'],
-    [proto("google.protobuf.Value f = 1"), '{"f":{}}', '{"f":{"struct_value":{"fields":{}}}}'],
+    [proto("google.protobuf.Value f = 1"), '{"f":{}}', '{"f":{"struct_value":{}}}'],
+    [proto("google.protobuf.Value f = 1"), '{"f":{"struct_value":{"fields":{}}}}', '{"f":{"struct_value":{}}}'],
+    [proto("google.protobuf.Struct f = 1"), '{"f":{}}', '{"f":{}}'],
+    [proto("google.protobuf.Struct f = 1"), '{"f":{"fields":{}}}', '{"f":{"fields":{"fields":{"struct_value":{}}}}}'],
+    [proto("google.protobuf.BytesValue f = 1"), '{"f":"AP8="}', '{"f":"0x00ff"}'],
+    [proto("google.protobuf.BytesValue f = 1"), '{"f":"0x00"}', '{"f":"0x00"}'],
     [proto("map<string, google.protobuf.Value> f = 1"), '{"f":{"a":null}}', '{"f":{"a":{"null_value":"NULL_VALUE"}}}'],
     [proto("google.protobuf.Struct f = 1"), '{"f":{"a":true}}', '{"f":{"fields":{"a":{"bool_value":true}}}}'],
     [
@@ -212,12 +218,25 @@ test("typed values keep their digits and get the branch that suits them", () => 
       '{"f":"2026-01-31T12:00:00.500000000Z"}',
     ],
   ];
-  for (const [codec, typed, shown] of cases) assert.equal(show(codec, codec.encode(typed)), shown);
+  for (const [codec, typed, shown] of cases) {
+    assert.equal(show(codec, codec.encode(typed)), shown);
+    assert.equal(hex(codec.encode(shown)), hex(codec.encode(typed)), shown);
+  }
+});
+
+test("a Protobuf message without a required field is shown, but neither valid nor sent", () => {
+  const codec = createCodec("PROTOBUF", "message M { required int32 id = 1; optional int32 count = 2; }");
+  const bytes = Uint8Array.of(0, 16, 7);
+  assert.equal(show(codec, bytes), '{"count":7}');
+  assert.throws(() => codec.validate(bytes), /the required field id is missing/);
+  assert.throws(() => codec.encode('{"count":7}'), /id is missing/);
 });
 
 test("a value that would be stored as another is rejected", () => {
   assert.throws(() => avro("float").encode('{"f":1e39}'), /f is 1e39/);
   assert.throws(() => avro("string").encode('{"f":"\\ud800"}'), /expected a string/);
+  for (const typed of ['{"f":"0x00f"}', '{"f":"a!"}'])
+    assert.throws(() => proto("google.protobuf.BytesValue f = 1").encode(typed), /expected bytes like 0x00ff/);
   assert.throws(
     () => proto("google.protobuf.Timestamp f = 1").encode('{"f":"2026-02-30T00:00:00Z"}'),
     /expected a time/,

@@ -22,6 +22,11 @@ export interface Codec {
    * than the first.
    */
   encode(json: string, message?: string | null): Uint8Array;
+  /**
+   * Throws a `DecodingError` or `EncodingError` if the bytes violate the schema. `decode` is more
+   * lenient, so that such a value can still be inspected.
+   */
+  validate(bytes: Uint8Array): void;
 }
 
 /** Returns the codec of a schema. Throws a `SchemaError` if the schema is invalid. */
@@ -38,6 +43,7 @@ function avroCodec(text: string, references: readonly Reference[]): Codec {
   return {
     decode: (bytes) => ({ name: typeName(root), value: decodeAvro(root, bytes) }),
     encode: (json) => encodeAvro(root, parseValue(json)),
+    validate: (bytes) => void decodeAvro(root, bytes),
   };
 }
 
@@ -46,11 +52,17 @@ function protobufCodec(text: string, references: readonly Reference[]): Codec {
   return {
     decode: (bytes) => decodeProtobuf(layouts, bytes),
     encode: (json, message = null) => encodeProtobuf(layouts, message, parseValue(json)),
+    validate: (bytes) => void decodeProtobuf(layouts, bytes, true),
   };
 }
 
 function jsonCodec(text: string, references: readonly Reference[]): Codec {
-  let validate: ((value: unknown) => void) | undefined;
+  let validator: ((value: unknown) => void) | undefined;
+  const check = (json: string): void => {
+    parseValue(json);
+    validator ??= jsonValidator(text, references);
+    validator(JSON.parse(json));
+  };
   return {
     decode(bytes) {
       const json = toShownText(bytes).replace(/^\uFEFF/, "");
@@ -62,12 +74,11 @@ function jsonCodec(text: string, references: readonly Reference[]): Codec {
       return { name: "", value: JSON.parse(quoteLongNumbers(json)) as ShownValue };
     },
     encode(json) {
-      parseValue(json);
-      validate ??= jsonValidator(text, references);
-      validate(JSON.parse(json));
+      check(json);
       // The text is sent unchanged, because parsing would round large numbers.
       return new TextEncoder().encode(json);
     },
+    validate: (bytes) => check(toShownText(bytes)),
   };
 }
 

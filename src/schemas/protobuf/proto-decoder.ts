@@ -31,9 +31,14 @@ const UNKNOWN_TYPES: Partial<Record<WireType, ScalarType>> = {
 
 /**
  * Decodes a value as serializers write it: the indexes of its message in the file, where a single 0
- * means the first, and then the message. Throws a `DecodingError` if the bytes do not match.
+ * means the first, and then the message. Throws a `DecodingError` if the bytes do not match or, if
+ * `isStrict`, lack a required field.
  */
-export function decodeProtobuf(layouts: ProtoLayouts, bytes: Uint8Array): { name: string; value: ShownValue } {
+export function decodeProtobuf(
+  layouts: ProtoLayouts,
+  bytes: Uint8Array,
+  isStrict = false,
+): { name: string; value: ShownValue } {
   const source = new ByteSource(bytes);
   const length = source.checkedLength(source.zigzag());
   const indexes = length === 0 ? [0] : Array.from({ length }, () => Number(source.zigzag()));
@@ -42,7 +47,7 @@ export function decodeProtobuf(layouts: ProtoLayouts, bytes: Uint8Array): { name
     throw new DecodingError(
       `it refers to message ${indexes.slice(0, 10).join(".")} of the schema, which does not exist`,
     );
-  const decoder = new ProtoDecoder(layouts, MAX_ELEMENTS + 10 * bytes.length);
+  const decoder = new ProtoDecoder(layouts, MAX_ELEMENTS + 10 * bytes.length, isStrict);
   try {
     return { name: type.name, value: decoder.readMessage(type, new BinaryReader(source.take(source.left)), 0) };
   } catch (error) {
@@ -54,11 +59,13 @@ export function decodeProtobuf(layouts: ProtoLayouts, bytes: Uint8Array): { name
 class ProtoDecoder {
   private readonly layouts: ProtoLayouts;
   private readonly maxFields: number;
+  private readonly isStrict: boolean;
   private fieldCount = 0;
 
-  constructor(layouts: ProtoLayouts, maxFields: number) {
+  constructor(layouts: ProtoLayouts, maxFields: number, isStrict: boolean) {
     this.layouts = layouts;
     this.maxFields = maxFields;
+    this.isStrict = isStrict;
   }
 
   readMessage(type: MessageType, reader: BinaryReader, depth: number, group?: number): ShownValue {
@@ -108,7 +115,7 @@ class ProtoDecoder {
         new BinaryReader(each.length === 1 ? each[0] : concatBytes(each)),
         depth,
       );
-    for (const { label, name } of byNumber.values())
+    for (const { label, name } of this.isStrict ? byNumber.values() : [])
       if (label === "required" && !(name in found)) throw new DecodingError(`the required field ${name} is missing`);
     return found;
   }

@@ -1,5 +1,6 @@
 // Some built-in messages, such as times, are shown as a single value. Their fields can always be
 // entered too, and are shown if the short form would lose something.
+import { base64Decode } from "@bufbuild/protobuf/wire";
 import { type Json, JsonNumber, type JsonObject } from "../json-tree.js";
 import { MAX_SCALE, type ShownValue, toShownBytes, toShownDecimal } from "../shown-value.js";
 import { parseBytes, parseDecimal, twosComplement } from "../typed-value.js";
@@ -79,6 +80,20 @@ const WRAPPER: ShortForm = {
   parse: (value) => (value instanceof Map ? undefined : object({ value })),
 };
 
+const BYTES_WRAPPER: ShortForm = {
+  ...WRAPPER,
+  expected: "bytes like 0x00ff, or base64",
+  parse(value) {
+    // Hex with a digit missing is a mistake, although it would pass as base64.
+    if (typeof value !== "string" || /^0x[\da-f]*$/i.test(value)) return WRAPPER.parse(value);
+    try {
+      return object({ value: toShownBytes(base64Decode(value)) });
+    } catch {
+      return undefined;
+    }
+  },
+};
+
 // The other forms are those of Protobuf's JSON, which are accepted but not shown.
 const FIELD_MASK: ShortForm = {
   expected: "paths like user.displayName,photo",
@@ -95,12 +110,21 @@ const FIELD_MASK: ShortForm = {
 
 const STRUCT: ShortForm = {
   expected: "an object",
+  // In Protobuf's JSON, {"fields":{}} is a Struct with one member, so it cannot stand for an empty one.
+  show: ({ fields }) => (Object.keys(fields as object).length === 0 ? {} : undefined),
   parse(value) {
     if (!(value instanceof Map)) return undefined;
-    const fields = value.get("fields");
-    return value.size === 1 && fields instanceof Map && [...fields.values()].every(isValueMessage)
-      ? undefined
-      : structOf(value);
+    const members = membersOf(value);
+    return members?.length && members.every(isValueMessage) ? undefined : structOf(value);
+  },
+};
+
+const VALUE_FORM: ShortForm = {
+  expected: "a value",
+  parse(value) {
+    if (!isValueMessage(value)) return valueMessageOf(value);
+    // Below `struct_value`, "fields" is the name of Struct's field.
+    return membersOf(value.get("struct_value"))?.length === 0 ? valueMessageOf(new Map()) : undefined;
   },
 };
 
@@ -111,13 +135,14 @@ export const SHORT_FORMS: ReadonlyMap<string, ShortForm> = new Map([
   ["google.protobuf.Duration", DURATION],
   ["google.protobuf.FieldMask", FIELD_MASK],
   ["google.protobuf.Struct", STRUCT],
-  [VALUE, { expected: "a value", parse: (value) => (isValueMessage(value) ? undefined : valueMessageOf(value)) }],
+  [VALUE, VALUE_FORM],
   [
     "google.protobuf.ListValue",
     { expected: "a list", parse: (value) => (Array.isArray(value) ? listOf(value) : undefined) },
   ],
   ["confluent.type.Decimal", DECIMAL],
-  ..."Double Float Int64 UInt64 Int32 UInt32 Bool String Bytes"
+  ["google.protobuf.BytesValue", BYTES_WRAPPER],
+  ..."Double Float Int64 UInt64 Int32 UInt32 Bool String"
     .split(" ")
     .map((name) => [`google.protobuf.${name}Value`, WRAPPER] as const),
 ]);
@@ -129,7 +154,13 @@ export function hasInlineFields(name: string): boolean {
   return name !== ANY && !SHORT_FORMS.has(name);
 }
 
-function isValueMessage(value: Json): boolean {
+/** Returns the values below the key "fields", provided that an object has no other key. */
+function membersOf(value: Json | undefined): Json[] | undefined {
+  const fields = value instanceof Map && value.size === 1 ? value.get("fields") : undefined;
+  return fields instanceof Map ? [...fields.values()] : undefined;
+}
+
+function isValueMessage(value: Json): value is JsonObject {
   return value instanceof Map && value.size === 1 && [...value.keys()].every((name) => VALUE_KINDS.includes(name));
 }
 
@@ -142,6 +173,7 @@ function valueMessageOf(value: Json): JsonObject {
 }
 
 function structOf(members: JsonObject): JsonObject {
+  if (members.size === 0) return members;
   return object({ fields: new Map(Array.from(members, ([name, each]) => [name, valueMessageOf(each)])) });
 }
 
