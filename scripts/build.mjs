@@ -18,6 +18,7 @@ const IMPORTED_BY_PAGES = [
   "docs/guide/concepts.md",
   "src/admin/groups/group-rebalance-report.ts",
   "src/admin/registry/registry-reports.ts",
+  "src/admin/registry/schema-choice.ts",
   "src/admin/reports.ts",
   "src/core/base/clock-bounds.ts",
   "src/core/base/events.ts",

@@ -3,7 +3,7 @@ import { AvroComparison } from "../schemas/avro/avro-compatibility.js";
 import { type AvroFile, parseAvro } from "../schemas/avro/avro-parser.js";
 import { printAvro } from "../schemas/avro/avro-printer.js";
 import type { Conflict } from "../schemas/comparison.js";
-import { javaDecimal } from "../schemas/java-numbers.js";
+import { javaDecimal } from "../schemas/java-decimal.js";
 import { JsonComparison } from "../schemas/json/json-compatibility.js";
 import { type JsonSchemaFile, parseJsonSchema } from "../schemas/json/json-shapes.js";
 import { printJson, withSortedKeys } from "../schemas/json-tree.js";

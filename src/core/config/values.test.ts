@@ -55,4 +55,5 @@ test("values are formatted as in Kafka's tools", () => {
   const bytes = brokerDefinitions.get("log.cleaner.io.max.bytes.per.second")!;
   assert.equal(canonicalText(bytes, bytes.defaultValue!), "1.7976931348623157E308");
   assert.equal(canonicalText(bytes, "10000000"), "1.0E7");
+  assert.equal(shown("min.cleanable.dirty.ratio", "-0"), "-0.0");
 });

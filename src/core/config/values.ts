@@ -1,4 +1,5 @@
 import { assert } from "../base/assert.js";
+import { javaDouble } from "../base/java-double.js";
 import type { BrokerNames, ConfigNames, Definitions } from "./catalogue.js";
 import type { ConfigDefinition, ConfigType } from "./definition.js";
 import type { ConfigValues } from "./node-config.js";
@@ -145,16 +146,6 @@ export function canonicalText(definition: ConfigDefinition, text: string): strin
     default:
       return String(value);
   }
-}
-
-/** Formats a number like Java's Double.toString. */
-function javaDouble(value: number): string {
-  const size = Math.abs(value);
-  if (size !== 0 && (size < 1e-3 || size >= 1e7)) {
-    const [digits, exponent] = value.toExponential().split("e");
-    return `${digits.includes(".") ? digits : `${digits}.0`}E${Number(exponent)}`;
-  }
-  return Number.isInteger(value) ? `${value}.0` : String(value);
 }
 
 /** Typed access to the configs of one scope. */

@@ -1,4 +1,4 @@
-import { javaDouble } from "../java-numbers.js";
+import { javaDouble } from "../../core/base/java-double.js";
 import { type Json, JsonNumber, type JsonObject } from "../json-tree.js";
 import type { Budget } from "../limits.js";
 import type { AvroType } from "./avro-types.js";

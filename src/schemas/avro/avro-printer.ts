@@ -1,4 +1,4 @@
-import { javaDouble } from "../java-numbers.js";
+import { javaDouble } from "../../core/base/java-double.js";
 import { type Json, JsonNumber, type JsonObject, printJson, withSortedKeys } from "../json-tree.js";
 import { Budget, scopeOf } from "../limits.js";
 import { normalizedDefault } from "./avro-defaults.js";

@@ -1,4 +1,4 @@
-import { javaDouble } from "../java-numbers.js";
+import { javaDouble } from "../../core/base/java-double.js";
 import { MAX_NESTING, SchemaError } from "../limits.js";
 import { addMember, isLiteral, type Option, type OptionValue, parseInteger } from "./proto-tree.js";
 

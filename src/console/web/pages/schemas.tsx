@@ -1,6 +1,7 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useMemo, useState } from "react";
+import { detectSchemaType } from "../../../admin/registry/schema-choice";
 import { diffLines } from "../../line-diff";
 import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject, SubjectDetail } from "../../shapes";
 import { ask, command } from "../ui/api";
@@ -219,7 +220,7 @@ function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
   const [name, setName] = useState(subject);
   const [chosenType, setType] = useState((latest?.type ?? null) as NewSchema["type"] | null);
   const [schema, setSchema] = useState(latest?.schema ?? "");
-  const type = chosenType ?? detectSchemaType(schema);
+  const type = chosenType ?? detectSchemaType(schema) ?? "AVRO";
   const [referenceLines, setReferenceLines] = useState(
     (latest?.references ?? []).map((each) => `${each.name}=${each.subject}:${each.version}`).join("\n"),
   );
@@ -333,14 +334,6 @@ function parseReferences(text: string) {
     references.push({ name, subject, version: Number(version) });
   }
   return { references, problem: null };
-}
-
-/** Guesses the type of a schema from its text. */
-function detectSchemaType(schema: string): NewSchema["type"] {
-  if (/^\s*(syntax|edition|package|import|option|message|enum|\/[/*])/.test(schema)) return "PROTOBUF";
-  return /"\$schema"\s*:/.test(schema) || (/"properties"\s*:/.test(schema) && !/"fields"\s*:/.test(schema))
-    ? "JSON"
-    : "AVRO";
 }
 
 function DeleteSubjectDialog({ name, onClose }: { name: string; onClose(): void }) {
