@@ -117,12 +117,17 @@ export function describePosition(text: string, at: number): string {
 /** Prints JSON without spaces, with the escapes of Java's Jackson. */
 export function printJson(value: Json, printNumber = (number: JsonNumber): string => number.text): string {
   if (value instanceof JsonNumber) return printNumber(value);
-  if (Array.isArray(value)) return `[${value.map((each) => printJson(each, printNumber)).join(",")}]`;
+  if (Array.isArray(value)) return `[${commaSeparated(value.map((each) => printJson(each, printNumber)))}]`;
   if (value instanceof Map)
-    return `{${Array.from(value, ([name, each]) => `${printJson(name)}:${printJson(each, printNumber)}`).join(",")}}`;
+    return `{${commaSeparated(Array.from(value, ([name, each]) => `${printJson(name)}:${printJson(each, printNumber)}`))}}`;
   const text = JSON.stringify(value);
   if (!text.includes("\\u")) return text;
   return text.replace(/\\(?:u(\w{4})|.)/g, (all, code?: string) => (code ? `\\u${code.toUpperCase()}` : all));
+}
+
+/** Like `join`, which would copy a long text again at each level of nesting. */
+function commaSeparated(items: readonly string[]): string {
+  return items.length === 0 ? "" : items.reduce((text, each) => `${text},${each}`);
 }
 
 /** Returns a copy in which the keys of all objects are sorted. */

@@ -4,7 +4,7 @@ import kafkajs from "kafkajs";
 import { basicAuthorization } from "../../src/admin/client/service-address.js";
 import { Holdfast } from "../../src/index.js";
 import { askRegistry, ORDER_SCHEMA, type RequestOptions, registerSchema } from "../support/registry-requests.js";
-import { sample } from "../support/variants.js";
+import { sample, unlessAllVariants } from "../support/variants.js";
 
 const { CompressionTypes, Kafka, logLevel, Partitioners } = kafkajs;
 const ORDER = { schema: ORDER_SCHEMA };
@@ -96,12 +96,29 @@ test("requests that are too large, or that any web page could send, are rejected
   const url = `${cluster.registryUrl}/subjects/s/versions`;
   const large = await fetch(url, { method: "POST", body: Buffer.alloc(5 << 20, " ") });
   assert.deepEqual(await large.json(), { error_code: 413, message: "The request has more than 4194304 bytes." });
+  const register = (count: number) => {
+    const properties = Object.fromEntries(Array.from({ length: count }, (_, at) => [`p${at}`, '",[{']));
+    return askRegistry(url, "POST ", { ...ORDER, metadata: { properties } });
+  };
+  assert.equal((await register(9900)).status, 200);
+  assert.match((await register(10_000)).text, /413.*more than 10000 JSON values/);
   const untyped = await fetch(url, {
     method: "POST",
     headers: { Origin: "null" },
     body: Buffer.from(JSON.stringify(ORDER)),
   });
   assert.equal(untyped.status, 415);
+});
+
+test("a list of schemas that is too long is rejected with a limit that works", {
+  skip: unlessAllVariants,
+}, async () => {
+  await using cluster = await Holdfast.start({ brokers: 1 });
+  const url = cluster.registryUrl;
+  const schema = JSON.stringify({ type: "fixed", name: "F", size: 1, doc: "x".repeat(990_000) });
+  for (let at = 0; at < 65; at++) await registerSchema(url, `s${at}`, { schema });
+  assert.match((await askRegistry(url, "GET /schemas")).text, /more than 64000000 characters.*limit=64\./);
+  assert.equal(Object(await (await fetch(`${url}/schemas?limit=64`)).json()).length, 64);
 });
 
 test("without the registry, there is no address, and a topic with validation accepts nothing", async () => {

@@ -91,6 +91,9 @@ test("a schema beyond a limit is rejected with the reason", () => {
     fields: [{ name: "f", type: `R${(at + 1) % 500}` }],
   }));
   const pattern = { patternProperties: { "((a{999}){999}){999}": {} } };
+  const record = (name: string, field: object) => ({ type: "record", name, fields: [{ name: "f", ...field }] });
+  const withDefault = (type: string, f: string) =>
+    record("R", { type: times(50, (at) => record(`B${at}`, { type })), default: { f } });
   const cases: [string, RegExp, unknown, unknown?][] = [
     ["AVRO", /nested more than 200 levels/, "[".repeat(100_000)],
     ["PROTOBUF", /nested more than 200 levels/, "message M {".repeat(100_000)],
@@ -106,6 +109,7 @@ test("a schema beyond a limit is rejected with the reason", () => {
       { anyOf: times(400, () => ({ type: "null" })) },
     ],
     ["JSON", /more than 500000 steps/, pattern, { properties: { a: {} } }],
+    ["AVRO", /more than 500000 steps/, withDefault("double", `${"1".repeat(100_000)}x`)],
     ["JSON", /URLs are not fetched/, { $ref: "https://schemas.invalid/a.json" }],
   ];
   for (const [type, reason, reader, writer = reader] of cases)

@@ -1,9 +1,13 @@
 import type { Ports } from "../../core/ports/index.js";
+import { endOfString } from "../../schemas/json-text.js";
 import { Code, RegistryError } from "../errors.js";
 import { invalidField, JsonFields } from "../json-fields.js";
 import type { StoreRecord } from "../records.js";
 import type { RegistryState, StoredVersion } from "../state.js";
 import { qualify, topicOf } from "../subject-names.js";
+
+/** Maximum number of JSON values in a request, in which the schema is one. Metadata is sorted and hashed. */
+const MAX_BODY_VALUES = 10_000;
 
 export type Operation = "Describe" | "Write" | "Delete" | "AlterConfigs";
 
@@ -63,6 +67,7 @@ export class Call {
 
   body(): JsonFields {
     if (this.request.body.trim() === "") throw new RegistryError(Code.missingBody, "The request needs a body.");
+    requireFewValues(this.request.body);
     return JsonFields.parse(this.request.body);
   }
 
@@ -107,6 +112,16 @@ export class Call {
     if (mode === "READWRITE" || mode === "IMPORT") return;
     const what = subject === "" ? "The registry" : `Subject '${subject}'`;
     throw new RegistryError(Code.notPermitted, `${what} is in read-only mode (${mode}).`);
+  }
+}
+
+/** Counts the values without parsing them, because parsing is part of the cost. */
+function requireFewValues(json: string): void {
+  const marks = /[",[{]/g;
+  for (let values = 0, found = marks.exec(json); found !== null; found = marks.exec(json)) {
+    if (found[0] === '"') marks.lastIndex = endOfString(json, found.index);
+    else if (++values > MAX_BODY_VALUES)
+      throw new RegistryError(Code.requestTooLarge, `The request has more than ${MAX_BODY_VALUES} JSON values.`);
   }
 }
 

@@ -64,13 +64,17 @@ export function* withSameSchema(
   if (found.length > 0 || schemaType !== "AVRO") return found;
   // Avro's libraries reorder properties, and may include the types that a version references.
   const sorted = (text: string): string => printJson(withSortedKeys(parseJsonTree(text, { allowsComments: true })));
+  let wanted: string | undefined;
   for (const each of ofType) {
     const isInlined = references === undefined && each.references !== undefined;
     if (!isInlined && (each.schema.length !== schema.length || !isDeepStrictEqual(each.references, references)))
       continue;
     yield* giveWay();
+    wanted ??= sorted(schema);
+    yield* giveWay();
     const text = isInlined ? formatOf(schemaType).alternative?.print(parseSchema(state, each)) : each.schema;
-    if (text !== undefined && sorted(text) === sorted(schema)) found.push(each);
+    yield* giveWay();
+    if (text !== undefined && sorted(text) === wanted) found.push(each);
   }
   return found;
 }

@@ -1,12 +1,15 @@
+import { Code, RegistryError } from "../errors.js";
 import { FORMATS } from "../formats.js";
 import { parseSchema } from "../references.js";
 import { guidOf } from "../schema-content.js";
 import type { StoredVersion } from "../state.js";
 import { contextName, contextOf, qualify, withoutContext } from "../subject-names.js";
+import { giveWay, type Task } from "../tasks.js";
 import { type Call, unknownSchema, unknownSubject, unknownVersion } from "./call.js";
 
 const ALL_CONTEXTS = ":*:";
 const MAX_LISTED_SCHEMAS = 1000;
+const MAX_LIST_LENGTH = 64_000_000;
 
 /** Returns a version in the form that the request asks for, without the `omitted` fields. */
 export function present(
@@ -38,7 +41,7 @@ export function listSubjects(call: Call): string[] {
   return call.page(subjectsWithPrefix(call, call.request.context || ALL_CONTEXTS).filter(isListed));
 }
 
-export function listSchemas(call: Call): object[] {
+export function* listSchemas(call: Call): Task<string> {
   const { state } = call;
   const versions = subjectsWithPrefix(call, "").flatMap((subject) =>
     state.versions(subject, call.flag("deleted")).slice(call.flag("latestOnly") ? -1 : 0),
@@ -48,7 +51,23 @@ export function listSchemas(call: Call): object[] {
     const target = state.resolveAlias(name);
     if (target !== name && call.maySee(name)) aliases.set(target, [...(aliases.get(target) ?? []), name]);
   }
-  return call.page(versions, MAX_LISTED_SCHEMAS).map((each) => ({ ...each, aliases: aliases.get(each.subject) }));
+  const listed = call
+    .page(versions, MAX_LISTED_SCHEMAS)
+    .map((each) => ({ ...each, aliases: aliases.get(each.subject) }));
+  const texts: string[] = [];
+  let length = 0;
+  for (const each of listed) {
+    yield* giveWay();
+    const text = JSON.stringify(each);
+    length += text.length;
+    if (length > MAX_LIST_LENGTH)
+      throw new RegistryError(
+        Code.badRequest,
+        `The list has more than ${MAX_LIST_LENGTH} characters. Request it in parts, with offset and limit=${texts.length}.`,
+      );
+    texts.push(text);
+  }
+  return `[${texts.join()}]`;
 }
 
 function subjectsWithPrefix(call: Call, fallback: string): string[] {

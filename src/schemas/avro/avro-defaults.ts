@@ -7,6 +7,8 @@ import type { AvroType } from "./avro-types.js";
 export function normalizedDefault(type: AvroType, value: Json | undefined, budget: Budget): Json | undefined {
   const inner = (of: AvroType, given: Json | undefined): Json | undefined =>
     budget.descend(() => normalizedDefault(of, given, budget));
+  // Each branch of a union converts a number again, which takes longer for a long text.
+  const spendOn = (text: string): void => budget.spend(text.length >> 3);
   switch (type.kind) {
     case "null":
       return value === null ? value : undefined;
@@ -14,14 +16,18 @@ export function normalizedDefault(type: AvroType, value: Json | undefined, budge
       return typeof value === "boolean" ? value : undefined;
     case "int":
     case "long": {
-      if (!(value instanceof JsonNumber) || !value.isInteger) return undefined;
+      if (!(value instanceof JsonNumber)) return undefined;
+      spendOn(value.text);
+      if (!value.isInteger) return undefined;
       const integer = BigInt(value.text);
       return BigInt.asIntN(type.kind === "int" ? 32 : 64, integer) === integer ? value : undefined;
     }
     case "float":
     case "double": {
       const text = value instanceof JsonNumber ? value.text : value;
-      if (typeof text !== "string" || text === "" || (text !== "NaN" && Number.isNaN(Number(text)))) return undefined;
+      if (typeof text !== "string" || text === "") return undefined;
+      spendOn(text);
+      if (text !== "NaN" && Number.isNaN(Number(text))) return undefined;
       const printed = javaDouble(Number(text));
       return Number.isFinite(Number(text)) ? new JsonNumber(printed) : printed;
     }

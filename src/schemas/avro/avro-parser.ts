@@ -69,7 +69,9 @@ class AvroParser {
   private readNamed(json: JsonObject, outer: string): NamedType {
     const kind = json.get("type");
     const name = fullName(requireName(json, `a type (${kind})`), optionalText(json, "namespace") ?? outer);
-    for (const part of name.split(".")) this.checkName(part);
+    // The outer namespace has been checked already.
+    const own = outer !== "" && name.startsWith(`${outer}.`) ? name.slice(outer.length + 1) : name;
+    for (const part of own.split(".")) this.checkName(part);
     const named = {
       name,
       doc: optionalText(json, "doc"),
