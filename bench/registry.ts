@@ -7,23 +7,35 @@ import { median } from "./statistics.js";
 
 const SCHEMAS = 10_000;
 const LOOKED_UP_SCHEMAS = 100;
-const LOOKUPS = 5000;
+/** Lookups per turn. The first turns only warm up the compilers. */
+const LOOKUPS = 1000;
+const WARM_UP_TURNS = 20;
+const TURNS = 6;
 const CONNECTIONS = 16;
 
+interface Target {
+  readonly name: string;
+  readonly url: string;
+  readonly ids: readonly number[];
+}
+
 /** Measures the built-in registry and, if HOLDFAST_TEST_REGISTRY is its address, the lookups of another. */
-export async function registryFigures(): Promise<Record<string, number>> {
-  const figures = await onCluster("holdfast", {}, async (cluster) => {
-    const [first, second] = brokerRegistryUrls(cluster);
+export function registryFigures(): Promise<Record<string, number>> {
+  return onCluster("holdfast", {}, async (cluster) => {
+    const [first, ...others] = brokerRegistryUrls(cluster);
     const ids = await fill(first, SCHEMAS);
-    // The second broker has loaded neither the registry's code nor its topic.
-    const beginMs = performance.now();
-    assert.equal((await askRegistry(second, `GET /schemas/ids/${SCHEMAS}`)).status, 200);
-    const loadMs = performance.now() - beginMs;
-    return { "registry: a broker loads 10,000 schemas": loadMs, ...(await lookupFigures("registry", second, ids)) };
+    // The other brokers have loaded neither the registry's code nor its topic.
+    let loadMs = 0;
+    for (const url of others) {
+      const beginMs = performance.now();
+      assert.equal((await askRegistry(url, `GET /schemas/ids/${SCHEMAS}`)).status, 200);
+      loadMs = Math.max(loadMs, performance.now() - beginMs);
+    }
+    const targets = [{ name: "registry", url: others[0], ids }];
+    const url = process.env.HOLDFAST_TEST_REGISTRY;
+    if (url) targets.push({ name: "other registry", url, ids: await fill(url, LOOKED_UP_SCHEMAS) });
+    return { "registry: a broker loads 10,000 schemas": loadMs, ...(await lookupFigures(targets)) };
   });
-  const other = process.env.HOLDFAST_TEST_REGISTRY;
-  if (!other) return figures;
-  return { ...figures, ...(await lookupFigures("other registry", other, await fill(other, LOOKED_UP_SCHEMAS))) };
 }
 
 /** Registers Avro records of ten fields, one at a time. Returns their ids. */
@@ -41,29 +53,43 @@ async function fill(url: string, count: number): Promise<number[]> {
   return ids;
 }
 
-async function lookupFigures(name: string, url: string, ids: readonly number[]): Promise<Record<string, number>> {
+/** Measures the registries in turns, so that other load on the machine affects all of them. */
+async function lookupFigures(targets: readonly Target[]): Promise<Record<string, number>> {
   const agent = new Agent({ keepAlive: true });
-  const lookUp = (id: number): Promise<number | undefined> =>
+  for (let turn = 0; turn < WARM_UP_TURNS; turn++) for (const each of targets) await lookUp(each, agent, CONNECTIONS);
+  const samples = targets.map((target) => ({ target, times: [] as number[], rates: [] as number[] }));
+  for (let turn = 0; turn < TURNS; turn++) {
+    for (const { target, times, rates } of turn % 2 === 0 ? samples : samples.toReversed()) {
+      times.push(...(await lookUp(target, agent, 1)));
+      const beginMs = performance.now();
+      const { length } = await lookUp(target, agent, CONNECTIONS);
+      rates.push((1000 * length) / (performance.now() - beginMs));
+    }
+  }
+  agent.destroy();
+  return Object.fromEntries(
+    samples.flatMap(({ target: { name }, times, rates }) => [
+      [`${name}: median lookup by id`, median(times)],
+      [`${name}: lookups on 16 connections`, median(rates)],
+    ]),
+  );
+}
+
+/** Runs one turn of lookups. Returns the time of each, in ms. */
+async function lookUp({ url, ids }: Target, agent: Agent, connections: number): Promise<number[]> {
+  const statusOf = (id: number): Promise<number | undefined> =>
     new Promise((resolve, reject) => {
       const request = get(`${url}/schemas/ids/${id}`, { agent }).on("error", reject);
       request.on("response", (response) => response.resume().on("end", () => resolve(response.statusCode)));
     });
-  const run = async (connections: number): Promise<{ medianMs: number; rate: number }> => {
-    const times: number[] = [];
-    const beginMs = performance.now();
-    const work = async (): Promise<void> => {
-      while (times.length < LOOKUPS) {
-        const sentMs = performance.now();
-        assert.equal(await lookUp(ids[times.length % LOOKED_UP_SCHEMAS]), 200);
-        times.push(performance.now() - sentMs);
-      }
-    };
-    await Promise.all(Array.from({ length: connections }, work));
-    return { medianMs: median(times), rate: (1000 * times.length) / (performance.now() - beginMs) };
+  const times: number[] = [];
+  const work = async (): Promise<void> => {
+    while (times.length < LOOKUPS) {
+      const sentMs = performance.now();
+      assert.equal(await statusOf(ids[times.length % LOOKED_UP_SCHEMAS]), 200);
+      times.push(performance.now() - sentMs);
+    }
   };
-  // The first runs only warm up the compilers.
-  for (const connections of [CONNECTIONS, CONNECTIONS, 1]) await run(connections);
-  const [{ medianMs }, { rate }] = [await run(1), await run(CONNECTIONS)];
-  agent.destroy();
-  return { [`${name}: median lookup by id`]: medianMs, [`${name}: lookups on 16 connections`]: rate };
+  await Promise.all(Array.from({ length: connections }, work));
+  return times;
 }

@@ -5,7 +5,7 @@ import type { BenchArguments } from "./arguments.js";
 import { failoverFigures, restartSeconds, silenceFigures } from "./failover.js";
 import { ackLatency, makeTopic, onCluster, PARTITIONS, RECORD_BYTES, residentMegabytes } from "./instruments.js";
 import { consumerRate, producerRate, requestsPerGigabyte } from "./rates.js";
-import { startupFigures } from "./startup.js";
+import { registryStartCost, startupFigures } from "./startup.js";
 import { median } from "./statistics.js";
 import { throttleErrorPercent } from "./throttled-move.js";
 
@@ -107,12 +107,33 @@ export const ROWS: Readonly<Record<string, Row>> = {
     isOnDemand: true,
     figures: {
       "registry: a broker loads 10,000 schemas": { unit: "ms", better: "lower", bound: "≤ 1000" },
-      "registry: median lookup by id": { unit: "ms", better: "lower", bound: "" },
+      "registry: median lookup by id": { unit: "ms", better: "lower", bound: "≤ Apicurio" },
       "registry: lookups on 16 connections": { unit: "/s", better: "higher", bound: "" },
       "other registry: median lookup by id": { unit: "ms", better: "lower", bound: "" },
       "other registry: lookups on 16 connections": { unit: "/s", better: "higher", bound: "" },
     },
     measure: async (engine) => (engine === "kafka" ? {} : (await import("./registry.js")).registryFigures()),
+  },
+  "registry-start": {
+    isOnDemand: true,
+    figures: {
+      "unused registry: extra CPU of a start": { unit: "%", better: "lower", bound: "≤ 3" },
+      "unused registry: half of the 95 % interval": { unit: "%", better: "lower", bound: "" },
+    },
+    measure: async (engine): Promise<Record<string, number>> => {
+      if (engine === "kafka") return {};
+      const { mean, half } = await registryStartCost();
+      return { "unused registry: extra CPU of a start": mean, "unused registry: half of the 95 % interval": half };
+    },
+  },
+  "large-schemas": {
+    isOnDemand: true,
+    figures: { "schemas of 1 MB: slowest request": { unit: "ms", better: "lower", bound: "" } },
+    measure: async (engine): Promise<Record<string, number>> => {
+      if (engine === "kafka") return {};
+      const { slowestLargeRequestMs } = await import("./large-schemas.js");
+      return { "schemas of 1 MB: slowest request": await onCluster(engine, {}, slowestLargeRequestMs) };
+    },
   },
   control: {
     isOnDemand: true,

@@ -1,14 +1,17 @@
 import { spawn, spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import type { EngineName } from "../src/cluster/engine.js";
+import { DEFAULT_OPTIONS } from "../src/cluster/local-cluster.js";
 import { cpuSeconds } from "./instruments.js";
 import { noteTurnsAt } from "./longest-turns.js";
+import { meanWithConfidence } from "./statistics.js";
 
 /**
  * Environment of the processes whose startup is timed. Extra CA certificates would make `node -e 0`
  * several times slower, so the cluster's startup would look short by comparison.
  */
 const START_ENVIRONMENT = { ...process.env, NODE_EXTRA_CA_CERTS: "" };
+const REGISTRY_PAIRS = 24;
 
 export async function startupFigures(engine: EngineName): Promise<Record<string, number>> {
   const before = bareNodeSeconds();
@@ -20,6 +23,26 @@ export async function startupFigures(engine: EngineName): Promise<Record<string,
     "CPU of up until then, as a multiple of `node -e 0`": commandCpuSeconds / bare,
     "CPU of a broker until then, as a multiple of `node -e 0`": brokerCpuSeconds / bare,
   };
+}
+
+/**
+ * Returns by how much an unused registry increases the processor time of a start, and half of the 95 %
+ * interval, in %. Starts with and without it take turns.
+ */
+export async function registryStartCost(): Promise<{ mean: number; half: number }> {
+  const cost = async (isOn: boolean): Promise<number> => {
+    const times = await timeStartup("holdfast", "--set", `holdfast.schema.registry=${isOn}`);
+    return times.commandCpuSeconds + DEFAULT_OPTIONS.brokers * times.brokerCpuSeconds;
+  };
+  // The first start saves the brokers' compiled code.
+  await cost(true);
+  const changes: number[] = [];
+  for (let pair = 0; pair < REGISTRY_PAIRS; pair++) {
+    const isOnFirst = pair % 2 === 0;
+    const [first, second] = [await cost(isOnFirst), await cost(!isOnFirst)];
+    changes.push(100 * Math.log(isOnFirst ? first / second : second / first));
+  }
+  return meanWithConfidence(changes);
 }
 
 /** Returns the time that Node takes to start and exit with an empty program, in s. */
@@ -37,10 +60,10 @@ interface Startup {
   readonly brokerCpuSeconds: number;
 }
 
-async function timeStartup(engine: EngineName): Promise<Startup> {
+async function timeStartup(engine: EngineName, ...more: string[]): Promise<Startup> {
   const main = fileURLToPath(new URL("../../bin/holdfast.js", import.meta.url));
   const begin = performance.now();
-  const child = spawn(process.execPath, [main, "up", "--json", "--any-port", "--engine", engine], {
+  const child = spawn(process.execPath, [main, "up", "--json", "--any-port", "--engine", engine, ...more], {
     env: START_ENVIRONMENT,
     stdio: ["ignore", "pipe", "ignore"],
   });
