@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { formatGuid } from "../schemas/schema-id.js";
 import type { JsonFields } from "./json-fields.js";
 
@@ -66,14 +66,16 @@ export function mergeMetadata(...layers: readonly (Metadata | undefined)[]): Met
 
 /** Returns the GUID that Confluent's registry derives from a schema's content. */
 export function guidOf({ schema, references = [], metadata }: SchemaContent): string {
-  const hash = createHash("md5").update(schema);
-  for (const { name, subject, version } of references)
-    hash.update(name + subject).update(Uint8Array.of(version >> 24, version >> 16, version >> 8, version));
+  const parts = references.flatMap(({ name, subject, version }) => [
+    Buffer.from(name + subject),
+    Uint8Array.of(version >> 24, version >> 16, version >> 8, version),
+  ]);
   if (metadata !== undefined) {
     const { tags, properties, sensitive = [] } = metadata;
-    hash.update(["\x01", sortedEntries([tags]), sortedEntries([properties]), sensitive].flat(3).join(""));
+    parts.push(Buffer.from(["\x01", sortedEntries([tags]), sortedEntries([properties]), sensitive].flat(3).join("")));
   }
-  return formatGuid(hash.digest());
+  // A `Hash` object for each schema would slow down loading them.
+  return formatGuid(hash("md5", parts.length === 0 ? schema : Buffer.concat([Buffer.from(schema), ...parts])));
 }
 
 /** Returns whether two schemas are the same. Their GUIDs do not prove that, because they omit the type. */

@@ -79,7 +79,8 @@ export function protobufBody({ inHeader, body, rest }: DataWithSchemaId): Uint8A
 }
 
 function readIdOrGuid(bytes: Uint8Array): number | string | null {
-  if (bytes[0] === GUID_FOLLOWS && bytes.length >= GUID_END) return formatGuid(bytes.subarray(1, GUID_END));
+  if (bytes[0] === GUID_FOLLOWS && bytes.length >= GUID_END)
+    return formatGuid(Buffer.from(bytes.subarray(1, GUID_END)).toString("hex"));
   return bytes[0] === ID_FOLLOWS ? readId(bytes) : null;
 }
 
@@ -87,10 +88,8 @@ function prefixLength(id: number | string): number {
   return typeof id === "string" ? GUID_END : ID_END;
 }
 
-export function formatGuid(bytes: Uint8Array): string {
-  return Buffer.from(bytes)
-    .toString("hex")
-    .replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+export function formatGuid(hex: string): string {
+  return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join("-");
 }
 
 function readId(bytes: Uint8Array): number | null {

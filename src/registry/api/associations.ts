@@ -27,9 +27,9 @@ export function createAssociations(call: Call): object {
   if (links.length < 1 || links.length > 2) throw invalidField("The number of associations", links.length, "1 or 2");
   const added: Association[] = [];
   for (const link of links) {
-    const bytes = new Uint8Array(16);
+    const bytes = Buffer.alloc(16);
     call.environment.ports.random.fill(bytes);
-    const given = readAssociation(formatGuid(bytes), body, link);
+    const given = readAssociation(formatGuid(bytes.toString("hex")), body, link);
     const association = { ...given, subject: qualify(given.subject, call.request.context) };
     checkAssociation(call, association, [...call.state.associations.values(), ...added]);
     added.push(association);
