@@ -27,7 +27,7 @@ export async function startupFigures(engine: EngineName): Promise<Record<string,
 
 /**
  * Returns by how much an unused registry increases the processor time of a start, and half of the 95 %
- * interval, in %. Starts with and without it take turns.
+ * interval, in %. Starts with and without it run at the same time, so that other load affects both.
  */
 export async function registryStartCost(): Promise<{ mean: number; half: number }> {
   const cost = async (isOn: boolean): Promise<number> => {
@@ -39,7 +39,7 @@ export async function registryStartCost(): Promise<{ mean: number; half: number 
   const changes: number[] = [];
   for (let pair = 0; pair < REGISTRY_PAIRS; pair++) {
     const isOnFirst = pair % 2 === 0;
-    const [first, second] = [await cost(isOnFirst), await cost(!isOnFirst)];
+    const [first, second] = await Promise.all([cost(isOnFirst), cost(!isOnFirst)]);
     changes.push(100 * Math.log(isOnFirst ? first / second : second / first));
   }
   return meanWithConfidence(changes);
