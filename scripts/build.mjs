@@ -19,6 +19,7 @@ const IMPORTED_BY_PAGES = [
   "src/admin/clients/client-reports.ts",
   "src/admin/groups/group-rebalance-report.ts",
   "src/admin/registry/registry-reports.ts",
+  "src/admin/registry/schema-choice.ts",
   "src/admin/reports.ts",
   "src/core/base/clock-bounds.ts",
   "src/core/base/events.ts",

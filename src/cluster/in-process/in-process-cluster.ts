@@ -413,6 +413,7 @@ export class InProcessCluster implements RunningCluster {
       // The brokers' listeners do not release their ports until the current task ends.
       await new Promise((resolve) => setImmediate(resolve));
     } while (brokers.some(({ isUp }) => isUp));
+    this.clients.schemas.onRestored();
     this.requireNotStopped();
     shared.clock.skips = snapshot.skips;
     this.powerLosses.clear();

@@ -1,12 +1,15 @@
+import { Code, RegistryError } from "../errors.js";
 import { FORMATS } from "../formats.js";
 import { parseSchema } from "../references.js";
 import { guidOf } from "../schema-content.js";
 import type { StoredVersion } from "../state.js";
 import { contextName, contextOf, qualify, withoutContext } from "../subject-names.js";
+import { giveWay, type Task } from "../tasks.js";
 import { type Call, unknownSchema, unknownSubject, unknownVersion } from "./call.js";
 
 const ALL_CONTEXTS = ":*:";
 const MAX_LISTED_SCHEMAS = 1000;
+const MAX_LIST_LENGTH = 64_000_000;
 
 /** Returns a version in the form that the request asks for, without the `omitted` fields. */
 export function present(
@@ -38,7 +41,7 @@ export function listSubjects(call: Call): string[] {
   return call.page(subjectsWithPrefix(call, call.request.context || ALL_CONTEXTS).filter(isListed));
 }
 
-export function listSchemas(call: Call): object[] {
+export function* listSchemas(call: Call): Task<string> {
   const { state } = call;
   const versions = subjectsWithPrefix(call, "").flatMap((subject) =>
     state.versions(subject, call.flag("deleted")).slice(call.flag("latestOnly") ? -1 : 0),
@@ -48,7 +51,23 @@ export function listSchemas(call: Call): object[] {
     const target = state.resolveAlias(name);
     if (target !== name && call.maySee(name)) aliases.set(target, [...(aliases.get(target) ?? []), name]);
   }
-  return call.page(versions, MAX_LISTED_SCHEMAS).map((each) => ({ ...each, aliases: aliases.get(each.subject) }));
+  const listed = call
+    .page(versions, MAX_LISTED_SCHEMAS)
+    .map((each) => ({ ...each, aliases: aliases.get(each.subject) }));
+  const texts: string[] = [];
+  let length = 0;
+  for (const each of listed) {
+    yield* giveWay();
+    const text = JSON.stringify(each);
+    length += text.length;
+    if (length > MAX_LIST_LENGTH)
+      throw new RegistryError(
+        Code.badRequest,
+        `The list has more than ${MAX_LIST_LENGTH} characters. Request it in parts, with offset and limit=${texts.length}.`,
+      );
+    texts.push(text);
+  }
+  return `[${texts.join()}]`;
 }
 
 function subjectsWithPrefix(call: Call, fallback: string): string[] {
@@ -84,9 +103,11 @@ function requireVersions(call: Call, includesDeleted: boolean): StoredVersion[] 
 }
 
 export function findVersion(call: Call, includesDeleted = call.flag("deleted")): StoredVersion {
-  const { version } = call;
+  const { version, state } = call;
+  const byId = state.issued?.version(call.subject, version);
+  if (byId !== undefined && state.issued?.subjectsNeeding(byId).some((each) => call.maySee(each))) return byId;
   for (const subject of searchedSubjects(call, call.subject)) {
-    const found = call.state.version(subject, version, includesDeleted);
+    const found = state.version(subject, version, includesDeleted);
     if (found !== undefined && call.mayRead(found)) return found;
   }
   requireVersions(call, includesDeleted);
@@ -111,7 +132,7 @@ export function listReferrers(call: Call): number[] {
 export function findById(call: Call): StoredVersion[] {
   const { state, request } = call;
   const wanted = state.resolveAlias(qualify(call.option("subject"), request.context));
-  const holders = (subject: string): StoredVersion[] => state.withId(contextOf(subject), Number(request.params.id));
+  const holders = (subject: string): StoredVersion[] => state.resolve(contextOf(subject), Number(request.params.id));
   const owner =
     searchedSubjects(call, wanted).find((each) => holders(each).some(({ subject }) => subject === each)) ?? wanted;
   const rank = ({ subject, deleted }: StoredVersion): number => (subject === owner ? 0 : 2) + Number(deleted);
@@ -120,18 +141,20 @@ export function findById(call: Call): StoredVersion[] {
 
 export function getById(call: Call): object {
   const [found] = findById(call);
-  const maxId = call.flag("fetchMaxId") ? call.state.highestId(contextOf(found.subject)) : undefined;
+  const maxId = call.flag("fetchMaxId") ? call.state.highestIssuedId(contextOf(found.subject)) : undefined;
   return { ...present(call, found, "id"), maxId };
 }
 
 export function usesOfId(call: Call): { subject: string; version: number }[] {
-  const uses = findById(call).filter(({ deleted }) => !deleted || call.flag("deleted"));
+  const uses = findById(call).filter(
+    (each) => call.state.version(each.subject, each.version, call.flag("deleted")) === each,
+  );
   return uses.map(({ subject, version }) => ({ subject, version }));
 }
 
 export function findByGuid(call: Call): StoredVersion[] {
   const { guid } = call.request.params;
-  return readable(call, call.state.withGuid(guid.toLowerCase()), guid);
+  return readable(call, call.state.resolve("", guid.toLowerCase()), guid);
 }
 
 export function idsOfGuid(call: Call): object[] {
