@@ -212,3 +212,30 @@ test("creating and deleting a topic succeeds if the controller gets the request 
   await namespace.reset();
   assert.deepEqual(await listTopics(cluster), []);
 });
+
+test("a client that reconnects during a restore learns about all brokers", async () => {
+  await using cluster = await Holdfast.start({ topics: ["orders"] });
+  const snapshot = await cluster.snapshot();
+  let isRestored = false;
+  const counts = new Set<number>();
+  const asking = cluster.bootstrapServers.split(",").map(async (address) => {
+    const [host, port] = address.split(":");
+    for (let isLast = false; !isLast; ) {
+      isLast = isRestored;
+      const link = new BrokerLink({ host, port: Number(port) }, 60_000, "application");
+      try {
+        await link.opened;
+        counts.add((await link.call(Apis.Metadata, { topics: [] })).brokers.length);
+      } catch (error) {
+        // The restore closes all connections.
+        if (isLast) throw error;
+      } finally {
+        link.close();
+      }
+    }
+  });
+  await cluster.restore(snapshot);
+  isRestored = true;
+  await Promise.all(asking);
+  assert.deepEqual([...counts], [3]);
+});

@@ -2,6 +2,7 @@ import type { Timers } from "../../core/ports/index.js";
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import type { ReplicaManager } from "../../core/replication/replica-manager.js";
+import { isOwnRequest } from "../../core/server/clients/own-requests.js";
 import type { Request } from "../../core/server/front/request.js";
 import type { RequestInterceptor } from "../../core/server/front/request-faults.js";
 import { IssuedSchemas } from "../../registry/issued-schemas.js";
@@ -59,7 +60,9 @@ export class ConnectedClients {
     };
     return {
       intercept: (request, proceed, topics) => {
-        if (!STATEFUL_APIS.has(request.api.key)) return faults.intercept(request, proceed, topics);
+        // A client that learned about only the first brokers to start would stall if these were killed.
+        const mustWait = this.isHolding && request.api.key === Apis.Metadata.key && !isOwnRequest(request);
+        if (!mustWait && !STATEFUL_APIS.has(request.api.key)) return faults.intercept(request, proceed, topics);
         if (!faults.intercept(request, (later) => admit(later, proceed), topics)) admit(request, proceed);
         return true;
       },
