@@ -39,6 +39,16 @@ async function waitUntilInSync({ cluster }: World): Promise<void> {
     await cluster.waitFor("isr", { topic: TOPIC, partition }, Number.POSITIVE_INFINITY);
 }
 
+/** Disturbances that are over when their step ends. Each is repeated until the group has a member. */
+const INTERVENTIONS: Readonly<Record<string, (cluster: Holdfast, consumer: string) => Promise<unknown>>> = {
+  rebalance: (cluster, consumer) => cluster.rebalance(consumer),
+  expire: (cluster, consumer) => cluster.expireMember(consumer, consumer),
+  async drop(cluster, consumer) {
+    await using hold = await cluster.hold({ api: ["Heartbeat", "ConsumerGroupHeartbeat"], clientId: consumer });
+    await (await hold.next()).drop();
+  },
+};
+
 /** Steps that inject and heal faults. */
 export const FAULT_STEPS: StepKinds = {
   kill: outage(3, "down", (broker) => broker.kill()),
@@ -62,10 +72,19 @@ export const FAULT_STEPS: StepKinds = {
   },
   disturb: {
     weight: 2,
-    variants: ({ isDisturbed }) => onlyIf(!isDisturbed, [...Object.keys(DISTURBANCES), "slow-disk"]),
-    async run({ cluster, model, faults }, name) {
-      const spec = DISTURBANCES[name];
-      faults.push(await (spec === undefined ? cluster.broker(1).slowDisk({ msPerWrite: 2 }) : cluster.fault(spec)));
+    variants: ({ isDisturbed, outage, consumers }) =>
+      onlyIf(!isDisturbed, [
+        ...Object.keys(DISTURBANCES),
+        "slow-disk",
+        ...onlyIf(outage === null && consumers.size > 0, Object.keys(INTERVENTIONS)),
+      ]),
+    async run(world, name) {
+      const { cluster, model, faults } = world;
+      if (name in INTERVENTIONS) {
+        for (const consumer of model.consumers)
+          await world.eventually(async () => void (await INTERVENTIONS[name](cluster, consumer)));
+      } else if (name in DISTURBANCES) faults.push(await cluster.fault(DISTURBANCES[name]));
+      else faults.push(await cluster.broker(1).slowDisk({ msPerWrite: 2 }));
       model.isDisturbed = true;
     },
   },
