@@ -67,7 +67,11 @@ const REPLACEMENTS = {
     "export const fetchStartOffsets = () => [], alterStartOffsets = undefined, deleteStartOffsets = () => null;",
   "admin/why/why-share": "export const explainShareGroup = undefined;",
   "core/groups/share/share-groups": "export class ShareGroups { recordTypes = []; }",
-  "core/server/handlers/shares/handlers": "export const SHARE_HANDLERS = [];",
+  // The APIs are still advertised, because a run's hash covers the size of each response. No client calls them.
+  "core/server/handlers/shares/handlers": `import { Apis } from "../../../protocol/apis.js";
+    export const SHARE_HANDLERS = Object.values(Apis)
+      .filter(({ name }) => /Share/.test(name))
+      .map((api) => ({ api, onBroker() {} }));`,
   "core/shares/shares": `export class Shares {
     groups = { deleteState: (_, reply) => reply(new Map()) };
     start() {} stop() {} onMetadata() {} expireNow() { return true; }

@@ -109,7 +109,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   /** Returns the highest version of an API that both sides support, or null if there is none. */
   versionOf(api: Api): number | null {
     const version = this.session.versionOf(api);
-    return version < 0 ? null : version;
+    return version < 0 || this.runtime.ignoredApis?.test(api.name) ? null : version;
   }
 
   /**

@@ -10,6 +10,8 @@ export interface RecordPorts {
  * cluster replaces them with simulated versions.
  */
 export interface ClientRuntime {
+  /** Matches the names of APIs that count as unsupported, even if a broker offers them. */
+  readonly ignoredApis?: RegExp;
   readonly network: Network;
   /** Whether connections log in with a password or a certificate. */
   readonly hasCredentials?: boolean;

@@ -29,7 +29,9 @@ export class ClientWorld {
     this.cluster = cluster;
     const [machine] = cluster.clientMachines;
     const client = cluster.simulation.startProcess(machine, "console");
-    this.target = new Target(brokerAddresses(cluster), cluster, false, [], createClientRuntime(cluster, client, seed));
+    // The page's brokers have no share groups, and a run must send the same requests in Node.
+    const runtime = { ...createClientRuntime(cluster, client, seed), ignoredApis: /Share/ };
+    this.target = new Target(brokerAddresses(cluster), cluster, false, [], runtime);
     cluster.onNews = () => {
       this.hasNews = true;
     };
