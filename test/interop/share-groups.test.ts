@@ -8,15 +8,18 @@ import { makeTopic, until, withAdmin } from "../support/cluster.js";
 import { javaClient, javaClients, KafkaTools } from "../support/java.js";
 import { repositoryRoot } from "../support/repository.js";
 import { startAtEarliest, testShareConsumers } from "../support/share-tests.js";
+import { unlessAllVariants } from "../support/variants.js";
 
 // Tests Apache Kafka's share consumer and kafka-share-groups.sh. share-groups-tool.txt contains the
 // tool's commands and their indented output, first for a group with a member, then for one without.
 
 const TOOL = "org.apache.kafka.tools.consumer.group.ShareGroupCommand";
 
-const clusterOf = testShareConsumers("java", javaClients);
+const clusterOf = testShareConsumers("java", javaClients, unlessAllVariants);
 
-test("every kafka-share-groups.sh command prints the same output as it does against Apache Kafka", async (t) => {
+test("every kafka-share-groups.sh command prints the same output as it does against Apache Kafka", {
+  skip: unlessAllVariants,
+}, async (t) => {
   const cluster = clusterOf();
   const tools = await KafkaTools.start();
   t.after(() => tools.stop());

@@ -41,6 +41,7 @@ function upTo(count: number): number[] {
 export function testShareConsumers(
   name: string,
   prepare: () => Promise<(args: readonly string[]) => ExchangeClient>,
+  skip: string | false = false,
 ): () => LocalCluster {
   let cluster: LocalCluster;
   let launch: (args: readonly string[]) => ExchangeClient;
@@ -60,7 +61,9 @@ export function testShareConsumers(
   });
   after(() => cluster?.stop());
 
-  test(`${name}: two share consumers work through one partition, and the records of a killed one go to the other`, async () => {
+  test(`${name}: two share consumers work through one partition, and the records of a killed one go to the other`, {
+    skip,
+  }, async () => {
     const topic = await makeTopic(cluster, "jobs:1:3");
     await startAtEarliest(cluster, "workers");
     await start("produce", topic, 1, 20, 50, "none", 0).ended;
@@ -84,7 +87,9 @@ export function testShareConsumers(
     assert.deepEqual(worker.complaints, []);
   });
 
-  test(`${name}: a share consumer gets every record, and none that it has accepted, when the share coordinator and a leader are killed`, async () => {
+  test(`${name}: a share consumer gets every record, and none that it has accepted, when the share coordinator and a leader are killed`, {
+    skip,
+  }, async () => {
     const count = 300;
     const topic = await makeTopic(cluster, "survived:3:3");
     await startAtEarliest(cluster, "survivors");
