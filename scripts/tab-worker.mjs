@@ -87,6 +87,9 @@ const REPLACEMENTS = {
   "schemas/json-text": "export const indentJson = undefined;",
   "schemas/typed-value": "export class EncodingError extends Error {}",
   "schemas/schema-id": "export const splitSchemaId = () => null, isGuess = undefined;",
+  // The simulated brokers never open Apache Kafka's directories.
+  "core/server/broker/tiered-topics":
+    "export const findRemoteIndexCache = () => null, tieredTopicsProblem = undefined;",
   // This module starts Apache Kafka.
   "cluster/engines/kafka": "export const KAFKA_VERSION = undefined;",
 };

@@ -240,11 +240,21 @@ export class LogManager implements CheckpointerOwner, TimerTask {
 
   /**
    * Loads and recovers all logs, spread over several turns, then calls `completion`. `configOf`
-   * returns the configs of a topic, if they are already known.
+   * returns the configs of a topic, if they are already known. If `isHeld` is set, no log is opened
+   * before `resumeLoad`.
    */
-  load(completion: LoadCompletion, configOf: ((topic: string, topicId: Uuid) => LogConfig) | null = null): void {
+  load(
+    completion: LoadCompletion,
+    configOf: ((topic: string, topicId: Uuid) => LogConfig) | null = null,
+    isHeld = false,
+  ): void {
     this.loadTask = new LoadTask(this, this.context, completion, configOf);
-    this.loadTask.start();
+    this.loadTask.start(isHeld);
+  }
+
+  /** Continues a load that is held. Call this method once. */
+  resumeLoad(): void {
+    this.loadTask?.onDiskDone(null);
   }
 
   /** Adds a log that `LoadTask` has loaded. */

@@ -20,6 +20,7 @@ import { countRemovable } from "../../storage/segment-lifecycle.js";
 import { Transactions } from "../../transactions/transactions.js";
 import { BrokerLifecycle, type LifecycleHost } from "./broker-lifecycle.js";
 import type { ProducerIdPool } from "./producer-id-pool.js";
+import { findRemoteIndexCache, tieredTopicsProblem } from "./tiered-topics.js";
 
 /**
  * Time limits for a controlled shutdown, in ms. The shorter limit applies while no controller
@@ -72,6 +73,8 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   private readonly ports: Ports;
   private readonly parts: BrokerServiceDependencies;
   private readonly host: BrokerServiceHost;
+  /** If set, the logs are loaded only after the metadata has shown that no topic is tiered. */
+  private indexCache: string | null = null;
   private isCaughtUp = false;
   private isLoaded = false;
   private isServing = false;
@@ -116,7 +119,8 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
 
   /** Starts loading the logs while the node joins its quorum. */
   load(): void {
-    this.parts.logs.load(this);
+    this.indexCache = findRemoteIndexCache(this.ports, this.parts.logs);
+    this.parts.logs.load(this, null, this.indexCache !== null);
   }
 
   /** Starts registering the broker. Call this method once the listeners are bound. */
@@ -239,6 +243,11 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
 
   onCaughtUp(): void {
     this.isCaughtUp = true;
+    if (this.indexCache !== null) {
+      const problem = tieredTopicsProblem(this.image, this.indexCache);
+      if (problem === null) this.parts.logs.resumeLoad();
+      else this.host.onJoinFailed(problem);
+    }
     this.serveIfPossible();
   }
 

@@ -42,9 +42,10 @@ export class LoadTask implements TimerTask, DiskCompletion {
     this.completion = completion;
   }
 
-  start(): void {
+  /** If `isHeld` is set, loading waits for one more call of `onDiskDone`. */
+  start(isHeld: boolean): void {
     // The count starts at one, so that loading does not begin before every directory has been seen.
-    this.pendingSyncs = 1;
+    this.pendingSyncs = isHeld ? 2 : 1;
     for (const directory of this.manager.openDirectories) {
       if (directory.online) this.guard(directory, () => this.collect(directory));
     }
