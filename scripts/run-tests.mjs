@@ -2,7 +2,7 @@
 import { join, relative, sep } from "node:path";
 import { collect, root } from "./build.mjs";
 import { joinTestFiles } from "./join-tests.mjs";
-import { SUITES } from "./suites.mjs";
+import { BEYOND_THE_SAMPLE, SUITES } from "./suites.mjs";
 import { runQueue, saveTimes } from "./test-queue.mjs";
 import { printJob, printSummary } from "./test-summary.mjs";
 import { missingTool } from "./test-tools.mjs";
@@ -14,6 +14,7 @@ const FLAGS = ["--all", "--list", "--verbose", "--save-times"];
  */
 const QUICK_TIMEOUT_MS = 600_000;
 const TIMEOUT_MS = 1_200_000;
+const LEFT_OUT = "not in the gate's sample; its suite or HOLDFAST_TEST_VARIANTS=all runs it";
 
 /**
  * Runs the suites, stages and paths that `words` name. `options` are the arguments that a command
@@ -32,16 +33,19 @@ export async function runTests(words, options = []) {
   const jobs = [];
   const notRun = [];
   const taken = new Set();
+  const isSample = names.includes("gate") && process.env.HOLDFAST_TEST_VARIANTS !== "all";
+  const leftOut = files.filter((file) => isSample && BEYOND_THE_SAMPLE.includes(file));
   for (const suite of suites) {
     // A path alone runs each file once, in the first suite that has it.
-    const own = files.filter((file) => suite.files?.(file) && !taken.has(file));
+    const own = files.filter((file) => suite.files?.(file) && !taken.has(file) && !leftOut.includes(file));
+    for (const file of leftOut) if (suite.files?.(file)) notRun.push(withoutRunning(suite, "skip", file, LEFT_OUT));
     if (names.length === 0 && paths.length > 0) for (const file of own) taken.add(file);
     const commands = paths.length === 0 ? (suite.commands?.() ?? []) : [];
     if (own.length + commands.length === 0) continue;
     const missing = missingTool(suite.needs);
     if (missing === null || (suite.optionalNeeds && process.env.CI !== "true"))
       jobs.push(...jobsOf(suite, own, commands, options));
-    else notRun.push(withoutTool(suite, missing));
+    else notRun.push(withoutRunning(suite, process.env.CI === "true" ? "fail" : "skip", "could not run", missing));
   }
   if (jobs.length + notRun.length === 0) return fail(`No test matches ${words.join(" ")}.`);
   if (flags.includes("--list")) {
@@ -92,9 +96,9 @@ function jobsOf(suite, files, commands, options) {
   return [...fileJobs, ...commands].map((job) => ({ ...common, ...job }));
 }
 
-/** Returns the outcome of a suite that lacks a tool: a failure in CI, and a skip elsewhere. */
-function withoutTool({ name }, reason) {
-  const event = { kind: process.env.CI === "true" ? "fail" : "skip", name: "could not run", detail: reason };
+/** Returns the outcome of tests that a suite does not run. */
+function withoutRunning({ name }, kind, title, reason) {
+  const event = { kind, name: title, detail: reason };
   return { job: { suite: name, name, repeat: `npm test -- ${name}` }, events: [event], output: "", ms: 0, cpuMs: null };
 }
 

@@ -21,9 +21,18 @@ const EMULATED_REST = /^test\/embedded\/(cluster|options|secure)\.test/;
 const ON_KAFKA = /^test\/(interop\/|embedded\/why\.)/;
 const ON_KAFKA_SAMPLE = /^test\/interop\/strict\./;
 /** Tests that start Apache Kafka's brokers themselves, apart from their sample, both-engines.test.ts. */
-const WITH_KAFKA = /^test\/(interop\/(both-engines-secured|embedded-kafka|moving)|browser\/kafka)\./;
+const WITH_KAFKA = /^test\/(interop\/(both-engines-secured|embedded-kafka|moving|tiered)|browser\/kafka)\./;
 const LONG_SIMULATIONS =
   /^(test\/sim\/(backup|broker-moves|compaction|damage-[a-z]+|lessons|nearly-full-disk|planted[-a-z]*|raft|raft-voters|registry|request-limits|safe-to-stop|silence[-a-z]*|skipped-time|strict|tab-[a-z]+|throttles)|src\/(learn\/tab\/moments|sim\/world))\.test/;
+
+/** Long files that `.ci/run` leaves to `.ci/full`. Their suites keep other tests of the same kind in the gate. */
+export const BEYOND_THE_SAMPLE = [
+  ...["breakdown", "experiments", "lessons", "services", "stage"].map((name) => `test/browser/${name}.test.ts`),
+  ...["backup-nodes", "controllers", "open-files", "recover-quorum"].map((name) => `test/e2e/${name}.slow.test.ts`),
+  ...["data-faults", "pytest"].map((name) => `test/embedded/${name}.slow.test.ts`),
+  ...["compacted-log", "connect", "dump-log", "java-groups"].map((name) => `test/interop/${name}.test.ts`),
+  ...["executable", "lifetime"].map((name) => `test/package/${name}.test.ts`),
+];
 
 /** Lanes limit how many of their jobs run at the same time. */
 const DEFAULT_PORTS = { atOnce: 1 };
