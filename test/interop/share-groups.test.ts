@@ -2,12 +2,10 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { makeTopic, until, withAdmin } from "../support/cluster.js";
+import { makeTopic, until } from "../support/cluster.js";
 import { javaClient, javaClients, KafkaTools } from "../support/java.js";
 import { repositoryRoot } from "../support/repository.js";
-import { startAtEarliest, testShareConsumers } from "../support/share-tests.js";
+import { sendBatches, startAtEarliest, testShareConsumers } from "../support/share-tests.js";
 import { unlessAllVariants } from "../support/variants.js";
 
 // Tests Apache Kafka's share consumer and kafka-share-groups.sh. share-groups-tool.txt contains the
@@ -44,12 +42,7 @@ test("every kafka-share-groups.sh command prints the same output as it does agai
 
   await makeTopic(cluster, "t:2:3");
   await startAtEarliest(cluster, "g");
-  await withAdmin(cluster, async (admin) => {
-    const sender = new RecordSender(admin, "t", await recordPorts(), 0);
-    await sender.open();
-    const records = Array.from({ length: 10 }, () => ({ key: null, value: Uint8Array.of(48, 32) }));
-    for (const partition of [0, 1]) await sender.sendTo(partition, records);
-  });
+  for (const partition of [0, 1]) await sendBatches(cluster, "t", partition, 2);
   const file = readFileSync(join(repositoryRoot(), "test", "interop", "share-groups-tool.txt"), "utf8");
   const [withMember, withoutMember] = file.trimEnd().split("\n\n");
   const member = await javaClient(["share", cluster.bootstrapServers, "t", "g", "accept"]);

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
 import { alterConfigs } from "../../src/admin/configs.js";
 import { describeGroup } from "../../src/admin/groups/group-description.js";
+import { RecordSender } from "../../src/admin/records/record-sender.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { SHARE_COORDINATOR } from "../../src/core/metadata/coordinator-types.js";
 import { leaderOf, makeTopic, restartStopped, startCluster, until, withAdmin } from "./cluster.js";
@@ -20,10 +22,26 @@ export const SHARE_PROPERTIES: Readonly<Record<string, string>> = {
 };
 
 const LIMIT_MS = 120_000;
+/** `max.poll.records` of the clients. */
+const BATCH_RECORDS = 5;
 
 export function startAtEarliest(cluster: LocalCluster, group: string): Promise<void> {
   const configs = [{ name: "share.auto.offset.reset", value: "earliest" }];
   return withAdmin(cluster, (admin) => alterConfigs(admin, { type: "group", name: group }, configs));
+}
+
+/** Sends `count` batches of as many records as a member asks for in one fetch. */
+export function sendBatches(cluster: LocalCluster, topic: string, partition: number, count: number): Promise<void> {
+  return withAdmin(cluster, async (admin) => {
+    const sender = new RecordSender(admin, topic, await recordPorts(), 0);
+    await sender.open();
+    const records = upTo(BATCH_RECORDS).map(() => ({ key: null, value: Buffer.from("0 ") }));
+    for (let i = 0; i < count; i++) await sender.sendTo(partition, records);
+  });
+}
+
+function offsets(records: readonly Read[]): number[] {
+  return records.map(({ offset }) => offset).sort((a, b) => a - b);
 }
 
 function sequences(records: readonly Read[]): number[] {
@@ -36,7 +54,8 @@ function upTo(count: number): number[] {
 
 /**
  * Declares the tests that every client's share consumer must pass. `prepare` returns a function that
- * starts the client. Returns a function that returns the tests' cluster.
+ * starts the client, and `skip` applies to the test that kills brokers. Returns a function that
+ * returns the tests' cluster.
  */
 export function testShareConsumers(
   name: string,
@@ -61,29 +80,28 @@ export function testShareConsumers(
   });
   after(() => cluster?.stop());
 
-  test(`${name}: two share consumers work through one partition, and the records of a killed one go to the other`, {
-    skip,
-  }, async () => {
+  test(`${name}: two share consumers work through one partition, and the records of a killed one go to the other`, async () => {
     const topic = await makeTopic(cluster, "jobs:1:3");
     await startAtEarliest(cluster, "workers");
-    await start("produce", topic, 1, 20, 50, "none", 0).ended;
+    await sendBatches(cluster, topic, 0, 6);
     const holder = start("share", topic, "workers", "hold");
-    await until("the first member has records", LIMIT_MS, async () => holder.read.length > 0);
-    // These records have their own batches, so the first member cannot have them.
-    await start("produce", topic, 1, 10, 50, "none", 0).ended;
+    await until("the first member has a batch", LIMIT_MS, async () => holder.read.length >= BATCH_RECORDS);
     const worker = start("share", topic, "workers", "accept");
-    const offsets = (records: readonly Read[]) => records.map(({ offset }) => offset).sort((a, b) => a - b);
+    // If records arrive just as a poll begins, Java's client fetches once more in the background.
+    // The first member then holds a second batch, which its application never sees.
     await until("the second member has accepted the other records", LIMIT_MS, async () => {
-      return holder.read.length + worker.acknowledged.length >= 30;
+      return worker.acknowledged.length >= 4 * BATCH_RECORDS;
     });
-    assert.deepEqual(offsets([...holder.read, ...worker.read]), upTo(30), "no record is with both members");
+    const held = offsets(holder.read);
+    const isHeld = (offset: number) => held.includes(offset);
+    assert.deepEqual(offsets(worker.read).filter(isHeld), [], "no record is with both members");
     assert.deepEqual(worker.redelivered, []);
 
     holder.stop();
-    await until("all records are accepted", LIMIT_MS, async () => worker.acknowledged.length >= 30);
+    await until("all records are accepted", LIMIT_MS, async () => worker.acknowledged.length >= 6 * BATCH_RECORDS);
     await worker.leave();
-    assert.deepEqual(offsets(worker.read), upTo(30));
-    assert.deepEqual(offsets(worker.redelivered), offsets(holder.read));
+    assert.deepEqual(offsets(worker.read), upTo(6 * BATCH_RECORDS));
+    assert.deepEqual(offsets(worker.redelivered).filter(isHeld), held);
     assert.deepEqual(worker.complaints, []);
   });
 
@@ -102,8 +120,8 @@ export function testShareConsumers(
     const readBefore = worker.read.length;
     await producer.ended;
     await until("the group has no lag", LIMIT_MS, async () => {
-      const { offsets } = await withAdmin(cluster, (admin) => describeGroup(admin, "survivors"));
-      return offsets.length === 3 && offsets.every(({ lag }) => lag === 0);
+      const group = await withAdmin(cluster, (admin) => describeGroup(admin, "survivors"));
+      return group.offsets.length === 3 && group.offsets.every(({ lag }) => lag === 0);
     });
     // The member does not leave, because Java's waits 30 s for its session with the killed broker.
     await until("every record was received", LIMIT_MS, async () => new Set(sequences(worker.read)).size === count);
