@@ -10,6 +10,23 @@ function withoutFields(file) {
   return [`core/protocol/messages/${file}`, code];
 }
 
+/** Returns a replacement for the schemas of a group record that the page's brokers never write. */
+function recordWithoutFields(file) {
+  const name = file.replace(/^\d+/, "").replace(/-(\w)/g, (_, letter) => letter.toUpperCase());
+  const code = `import { message } from "../schema.js";
+    export const ${name}Key = message("", "0", "0+", {}), ${name}Value = ${name}Key;`;
+  return [`core/protocol/group-records/${file}`, code];
+}
+
+const STREAMS_RECORDS = [
+  "17-streams-group-metadata",
+  "19-streams-group-member-metadata",
+  "20-streams-group-target-assignment-metadata",
+  "21-streams-group-target-assignment-member",
+  "22-streams-group-current-member-assignment",
+  "23-streams-group-topology",
+];
+
 const UNSERVED_MESSAGES = [
   "38-create-delegation-token",
   "39-renew-delegation-token",
@@ -76,6 +93,13 @@ const REPLACEMENTS = {
     groups = { deleteState: (_, reply) => reply(new Map()) };
     start() {} stop() {} onMetadata() {} expireNow() { return true; }
   }`,
+  // The course has no streams groups either.
+  ...Object.fromEntries(STREAMS_RECORDS.map(recordWithoutFields)),
+  "core/groups/streams/streams-groups": 'export class StreamsGroups { type = "streams"; recordTypes = []; }',
+  "core/server/broker/streams-topics": "export class StreamsTopics {}",
+  "core/server/handlers/streams/streams-group": `import { Apis } from "../../../protocol/apis.js";
+    export const streamsGroupHeartbeat = { api: Apis.StreamsGroupHeartbeat, onBroker() {} },
+      streamsGroupDescribe = { api: Apis.StreamsGroupDescribe, onBroker() {} };`,
   // The page has no clients but its own.
   "core/server/clients/connected-settings": "export class ConnectedSettings { onRequest() {} }",
   "core/server/handlers/connected-clients": "export const respondWithClients = undefined;",

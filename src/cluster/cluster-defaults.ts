@@ -15,5 +15,6 @@ export function clusterDefaults(brokers: number): Record<string, string> {
     "share.coordinator.state.topic.min.isr": String(majority),
     // By default, the first member of a group waits three seconds for its partitions.
     "group.initial.rebalance.delay.ms": "0",
+    "group.streams.initial.rebalance.delay.ms": "0",
   };
 }

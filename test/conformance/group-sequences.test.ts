@@ -5,9 +5,9 @@ import { test } from "node:test";
 import { repositoryRoot } from "../support/repository.js";
 import { SequencePlayer, type Step } from "./sequence-player.js";
 
-// Replays recorded sequences of requests for consumer and share groups. The responses must match
+// Replays recorded sequences of requests for consumer, share and streams groups. The responses must match
 // those that Apache Kafka 4.3.1 returned. The sequences in generated-*.json are random and contain
-// many invalid requests. Requests for streams groups are omitted, because Holdfast lacks these groups.
+// many invalid requests.
 
 const FOLDER = join(repositoryRoot(), "test", "conformance", "group-sequences");
 
@@ -25,6 +25,11 @@ const PROPERTIES = {
   "group.share.assignment.interval.ms": "0",
   "group.share.max.size": "3",
   "group.share.min.record.lock.duration.ms": "1000",
+  "group.streams.min.session.timeout.ms": "1000",
+  "group.streams.min.heartbeat.interval.ms": "500",
+  "group.streams.assignment.interval.ms": "0",
+  "group.streams.initial.rebalance.delay.ms": "500",
+  "group.streams.max.size": "3",
   "share.coordinator.state.topic.num.partitions": "1",
   "share.coordinator.state.topic.replication.factor": "1",
   "share.coordinator.state.topic.min.isr": "1",
@@ -34,6 +39,7 @@ const PROPERTIES = {
 const OTHER_PROPERTIES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   retention: { "offsets.retention.minutes": "1", "offsets.retention.check.interval.ms": "1000" },
   "policy-disabled": { "group.consumer.migration.policy": "disabled" },
+  "protocols-without-streams": { "group.coordinator.rebalance.protocols": "classic,consumer" },
   "policy-upgrade": { "group.consumer.migration.policy": "upgrade" },
 };
 
@@ -43,7 +49,7 @@ const DISABLE_GROUPS: Step = {
     api: "UpdateFeatures",
     version: 1,
     body: {
-      featureUpdates: ["group.version", "share.version"].map((feature) => ({
+      featureUpdates: ["group.version", "share.version", "streams.version"].map((feature) => ({
         feature,
         maxVersionLevel: 0,
         upgradeType: 2,

@@ -72,7 +72,9 @@ export class SequencePlayer extends FrontBench {
   private readonly values = new Map([["$run", RUN]]);
 
   constructor(properties: Readonly<Record<string, string>>) {
-    super(properties, HANDLERS, true, (config) => new TestCluster({ options: { configs: new ConfigRules(config) } }));
+    super(properties, HANDLERS, true, (config) => {
+      return new TestCluster({ options: { configs: new ConfigRules(config), defaultReplicationFactor: () => 1 } });
+    });
     this.authorizer = authorizerWith([], { allowEveryoneIfNoAclFound: true });
     this.cluster.loader.addPublisher(this.authorizer);
     this.startReplicas();
@@ -172,6 +174,8 @@ function comparable(value: unknown): unknown {
     return texts.sort((a, b) => a.localeCompare(b, "en", { numeric: true })).map((text) => JSON.parse(text));
   }
   if (value === null || typeof value !== "object") return value;
+  // Apache Kafka lists the topics in a status in the order of their hashes.
+  if ("statusDetail" in value) return { ...value, statusDetail: String(value.statusDetail).split(/,? /).sort() };
   const kept = Object.entries(value).filter(([key]) => !IGNORED.includes(key));
   return Object.fromEntries(kept.map(([key, element]) => [key, comparable(element)]));
 }

@@ -2,17 +2,22 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
+import { Admin } from "../../src/admin/admin.js";
+import { describeGroup } from "../../src/admin/groups/group-description.js";
+import { callCoordinator } from "../../src/admin/groups/groups.js";
 import { fetchStopObstacles } from "../../src/admin/safe-to-stop.js";
 import { clusterStatus } from "../../src/admin/status.js";
 import { describeTopics } from "../../src/admin/topics/topics.js";
 import { clusterDefaults } from "../../src/cluster/cluster-defaults.js";
 import type { EngineName } from "../../src/cluster/engine.js";
+import { Apis } from "../../src/core/protocol/apis.js";
 import { makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
 import type { ExchangeClient } from "../support/exchange-client.js";
 import { assertExactlyOnceInOrder } from "../support/history.js";
 import { javaClient, KafkaTools } from "../support/java.js";
 import { type FreePorts, freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
+import { ScriptedStreamsMember, STREAMS_PROPERTIES } from "../support/scripted-streams-member.js";
 import { SHARE_PROPERTIES } from "../support/share-tests.js";
 import { unlessAllVariants } from "../support/variants.js";
 import { Workload } from "../support/workload.js";
@@ -153,6 +158,63 @@ test("a share group keeps its progress when its node switches to Apache Kafka an
   } finally {
     await line.close();
   }
+});
+
+test("a streams group keeps its members, tasks and offsets when its node switches to Apache Kafka and back", {
+  skip: unlessAllVariants,
+}, async (t) => {
+  const spec = combinedNode(1, await freePorts(1));
+  const own = { "offsets.topic.num.partitions": "1", "group.streams.num.standby.replicas": "1" };
+  const properties = { ...spec.properties, ...clusterDefaults(1), ...STREAMS_PROPERTIES, ...own };
+  const nodes = await NodeGroup.make([{ ...spec, properties }]);
+  group = nodes;
+  await nodes.format(1);
+  await nodes.start();
+  await untilServing(nodes, 120_000);
+  const topic = await makeTopic(nodes, "lines:2:1");
+  let admin = await Admin.connect(nodes.bootstrapServers);
+  t.after(() => admin.close());
+  const [ann, bob, cat] = ["ann", "bob", "cat"].map((id) => new ScriptedStreamsMember(admin, "count", topic, id));
+  const switchTo = async (engine: EngineName): Promise<void> => {
+    const before = await describeGroup(admin, "count");
+    admin.close();
+    await nodes.node(1).stop(30_000);
+    await nodes.setEngine(1, engine);
+    await nodes.start();
+    await untilServing(nodes, 120_000);
+    admin = await Admin.connect(nodes.bootstrapServers);
+    for (const member of [ann, bob, cat]) member.admin = admin;
+    const now = await describeGroup(admin, "count");
+    const byId = ({ members }: typeof now) => members.toSorted((a, b) => a.memberId.localeCompare(b.memberId));
+    assert.deepEqual({ ...now, members: byId(now) }, { ...before, members: byId(before) });
+  };
+  // Apache Kafka's coordinator fails to load tombstones that are in the wrong order.
+  const gone = new ScriptedStreamsMember(admin, "gone", topic, "dan");
+  await gone.heartbeat();
+  await gone.heartbeat(-1);
+  await callCoordinator(admin, "gone", async (link) => {
+    const { results } = await link.call(Apis.DeleteGroups, { groupsNames: ["gone"] });
+    return { errorCode: results[0].errorCode, result: null };
+  });
+
+  await ann.untilAssigned("active 0,1 standby -");
+  const firstEpoch = ann.epoch;
+  await bob.heartbeat();
+  assert.equal(await ann.heartbeat(), "active 0 standby -");
+  assert.equal(await ann.commit(1), "NONE");
+  await switchTo("kafka");
+  assert.equal(await bob.heartbeat(), "active - standby 0", "ann has not confirmed its revocation");
+  await ann.untilAssigned("active 0 standby 1");
+  await bob.untilAssigned("active 1 standby 0");
+  assert.equal(await ann.commit(2, firstEpoch), "NONE");
+  await cat.heartbeat();
+  await cat.heartbeat(-1);
+  await switchTo("holdfast");
+  assert.equal(await ann.heartbeat(), "active 0 standby 1");
+  assert.equal(await ann.commit(3, firstEpoch), "NONE");
+  await ann.heartbeat(-1);
+  await bob.untilAssigned("active 0,1 standby -");
+  assert.equal(await cat.heartbeat(0), "active - standby 0");
 });
 
 test("a cluster in which one of three nodes switches to Apache Kafka under load survives the loss of a node of either engine", {

@@ -3,26 +3,34 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { listGroups } from "../../src/admin/groups/groups.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { makeTopic, startCluster, until } from "../support/cluster.js";
+import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
 import type { ExchangeClient } from "../support/exchange-client.js";
 import { frameworkProgram } from "../support/java.js";
 import { allRecords, untilCommitted, WAIT_MS } from "../support/records.js";
 import { killEachInTurn } from "../support/rolling-kills.js";
-import { sample } from "../support/variants.js";
+import { sample, unlessAllVariants } from "../support/variants.js";
 import { Workload } from "../support/workload.js";
 
 // Tests Kafka Streams with `processing.guarantee=exactly_once_v2`.
 
 const PARTITIONS = 3;
 const LINES_PER_SECOND = 60;
+/** The tasks of a killed application move quickly. */
+const PROPERTIES = {
+  "group.streams.min.heartbeat.interval.ms": "500",
+  "group.streams.heartbeat.interval.ms": "500",
+  "group.streams.min.session.timeout.ms": "10000",
+  "group.streams.session.timeout.ms": "10000",
+};
 let cluster: LocalCluster;
 let directory = "";
 const programs: ExchangeClient[] = [];
 
 before(async () => {
   directory = await mkdtemp(join(tmpdir(), "holdfast-streams-"));
-  cluster = await startCluster();
+  cluster = await startCluster({ properties: PROPERTIES });
 });
 after(async () => {
   for (const program of programs) program.stop();
@@ -30,31 +38,39 @@ after(async () => {
   await rm(directory, { recursive: true, force: true, maxRetries: 5 });
 });
 
-test("a Kafka Streams application counts words exactly once, even if it and brokers are killed", async () => {
-  const lines = await makeTopic(cluster, `lines:${PARTITIONS}:3`);
-  const counts = await makeTopic(cluster, `counts:${PARTITIONS}:3`);
-  const count = async (): Promise<ExchangeClient> => {
-    const started = await frameworkProgram("WordCount", [cluster.bootstrapServers, "count", lines, counts, directory]);
-    programs.push(started);
-    return started;
-  };
-  const first = await count();
-  const writer = await Workload.start(cluster, lines, PARTITIONS, LINES_PER_SECOND);
-  await untilCommitted(cluster, counts, PARTITIONS);
-  first.stop();
-  const second = await count();
-  await killEachInTurn(cluster, counts, PARTITIONS, sample([1, 2, 3]));
-  await writer.stop();
-  await writer.verify();
+for (const protocol of ["classic", "streams"]) {
+  test(`${protocol} protocol: a Kafka Streams application counts words exactly once, even if it and brokers are killed`, {
+    skip: protocol === "streams" && unlessAllVariants,
+  }, async () => {
+    const application = `count-${protocol}`;
+    const lines = await makeTopic(cluster, `lines-${protocol}:${PARTITIONS}:3`);
+    const counts = await makeTopic(cluster, `counts-${protocol}:${PARTITIONS}:3`);
+    const count = async (): Promise<ExchangeClient> => {
+      const args = [cluster.bootstrapServers, application, lines, counts, directory, protocol];
+      const started = await frameworkProgram("WordCount", args);
+      programs.push(started);
+      return started;
+    };
+    const first = await count();
+    const writer = await Workload.start(cluster, lines, PARTITIONS, LINES_PER_SECOND);
+    await untilCommitted(cluster, counts, PARTITIONS);
+    first.stop();
+    const second = await count();
+    await killEachInTurn(cluster, counts, PARTITIONS, sample([1, 2, 3]));
+    await writer.stop();
+    await writer.verify();
 
-  const words = (await allRecords(cluster, lines)).flatMap(({ value }) => value.split(" "));
-  await until("all words are counted", WAIT_MS, async () => {
-    return (await allRecords(cluster, counts, "read_committed")).length >= words.length;
+    const words = (await allRecords(cluster, lines)).flatMap(({ value }) => value.split(" "));
+    await until("all words are counted", WAIT_MS, async () => {
+      return (await allRecords(cluster, counts, "read_committed")).length >= words.length;
+    });
+    const groups = await withAdmin(cluster, listGroups);
+    assert.equal(groups.find(({ group }) => group === application)?.type, protocol);
+    await second.leave();
+    assert.deepEqual([...first.complaints, ...second.complaints], []);
+    assert.deepEqual(await publishedCounts(counts), expectedCounts(words));
   });
-  await second.leave();
-  assert.deepEqual([...first.complaints, ...second.complaints], []);
-  assert.deepEqual(await publishedCounts(counts), expectedCounts(words));
-});
+}
 
 /** Returns the counts that the program published for each word, in order. */
 async function publishedCounts(topic: string): Promise<Map<string, number[]>> {

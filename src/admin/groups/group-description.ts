@@ -35,6 +35,8 @@ export interface GroupDescription {
    */
   readonly assignmentEpoch: number | null;
   readonly isShareGroup?: boolean;
+  /** Topics that a streams group reads and does not create itself; undefined for other types. */
+  readonly sourceTopics?: readonly string[];
   readonly members: readonly (GroupMember & {
     /**
      * Size of an assignment that is not in the consumer protocol's format, in bytes; 0 if there is
@@ -205,7 +207,8 @@ async function describeStreams(link: BrokerLink, group: string) {
     );
     return toMember(member, member.instanceId, partitions);
   });
-  return { errorCode, found: { state, protocol: "", epoch, assignmentEpoch, members: found } };
+  const sourceTopics = (topology?.subtopologies ?? []).flatMap((each) => each.sourceTopics);
+  return { errorCode, found: { state, protocol: "", epoch, assignmentEpoch, members: found, sourceTopics } };
 }
 
 function toMember(

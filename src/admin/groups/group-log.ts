@@ -10,10 +10,10 @@ import type { Rebalance } from "./group-rebalance-report.js";
 /** A record in `__consumer_offsets` that concerns a group's members or their assignment. */
 type Change = { readonly offset: number; readonly at: number } & (
   | { readonly what: "generation"; readonly value: GroupMetadataValue | null }
-  | { readonly what: "epoch"; readonly epoch: number | null; readonly isConsumerGroup: boolean }
+  | { readonly what: "epoch"; readonly epoch: number | null; readonly type: number }
   | { readonly what: "member"; readonly memberId: string; readonly exists: boolean }
   | { readonly what: "assignment"; readonly memberId: string; readonly isFirst: boolean }
-  | { readonly what: "target" }
+  | { readonly what: "target" | "topology" }
   | { readonly what: "regex"; readonly regex: string; readonly exists: boolean }
 );
 
@@ -47,7 +47,7 @@ export function parseGroupChange(group: string, { key, value, offset, timestamp:
   if (epochRecord !== undefined) {
     if (decodeRecordKey<(typeof epochRecord)["key"]>(epochRecord, key).groupId !== group) return null;
     const epoch = value && decodeRecordValue<(typeof epochRecord)["value"]>(epochRecord, value).value.epoch;
-    return { offset, at, what: "epoch", epoch, isConsumerGroup: epochRecord === GroupRecords.ConsumerGroupMetadata };
+    return { offset, at, what: "epoch", epoch, type };
   }
   switch (type) {
     case GroupRecords.GroupMetadata.type: {
@@ -55,12 +55,15 @@ export function parseGroupChange(group: string, { key, value, offset, timestamp:
       if (decodeRecordKey(record, key).group !== group) return null;
       return { offset, at, what: "generation", value: value && decodeRecordValue(record, value).value };
     }
-    case GroupRecords.ConsumerGroupMemberMetadata.type: {
-      const { groupId, memberId } = decodeRecordKey(GroupRecords.ConsumerGroupMemberMetadata, key);
+    // These records have the same keys in both types of group.
+    case GroupRecords.ConsumerGroupMemberMetadata.type:
+    case GroupRecords.StreamsGroupMemberMetadata.type: {
+      const { groupId, memberId } = decodeRecordKey({ ...GroupRecords.ConsumerGroupMemberMetadata, type }, key);
       return groupId === group ? { offset, at, what: "member", memberId, exists } : null;
     }
-    case GroupRecords.ConsumerGroupTargetAssignmentMember.type: {
-      const { groupId } = decodeRecordKey(GroupRecords.ConsumerGroupTargetAssignmentMember, key);
+    case GroupRecords.ConsumerGroupTargetAssignmentMember.type:
+    case GroupRecords.StreamsGroupTargetAssignmentMember.type: {
+      const { groupId } = decodeRecordKey({ ...GroupRecords.ConsumerGroupTargetAssignmentMember, type }, key);
       return groupId === group ? { offset, at, what: "target" } : null;
     }
     case GroupRecords.ConsumerGroupCurrentMemberAssignment.type: {
@@ -71,6 +74,17 @@ export function parseGroupChange(group: string, { key, value, offset, timestamp:
       const isFirst = now !== null && now.previousMemberEpoch <= 0 && now.partitionsPendingRevocation.length === 0;
       return { offset, at, what: "assignment", memberId, isFirst };
     }
+    case GroupRecords.StreamsGroupCurrentMemberAssignment.type: {
+      const record = GroupRecords.StreamsGroupCurrentMemberAssignment;
+      const { groupId, memberId } = decodeRecordKey(record, key);
+      if (groupId !== group) return null;
+      const isFirst = value !== null && decodeRecordValue(record, value).value.previousMemberEpoch <= 0;
+      return { offset, at, what: "assignment", memberId, isFirst };
+    }
+    case GroupRecords.StreamsGroupTopology.type:
+      return decodeRecordKey(GroupRecords.StreamsGroupTopology, key).groupId === group
+        ? { offset, at, what: "topology" }
+        : null;
     case GroupRecords.ConsumerGroupRegularExpression.type: {
       const { groupId, regularExpression: regex } = decodeRecordKey(GroupRecords.ConsumerGroupRegularExpression, key);
       return groupId === group ? { offset, at, what: "regex", regex, exists } : null;
@@ -95,7 +109,9 @@ export function findLastRebalance(batches: readonly GroupBatch[]): { last: Rebal
   const { batch, change } = newest;
   if (change.what === "epoch") {
     if (change.epoch === null) return { last: null, isFinal: true };
-    const cause = change.isConsumerGroup && !batch.isCompacted ? epochCause(batch, change.offset) : null;
+    const isKnown = change.type !== GroupRecords.ShareGroupMetadata.type && !batch.isCompacted;
+    const isStreams = change.type === GroupRecords.StreamsGroupMetadata.type;
+    const cause = isKnown ? epochCause(batch, change.offset, isStreams) : null;
     return { last: { at: change.at, cause, generation: change.epoch - 1 }, isFinal: true };
   }
   const now = change.value;
@@ -118,7 +134,7 @@ export function findLastRebalance(batches: readonly GroupBatch[]): { last: Rebal
  * Returns the reason for the group epoch bump at `offset`. The records that show the cause
  * immediately precede the bump, because the same operation writes them.
  */
-function epochCause({ changes }: GroupBatch, offset: number): string {
+function epochCause({ changes }: GroupBatch, offset: number, isStreams: boolean): string {
   const byOffset = new Map(changes.map((change) => [change.offset, change]));
   const removed: string[] = [];
   for (let at = offset - 1; ; at--) {
@@ -133,11 +149,13 @@ function epochCause({ changes }: GroupBatch, offset: number): string {
         (each) => each.offset > offset && each.what === "assignment" && each.memberId === change.memberId,
       );
       const isNew = next?.what === "assignment" && next.isFirst;
-      return `${change.memberId} ${isNew ? "joined" : "changed its subscription"}`;
-    } else if (change.what !== "regex") break;
+      return `${change.memberId} ${isNew ? "joined" : `changed its ${isStreams ? "settings" : "subscription"}`}`;
+    } else if (change.what === "topology") continue;
+    else if (change.what !== "regex") break;
     else if (change.exists) return `the topics that match ${change.regex} changed`;
   }
-  return removed.length > 0 ? departureText(removed) : "the partitions of its topics changed";
+  if (removed.length > 0) return departureText(removed);
+  return `the partitions of its topics${isStreams ? " or its number of standby replicas" : ""} changed`;
 }
 
 type Members = GroupMetadataValue["members"];

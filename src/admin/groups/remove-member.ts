@@ -11,7 +11,7 @@ import { callCoordinator } from "./groups.js";
  * member id. Throws a usage `Failure` unless exactly one member matches.
  */
 export async function removeMember(admin: Admin, group: string, name: string): Promise<string> {
-  const { members } = await describeGroupWithoutLags(admin, group);
+  const { members, isShareGroup, sourceTopics } = await describeGroupWithoutLags(admin, group);
   const matching = members.filter(({ memberId, instanceId, clientId }) =>
     [memberId, instanceId, clientId].includes(name),
   );
@@ -25,6 +25,14 @@ export async function removeMember(admin: Admin, group: string, name: string): P
   }
   const [{ memberId }] = matching;
   const errorCode = await callCoordinator(admin, group, async (link) => {
+    // LeaveGroup does not apply to share and streams groups, so send the member's last heartbeat instead.
+    if (isShareGroup || sourceTopics !== undefined) {
+      const request = { groupId: group, memberId, memberEpoch: -1 };
+      const { errorCode } = await (isShareGroup
+        ? link.call(Apis.ShareGroupHeartbeat, request)
+        : link.call(Apis.StreamsGroupHeartbeat, request));
+      return { errorCode: errorCode === ErrorCode.UNKNOWN_MEMBER_ID ? ErrorCode.NONE : errorCode, result: errorCode };
+    }
     const response = await link.call(Apis.LeaveGroup, { groupId: group, members: [{ memberId }] });
     return { errorCode: response.errorCode, result: response.members[0]?.errorCode ?? ErrorCode.NONE };
   });

@@ -111,10 +111,27 @@ export class GroupInquiry {
       const causes = ["not-running", "evicted", "manual-assignment"] as const;
       return { reason: "no-members", message: `${group} has no members.`, causes };
     }
+    if (description.state === "NotReady") return this.explainNotReady(description.sourceTopics ?? []);
     if (isRebalancing(description) || this.ownerIn(description) !== undefined || hasOpaqueAssignments(description))
       return null;
     const message = `No member of ${group} is assigned ${nameOf(this.question)}.`;
     return { reason: "not-assigned", message, causes: ["not-subscribed", "stale-metadata"] };
+  }
+
+  /** Explains why a streams group assigns no tasks. Only its members receive the coordinator's own reason. */
+  private async explainNotReady(sourceTopics: readonly string[]): Promise<Finding> {
+    const { topics } = await this.admin.metadata(sourceTopics);
+    const missing = topics.flatMap(({ name, errorCode }) =>
+      errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ? name : [],
+    );
+    const notReady = `The streams group ${this.question.group} is not ready, so no member has tasks.`;
+    if (missing.length === 0) {
+      const message = `${notReady} The application logs the reason.`;
+      return { reason: "not-assigned", message, causes: ["internal-topic-missing", "wrong-partition-count"] };
+    }
+    this.evidence.add("Metadata", `there is no topic ${missing.join(", ")}`);
+    const message = `${notReady} It is waiting for ${missing.join(", ")} to be created.`;
+    return { reason: "not-assigned", message, causes: ["source-topic-missing"] };
   }
 
   private async explainPassed(committed: number): Promise<Finding> {

@@ -17,7 +17,7 @@ const STATEFUL_APIS: ReadonlySet<number> = new Set(
   [
     ...[Apis.Produce, Apis.InitProducerId, Apis.AddPartitionsToTxn, Apis.AddOffsetsToTxn, Apis.TxnOffsetCommit],
     ...[Apis.EndTxn, Apis.JoinGroup, Apis.SyncGroup, Apis.Heartbeat, Apis.ConsumerGroupHeartbeat, Apis.OffsetCommit],
-    Apis.ShareGroupHeartbeat,
+    ...[Apis.ShareGroupHeartbeat, Apis.StreamsGroupHeartbeat],
   ].map(({ key }) => key),
 );
 
@@ -80,6 +80,8 @@ export class ConnectedClients {
     if (isRequestFor(Apis.ConsumerGroupHeartbeat, request) && request.body.memberEpoch !== 0)
       return withResponseHook(request, (response) => ({ ...response, errorCode: asUnknownMember(response.errorCode) }));
     if (isRequestFor(Apis.ShareGroupHeartbeat, request) && request.body.memberEpoch !== 0)
+      return withResponseHook(request, (response) => ({ ...response, errorCode: asUnknownMember(response.errorCode) }));
+    if (isRequestFor(Apis.StreamsGroupHeartbeat, request) && request.body.memberEpoch !== 0)
       return withResponseHook(request, (response) => ({ ...response, errorCode: asUnknownMember(response.errorCode) }));
     if (!isRequestFor(Apis.OffsetCommit, request) || request.body.memberId === "") return request;
     const { memberId } = request.body;

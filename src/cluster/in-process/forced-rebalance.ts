@@ -5,12 +5,14 @@ import { ConsumerGroups } from "../../core/groups/consumer/consumer-groups.js";
 import { ConsumerGroup } from "../../core/groups/consumer/group.js";
 import { GroupPlan } from "../../core/groups/consumer/plan.js";
 import type { GroupCoordinator } from "../../core/groups/group-coordinator.js";
+import { StreamsGroup } from "../../core/groups/streams/group.js";
+import { StreamsGroups } from "../../core/groups/streams/streams-groups.js";
 
 const REASON = "a test forced a rebalance";
 
 export type RebalanceOutcome = "started" | "no-members" | "not-coordinator";
 
-/** Starts a new generation of a classic group, or a new epoch of a group with the consumer protocol. */
+/** Starts a new generation of a classic group, or a new epoch of a group with the consumer or streams protocol. */
 export function forceRebalance(
   groups: GroupCoordinator,
   groupId: string,
@@ -25,6 +27,10 @@ export function forceRebalance(
       if (group instanceof ClassicGroup) {
         outcome = "started";
         return shard.manager(ClassicGroups).rebalance.rebalanceOrCompleteJoin(group, REASON);
+      }
+      if (group instanceof StreamsGroup) {
+        outcome = "started";
+        return shard.manager(StreamsGroups).rebalance(group, REASON);
       }
       if (!(group instanceof ConsumerGroup)) return EMPTY_RESULT;
       outcome = "started";

@@ -7,6 +7,8 @@ import { usesTls } from "../../core/config/security/login-settings.js";
 import type { LeaveRequest } from "../../core/groups/group-request.js";
 import { ShareGroup } from "../../core/groups/share/group.js";
 import { ShareGroups } from "../../core/groups/share/share-groups.js";
+import { StreamsGroup } from "../../core/groups/streams/group.js";
+import { StreamsGroups } from "../../core/groups/streams/streams-groups.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import type { Disk } from "../../core/ports/index.js";
 import type { ReplicaManager } from "../../core/replication/replica-manager.js";
@@ -338,11 +340,17 @@ export class InProcessBroker implements RunningBroker {
     const { groups } = node;
     return new Promise((resolve) => {
       gate.run(() => {
-        // Share groups have no request that removes other members.
-        if (groups.find(groupId) instanceof ShareGroup) {
+        // LeaveGroup does not apply to share and streams groups.
+        const group = groups.find(groupId);
+        const reason = members[0].reason ?? "";
+        if (group instanceof ShareGroup || group instanceof StreamsGroup) {
+          const memberIds = members.map(({ memberId }) => memberId);
           groups.write(
             groupId,
-            (shard) => shard.manager(ShareGroups).removeAllMembers(groupId, members[0].reason ?? ""),
+            (shard) =>
+              group instanceof ShareGroup
+                ? shard.manager(ShareGroups).removeAllMembers(groupId, reason)
+                : shard.manager(StreamsGroups).remove(groupId, memberIds, reason),
             () => resolve(true),
             () => resolve(false),
           );

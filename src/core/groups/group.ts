@@ -20,7 +20,7 @@ export interface Group {
   readonly isEmpty: boolean;
   /** Whether the group can be deleted once it has no offsets. */
   readonly isRemovable: boolean;
-  /** Whether a group of another type may take over the id and the offsets. */
+  /** Whether a classic group may take over the id and the offsets. */
   readonly isReplaceable: boolean;
   /** Returns whether members consume the topic. If so, the topic's offsets must be kept. */
   isSubscribedTo(topic: string): boolean;

@@ -6,6 +6,7 @@ export const KRAFT_VERSION = "kraft.version";
 export const TRANSACTION_VERSION = "transaction.version";
 export const GROUP_VERSION = "group.version";
 export const SHARE_VERSION = "share.version";
+export const STREAMS_VERSION = "streams.version";
 export const ELR_VERSION = "eligible.leader.replicas.version";
 
 /** Level of `metadata.version` for a new cluster: 4.3-IV0. */
@@ -23,19 +24,19 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, VersionRange> = new Map([
   [GROUP_VERSION, { min: 0, max: 1 }],
   [ELR_VERSION, { min: 0, max: 1 }],
   [SHARE_VERSION, { min: 0, max: 1 }],
-  ["streams.version", { min: 0, max: 1 }],
+  [STREAMS_VERSION, { min: 0, max: 1 }],
 ]);
 
 /**
  * Features that `format` finalizes in addition to `metadata.version`. `minMetadataVersion` is the
- * lowest `metadata.version` that includes the level. Kafka also finalizes streams.version (29),
- * but Holdfast finalizes only the features that it supports.
+ * lowest `metadata.version` that includes the level.
  */
 export const FINALIZED_AT_FORMAT: readonly { name: string; level: number; minMetadataVersion: number }[] = [
   { name: ELR_VERSION, level: 1, minMetadataVersion: 26 },
   { name: TRANSACTION_VERSION, level: 2, minMetadataVersion: 24 },
   { name: GROUP_VERSION, level: 1, minMetadataVersion: 22 },
   { name: SHARE_VERSION, level: 1, minMetadataVersion: 28 },
+  { name: STREAMS_VERSION, level: 1, minMetadataVersion: 29 },
 ];
 
 /**

@@ -70,7 +70,7 @@ function fillFields(
     if (!hasVersion(field.versions, version)) continue;
     if (ERROR_FIELD.test(name)) result[name] = error.code;
     else if (name === "errorMessage") result[name] = error.message;
-    else if (field.type === "array") {
+    else if (field.type === "array" && field.default !== null) {
       const mapped = carriesError(field.fields, version)
         ? mapElements(field, name, version, requestFields, requested, error)
         : [];

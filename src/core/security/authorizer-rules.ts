@@ -243,10 +243,14 @@ export const API_RULES = {
   WriteShareGroupState: CLUSTER_ACTION,
   DeleteShareGroupState: CLUSTER_ACTION,
   ReadShareGroupStateSummary: CLUSTER_ACTION,
-  StreamsGroupHeartbeat: { ...READ_GROUP, topic: inHandler("Describe Topic", "each named topic") },
+  StreamsGroupHeartbeat: {
+    ...READ_GROUP,
+    topic: inHandler("Describe Topic", "each named topic"),
+    creation: perResource(["Create Cluster", "Create Topic"], "to create it"),
+  },
   StreamsGroupDescribe: {
     group: perResource("Describe Group"),
-    topic: perResource("Describe Topic", "all assigned topics"),
+    topic: perResource("Describe Topic", "all topics of the topology"),
   },
   DescribeShareGroupOffsets: { group: perResource("Describe Group"), topic: perResource("Describe Topic") },
   AlterShareGroupOffsets: { ...READ_GROUP, topic: perResource("Read Topic") },

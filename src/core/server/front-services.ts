@@ -4,6 +4,7 @@ import type { AuditSink, Ports } from "../ports/index.js";
 import { AuditLog } from "./audit/audit-log.js";
 import { ProducerIdPool } from "./broker/producer-id-pool.js";
 import { SchemaChecks } from "./broker/schema-checks.js";
+import { StreamsTopics } from "./broker/streams-topics.js";
 import { TopicCreation } from "./broker/topic-creation.js";
 import { ConnectedSettings } from "./clients/connected-settings.js";
 import { BufferedResponses, maxBufferedResponseBytes } from "./front/buffered-responses.js";
@@ -19,6 +20,7 @@ export class FrontServices {
   readonly metrics = new ServerMetrics();
   readonly bufferedResponses: BufferedResponses;
   readonly topicCreation: TopicCreation;
+  readonly streamsTopics: StreamsTopics;
   readonly producerIds: ProducerIdPool;
   readonly loggers: LogLevels;
   readonly encodedTopics = new EncodedTopics();
@@ -42,6 +44,7 @@ export class FrontServices {
     this.audit = auditSink === null ? null : new AuditLog(auditSink, ports.clock, config.nodeId);
     this.bufferedResponses = new BufferedResponses(maxBufferedResponseBytes(config));
     this.topicCreation = new TopicCreation(ports, config, channel, this.metrics);
+    this.streamsTopics = new StreamsTopics(ports.clock, channel, this.metrics);
     this.producerIds = producerIds;
     this.loggers = loggers;
     this.stopChecks = new StopChecks(ports, config, channel);

@@ -13,7 +13,7 @@ import org.apache.kafka.streams.kstream.Produced;
  * words, a store with its changelog, and a topic of counts.
  *
  * <pre>
- * BOOTSTRAP APPLICATION LINES COUNTS DIRECTORY   runs until standard input ends, then prints "done"
+ * BOOTSTRAP APPLICATION LINES COUNTS DIRECTORY classic|streams   runs until standard input ends, then prints "done"
  * </pre>
  *
  * For each occurrence of a word, writes the word's new count in decimal. A word that occurs three
@@ -30,7 +30,12 @@ public final class WordCount {
     properties.put("statestore.cache.max.bytes", "0");
     // A static member gets its partitions back immediately after a restart, without waiting for the
     // old session to expire.
-    properties.put("group.instance.id", "one");
+    if (args[5].equals("classic")) properties.put("group.instance.id", "one");
+    else {
+      // Streams groups have no static members.
+      properties.put("group.protocol", "streams");
+      properties.put("num.stream.threads", "2");
+    }
     properties.put("auto.offset.reset", "earliest");
 
     StreamsBuilder builder = new StreamsBuilder();

@@ -151,83 +151,53 @@ export const brokerGroups = [
     "How often regex subscriptions are re-evaluated against the topics.",
     { min: 10000, isInternal: true },
   ),
-  ignored(
-    int(
-      "group.streams.session.timeout.ms",
-      45000,
-      "medium",
-      "Time without a heartbeat after which a member of a streams group is removed.",
-      { min: 1 },
-    ),
+  int(
+    "group.streams.session.timeout.ms",
+    45000,
+    "medium",
+    "Time without a heartbeat after which a member of a streams group is removed.",
+    { min: 1 },
   ),
-  ignored(
-    int("group.streams.min.session.timeout.ms", 45000, "medium", "Minimum session timeout of a streams group.", {
-      min: 1,
-    }),
+  int("group.streams.min.session.timeout.ms", 45000, "medium", "Minimum session timeout of a streams group.", {
+    min: 1,
+  }),
+  int("group.streams.max.session.timeout.ms", 60000, "medium", "Maximum session timeout of a streams group.", {
+    min: 1,
+  }),
+  int("group.streams.heartbeat.interval.ms", 5000, "medium", "How often members of streams groups send heartbeats.", {
+    min: 1,
+  }),
+  int("group.streams.min.heartbeat.interval.ms", 5000, "medium", "Minimum heartbeat interval of a streams group.", {
+    min: 1,
+  }),
+  int("group.streams.max.heartbeat.interval.ms", 15000, "medium", "Maximum heartbeat interval of a streams group.", {
+    min: 1,
+  }),
+  int(
+    "group.streams.assignment.interval.ms",
+    1000,
+    "medium",
+    "Minimum time between assignment updates for a streams group.",
+    { min: 0, updateMode: "cluster-wide" },
   ),
-  ignored(
-    int("group.streams.max.session.timeout.ms", 60000, "medium", "Maximum session timeout of a streams group.", {
-      min: 1,
-    }),
-  ),
-  ignored(
-    int("group.streams.heartbeat.interval.ms", 5000, "medium", "How often members of streams groups send heartbeats.", {
-      min: 1,
-    }),
-  ),
-  ignored(
-    int("group.streams.min.heartbeat.interval.ms", 5000, "medium", "Minimum heartbeat interval of a streams group.", {
-      min: 1,
-    }),
-  ),
-  ignored(
-    int("group.streams.max.heartbeat.interval.ms", 15000, "medium", "Maximum heartbeat interval of a streams group.", {
-      min: 1,
-    }),
-  ),
-  ignored(
-    int(
-      "group.streams.assignment.interval.ms",
-      1000,
-      "medium",
-      "Minimum time between assignment updates for a streams group.",
-      { min: 0, updateMode: "cluster-wide" },
-    ),
-  ),
-  ignored(
-    int("group.streams.min.assignment.interval.ms", 0, "medium", "Minimum assignment interval of a streams group.", {
-      min: 0,
-    }),
-  ),
-  ignored(
-    int(
-      "group.streams.max.assignment.interval.ms",
-      15000,
-      "medium",
-      "Maximum assignment interval of a streams group.",
-      { min: 0 },
-    ),
-  ),
-  ignored(
-    int("group.streams.max.size", INT_MAX, "medium", "Maximum number of members of a streams group.", { min: 1 }),
-  ),
-  ignored(
-    int("group.streams.num.standby.replicas", 0, "medium", "Number of standby replicas of a task's state.", {
-      min: 0,
-    }),
-  ),
-  ignored(
-    int("group.streams.max.standby.replicas", 2, "medium", "Maximum number of standby replicas of a streams group.", {
-      min: 0,
-    }),
-  ),
-  ignored(
-    int(
-      "group.streams.initial.rebalance.delay.ms",
-      3000,
-      "medium",
-      "How long an empty streams group waits for more members before its first assignment.",
-      { min: 0 },
-    ),
+  int("group.streams.min.assignment.interval.ms", 0, "medium", "Minimum assignment interval of a streams group.", {
+    min: 0,
+  }),
+  int("group.streams.max.assignment.interval.ms", 15000, "medium", "Maximum assignment interval of a streams group.", {
+    min: 0,
+  }),
+  int("group.streams.max.size", INT_MAX, "medium", "Maximum number of members of a streams group.", { min: 1 }),
+  int("group.streams.num.standby.replicas", 0, "medium", "Number of standby replicas of a task's state.", {
+    min: 0,
+  }),
+  int("group.streams.max.standby.replicas", 2, "medium", "Maximum number of standby replicas of a streams group.", {
+    min: 0,
+  }),
+  int(
+    "group.streams.initial.rebalance.delay.ms",
+    3000,
+    "medium",
+    "How long an empty streams group waits for more members before its first assignment.",
+    { min: 0 },
   ),
 ] as const;

@@ -1,4 +1,4 @@
-import { boolean, ignored, int, text } from "../definition.js";
+import { boolean, int, text } from "../definition.js";
 
 /** Group-level configs. Their defaults come from the broker configs in `synonyms`. */
 export const groupConfigs = [
@@ -68,43 +68,33 @@ export const groupConfigs = [
     { min: 100, synonyms: ["group.share.partition.max.record.locks"] },
   ),
   boolean("share.renew.acknowledge.enable", true, "medium", "Whether consumers may renew the lock on a record."),
-  ignored(
-    int(
-      "streams.session.timeout.ms",
-      45000,
-      "medium",
-      "Time without a heartbeat after which a member of this streams group is removed.",
-      { min: 1, synonyms: ["group.streams.session.timeout.ms"] },
-    ),
+  int(
+    "streams.session.timeout.ms",
+    45000,
+    "medium",
+    "Time without a heartbeat after which a member of this streams group is removed.",
+    { min: 1, synonyms: ["group.streams.session.timeout.ms"] },
   ),
-  ignored(
-    int("streams.heartbeat.interval.ms", 5000, "medium", "How often members of this streams group send heartbeats.", {
-      min: 1,
-      synonyms: ["group.streams.heartbeat.interval.ms"],
-    }),
+  int("streams.heartbeat.interval.ms", 5000, "medium", "How often members of this streams group send heartbeats.", {
+    min: 1,
+    synonyms: ["group.streams.heartbeat.interval.ms"],
+  }),
+  int(
+    "streams.assignment.interval.ms",
+    1000,
+    "medium",
+    "Minimum time between assignment updates for this streams group.",
+    { min: 0, synonyms: ["group.streams.assignment.interval.ms"] },
   ),
-  ignored(
-    int(
-      "streams.assignment.interval.ms",
-      1000,
-      "medium",
-      "Minimum time between assignment updates for this streams group.",
-      { min: 0, synonyms: ["group.streams.assignment.interval.ms"] },
-    ),
-  ),
-  ignored(
-    int("streams.num.standby.replicas", 0, "medium", "Number of standby replicas per task.", {
-      min: 0,
-      synonyms: ["group.streams.num.standby.replicas"],
-    }),
-  ),
-  ignored(
-    int(
-      "streams.initial.rebalance.delay.ms",
-      3000,
-      "medium",
-      "How long this group, if empty, waits for more members before its first assignment.",
-      { min: 0, synonyms: ["group.streams.initial.rebalance.delay.ms"] },
-    ),
+  int("streams.num.standby.replicas", 0, "medium", "Number of standby replicas per task.", {
+    min: 0,
+    synonyms: ["group.streams.num.standby.replicas"],
+  }),
+  int(
+    "streams.initial.rebalance.delay.ms",
+    3000,
+    "medium",
+    "How long this group, if empty, waits for more members before its first assignment.",
+    { min: 0, synonyms: ["group.streams.initial.rebalance.delay.ms"] },
   ),
 ] as const;

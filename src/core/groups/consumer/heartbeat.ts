@@ -111,7 +111,7 @@ export class ConsumerHeartbeats {
     if (memberEpoch === 0 && existing instanceof ClassicGroup && !existing.isEmpty) {
       return toConsumerGroup(existing, this.settings, this.context.image.topics);
     }
-    if (memberEpoch !== 0 || existing?.isReplaceable === false) {
+    if (memberEpoch !== 0 || (existing !== undefined && !(existing instanceof ClassicGroup))) {
       const reason =
         existing === undefined ? `Consumer group ${groupId} not found.` : `Group ${groupId} is not a consumer group.`;
       return new Rejection(ErrorCode.GROUP_ID_NOT_FOUND, reason);

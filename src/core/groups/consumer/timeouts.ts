@@ -6,7 +6,7 @@ import type { ConsumerMember } from "./member.js";
 export type ExpireMember = (groupId: string, memberId: string, reason: string) => CoordinatorResult;
 
 /**
- * The timeouts of consumer group members. A member must send a heartbeat within the session
+ * The timeouts of consumer and streams group members. A member must send a heartbeat within the session
  * timeout, and confirm a revocation within the rebalance timeout. A member that uses the classic
  * protocol must also send JoinGroup and SyncGroup within the rebalance timeout.
  */
@@ -24,7 +24,10 @@ export class ConsumerTimeouts {
     this.schedule(sessionKey(groupId, memberId), timeoutMs, groupId, memberId, reason);
   }
 
-  startRevocationTimeout(groupId: string, { memberId, rebalanceTimeoutMs }: ConsumerMember): void {
+  startRevocationTimeout(
+    groupId: string,
+    { memberId, rebalanceTimeoutMs }: Pick<ConsumerMember, "memberId" | "rebalanceTimeoutMs">,
+  ): void {
     const reason = `${memberId} did not revoke its partitions in time`;
     this.schedule(revocationKey(groupId, memberId), rebalanceTimeoutMs, groupId, memberId, reason);
   }

@@ -8,6 +8,7 @@ import {
   KRAFT_VERSION,
   METADATA_VERSION,
   SHARE_VERSION,
+  STREAMS_VERSION,
   TRANSACTION_VERSION,
 } from "../feature-levels.js";
 import { ConfigResource } from "../image.js";
@@ -29,6 +30,7 @@ test("a new cluster writes its bootstrap feature levels in one metadata transact
       [ELR_VERSION, 1],
       [GROUP_VERSION, 1],
       [SHARE_VERSION, 1],
+      [STREAMS_VERSION, 1],
       [TRANSACTION_VERSION, 2],
     ],
   );
@@ -37,6 +39,7 @@ test("a new cluster writes its bootstrap feature levels in one metadata transact
     c.log.records.map((record) => record.kind),
     [
       "BeginTransactionRecord",
+      "FeatureLevelRecord",
       "FeatureLevelRecord",
       "FeatureLevelRecord",
       "FeatureLevelRecord",

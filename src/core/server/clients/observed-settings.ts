@@ -45,6 +45,7 @@ export class ObservedSettings {
         break;
       }
       case Apis.ConsumerGroupHeartbeat.key:
+      case Apis.StreamsGroupHeartbeat.key:
         this.groupId = (body as { groupId: string }).groupId;
         break;
       case Apis.OffsetCommit.key:

@@ -88,6 +88,11 @@ const joinOfConsumer = {
   topicPartitions: [],
 };
 const joinOfShareMember = { groupId: "billing-4", memberId: "m", memberEpoch: 0, subscribedTopicNames: ["orders"] };
+const joinOfStreamsMember = {
+  ...{ groupId: "billing-5", memberId: "m", rebalanceTimeoutMs: 1000 },
+  ...{ activeTasks: [], standbyTasks: [], warmupTasks: [] },
+  topology: { subtopologies: [{ sourceTopics: ["orders"], stateChangelogTopics: [{ name: "orders-changelog" }] }] },
+};
 const shareFetchBody = (bench: FrontBench) => ({ ...topicOfGroup(bench), memberId: "m", maxRecords: 1 });
 const shareOffsetsBody = { groupId: "billing-4", topics: [{ topicName: "orders", partitions: [partition] }] };
 const describeShareOffsets = {
@@ -220,6 +225,17 @@ const CASES: { readonly [A in ApiName]?: { readonly [R in keyof (typeof API_RULE
   WriteShareGroupState: stateCase,
   DeleteShareGroupState: stateCase,
   ReadShareGroupStateSummary: stateCase,
+  StreamsGroupHeartbeat: {
+    topic: { body: joinOfStreamsMember },
+    creation: { body: joinOfStreamsMember, isDenied: (response) => !lacks("Unauthorized to CREATE")(response) },
+  },
+  StreamsGroupDescribe: {
+    group: { body: { groupIds: ["billing-5"] } },
+    topic: preparedCase(
+      (bench) => sendRequest(bench, Apis.StreamsGroupHeartbeat, 0, joinOfStreamsMember),
+      () => ({ groupIds: ["billing-5"] }),
+    ),
+  },
   DescribeShareGroupOffsets: { group: describeShareOffsets, topic: describeShareOffsets },
   AlterShareGroupOffsets: { topic: preparedCase(createShareGroup, () => shareOffsetsBody) },
   DeleteShareGroupOffsets: { topic: preparedCase(createShareGroup, () => shareOffsetsBody) },

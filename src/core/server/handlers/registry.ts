@@ -57,6 +57,7 @@ import { offsetForLeaderEpoch } from "./offset-for-leader-epoch.js";
 import { produce } from "./produce.js";
 import { saslAuthenticate, saslHandshake } from "./sasl.js";
 import { SHARE_HANDLERS } from "./shares/handlers.js";
+import { streamsGroupDescribe, streamsGroupHeartbeat } from "./streams/streams-group.js";
 import { syncGroup } from "./sync-group.js";
 import { txnOffsetCommit } from "./txn-offset-commit.js";
 import { writeTxnMarkers } from "./write-txn-markers.js";
@@ -183,8 +184,8 @@ export const API_REGISTRY: Readonly<Record<ApiName, ServedApi>> = {
   WriteShareGroupState: servedForShareGroups(Apis.WriteShareGroupState),
   DeleteShareGroupState: servedForShareGroups(Apis.DeleteShareGroupState),
   ReadShareGroupStateSummary: servedForShareGroups(Apis.ReadShareGroupStateSummary),
-  StreamsGroupHeartbeat: served(),
-  StreamsGroupDescribe: served(),
+  StreamsGroupHeartbeat: served(streamsGroupHeartbeat),
+  StreamsGroupDescribe: served(streamsGroupDescribe),
   DescribeShareGroupOffsets: servedForShareGroups(Apis.DescribeShareGroupOffsets),
   AlterShareGroupOffsets: servedForShareGroups(Apis.AlterShareGroupOffsets),
   DeleteShareGroupOffsets: servedForShareGroups(Apis.DeleteShareGroupOffsets),

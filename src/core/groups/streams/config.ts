@@ -1,0 +1,39 @@
+import type { MetadataImage } from "../../metadata/image.js";
+import type { GroupConfigs } from "../group-configs.js";
+
+/** The effective configs of a streams group. Times are in ms. */
+export interface StreamsGroupConfig {
+  readonly sessionTimeoutMs: number;
+  readonly heartbeatIntervalMs: number;
+  readonly assignmentIntervalMs: number;
+  readonly initialDelayMs: number;
+  readonly standbyReplicas: number;
+  readonly maxSize: number;
+}
+
+export function streamsGroupConfig(configs: GroupConfigs, groupId: string, image: MetadataImage): StreamsGroupConfig {
+  const { values, limited } = configs.of(groupId, image);
+  return {
+    sessionTimeoutMs: limited(
+      "streams.session.timeout.ms",
+      "group.streams.min.session.timeout.ms",
+      "group.streams.max.session.timeout.ms",
+    ),
+    heartbeatIntervalMs: limited(
+      "streams.heartbeat.interval.ms",
+      "group.streams.min.heartbeat.interval.ms",
+      "group.streams.max.heartbeat.interval.ms",
+    ),
+    assignmentIntervalMs: limited(
+      "streams.assignment.interval.ms",
+      "group.streams.min.assignment.interval.ms",
+      "group.streams.max.assignment.interval.ms",
+    ),
+    initialDelayMs: values.number("streams.initial.rebalance.delay.ms"),
+    standbyReplicas: Math.min(
+      values.number("streams.num.standby.replicas"),
+      configs.node.number("group.streams.max.standby.replicas"),
+    ),
+    maxSize: configs.node.number("group.streams.max.size"),
+  };
+}

@@ -1,0 +1,23 @@
+import type { TopicsImage } from "../../metadata/image.js";
+import type { StreamsMember } from "./member.js";
+import { listTaskSet, type TaskSet } from "./tasks.js";
+import { inputsOf, subtopologiesOf, type Topology } from "./topology.js";
+
+/** Lists the input partitions of each member that has an endpoint, for interactive queries. Null if none has one. */
+export function partitionsByEndpoint(members: Iterable<StreamsMember>, topology: Topology, { byName }: TopicsImage) {
+  const partitionsOf = (tasks: TaskSet) =>
+    listTaskSet(tasks).flatMap(({ subtopologyId, partitions: indexes }) => {
+      const subtopology = subtopologiesOf(topology).get(subtopologyId);
+      return (subtopology === undefined ? [] : inputsOf(subtopology)).flatMap((topic) => {
+        // A subtopology has as many tasks as its largest input has partitions.
+        const partitions = indexes.filter((index) => index < (byName.get(topic)?.partitions.length ?? 0));
+        return partitions.length === 0 ? [] : { topic, partitions };
+      });
+    });
+  const endpoints = [...members].flatMap(({ metadata: { userEndpoint }, assigned: { active, standby } }) =>
+    userEndpoint === null
+      ? []
+      : { userEndpoint, activePartitions: partitionsOf(active), standbyPartitions: partitionsOf(standby) },
+  );
+  return endpoints.length === 0 ? null : endpoints;
+}
