@@ -92,6 +92,8 @@ export const REQUIRED_EVENTS: readonly string[] = [
   "share acknowledgement: NONE",
   "share record delivered again",
   "share member fenced",
+  "streams task revoked",
+  "streams member fenced",
   "transaction committed",
   "transaction aborted",
   "transactional producer fenced",

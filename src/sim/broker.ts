@@ -8,6 +8,7 @@ import { observerFor } from "./observer.js";
 import type { Recorder } from "./recorder.js";
 import type { Scenario } from "./scenario.js";
 import { SHARE_PROPERTIES } from "./workload/share-group.js";
+import { STREAMS_PROPERTIES } from "./workload/streams-group.js";
 import { Workload } from "./workload/workload.js";
 import type { WorldParts } from "./world.js";
 
@@ -86,6 +87,7 @@ function brokerProperties(scenario: Scenario): Record<string, string> {
     ...(damagesFiles(scenario) ? { "holdfast.scrub.interval.ms": "5000" } : {}),
     ...(scenario.hasAuthorizer ? AUTHORIZER : {}),
     ...(scenario.shareGroup === undefined ? {} : SHARE_PROPERTIES),
+    ...(scenario.streamsGroup === undefined ? {} : STREAMS_PROPERTIES),
     ...(scenario.isStrict ? { "holdfast.strict": "true" } : {}),
     ...(scenario.setsTimeouts ? timeoutProperties(scenario) : {}),
     // The checkers compare replicas batch by batch, so compaction is simulated separately in

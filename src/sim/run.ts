@@ -89,8 +89,9 @@ export function shrink(scenario: Scenario, parts: WorldParts, invariant: number,
   }
   const simpler = simplerGroups(current.groups).find((groups) => stillFails({ ...current, groups }));
   if (simpler !== undefined) current = { ...current, groups: simpler };
-  if (current.shareGroup !== undefined && stillFails({ ...current, shareGroup: undefined }))
-    current = { ...current, shareGroup: undefined };
+  for (const group of ["shareGroup", "streamsGroup"] as const)
+    if (current[group] !== undefined && stillFails({ ...current, [group]: undefined }))
+      current = { ...current, [group]: undefined };
   for (const producers of [1, 2]) {
     if (producers < current.producers && stillFails({ ...current, producers })) {
       current = { ...current, producers };

@@ -47,7 +47,9 @@ export interface Scenario {
   readonly faults: readonly Fault[];
   readonly groups: readonly GroupPlan[];
   /** A share group that consumes all topics; undefined if there is none. */
-  readonly shareGroup?: ShareGroupPlan;
+  readonly shareGroup?: MembersPlan;
+  /** A streams group that reads the first topic; undefined if there is none. */
+  readonly streamsGroup?: MembersPlan;
   /** Plan for the transactional producers; null if there are none. */
   readonly transactions: TransactionPlan | null;
   /**
@@ -106,7 +108,7 @@ export interface GroupPlan {
   readonly faults: readonly MemberFault[];
 }
 
-export type ShareGroupPlan = Pick<GroupPlan, "members" | "faults">;
+export type MembersPlan = Pick<GroupPlan, "members" | "faults">;
 
 /** A fault in which a member crashes, stalls or leaves, and then returns after `durationMs`. */
 export interface MemberFault {
@@ -225,18 +227,23 @@ const WORKERS: readonly WorkerPlan[] = [
 ];
 
 export function scenarioFromSeed(seed: number): Scenario {
-  const scenario = withDrawnShareGroup(scenarioWithoutMoves(seed));
+  const scenario = withDrawnGroups(scenarioWithoutMoves(seed));
   const hasMoves = scenario.restore === undefined && new SeededRandom(seed + 16_000_057).fork().chance(0.08);
   return hasMoves ? withMoves(scenario) : scenario;
 }
 
-/** Adds a share group to some scenarios. Its checker cannot be reset, so they have no restore. */
-function withDrawnShareGroup(scenario: Scenario): Scenario {
+/** Adds a share or streams group to some scenarios. Their checkers cannot be reset, so these have no restore. */
+function withDrawnGroups(scenario: Scenario): Scenario {
   const { seed, restore, chaosFromMs, chaosToMs } = scenario;
-  const random = new SeededRandom(seed + 17_000_023).fork();
-  if (restore !== undefined || !random.chance(0.25)) return scenario;
-  const members = random.between(2, 4);
-  return { ...scenario, shareGroup: { members, faults: drawMemberFaults(random, members, chaosFromMs, chaosToMs) } };
+  const draw = (salt: number, probability: number): MembersPlan | undefined => {
+    const random = new SeededRandom(seed + salt).fork();
+    if (restore !== undefined || !random.chance(probability)) return undefined;
+    const members = random.between(2, 4);
+    return { members, faults: drawMemberFaults(random, members, chaosFromMs, chaosToMs) };
+  };
+  const shareGroup = draw(17_000_023, 0.25);
+  const streamsGroup = draw(18_000_041, 0.2);
+  return { ...scenario, ...(shareGroup && { shareGroup }), ...(streamsGroup && { streamsGroup }) };
 }
 
 /**
@@ -500,6 +507,7 @@ export function withRestore(scenario: Scenario, takenAtMs: number, atMs: number)
     faults: scenario.faults.filter(({ kind }) => !DAMAGING.has(kind)),
     groups: [],
     shareGroup: undefined,
+    streamsGroup: undefined,
     transactions: null,
     hasAuthorizer: false,
     hasQuotas: false,
@@ -556,8 +564,8 @@ function describeMemberFaults(faults: readonly MemberFault[]): string {
     .join(", ");
 }
 
-function describeShareGroup({ members, faults }: ShareGroupPlan): string {
-  return `share group on all topics: ${members} members; ${describeMemberFaults(faults)}`;
+function describeMembers(group: string, { members, faults }: MembersPlan): string {
+  return `${group}: ${members} members; ${describeMemberFaults(faults)}`;
 }
 
 function describeGroup(group: GroupPlan): string {
@@ -594,7 +602,8 @@ export function describeScenario(scenario: Scenario): string[] {
     `${scenario.producers} producers (${scenario.inFlight} in flight), ${scenario.consumers} consumers, ${scenario.batchesPerSecond} batches/s`,
     `${scenario.logDirectories ?? 1} log directories, up to ${scenario.partitionsPerRequest ?? 1} partitions written at once`,
     ...scenario.groups.map(describeGroup),
-    ...(scenario.shareGroup === undefined ? [] : [describeShareGroup(scenario.shareGroup)]),
+    ...(scenario.shareGroup === undefined ? [] : [describeMembers("share group on all topics", scenario.shareGroup)]),
+    ...(scenario.streamsGroup === undefined ? [] : [describeMembers("streams group", scenario.streamsGroup)]),
     ...(scenario.hasAuthorizer ? ["access control entries are created and deleted"] : []),
     ...(scenario.hasMoves ? ["partitions are reassigned, and replication is throttled"] : []),
     ...(scenario.hasQuotas ? ["client quotas are set and removed"] : []),

@@ -443,8 +443,8 @@ function describeDifference(shard: CoordinatorPartitionProbe["shard"], replay: G
     if (differs !== null) return `group ${name} ${differs}`;
   }
   for (const [name, { type }] of shard.groups) {
-    // Share groups are checked from their members' side, in share-checker.ts.
-    if (type !== "share" && !replay.groups.has(name) && !replay.groupsOfTransactions.has(name))
+    // Share and streams groups have their own checkers, which observe their members.
+    if (type !== "share" && type !== "streams" && !replay.groups.has(name) && !replay.groupsOfTransactions.has(name))
       return `a group ${name}, which is not in the log`;
   }
   return null;

@@ -51,4 +51,6 @@ export const INVARIANTS: ReadonlyMap<number, string> = new Map([
   [36, "no record is locked for two members of a share group by the same leader"],
   [37, "a record that a share group has accepted or rejected is not delivered again"],
   [38, "a share group gets every record until it accepts or rejects it"],
+  [39, "no task of a streams group is active in two members, or runs twice in one process"],
+  [40, "after healing, every task of a streams group runs, with its standby"],
 ]);

@@ -24,6 +24,7 @@ export function only(...faults: Fault[]): Focus {
     topics: [{ name: "t0", partitions: 1, replicationFactor: 3, minInsync: 2 }],
     segmentBytes: 4096,
     groups: [],
+    streamsGroup: undefined,
     transactions: null,
     restore: undefined,
     faults,

@@ -2,10 +2,10 @@ import { ConfigResource, configKey } from "../../core/metadata/image.js";
 import { Apis } from "../../core/protocol/apis.js";
 import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import { SharePartitionChecker } from "../checkers/share-checker.js";
-import type { SimProcess } from "../kernel/process.js";
-import type { MemberFault, ShareGroupPlan } from "../scenario.js";
+import type { MembersPlan } from "../scenario.js";
 import { type ClusterClient, clientFor } from "./client.js";
 import type { History } from "./history.js";
+import { MemberSlots } from "./member-slots.js";
 import type { AssignedPartition } from "./share-fetcher.js";
 import { type MemberGroup, ShareMember } from "./share-member.js";
 
@@ -40,19 +40,16 @@ export class ShareWorkload implements MemberGroup {
   readonly history: History;
   readonly groupId = "s0";
   readonly topics: readonly string[];
-  private readonly plan: ShareGroupPlan;
   private readonly checkers: readonly SharePartitionChecker[];
   private readonly places = new Map<SharePartitionChecker, AssignedPartition>();
-  private readonly slots: ({ readonly process: SimProcess; readonly member: ShareMember } | null)[];
-  private startCount = 0;
+  private readonly slots: MemberSlots;
 
-  constructor(world: CheckedCluster, history: History, plan: ShareGroupPlan) {
+  constructor(world: CheckedCluster, history: History, plan: MembersPlan) {
     this.world = world;
     this.history = history;
-    this.plan = plan;
     const { topics } = world.scenario;
     this.topics = topics.map(({ name }) => name);
-    this.slots = Array.from({ length: plan.members }, () => null);
+    this.slots = new MemberSlots(world, this.groupId, plan, (process, id) => new ShareMember(this, process, id));
     this.checkers = topics.flatMap(({ name, partitions }) =>
       Array.from({ length: partitions }, (_, index) => new SharePartitionChecker(world, name, index, LOCK_MS)),
     );
@@ -63,10 +60,7 @@ export class ShareWorkload implements MemberGroup {
     const process = world.simulation.startProcess(world.clientMachines[0], "share-admin");
     const admin = clientFor(world, process, "share-admin");
     world.simulation.runAs(process, () => this.configure(admin));
-    for (const fault of this.plan.faults) world.later(fault.atMs * 1000, () => this.injectFault(fault));
-    world.later(world.scenario.chaosToMs * 1000, () => {
-      for (const slot of this.slots) if (slot !== null) world.simulation.unstall(slot.process);
-    });
+    this.slots.scheduleFaults();
   }
 
   partitionOf(topicId: string, index: number): AssignedPartition {
@@ -87,42 +81,11 @@ export class ShareWorkload implements MemberGroup {
     const { world, groupId } = this;
     const key = configKey(ConfigResource.group, groupId);
     if (world.checker.states.every(({ image }) => image?.configs.byResource.has(key))) {
-      for (const index of this.slots.keys()) world.later(1, () => this.startMember(index));
+      this.slots.startMembers();
       return;
     }
     const resources = [{ resourceType: ConfigResource.group, resourceName: groupId, configs: GROUP_CONFIGS }];
     const checkAgain = () => admin.ports.timers.schedule(200, { onTimer: () => this.configure(admin) });
     admin.anyLink().send(Apis.IncrementalAlterConfigs, 1, { resources }, 2000, checkAgain, checkAgain);
-  }
-
-  private startMember(index: number): void {
-    const { simulation, clientMachines } = this.world;
-    const memberId = `${this.groupId}-m${index}.${this.startCount++}`;
-    const process = simulation.startProcess(clientMachines[index % 2], memberId);
-    const member = new ShareMember(this, process, memberId);
-    this.slots[index] = { process, member };
-    simulation.runAs(process, () => member.start());
-  }
-
-  private injectFault({ kind, member: index, durationMs }: MemberFault): void {
-    const { world } = this;
-    const slot = this.slots[index];
-    if (slot === null || slot.process.stalled) return;
-    world.note(`member ${slot.member.memberId}: ${kind} for ${durationMs} ms`);
-    const healsInUs = () => Math.max(1, world.scenario.chaosToMs * 1000 - world.simulation.nowUs);
-    const afterwards = (body: () => void) => world.later(Math.min(durationMs * 1000, healsInUs()), body);
-    const restart = () => {
-      if (this.slots[index] !== slot) return;
-      world.simulation.killProcess(slot.process, false);
-      this.slots[index] = null;
-      afterwards(() => this.startMember(index));
-    };
-    if (kind === "crash") restart();
-    else if (kind === "leave")
-      world.simulation.runAs(slot.process, () => slot.member.leave(() => world.later(1, restart)));
-    else {
-      world.simulation.stall(slot.process);
-      afterwards(() => world.simulation.unstall(slot.process));
-    }
   }
 }

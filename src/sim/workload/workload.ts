@@ -14,6 +14,7 @@ import { ProduceRequests } from "./produce-requests.js";
 import { ProducerLane } from "./producer.js";
 import { QuotaWorkload } from "./quotas.js";
 import { ShareWorkload } from "./share-group.js";
+import { StreamsWorkload } from "./streams-group.js";
 import { TransactionWorkload } from "./transactions.js";
 
 /**
@@ -44,6 +45,7 @@ export class Workload {
   readonly groups: GroupWorkload;
   readonly transactions: TransactionWorkload;
   private readonly shares: ShareWorkload | null;
+  private readonly streams: StreamsWorkload | null;
   private readonly acls: AclWorkload;
   private readonly quotas: QuotaWorkload;
   private readonly moves: MoveWorkload;
@@ -73,8 +75,9 @@ export class Workload {
     this.history = earlier?.history ?? new History(world);
     this.groups = new GroupWorkload(world, this.history);
     this.transactions = new TransactionWorkload(world);
-    const { shareGroup } = world.scenario;
+    const { shareGroup, streamsGroup } = world.scenario;
     this.shares = shareGroup === undefined ? null : new ShareWorkload(world, this.history, shareGroup);
+    this.streams = streamsGroup === undefined ? null : new StreamsWorkload(world, streamsGroup);
     this.acls = new AclWorkload(world);
     this.quotas = new QuotaWorkload(world);
     this.moves = new MoveWorkload(world);
@@ -134,6 +137,7 @@ export class Workload {
     });
     if (scenario.groups.length > 0) this.world.later(700_000, () => this.groups.start());
     if (this.shares !== null) this.world.later(750_000, () => this.shares?.start());
+    if (this.streams !== null) this.world.later(775_000, () => this.streams?.start());
     if (scenario.transactions !== null) this.world.later(800_000, () => this.transactions.start());
     if (scenario.hasAuthorizer) this.world.later(900_000, () => this.acls.start());
     if (scenario.hasQuotas) this.world.later(950_000, () => this.quotas.start());
@@ -372,6 +376,7 @@ export class Workload {
     }
     this.groups.finish();
     this.shares?.finish();
+    this.streams?.finish();
     this.transactions.finish();
     this.acls.finish();
     this.quotas.finish();
