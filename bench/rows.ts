@@ -442,6 +442,17 @@ export const ROWS: Readonly<Record<string, Row>> = {
     measure: (engine) =>
       onCluster(engine, {}, async (cluster) => (await import("./transactions.js")).transactionFigures(cluster)),
   },
+  share: {
+    isOnDemand: true,
+    figures: {
+      "four share consumers, records of 100 bytes": { unit: "records/s", better: "higher", bound: "≥ 1.5 × kafka" },
+      "the same, per CPU-second of all brokers": { unit: "records", better: "higher", bound: "" },
+    },
+    measure: async (engine, { records }) => {
+      const { SHARE_RATE_PROPERTIES: properties, shareFigures } = await import("./share-consumers.js");
+      return onCluster(engine, { properties }, (cluster) => shareFigures(cluster, records));
+    },
+  },
   rebalance: {
     isOnDemand: true,
     figures: {

@@ -14,9 +14,11 @@ import { Apis } from "../../src/core/protocol/apis.js";
 import { errorName } from "../../src/core/protocol/errors.js";
 import { AcknowledgeType } from "../../src/core/shares/acknowledgements.js";
 import { Holdfast, type Snapshot } from "../../src/index.js";
+import { makeTopic, startCluster, until } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
 import { MemoryStore } from "../support/memory-store.js";
 import { ScriptedShareConsumer } from "../support/scripted-share-consumer.js";
+import { sendBatches, startAtEarliest } from "../support/share-tests.js";
 
 // Tests share groups together with the commands, the console, restores, skipped time and backups.
 
@@ -101,6 +103,33 @@ test("`consume --share` skips transaction markers, and aborted records if its gr
   await holdfast("group alter workers share.isolation.level=read_committed");
   assert.equal(await holdfast(CONSUME), "a\nb\nc\nd\ne\ng\n");
   assert.equal(await holdfast("consume jobs --share others --from-beginning"), "a\nb\nc\nd\ne\nf\ng\n");
+});
+
+test("the metrics show a share group's members, acknowledgements, records in flight and lag", async (t) => {
+  const served = await startCluster({ brokers: 1, properties });
+  t.after(() => served.stop());
+  const client = await Admin.connect(served.bootstrapServers);
+  t.after(() => client.close());
+  await sendBatches(served, await makeTopic(served, "jobs:1:1"), 0, 1);
+  await startAtEarliest(served, "workers");
+  const scrape = async (): Promise<Map<string, number>> => {
+    const text = await (await fetch(`http://127.0.0.1:${served.brokers[0].plan.httpPort}/metrics`)).text();
+    const samples = text.matchAll(/^(?:holdfast_share|kafka_consumergroup)_(\S+) (\d+)$/gm);
+    return new Map(Array.from(samples, ([, name, value]) => [name, Number(value)]));
+  };
+  const partition = '{sharegroup="workers",topic="jobs",partition="0"}';
+  const ann = await ScriptedShareConsumer.join(client, "workers", "jobs", "ann");
+  await ann.fetch();
+  await ann.acknowledge(0, [accept, release, reject]);
+  const busy = await scrape();
+  const names = ['members{consumergroup="workers"}', "sessions", 'acknowledged_records_total{type="reject"}'];
+  assert.deepEqual(
+    [...names, `in_flight_records${partition}`].map((name) => busy.get(name)),
+    [1, 1, 1, 4],
+  );
+  await ann.leave();
+  assert.equal((await scrape()).get("expired_locks_total"), 2);
+  await until("the lag is reported without members", 60_000, async () => (await scrape()).get(`lag${partition}`) === 3);
 });
 
 test("commands explain what does not fit a share group", async () => {

@@ -315,6 +315,11 @@ export class HoldfastNode
     return this.parts?.broker?.groups ?? null;
   }
 
+  /** The parts for share groups; null before `start()` or on a controller-only node. */
+  get shares(): BrokerService["shares"] | null {
+    return this.parts?.broker?.shares ?? null;
+  }
+
   /** This node's controller; null before `start()` or on a broker-only node. */
   get controller(): Controller | null {
     return this.parts?.controllerService?.controller ?? null;

@@ -8,8 +8,14 @@ import type { Ports } from "../ports/index.js";
 import { ErrorCode, errorMessage } from "../protocol/errors.js";
 import type { Partition } from "../replication/partition.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
-import type { AcknowledgementBatch } from "./acknowledgements.js";
-import { NOT_ACQUIRED, type OnAcknowledged, SharePartition, type SharePartitionContext } from "./share-partition.js";
+import { type AcknowledgementBatch, AcknowledgeType } from "./acknowledgements.js";
+import {
+  NOT_ACQUIRED,
+  type OnAcknowledged,
+  SharePartition,
+  type SharePartitionContext,
+  type ShareStats,
+} from "./share-partition.js";
 import { CLOSE_EPOCH, ShareSession } from "./share-session.js";
 import type { StateStore } from "./state-operations.js";
 
@@ -17,6 +23,7 @@ interface LeaderParts {
   readonly ports: Ports;
   readonly replicas: ReplicaManager;
   readonly store: StateStore;
+  readonly stats: ShareStats;
   readonly configs: GroupConfigs;
 }
 
@@ -25,6 +32,7 @@ class LedGroup implements SharePartitionContext {
   readonly ports: Ports;
   readonly replicas: ReplicaManager;
   readonly store: StateStore;
+  readonly stats: ShareStats;
   readonly groupId: string;
   /** Sessions by member id. */
   readonly sessions = new Map<string, ShareSession>();
@@ -32,10 +40,11 @@ class LedGroup implements SharePartitionContext {
   private readonly configs: GroupConfigs;
   private cached: { readonly image: MetadataImage; readonly config: ShareGroupConfig } | null = null;
 
-  constructor({ ports, replicas, store, configs }: LeaderParts, groupId: string) {
+  constructor({ ports, replicas, store, stats, configs }: LeaderParts, groupId: string) {
     this.ports = ports;
     this.replicas = replicas;
     this.store = store;
+    this.stats = stats;
     this.configs = configs;
     this.groupId = groupId;
   }
@@ -52,15 +61,16 @@ class LedGroup implements SharePartitionContext {
 export class ShareLeader {
   readonly ports: Ports;
   readonly replicas: ReplicaManager;
+  readonly stats: ShareStats = { acknowledged: Object.values(AcknowledgeType).map(() => 0), expiredLocks: 0 };
+  sessionCount = 0;
   private readonly parts: LeaderParts;
   private readonly maxSessions: number;
   private readonly groups = new Map<string, LedGroup>();
-  private sessionCount = 0;
 
   constructor(ports: Ports, config: NodeConfig, replicas: ReplicaManager, store: StateStore) {
     this.ports = ports;
     this.replicas = replicas;
-    this.parts = { ports, replicas, store, configs: new GroupConfigs(config) };
+    this.parts = { ports, replicas, store, stats: this.stats, configs: new GroupConfigs(config) };
     this.maxSessions = config.number("group.share.max.share.sessions");
   }
 

@@ -6,21 +6,29 @@ import { ListOffsetsQuery, OffsetSpec } from "../replication/operations/list-off
 import type { Partition } from "../replication/partition.js";
 import type { WaitingFetch } from "../replication/partition-waits.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
-import type { AcknowledgementBatch } from "./acknowledgements.js";
+import { type AcknowledgementBatch, forEachRun } from "./acknowledgements.js";
 import { type AcquiredRecords, Acquisition, type Demand, type ReadBatch } from "./acquisition.js";
 import { InFlightRecords } from "./in-flight-records.js";
-import type { Changes } from "./record-ranges.js";
+import { type Changes, sizeOf } from "./record-ranges.js";
 import { mergeBatches } from "./state-batches.js";
 import { type ShareKey, type StateResult, type StateStore, UNKNOWN_OFFSET } from "./state-operations.js";
 
 /** First version of ListOffsets that may return OFFSET_NOT_AVAILABLE. */
 const LIST_OFFSETS_VERSION = 5;
 
+/** Numbers of records since the broker started. */
+export interface ShareStats {
+  /** Acknowledged records, by `AcknowledgeType`. */
+  readonly acknowledged: number[];
+  expiredLocks: number;
+}
+
 /** What the share partitions of one group use. */
 export interface SharePartitionContext {
   readonly ports: Ports;
   readonly replicas: ReplicaManager;
   readonly store: StateStore;
+  readonly stats: ShareStats;
   readonly groupId: string;
   readonly config: ShareGroupConfig;
 }
@@ -103,6 +111,11 @@ export class SharePartition implements TimerTask {
       done(changes);
       return;
     }
+    const { acknowledged } = this.context.stats;
+    for (const batch of batches)
+      forEachRun(batch, (firstOffset, lastOffset, type) => {
+        acknowledged[type] += sizeOf({ firstOffset, lastOffset });
+      });
     // A renewed lock ends earlier than the old one if the group's lock duration was lowered.
     this.wakeAt(this.nowMs + this.context.config.lockDurationMs);
     if (changes.length === 0) done(null);
@@ -133,6 +146,7 @@ export class SharePartition implements TimerTask {
     if (records === null) return;
     const changes = records.expireLocks(this.context.config, this.nowMs);
     if (changes.length > 0) {
+      for (const change of changes) this.context.stats.expiredLocks += sizeOf(change);
       this.pendingExpiries++;
       this.write(changes, () => this.pendingExpiries--);
       this.wakeFetches();

@@ -6,6 +6,7 @@ import type { ReplicaManager } from "../../core/replication/replica-manager.js";
 import type { HoldfastNode } from "../../core/server/node.js";
 import { endOffsetsAtLeaders } from "./ends-at-leaders.js";
 import type { Exposition } from "./exposition.js";
+import { exposeShares } from "./share-metrics.js";
 
 // Metric names match those of kafka_exporter. Each broker reports only the partitions that it leads
 // and the groups that it coordinates, so summing over all brokers counts nothing twice.
@@ -33,6 +34,7 @@ export async function exposeCluster(
   const ends = await endOffsetsAtLeaders(ports, node.config, image, rows.filter(isElsewhere));
   exposeOffsets(rows, (each) => ends.get(`${each.topic}-${each.partition}`) ?? ownHighWatermark(replicas, each), into);
   exposeMembers(groups, fetched, into);
+  if (node.shares !== null) await exposeShares(node.shares, groups, ports.timers, into);
 }
 
 function exposeBrokers(image: MetadataImage, into: Exposition): void {
@@ -170,9 +172,9 @@ function exposeOffsets(
 }
 
 function exposeMembers(groups: GroupCoordinator, fetched: readonly FetchResult[], into: Exposition): void {
-  const ids = fetched.map(({ groupId }) => groupId);
   into.family("kafka_consumergroup_members", "gauge", "Number of members of the group.");
-  for (const { groupId, members, errorCode } of groups.describe(ids, 5)) {
-    if (errorCode === 0) into.sample(members.length, { consumergroup: groupId });
+  for (const { groupId } of fetched) {
+    const group = groups.find(groupId);
+    if (typeof group === "object") into.sample(group.members.size, { consumergroup: groupId });
   }
 }
