@@ -67,19 +67,19 @@ func (f Fault) Heal() {
 	must[any](f.remote, "heal", nil)
 }
 
-// Requests selects the requests that a fault affects. Fields other than API match everything by default.
+// Requests selects the requests that a fault or a hold affects. Fields other than API match everything by default.
 type Requests struct {
 	// API is Kafka's name for the request, such as "Produce".
 	API      string
 	Topic    string
 	ClientID string
 	Broker   int
-	// Times limits the number of affected requests per broker.
+	// Times limits the number of affected requests: for a fault per broker, for a hold in total.
 	Times int
 }
 
-func (r Requests) with(fault Fields) Fields {
-	return merged(fault, Fields{
+func (r Requests) with(others Fields) Fields {
+	return merged(others, Fields{
 		"api": r.API, "topic": optional(r.Topic), "clientId": optional(r.ClientID),
 		"broker": optional(r.Broker), "times": optional(r.Times),
 	})
@@ -121,7 +121,20 @@ func (c *Cluster) PowerLoss(brokers ...int) []Fields {
 	return must[[]Fields](c.remote, "powerLoss", Fields{"brokers": brokers})
 }
 
-// HealAll ends all faults, starts the brokers that are down, and waits until all replicas are in sync.
+// ExpireMember expires the session of the member with this member id, instance id or client id.
+// It returns the member id.
+func (c *Cluster) ExpireMember(group, member string) string {
+	c.t.Helper()
+	return must[string](c.remote, "expireMember", Fields{"group": group, "member": member})
+}
+
+// Rebalance starts a rebalance. With the consumer protocol, the members get a new epoch and keep their partitions.
+func (c *Cluster) Rebalance(group string) {
+	c.t.Helper()
+	must[any](c.remote, "rebalance", Fields{"group": group})
+}
+
+// HealAll ends all faults and holds, starts the brokers that are down, and waits until all replicas are in sync.
 func (c *Cluster) HealAll() {
 	c.t.Helper()
 	must[any](c.remote, "healAll", nil)

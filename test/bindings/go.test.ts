@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { read, root } from "../house/source.js";
+import { unlessAllVariants } from "../support/variants.js";
 import { blocksOf, UserProject, unlessOnLinux } from "./user-project.js";
 
 describe("the Go module, in another module", { skip: unlessOnLinux }, () => {
@@ -19,11 +20,16 @@ describe("the Go module, in another module", { skip: unlessOnLinux }, () => {
 
   test("the guide's examples pass", async () => {
     project.writeExamples(blocksOf("go", "go"));
-    assert.equal((await project.run(runTests)).match(/^--- PASS/gm)?.length, 4);
+    assert.equal((await project.run(runTests)).match(/^--- PASS/gm)?.length, 5);
   });
 
   test("the binding's own tests pass", async () => {
     await project.run("go -C ../bindings/go test -count=1 .");
+  });
+
+  test("a test holds the requests of franz-go", { skip: unlessAllVariants }, async () => {
+    project.write("holds/holds_test.go", read("test/bindings/holds/holds_test.go"));
+    await project.run("go test ./holds");
   });
 
   test("killing the test leaves no process or directory", async () => {

@@ -8,7 +8,7 @@ import { blocksOf, UserProject, unlessOnLinux } from "./user-project.js";
 
 /** The tests install the jars here, instead of in the developer's own repository. */
 const REPOSITORY = join(CACHE, "maven");
-const CLASSES = ["Billing", "Shop", "Binding", "ControlProcess", "Isolation", "DirtyContext", "Values"].map(
+const CLASSES = ["Billing", "Shop", "Holds", "Binding", "ControlProcess", "Isolation", "DirtyContext", "Values"].map(
   (name) => `${name}Test`,
 );
 const forThisMachine = (text: string): string => text.replaceAll("linux-x64", `linux-${process.arch}`);
@@ -41,6 +41,7 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
     });
     await project.run(forThisMachine(blocksOf("junit", "sh").join("")));
     project.writeExamples(blocksOf("junit", "java"));
+    project.write("src/test/java/shop/HoldsTest.java", read("test/bindings/holds/HoldsTest.java"));
     // One run of Maven serves both the guide and the binding's own tests.
     await project.run("cp -R ../bindings/java/src/test src; cp ../bindings/*.json ..");
   });
@@ -75,7 +76,7 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
     project.write("pom.xml", pom("3.5.6", "org.springframework.kafka:spring-kafka"));
     const old = "-Djunit-jupiter.version=5.11.4 -Dmaven.test.failure.ignore -Dtest=BillingTest,IsolationTest";
     const output = await assertTestsPass(old, []);
-    assert.match(output, /Tests run: 4, Failures: 0, Errors: 0, .* in shop.BillingTest/);
+    assert.match(output, /Tests run: 5, Failures: 0, Errors: 0, .* in shop.BillingTest/);
     assert.match(output, /Remove @Execution\(CONCURRENT\), or use JUnit 5.12/);
   });
 

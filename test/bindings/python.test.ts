@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { read } from "../house/source.js";
+import { unlessAllVariants } from "../support/variants.js";
 import { blocksOf, UserProject, unlessOnLinux } from "./user-project.js";
 
 describe("the wheel, in an empty virtual environment without Node", { skip: unlessOnLinux }, () => {
@@ -23,11 +24,16 @@ describe("the wheel, in an empty virtual environment without Node", { skip: unle
 
   test("the guide's examples pass", async () => {
     project.writeExamples(blocksOf("pytest", "python"));
-    assert.match(await project.run(runTests), /\b5 passed\b/);
+    assert.match(await project.run(runTests), /\b6 passed\b/);
   });
 
   test("the binding's own tests pass", async () => {
     await project.run("pytest -W error ../bindings/python/tests");
+  });
+
+  test("a test holds the requests of confluent-kafka", { skip: unlessAllVariants }, async () => {
+    project.write("holds/test_holds.py", read("test/bindings/holds/test_holds.py"));
+    await project.run("pytest -W error holds");
   });
 
   test("the command has the package's version", async () => {

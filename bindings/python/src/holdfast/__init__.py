@@ -3,6 +3,7 @@
 from ._client import Client, Namespace
 from ._cluster import Broker, Cluster, Connection, Fault, Snapshot
 from ._errors import HoldfastError, HoldfastTimeoutError, HoldfastValueError
+from ._holds import HeldRequest, Hold, RequestedPartition
 from ._records import NewRecord, Position, Record
 
 __all__ = [
@@ -11,6 +12,8 @@ __all__ = [
     "Cluster",
     "Connection",
     "Fault",
+    "HeldRequest",
+    "Hold",
     "HoldfastError",
     "HoldfastTimeoutError",
     "HoldfastValueError",
@@ -18,5 +21,6 @@ __all__ = [
     "NewRecord",
     "Position",
     "Record",
+    "RequestedPartition",
     "Snapshot",
 ]

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, Literal, TypeVar
 
 from ._client import Client, Namespace
+from ._holds import Hold
 from ._process import PROTOCOL, Process, Remote, wire_names
 
 StrPath = str | os.PathLike[str]
@@ -208,8 +209,29 @@ class Cluster(_Owner):
         """Cuts the power of these brokers (default: all). `heal_all` starts them again."""
         return list(self._call("powerLoss", brokers=brokers))
 
+    def hold(
+        self,
+        api: str | Sequence[str],
+        *,
+        topic: str | None = None,
+        client_id: str | None = None,
+        broker: int | None = None,
+        times: int | None = None,
+    ) -> Hold:
+        """Makes the brokers keep these requests of clients, until the test decides about each."""
+        held = self._call("hold", api=api, topic=topic, client_id=client_id, broker=broker, times=times)
+        return Hold(self._process, held)
+
+    def expire_member(self, group: str, member: str) -> str:
+        """Expires the session of the member with this member id, instance id or client id. Returns its member id."""
+        return str(self._call("expireMember", group=group, member=member))
+
+    def rebalance(self, group: str) -> None:
+        """Starts a rebalance. With the consumer protocol, the members get a new epoch and keep their partitions."""
+        self._call("rebalance", group=group)
+
     def heal_all(self) -> None:
-        """Ends all faults, starts the brokers that are down, and waits until all replicas are in sync."""
+        """Ends all faults and holds, starts the brokers that are down, and waits until all replicas are in sync."""
         self._call("healAll")
 
     def now(self) -> datetime:

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /** The methods that clusters and namespaces share. They throw {@link HoldfastException}. */
 public abstract class Client {
-  private static final Duration TIMEOUT = Duration.ofSeconds(15);
+  static final Duration TIMEOUT = Duration.ofSeconds(15);
 
   final Remote remote;
 

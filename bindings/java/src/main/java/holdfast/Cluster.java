@@ -136,7 +136,22 @@ public final class Cluster extends Client implements AutoCloseable {
     return Json.items(losses).map(Json::map).toList();
   }
 
-  /** Ends all faults, starts the brokers that are down, and waits until all replicas are in sync. */
+  /** Makes the brokers keep these requests of clients, until the test decides about each. */
+  public Hold hold(Requests requests) {
+    return new Hold(remote.open("hold", requests.fields));
+  }
+
+  /** Expires the session of the member with this member id, instance id or client id. Returns its member id. */
+  public String expireMember(String group, String member) {
+    return remote.call("expireMember", Json.with(Map.of("group", group), "member", member)).getAsString();
+  }
+
+  /** Starts a rebalance. With the consumer protocol, the members get a new epoch and keep their partitions. */
+  public void rebalance(String group) {
+    remote.call("rebalance", Map.of("group", group));
+  }
+
+  /** Ends all faults and holds, starts the brokers that are down, and waits until all replicas are in sync. */
   public void healAll() {
     remote.call("healAll");
   }

@@ -3,7 +3,7 @@ package holdfast;
 import java.util.List;
 import java.util.Map;
 
-/** Selects the requests that a fault affects. Each method returns a changed copy. */
+/** Selects the requests that a fault or a hold affects. Each method returns a changed copy. */
 public final class Requests {
   final Map<String, Object> fields;
 
@@ -16,22 +16,22 @@ public final class Requests {
     return new Requests(Map.of("api", List.of(apis)));
   }
 
-  /** Limits the fault to one topic. */
+  /** Limits the selection to one topic. */
   public Requests topic(String name) {
     return with("topic", name);
   }
 
-  /** Limits the fault to one client. */
+  /** Limits the selection to one client. */
   public Requests clientId(String id) {
     return with("clientId", id);
   }
 
-  /** Limits the fault to one broker. */
+  /** Limits the selection to one broker. */
   public Requests broker(int id) {
     return with("broker", id);
   }
 
-  /** Limits the number of affected requests per broker and API. */
+  /** Limits the number of affected requests: for a fault per broker and API, for a hold in total. */
   public Requests times(int count) {
     return with("times", count);
   }
