@@ -55,7 +55,8 @@ test("Brokers: a connected producer is listed with its risky settings", async (c
   await producer.connect();
   await producer.send({ topic, acks: 1, messages: [{ value: "x" }] });
   const page = await stage.visit("brokers", PHONE);
-  await cell(page, "Clients", "With acks=1, acknowledged records are lost").waitFor();
+  const risks = await cell(page, "Clients", "With acks=1, acknowledged records are lost").boundingBox();
+  assert.ok((risks?.width ?? 0) > PHONE.width / 2, "the risks are squeezed into a narrow column");
   await checkLooks(page, "clients");
 });
 

@@ -8,9 +8,9 @@ import { type Column, Table } from "../ui/table";
 const MAX_ROWS = 100;
 
 const COLUMNS: readonly Column<ConnectedClient>[] = [
-  { title: "Client id", className: "mono", cell: ({ clientId }) => clientId || "–" },
+  { title: "Client id", cell: ({ clientId }) => <span className="mono">{clientId || "–"}</span> },
   { title: "Software", cell: ({ software }) => software || "–" },
-  { title: "Host", className: "mono", cell: ({ host }) => host },
+  { title: "Host", cell: ({ host }) => <span className="mono">{host}</span> },
   { title: "Settings", cell: ({ settings }) => settings.join(", ") },
   {
     title: "Risks",
@@ -30,7 +30,7 @@ export function ConnectedClients() {
   const { clients = [], unreportedBrokers = [] } = report.data ?? {};
   const risky = clients.filter(({ risks }) => risks.length > 0).length;
   return (
-    <section className="card" aria-label="Clients">
+    <section className="card connected-clients" aria-label="Clients">
       <header>
         <h2>Clients</h2>
         {risky === 0 ? null : <span className="tag">{count(risky)} with risky settings</span>}
