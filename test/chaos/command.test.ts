@@ -1,12 +1,16 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
+import { pathToFileURL } from "node:url";
 import { isAlive } from "../../src/cluster/process-identity.js";
 import type { ChaosReport } from "../../src/embedded/chaos/report.js";
 import { read, root } from "../house/source.js";
 import { until } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
+import { freePorts } from "../support/node-group.js";
 import { pythonClients, pythonPath, pythonSkipReason } from "../support/tools.js";
 import { sample, unlessAllVariants } from "../support/variants.js";
 import { PROGRAMS } from "./samples.js";
@@ -58,6 +62,65 @@ test("a command that does not exist is a usage error", { skip: unlessAllVariants
   const { code, stderr } = await cli.run(["chaos", ...TOPICS, "--", "no-such-program"]);
   assert.equal(code, 2);
   assert.match(stderr, /no-such-program could not be started: it was not found/);
+});
+
+test("a record in the topic of --dead-letter is not lost", { skip: unlessAllVariants }, async () => {
+  const args = ["--only", "send-fails", ...TOPICS, "--", ...BILLING.with(-1, "dead-letters")];
+  const named = await cli.run(["chaos", "--dead-letter", "failed-orders", ...args]);
+  assert.equal(named.code, 0, named.stdout + named.stderr);
+  assert.match(named.stdout, /note +send-fails: 1 record went to "failed-orders"/);
+  const unnamed = await cli.run(["chaos", ...args]);
+  assert.equal(unnamed.code, 1, unnamed.stdout + unnamed.stderr);
+  assert.match(unnamed.stdout, /LOST +send-fails: 1 of 12 records.*--dead-letter/s);
+});
+
+test("--seed creates records and schemas, and --schema can name its subjects", {
+  skip: unlessAllVariants,
+}, async () => {
+  const file = join(cli.scratch, "seed.json");
+  const schemas = [
+    { subject: "order", file: join(PROGRAMS, "order.avsc") },
+    { subject: "customer", schema: '"string"' },
+  ];
+  writeFileSync(file, JSON.stringify({ schemas, topics: [{ name: "prices", records: ["tea costs 3"] }] }));
+  const holdfast = [process.execPath, join(root, "bin", "holdfast.js")];
+  const prices = [...holdfast, "consume", "prices", "--from-beginning", "--max-messages", "1"];
+  const program = script(
+    `const run = ([name, ...args]) => require("child_process").execFileSync(name, args, { stdio: "inherit" });
+    ${JSON.stringify([prices, BILLING.with(-1, "copies")])}.forEach(run);`,
+  );
+  const flags = ["--seed", file, "--schema", "order", "--key-schema", "customer", "--key", '"c-{{key}}"'];
+  const { code, stdout, stderr } = await cli.run([
+    ...["chaos", "--only", "poison", "--show-output", ...flags],
+    ...[...TOPICS, "--", ...program],
+  ]);
+  assert.equal(code, 0, stdout + stderr);
+  assert.match(stderr, /\| .*tea costs 3/);
+
+  writeFileSync(file, '{"topics":["orders:5"]}');
+  const conflict = await cli.run(["chaos", "--seed", file, ...TOPICS, "--", "program"]);
+  assert.equal(conflict.code, 2, conflict.stderr);
+  assert.match(conflict.stderr, /--seed.*orders/s);
+});
+
+test("--port serves a program with a fixed address, and names a port in use", {
+  skip: unlessAllVariants,
+}, async (context) => {
+  const { brokers } = await freePorts(12);
+  const port = brokers.find((each) => brokers.includes(each + 1) && brokers.includes(each + 2)) as number;
+  const program = script(
+    `process.env.KAFKA_BROKERS = "localhost:${port}"; import(${JSON.stringify(pathToFileURL(BILLING[1]))});`,
+  );
+  const args = ["chaos", "--only", "baseline", "--port", String(port), ...TOPICS, "--", ...program, "-", "plain"];
+  const { code, stdout, stderr } = await cli.run(args);
+  assert.equal(code, 0, stdout + stderr);
+
+  const server = createServer().listen(port + 1, "127.0.0.1");
+  context.after(() => server.close());
+  await once(server, "listening");
+  const taken = await cli.run(args);
+  assert.equal(taken.code, 4, taken.stderr);
+  assert.match(taken.stderr, new RegExp(`Port ${port + 1} is taken`));
 });
 
 describe("the run is inconclusive, and names the cause, if the program", () => {

@@ -7,24 +7,33 @@ const HTTP = { output: undefined, outputHttp: true } as const;
 const FILE = { output: undefined, outputFile: "ledger.txt" };
 const PRODUCER = { input: undefined, output: "orders" };
 
+function scriptOf(variant: string): string[] {
+  if (variant.endsWith(".py")) return [join(repositoryRoot(), "examples", "chaos", variant)];
+  return [join(PROGRAMS, ["avro", "protobuf"].includes(variant) ? "registry_billing.py" : "billing.py"), variant];
+}
+
 testSamples(
   "Python",
   pythonSkipReason(),
   async (variant) => ({
-    command: variant.endsWith(".py")
-      ? ["python3", join(repositoryRoot(), "examples", "chaos", variant)]
-      : ["python3", join(PROGRAMS, "billing.py"), variant],
+    command: ["python3", ...scriptOf(variant)],
     env: pythonPath(await pythonClients()),
   }),
   [
     { variant: "corrected.py", isInGate: true },
     { variant: "transactions", options: { transactionalInput: true } },
+    { variant: "rewinds" },
+    { variant: "commits-rarely", options: { only: ["send-fails"] } },
+    { variant: "two-stages", options: { only: ["poison"], seedFile: join(PROGRAMS, "staged.json") } },
+    { variant: "avro", options: { schema: join(PROGRAMS, "order.avsc") } },
+    { variant: "protobuf", options: { schema: join(PROGRAMS, "order.proto#Order") } },
     { variant: "http", options: HTTP },
     { variant: "file", options: { output: undefined, check: "touch ledger.txt && cat ledger.txt" } },
     { variant: "producer", options: PRODUCER },
     { variant: "auto-commit", bug: ["kill-after-commit", "lost", /enable\.auto\.commit=false/] },
     { variant: "random-group", bug: ["idle-restart", "duplicated", /new group id each time/] },
     { variant: "offsets-outside", bug: ["kill-before-commit", "duplicated", /send_offsets_to_transaction/] },
+    { variant: "does-not-rewind", bug: ["send-fails", "lost", /seek back to the committed offsets/] },
     { variant: "http-ignores-status", options: HTTP, bug: ["send-fails", "lost", /status of every call/] },
     {
       variant: "file-commits-first",

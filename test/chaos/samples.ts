@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { reportText } from "../../src/cli/chaos/report-text.js";
@@ -11,6 +11,10 @@ import { repositoryRoot } from "../support/repository.js";
 import { unlessAllVariants } from "../support/variants.js";
 
 export const PROGRAMS = join(repositoryRoot(), "test", "chaos", "programs");
+
+/** How often each correct sample runs. Setting HOLDFAST_CHAOS_RUNS also selects the samples that the gate leaves out. */
+const { HOLDFAST_CHAOS_RUNS: runs } = process.env;
+assert.match(runs ?? "1", /^[1-9]\d*$/, `HOLDFAST_CHAOS_RUNS is "${runs}", but must be a count such as 10.`);
 
 export interface Sample {
   readonly variant: string;
@@ -28,9 +32,10 @@ export function testSamples(
   launch: (variant: string) => Promise<Pick<ChaosOptions, "command" | "env">>,
   samples: readonly Sample[],
 ): void {
-  for (const { variant, options, bug, isInGate } of samples) {
+  const repeats = Array.from({ length: Number(runs ?? 1) - 1 }, () => samples.filter(({ bug }) => bug === undefined));
+  for (const { variant, options, bug, isInGate } of [samples, ...repeats].flat()) {
     const title = `${language}: ${variant} ${bug === undefined ? "is correct" : `fails ${bug[0]}`}`;
-    test(title, { skip: (!isInGate && unlessAllVariants) || skipReason }, async (context) => {
+    test(title, { skip: (!isInGate && runs === undefined && unlessAllVariants) || skipReason }, async (context) => {
       const cwd = await mkdtemp(join(tmpdir(), "holdfast-chaos-"));
       context.after(() => rm(cwd, { recursive: true, force: true }));
       const report = await Holdfast.chaos({
@@ -39,7 +44,8 @@ export function testSamples(
         ...options,
       });
       const text = reportText(report, (name) => name);
-      context.diagnostic(report.scenarios.map(({ name, durationMs }) => `${name} ${durationMs} ms`).join(", "));
+      const durations = report.scenarios.map(({ name, durationMs }) => `${name} ${durationMs} ms`);
+      context.diagnostic(`load ${loadavg()[0].toFixed(1)}, ${durations.join(", ")}`);
       if (bug === undefined) {
         assert.ok(report.ok && report.scenarios.every(({ status }) => status === "passed"), text);
         return;

@@ -15,7 +15,7 @@ Examples:
 
 The program finds the cluster in KAFKA_BROKERS, and is restarted when it exits. Without --input, it gets one record per line on standard input, and must print the id of each record that it considers sent.
 
-Exit codes: 0 no findings, 1 findings, 2 usage, 3 inconclusive.`;
+Exit codes: 0 no findings, 1 findings, 2 usage, 3 inconclusive, 4 a port is taken.`;
 
 export function define(): Command {
   return new Command("chaos")

@@ -87,6 +87,9 @@ const ADVICE = {
   },
   "exit-on-failure": {
     any: "Exit when the consumer stops, so that the program is restarted, or restart the consumer.",
+    "Kafka Streams":
+      "return REPLACE_THREAD from the handler of setUncaughtExceptionHandler(), or exit in the state ERROR",
+    "Kafka Connect": "watch for tasks in the state FAILED, and restart them or the worker",
     kafkajs: "exit on the consumer's CRASH event if its `restart` is false",
   },
 } satisfies Record<string, Advice>;

@@ -98,6 +98,14 @@ export function judge(trial: Trial, observation: Observation): ScenarioResult {
   const deadLetters = inputs.filter((input) => ledger.isDeadLetter(input));
   if (deadLetters.length > 0) notes.push(`${counted(deadLetters.length)} went to "${options.deadLetter}".`);
 
+  const others = [...trial.traffic.topicsWritten].filter(
+    (topic) => ![options.outputTopic, options.deadLetter].includes(topic),
+  );
+  if (lost.length > 0 && name === "send-fails" && options.deadLetter === undefined && others.length > 0)
+    notes.push(
+      `Your program also wrote to "${others.join('", "')}". Name a dead-letter topic with ${options.nameOf("deadLetter")}.`,
+    );
+
   const { programOutput } = observation;
   if (doubt !== null)
     return { name, status: "inconclusive", reason: doubt, findings: [], notes: [], programOutput, durationMs };

@@ -3,6 +3,7 @@ import type { Request } from "../../core/server/front/request.js";
 export type Library =
   | "Java"
   | "Kafka Streams"
+  | "Kafka Connect"
   | "librdkafka"
   | "kafkajs"
   | "sarama"
@@ -14,6 +15,7 @@ export type Library =
 /** Patterns for the software's name (KIP-511), or for the default client id of a library that sends none. */
 const SIGNATURES: readonly (readonly [RegExp, Library])[] = [
   [/apache-kafka-java.*-StreamThread-/, "Kafka Streams"],
+  [/apache-kafka-java.*(connector-(producer|consumer)-|replication-consumer)/, "Kafka Connect"],
   [/apache-kafka-java/, "Java"],
   [/rdkafka|confluent-kafka/, "librdkafka"],
   [/kafkajs/, "kafkajs"],
@@ -24,7 +26,7 @@ const SIGNATURES: readonly (readonly [RegExp, Library])[] = [
   [/kafka-python/, "kafka-python"],
 ];
 
-/** Returns the client library that sent a request. A library that is already `known` is only replaced by Kafka Streams. */
+/** Returns the client library that sent a request. Of the `known` ones, only Java is replaced, by its frameworks. */
 export function libraryOf({ connection, clientId, body }: Request, known: Library | null): Library | null {
   if (known !== null && known !== "Java") return known;
   // kafkajs sends no software name, but its assignor has a name of its own.

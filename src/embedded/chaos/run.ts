@@ -136,9 +136,10 @@ async function explainStall(
     };
   const because = `It kept running, but wrote and committed nothing new for ${seconds} s.`;
   const group = traffic.settings.groupId;
-  if (options.input === undefined || group === "" || missing.length === 0)
+  const waiting = missing.find((input) => !trial.isPromised(input));
+  if (options.input === undefined || group === "" || waiting === undefined)
     return { stall: { inputs: missing, because } };
-  const [{ partition, offset }] = missing;
+  const { partition, offset } = waiting;
   const { reason, message } = await stage.client.why({ topic: options.input, partition, offset, group });
   if (reason === "no-leader") return { doubt: `The cluster was unhealthy. ${message}` };
   return { stall: { inputs: missing, because: `${because} ${message.replace(/ Possible reasons: .*/s, "")}` } };

@@ -26,6 +26,8 @@ export class Traffic implements RequestWatcher {
   hasTriedLogin = false;
   /** Whether the program first asked only for the end of the input, as auto.offset.reset=latest does. */
   startsAtLatest = false;
+  /** Number of transactions that the program has aborted. */
+  aborts = 0;
   readonly groups = new Set<string>();
   readonly topicsRead = new Set<string>();
   readonly topicsWritten = new Set<string>();
@@ -51,6 +53,11 @@ export class Traffic implements RequestWatcher {
   /** Whether the current instance of the program has fetched from all input partitions. */
   get isReading(): boolean {
     return this.fetched.size === PARTITIONS;
+  }
+
+  /** Whether the program reads a topic that it writes, such as a repartition or retry topic. */
+  get hasStages(): boolean {
+    return [...this.topicsWritten].some((topic) => topic !== this.output && this.topicsRead.has(topic));
   }
 
   get hasPendingSends(): boolean {
@@ -116,6 +123,7 @@ export class Traffic implements RequestWatcher {
         return onSuccess(request, () => {
           if (isRequestFor(Apis.EndTxn, request) && request.body.committed)
             for (const commit of this.uncommitted.get(transactionalId) ?? []) this.commit(commit);
+          else this.aborts++;
           this.uncommitted.delete(transactionalId);
         });
       default:

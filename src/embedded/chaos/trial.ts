@@ -40,9 +40,9 @@ export class Trial {
   /** Number of times that the program has exited by itself since its last progress. */
   exits = 0;
   lastEnd = "";
-  /** Time of the last new output, commit or confirmation, in ms on the awake clock. */
+  /** Time of the last restart, or new output, commit or confirmation, in ms on the awake clock. */
   progressMs = awakeMs();
-  /** Time between the program's first output and its first commit, in ms; null until it commits. */
+  /** Time from the first output, or a later restart, to the first commit, in ms; null until it commits. */
   commitDelayMs: number | null = null;
   hasAwaitedCommit = false;
   readonly recentLines: string[] = [];
@@ -168,6 +168,7 @@ export class Trial {
         await this.refresh(true);
         if (++this.exits >= MAX_EXITS) return false;
         await this.start();
+        this.progressMs = awakeMs();
       }
       if (awakeMs() >= deadline) return false;
     }
@@ -212,6 +213,8 @@ export class Trial {
     const { bootstrapServers, registryUrl } = this.stage;
     const running = this.instances.filter(({ end }) => end === null);
     this.traffic.onInstanceStarted();
+    // The time that an earlier instance was stuck says nothing about the interval between commits.
+    this.firstOutputMs = null;
     const program = await Program.start({
       ...{ command, cwd, guardian: this.guardian },
       env: {

@@ -19,7 +19,12 @@ setInterval(() => undefined, 60_000);
 
 async function send({ key, value }, sender = producer) {
   if (!variant.startsWith("copies") && !String(value).startsWith('{"id"')) return;
-  await sender.send({ topic: "invoices", messages: [{ key, value }] });
+  try {
+    await sender.send({ topic: "invoices", messages: [{ key, value }] });
+  } catch (error) {
+    if (variant !== "dead-letters") throw error;
+    await sender.send({ topic: "failed-orders", messages: [{ key, value }] });
+  }
 }
 
 /** Sends a record after a lookup that takes longer for earlier records. */

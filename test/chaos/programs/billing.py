@@ -3,22 +3,23 @@
 import json
 import os
 import sys
+import time
 import urllib.error
 import urllib.request
 import uuid
 
-from confluent_kafka import Consumer, Producer
+from confluent_kafka import Consumer, KafkaException, Producer
 
 VARIANT = sys.argv[1]
 BROKERS = {"bootstrap.servers": os.environ["KAFKA_BROKERS"]}
 
 
-def subscribe():
+def subscribe(*others):
     group = f"billing-{uuid.uuid4()}" if VARIANT == "random-group" else "billing"
     protocol = "consumer" if VARIANT == "http" else "classic"
     settings = {"group.id": group, "group.protocol": protocol, "enable.auto.commit": VARIANT == "auto-commit"}
     consumer = Consumer({**BROKERS, **settings, "auto.offset.reset": "earliest"})
-    consumer.subscribe(["orders"])
+    consumer.subscribe(["orders", *others])
     return consumer
 
 
@@ -53,6 +54,41 @@ def forward():
             consumer.commit(asynchronous=False)
 
 
+def commit_rarely():
+    consumer = subscribe()
+    producer, errors, due = Producer({**BROKERS, "enable.idempotence": True}), [], None
+    while True:
+        for key, invoice in invoices(message for message in consumer.consume(100, 0.1) if not message.error()):
+            producer.produce("invoices", invoice, key, on_delivery=lambda error, _: errors.append(error))
+            due = due or time.monotonic() + 20
+        if due and time.monotonic() >= due:
+            producer.flush()
+            if any(errors):
+                sys.exit("A send has failed.")
+            consumer.commit(asynchronous=False)
+            due = None
+
+
+def forward_in_two_stages():
+    consumer = subscribe("staged")
+    producer, delayed = Producer({**BROKERS, "enable.idempotence": True}), []
+
+    def hand_on(message, topic):
+        producer.produce(topic, message.value(), message.key(), on_delivery=exit_on_error)
+        producer.flush()
+        consumer.commit(message, asynchronous=False)
+
+    while True:
+        message = consumer.poll(0.1)
+        if message is not None and not message.error():
+            if message.topic() == "orders":
+                hand_on(message, "staged")
+            else:
+                delayed.append((time.monotonic() + 12, message))
+        while delayed and delayed[0][0] <= time.monotonic():
+            hand_on(delayed.pop(0)[1], "invoices")
+
+
 def transact():
     producer = Producer({**BROKERS, "transactional.id": f"billing-{uuid.uuid4()}"})
     producer.init_transactions()
@@ -61,11 +97,20 @@ def transact():
         metadata = consumer.consumer_group_metadata()
         offsets = consumer.position(consumer.assignment())
         producer.begin_transaction()
-        for key, invoice in invoices(messages):
-            producer.produce("invoices", invoice, key)
-        if VARIANT == "transactions":
-            producer.send_offsets_to_transaction(offsets, metadata)
-        producer.commit_transaction()
+        try:
+            for key, invoice in invoices(messages):
+                producer.produce("invoices", invoice, key)
+            if VARIANT != "offsets-outside":
+                producer.send_offsets_to_transaction(offsets, metadata)
+            producer.commit_transaction()
+        except KafkaException:
+            if VARIANT not in ("rewinds", "does-not-rewind"):
+                raise
+            producer.abort_transaction()
+            if VARIANT == "rewinds":
+                for partition in consumer.committed(consumer.assignment()):
+                    partition.offset = max(partition.offset, 0)
+                    consumer.seek(partition)
         if VARIANT == "offsets-outside":
             consumer.commit(asynchronous=False)
 
@@ -103,8 +148,12 @@ def produce():
         print(order, flush=True)
 
 
-if VARIANT in ("transactions", "offsets-outside"):
+if VARIANT in ("transactions", "offsets-outside", "rewinds", "does-not-rewind"):
     transact()
+elif VARIANT == "commits-rarely":
+    commit_rarely()
+elif VARIANT == "two-stages":
+    forward_in_two_stages()
 elif VARIANT.startswith("http"):
     call_service()
 elif VARIANT.startswith("file"):
