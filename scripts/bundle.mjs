@@ -17,13 +17,13 @@ export const ENTRIES = {
 };
 
 /** All files in dist/lib that other code loads by name. */
-const LIB_ENTRIES = { ...ENTRIES, cli: "cli/main", registry: "registry/server" };
+const LIB_ENTRIES = { ...ENTRIES, cli: "cli/main", registry: "registry/server", oauth: "runtime/oauth/tokens" };
 
 /**
  * Libraries that are bundled, so that users need not install them. Only a small part of each
  * library is used.
  */
-const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema"];
+const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "jose"];
 
 /**
  * Bundles the program that runs a broker, and all files of the package: library, command line,

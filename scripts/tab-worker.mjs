@@ -49,6 +49,9 @@ const REPLACEMENTS = {
   "core/security/certificate-subject": "export const certificateSubject = undefined;",
   "core/security/login/login-network": "export const LoginNetwork = undefined;",
   "core/security/sasl-authentication": "export const SaslAuthentication = undefined;",
+  "core/server/handlers/sasl": `import { Apis } from "../../protocol/apis.js";
+    export const [saslHandshake, saslAuthenticate] = [Apis.SaslHandshake, Apis.SaslAuthenticate]
+      .map((api) => ({ api, onBroker() {}, onController() {} }));`,
   "core/config/security/mechanisms/registry": 'export const findMechanism = () => null, MECHANISM_NAMES = "";',
   "core/config/security/principal-mapping": "export const PrincipalMapping = undefined;",
   // The simulated brokers have no authorizer, audit log or config providers.

@@ -7,6 +7,7 @@ export type { Corruption, CorruptionSpec, Damage } from "./cluster/faults/corrup
 export type { PowerLoss } from "./cluster/faults/power-losses.js";
 export type { ClientRequest, RequestedPartition } from "./cluster/requests/client-request.js";
 export type { ClientSettings } from "./cluster/security/cluster-security.js";
+export type { OAuthSettings, TokenProblem } from "./cluster/security/oauth-clients.js";
 export type { BrokerHandle } from "./embedded/broker-handle.js";
 export type { ChaosOptions } from "./embedded/chaos/options.js";
 export type {
@@ -40,15 +41,17 @@ export type {
   ErrorName,
   Fault,
   FaultSpec,
+  IssuerDownFault,
   PartitionFault,
   PauseFault,
   RequestMatch,
   ResetFault,
   SlowDiskFault,
+  SlowIssuerFault,
 } from "./embedded/faults.js";
 export { Holdfast } from "./embedded/holdfast.js";
 export type { HeldRequest, Hold, HoldSpec, InspectedRequest } from "./embedded/holds.js";
-export type { Login, LoginOptions, LoginProblem } from "./embedded/logins.js";
+export type { Login, LoginOptions, LoginProblem, TokenOptions } from "./embedded/logins.js";
 export { Namespace } from "./embedded/namespace.js";
 export type { ClusterOptions, TopicSpec } from "./embedded/options.js";
 export type {

@@ -103,6 +103,8 @@ export class Admin {
   ): Promise<Admin> {
     const admin = new Admin(parseBootstrapServers(bootstrapServers), clientId, retryLimitMs, runtime, isKnownToRun);
     try {
+      // An issuer may take longer than the brokers are given to respond.
+      if (runtime.currentToken) await runtime.currentToken();
       await admin.any();
     } catch (error) {
       admin.close();

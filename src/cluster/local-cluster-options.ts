@@ -37,8 +37,8 @@ export interface LocalClusterOptions {
   /** Properties for all brokers. */
   readonly properties: Readonly<Record<string, string>>;
   readonly advertise: readonly ExtraListener[];
-  /** Whether clients must use TLS and log in. A data directory that was secured stays secured. */
-  readonly secure?: boolean;
+  /** Whether clients must use TLS and log in. With "oauth", the cluster has a token issuer too. A data directory keeps both. */
+  readonly secure?: boolean | "oauth";
   /** Initial data; null or undefined for an empty cluster. Cannot be combined with `dataDir`. */
   readonly from?: ClusterSnapshot | null;
   /** Whether to restart a broker that exits unexpectedly. */

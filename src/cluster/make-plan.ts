@@ -77,7 +77,8 @@ export async function makePlan(
     }
     const clusterId = saved?.clusterId ?? options.from?.clusterId ?? newUuid();
     const hosts = ["localhost", HOST, IPV6_LOOPBACK, ...options.advertise.map(({ host }) => host)];
-    const isSecure = options.secure === true || wasSecured(directory);
+    const isSecure = Boolean(options.secure) || wasSecured(directory);
+    const securityOptions = { isDurable: !ephemeral, onWarning: (text: string) => observer.onWarning?.(text) };
     const clusterPlan: ClusterPlan = {
       clusterId,
       directory,
@@ -89,12 +90,7 @@ export async function makePlan(
       ports,
       properties: options.properties,
       advertise: options.advertise,
-      security: isSecure
-        ? await openSecurity(directory, hosts, {
-            isDurable: !ephemeral,
-            onWarning: (text) => observer.onWarning?.(text),
-          })
-        : null,
+      security: isSecure ? await openSecurity(directory, hosts, securityOptions) : null,
     };
     if (conflictingPort !== null) observer.onPortsShifted?.(conflictingPort, clusterPlan);
     if (consoleMovedFrom !== null) {
@@ -105,7 +101,8 @@ export async function makePlan(
       const savedPorts = { ...ports, console: consoleMovedFrom ?? ports.console };
       await saveClusterState(directory, { format: 1, engine: engine.name, clusterId, ports: savedPorts });
     }
-    return clusterPlan;
+    if (options.secure !== "oauth" && clusterPlan.security?.oauth === undefined) return clusterPlan;
+    return (await import("./security/open-issuer.js")).withIssuer(clusterPlan, securityOptions);
   }
 
   async function reserveNewPorts(brokers: number, secondHost: string | null): Promise<ChosenPorts> {
@@ -224,6 +221,7 @@ export async function writeConfiguration(plan: ClusterPlan, engine: Engine): Pro
 
 /** Releases the cluster's ports and its directory. A temporary directory is deleted. */
 export async function releaseResources(plan: ClusterPlan): Promise<void> {
+  await plan.issuer?.close();
   releasePorts(plan.ports);
   if (plan.ephemeral) await removeTemporary(plan.directory);
   else await release(plan.directory);

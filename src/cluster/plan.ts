@@ -1,6 +1,7 @@
 import { clusterDefaults } from "./cluster-defaults.js";
 import type { ClusterPorts } from "./port-plan.js";
 import { type ClusterSecurity, securityProperties } from "./security/cluster-security.js";
+import type { TokenIssuer } from "./security/token-issuer.js";
 
 /** The fixed layout of a local cluster, which is decided before any broker starts. */
 export interface ClusterPlan {
@@ -25,6 +26,8 @@ export interface ClusterPlan {
   readonly advertise: readonly ExtraListener[];
   /** Certificates and users; null or undefined if clients need neither TLS nor a login. */
   readonly security?: ClusterSecurity | null;
+  /** The running token issuer; absent if clients do not log in with OAuth. */
+  readonly issuer?: TokenIssuer;
 }
 
 /** An additional client listener on each broker. */

@@ -72,8 +72,27 @@ export interface PauseFault {
   readonly broker: number;
 }
 
+/** Makes the token issuer close all connections. Requires OAuth. */
+export interface IssuerDownFault {
+  readonly type: "issuer-down";
+}
+
+/** Delays the token issuer's responses by `ms`. Requires OAuth. */
+export interface SlowIssuerFault {
+  readonly type: "slow-issuer";
+  readonly ms: number;
+}
+
 /** A fault to inject. */
-export type FaultSpec = ErrorFault | DelayFault | ResetFault | PartitionFault | SlowDiskFault | PauseFault;
+export type FaultSpec =
+  | ErrorFault
+  | DelayFault
+  | ResetFault
+  | PartitionFault
+  | SlowDiskFault
+  | PauseFault
+  | IssuerDownFault
+  | SlowIssuerFault;
 
 /** An active fault. `heal` ends it; further calls do nothing. */
 export interface Fault extends AsyncDisposable {
@@ -98,7 +117,7 @@ export function resolveFault(spec: FaultSpec, brokers: readonly number[]): Fault
   }
   for (const name of Object.keys(spec)) {
     if (name === "type" || fieldNames.includes(name)) continue;
-    const text = `Unknown field \`${name}\` in a fault of type "${spec.type}". This type has the fields ${fieldNames.join(", ")}.`;
+    const text = `Unknown field \`${name}\` in a fault of type "${spec.type}". This type has ${fieldNames.length === 0 ? "no other fields" : `the fields ${fieldNames.join(", ")}`}.`;
     throw new HoldfastError("INVALID_ARGUMENT", text);
   }
   switch (spec.type) {
@@ -126,6 +145,11 @@ export function resolveFault(spec: FaultSpec, brokers: readonly number[]): Fault
     case "pause":
       checkBroker(spec.broker, brokers);
       break;
+    case "issuer-down":
+      break;
+    case "slow-issuer":
+      checkMilliseconds("ms", spec.ms);
+      break;
     default:
       checkRequestFault(spec, brokers);
   }
@@ -143,6 +167,8 @@ const FIELDS: Readonly<Record<FaultSpec["type"], readonly string[]>> = {
   partition: ["a", "b", "oneWay"],
   "slow-disk": ["broker", "msPerWrite"],
   pause: ["broker"],
+  "issuer-down": [],
+  "slow-issuer": ["ms"],
 };
 
 function checkRequestFault(spec: ErrorFault | DelayFault | ResetFault, brokers: readonly number[]): void {
@@ -203,7 +229,9 @@ export function listApis({ api }: RequestMatch): readonly ApiName[] {
 }
 
 /** Converts a `FaultSpec` to the corresponding cluster faults. */
-export function toClusterFaults(spec: Exclude<FaultSpec, PauseFault>): ClusterFault[] {
+export function toClusterFaults(
+  spec: Exclude<FaultSpec, PauseFault | IssuerDownFault | SlowIssuerFault>,
+): ClusterFault[] {
   switch (spec.type) {
     case "partition":
       return [{ kind: "partition", a: spec.a, b: spec.b, oneWay: spec.oneWay ?? false }];

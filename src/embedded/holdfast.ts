@@ -27,7 +27,7 @@ import { asHoldfastError, formatValue, HoldfastError, withHoldfastErrors } from 
 import { EventIterable, EventLog, type HoldfastEvent } from "./events.js";
 import { createFaultHandle, type Fault, type FaultSpec, resolveFault, toClusterFaults } from "./faults.js";
 import type { Hold, HoldSpec } from "./holds.js";
-import { type Login, type LoginOptions, Logins } from "./logins.js";
+import { type Login, type LoginOptions, Logins, requireIssuer, type TokenOptions } from "./logins.js";
 import { Namespace } from "./namespace.js";
 import type { TopicSpec } from "./options.js";
 import {
@@ -170,7 +170,7 @@ export class Holdfast implements AsyncDisposable {
     this.clusterId = clusterId;
     if (security) this.clientSettings = clientSettings(security);
     this.#users = new Map([...usersOf(options.from), ...users]);
-    this.#logins = security ? new Logins(security, this.#users, host, this.brokerList) : null;
+    this.#logins = security ? new Logins(security, this.#users, host, this.brokerList, cluster.plan.issuer) : null;
     this.#cluster = cluster;
     this.#options = options;
     this.#log = new EventLog(cluster);
@@ -207,7 +207,7 @@ export class Holdfast implements AsyncDisposable {
     const resolved = resolveOptions(await withSnapshot(options));
     const secure = resolveSecureOptions(options.secure);
     const seed = options.seedFile === undefined ? null : await loadSeed(options.seedFile, resolved);
-    const running = await withHoldfastErrors(() => startCluster(resolved, secure !== null));
+    const running = await withHoldfastErrors(() => startCluster(resolved, secure?.oauth ? "oauth" : secure !== null));
     let console: ConsoleHandle | null = null;
     let registry: RegistryPort | null = null;
     try {
@@ -323,8 +323,29 @@ export class Holdfast implements AsyncDisposable {
    * client that uses these settings will fail to connect, but other clients are not affected.
    */
   async login(options: LoginOptions = {}): Promise<Login> {
-    const named = checkOptionNames(options, "user", "problem");
+    const named = checkOptionNames(options, "user", "problem", "lifetimeSeconds");
     return this.#run(() => this.#requireSecured("login").create(named));
+  }
+
+  /**
+   * Returns a token of the cluster's issuer, for clients that get their tokens from a callback or a
+   * file. Requires OAuth, and works even while a fault affects the issuer.
+   */
+  async token(options: TokenOptions = {}): Promise<string> {
+    const named = checkOptionNames(options, "user", "problem", "lifetimeSeconds", "claims");
+    requireIssuer(this.#cluster.plan.issuer, "`token()`");
+    return this.#run(() => this.#requireSecured("token").createToken(named));
+  }
+
+  /**
+   * Makes the issuer sign with a new key, which each broker loads when it first sees a token with
+   * it. With `retire`, the issuer stops publishing its earlier keys, so that a broker rejects their
+   * tokens from then on.
+   */
+  async rotateIssuerKey(options: { retire?: boolean } = {}): Promise<void> {
+    const { retire = false } = checkOptionNames(options, "retire");
+    if (typeof retire !== "boolean") throw invalidValue("`retire`", retire, "true or false", "INVALID_ARGUMENT");
+    await this.#run(async () => requireIssuer(this.#cluster.plan.issuer, "`rotateIssuerKey()`").rotateKey(retire));
   }
 
   /**
@@ -387,6 +408,10 @@ export class Holdfast implements AsyncDisposable {
         }
         const resume = broker.pause();
         return createFaultHandle(spec, async () => resume());
+      }
+      if (resolved.type === "issuer-down" || resolved.type === "slow-issuer") {
+        const heal = requireIssuer(this.#cluster.plan.issuer, `A fault of type "${resolved.type}"`).addFault(resolved);
+        return createFaultHandle(spec, async () => heal());
       }
       if (this.#options.engine === "kafka") {
         const text = `A fault of type "${resolved.type}" requires \`engine: "holdfast"\`. Apache Kafka's brokers can be killed, stopped, restarted, paused and wiped.`;
@@ -451,6 +476,7 @@ export class Holdfast implements AsyncDisposable {
       this.#requireRunning();
       const { brokers, faults } = this.#cluster;
       await this.#endHolds();
+      this.#cluster.plan.issuer?.heal();
       await faults.heal(null);
       await Promise.all(brokers.map(async (broker) => (broker.isUp ? broker.resume() : broker.start())));
       await Promise.all(brokers.map((broker) => this.#waitUntilServing(broker, "after healing")));
@@ -715,7 +741,7 @@ async function loadSeed(path: unknown, options: ResolvedOptions): Promise<Cluste
   return withHoldfastErrors(() => ClusterSeed.load("Seed file", path, options));
 }
 
-async function startCluster(options: ResolvedOptions, secure: boolean): Promise<LocalOrInProcessCluster> {
+async function startCluster(options: ResolvedOptions, secure: boolean | "oauth"): Promise<LocalOrInProcessCluster> {
   const { brokers, dataDir, from, ports, properties, readyTimeoutMs } = options;
   if (options.mode === "in-process") {
     const { InProcessCluster } = await import("../cluster/in-process/in-process-cluster.js");

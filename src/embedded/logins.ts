@@ -1,12 +1,15 @@
 import { CertificateAuthority } from "../cluster/security/certificates.js";
 import { type ClientSettings, type ClusterSecurity, clientSettings } from "../cluster/security/cluster-security.js";
+import { TOKEN_PROBLEMS, type TokenProblem } from "../cluster/security/oauth-clients.js";
+import type { TokenIssuer } from "../cluster/security/token-issuer.js";
+import { HoldfastError } from "./error.js";
 import { type ExpiredEndpoint, openExpiredEndpoint } from "./expired-endpoint.js";
-import { invalidValue } from "./options.js";
+import { invalidValue, isPlainObject } from "./options.js";
 
 /**
  * A reason why a client cannot connect:
  *
- * - `wrong-password`: the brokers reject the login
+ * - `wrong-password`: the brokers or, with OAuth, the issuer reject the login
  * - `untrusted-certificate`: the client does not trust the brokers' certificate authority
  * - `expired-certificate`: the address points to a port that presents an expired certificate
  */
@@ -17,7 +20,21 @@ export interface LoginOptions {
   /** A username from `secure.users`. Default: "admin", who has all permissions. */
   readonly user?: string;
   /** Problem that makes connections with these settings fail. Default: none. */
-  readonly problem?: LoginProblem;
+  readonly problem?: LoginProblem | TokenProblem;
+  /** Lifetime of each token that the client gets, in seconds. Requires OAuth. Default: 3600. */
+  readonly lifetimeSeconds?: number;
+}
+
+/** Options of `Holdfast.token`. */
+export interface TokenOptions {
+  /** The token's subject, which need not be in `secure.users`. Default: "admin", who has all permissions. */
+  readonly user?: string;
+  /** Reason for which the brokers reject the token. Default: none. */
+  readonly problem?: TokenProblem;
+  /** Default: 3600. */
+  readonly lifetimeSeconds?: number;
+  /** Claims to add or replace. A claim that is null is left out. */
+  readonly claims?: Readonly<Record<string, unknown>>;
 }
 
 /** The addresses and settings for one client of a secured cluster. */
@@ -29,6 +46,8 @@ export interface Login extends ClientSettings {
 }
 
 const PROBLEMS: readonly LoginProblem[] = ["wrong-password", "untrusted-certificate", "expired-certificate"];
+/** Ten years. */
+const MAX_LIFETIME_S = 315_360_000;
 
 /** Creates client settings for a secured cluster, including settings that deliberately fail. */
 export class Logins {
@@ -36,6 +55,7 @@ export class Logins {
   private readonly passwords: ReadonlyMap<string, string>;
   private readonly host: string;
   private readonly brokerList: readonly string[];
+  private readonly issuer: TokenIssuer | undefined;
   private expired: Promise<ExpiredEndpoint> | null = null;
 
   constructor(
@@ -43,7 +63,10 @@ export class Logins {
     users: ReadonlyMap<string, string>,
     host: string,
     brokerList: readonly string[],
+    issuer: TokenIssuer | undefined,
   ) {
+    this.issuer = issuer;
+    for (const [user, password] of users) issuer?.addClient({ user }, password);
     this.security = security;
     this.passwords = new Map([[security.username, security.password], ...users]);
     this.host = host;
@@ -51,12 +74,26 @@ export class Logins {
   }
 
   /** Returns new settings. Rejects with a `HoldfastError` if an option is invalid. */
-  async create({ user = this.security.username, problem }: LoginOptions): Promise<Login> {
+  async create({ user = this.security.username, problem, lifetimeSeconds }: LoginOptions): Promise<Login> {
     const password = this.passwords.get(user);
     if (password === undefined) {
       throw invalidValue("`user`", user, `one of ${[...this.passwords.keys()].join(", ")}`, "INVALID_ARGUMENT");
     }
     const valid = { ...this.security, username: user, password };
+    if (isTokenProblem(problem) || lifetimeSeconds !== undefined) {
+      const issuer = requireIssuer(
+        this.issuer,
+        isTokenProblem(problem) ? `The problem "${problem}"` : "`lifetimeSeconds`",
+      );
+      checkLifetime(lifetimeSeconds);
+      // The secret selects the kind of token, so the application needs no other setting than usual.
+      valid.password = issuer.addClient({
+        user,
+        problem: isTokenProblem(problem) ? problem : undefined,
+        lifetimeSeconds,
+      });
+    }
+    if (isTokenProblem(problem)) return createLogin(valid, this.brokerList);
     switch (problem) {
       case undefined:
         return createLogin(valid, this.brokerList);
@@ -71,9 +108,28 @@ export class Logins {
         const { address, authority } = await this.expired;
         return createLogin({ ...valid, authority, directory: null }, [address]);
       }
-      default:
-        throw invalidValue("`problem`", problem, `one of ${PROBLEMS.join(", ")}`, "INVALID_ARGUMENT");
+      default: {
+        const known = [...PROBLEMS, ...(this.issuer === undefined ? [] : TOKEN_PROBLEMS)];
+        throw invalidValue("`problem`", problem, `one of ${known.join(", ")}`, "INVALID_ARGUMENT");
+      }
     }
+  }
+
+  /** Returns a new token. Rejects with a `HoldfastError` if an option is invalid. */
+  async createToken({
+    user = this.security.username,
+    problem,
+    lifetimeSeconds,
+    claims,
+  }: TokenOptions): Promise<string> {
+    const issuer = requireIssuer(this.issuer, "`token()`");
+    if (typeof user !== "string" || user === "") throw invalidValue("`user`", user, "a name", "INVALID_ARGUMENT");
+    if (problem !== undefined && !isTokenProblem(problem))
+      throw invalidValue("`problem`", problem, `one of ${TOKEN_PROBLEMS.join(", ")}`, "INVALID_ARGUMENT");
+    checkLifetime(lifetimeSeconds);
+    if (claims !== undefined && !isPlainObject(claims))
+      throw invalidValue("`claims`", claims, 'an object such as { scope: "orders" }', "INVALID_ARGUMENT");
+    return issuer.issue({ user, problem, lifetimeSeconds, claims });
   }
 
   async close(): Promise<void> {
@@ -84,4 +140,19 @@ export class Logins {
 
 function createLogin(security: ClusterSecurity, brokerList: readonly string[]): Login {
   return { ...clientSettings(security), bootstrapServers: brokerList.join(","), brokerList: [...brokerList] };
+}
+
+/** Returns the issuer. Throws a `HoldfastError` about `subject` if the cluster has none. */
+export function requireIssuer(issuer: TokenIssuer | undefined, subject: string): TokenIssuer {
+  if (issuer !== undefined) return issuer;
+  throw new HoldfastError("UNSUPPORTED", `${subject} requires a token issuer. Pass \`secure: "oauth"\` to \`start\`.`);
+}
+
+function isTokenProblem(problem: unknown): problem is TokenProblem {
+  return TOKEN_PROBLEMS.some((each) => each === problem);
+}
+
+function checkLifetime(seconds: number | undefined): void {
+  if (seconds === undefined || (Number.isInteger(seconds) && seconds >= 1 && seconds <= MAX_LIFETIME_S)) return;
+  throw invalidValue("`lifetimeSeconds`", seconds, `a whole number from 1 to ${MAX_LIFETIME_S}`, "INVALID_ARGUMENT");
 }

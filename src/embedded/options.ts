@@ -52,9 +52,10 @@ export interface ClusterOptions {
   readonly seedFile?: string;
   /**
    * Whether clients must use TLS and log in. Pass an object to also define users and permissions.
-   * Clients get their settings from `Holdfast.clientSettings` or `Holdfast.login`. Default: false.
+   * Clients get their settings from `Holdfast.clientSettings` or `Holdfast.login`. "oauth" is
+   * short for `{ oauth: true }`. Default: false.
    */
-  readonly secure?: boolean | SecureOptions;
+  readonly secure?: boolean | "oauth" | SecureOptions;
   /**
    * Whether the brokers expose the races that applications meet on Apache Kafka, such as using a
    * topic that not all brokers know yet. Has no effect on Apache Kafka. Default: false.

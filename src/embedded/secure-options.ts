@@ -13,6 +13,11 @@ export interface SecureOptions {
   readonly users?: Readonly<Record<string, string>>;
   /** Access control list (ACL) entries to create before `start` resolves. */
   readonly acls?: readonly AclSpec[];
+  /**
+   * Whether the cluster has a token issuer, and its client settings log in with OAuth. A user's name
+   * and password are then the client id and secret. Default: false.
+   */
+  readonly oauth?: boolean;
 }
 
 /** An operation, such as "read", "write", "describe" or "all", as in `holdfast acl`. */
@@ -41,6 +46,7 @@ export interface ResolvedSecureOptions {
   /** Passwords by username. */
   readonly users: ReadonlyMap<string, string>;
   readonly acls: readonly Acl[];
+  readonly oauth: boolean;
 }
 
 /** Resource types, by the field of `AclSpec` that selects them. */
@@ -56,16 +62,22 @@ const CLUSTER_NAME = "kafka-cluster";
  */
 export function resolveSecureOptions(given: unknown): ResolvedSecureOptions | null {
   if (given === undefined || given === false) return null;
-  if (given === true) return { users: new Map(), acls: [] };
-  if (!isPlainObject(given)) throw invalidRedactedValue("The option `secure`", given, "true, false or { users, acls }");
-  requireFields("The option `secure`", given, ["users", "acls"], "INVALID_OPTION");
+  if (given === true || given === "oauth") return { users: new Map(), acls: [], oauth: given === "oauth" };
+  if (!isPlainObject(given))
+    throw invalidRedactedValue("The option `secure`", given, 'true, false, "oauth" or { users, acls, oauth }');
+  requireFields("The option `secure`", given, ["users", "acls", "oauth"], "INVALID_OPTION");
   const users = resolveUsers(given.users);
-  const { acls = [] } = given;
+  const { acls = [], oauth = false } = given;
+  if (typeof oauth !== "boolean") throw invalidRedactedValue("The option `secure.oauth`", oauth, "true or false");
   if (!Array.isArray(acls)) {
     const example = '[{ user: "billing", operation: "read", topic: "orders" }]';
     throw invalidValue("The option `secure.acls`", acls, `an array such as ${example}`);
   }
-  return { users, acls: acls.map((acl, index) => resolveAcl(`The option \`secure.acls[${index}]\``, acl, users)) };
+  return {
+    users,
+    oauth,
+    acls: acls.map((acl, index) => resolveAcl(`The option \`secure.acls[${index}]\``, acl, users)),
+  };
 }
 
 /** Validates passwords by username. Throws a `HoldfastError` that never contains a password. */

@@ -49,19 +49,26 @@ export function sharedClientSettings(): ClientSettings {
   const properties = parseProperties(readText(path));
   const setting = (name: string): string | undefined => properties.get(name)?.value;
   const jaas = parseJaas(setting("sasl.jaas.config") ?? "");
-  const [username, password] =
-    typeof jaas === "string" ? [] : [jaas.options.get("username"), jaas.options.get("password")];
+  const issuer = /^(http:\/\/[\d.:]+)\/token$/.exec(setting("sasl.oauthbearer.token.endpoint.url") ?? "")?.[1];
+  const names = issuer === undefined ? ["username", "password"] : ["clientId", "clientSecret"];
+  const [username, password] = typeof jaas === "string" ? [] : names.map((name) => jaas.options.get(name));
   const trustStore = setting("ssl.truststore.location");
   const authority = trustStore === undefined ? setting("ssl.truststore.certificates") : readText(trustStore);
   const isLikeOurs =
     setting("security.protocol") === "SASL_SSL" &&
-    setting("sasl.mechanism") === CLIENT_MECHANISM &&
+    setting("sasl.mechanism") === (issuer === undefined ? CLIENT_MECHANISM : "OAUTHBEARER") &&
     setting("ssl.truststore.type") === "PEM";
   if (!isLikeOurs || username === undefined || password === undefined || authority === undefined) {
     const needed = `SASL_SSL, ${CLIENT_MECHANISM} with a username and password, and a trust store in PEM`;
     throw new HoldfastError("UNSUPPORTED", `${CONFIG_VARIABLE} is ${path}, but must be a file with ${needed}.`);
   }
-  return clientSettings({ authority, directory: null, username, password });
+  return clientSettings({
+    authority,
+    directory: null,
+    username,
+    password,
+    oauth: issuer === undefined ? undefined : { issuer },
+  });
 }
 
 function readText(path: string): string {

@@ -1,9 +1,11 @@
 import { ListenerValues } from "../core/config/listener-values.js";
 import type { ListenerConfig } from "../core/config/node-config.js";
 import { listenerMechanisms, usesSasl } from "../core/config/security/login-settings.js";
+import { tokenRules } from "../core/config/security/mechanisms/oauth-settings.js";
 import { plainUsers } from "../core/config/security/mechanisms/passwords.js";
 import { PrincipalMapping } from "../core/config/security/principal-mapping.js";
 import { AclOperation, AclResource, CLUSTER_NAME } from "../core/metadata/acls.js";
+import type { TokenRules, TokenValidator, TokenVerdict } from "../core/ports/index.js";
 import { constantTimeEquals } from "../core/protocol/sasl/constant-time.js";
 import {
   deriveScramKeys,
@@ -44,6 +46,8 @@ export class Logins {
   private readonly listener: ListenerConfig;
   private readonly plainUsers: ReadonlyMap<string, string>;
   private readonly scram: readonly ScramMechanism[];
+  /** Validator of bearer tokens; null if the listener does not offer OAUTHBEARER. */
+  private readonly tokens: TokenValidator | null;
   private readonly mapping: ReturnType<typeof PrincipalMapping.parse>;
   /** Hash of the password that matched each SCRAM credential, because every request repeats it. */
   private readonly verified = new WeakMap<object, Uint8Array>();
@@ -57,6 +61,9 @@ export class Logins {
     this.listener = listener;
     this.plainUsers = plain === undefined ? new Map() : plainUsers(plain);
     this.scram = enabled.flatMap(({ mechanism }) => findScramMechanism(mechanism.name) ?? []);
+    const oauth =
+      usesSasl(listener.securityProtocol) && enabled.find(({ mechanism }) => mechanism.module === "oauthbearer");
+    this.tokens = (oauth && scope.ports.oauth?.validator(tokenRules(oauth) as TokenRules)) || null;
     this.mapping = PrincipalMapping.parse(
       new ListenerValues(scope.config, listener.name).text("ssl.principal.mapping.rules"),
     );
@@ -65,10 +72,15 @@ export class Logins {
   /** Returns the client's identity. Throws a `RegistryError` if its credentials are wrong. */
   *identify({ host, authorization = "", certificate }: Credentials): Task<AuthorizedClient> {
     if (!usesSasl(this.listener.securityProtocol)) return { host, principal: this.ownerOf(certificate) };
+    const token = /^Bearer +(\S+)$/i.exec(authorization)?.[1];
+    if (token !== undefined && this.tokens !== null) return { host, principal: yield* this.ownerOfToken(token, host) };
     const login = Buffer.from(/^Basic (.*)/i.exec(authorization)?.[1] ?? "", "base64").toString();
     const [, user, password] = /^([^:]+):(.+)$/s.exec(login) ?? [];
     if (user === undefined)
-      throw new RegistryError(Code.unauthenticated, "Log in as a user of the cluster, with HTTP Basic authentication.");
+      throw new RegistryError(
+        Code.unauthenticated,
+        `Log in as a user of the cluster, with HTTP Basic authentication${this.tokens === null ? "" : " or a bearer token"}.`,
+      );
     const principal = userPrincipal(user);
     if (yield* this.verify(user, password)) return { host, principal };
     const failure = "The user name or password is wrong.";
@@ -104,6 +116,20 @@ export class Logins {
         );
       },
     };
+  }
+
+  private *ownerOfToken(token: string, address: string): Task<KafkaPrincipal> {
+    const verdict = yield* waitFor<TokenVerdict>((resume) => this.tokens?.validate(token, resume));
+    if ("user" in verdict) return userPrincipal(verdict.user);
+    const failure = `the token is rejected, because ${verdict.problem}`;
+    this.scope.services.audit?.login({
+      principal: null,
+      address,
+      listener: AUDITED_API.name,
+      mechanism: "Bearer",
+      failure,
+    });
+    throw new RegistryError(Code.unauthenticated, "The bearer token is invalid.");
   }
 
   private ownerOf(certificate: Uint8Array | undefined): KafkaPrincipal {

@@ -15,7 +15,7 @@ test("the error for an invalid `secure` option describes the mistake without rev
   const users = { shop: "canary" };
   const withAcl = (changes: object) => ({ users, acls: [{ user: "shop", operation: "read", topic: "a", ...changes }] });
   const invalid: readonly [unknown, RegExp][] = [
-    [[{ users }], /`secure` has the type array, but must be true, false or \{ users, acls \}/],
+    [[{ users }], /`secure` has the type array, but must be true, false, "oauth" or \{ users, acls, oauth \}/],
     [{ user: users }, /has the field `user`, but each field must be one of users, acls/],
     [{ users: [users] }, /`secure.users` has the type array, but must be an object with passwords/],
     [{ users: new Map([["shop", "canary"]]) }, /`secure.users` has the type Map/],

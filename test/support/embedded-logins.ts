@@ -11,7 +11,7 @@ export function kafkaJsWith(login: Pick<Login, "brokerList" | "kafkajs">, change
   const options = { brokers: login.brokerList, logLevel: kafkajs.logLevel.NOTHING, retry: { retries: 0 } };
   const timeouts = { connectionTimeout: 20_000, authenticationTimeout: 20_000 };
   // kafkajs modifies the `sasl` object, so each client gets its own copy.
-  return new kafkajs.Kafka({ ...options, ...timeouts, ...structuredClone(login.kafkajs), ...changes });
+  return new kafkajs.Kafka({ ...options, ...timeouts, ...login.kafkajs, sasl: { ...login.kafkajs.sasl }, ...changes });
 }
 
 export async function topicsOf(kafka: kafkajs.Kafka): Promise<string[]> {

@@ -55,8 +55,10 @@ export class KafkaTools {
     child.once("close", (code) => this.fail(`exited with ${code}`));
   }
 
-  static async start(): Promise<KafkaTools> {
-    return new KafkaTools(spawn("java", await toolArguments("Tools", []), { stdio: ["pipe", "pipe", "inherit"] }));
+  /** `flags` are added to the usual JVM flags. */
+  static async start(flags: readonly string[] = []): Promise<KafkaTools> {
+    const args = [...flags, ...(await toolArguments("Tools", []))];
+    return new KafkaTools(spawn("java", args, { stdio: ["pipe", "pipe", "inherit"] }));
   }
 
   /** Runs a tool to completion. If it fails, throws an error that contains its output. */

@@ -94,6 +94,15 @@ def test_a_seed_file_defines_users_schemas_and_records(holdfast: Cluster) -> Non
     holdfast.delete_acl("alice", "write", transactional_id="a")
 
 
+@pytest.mark.holdfast(brokers=1, secure="oauth")
+def test_the_issuer_provides_tokens_and_faults(holdfast: Cluster) -> None:
+    assert holdfast.client_config(lifetime_seconds=5)["sasl.mechanism"] == "OAUTHBEARER"
+    header = holdfast.token("alice", claims={"scope": "orders"}).split(".")[0]
+    holdfast.rotate_issuer_key(retire=True)
+    assert holdfast.token(problem="expired-token").split(".")[0] != header
+    holdfast.fault("issuer-down").heal()
+
+
 def test_a_misspelt_property_causes_a_warning() -> None:
     with pytest.warns(UserWarning, match="did you mean num.partitions"):
         Cluster(brokers=1, properties={"num.partition": "1"}).close()

@@ -1,7 +1,7 @@
 import type { ConfigFiles } from "../../core/config/config-files.js";
 import { parseProperties } from "../../core/config/properties.js";
 import { resolveProviders } from "../../core/config/providers.js";
-import { formatJaas } from "../../core/config/security/jaas.js";
+import { formatJaas, type JaasModule } from "../../core/config/security/jaas.js";
 import { JaasFile } from "../../core/config/security/jaas-file.js";
 import { findMechanism } from "../../core/config/security/mechanisms/registry.js";
 
@@ -9,6 +9,8 @@ const JAAS = "sasl.jaas.config";
 /** librdkafka's names for settings that Java has too. */
 const LIBRDKAFKA_NAMES: Readonly<Record<string, string>> = {
   "sasl.mechanisms": "sasl.mechanism",
+  "sasl.oauthbearer.client.id": "sasl.oauthbearer.client.credentials.client.id",
+  "sasl.oauthbearer.client.secret": "sasl.oauthbearer.client.credentials.client.secret",
   "ssl.ca.pem": "ssl.truststore.certificates",
   "ssl.key.pem": "ssl.keystore.key",
   "ssl.certificate.pem": "ssl.keystore.certificate.chain",
@@ -21,7 +23,9 @@ const LIBRDKAFKA_FILES: Readonly<Record<string, string>> = {
 
 /** Parses a client's file. A backslash is an escape in Java's settings, but not in librdkafka's login and paths. */
 export function parseClientProperties(text: string): Map<string, string> {
-  const isLiteral = (name: string): boolean => name in LIBRDKAFKA_FILES || /^sasl\.(username|password)$/.test(name);
+  const isLiteral = (name: string): boolean =>
+    name in LIBRDKAFKA_FILES ||
+    /^(sasl\.(username|password|oauthbearer\.client\.(id|secret))|https\.ca\.location)$/.test(name);
   return new Map(
     [...parseProperties(text)].map(([name, { value, rawValue = value }]) => [name, isLiteral(name) ? rawValue : value]),
   );
@@ -63,11 +67,38 @@ export function inJavaForm(
     const value = properties.get(`sasl.${name}`);
     if (value !== undefined) options.set(name, value);
   }
+  if (module === "oauthbearer" && properties.has("sasl.oauthbearer.token.endpoint.url")) {
+    const line = jaasFileLine(files, module, invalid).line;
+    return properties.set(JAAS, line ?? formatJaas({ module, options: oauthOptions(properties) }));
+  }
   if (options.size > 0) return properties.set(JAAS, formatJaas({ module, options }));
+  const { file, line } = jaasFileLine(files, module, invalid);
+  if (line !== null) return properties.set(JAAS, line);
+  const own = module === "oauthbearer" ? "sasl.oauthbearer.token.endpoint.url" : "sasl.username and sasl.password";
+  throw invalid(
+    `${mechanism.name} needs ${JAAS}, or ${file === null ? own : `a KafkaClient section in ${file.origin}`}.`,
+  );
+}
+
+function jaasFileLine(
+  files: ConfigFiles,
+  module: JaasModule,
+  invalid: (text: string) => Error,
+): { file: JaasFile | null; line: string | null } {
   const file = JaasFile.load(files);
   if (typeof file === "string") throw invalid(`${file}.`);
-  const line = file?.lineOf(["KafkaClient"], module) ?? null;
-  if (line !== null) return properties.set(JAAS, line);
-  const alternative = file === null ? "sasl.username and sasl.password" : `a KafkaClient section in ${file.origin}`;
-  throw invalid(`${mechanism.name} needs ${JAAS}, or ${alternative}.`);
+  return { file, line: file?.lineOf(["KafkaClient"], module) ?? null };
+}
+
+/** Returns the JAAS options that correspond to librdkafka's settings for OAuth. */
+function oauthOptions(properties: ReadonlyMap<string, string>): Map<string, string> {
+  const options = new Map<string, string>();
+  for (const pair of properties.get("sasl.oauthbearer.extensions")?.split(",") ?? []) {
+    const [name, ...value] = pair.trim().split("=");
+    if (name !== "") options.set(`extension_${name}`, value.join("="));
+  }
+  const [location, pem] = ["https.ca.location", "https.ca.pem"].map((name) => properties.get(name)?.trim());
+  if (pem) options.set("ssl.truststore.certificates", pem);
+  else if (location && location !== "probe") options.set("ssl.truststore.location", location);
+  return options;
 }

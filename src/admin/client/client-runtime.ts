@@ -17,6 +17,11 @@ export interface ClientRuntime {
   readonly hasCredentials?: boolean;
   /** The same login and TLS options, for the cluster's own schema registry. */
   readonly httpLogin?: { readonly userInfo: string | undefined; readonly tls: object | undefined };
+  /**
+   * Returns the current OAuth token; absent if connections log in otherwise. Throws a `Failure` if
+   * the issuer provides none.
+   */
+  readonly currentToken?: () => Promise<string>;
   recordPorts(): Promise<RecordPorts>;
   /** Returns the time in ms since 1970. */
   wallMs(): number;

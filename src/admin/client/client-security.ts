@@ -1,14 +1,20 @@
 import { readFileSync } from "node:fs";
+import { brokerDefinitions } from "../../core/config/catalogue.js";
 import { PropertyValues } from "../../core/config/file-config.js";
 import { decodeTextFile } from "../../core/config/file-text.js";
 import type { NamedValues } from "../../core/config/listener-values.js";
 import { parseJaas } from "../../core/config/security/jaas.js";
 import type { SaslSettings } from "../../core/config/security/mechanisms/mechanism.js";
+import { OAUTHBEARER } from "../../core/config/security/mechanisms/oauth-bearer.js";
+import { tokenSource } from "../../core/config/security/mechanisms/oauth-settings.js";
 import { findMechanism, MECHANISM_NAMES } from "../../core/config/security/mechanisms/registry.js";
+import { parseValue } from "../../core/config/values.js";
+import type { RetrievedToken, TokenRetriever, TokenSource } from "../../core/ports/index.js";
 import { LoginNetwork } from "../../core/security/login/login-network.js";
 import { NodeNetwork } from "../../runtime/network/network.js";
 import { TlsContexts } from "../../runtime/network/tls-contexts.js";
 import { TlsSettingError } from "../../runtime/network/tls-setting-error.js";
+import { NodeOAuth } from "../../runtime/oauth/node-oauth.js";
 import { PROCESS_FILES } from "../../runtime/process/config-files.js";
 import { NodeRandom } from "../../runtime/process/random.js";
 import { NodeSecrets } from "../../runtime/process/secrets.js";
@@ -18,6 +24,7 @@ import { NodeTimers } from "../../runtime/time/timers.js";
 import { ExitCode, Failure, messageOf } from "../failure.js";
 import { inJavaForm, parseClientProperties } from "./client-properties.js";
 import type { ClientRuntime } from "./client-runtime.js";
+import { NotAcceptedFailure } from "./connection-advice.js";
 import { THIS_PROCESS } from "./this-process.js";
 
 const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
@@ -65,17 +72,27 @@ export function securedRuntime(given: ReadonlyMap<string, string>, source: strin
   const clock = new NodeClock();
   const settings = { connectTimeoutMs: CONNECT_TIMEOUT_MS, backlog: BACKLOG, tls };
   const inner = new NodeNetwork(new NodeLoop(clock), new NodeTimers(clock), settings);
-  const ports = { clock, secrets: new NodeSecrets(), random: new NodeRandom() };
+  const oauth = new NodeOAuth({ load: () => import("../../runtime/oauth/tokens.js") });
+  const ports = { clock, secrets: new NodeSecrets(), random: new NodeRandom(), oauth };
   const network = new LoginNetwork(inner, ports, { tls: usesTls ? "client" : null, login });
-  const userInfo = login?.mechanism.loginOptions.map((name) => login.options.get(name)).join(":");
+  const userInfo = login?.mechanism.loginOptions.map((name) => login.options.get(name)).join(":") || undefined;
+  const tokens = login?.mechanism === OAUTHBEARER ? oauth.retriever(tokenSource(login) as TokenSource) : null;
   const httpLogin = { userInfo, tls: tls?.client("client") };
   // Copying the methods is safe, because the methods of `THIS_PROCESS` do not use `this`.
   return {
     ...THIS_PROCESS,
     network,
     httpLogin,
+    ...(tokens === null ? {} : { currentToken: () => currentToken(tokens, source) }),
     hasCredentials: login !== null || tls?.client("client").key !== undefined,
   };
+}
+
+async function currentToken(tokens: TokenRetriever, source: string): Promise<string> {
+  const result = await new Promise<RetrievedToken>((resolve) => tokens.retrieve(resolve));
+  if ("token" in result) return result.token;
+  const advice = `Check the issuer, and the OAuth settings in ${source}.`;
+  throw new NotAcceptedFailure(`This client has no token: ${result.problem}.`, advice);
 }
 
 function parseLogin(properties: ReadonlyMap<string, string>, invalidSetting: (text: string) => Failure): SaslSettings {
@@ -87,5 +104,14 @@ function parseLogin(properties: ReadonlyMap<string, string>, invalidSetting: (te
   if (typeof entry === "string") throw invalidSetting(`${name}: ${entry}.`);
   if (!mechanism.loginOptions.every((option) => entry.options.has(option)))
     throw invalidSetting(`${name}: it needs ${mechanism.loginOptions.join(" and ")}.`);
-  return { mechanism, options: entry.options, values: new ClientValues(properties) };
+  for (const [setting, value] of mechanism === OAUTHBEARER ? properties : []) {
+    const definition = setting.startsWith("sasl.") ? brokerDefinitions.get(setting) : undefined;
+    const reason = definition === undefined ? null : parseValue(definition, value).reason;
+    if (reason !== null) throw invalidSetting(`${setting}: ${reason}.`);
+  }
+  const encodesHeader = properties.get("sasl.oauthbearer.header.urlencode")?.trim().toLowerCase() === "true";
+  const settings = { mechanism, options: entry.options, values: new ClientValues(properties), encodesHeader };
+  const problem = mechanism.checkLogin?.(settings);
+  if (problem) throw invalidSetting(`${problem.name}: ${problem.reason}.`);
+  return settings;
 }

@@ -1,6 +1,5 @@
+import { type IssuerError, requestToken } from "../../runtime/oauth/issuer-requests.js";
 import { wallMs } from "../../runtime/time/real-time.js";
-import { exchange, retryAdvice } from "../client/http-exchange.js";
-import { basicAuthorization, serviceAddress } from "../client/service-address.js";
 import { Failure } from "../failure.js";
 import type { OAuthClient } from "./registry-access.js";
 
@@ -33,27 +32,16 @@ export class OAuthTokens {
 
   private async request(): Promise<string> {
     const { endpoint, id, secret, scope } = this.client;
-    const request = {
-      method: "POST",
-      headers: {
-        Authorization: basicAuthorization(`${id}:${secret}`),
-        "Content-Type": "application/x-www-form-urlencoded",
-      },
-      body: String(
-        new URLSearchParams({ grant_type: "client_credentials", ...(scope === undefined ? {} : { scope }) }),
-      ),
-    };
     const url = `${endpoint.origin}${endpoint.pathname}${endpoint.search}`;
-    const outcome = await exchange(url, request, { timeoutMs: TIMEOUT_MS });
-    this.renewAt = 0;
-    const where = `The OAuth server at ${serviceAddress(endpoint).shownUrl}`;
-    if ("reason" in outcome) throw new Failure(`${where} is not responding: ${outcome.reason}.`);
-    const issued = (outcome.json ?? {}) as { access_token?: string; expires_in?: number; error?: string };
-    if (issued.access_token === undefined) {
-      const reason = issued.error === undefined ? "" : ` (${issued.error})`;
-      throw new Failure(`${where} issued no token for ${id}: HTTP ${outcome.status}${reason}.`, retryAdvice(outcome));
+    const request = { client: id, userInfo: `${id}:${secret}`, form: { grant_type: "client_credentials", scope } };
+    try {
+      const { token, lifetimeMs } = await requestToken({ url, timeoutMs: TIMEOUT_MS }, request);
+      this.renewAt = wallMs() + (lifetimeMs ?? DEFAULT_LIFETIME_S * 1000) * RENEWAL_SHARE;
+      return token;
+    } catch (error) {
+      this.renewAt = 0;
+      const { message, advice } = error as IssuerError;
+      throw new Failure(`${message.replace(/^the/, "The")}.`, advice);
     }
-    this.renewAt = wallMs() + (issued.expires_in ?? DEFAULT_LIFETIME_S) * 1000 * RENEWAL_SHARE;
-    return issued.access_token;
   }
 }

@@ -26,10 +26,12 @@ export function ownRegistry(
   if (urls.length === 0) return undefined;
   const { userInfo, tls } = runtime?.httpLogin ?? {};
   // A password that the brokers get through TLS is not sent without it.
-  const logsIn = userInfo !== undefined && (tls === undefined || urls.every(({ protocol }) => protocol === "https:"));
+  const isSafe = tls === undefined || urls.every(({ protocol }) => protocol === "https:");
+  const logsIn = userInfo !== undefined && isSafe;
   return {
     urls,
     tls,
+    ...(isSafe && runtime?.currentToken ? { currentToken: runtime.currentToken } : {}),
     // A connection that is kept could lead to a broker that a test has killed or paused since.
     headers: { Connection: "close", ...(logsIn ? { Authorization: basicAuthorization(userInfo) } : {}) },
     readTimeoutMs: READ_TIMEOUT_MS,

@@ -13,6 +13,8 @@ export interface RegistryAccess {
   /** Headers sent with every request. They take precedence over credentials in an address. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly oauth?: OAuthClient | undefined;
+  /** Source of bearer tokens, if they do not come from `oauth`. */
+  readonly currentToken?: (() => Promise<string>) | undefined;
   readonly tls?: SecureContextOptions | undefined;
   /** Time limit for a read, in ms. By default it is short, because a page of records waits for its schemas. */
   readonly readTimeoutMs?: number;

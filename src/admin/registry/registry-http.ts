@@ -1,5 +1,11 @@
+import {
+  exchange,
+  type HttpOutcome,
+  type HttpResponse,
+  requestsRetry,
+  retryAdvice,
+} from "../../runtime/http/http-exchange.js";
 import { wallMs } from "../../runtime/time/real-time.js";
-import { exchange, type HttpOutcome, type HttpResponse, requestsRetry, retryAdvice } from "../client/http-exchange.js";
 import { CURL_PASSWORD_LOGIN, type ServiceAddress, serviceAddress } from "../client/service-address.js";
 import { Failure } from "../failure.js";
 import { OAuthTokens } from "./oauth-tokens.js";
@@ -38,7 +44,7 @@ export class RegistryFailure extends Failure {
 /** Sends requests to a schema registry through Confluent's REST API. */
 export class RegistryHttp {
   private readonly access: RegistryAccess;
-  private readonly tokens: OAuthTokens | null;
+  private readonly tokens: Pick<OAuthTokens, "current"> | null;
   /** The registry's servers, starting with the one that responded most recently. */
   private servers: readonly ServiceAddress[];
   /**
@@ -49,7 +55,8 @@ export class RegistryHttp {
 
   constructor(access: RegistryAccess) {
     this.access = access;
-    this.tokens = access.oauth === undefined ? null : new OAuthTokens(access.oauth);
+    const { oauth, currentToken: current } = access;
+    this.tokens = oauth === undefined ? ((current && { current }) ?? null) : new OAuthTokens(oauth);
     this.servers = access.urls.map(serviceAddress);
   }
 

@@ -33,6 +33,7 @@ export interface UpOptions {
   readonly docker?: boolean;
   readonly allowPlaintext?: boolean;
   readonly secure?: boolean;
+  readonly "secure=oauth"?: boolean;
   readonly strict?: boolean;
   readonly open?: boolean;
   readonly json?: boolean;
@@ -149,6 +150,12 @@ export function addClusterShapeOptions(command: Command, defaultPort?: string): 
     .option("--listen <address>", "also listen on this address, not only on loopback", nonEmpty("--listen"))
     .option("--docker", "let local Docker containers connect through host.docker.internal")
     .option("--secure", "require TLS and a login, and print the settings for clients")
+    .addOption(
+      // An optional value would make `exec --secure npm test` take the command for the value.
+      new Option("--secure=oauth", "like --secure, and start a token issuer for logins with OAuth").implies({
+        secure: true,
+      }),
+    )
     .option("--strict", "expose the races that applications meet on Apache Kafka")
     .option("--allow-plaintext", "allow listening beyond loopback without encryption or authentication")
     .addOption(

@@ -2,6 +2,7 @@ import type { LocalCluster } from "../../cluster/local-cluster.js";
 import { bootstrapServersOf, bracketIpv6 } from "../../cluster/plan.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import { type ClusterSecurity, clientPropertiesPath, clientSettings } from "../../cluster/security/cluster-security.js";
+import { ALLOWED_URLS, type OAuthSettings } from "../../cluster/security/oauth-clients.js";
 import { formatProperties } from "../../core/config/properties.js";
 import { bold, counted, dim } from "../output/output.js";
 
@@ -30,6 +31,7 @@ export function banner(
     lines.push(`  Also         ${plan.brokers.map((broker) => `${host}:${broker.advertisedPorts[index]}`).join(",")}`);
   });
   if (registryUrls.length > 0) lines.push(`  Registry     ${registryUrls.join(",")}`);
+  if (plan.security?.oauth) lines.push(`  Issuer       ${plan.security.oauth.issuer}`);
   if (consoleUrl !== null) lines.push(`  Console      ${bold(consoleUrl)}`);
   lines.push(`  Data         ${plan.ephemeral ? "temporary, deleted at exit" : plan.directory}`, "");
   if (plan.security) lines.push(...securityLines(plan.security));
@@ -39,7 +41,7 @@ export function banner(
 
 /** Returns the settings that clients need, in a form that users can paste into their code. */
 export function securityLines(security: ClusterSecurity): string[] {
-  const { java, librdkafka, kafkajs } = clientSettings(security);
+  const { java, librdkafka, kafkajs, oauth } = clientSettings(security);
   const indented = (line: string): string => `    ${line}`;
   const { mechanism, username, password } = kafkajs.sasl;
   return [
@@ -47,7 +49,12 @@ export function securityLines(security: ClusterSecurity): string[] {
     "",
     ...formatProperties(java).trimEnd().split("\n").map(indented),
     "",
-    "  For librdkafka (before 2.6.1, as in many builds of kcat, change the mechanism to PLAIN):",
+    ...(oauth === undefined
+      ? []
+      : ["  Since Kafka 4.0, the JVM also needs:", "", `    -D${ALLOWED_URLS}=${oauth.tokenUrl}`, ""]),
+    oauth === undefined
+      ? "  For librdkafka (before 2.6.1, as in many builds of kcat, change the mechanism to PLAIN):"
+      : "  For librdkafka (its builtin.features must include oidc):",
     "",
     // Unlike Java properties files, librdkafka's config files have no escape sequences.
     ...Object.entries(librdkafka).map(([name, value]) => indented(`${name}=${value}`)),
@@ -55,7 +62,20 @@ export function securityLines(security: ClusterSecurity): string[] {
     "  For kafkajs:",
     "",
     `    ssl: { ca: [readFileSync(${JSON.stringify(librdkafka["ssl.ca.location"])}, "utf8")] },`,
-    `    sasl: { mechanism: "${mechanism}", username: "${username}", password: "${password}" },`,
+    ...(oauth === undefined
+      ? [`sasl: { mechanism: "${mechanism}", username: "${username}", password: "${password}" },`]
+      : kafkajsOAuthLines(oauth)
+    ).map(indented),
     "",
+  ];
+}
+
+function kafkajsOAuthLines({ tokenUrl, clientId, clientSecret }: OAuthSettings): string[] {
+  return [
+    'sasl: { mechanism: "oauthbearer", oauthBearerProvider: async () => {',
+    `  const form = { grant_type: "client_credentials", client_id: "${clientId}", client_secret: "${clientSecret}" };`,
+    `  const response = await fetch("${tokenUrl}", { method: "POST", body: new URLSearchParams(form) });`,
+    "  return { value: (await response.json()).access_token };",
+    "} },",
   ];
 }

@@ -66,7 +66,7 @@ export async function clusterOptionsFrom(
     topics,
     properties: { ...(await brokerPropertiesFrom(options)), ...(isStrict ? { "holdfast.strict": "true" } : {}) },
     advertise: needsListeners ? (await import("./extra-listeners.js")).extraListeners(options) : [],
-    secure: options.secure === true,
+    secure: options["secure=oauth"] ? "oauth" : options.secure === true,
     from,
     seed: await seedFrom(options, topics),
     respawn: options.restart === true,

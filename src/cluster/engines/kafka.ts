@@ -6,7 +6,8 @@ import spawn from "cross-spawn";
 import { ExitCode, Failure, messageOf } from "../../admin/failure.js";
 import { renameWhenReleased } from "../../runtime/disk/held-files.js";
 import type { BrokerCommand, Engine, LogExcerpt } from "../engine.js";
-import type { BrokerPlan, ClusterPlan } from "../plan.js";
+import { type BrokerPlan, brokerProperties, type ClusterPlan } from "../plan.js";
+import { ALLOWED_URLS } from "../security/oauth-clients.js";
 import { metaProperties, newUuid } from "./meta-properties.js";
 
 export const KAFKA_VERSION = "4.3.1";
@@ -22,6 +23,8 @@ export class KafkaEngine implements Engine {
   readonly readyTimeoutMs = 120_000;
   private classPath = "";
   private logConfigFile = "";
+  /** Addresses of OAuth issuers in the brokers' properties. */
+  private issuerUrls: string[] = [];
   private cancel: AbortSignal | null = null;
 
   async prepare(cancel: AbortSignal | null = null): Promise<void> {
@@ -42,6 +45,9 @@ export class KafkaEngine implements Engine {
    */
   async format(plan: ClusterPlan, brokers: readonly BrokerPlan[]): Promise<void> {
     await this.writeLogConfig(plan.directory);
+    this.issuerUrls = Object.entries({ ...brokerProperties(plan, plan.brokers[0]), ...plan.properties })
+      .filter(([name]) => /sasl\.oauthbearer\.(jwks|token)\.endpoint\.url$/.test(name))
+      .map(([, url]) => url);
     if (brokers.length === 0) return;
     const [first, ...others] = brokers;
     const args = ["kafka.tools.StorageTool", "format", "-t", plan.clusterId, "-c", first.configFile];
@@ -65,7 +71,8 @@ export class KafkaEngine implements Engine {
   }
 
   command(broker: BrokerPlan): BrokerCommand {
-    return { file: "java", args: [...this.javaArguments(), "kafka.Kafka", broker.configFile], env: {} };
+    const allowed = this.issuerUrls.length === 0 ? [] : [`-D${ALLOWED_URLS}=${this.issuerUrls.join()}`];
+    return { file: "java", args: [...allowed, ...this.javaArguments(), "kafka.Kafka", broker.configFile], env: {} };
   }
 
   /** Returns the last logged error without its stack trace. */

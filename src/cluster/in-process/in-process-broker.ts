@@ -22,6 +22,7 @@ import { type Discarded, VolatileDisk } from "../../runtime/faults/volatile-disk
 import { NodeNetwork, networkSettings } from "../../runtime/network/network.js";
 import { TlsContexts } from "../../runtime/network/tls-contexts.js";
 import { TlsSettingError } from "../../runtime/network/tls-setting-error.js";
+import { NodeOAuth } from "../../runtime/oauth/node-oauth.js";
 import { AuditFile } from "../../runtime/process/audit-file.js";
 import { PROCESS_FILES } from "../../runtime/process/config-files.js";
 import { NodeRandom } from "../../runtime/process/random.js";
@@ -165,6 +166,10 @@ export class InProcessBroker implements RunningBroker {
     this.recentLines = new RecentLines();
     const gate = new ProcessGate((error) => this.handleFailure(gate, `uncaught error: ${formatStack(error)}`));
     const volatileDisk = new VolatileDisk(options.disk, options.powerLosses());
+    const logger = this.recentLines.child({ broker: this.plan.id });
+    const load = () => import("../../runtime/oauth/tokens.js");
+    const oauth = new NodeOAuth({ load, logger, run: (turn) => gate.run(turn) });
+    gate.addResource({ onProcessKilled: () => oauth.close() });
     const gated = {
       clock: shared.clock,
       timers: new GatedTimers(shared.timers, gate),
@@ -176,7 +181,8 @@ export class InProcessBroker implements RunningBroker {
       digest: shared.digest,
       patterns: RE2,
       secrets: new GatedSecrets(shared.secrets, gate),
-      logger: this.recentLines.child({ broker: this.plan.id }),
+      oauth,
+      logger,
       worker: new GatedWorker(shared.worker, gate),
     };
     const faults = new NodeFaults(gated, this.faultState);

@@ -59,8 +59,8 @@ export interface InProcessOptions {
   readonly reservedPorts?: ClusterPorts;
   readonly properties: Readonly<Record<string, string>>;
   readonly readyTimeoutMs: number;
-  /** Whether clients must use TLS and log in. */
-  readonly secure?: boolean;
+  /** Whether clients must use TLS and log in. With "oauth", the cluster has a token issuer too. */
+  readonly secure?: boolean | "oauth";
   /** Initial data; null for an empty cluster. Supported only if all data is kept in memory. */
   readonly from: ClusterSnapshot | null;
 }
@@ -162,7 +162,7 @@ export class InProcessCluster implements RunningCluster {
       if (opened !== null)
         await saveClusterState(opened.directory, { format: 1, engine: "holdfast", clusterId, ports });
       const directory = opened?.directory ?? MEMORY_DIRECTORY;
-      const isSecure = options.secure === true || (opened !== null && wasSecured(directory));
+      const isSecure = Boolean(options.secure) || (opened !== null && wasSecured(directory));
       const created = !isSecure
         ? null
         : opened === null
@@ -171,7 +171,11 @@ export class InProcessCluster implements RunningCluster {
       const security = options.from?.security ?? created;
       const properties = { ...options.from?.properties, ...options.properties };
       const consolePort = options.reservedPorts?.console ?? null;
-      const plan = { ...buildPlan(clusterId, directory, opened === null, ports, properties), security, consolePort };
+      const layout = { ...buildPlan(clusterId, directory, opened === null, ports, properties), security, consolePort };
+      const plan: ClusterPlan =
+        options.secure === "oauth" || security?.oauth !== undefined
+          ? await (await import("../security/open-issuer.js")).withIssuer(layout, { isDurable: true })
+          : layout;
       const shared = new SharedPorts();
       const disks = opened === null ? plan.brokers.map(() => new MemoryDisk(clusterId)) : null;
       const clients = new ConnectedClients((...adoption) => {
@@ -396,7 +400,8 @@ export class InProcessCluster implements RunningCluster {
         this.prepareForClients(check),
       );
     };
-    await this.changes.run(() => this.clients.holdDuring(() => this.faults.suspendDuring(restore)));
+    const withIssuerUp = (): Promise<void> => plan.issuer?.suspendDuring(restore) ?? restore();
+    await this.changes.run(() => this.clients.holdDuring(() => this.faults.suspendDuring(withIssuerUp)));
   }
 
   private async restartFrom(snapshot: ClusterSnapshot, disks: readonly MemoryDisk[]): Promise<void> {
@@ -536,6 +541,7 @@ export class InProcessCluster implements RunningCluster {
   private async end(): Promise<void> {
     for (const broker of this.brokers) broker.kill();
     await this.powerCuts;
+    await this.plan.issuer?.close();
     this.shared.close();
     await this.shared.sockets.waitUntilNone();
     // Listeners close after the current task, without a notification.

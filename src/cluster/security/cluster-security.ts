@@ -10,6 +10,15 @@ import { parseSuperUsers } from "../../core/config/security/super-users.js";
 import { makeDirectoriesDurably, replaceFileDurably } from "../../runtime/disk/durable-files.js";
 import { wallMs } from "../../runtime/time/real-time.js";
 import { CertificateAuthority, type CertifiedKey } from "./certificates.js";
+import {
+  AUDIENCE,
+  issuerUrls,
+  javaOAuth,
+  kafkajsProvider,
+  librdkafkaOAuth,
+  type OAuthSettings,
+  oauthBrokerProperties,
+} from "./oauth-clients.js";
 
 /** Certificates and users of a cluster that requires TLS and authentication. */
 export interface ClusterSecurity {
@@ -27,10 +36,14 @@ export interface ClusterSecurity {
    * they exist only in memory.
    */
   readonly directory: string | null;
+  /** Address and PEM key of the token issuer; absent if the cluster has none. */
+  readonly oauth?: { readonly issuer: string; readonly privateKey: string };
 }
 
 /** The part of `ClusterSecurity` that clients need. */
-type ClientSecurity = Pick<ClusterSecurity, "authority" | "directory" | "username" | "password">;
+type ClientSecurity = Pick<ClusterSecurity, "authority" | "directory" | "username" | "password"> & {
+  readonly oauth?: { readonly issuer: string } | undefined;
+};
 
 /** Settings that clients of a secured cluster can use unchanged. */
 export interface ClientSettings {
@@ -41,8 +54,13 @@ export interface ClientSettings {
   /** Options for kafkajs, to be used together with `brokers`. */
   readonly kafkajs: {
     readonly ssl: { readonly ca: string[] };
-    readonly sasl: { readonly mechanism: "scram-sha-512"; readonly username: string; readonly password: string };
+    readonly sasl: { readonly username: string; readonly password: string } & (
+      | { readonly mechanism: "scram-sha-512" }
+      | { readonly mechanism: "oauthbearer"; readonly oauthBearerProvider: () => Promise<{ value: string }> }
+    );
   };
+  /** The issuer and the client's credentials, for other clients; absent if the login does not use OAuth. */
+  readonly oauth?: OAuthSettings;
 }
 
 export const CLIENT_MECHANISM = "SCRAM-SHA-512";
@@ -105,6 +123,13 @@ export async function openSecurity(
   if (!isCertificateFor(security.broker.certificate, hosts)) security = { ...security, ...newCertificates(hosts) };
   // The saved path is outdated if the directory was moved.
   security = { ...security, directory };
+  await saveSecurity(security, isDurable);
+  return security;
+}
+
+/** Writes the files of a cluster that has a directory. */
+export async function saveSecurity(security: ClusterSecurity, isDurable: boolean): Promise<void> {
+  const directory = security.directory as string;
   const write = (name: string, text: string, mode = 0o666): Promise<void> =>
     isDurable
       ? replaceFileDurably(join(directory, name), text, mode)
@@ -113,9 +138,8 @@ export async function openSecurity(
   await write(SECURITY_FILE, JSON.stringify(security), OWNER_ONLY);
   await Promise.all([
     write(AUTHORITY_FILE, security.authority),
-    write(CLIENT_FILE, formatProperties(javaSettings(security)), OWNER_ONLY),
+    write(CLIENT_FILE, formatProperties(clientSettings(security).java), OWNER_ONLY),
   ]);
-  return security;
 }
 
 /** Keeps other users away from the records and the metadata log. */
@@ -133,11 +157,12 @@ async function closeToOthers(directory: string, onWarning: SecurityOptions["onWa
 function parseSecurity(text: string): ClusterSecurity | null {
   try {
     const security = JSON.parse(text) as ClusterSecurity;
-    const { authority, broker, username, password, brokerPassword } = security;
+    const { authority, broker, username, password, brokerPassword, oauth } = security;
     const certificate = new X509Certificate(broker.certificate);
     const isValid =
       certificate.verify(new X509Certificate(authority).publicKey) &&
       certificate.checkPrivateKey(createPrivateKey(broker.key)) &&
+      (oauth === undefined || (URL.canParse(oauth.issuer) && createPrivateKey(oauth.privateKey).type === "private")) &&
       [username, password, brokerPassword].every((each) => typeof each === "string");
     return isValid ? security : null;
   } catch {
@@ -163,7 +188,7 @@ export function clientPropertiesPath({ directory }: ClusterSecurity): string {
  * listener.
  */
 export function securityProperties(
-  { authority, broker, username, password, brokerPassword }: ClusterSecurity,
+  { authority, broker, username, password, brokerPassword, oauth }: ClusterSecurity,
   listeners: readonly string[],
   controller: string,
 ): Record<string, string> {
@@ -173,7 +198,7 @@ export function securityProperties(
     "ssl.keystore.certificate.chain": `${broker.certificate}${authority}`,
     "ssl.truststore.type": "PEM",
     "ssl.truststore.certificates": authority,
-    "sasl.enabled.mechanisms": "SCRAM-SHA-512,SCRAM-SHA-256,PLAIN",
+    "sasl.enabled.mechanisms": `SCRAM-SHA-512,SCRAM-SHA-256,PLAIN${oauth === undefined ? "" : ",OAUTHBEARER"}`,
     "sasl.mechanism.inter.broker.protocol": "PLAIN",
     "sasl.mechanism.controller.protocol": "PLAIN",
     [`listener.name.${controller.toLowerCase()}.sasl.enabled.mechanisms`]: "PLAIN",
@@ -191,7 +216,8 @@ export function securityProperties(
       properties[`${prefix}.${mechanism}.sasl.jaas.config`] = `${SCRAM_MODULE};`;
     }
   }
-  return properties;
+  const forClients = listeners.filter((listener) => listener !== controller);
+  return { ...properties, ...(oauth && oauthBrokerProperties(oauth.issuer, forClients)) };
 }
 
 /**
@@ -200,19 +226,36 @@ export function securityProperties(
  */
 export function clientSettings(security: ClientSecurity): ClientSettings {
   const { authority, directory, username, password } = security;
+  const protocol = { "security.protocol": "SASL_SSL" };
+  const trust: Record<string, string> =
+    directory === null ? { "ssl.ca.pem": authority } : { "ssl.ca.location": join(directory, AUTHORITY_FILE) };
+  const ssl = { ca: [authority] };
+  if (security.oauth === undefined) {
+    const login = { "sasl.mechanism": CLIENT_MECHANISM, "sasl.username": username, "sasl.password": password };
+    return {
+      java: javaSettings(security),
+      librdkafka: { ...protocol, ...login, ...trust },
+      kafkajs: { ssl, sasl: { mechanism: "scram-sha-512", username, password } },
+    };
+  }
+  const oauth = {
+    ...issuerUrls(security.oauth.issuer),
+    audience: AUDIENCE,
+    clientId: username,
+    clientSecret: password,
+  };
   return {
-    java: javaSettings(security),
-    librdkafka: {
-      "security.protocol": "SASL_SSL",
-      "sasl.mechanism": CLIENT_MECHANISM,
-      "sasl.username": username,
-      "sasl.password": password,
-      ...(directory === null ? { "ssl.ca.pem": authority } : { "ssl.ca.location": join(directory, AUTHORITY_FILE) }),
+    java: { ...javaSettings(security), ...javaOAuth(oauth) },
+    librdkafka: { ...protocol, ...librdkafkaOAuth(oauth), ...trust },
+    kafkajs: {
+      ssl,
+      sasl: { mechanism: "oauthbearer", username, password, oauthBearerProvider: kafkajsProvider(oauth) },
     },
-    kafkajs: { ssl: { ca: [authority] }, sasl: { mechanism: "scram-sha-512", username, password } },
+    oauth,
   };
 }
 
+/** Returns Java's settings for a login with SCRAM, which works without the token issuer. */
 export function javaSettings({ authority, directory, username, password }: ClientSecurity): Record<string, string> {
   return {
     "security.protocol": "SASL_SSL",

@@ -50,7 +50,7 @@ function checkOverrides(config: NodeConfig, problems: Problems): void {
   const names = new Set([...config.protocols.keys()].map((name) => name.toLowerCase()));
   for (const [name, value] of config.properties) {
     const listener = OVERRIDE.exec(name)?.[1];
-    const base = baseConfigName(name);
+    const base = baseConfigName(name.replace(".oauthbearer.sasl.", ".sasl."));
     if (listener === undefined || base === null) continue;
     const definition = brokerDefinitions.get(base);
     if (!names.has(listener)) {

@@ -4,6 +4,7 @@ import type { Digest } from "./digest.js";
 import type { Disk } from "./disk.js";
 import type { Logger } from "./logger.js";
 import type { Network } from "./network.js";
+import type { OAuth } from "./oauth.js";
 import type { Observer, SmallSizes } from "./observer.js";
 import type { Patterns } from "./patterns.js";
 import type { Random } from "./random.js";
@@ -27,6 +28,8 @@ export interface Ports {
   readonly secrets: Secrets;
   readonly logger: Logger;
   readonly worker: Worker;
+  /** Absent in the simulator, whose brokers have no issuer. */
+  readonly oauth?: OAuth;
   /** Only the simulator provides these two. */
   readonly observer?: Observer;
   readonly smallSizes?: SmallSizes;
@@ -65,6 +68,7 @@ export {
   NetworkError,
   type NetworkListener,
 } from "./network.js";
+export type * from "./oauth.js";
 export type { Observer, SmallSizes } from "./observer.js";
 export type { Pattern, Patterns } from "./patterns.js";
 export type { Random } from "./random.js";

@@ -19,6 +19,8 @@ export interface Authentication {
   allows(apiKey: number, nowMs: number): boolean;
   /** Handles SaslHandshake, in which the client selects a SASL mechanism. */
   handshake(mechanism: string, nowMs: number): HandshakeResult;
+  /** Does the slow part of `authenticate` in advance, and then calls `done`, now or in a later turn. */
+  prepare?(token: Uint8Array, done: () => void): void;
   /** Handles the client's next token in the SASL exchange. */
   authenticate(token: Uint8Array, nowMs: number): AuthenticateResult;
 }
@@ -39,6 +41,8 @@ export interface AuthenticateResult {
   readonly isLast: boolean;
   /** Time until the client must reauthenticate, in ms; 0 if there is no limit. */
   readonly sessionMs: number;
+  /** See `SaslServer.rejection`. It is set in the response that tells the client, and in the last one. */
+  readonly rejection?: string | null;
   /** Reason why the connection must be closed; null if it stays open. */
   readonly failure: string | null;
 }

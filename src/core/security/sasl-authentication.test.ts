@@ -129,6 +129,13 @@ test("a client must reauthenticate as the same user within connections.max.reaut
   assert.equal(late.isClosed, true);
 });
 
+test("a client may reauthenticate right after its login, but not twice within a second", () => {
+  const client = bench({ "connections.max.reauth.ms": "500" }).connect();
+  login(client, "alice", "secret");
+  assert.equal(login(client, "alice", "secret").errorCode, 0);
+  assert.equal(client.call(Apis.SaslHandshake, 1, { mechanism: "PLAIN" }).errorCode, ErrorCode.ILLEGAL_SASL_STATE);
+});
+
 test("a client that does not authenticate in time is disconnected", () => {
   const front = bench();
   const client = front.connect();

@@ -6,7 +6,7 @@ import { ANONYMOUS, type KafkaPrincipal, userPrincipal } from "./principal.js";
 
 /** Timeout for authenticating on a new connection, in ms. */
 const LOGIN_TIMEOUT_MS = 10_000;
-/** Minimum time between two authentications on a connection, in ms. */
+/** Minimum time between two reauthentications on a connection, in ms. */
 const REAUTHENTICATION_MIN_MS = 1_000;
 const NO_TOKEN = new Uint8Array(0);
 
@@ -34,7 +34,8 @@ export class SaslAuthentication implements Authentication {
   private exchange: SaslServer | null = null;
   /** End of the session, in ms on the monotonic clock. */
   private sessionEndMs: number = Number.POSITIVE_INFINITY;
-  private loggedInMs: number = Number.NEGATIVE_INFINITY;
+  private reauthenticatedMs: number = Number.NEGATIVE_INFINITY;
+  private isPreparing = false;
 
   constructor(offered: readonly OfferedMechanism[], nowMs: number) {
     this.deadlineMs = nowMs + LOGIN_TIMEOUT_MS;
@@ -47,7 +48,7 @@ export class SaslAuthentication implements Authentication {
   }
 
   allows(apiKey: number, nowMs: number): boolean {
-    if (this.exchange !== null) return apiKey === Apis.SaslAuthenticate.key;
+    if (this.exchange !== null) return apiKey === Apis.SaslAuthenticate.key && !this.isPreparing;
     if (apiKey === Apis.SaslHandshake.key) return true;
     return this.isComplete ? nowMs < this.sessionEndMs : apiKey === Apis.ApiVersions.key;
   }
@@ -56,7 +57,7 @@ export class SaslAuthentication implements Authentication {
     const mechanisms = this.offered.map((each) => each.name);
     if (
       this.isComplete &&
-      (this.sessionEndMs === Number.POSITIVE_INFINITY || nowMs - this.loggedInMs < REAUTHENTICATION_MIN_MS)
+      (this.sessionEndMs === Number.POSITIVE_INFINITY || nowMs - this.reauthenticatedMs < REAUTHENTICATION_MIN_MS)
     ) {
       return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms, failure: null };
     }
@@ -69,9 +70,22 @@ export class SaslAuthentication implements Authentication {
       const failure = "the client changed its SASL mechanism when it authenticated again";
       return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms, failure };
     }
+    if (this.isComplete) this.reauthenticatedMs = nowMs;
     this.mechanism = mechanism;
     this.exchange = mechanism.start();
     return { errorCode: ErrorCode.NONE, mechanisms, failure: null };
+  }
+
+  prepare(token: Uint8Array, done: () => void): void {
+    if (this.exchange?.prepare === undefined) {
+      done();
+      return;
+    }
+    this.isPreparing = true;
+    this.exchange.prepare(token, () => {
+      this.isPreparing = false;
+      done();
+    });
   }
 
   authenticate(token: Uint8Array, nowMs: number): AuthenticateResult {
@@ -85,7 +99,10 @@ export class SaslAuthentication implements Authentication {
       response = exchange.evaluate(token);
     } catch (error) {
       if (!(error instanceof SaslFailure)) throw error;
-      return rejection(ErrorCode.SASL_AUTHENTICATION_FAILED, error.message);
+      return {
+        ...rejection(ErrorCode.SASL_AUTHENTICATION_FAILED, error.message),
+        rejection: exchange.rejection ?? null,
+      };
     }
     const isLast = exchange.user !== null;
     let sessionMs = 0;
@@ -104,10 +121,10 @@ export class SaslAuthentication implements Authentication {
       if (!this.isComplete) this.principal = userPrincipal(exchange.user);
       this.isComplete = true;
       this.exchange = null;
-      this.loggedInMs = nowMs;
       this.sessionEndMs = nowMs + lifetimeMs;
     }
-    return { errorCode: ErrorCode.NONE, errorMessage: null, token: response, isLast, sessionMs, failure: null };
+    const outcome = { isLast, sessionMs, rejection: exchange.rejection ?? null, failure: null };
+    return { errorCode: ErrorCode.NONE, errorMessage: null, token: response, ...outcome };
   }
 }
 

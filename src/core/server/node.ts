@@ -545,9 +545,16 @@ export class HoldfastNode
   // Callbacks from the listeners.
 
   onListening(): void {
-    if (this.phase !== "started") return;
-    this.parts?.controllerService?.start();
-    this.parts?.broker?.join();
+    const join = (problem: string | null): void => {
+      if (this.phase !== "started" || this.failure !== null) return;
+      if (problem === null) {
+        this.parts?.controllerService?.start();
+        this.parts?.broker?.join();
+      } else this.fail(problem);
+    };
+    // A broker that cannot verify tokens must not lead partitions, because it would reject their clients.
+    if (this.ports.oauth === undefined) join(null);
+    else this.ports.oauth.whenReady(join);
   }
 
   onListenFailed(reason: string): void {

@@ -76,6 +76,8 @@ export const METHODS: { readonly [K in Kind]: Methods<Targets[K]> } = {
       brokerResult(await cluster.leader(topic, partition), context),
     ),
     login: (cluster, options) => cluster.login(options),
+    token: (cluster, options) => cluster.token(options),
+    rotateIssuerKey: (cluster, options) => cluster.rotateIssuerKey(options),
     createAcl: (cluster, acl) => cluster.createAcl(acl),
     deleteAcl: (cluster, acl) => cluster.deleteAcl(acl),
     fault: (cluster, spec, context) => faultResult(cluster.fault(spec), context),

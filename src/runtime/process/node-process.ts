@@ -16,6 +16,7 @@ import { LazyRegistry, type RegistryOptions } from "../http/lazy-registry.js";
 import { type NetworkSettings, networkSettings } from "../network/network.js";
 import { TlsContexts } from "../network/tls-contexts.js";
 import { TlsSettingError } from "../network/tls-setting-error.js";
+import { NodeOAuth, type NodeOAuthOptions } from "../oauth/node-oauth.js";
 import { RELEASE } from "../release.js";
 import { LongTurnLog } from "../time/long-turn-log.js";
 import { performance } from "../time/real-time.js";
@@ -36,6 +37,12 @@ export interface ServeOptions extends ConfigOptions {
   readonly clusterId?: string;
   /** Called when the node is ready to serve. */
   onReady?(config: NodeConfig, logger: Logger): void;
+}
+
+/** Functions that load the parts of the program that most nodes never use. */
+export interface Loaders {
+  loadRegistry: RegistryOptions["load"];
+  loadOAuth: NodeOAuthOptions["load"];
 }
 
 /** Timeout for a controlled shutdown, in ms. */
@@ -68,7 +75,7 @@ export class NodeProcess {
    * Creates the node from its configuration. Throws a StartFailure if the configuration is invalid.
    * Calls `onReady` when the node is ready to serve.
    */
-  constructor(options: ServeOptions, onReady: () => void, loadRegistry: RegistryOptions["load"]) {
+  constructor(options: ServeOptions, onReady: () => void, { loadRegistry, loadOAuth }: Loaders) {
     this.onReady = () => {
       onReady();
       options.onReady?.(this.config, this.ports.logger);
@@ -98,7 +105,8 @@ export class NodeProcess {
       if (isNew && loaded.scramUsers.length > 0)
         formatDirectories({ ...options, clusterId: options.clusterId, ignoreFormatted: true });
     }
-    this.ports = { ...this.ports, logger: this.ports.logger.child({ broker: this.config.nodeId }) };
+    const logger = this.ports.logger.child({ broker: this.config.nodeId });
+    this.ports = { ...this.ports, logger, oauth: new NodeOAuth({ load: loadOAuth, logger }) };
     this.volatileDisk = this.permit === null ? null : new VolatileDisk(this.ports.disk, this.permit.powerLosses);
     if (this.volatileDisk !== null) this.ports = { ...this.ports, disk: this.volatileDisk };
     this.faults = this.permit === null ? null : new NodeFaults(this.ports, this.permit.state);

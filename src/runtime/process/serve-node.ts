@@ -1,8 +1,7 @@
 import { setFlagsFromString } from "node:v8";
 import { webAssemblyZstd } from "../codecs/zstd.js";
-import type { RegistryOptions } from "../http/lazy-registry.js";
 import { setTimeout } from "../time/real-time.js";
-import { NodeProcess, type ServeOptions } from "./node-process.js";
+import { type Loaders, NodeProcess, type ServeOptions } from "./node-process.js";
 import { reportFailures } from "./report-failures.js";
 
 /**
@@ -19,21 +18,17 @@ const FINISH_START_DELAY_MS = 1000;
 const HEAP_GROWTH_PERCENT = 300;
 
 /** The functions that the entry point provides to the program. */
-export interface EntryPoint {
+export interface EntryPoint extends Loaders {
   /** Saves the program's compiled code for the next start. */
   saveCode(): void;
   loadZstd: typeof webAssemblyZstd.load;
-  loadRegistry: RegistryOptions["load"];
 }
 
 /** Runs one node until it is stopped. */
-export async function serveNode(
-  options: ServeOptions,
-  { saveCode, loadZstd, loadRegistry }: EntryPoint,
-): Promise<void> {
+export async function serveNode(options: ServeOptions, { saveCode, loadZstd, ...loaders }: EntryPoint): Promise<void> {
   webAssemblyZstd.load = loadZstd;
   await reportFailures(async () =>
-    new NodeProcess(options, () => setTimeout(finishStartup, FINISH_START_DELAY_MS, saveCode), loadRegistry).start(),
+    new NodeProcess(options, () => setTimeout(finishStartup, FINISH_START_DELAY_MS, saveCode), loaders).start(),
   );
 }
 

@@ -2,6 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pause } from "../../../src/admin/readiness.js";
+import { type ClientSettings, clientSettings } from "../../../src/cluster/security/cluster-security.js";
 import { formatProperties } from "../../../src/core/config/properties.js";
 import { type ConnectedCluster, type Fault, Holdfast, type Namespace, type Snapshot } from "../../../src/index.js";
 import type { Libraries } from "./clients/libraries.js";
@@ -85,7 +86,7 @@ export class World {
     const cluster = await Holdfast.start({
       topics,
       properties: PROPERTIES,
-      secure: isSecure && SECURE,
+      secure: isSecure && { ...SECURE, oauth: true },
       readyTimeoutMs: READY_TIMEOUT_MS,
     });
     const folder = await mkdtemp(join(tmpdir(), "holdfast-combinations-"));
@@ -103,11 +104,19 @@ export class World {
     this.received.set(name, received);
     const client = await this.libraries[library].connect({
       ...{ name, kind: CLIENT_KINDS[kind], topic: TOPIC, bootstrapServers: this.cluster.bootstrapServers },
-      login: this.model.isSecure ? await this.cluster.login({ user: USER }) : null,
+      login: this.model.isSecure ? await this.loginFor(library) : null,
       onRecord: (value) => received.add(value),
       onProblem: (text) => this.problems.set(name, text),
     });
     this.clients.set(name, client);
+  }
+
+  /** Java's clients use SCRAM, because their JVM starts before the URL that it would have to allow is known. */
+  private async loginFor(library: string): Promise<ClientSettings> {
+    const login = await this.cluster.login({ user: USER });
+    if (library !== "java") return login;
+    const [authority] = login.kafkajs.ssl.ca;
+    return clientSettings({ authority, directory: null, username: USER, password: SECURE.users[USER] });
   }
 
   client(name: string): Client {

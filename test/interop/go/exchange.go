@@ -283,6 +283,8 @@ func main() {
 		group(brokers, os.Args[3], os.Args[4:])
 	case "franz-group":
 		franzGroup(brokers, os.Args[3], os.Args[4:])
+	case "oauth":
+		produceWithOAuth(brokers, os.Args[3], os.Args[4:])
 	case "registry":
 		registry(strings.Split(os.Args[2], ","))
 	case "billing":

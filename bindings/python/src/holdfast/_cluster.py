@@ -150,7 +150,7 @@ class Cluster(_Owner):
         properties: Mapping[str, str] | None = None,
         seed_file: StrPath | None = None,
         from_snapshot: StrPath | None = None,
-        secure: bool | Mapping[str, object] | None = None,
+        secure: bool | Literal["oauth"] | Mapping[str, object] | None = None,
         strict: bool = False,
         **options: object,
     ) -> None:
@@ -167,16 +167,35 @@ class Cluster(_Owner):
         )
         self.console_url: str | None = self._fields.get("consoleUrl")
 
-    def client_config(self, user: str | None = None, *, problem: str | None = None) -> dict[str, str]:
+    def client_config(
+        self, user: str | None = None, *, problem: str | None = None, lifetime_seconds: int | None = None
+    ) -> dict[str, str]:
         """Returns the addresses for confluent-kafka, with TLS and a login if the cluster is secured."""
-        if user is None and problem is None and "clientSettings" not in self._fields:
+        if user is None and problem is None and lifetime_seconds is None and "clientSettings" not in self._fields:
             return {"bootstrap.servers": self.bootstrap_servers}
-        login = self.login(user, problem=problem)
+        login = self.login(user, problem=problem, lifetime_seconds=lifetime_seconds)
         return {"bootstrap.servers": login["bootstrapServers"], **login["librdkafka"]}
 
-    def login(self, user: str | None = None, *, problem: str | None = None) -> dict[str, Any]:
+    def login(
+        self, user: str | None = None, *, problem: str | None = None, lifetime_seconds: int | None = None
+    ) -> dict[str, Any]:
         """Returns the settings for clients of a secured cluster. A `problem` such as "wrong-password" breaks them."""
-        return dict(self._call("login", user=user, problem=problem))
+        return dict(self._call("login", user=user, problem=problem, lifetime_seconds=lifetime_seconds))
+
+    def token(
+        self,
+        user: str | None = None,
+        *,
+        problem: str | None = None,
+        lifetime_seconds: int | None = None,
+        claims: Mapping[str, object] | None = None,
+    ) -> str:
+        """Returns a token of the cluster's issuer. A `problem` such as "expired-token" makes brokers reject it."""
+        return str(self._call("token", user=user, problem=problem, lifetime_seconds=lifetime_seconds, claims=claims))
+
+    def rotate_issuer_key(self, *, retire: bool = False) -> None:
+        """Makes the issuer sign with a new key. With `retire`, it stops publishing its earlier keys."""
+        self._call("rotateIssuerKey", retire=retire)
 
     def create_acl(self, user: str, operation: str, **resource: str | bool) -> None:
         """Adds an ACL entry, as in `create_acl("alice", "read", topic="orders")`."""
@@ -195,7 +214,9 @@ class Cluster(_Owner):
         return Broker(self._process, self._call("leader", topic=topic, partition=partition))
 
     def fault(
-        self, type: Literal["error", "delay", "reset", "partition", "slow-disk", "pause"], **spec: object
+        self,
+        type: Literal["error", "delay", "reset", "partition", "slow-disk", "pause", "issuer-down", "slow-issuer"],
+        **spec: object,
     ) -> Fault:
         """Injects a fault, as in `fault("error", api="Produce", error="NOT_ENOUGH_REPLICAS", times=1)`."""
         return Fault(self._process, self._call("fault", type=type, **spec))

@@ -26,13 +26,11 @@ export const brokerSasl = [
       "A Java class that provides a client's credentials. Not supported.",
     ),
   ),
-  ignored(
-    className(
-      "sasl.login.callback.handler.class",
-      null,
-      "medium",
-      "A Java class that provides the credentials of a login. Not supported.",
-    ),
+  className(
+    "sasl.login.callback.handler.class",
+    null,
+    "medium",
+    "A Java class that provides the credentials of a login. Only Kafka's own classes are accepted.",
   ),
   ignored(className("sasl.login.class", null, "medium", "A Java class that logs in. Not supported.")),
   int(
@@ -81,173 +79,121 @@ export const brokerSasl = [
       },
     ),
   ),
-  ignored(
-    double(
-      "sasl.login.refresh.window.factor",
-      0.8,
-      "medium",
-      "Fraction of a credential's lifetime after which it is renewed.",
-      { updateMode: "per-broker" },
-    ),
+  double(
+    "sasl.login.refresh.window.factor",
+    0.8,
+    "medium",
+    "Fraction of a credential's lifetime after which it is renewed.",
+    { updateMode: "per-broker" },
   ),
-  ignored(
-    double("sasl.login.refresh.window.jitter", 0.05, "medium", "Maximum random jitter added to the renewal time.", {
-      updateMode: "per-broker",
-    }),
+  double("sasl.login.refresh.window.jitter", 0.05, "medium", "Maximum random jitter added to the renewal time.", {
+    updateMode: "per-broker",
+  }),
+  short("sasl.login.refresh.min.period.seconds", 60, "medium", "Minimum time between credential renewals.", {
+    updateMode: "per-broker",
+  }),
+  short(
+    "sasl.login.refresh.buffer.seconds",
+    300,
+    "medium",
+    "Minimum time between the renewal of a credential and its expiry.",
+    { updateMode: "per-broker" },
   ),
-  ignored(
-    short("sasl.login.refresh.min.period.seconds", 60, "medium", "Minimum time between credential renewals.", {
-      updateMode: "per-broker",
-    }),
+  int("sasl.login.connect.timeout.ms", null, "low", "Timeout for connecting to the identity provider."),
+  int("sasl.login.read.timeout.ms", null, "low", "Timeout for reading from the identity provider."),
+  long("sasl.login.retry.backoff.ms", 100, "low", "Initial delay after a failed login."),
+  long("sasl.login.retry.backoff.max.ms", 10000, "low", "Maximum delay after a failed login."),
+  text("sasl.oauthbearer.token.endpoint.url", null, "medium", "URL of the identity provider's token endpoint."),
+  text("sasl.oauthbearer.jwks.endpoint.url", null, "medium", "URL of the identity provider's public keys."),
+  long(
+    "sasl.oauthbearer.jwks.endpoint.refresh.ms",
+    3600000,
+    "low",
+    "How often the identity provider's public keys are fetched.",
   ),
-  ignored(
-    short(
-      "sasl.login.refresh.buffer.seconds",
-      300,
-      "medium",
-      "Minimum time between the renewal of a credential and its expiry.",
-      { updateMode: "per-broker" },
-    ),
+  long(
+    "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms",
+    100,
+    "low",
+    "Initial delay before the identity provider's keys are fetched again after a failure.",
   ),
-  ignored(int("sasl.login.connect.timeout.ms", null, "low", "Timeout for connecting to the identity provider.")),
-  ignored(int("sasl.login.read.timeout.ms", null, "low", "Timeout for reading from the identity provider.")),
-  ignored(long("sasl.login.retry.backoff.ms", 100, "low", "Initial delay after a failed login.")),
-  ignored(long("sasl.login.retry.backoff.max.ms", 10000, "low", "Maximum delay after a failed login.")),
-  ignored(
-    text("sasl.oauthbearer.token.endpoint.url", null, "medium", "URL of the identity provider's token endpoint."),
+  long(
+    "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms",
+    10000,
+    "low",
+    "Maximum delay before the identity provider's keys are fetched again after a failure.",
   ),
-  ignored(text("sasl.oauthbearer.jwks.endpoint.url", null, "medium", "URL of the identity provider's public keys.")),
-  ignored(
-    long(
-      "sasl.oauthbearer.jwks.endpoint.refresh.ms",
-      3600000,
-      "low",
-      "How often the identity provider's public keys are fetched.",
-    ),
+  list("sasl.oauthbearer.expected.audience", "", "high", "Accepted audiences. A token must name at least one of them."),
+  text("sasl.oauthbearer.expected.issuer", null, "high", "Required issuer of a token."),
+  int(
+    "sasl.oauthbearer.clock.skew.seconds",
+    30,
+    "low",
+    "Maximum clock skew between the identity provider and the broker.",
   ),
-  ignored(
-    long(
-      "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms",
-      100,
-      "low",
-      "Initial delay before the identity provider's keys are fetched again after a failure.",
-    ),
-  ),
-  ignored(
-    long(
-      "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms",
-      10000,
-      "low",
-      "Maximum delay before the identity provider's keys are fetched again after a failure.",
-    ),
-  ),
-  ignored(
-    list(
-      "sasl.oauthbearer.expected.audience",
-      "",
-      "high",
-      "Accepted audiences. A token must name at least one of them.",
-    ),
-  ),
-  ignored(text("sasl.oauthbearer.expected.issuer", null, "high", "Required issuer of a token.")),
-  ignored(
-    int(
-      "sasl.oauthbearer.clock.skew.seconds",
-      30,
-      "low",
-      "Maximum clock skew between the identity provider and the broker.",
-    ),
-  ),
-  ignored(text("sasl.oauthbearer.scope", null, "medium", "Scope to request in a token.")),
+  text("sasl.oauthbearer.scope", null, "medium", "Scope to request in a token."),
   ignored(
     text("sasl.oauthbearer.scope.claim.name", "scope", "low", "Name of the claim that contains a token's scope."),
   ),
-  ignored(text("sasl.oauthbearer.sub.claim.name", "sub", "low", "Name of the claim that contains a token's subject.")),
-  ignored(
-    className(
-      "sasl.oauthbearer.jwt.retriever.class",
-      "org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever",
-      "medium",
-      "A Java class that fetches tokens. Not supported.",
-    ),
+  text("sasl.oauthbearer.sub.claim.name", "sub", "low", "Name of the claim that contains a token's subject."),
+  className(
+    "sasl.oauthbearer.jwt.retriever.class",
+    "org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever",
+    "medium",
+    "A Java class that fetches tokens. Only Kafka's own classes are accepted.",
   ),
-  ignored(
-    className(
-      "sasl.oauthbearer.jwt.validator.class",
-      "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator",
-      "medium",
-      "A Java class that validates tokens. Not supported.",
-    ),
+  className(
+    "sasl.oauthbearer.jwt.validator.class",
+    "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator",
+    "medium",
+    "A Java class that validates tokens. Only Kafka's own classes are accepted.",
   ),
-  ignored(
-    text(
-      "sasl.oauthbearer.client.credentials.client.id",
-      null,
-      "medium",
-      "Client id for the client-credentials grant.",
-    ),
+  text("sasl.oauthbearer.client.credentials.client.id", null, "medium", "Client id for the client-credentials grant."),
+  password(
+    "sasl.oauthbearer.client.credentials.client.secret",
+    null,
+    "medium",
+    "Client secret for the client-credentials grant.",
   ),
-  ignored(
-    password(
-      "sasl.oauthbearer.client.credentials.client.secret",
-      null,
-      "medium",
-      "Client secret for the client-credentials grant.",
-    ),
+  text("sasl.oauthbearer.assertion.algorithm", "RS256", "medium", "Algorithm used to sign assertions.", {
+    oneOf: ["ES256", "RS256"],
+    ignoreCase: true,
+  }),
+  text(
+    "sasl.oauthbearer.assertion.private.key.file",
+    null,
+    "medium",
+    "File containing the private key used to sign assertions.",
   ),
-  ignored(
-    text("sasl.oauthbearer.assertion.algorithm", "RS256", "medium", "Algorithm used to sign assertions.", {
-      oneOf: ["ES256", "RS256"],
-      ignoreCase: true,
-    }),
+  password(
+    "sasl.oauthbearer.assertion.private.key.passphrase",
+    null,
+    "medium",
+    "Passphrase for the private key used to sign assertions.",
   ),
-  ignored(
-    text(
-      "sasl.oauthbearer.assertion.private.key.file",
-      null,
-      "medium",
-      "File containing the private key used to sign assertions.",
-    ),
+  text("sasl.oauthbearer.assertion.file", null, "medium", "File containing a signed assertion."),
+  text("sasl.oauthbearer.assertion.template.file", null, "medium", "File of claims and headers for assertions."),
+  text("sasl.oauthbearer.assertion.claim.aud", null, "medium", "Audience claim of an assertion."),
+  text("sasl.oauthbearer.assertion.claim.iss", null, "medium", "Issuer claim of an assertion."),
+  text("sasl.oauthbearer.assertion.claim.sub", null, "medium", "Subject claim of an assertion."),
+  boolean(
+    "sasl.oauthbearer.assertion.claim.jti.include",
+    false,
+    "medium",
+    "Whether an assertion includes a unique id.",
   ),
-  ignored(
-    password(
-      "sasl.oauthbearer.assertion.private.key.passphrase",
-      null,
-      "medium",
-      "Passphrase for the private key used to sign assertions.",
-    ),
-  ),
-  ignored(text("sasl.oauthbearer.assertion.file", null, "medium", "File containing a signed assertion.")),
-  ignored(
-    text("sasl.oauthbearer.assertion.template.file", null, "medium", "File of claims and headers for assertions."),
-  ),
-  ignored(text("sasl.oauthbearer.assertion.claim.aud", null, "medium", "Audience claim of an assertion.")),
-  ignored(text("sasl.oauthbearer.assertion.claim.iss", null, "medium", "Issuer claim of an assertion.")),
-  ignored(text("sasl.oauthbearer.assertion.claim.sub", null, "medium", "Subject claim of an assertion.")),
-  ignored(
-    boolean(
-      "sasl.oauthbearer.assertion.claim.jti.include",
-      false,
-      "medium",
-      "Whether an assertion includes a unique id.",
-    ),
-  ),
-  ignored(
-    int("sasl.oauthbearer.assertion.claim.exp.seconds", 300, "low", "How long an assertion is valid.", {
+  int("sasl.oauthbearer.assertion.claim.exp.seconds", 300, "low", "How long an assertion is valid.", {
+    min: 0,
+    max: 86400,
+  }),
+  int(
+    "sasl.oauthbearer.assertion.claim.nbf.seconds",
+    60,
+    "low",
+    "How long before its creation an assertion becomes valid.",
+    {
       min: 0,
-      max: 86400,
-    }),
-  ),
-  ignored(
-    int(
-      "sasl.oauthbearer.assertion.claim.nbf.seconds",
-      60,
-      "low",
-      "How long before its creation an assertion becomes valid.",
-      {
-        min: 0,
-        max: 3600,
-      },
-    ),
+      max: 3600,
+    },
   ),
 ] as const;

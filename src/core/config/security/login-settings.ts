@@ -30,9 +30,10 @@ export function listenerMechanisms(
       continue;
     }
     const options = readJaasEntry(config, listener, mechanism, onProblem)?.options ?? new Map();
-    const problem = mechanism.checkListener?.(config.properties, listener);
+    const settings = { mechanism, options, values: new ListenerValues(config, listener, name) };
+    const problem = mechanism.checkListener?.(config.properties, listener, settings);
     if (problem) onProblem(problem);
-    found.push({ mechanism, options, values: new ListenerValues(config, listener, name) });
+    found.push(settings);
   }
   return found;
 }
@@ -48,8 +49,12 @@ export function peerLogin(
   onProblem: (problem: SettingProblem) => void = () => undefined,
 ): SaslSettings | null {
   const entry = readJaasEntry(config, listener, mechanism, onProblem);
-  if (entry !== null && mechanism.loginOptions.every((option) => entry.options.has(option))) {
-    return { mechanism, options: entry.options, values: new ListenerValues(config, listener, mechanism.name) };
+  const options = entry?.options ?? new Map<string, string>();
+  if (mechanism.loginOptions.every((option) => options.has(option))) {
+    const settings = { mechanism, options, values: new ListenerValues(config, listener, mechanism.name) };
+    const problem = mechanism.checkLogin?.(settings) ?? null;
+    if (problem !== null) onProblem(problem);
+    return problem === null ? settings : null;
   }
   const name = jaasPropertyName(listener, mechanism.name);
   if (entry !== null || !config.properties.has(name)) {

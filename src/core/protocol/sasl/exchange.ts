@@ -6,14 +6,21 @@ export interface SaslServer {
   readonly claimedUser: string;
   /** Time from the end of the exchange until the credential expires, in ms; absent if it never expires. */
   readonly expiresInMs?: number;
+  /**
+   * Reason why the login has failed, if the mechanism first tells the client in a regular response;
+   * null or absent otherwise. It is logged, but not sent.
+   */
+  readonly rejection?: string | null;
+  /** Does the slow part of `evaluate` in advance, and then calls `done`, now or in a later turn. */
+  prepare?(token: Uint8Array, done: () => void): void;
   /** Returns the response to the client's token. Throws SaslFailure if the token is rejected. */
   evaluate(token: Uint8Array): Uint8Array;
 }
 
 /** The client side of one SASL exchange. */
 export interface SaslClient {
-  /** Passes the first token to `send`. */
-  start(send: SendToken): void;
+  /** Passes the first token to `send`, or the reason why there is none to `fail`, now or in a later turn. */
+  start(send: SendToken, fail?: (reason: string) => void): void;
   /**
    * Handles a token from the server. Calls `send`, now or in a later turn of the event loop, with
    * the response, or with null if the exchange is complete. Throws SaslFailure if the token is

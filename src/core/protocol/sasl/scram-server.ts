@@ -120,7 +120,7 @@ export class ScramServer implements SaslServer {
 }
 
 /** Decodes the user name in a SCRAM attribute. Returns null for an invalid escape sequence. */
-function unescapeName(escaped: string): string | null {
+export function unescapeName(escaped: string): string | null {
   if (/=(?!2C|3D)/.test(escaped)) return null;
   return escaped.replaceAll("=2C", ",").replaceAll("=3D", "=");
 }

@@ -186,7 +186,10 @@ export class LoginConnection implements Connection, ConnectionHandler {
       return;
     }
     this.isHandshakeDone = true;
-    this.client.start((token) => this.sendToken(token));
+    this.client.start(
+      (token) => this.sendToken(token),
+      (reason) => this.fail(reason),
+    );
   }
 
   private onToken(response: ResponseOf<typeof Apis.SaslAuthenticate>): void {
@@ -231,6 +234,7 @@ export class LoginConnection implements Connection, ConnectionHandler {
   }
 
   private fail(reason: string): void {
+    if (this.isClosed) return;
     const { username, mechanism } = this.login;
     const message = `the login of ${username} with ${mechanism} failed: ${reason.replace(/\.$/, "")}`;
     this.error = new NetworkError("EACCES", message);

@@ -1,6 +1,7 @@
 import { javaAddress } from "../../base/network-address.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
+import type { AuthenticateResult } from "../../security/authentication.js";
 import { userPrincipal } from "../../security/principal.js";
 import { sharedHandler } from "../front/handler.js";
 import type { ClientConnection } from "../front/request.js";
@@ -22,6 +23,7 @@ export const saslHandshake = sharedHandler({
     );
     const respond = (): void => request.respond({ errorCode, mechanisms: [...mechanisms] });
     if (failure !== null) {
+      auditLogin(connection, scope, failure);
       rejectLater(connection, scope, failure, respond);
       return;
     }
@@ -36,19 +38,17 @@ export const saslHandshake = sharedHandler({
  * protocol has no response for this case.
  */
 function onToken(received: Uint8Array, connection: ClientConnection, scope: ServerScope): void {
-  const result = connection.authentication.authenticate(received, scope.ports.clock.monotonicMs());
-  const { token, isLast, failure } = result;
-  if (failure !== null) {
-    connection.onToken = IGNORE_TOKEN;
-    rejectLater(connection, scope, failure, () => undefined);
-    return;
-  }
-  if (isLast) {
-    connection.onToken = null;
-    auditLogin(connection, scope, null);
-  }
-  connection.onAuthenticated();
-  connection.sendToken(token);
+  const { onToken: onNextToken } = connection;
+  connection.onToken = () => connection.reject("the client sent a SASL token before the response to the previous one");
+  authenticate(received, connection, scope, (result) => {
+    if (result.failure !== null) {
+      connection.onToken = IGNORE_TOKEN;
+      rejectLater(connection, scope, result.rejection ?? result.failure, () => undefined);
+      return;
+    }
+    connection.onToken = result.isLast ? null : onNextToken;
+    connection.sendToken(result.token);
+  });
 }
 
 const IGNORE_TOKEN = (): void => undefined;
@@ -57,25 +57,47 @@ export const saslAuthenticate = sharedHandler({
   api: Apis.SaslAuthenticate,
   handle(request, scope) {
     const { connection, body } = request;
-    const result = connection.authentication.authenticate(body.authBytes, scope.ports.clock.monotonicMs());
-    const { errorCode, errorMessage, token: authBytes, sessionMs: sessionLifetimeMs, failure } = result;
-    const respond = (): void => request.respond({ errorCode, errorMessage, authBytes, sessionLifetimeMs });
-    if (failure !== null) {
-      rejectLater(connection, scope, failure, respond);
-      return;
-    }
-    if (result.isLast) auditLogin(connection, scope, null);
-    connection.onAuthenticated();
-    respond();
+    authenticate(body.authBytes, connection, scope, (result) => {
+      const { errorCode, errorMessage, token: authBytes, sessionMs: sessionLifetimeMs, failure } = result;
+      const respond = (): void => request.respond({ errorCode, errorMessage, authBytes, sessionLifetimeMs });
+      if (failure === null) respond();
+      else rejectLater(connection, scope, result.rejection ?? failure, respond);
+    });
   },
 });
+
+/** Evaluates a client's token and records the outcome. Calls `done`, unless the connection has closed meanwhile. */
+function authenticate(
+  token: Uint8Array,
+  connection: ClientConnection,
+  scope: ServerScope,
+  done: (result: AuthenticateResult) => void,
+): void {
+  const { authentication } = connection;
+  const evaluate = (): void => {
+    if (!connection.isOpen) return;
+    const result = authentication.authenticate(token, scope.ports.clock.monotonicMs());
+    const { isLast, failure, rejection = null } = result;
+    if (rejection === null) {
+      if (isLast || failure !== null) auditLogin(connection, scope, failure);
+    } else if (failure === null) {
+      // Some clients never acknowledge a rejection, so it is recorded when it is sent.
+      auditLogin(connection, scope, rejection);
+      const { listener, remoteAddress } = connection;
+      scope.services.denials.warn("Rejecting a login.", { listener: listener.name, remoteAddress, reason: rejection });
+    }
+    if (failure === null) connection.onAuthenticated();
+    done(result);
+  };
+  if (authentication.prepare === undefined) evaluate();
+  else authentication.prepare(token, evaluate);
+}
 
 /**
  * Responds to a failed login and closes the connection. Waits first, to slow down password
  * guessing.
  */
 function rejectLater(connection: ClientConnection, scope: ServerScope, reason: string, respond: () => void): void {
-  auditLogin(connection, scope, reason);
   scope.ports.timers.schedule(scope.config.number("connection.failed.authentication.delay.ms"), {
     onTimer: () => {
       if (!connection.isOpen) return;

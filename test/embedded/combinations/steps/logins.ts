@@ -6,8 +6,9 @@ import { GUEST, TOPIC } from "../world.js";
 import { onlyIf, type StepKinds } from "./step.js";
 
 const GUEST_ACL: AclSpec = { user: GUEST, operation: "describe", topic: TOPIC };
-const PROBLEMS: Readonly<Record<LoginProblem, RegExp>> = {
-  "wrong-password": /authentication failed/i,
+const PROBLEMS: Readonly<Record<LoginProblem | "wrong-signature", RegExp>> = {
+  "wrong-password": /invalid_client/,
+  "wrong-signature": /Closed connection|Connection error/,
   "untrusted-certificate": /certificate/,
   "expired-certificate": /certificate has expired/,
 };
@@ -38,8 +39,20 @@ export const LOGIN_STEPS: StepKinds = {
     weight: 3,
     variants: ({ isSecure, outage }) => onlyIf(isSecure && outage === null, ["", ...Object.keys(PROBLEMS)]),
     async run({ cluster, model }, word) {
-      const problem = word as LoginProblem | undefined;
+      const problem = word as keyof typeof PROBLEMS | undefined;
       if (problem !== undefined) await assert.rejects(listTopics(cluster, { user: GUEST, problem }), PROBLEMS[problem]);
+      await checkGuest(cluster, model.stored);
+    },
+  },
+  issuer: {
+    weight: 2,
+    variants: ({ isSecure, outage }) => onlyIf(isSecure && outage === null, ["rotate", "slow"]),
+    async run({ cluster, model }, word) {
+      const headerOf = async () => (await cluster.token()).split(".")[0];
+      const before = await headerOf();
+      if (word === "rotate") await cluster.rotateIssuerKey();
+      assert.equal((await headerOf()) !== before, word === "rotate");
+      await using _ = word === "slow" ? await cluster.fault({ type: "slow-issuer", ms: 100 }) : null;
       await checkGuest(cluster, model.stored);
     },
   },

@@ -14,7 +14,13 @@ export interface SaslMechanism {
   /** JAAS options that a client must set. The first one names the client in errors, so it must not be secret. */
   readonly loginOptions: readonly string[];
   /** Returns the error in the configs of a listener that enables the mechanism, or null if there is none. */
-  checkListener?(properties: ReadonlyMap<string, string>, listener: string): SettingProblem | null;
+  checkListener?(
+    properties: ReadonlyMap<string, string>,
+    listener: string,
+    settings: SaslSettings,
+  ): SettingProblem | null;
+  /** Returns the error in a client's settings that `loginOptions` do not cover, or null if there is none. */
+  checkLogin?(settings: SaslSettings): SettingProblem | null;
   /** Returns a function that starts the server side of an exchange. Called once per listener. */
   serverFactory(settings: SaslSettings, host: SaslHost): () => SaslServer;
   /** Returns a function that starts the client side of an exchange. Called once for all of a client's connections. */
@@ -27,9 +33,11 @@ export interface SaslSettings {
   /** Options in the JAAS line; empty if there is no line. */
   readonly options: ReadonlyMap<string, string>;
   readonly values: NamedValues;
+  /** Value of `sasl.oauthbearer.header.urlencode`, which only clients have. */
+  readonly encodesHeader?: boolean;
 }
 
-export type LoginPorts = Pick<Ports, "clock" | "secrets" | "random">;
+export type LoginPorts = Pick<Ports, "clock" | "secrets" | "random" | "oauth">;
 
 /** The parts of a node that the server side of a mechanism may use. */
 export interface SaslHost {

@@ -1,9 +1,10 @@
 import { SCRAM_MECHANISMS } from "../../../protocol/sasl/scram-mechanisms.js";
 import type { SaslMechanism } from "./mechanism.js";
+import { OAUTHBEARER } from "./oauth-bearer.js";
 import { PLAIN, scram } from "./passwords.js";
 
 /** The SASL mechanisms that listeners, connections between nodes and the admin client support. */
-export const MECHANISMS: readonly SaslMechanism[] = [PLAIN, ...SCRAM_MECHANISMS.map(scram)];
+export const MECHANISMS: readonly SaslMechanism[] = [PLAIN, ...SCRAM_MECHANISMS.map(scram), OAUTHBEARER];
 export const MECHANISM_NAMES: string = MECHANISMS.map(({ name }) => name).join(", ");
 
 export function findMechanism(name: string): SaslMechanism | null {

@@ -2,7 +2,6 @@ package holdfast;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -71,8 +70,12 @@ public final class Cluster extends Client implements AutoCloseable {
 
   /** Returns client properties that fail with a problem such as "wrong-password". */
   public Map<String, Object> login(String user, String problem) {
-    JsonObject login = remote.call("login", Json.with(Map.of("user", user), "problem", problem)).getAsJsonObject();
-    return Json.with(Json.map(login.get("java")), "bootstrap.servers", Json.text(login, "bootstrapServers"));
+    return Issuer.clientProperties(remote, Json.with(Map.of("user", user), "problem", problem));
+  }
+
+  /** Returns the token issuer. Its methods fail unless the cluster has OAuth. */
+  public Issuer issuer() {
+    return new Issuer(remote);
   }
 
   /** Adds an ACL entry, such as {@code Map.of("user", "alice", "operation", "read", "topic", "orders")}. */

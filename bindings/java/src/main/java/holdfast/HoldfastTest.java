@@ -44,6 +44,9 @@ public @interface HoldfastTest {
   /** Whether clients must use TLS and log in. */
   boolean secure() default false;
 
+  /** Whether clients must use TLS and log in with tokens of the cluster's {@link Issuer}. */
+  boolean oauth() default false;
+
   /** Whether the brokers expose the races that applications meet on Apache Kafka. */
   boolean strict() default false;
 

@@ -81,7 +81,7 @@ public final class Options {
         .with("brokers", test.brokers() == 0 ? null : test.brokers())
         .with("seedFile", pathOf("seedFile", resolve.apply(test.seedFile())))
         .with("from", pathOf("from", resolve.apply(test.from())))
-        .with("secure", test.secure() ? true : null)
+        .with("secure", test.oauth() ? "oauth" : test.secure() ? true : null)
         .with("strict", test.strict())
         .with("console", test.console());
   }

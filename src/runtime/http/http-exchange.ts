@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { SecureContextOptions } from "node:tls";
-import { setTimeout, wallMs } from "../../runtime/time/real-time.js";
+import { setTimeout, wallMs } from "../time/real-time.js";
 
 /** Maximum total time to wait between the attempts of one request, in ms. */
 const MAX_RETRY_WAIT_MS = 10_000;
@@ -29,6 +29,10 @@ export interface ExchangeOptions {
   /** Time limit of each attempt, in ms. */
   readonly timeoutMs: number;
   readonly tls?: SecureContextOptions | undefined;
+  /** Maximum size of the response, in bytes. If set, redirects are not followed. */
+  readonly maxBytes?: number;
+  /** Signal that ends a request with `maxBytes`. */
+  readonly cancel?: AbortSignal | undefined;
   /** Returns whether to retry after a response. Default: `requestsRetry`. */
   readonly isTransient?: (response: HttpResponse) => boolean;
 }
@@ -61,14 +65,12 @@ export async function exchange(url: string, request: HttpRequest, options: Excha
   }
 }
 
-async function exchangeOnce(
-  url: string,
-  request: HttpRequest,
-  { timeoutMs, tls }: ExchangeOptions,
-): Promise<HttpOutcome> {
+async function exchangeOnce(url: string, request: HttpRequest, options: ExchangeOptions): Promise<HttpOutcome> {
+  const { timeoutMs, tls, maxBytes } = options;
   const signal = AbortSignal.timeout(timeoutMs);
   try {
-    if (tls !== undefined && url.startsWith("https:")) return await exchangeWithTls(url, request, tls, signal);
+    if (maxBytes !== undefined || (tls !== undefined && url.startsWith("https:")))
+      return await exchangeWithoutFetch(url, request, options, signal);
     const response = await fetch(url, { ...request, signal });
     return toResponse(response.status, await response.text(), response.headers.get("Retry-After") ?? "");
   } catch (error) {
@@ -79,21 +81,39 @@ async function exchangeOnce(
   }
 }
 
-/** Sends a request with Node's own client, because `fetch` accepts no key store or trust store. */
-async function exchangeWithTls(
+/** Sends a request with Node's own client, because `fetch` accepts no key store, trust store or size limit. */
+async function exchangeWithoutFetch(
   url: string,
   { method, headers, body }: HttpRequest,
-  tls: SecureContextOptions,
+  { tls, cancel, maxBytes = Number.POSITIVE_INFINITY }: ExchangeOptions,
   signal: AbortSignal,
 ): Promise<HttpOutcome> {
-  const [https, { text }] = await Promise.all([import("node:https"), import("node:stream/consumers")]);
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    https
-      .request(url, { ...tls, method, headers, signal }, resolve)
-      .on("error", reject)
-      .end(body ?? undefined);
-  });
-  return toResponse(response.statusCode ?? 0, await text(response), response.headers["retry-after"] ?? "");
+  cancel?.throwIfAborted();
+  const client = process.getBuiltinModule(
+    /^https:/i.test(url) ? "node:https" : "node:http",
+  ) as typeof import("node:https");
+  const request = client.request(url, { ...tls, method, headers, signal });
+  const abort = (): void => void request.destroy(new Error("cancelled"));
+  cancel?.addEventListener("abort", abort);
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request
+        .on("response", resolve)
+        .on("error", reject)
+        .end(body ?? undefined);
+    });
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
+      if (bytes > maxBytes) return { reason: `the response is larger than ${maxBytes} bytes` };
+      chunks.push(chunk);
+    }
+    const text = new TextDecoder().decode(Buffer.concat(chunks));
+    return toResponse(response.statusCode ?? 0, text, response.headers["retry-after"] ?? "");
+  } finally {
+    cancel?.removeEventListener("abort", abort);
+  }
 }
 
 function toResponse(status: number, text: string, retryAfter: string): HttpResponse {

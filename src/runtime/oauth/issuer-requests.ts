@@ -1,0 +1,115 @@
+import { open } from "node:fs/promises";
+import type { SecureContextOptions } from "node:tls";
+import { fileURLToPath } from "node:url";
+import { decodeTextFile } from "../../core/config/file-text.js";
+import { exchange, retryAdvice } from "../http/http-exchange.js";
+
+/** Maximum size of a key set, a token response or a file, in bytes. */
+const MAX_BYTES = 1024 * 1024;
+/** A bearer token (RFC 6750, section 2.1). */
+const TOKEN = /^[\w.~+/-]+=*$/;
+/** Error codes of OAuth. Other text in a response is not shown, because it could repeat a secret. */
+const ERROR_CODE = /^[a-z_]{1,40}$/;
+
+/** How to reach an issuer. */
+export interface Endpoint {
+  readonly url: string;
+  readonly timeoutMs: number;
+  readonly tls?: SecureContextOptions | undefined;
+  readonly cancel?: AbortSignal;
+}
+
+/** A failure to get keys or a token. Its message contains no secret. */
+export class IssuerError extends Error {
+  readonly advice: string;
+
+  constructor(message: string, advice = "") {
+    super(message);
+    this.advice = advice;
+  }
+}
+
+export interface IssuedToken {
+  readonly token: string;
+  /** Lifetime that the issuer has stated, in ms; null if it has stated none. */
+  readonly lifetimeMs: number | null;
+}
+
+export function isFileUrl(url: string): boolean {
+  return /^file:/i.test(url);
+}
+
+/** Returns a URL without its query, which may contain a secret. */
+export function shownUrl(url: string): string {
+  return url.replace(/\/\/[^/]*@/, "//").replace(/\/?([?#].*)?$/, "");
+}
+
+/** Reads a text file, given as a path or a URL. Throws an `IssuerError`. */
+export async function readSmallFile(location: string): Promise<string> {
+  try {
+    const file = await open(isFileUrl(location) ? fileURLToPath(location) : location);
+    try {
+      if ((await file.stat()).size > MAX_BYTES) throw new Error(`it is larger than ${MAX_BYTES} bytes`);
+      return decodeTextFile(await file.readFile());
+    } finally {
+      await file.close();
+    }
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw new IssuerError(`${location} cannot be read: ${code ?? message}`);
+  }
+}
+
+/** Reads a file that contains a token or an assertion. Throws an `IssuerError`. */
+export async function readTokenFile(location: string): Promise<string> {
+  const token = (await readSmallFile(location)).trim();
+  if (TOKEN.test(token)) return token;
+  throw new IssuerError(`${location} must contain one token and nothing else`);
+}
+
+/** Returns the text at a URL. Throws an `IssuerError`. */
+export async function readDocument({ url, ...options }: Endpoint): Promise<string> {
+  if (isFileUrl(url)) return readSmallFile(url);
+  const request = { method: "GET", headers: { Accept: "application/json", Connection: "close" }, body: null };
+  const outcome = await exchange(url, request, { ...options, maxBytes: MAX_BYTES, isTransient: () => false });
+  if ("reason" in outcome) throw new IssuerError(`${shownUrl(url)} is not responding: ${outcome.reason}`);
+  if (outcome.status !== 200) throw new IssuerError(`${shownUrl(url)} responds with HTTP ${outcome.status}`);
+  return outcome.text;
+}
+
+export interface TokenRequest {
+  /** Name of the client in errors. */
+  readonly client: string;
+  /** ID:SECRET, for HTTP Basic authentication; null if the form proves the client's identity. */
+  readonly userInfo: string | null;
+  /** Parameters of the request. Those that are null or undefined are omitted. */
+  readonly form: Readonly<Record<string, string | null | undefined>>;
+}
+
+/** Requests a token from a token endpoint (RFC 6749, section 4.4). Throws an `IssuerError`. */
+export async function requestToken(
+  { url, ...options }: Endpoint,
+  { client, userInfo, form }: TokenRequest,
+): Promise<IssuedToken> {
+  const headers = {
+    Accept: "application/json",
+    Connection: "close",
+    "Content-Type": "application/x-www-form-urlencoded",
+    ...(userInfo === null ? {} : { Authorization: `Basic ${Buffer.from(userInfo).toString("base64")}` }),
+  };
+  const given = Object.entries(form).filter((entry): entry is [string, string] => typeof entry[1] === "string");
+  const request = { method: "POST", headers, body: String(new URLSearchParams(given)) };
+  const outcome = await exchange(url, request, { ...options, maxBytes: MAX_BYTES });
+  const where = `OAuth server at ${shownUrl(url)}`;
+  if ("reason" in outcome) throw new IssuerError(`the ${where} is not responding: ${outcome.reason}`);
+  const { access_token, id_token, expires_in, error } = (outcome.json ?? {}) as Record<string, unknown>;
+  // Some issuers, such as Google's, respond with an id token.
+  const token = access_token ?? id_token;
+  if (typeof token !== "string" || !TOKEN.test(token)) {
+    const reason = typeof error === "string" && ERROR_CODE.test(error) ? ` (${error})` : "";
+    const message = `the ${where} issued no token for ${client}: HTTP ${outcome.status}${reason}`;
+    throw new IssuerError(message, retryAdvice(outcome));
+  }
+  const seconds = Number(expires_in ?? Number.NaN);
+  return { token, lifetimeMs: Number.isFinite(seconds) ? seconds * 1000 : null };
+}

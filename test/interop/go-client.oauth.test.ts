@@ -1,0 +1,14 @@
+import { ExchangeClient } from "../support/exchange-client.js";
+import { testOAuthClients } from "../support/oauth-tests.js";
+import { goProgram } from "../support/tools.js";
+
+testOAuthClients([
+  {
+    name: "franz-go",
+    rejection: /invalid_token|unexpected data in oauth response/,
+    async produce({ bootstrapServers, librdkafka }, topic, count, pauseMs) {
+      const args = ["oauth", bootstrapServers, topic, String(count), String(pauseMs)];
+      await ExchangeClient.start(await goProgram(), args, { CLIENT_SETTINGS: JSON.stringify(librdkafka) }).ended;
+    },
+  },
+]);

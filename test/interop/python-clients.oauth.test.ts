@@ -1,0 +1,19 @@
+import { join } from "node:path";
+import { ExchangeClient } from "../support/exchange-client.js";
+import { testOAuthClients } from "../support/oauth-tests.js";
+import { repositoryRoot } from "../support/repository.js";
+import { pythonClients, pythonPath } from "../support/tools.js";
+
+const PROGRAM = join(repositoryRoot(), "test", "interop", "python", "oauth_librdkafka.py");
+
+testOAuthClients([
+  {
+    name: "librdkafka",
+    rejection: /invalid_token/,
+    async produce({ bootstrapServers, librdkafka }, topic, count, pauseMs) {
+      const settings = JSON.stringify({ ...librdkafka, "bootstrap.servers": bootstrapServers });
+      const args = [PROGRAM, settings, topic, String(count), String(pauseMs)];
+      await ExchangeClient.start("python3", args, pythonPath(await pythonClients())).ended;
+    },
+  },
+]);
