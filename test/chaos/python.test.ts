@@ -40,6 +40,12 @@ testSamples(
       options: FILE,
       bug: ["kill-after-commit", "lost", /before the output was stored/],
     },
+    { variant: "file-auto-commit", options: FILE, bug: ["kill-after-commit", "lost", /enable\.auto\.commit=false/] },
+    {
+      variant: "producer-does-not-wait",
+      options: { ...PRODUCER, only: ["send-fails", "kill-after-commit"] },
+      bug: ["kill-after-commit", "lost", /before they were acknowledged/],
+    },
     { variant: "producer-acks-1", options: PRODUCER, bug: ["leader-dies", "lost", /acks=1/] },
   ],
 );

@@ -167,6 +167,6 @@ function notesOf({ traffic, options, output, ledger }: Trial): string[] {
     isOrderUnknown && "Order was not checked, because a query may return its rows in any order.",
     output.hold === undefined &&
       scenarios.includes("kill-after-commit") &&
-      `Writes to ${output.label} cannot be held, so kill-after-commit can miss a fast writer in the background. ${nameOf("outputHttp")} can hold them.`,
+      `Writes to ${output.label} cannot be held, so kill-after-commit can miss a commit that runs ahead of a fast handler. ${nameOf("outputHttp")} can hold them.`,
   ].filter((note) => note !== false);
 }

@@ -38,6 +38,8 @@ const ZOMBIE_MS = 2500;
 const ARRIVAL_MS = 100;
 /** Number of records that reach each key once. */
 const FIRST_WAVE = 4;
+/** Maximum number of records that keep a program busy until it commits. */
+const MAX_BUSY_RECORDS = 240;
 
 const NO_WRITE = { when: "", missed: "The program wrote nothing that could be held." };
 
@@ -77,6 +79,8 @@ export const SCENARIOS: Record<Exclude<ScenarioName, "baseline">, (trial: Trial)
 
   async "kill-after-commit"(trial) {
     if (trial.output.hold === undefined) return killAfterCommitUnheld(trial);
+    // A producer may still exit for an earlier failed send, and would take its unread input with it.
+    if (trial.options.input === undefined) await trial.restart();
     const holdMs = await commitWaitMs(trial);
     const { held, stop } = holdWrites(trial, true);
     await trial.feed(RECORDS);
@@ -289,6 +293,12 @@ async function killAfterCommitUnheld(trial: Trial): Promise<Injection> {
   const waitMs = await commitWaitMs(trial);
   const { held, stop } = trial.holdCommits(() => trial.program.signal("SIGSTOP"));
   const inputs = await trial.feed(RECORDS);
+  // An automatic commit can only run ahead of a program that is busy, so keep it busy until it commits.
+  const isRunningOut = (): boolean => inputs.filter((input) => !trial.ledger.isDone(input)).length < RECORDS / 2;
+  while (trial.commitDelayMs !== null && held.length === 0 && inputs.length < MAX_BUSY_RECORDS) {
+    if (!(await trial.until(() => held.length > 0 || isRunningOut(), trial.scaled(waitMs)))) break;
+    if (held.length === 0) inputs.push(...(await trial.feed(RECORDS)));
+  }
   const isOver = (): boolean => trial.brokenPromises().length > 0 || inputs.every((input) => trial.isPromised(input));
   while (!isOver() && (await trial.until(() => held.length > 0, trial.scaled(waitMs)))) {
     const commits = held.splice(0);

@@ -16,6 +16,7 @@ interface Response {
 
 /** The timestamps with which ListOffsets asks for the ends of a log. */
 const [LATEST, EARLIEST] = [-1, -2];
+const JOINING_APIS: readonly string[] = ["JoinGroup", "ConsumerGroupHeartbeat", "StreamsGroupHeartbeat"];
 
 /** Follows the requests of the program under test. */
 export class Traffic implements RequestWatcher {
@@ -82,7 +83,7 @@ export class Traffic implements RequestWatcher {
     this.hasConnected = true;
     this.openConnections.add(summary.connection);
     if (api !== "ApiVersions") this.library = libraryOf(request, this.library);
-    if (isOutput || ofInput.length > 0 || api === "JoinGroup" || api === "ConsumerGroupHeartbeat") {
+    if (isOutput || ofInput.length > 0 || JOINING_APIS.includes(api)) {
       this.settings.update(request);
       if (this.settings.groupId !== "") this.groups.add(this.settings.groupId);
     }

@@ -17,7 +17,7 @@ BROKERS = {"bootstrap.servers": os.environ["KAFKA_BROKERS"]}
 def subscribe(*others):
     group = f"billing-{uuid.uuid4()}" if VARIANT == "random-group" else "billing"
     protocol = "consumer" if VARIANT == "http" else "classic"
-    settings = {"group.id": group, "group.protocol": protocol, "enable.auto.commit": VARIANT == "auto-commit"}
+    settings = {"group.id": group, "group.protocol": protocol, "enable.auto.commit": VARIANT.endswith("auto-commit")}
     consumer = Consumer({**BROKERS, **settings, "auto.offset.reset": "earliest"})
     consumer.subscribe(["orders", *others])
     return consumer
@@ -139,12 +139,22 @@ def append_to_file():
             consumer.commit(asynchronous=False)
 
 
+def append_slowly():
+    consumer = subscribe()
+    while True:
+        message = consumer.poll(0.1)
+        for _, invoice in invoices([message] if message is not None and not message.error() else []):
+            time.sleep(0.2)
+            with open("ledger.txt", "a") as ledger:
+                ledger.write(f"{invoice}\n")
+
+
 def produce():
     producer = Producer({**BROKERS, **({"acks": 1} if VARIANT == "producer-acks-1" else {"enable.idempotence": True})})
     for line in sys.stdin:
         order = str(json.loads(line)["id"])
         producer.produce("orders", line, order, on_delivery=exit_on_error)
-        producer.flush()
+        producer.flush(0 if VARIANT == "producer-does-not-wait" else -1)
         print(order, flush=True)
 
 
@@ -156,6 +166,8 @@ elif VARIANT == "two-stages":
     forward_in_two_stages()
 elif VARIANT.startswith("http"):
     call_service()
+elif VARIANT == "file-auto-commit":
+    append_slowly()
 elif VARIANT.startswith("file"):
     append_to_file()
 elif VARIANT.startswith("producer"):
