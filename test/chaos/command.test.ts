@@ -146,6 +146,22 @@ describe("the run is inconclusive, and names the cause, if the program", () => {
       /wrote to "invoices", but not to "bills"/,
     ],
     [
+      "commits, but writes nothing to its file",
+      [
+        "--input",
+        "orders",
+        "--output-file",
+        "none.txt",
+        "--record",
+        "order {{id}}",
+        "--patience",
+        "10s",
+        "--",
+        ...BILLING,
+      ],
+      /committed the records, but wrote nothing.*flush before each commit/,
+    ],
+    [
       "writes nothing",
       [...TOPICS, "--record", "order {{id}}", "--patience", "10s", "--", ...BILLING],
       /wrote nothing to "invoices".*--record/,
@@ -164,6 +180,21 @@ describe("the run is inconclusive, and names the cause, if the program", () => {
 });
 
 const withoutSignals = process.platform === "win32" && "Windows has no signals";
+
+test("an interrupted run reports the scenarios that have finished", { skip: withoutSignals }, async () => {
+  const junit = join(cli.scratch, "interrupted.xml");
+  const { child, ended } = cli.start(["chaos", "--junit", junit, ...TOPICS, "--", ...BILLING]);
+  let progress = "";
+  child.stderr?.on("data", (chunk) => {
+    progress += chunk;
+  });
+  await until("the baseline has finished", 120_000, async () => progress.includes("[2/10]"));
+  child.kill("SIGTERM");
+  const { code, stdout } = await ended;
+  assert.equal(code, 143);
+  assert.match(stdout, /ok +baseline.*\n +UNKNOWN +.*poison: The run was interrupted\./s);
+  assert.match(readFileSync(junit, "utf8"), /name="baseline".*\n *<\/testcase>.*message="The run was interrupted/s);
+});
 
 for (const signal of sample(["SIGINT", "SIGKILL"] as const)) {
   test(`${signal} ends the program and its children`, { skip: withoutSignals }, async () => {

@@ -36,7 +36,7 @@ export async function runChaos(command: readonly string[], flags: ChaosFlags): P
   const stop = new StopSignals();
   // The guardian ends the program.
   stop.onSecondRequest = () => process.exit(128 + constants.signals.SIGINT);
-  let report: ChaosReport;
+  let report: ChaosReport | undefined;
   try {
     report = await chaos(
       {
@@ -47,19 +47,23 @@ export async function runChaos(command: readonly string[], flags: ChaosFlags): P
         onProgramOutput: showOutput ? (line) => note(`  | ${line}`) : undefined,
       },
       flagOf,
+      (partial) => {
+        report = partial;
+      },
     );
   } catch (error) {
     if (!stop.requested) throw error instanceof HoldfastError ? asFailure(error) : error;
     process.exitCode = 128 + constants.signals[await stop.first];
-    return;
   } finally {
     stop.close();
   }
+  if (report === undefined) return;
   const repeat = (name: ScenarioName): string =>
     repeatCommand(name, { ...named, seed, patience: patience && `${patience / 1000}s` }, command);
   if (junit !== undefined) await writeReport(junit, junitXml(report, repeat));
   if (json) printJson(report);
   else print(reportText(report, repeat));
+  if (process.exitCode !== undefined) return;
   if (report.scenarios.some(({ status }) => status === "failed")) process.exitCode = ExitCode.failure;
   else if (!report.ok) process.exitCode = ExitCode.notReady;
 }

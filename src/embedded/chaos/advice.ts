@@ -15,12 +15,22 @@ const ADVICE = {
     "kafka-python": "set enable_auto_commit=False, and call get() on each send before commit()",
     aiokafka: "set enable_auto_commit=False, and use send_and_wait() before commit()",
   },
+  "store-first": {
+    any: "Commit an offset only after the record's output is stored and flushed.",
+    Java: "finish each record before the next poll() or commit",
+    librdkafka:
+      "set enable.auto.commit=false and commit afterwards, or set enable.auto.offset.store=false and store the offset afterwards",
+    kafkajs: "await the write inside eachMessage or eachBatch",
+    sarama: "call MarkMessage after the write has succeeded",
+    "kafka-go": "use FetchMessage and CommitMessages instead of ReadMessage",
+  },
   "check-sends": {
     any: "Check the result of every send. After a failure, retry, rewind or exit, but do not commit.",
     Java: "call get() on the Future of each send; flush() does not report failures",
     "Kafka Streams": "do not return CONTINUE from the production exception handler",
     librdkafka: "check the error in the delivery callback; flush() does not report failures",
-    kafkajs: "let the error of producer.send() escape from eachMessage",
+    kafkajs:
+      "let the error of producer.send() escape from eachMessage, and exit on a CRASH event whose `restart` is false",
     sarama: "check the error of SendMessage, or read the Errors() channel",
     "kafka-go": "check the error of WriteMessages, with a Writer that is not Async",
     "franz-go": "check ProduceSync(…).FirstErr()",
@@ -28,6 +38,9 @@ const ADVICE = {
     aiokafka: "use send_and_wait()",
   },
   "check-calls": { any: "Check the status of every call. After a failure, retry, rewind or exit, but do not commit." },
+  "confirm-sent": {
+    any: "Check the result of every send, and print an id to standard output only if its send has succeeded.",
+  },
   "confirm-late": { any: "Confirm a record only after its send is acknowledged." },
   acks: {
     any: "Set acks=all.",
@@ -46,7 +59,7 @@ const ADVICE = {
   },
   sequence: {
     any: "Handle the records of one key one after another.",
-    kafkajs: "await each record in turn instead of using Promise.all",
+    kafkajs: "await each send before the next one, and do not use Promise.all",
   },
   "retry-in-place": { any: "After a failure, send the failed record and all later ones of its key again, in order." },
   "fixed-group": {

@@ -67,6 +67,8 @@ function whyNoOutput(trial: Trial): string {
   if (options.input === undefined && !traffic.hasConnected) return whyNotReading(trial);
   if (trial.lastEnd !== "") return `The program ${trial.lastEnd} when it got the first records. ${format}`;
   if (traffic.settings.isTransactional) return `The program wrote to ${output.label}, but committed no transaction.`;
+  if (options.outputTopic === null && traffic.committed.size > 0)
+    return `The program committed the records, but wrote nothing to ${output.label}. If it buffers its output, a crash would lose them: flush before each commit. ${format}`;
   return `The program wrote nothing to ${output.label} within ${Math.round(trial.patienceMs / 1000)} s. ${format}`;
 }
 

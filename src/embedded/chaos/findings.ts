@@ -132,12 +132,13 @@ function whyLost(trial: Trial, { name, injection }: Observation, lost: readonly 
   const { traffic, options } = trial;
   const { acks, isTransactional } = traffic.settings;
   const isFromTopic = options.input !== undefined;
-  const movedOn = isFromTopic ? "continued with later records" : "confirmed the records anyway";
+  const movedOn = isFromTopic ? "continued with later records" : "printed the ids anyway, which confirms the records";
+  const checkSends = isFromTopic ? "check-sends" : "confirm-sent";
   if (acks === 0) return ["The producer uses acks=0, so it never learns that a batch did not arrive.", "acks"];
   if (name === "leader-dies" && acks === 1)
     return ["The producer uses acks=1, so the leader acknowledged records that no other broker had.", "acks"];
   if (name === "send-fails" && isTransactional)
-    return [`The transaction failed, but your program ${movedOn}.`, isFromTopic ? "rewind" : "check-sends"];
+    return [`The transaction failed, but your program ${movedOn}.`, isFromTopic ? "rewind" : checkSends];
   if (
     name === "send-fails" ||
     name === "first-batch-fails" ||
@@ -146,7 +147,7 @@ function whyLost(trial: Trial, { name, injection }: Observation, lost: readonly 
     const isCall = options.outputTopic === null;
     return [
       `The ${isCall ? "call" : "send"} failed, but your program ${movedOn}.`,
-      isCall ? "check-calls" : "check-sends",
+      isCall ? "check-calls" : checkSends,
     ];
   }
   if (!isFromTopic) return ["Your program confirmed the records before they were acknowledged.", "confirm-late"];
@@ -162,7 +163,7 @@ function whyLost(trial: Trial, { name, injection }: Observation, lost: readonly 
   const state = options.outputTopic === null ? "stored" : "acknowledged";
   return [
     `Your program committed past ${place} before the output was ${state}, so the group never read that part again.`,
-    "commit-late",
+    options.outputTopic === null ? "store-first" : "commit-late",
   ];
 }
 

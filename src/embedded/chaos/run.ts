@@ -22,10 +22,14 @@ type Outcome = Omit<Observation, "name" | "programOutput" | "durationMs">;
 
 const NO_FAULT: Outcome = { injection: { when: "" }, doubt: null, missing: [], duplicated: [], stall: null };
 
-/** Runs the scenarios. Throws a `HoldfastError` or a `Failure` if the options are invalid or nothing can be started. */
+/**
+ * Runs the scenarios. Throws a `HoldfastError` or a `Failure` if the options are invalid or nothing can be started.
+ * If the signal aborts the run, `onInterrupted` first gets a report in which the unfinished scenarios are inconclusive.
+ */
 export async function chaos(
   given: ChaosOptions,
   nameOf: OptionNamer = (option) => `\`${option}\``,
+  onInterrupted?: (report: ChaosReport) => void,
 ): Promise<ChaosReport> {
   const options = resolveChaos(given, nameOf);
   options.signal?.throwIfAborted();
@@ -33,17 +37,19 @@ export async function chaos(
   const deadLetters = options.deadLetter === undefined ? null : new TopicOutput(stage, options.deadLetter, true);
   let output: Output | null = null;
   let trial: Trial | null = null;
+  const observations: Observation[] = [];
   try {
     output = await openOutput(options, stage);
     trial = new Trial(options, stage, output, deadLetters);
-    const scenarios = (await observeAll(trial)).map(judge.bind(null, trial));
-    const { library, settings } = trial.traffic;
-    return {
-      ok: scenarios.every(({ status }) => status === "passed" || status === "not-triggered"),
-      program: [...(library === null ? [] : [library]), ...settingsText(settings)].join(", "),
-      notes: notesOf(trial),
-      scenarios,
-    };
+    await observeAll(trial, observations);
+    return reportOf(trial, observations);
+  } catch (error) {
+    if (trial !== null && options.signal?.aborted) {
+      const unfinished = options.scenarios.slice(observations.length);
+      const doubt = "The run was interrupted.";
+      onInterrupted?.(reportOf(trial, [...observations, ...unfinished.map((name) => unobserved(name, doubt))]));
+    }
+    throw error;
   } finally {
     await trial?.close();
     await output?.close?.();
@@ -52,21 +58,36 @@ export async function chaos(
   }
 }
 
+function reportOf(trial: Trial, observations: readonly Observation[]): ChaosReport {
+  const scenarios = observations.map((observation) => judge(trial, observation));
+  const { library, settings } = trial.traffic;
+  return {
+    ok: scenarios.every(({ status }) => status === "passed" || status === "not-triggered"),
+    program: [...(library === null ? [] : [library]), ...settingsText(settings)].join(", "),
+    notes: notesOf(trial),
+    scenarios,
+  };
+}
+
+function unobserved(name: ScenarioName, doubt: string): Observation {
+  return { ...NO_FAULT, name, doubt, programOutput: [], durationMs: 0 };
+}
+
 async function openOutput(options: ResolvedChaos, stage: Stage): Promise<Output> {
   const { outputTopic, outputHttp } = options;
   if (outputTopic !== null) return new TopicOutput(stage, outputTopic);
   return outputHttp === undefined ? polledOutput(options) : HttpOutput.open(outputHttp === true ? 0 : outputHttp);
 }
 
-async function observeAll(trial: Trial): Promise<Observation[]> {
+/** Runs the scenarios, and adds what each has shown to `observations`. */
+async function observeAll(trial: Trial, observations: Observation[]): Promise<void> {
   const { scenarios, onProgress } = trial.options;
-  const observations: Observation[] = [];
   /** The reason why the remaining scenarios cannot run; null while they can. */
   let obstacle: string | null = null;
   let finalCountMs = 0;
   for (const [index, name] of scenarios.entries()) {
     if (obstacle !== null) {
-      observations.push({ ...NO_FAULT, name, doubt: obstacle, programOutput: [], durationMs: 0 });
+      observations.push(unobserved(name, obstacle));
       continue;
     }
     onProgress?.({ name, index: index + 1, total: scenarios.length });
@@ -87,7 +108,6 @@ async function observeAll(trial: Trial): Promise<Observation[]> {
   }
   await trial.idle(() => false, finalCountMs - awakeMs());
   await trial.refresh(true);
-  return observations;
 }
 
 async function observe(trial: Trial, name: ScenarioName): Promise<Outcome> {
