@@ -49,7 +49,8 @@ export const SCENARIOS: Record<Exclude<ScenarioName, "baseline">, (trial: Trial)
     await trial.feed(FIRST_WAVE);
     if (await trial.until(() => held.length > 0, trial.patienceMs)) {
       await trial.feed(RECORDS - FIRST_WAVE);
-      await trial.until(() => overtakable(held) !== undefined, trial.scaled(SECOND_BATCH_MS));
+      // A second batch is not enough: it may be the rest of the first wave, which has other keys.
+      await trial.until(() => false, trial.scaled(SECOND_BATCH_MS));
     }
     stop();
     if (held.length === 0) return NO_WRITE;
