@@ -161,6 +161,26 @@ describe("skipping time", () => {
     assert.deepEqual(await remaining(), ["4=3"], "one skip is enough for both steps");
   });
 
+  test("skipping time compacts the segments that a killed broker has recovered but not yet synced", async () => {
+    const configs = { "cleanup.policy": "compact", "segment.ms": "3600000" };
+    await cluster.createTopic({ name: "stock", replicationFactor: 3, configs });
+    const write = (value: string) => cluster.produce("stock", [{ key: "tea", value }]);
+    const follower = cluster.broker(((await cluster.leader("stock")).id % 3) + 1);
+    await write("1");
+    await write("2");
+    await follower.kill();
+    await cluster.advance({ hours: 2 });
+    await write("3");
+    // The follower rolls its segment as it catches up, and is killed before the next checkpoint.
+    await follower.restart();
+    await cluster.waitFor("isr", { topic: "stock", partition: 0, isr: [1, 2, 3] });
+    await follower.kill();
+    await follower.restart();
+    await cluster.advance({ minutes: 1 });
+    const remaining = (await cluster.records("stock")).map((each) => each.text());
+    assert.deepEqual(remaining, ["2", "3"]);
+  });
+
   test("an idle producer can continue after its state expires at producer.id.expiration.ms", async () => {
     await cluster.createTopic("idle:1:3");
     const countProducers = async () => {

@@ -86,13 +86,16 @@ export class LogCheckpointer implements TimerTask {
   }
 
   /**
-   * Raises the recovery points of these logs and writes them to disk. Saves the logs' epochs if
-   * necessary, so that a later call can raise the recovery points further.
+   * Raises the recovery points of these logs and writes them to disk. Saves the logs' epochs and
+   * syncs their rolled segments if necessary, so that a later call can raise the recovery points
+   * further.
    */
   raiseRecoveryPoints(logs: readonly Log[]): void {
     const raised = new Set<string>();
     for (const log of logs) {
       if (log.epochs.dirty) saveEpochs(log);
+      // A roll requests this sync itself, but a segment that was recovered after a crash has none pending.
+      log.syncer.request(log.activeSegment.baseOffset);
       if (raiseRecoveryPoint(log)) raised.add(log.parentDirectory);
     }
     for (const directory of this.logs.openDirectories)
