@@ -6,7 +6,7 @@ export function findSimilarName(name: string, known: Iterable<string>): string |
   let bestDistance = MAX_DISTANCE + 1;
   for (const candidate of known) {
     if (Math.abs(candidate.length - name.length) >= bestDistance) continue;
-    const distance = editDistance(name, candidate);
+    const distance = editDistance(name, candidate, bestDistance);
     if (distance < bestDistance) {
       best = candidate;
       bestDistance = distance;
@@ -17,8 +17,9 @@ export function findSimilarName(name: string, known: Iterable<string>): string |
 
 /**
  * Returns the Levenshtein distance: the minimum number of characters to insert, delete or replace.
+ * May return `limit` instead of a larger distance.
  */
-function editDistance(from: string, to: string): number {
+function editDistance(from: string, to: string, limit: number): number {
   let previous = Array.from({ length: to.length + 1 }, (_, index) => index);
   for (let i = 1; i <= from.length; i++) {
     const row = [i];
@@ -26,6 +27,7 @@ function editDistance(from: string, to: string): number {
       const replaced = previous[j - 1] + (from[i - 1] === to[j - 1] ? 0 : 1);
       row.push(Math.min(replaced, previous[j] + 1, row[j - 1] + 1));
     }
+    if (row.every((distance) => distance >= limit)) return limit;
     previous = row;
   }
   return previous[to.length];
