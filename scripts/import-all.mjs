@@ -1,6 +1,10 @@
-// Runs the test files that are named on the command line in this process.
+// Runs the test files that are named on the command line in this process, one after another.
+import { describe } from "node:test";
 import { pathToFileURL } from "node:url";
 
-const imports = process.argv.slice(2).map((file) => `import ${JSON.stringify(pathToFileURL(file))};`);
-// With static imports, every file declares its tests before the first test starts.
-await import(`data:text/javascript,${encodeURIComponent(imports.join("\n"))}`);
+// No test starts before the outer suite is complete. Each file gets its own suite, so that its
+// top-level hooks apply only to its own tests.
+describe("all files", async () => {
+  for (const file of process.argv.slice(2))
+    await new Promise((resolve) => describe(file, () => import(pathToFileURL(file)).finally(resolve)));
+});

@@ -118,16 +118,18 @@ test("a watcher receives events live and gets missed events when it reconnects",
   });
   assert.match(
     first[0],
-    /^id: 1\nevent: isr\ndata: \{"kind":"isr","tNs":\d+,"topic":"t","partition":0,"isr":\[1,2\]\}$/,
+    /^id: \d+\nevent: isr\ndata: \{"kind":"isr","tNs":\d+,"topic":"t","partition":0,"isr":\[1,2\]\}$/,
   );
-  assert.match(first[1], /^id: 2\nevent: leader\n/);
+  // A server that has had no watcher for a few seconds skips an id.
+  const id = Number(/\d+/.exec(first[0])?.[0]);
+  assert.deepEqual(first[1].split("\n").slice(0, 2), [`id: ${id + 1}`, "event: leader"]);
   feed.emit({ kind: "fenced", peer: 3 });
-  const later = await events(2, 1, () => {});
+  const later = await events(2, id, () => {});
   assert.deepEqual(
     later.map((each) => each.split("\n").slice(0, 2)),
     [
-      ["id: 2", "event: leader"],
-      ["id: 3", "event: fenced"],
+      [`id: ${id + 1}`, "event: leader"],
+      [`id: ${id + 2}`, "event: fenced"],
     ],
   );
   const [gap] = await events(1, 999, () => {});

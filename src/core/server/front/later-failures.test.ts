@@ -12,6 +12,9 @@ import type { Request } from "./request.js";
 
 // A request that always fails must not bring down one broker after another as its client retries.
 
+/** Longer than the timeout of any request or session, in ms. */
+const LONGEST_WAIT_MS = 70_000;
+
 /**
  * Makes each deferred response throw. A response is deferred if it is sent after the request's
  * handler has returned.
@@ -57,9 +60,10 @@ for (const kind of ["broker", "controller"] as const) {
         client.send(api, api.maxVersion, randomValue(random, api.request, api.maxVersion) as Input<Api["request"]>);
         bench.testPorts.advance(100);
         for (const { handler } of bench.calls.splice(0)) handler.onNoResponse("timeout");
-        bench.testPorts.advance(70_000);
+        if (!client.isClosed && client.nextFrame() === null) bench.testPorts.advance(LONGEST_WAIT_MS);
         if (failures.count > failed) assert.equal(client.isClosed, true);
       }
+      bench.testPorts.advance(LONGEST_WAIT_MS);
       assert.equal(bench.front.metrics.handlerFailures, failures.count);
     });
   }
