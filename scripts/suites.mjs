@@ -25,13 +25,19 @@ const WITH_KAFKA = /^test\/(interop\/(both-engines-secured|embedded-kafka|moving
 const LONG_SIMULATIONS =
   /^(test\/sim\/(backup|broker-moves|compaction|damage-[a-z]+|lessons|nearly-full-disk|planted[-a-z]*|raft|raft-voters|registry|request-limits|safe-to-stop|silence[-a-z]*|skipped-time|strict|tab-[a-z]+|throttles)|src\/(learn\/tab\/moments|sim\/world))\.test/;
 
+const inFolder = (folder, names, kind = "") => names.split(" ").map((name) => `test/${folder}/${name}${kind}.test.ts`);
+
 /** Long files that `.ci/run` leaves to `.ci/full`. Their suites keep other tests of the same kind in the gate. */
 export const BEYOND_THE_SAMPLE = [
-  ...["breakdown", "experiments", "lessons", "services", "stage"].map((name) => `test/browser/${name}.test.ts`),
-  ...["backup-nodes", "controllers", "open-files", "recover-quorum"].map((name) => `test/e2e/${name}.slow.test.ts`),
-  ...["data-faults", "pytest"].map((name) => `test/embedded/${name}.slow.test.ts`),
-  ...["compacted-log", "connect", "dump-log", "java-groups"].map((name) => `test/interop/${name}.test.ts`),
-  ...["executable", "lifetime"].map((name) => `test/package/${name}.test.ts`),
+  ...inFolder("browser", "breakdown experiments lessons operations services stage states"),
+  ...inFolder("conformance", "java-files"),
+  ...inFolder("e2e", "backup-nodes broker-moves command-line-data controllers figures open-files", ".slow"),
+  ...inFolder("e2e", "recover-quorum securing separate-nodes storage", ".slow"),
+  ...inFolder("embedded", "data-faults leaks pytest", ".slow"),
+  ...inFolder("interop", "compacted-log connect consumer-groups-tool dump-log dynamic-quorum group-kinds"),
+  ...inFolder("interop", "java-groups java-restores java-transactions kafka-tools quotas transaction-errors"),
+  ...inFolder("package", "executable lifetime start"),
+  ...inFolder("sim", "silence tab-stage throttles"),
 ];
 
 /** Lanes limit how many of their jobs run at the same time. */
@@ -78,10 +84,7 @@ export const SUITES = [
     name: "seeds",
     stage: "gate",
     isBackground: true,
-    commands: () => [
-      ...seedBatches("fixed seeds", 1, 1, 10),
-      ...seedBatches("the commit's seeds", commitSeed(), 1, 10),
-    ],
+    commands: () => [...seedBatches("fixed seeds", 1, 1, 5), ...seedBatches("the commit's seeds", commitSeed(), 1, 10)],
   },
   { name: "embedded-slow", stage: "gate", files: matching(/^test\/embedded\/.*\.slow\./) },
   { name: "e2e-slow", stage: "gate", files: matching(/^test\/e2e\/.*\.slow\./) },
@@ -180,7 +183,7 @@ export const SUITES = [
     stage: "full",
     isBackground: true,
     timeoutMs: 2 * HOUR_MS,
-    commands: () => [...seedBatches("more fixed seeds", 11, 1, 40), ...seedBatches("more seeds", commitSeed(), 6, 500)],
+    commands: () => [...seedBatches("more fixed seeds", 6, 1, 45), ...seedBatches("more seeds", commitSeed(), 6, 500)],
   },
   {
     name: "full-damage",

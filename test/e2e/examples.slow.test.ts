@@ -7,7 +7,7 @@ import { BrokerLink } from "../../src/admin/client/broker-link.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { filesBelow, read, root } from "../house/source.js";
 import { type Program, Project } from "../support/project.js";
-import { sample } from "../support/variants.js";
+import { sample, unlessAllVariants } from "../support/variants.js";
 
 // Runs the commands and examples from the README and the guides exactly as printed, in a project
 // that has the package installed. The examples on a page share one session.
@@ -181,13 +181,15 @@ test("NOT_RUN_HERE names only existing examples and test files", () => {
   assert.deepEqual(wrong, []);
 });
 
+/** Matches the pages whose examples `.ci/run` runs: those that new users read first. */
+const IN_THE_SAMPLE = /^README|\/(ci|cli|embedded-api|getting-started|running|schema-registry|seed-file)\.md$/;
 const pages = [...new Set(examples.map((example) => example.page))];
 
 for (const [index, page] of pages.entries()) {
   const own = examples.filter((example) => example.page === page && !runsElsewhere(example));
   if (own.length === 0) continue;
   const needsPython = own.some(({ language }) => language === "python");
-  const skip = needsPython && skipWithoutPython;
+  const skip = (needsPython && skipWithoutPython) || (!IN_THE_SAMPLE.test(page) && unlessAllVariants);
   test(`the examples in ${page} work as printed`, { skip }, async () => {
     const session = new Session(join(project.folder, `run-${index}`), sample(pages).includes(page));
     if (page in PREPARATIONS) await session.shell(PREPARATIONS[page]);

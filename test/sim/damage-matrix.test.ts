@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sampleSize } from "../support/variants.js";
 import { allCases, coveringSample } from "./damage/cases.js";
 import { runCase } from "./damage/story.js";
 
@@ -9,7 +10,7 @@ import { runCase } from "./damage/story.js";
 //   HOLDFAST_DAMAGE_CASES   "all", or a regular expression for names; a single case prints its transcript
 //   HOLDFAST_DAMAGE_SAMPLE  the size of a sample of those cases, optionally with a seed: 500 or 500:7
 
-const DEFAULT_SAMPLE = "80";
+const DEFAULT_SAMPLE = String(sampleSize(40, 80));
 const { HOLDFAST_DAMAGE_CASES: pattern, HOLDFAST_DAMAGE_SAMPLE: sample } = process.env;
 
 const matching = allCases().filter(({ name }) => pattern === undefined || pattern === "all" || name.match(pattern));

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { ErrorCode } from "../../src/core/protocol/errors.js";
+import { sampleSize } from "../support/variants.js";
 import { Chaos } from "./raft-chaos.js";
 import { CLUSTER_ID, type RaftSimNode, RaftWorld } from "./raft-world.js";
 
@@ -225,7 +226,8 @@ test("invalid voter changes are rejected with Kafka's error codes", () => {
 
 test("no committed record is lost while voters join and leave under faults", () => {
   let changes = 0;
-  for (let seed = 1; seed <= 25; seed++) {
+  const seeds = sampleSize(10, 25);
+  for (let seed = 1; seed <= seeds; seed++) {
     const world = new RaftWorld(seed, { voters: 5, initialVoters: 3 });
     for (const node of world.nodes) world.start(node);
     const chaos = new Chaos(world, 20_000);
@@ -247,5 +249,5 @@ test("no committed record is lost while voters join and leave under faults", () 
       throw new Error(`seed ${seed}: ${error instanceof Error ? error.stack : error}\n${world.transcript()}`);
     }
   }
-  assert.ok(changes > 25, `${changes} changes`);
+  assert.ok(changes > seeds, `${changes} changes`);
 });

@@ -22,7 +22,7 @@ test("three controllers that start together elect a leader within 150 ms, or 600
 
 test("no committed record is lost and no epoch has two leaders despite crashes, power losses, network partitions and stalls", () => {
   const counts = new Map<string, number>();
-  for (let seed = 1; seed <= sampleSize(25, 60); seed++) {
+  for (let seed = 1; seed <= sampleSize(15, 60); seed++) {
     const properties = { "metadata.max.retention.bytes": String(seed % 2 === 0 ? 60_000 : 100_000_000) };
     const voters = seed % 3 === 0 ? 5 : 3;
     const world = new RaftWorld(seed, { voters, observers: 1, properties });

@@ -22,7 +22,7 @@ const served = HANDLERS.map((handler): [Api, ListenerKind] => [handler.api, list
 for (const [api, listener] of served) {
   for (const version of sample([...new Set([api.maxVersion, api.minVersion])])) {
     const fields = fieldsOf(api.request.fields, version);
-    for (const isAllowed of [true, false]) {
+    for (const isAllowed of sample([true, false])) {
       const title = `${api.name} v${version} on a ${listener}, ${isAllowed ? "allowed" : "denied"}`;
 
       test(`${title}: the work grows with the size of the request`, () => {
