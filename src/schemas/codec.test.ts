@@ -249,3 +249,27 @@ test("JSON Schema: a reference is resolved against the schema's $id", () => {
   assert.equal(show(codec, codec.encode('["a"]')), '["a"]');
   assert.throws(() => codec.encode("[1]"), /\[0\] is 1/);
 });
+
+test("JSON Schema: patterns may have the escapes and brackets that Java and Python accept", () => {
+  for (const [pattern, matching, other] of [
+    ["^\\d{3}\\-\\d{4}$", "555-1234", "555 1234"],
+    ["^[\\w-.]+\\@[.-\\w]+$", "a-b.c@d-e", "a,b@c"],
+    ["^a\\_b\\:[\\:a-c\\-]{1,}$", "a_b::b-", "a_b:d"],
+    ["^{.*}]$", "{a}]", "a"],
+    ["^\\p{L}+\\\\-[^\\]\\\\w-]$", "Zoë\\-a", "Zoë\\-w"],
+  ]) {
+    const value = createCodec("JSON", JSON.stringify({ pattern }), []);
+    const names = { patternProperties: { [pattern]: true }, additionalProperties: false };
+    const object = createCodec("JSON", JSON.stringify(names), []);
+    for (const [codec, wrap] of [
+      [value, (text: string) => text],
+      [object, (text: string) => ({ [text]: 1 })],
+    ] as const) {
+      codec.encode(JSON.stringify(wrap(matching)));
+      assert.throws(() => codec.encode(JSON.stringify(wrap(other))), / is /, pattern);
+    }
+  }
+  const constant = JSON.stringify({ pattern: "\\-" });
+  const codec = createCodec("JSON", `{"const":${constant}}`, []);
+  assert.equal(show(codec, codec.encode(constant)), constant);
+});

@@ -1,8 +1,9 @@
 import { type OutputUnit, type Schema, type SchemaDraft, validate } from "@cfworker/json-schema";
 import { type Json, JsonNumber, type JsonObject } from "../json-tree.js";
 import { Budget } from "../limits.js";
-import { abbreviatedJson, EncodingError, type Reference } from "../typed-value.js";
+import { abbreviatedJson, EncodingError, isObject, type Reference } from "../typed-value.js";
 import { JsonDocuments } from "./json-documents.js";
+import { unicodePattern } from "./unicode-pattern.js";
 
 /**
  * Drafts of JSON Schema, by the text that identifies them in `$schema`. Confluent's serializers use
@@ -23,13 +24,16 @@ export function jsonValidator(text: string, references: readonly Reference[]): (
   const targets: Record<string, Schema> = {};
 
   /** Converts a schema for the library. Its references resolve as they do in the registry. */
-  function convert(json: Json): unknown {
+  function convert(json: Json, isData = false): unknown {
     if (json instanceof JsonNumber) return json.value;
-    if (Array.isArray(json)) return json.map(convert);
+    if (Array.isArray(json)) return json.map((each) => convert(each, isData));
     if (!(json instanceof Map)) return json;
     if (converted.has(json)) return converted.get(json);
-    const object = Object.fromEntries(Array.from(json, ([name, each]) => [name, convert(each)]));
+    const object = Object.fromEntries(
+      Array.from(json, ([name, each]) => [name, convert(each, isData || name === "const" || name === "enum")]),
+    );
     converted.set(json, object);
+    if (!isData) convertPatterns(object);
     for (const [keyword, property] of Object.entries(ADDRESS_PROPERTIES)) {
       const [ref, address] = [json.get(keyword), keyword + converted.size];
       if (typeof ref !== "string") continue;
@@ -54,6 +58,14 @@ export function jsonValidator(text: string, references: readonly Reference[]): (
     }
     if (errors.length > 0) throw toEncodingError(errors, value);
   };
+}
+
+function convertPatterns(schema: Record<string, unknown>): void {
+  const { pattern, patternProperties } = schema;
+  if (typeof pattern === "string") schema.pattern = unicodePattern(pattern);
+  if (!isObject(patternProperties)) return;
+  const members = Object.entries(patternProperties).map(([name, each]) => [unicodePattern(name), each]);
+  schema.patternProperties = Object.fromEntries(members);
 }
 
 /**
