@@ -9,6 +9,7 @@ import { applySeed } from "../../src/embedded/seed/apply-seed.js";
 import { readSeedFile } from "../../src/embedded/seed/seed-file.js";
 import { type ClusterOptions, Holdfast } from "../../src/index.js";
 import { kafkaJsWith, topicsOf } from "../support/embedded-logins.js";
+import { askRegistry, registerSchema } from "../support/registry-requests.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-seed-"));
 after(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
@@ -121,4 +122,18 @@ test("seeded schemas encode the seeded records, and are registered once", async 
     Holdfast.start({ seedFile: fileWith({ schemas: [{ subject: "s", file: "gone.avsc" }] }) }),
     /schemas\[0\].file cannot be read/,
   );
+});
+
+test("a restart brings back neither a seeded schema that was deleted nor its compatibility level", async () => {
+  const seedFile = fileWith({ schemas: [{ subject: "s", schema: '"int"', type: "avro", compatibility: "FULL" }] });
+  const options = { dataDir: join(folder, "changed-schemas"), seedFile };
+  await withCluster(options, async ({ registryUrl }) => {
+    await askRegistry(registryUrl, "PUT /config/s", { compatibility: "NONE" });
+    await registerSchema(registryUrl, "s", { schema: '"string"' });
+    await askRegistry(registryUrl, "DELETE /subjects/s/versions/1");
+  });
+  await withCluster(options, async ({ registryUrl }) => {
+    assert.deepEqual((await askRegistry(registryUrl, "GET /subjects/s/versions")).json, [2]);
+    assert.deepEqual((await askRegistry(registryUrl, "GET /config/s")).json, { compatibilityLevel: "NONE" });
+  });
 });

@@ -143,6 +143,17 @@ export class Subjects {
     return { isCompatible: false, messages: incompatibilityReasons(await request(`${path}/latest`)) };
   }
 
+  /** Returns whether one of the subject's versions has this schema, even a deleted one. */
+  async hasHad(subject: string, schema: NewSchema): Promise<boolean> {
+    const path = `/subjects/${encodeURIComponent(subject)}?deleted=true`;
+    const lookup = this.http.request(`subject ${subject}`, path, "POST", requestBody(schema));
+    return (await this.nullIfUnknown(lookup)) !== null;
+  }
+
+  async hasVersions(subject: string): Promise<boolean> {
+    return (await this.nullIfUnknown(this.fetchVersion(subject, "latest"))) !== null;
+  }
+
   /** Registers a schema as the subject's newest version. Returns its id. */
   async register(subject: string, schema: NewSchema): Promise<number> {
     const path = `/subjects/${encodeURIComponent(subject)}/versions`;

@@ -44,11 +44,12 @@ export function parseSeedSchema(place: string, text: string, folder: string): Se
   return { subject: requireText(`${place}.subject`, given.subject), type, schema, references, compatibility };
 }
 
-/** Registers the schemas in order. A schema that its subject already has adds no version. */
+/** Registers the schemas in order. A schema that its subject has or has had changes nothing. */
 export async function registerSchemas(schemas: readonly SeedSchema[], access: RegistryAccess): Promise<void> {
   const { subjects } = new (await import("../../admin/registry/schema-registry.js")).SchemaRegistry(access);
   for (const each of schemas) {
     const { subject, compatibility } = each;
+    if (await subjects.hasHad(subject, each)) continue;
     if (compatibility !== undefined && compatibility !== (await subjects.level(subject)))
       await subjects.setLevel(subject, compatibility);
     await subjects.register(subject, each);
