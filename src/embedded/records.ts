@@ -1,3 +1,4 @@
+import { inspect } from "node:util";
 import type { Admin } from "../admin/admin.js";
 import { recordPorts } from "../admin/client/record-ports.js";
 import { committedEnds } from "../admin/records/committed-ends.js";
@@ -115,6 +116,11 @@ export async function produceRecords(
   if (!Array.isArray(records)) throw invalidValue("`records`", records, "an array", "INVALID_ARGUMENT");
   if (ending !== undefined && ending !== "commit" && ending !== "abort")
     throw invalidValue("`transaction`", ending, '"commit" or "abort"', "INVALID_ARGUMENT");
+  records.forEach((record, at) => {
+    if (typeof record !== "object" || record === null) return;
+    if (schemas.schema !== undefined) requireJson(`records[${at}].value`, record.value);
+    if (schemas.keySchema !== undefined) requireJson(`records[${at}].key`, record.key);
+  });
   let inputs = records.map(toRecordInput);
   if (schemas.schema !== undefined || schemas.keySchema !== undefined) {
     const encode = await encoderFor(registry, schemas);
@@ -171,6 +177,22 @@ async function encoderFor(registry: RegistryAccess | undefined, schemas: Produce
   if (registry === undefined)
     throw new HoldfastError("UNSUPPORTED", "`schema` and `keySchema` require a cluster with a `registryUrl`.");
   return (await import("../admin/registry/record-encoder.js")).recordEncoder(registry, schemas);
+}
+
+/** Rejects what `JSON.stringify` would turn into another value, which the schema might then accept. */
+function requireJson(place: string, data: unknown): void {
+  if (data instanceof Uint8Array) return;
+  JSON.stringify(data, function (this: Record<string, unknown>, name, value) {
+    const given = this[name];
+    const isNumber = typeof given === "bigint" || (typeof given === "number" && !Number.isFinite(given));
+    if (!isNumber && !(given instanceof Uint8Array)) return value;
+    const [kind, text] = isNumber ? [inspect(given), given] : ["bytes", "0x00ff"];
+    const what = name === "" ? `\`${place}\`` : `The field \`${name}\` of \`${place}\``;
+    throw new HoldfastError(
+      "INVALID_ARGUMENT",
+      `${what} is ${kind}, which JSON cannot represent. Send a string such as "${text}".`,
+    );
+  });
 }
 
 function toRecordInput(

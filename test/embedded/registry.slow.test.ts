@@ -24,8 +24,21 @@ test("records are encoded and decoded through registryUrl, which outlasts each b
     code: "INVALID_ARGUMENT",
     message: 'The value of `records[1]` does not match orders-value. id is "x"; expected a 64-bit integer.',
   });
-  await cluster.produce("orders", ['{"plain":true}', framed(99)]);
-  const [order, plain, unknown] = await cluster.records("orders");
+  for (const [id, message] of [
+    [Number.NaN, /^The field `id` of `records\[0\].value` is NaN, .* such as "NaN"\.$/],
+    [1n, /is 1n, .* such as "1"\.$/],
+    [Buffer.of(1), /is bytes, .* such as "0x00ff"\.$/],
+  ] as const)
+    await assert.rejects(cluster.produce("orders", [{ value: { id } }], schemas), {
+      code: "INVALID_ARGUMENT",
+      message,
+    });
+  const { guid } = (await askRegistry(url, "GET /subjects/orders-value/versions/1")).json as { guid: string };
+  const withGuid = { value: Buffer.from(`01${guid.replaceAll("-", "")}10`, "hex") };
+  await cluster.produce("orders", ['{"plain":true}', framed(99), withGuid, { value: Buffer.alloc(20, 1) }]);
+  const [order, plain, unknown, byGuid, binary] = await cluster.records("orders");
+  assert.deepEqual(byGuid.json(), { id: 8 });
+  assert.throws(() => binary.json(), /JSON/);
   assert.deepEqual([order.keyJson(), order.json(), plain.json()], ["a", { id: 7 }, { plain: true }]);
   assert.deepEqual([...(order.value ?? [])], [0, 0, 0, 0, 1, 14]);
   assert.throws(() => unknown.json(), /has no schema 99/);

@@ -5,7 +5,7 @@ import type { SchemaRegistry } from "./schema-registry.js";
 
 /**
  * Number of lookups without a decoded record after which no more schemas are requested. Binary data
- * that begins with a zero only seems to have an id, and may have another in each record.
+ * that begins with a 0 or 1 only seems to have an id, and may have another in each record.
  */
 const MAX_FRUITLESS_LOOKUPS = 100;
 
@@ -54,11 +54,11 @@ export class RecordDecoder {
     for (const part of this.parts) {
       const named = framed(record, part);
       if (named === null || this.registry === null) continue;
-      const { json, problem } = this.registry.decodeToJson(named, `${record.topic}-${part}`);
+      const { json, problem, type } = this.registry.decodeToJson(named, `${record.topic}-${part}`);
       if (problem === null) {
         decoded[part] = json;
         this.fruitlessLookups[part] = 0;
-      } else {
+      } else if (!isGuess(named) || type !== "") {
         decoded.problem = `The ${part} at ${placeOf(record)}: ${problem}`;
         this.onProblem?.(decoded.problem);
       }
@@ -68,8 +68,7 @@ export class RecordDecoder {
 }
 
 function framed(record: ReadRecord, part: SchemaPart): DataWithSchemaId | null {
-  const named = record[part] && splitSchemaId(part, record[part], record.headers);
-  return named === null || isGuess(named) ? null : named;
+  return record[part] && splitSchemaId(part, record[part], record.headers);
 }
 
 function placeOf({ topic, partition, offset }: ReadRecord): string {

@@ -88,8 +88,11 @@ async function register(subject: string, file: string, options: FileOptions): Pr
 
 async function check(subject: string, file: string, options: FileOptions): Promise<void> {
   const schema = await readSchema(file, options);
-  const { isCompatible, messages } = await (await subjectsOf(options)).check(subject, schema);
+  const subjects = await subjectsOf(options);
+  const { isCompatible, messages } = await subjects.check(subject, schema);
   if (options.json) printJson({ subject, compatible: isCompatible, messages });
+  else if (isCompatible && !(await subjects.hasVersions(subject)))
+    print(`${subject} has no versions, so any schema is compatible with it.`);
   else print([`The schema is ${isCompatible ? "" : "not "}compatible with ${subject}.`, ...messages].join("\n  "));
   if (!isCompatible) process.exitCode = ExitCode.failure;
 }
