@@ -44,7 +44,7 @@ export class FrontServices {
     this.audit = auditSink === null ? null : new AuditLog(auditSink, ports.clock, config.nodeId);
     this.bufferedResponses = new BufferedResponses(maxBufferedResponseBytes(config));
     this.topicCreation = new TopicCreation(ports, config, channel, this.metrics);
-    this.streamsTopics = new StreamsTopics(ports.clock, channel, this.metrics);
+    this.streamsTopics = new StreamsTopics(ports.clock, this.topicCreation);
     this.producerIds = producerIds;
     this.loggers = loggers;
     this.stopChecks = new StopChecks(ports, config, channel);

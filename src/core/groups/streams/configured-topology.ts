@@ -17,6 +17,9 @@ export interface ConfiguredTopology {
   readonly missingTopics: readonly InternalTopic[];
 }
 
+/** Maximum number of tasks in a topology. A small request could otherwise describe billions. */
+const MAX_TASKS = 100_000;
+
 type Counts = Map<string, number>;
 
 /** Derives the tasks and internal topics from the source topics. Rejects a topology that no topics could satisfy. */
@@ -40,6 +43,9 @@ function configure({ subtopologies }: Topology, { byName }: TopicsImage): Config
   }
 
   const taskCounts = new Map(subtopologies.map((each) => [each.subtopologyId, highest(inputsOf(each), counts)]));
+  const taskCount = [...taskCounts.values()].reduce((sum, count) => sum + count, 0);
+  if (taskCount > MAX_TASKS)
+    return invalid(`The topology has ${taskCount} tasks, but at most ${MAX_TASKS} are allowed.`);
   // A table that is read from a source topic can use that topic as its changelog.
   const changelogs = subtopologies.flatMap(({ subtopologyId, stateChangelogTopics }) =>
     stateChangelogTopics.filter(({ name }) => !counts.has(name)).map((topic) => ({ topic, subtopologyId })),

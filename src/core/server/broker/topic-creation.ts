@@ -7,13 +7,16 @@ import type { MetadataImage } from "../../metadata/image.js";
 import type { MetadataPublisher } from "../../metadata/loader.js";
 import type { Clock, Logger, Ports } from "../../ports/index.js";
 import { Apis, type RequestOf, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
+import { ErrorCode, errorMessage, errorName } from "../../protocol/errors.js";
 import { type ForwardedCall, forwardOnBehalf } from "../front/forwarding.js";
 import type { Request } from "../front/request.js";
 import type { ServerMetrics } from "../front/server-metrics.js";
 import { TOPIC_WAIT_MS, TopicWaits } from "./topic-waits.js";
 
-type CreatableTopic = NonNullable<RequestOf<typeof Apis.CreateTopics>["topics"]>[number];
+type CreatableTopic = NonNullable<RequestOf<typeof Apis.CreateTopics>["topics"]>[number] & { readonly name: string };
+
+/** Receives the reason why the controller has rejected a topic. */
+type OnRejected = (name: string, reason: string) => void;
 
 const UNSET = -1;
 
@@ -47,16 +50,28 @@ export class TopicCreation implements MetadataPublisher {
    * authorized and the names must be valid.
    */
   createFor(names: readonly string[], request: Request): void {
-    const missing = names.filter((name) => !this.pending.has(name));
+    this.createAsSpecified(
+      names.map((name) => this.creatableTopic(name)),
+      request,
+    );
+  }
+
+  /** Like `createFor`, for topics that have their own partitions, replicas and configs. */
+  createAsSpecified(topics: readonly CreatableTopic[], request: Request, onRejected?: OnRejected): void {
+    const missing = topics.filter(({ name }) => !this.pending.has(name));
     if (missing.length === 0) return;
-    const body = this.startCreation(missing);
-    forwardOnBehalf(request, Apis.CreateTopics, body, this.channel, this.metrics, new PendingCreation(this, missing));
+    const call = new PendingCreation(
+      this,
+      missing.map(({ name }) => name),
+      onRejected,
+    );
+    forwardOnBehalf(request, Apis.CreateTopics, this.startCreation(missing), this.channel, this.metrics, call);
   }
 
   /** Starts creating an internal topic on behalf of this broker. */
   createInternal(name: string): void {
     if (this.pending.has(name)) return;
-    const body = this.startCreation([name]);
+    const body = this.startCreation([this.creatableTopic(name)]);
     this.channel.call(Apis.CreateTopics, body, new PendingCreation(this, [name]));
   }
 
@@ -79,31 +94,33 @@ export class TopicCreation implements MetadataPublisher {
   }
 
   /** Called when a CreateTopics request has completed or failed. */
-  onEnded(names: readonly string[], response: ResponseOf<typeof Apis.CreateTopics> | null): void {
+  onEnded(
+    names: readonly string[],
+    response: ResponseOf<typeof Apis.CreateTopics> | null,
+    onRejected?: OnRejected,
+  ): void {
     for (const name of names) this.pending.delete(name);
     if (response === null) {
       this.logger.warn("Topic creation failed because no controller responded.", { topics: names.join(",") });
       this.waits.giveUp(names);
       return;
     }
-    for (const { name, errorCode, errorMessage } of response.topics) {
+    for (const { name, errorCode, errorMessage: reason } of response.topics) {
       if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) continue;
       this.waits.giveUp([name]);
       this.logger.warn("Auto-creating a topic failed.", {
         topic: name,
         error: errorName(errorCode),
-        reason: errorMessage,
+        reason,
       });
+      onRejected?.(name, reason || errorMessage(errorCode));
     }
   }
 
-  private startCreation(names: readonly string[]): RequestOf<typeof Apis.CreateTopics> {
+  private startCreation(topics: readonly CreatableTopic[]): RequestOf<typeof Apis.CreateTopics> {
     const nowMs = this.clock.monotonicMs();
-    for (const name of names) this.pending.set(name, nowMs);
-    return {
-      topics: names.map((name) => this.creatableTopic(name)),
-      timeoutMs: this.config.number("request.timeout.ms"),
-    };
+    for (const { name } of topics) this.pending.set(name, nowMs);
+    return { topics, timeoutMs: this.config.number("request.timeout.ms") };
   }
 
   private creatableTopic(name: string): CreatableTopic {
@@ -123,10 +140,12 @@ export class TopicCreation implements MetadataPublisher {
 class PendingCreation implements CallHandler<typeof Apis.CreateTopics>, ForwardedCall<typeof Apis.CreateTopics> {
   private readonly creation: TopicCreation;
   private readonly names: readonly string[];
+  private readonly onRejected: OnRejected | undefined;
 
-  constructor(creation: TopicCreation, names: readonly string[]) {
+  constructor(creation: TopicCreation, names: readonly string[], onRejected?: OnRejected) {
     this.creation = creation;
     this.names = names;
+    this.onRejected = onRejected;
   }
 
   onResponse(response: ResponseOf<typeof Apis.CreateTopics>): void {
@@ -138,7 +157,7 @@ class PendingCreation implements CallHandler<typeof Apis.CreateTopics>, Forwarde
   }
 
   onForwarded(response: ResponseOf<typeof Apis.CreateTopics>): void {
-    this.creation.onEnded(this.names, response);
+    this.creation.onEnded(this.names, response, this.onRejected);
   }
 
   onNotForwarded(_errorCode: number): void {
