@@ -12,6 +12,12 @@ export async function topicExists(admin: Admin, topic: string): Promise<boolean>
   return errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && errorCode !== ErrorCode.INVALID_TOPIC_EXCEPTION;
 }
 
+/** Returns those of `names` that the brokers report as unknown. */
+export async function missingTopics(admin: Admin, names: readonly string[]): Promise<string[]> {
+  const { topics } = await admin.metadata(names);
+  return topics.flatMap(({ name, errorCode }) => (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && name) || []);
+}
+
 export type ExistingGroup = Awaited<ReturnType<typeof describeGroupWithoutLags>>;
 
 /**

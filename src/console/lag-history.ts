@@ -9,11 +9,12 @@ const MIN_GAP_MS = 1_500;
 /** Minimum time between two samples that are too old for measuring rates, in ms. */
 const OLD_GAP_MS = 30_000;
 
-type Offsets = Pick<Reading, "topic" | "partition" | "committed" | "start" | "end" | "unread">;
+type Offsets = Pick<Reading, "topic" | "partition" | "committed" | "start" | "end" | "unread" | "unfinished">;
 
 interface PartitionHistory {
   readonly samples: readonly Sample[];
-  readonly hasCommitted: boolean;
+  /** The last committed offset; −1 if there is none. */
+  readonly committed: number;
 }
 
 interface GroupHistory {
@@ -104,15 +105,24 @@ function extend(history: GroupHistory | undefined, at: number, partitions: reado
  * the offset was reset or the topic was recreated.
  */
 function addSample(before: PartitionHistory | undefined, at: number, offsets: Offsets): PartitionHistory {
-  const { start, end, unread } = offsets;
-  const hasCommitted = offsets.committed >= 0;
-  if (end < 0) return before ?? { samples: [], hasCommitted };
-  const last = before?.hasCommitted === hasCommitted ? before.samples.at(-1) : undefined;
+  const { committed, end, unread } = offsets;
+  if (end < 0) return before ?? { samples: [], committed };
+  const isContinuous =
+    before !== undefined &&
+    before.committed < 0 === committed < 0 &&
+    committed >= before.committed &&
+    end >= (before.samples.at(-1)?.end ?? 0);
+  const kept = isContinuous ? before.samples : [];
+  const sample = { at, committed: progressOf(offsets, kept.at(-1)), end, unread };
+  return { samples: thin([...kept, sample], at), committed };
+}
+
+/** Returns how far the group has got, as an offset. */
+function progressOf({ committed, start, end, unfinished }: Offsets, last: Sample | undefined): number {
   // Without a committed offset, assume that the group started at the first sample's log start offset.
-  const committed = hasCommitted ? offsets.committed : (last?.committed ?? start);
-  const isContinuous = last !== undefined && committed >= last.committed && end >= last.end;
-  const kept = isContinuous ? (before?.samples ?? []) : [];
-  return { samples: thin([...kept, { at, committed, end, unread }], at), hasCommitted };
+  if (committed < 0) return last?.committed ?? start;
+  // One unfinished record holds a share group's start offset back. Its lag is read earlier than `end`.
+  return unfinished === undefined ? committed : Math.max(end - unfinished, last?.committed ?? 0);
 }
 
 /** Drops expired samples, and old samples that follow another within `gapMs`. Keeps the last one. */

@@ -165,6 +165,8 @@ export interface TopicGroups extends Pick<Groups, "unread"> {
 export interface Reading extends PartitionReading {
   /** Like `lag`, but the whole log if there is no committed offset. Pages show this figure. */
   readonly unread: number;
+  /** Number of unfinished records, for a share group only. Its `committed` is then its start offset. */
+  readonly unfinished?: number;
 }
 
 /** Period that charts and rates look back on, in ms. */

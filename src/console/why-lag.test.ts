@@ -182,3 +182,13 @@ test("a group's lag is a lower bound while a partition has no leader", () => {
   assert.equal(lagText({ lag: 60, partitions: 3, unknown: 1 }), "at least 60; no leader is responding for 1 partition");
   assert.equal(lagText({ lag: 0, partitions: 2, unknown: 2 }), "unknown: no leader is responding");
 });
+
+test("a share group's progress counts its finished records, although its start offset stays behind", () => {
+  const working: Course = (second) => ({ committed: 0, end: 100 + 10 * second, unfinished: 1 });
+  assert.equal(explanationAfter(30, working), "The group is keeping up.");
+  const stopped: Course = () => ({ committed: 0, end: 100, unfinished: 3 });
+  assert.match(
+    explanationAfter(30, stopped),
+    /is stuck: no member has finished a record for 30 seconds, and about 3 records/,
+  );
+});

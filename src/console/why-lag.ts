@@ -130,6 +130,8 @@ function describeState(
   if (rates === null || kind === "measured") return `${head}: ${wait}. Measuring the rate …`;
   const arrivalText = `${formatRecordCount(rates.arrivalRate)} a second ${formatRate(rates.arrivalRate) === "1" ? "arrives" : "arrive"}`;
   const owner = reading.owners.map(nameOf).join(", ");
+  if (reading.unfinished !== undefined && (kind === "stuck" || kind === "idle"))
+    return `${head}${kind === "stuck" ? " is stuck" : ""}: no member has finished a record for ${formatDuration(rates.stuckMs)}, and ${wait}.`;
   if (kind === "stuck") {
     const where = committed < 0 ? "nothing" : `nothing beyond offset ${count(committed)}`;
     return `${head} is stuck: ${owner} has committed ${where} for ${formatDuration(rates.stuckMs)}, and ${wait}.`;

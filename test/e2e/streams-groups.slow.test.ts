@@ -72,11 +72,13 @@ test("`group` and the console list, describe, reset and delete a streams group",
   assert.equal(await holdfast("group list"), "");
 });
 
-test("`why` names the source topic that a streams group is waiting for", async () => {
+test("`why` and the console name the source topic that a streams group is waiting for", async () => {
   const ann = new ScriptedStreamsMember(admin, "count", "words", "ann");
   assert.equal(await ann.heartbeat(), "active - standby -");
   assert.equal(await lastCause(), "ann joined");
   assert.match(await why(), /^not-assigned: The streams group count is not ready.* waiting for words to be created/);
+  const { type, missingTopics } = await describeGroup(admin, "count");
+  assert.deepEqual([type, missingTopics], ["streams", ["words"]]);
 });
 
 test("a test can force a streams group to rebalance, and expire a member", async () => {

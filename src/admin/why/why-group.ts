@@ -7,7 +7,7 @@ import type { Admin } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import { fetchMembers, type GroupDescription } from "../groups/group-description.js";
 import { callCoordinator, committedOffsets } from "../groups/groups.js";
-import { isRebalancing } from "../lookups.js";
+import { isRebalancing, missingTopics } from "../lookups.js";
 import type { Cause } from "./why-causes.js";
 import type { LogInquiry } from "./why-log.js";
 import type { Evidence, Finding, WhyQuestion } from "./why-report.js";
@@ -120,10 +120,7 @@ export class GroupInquiry {
 
   /** Explains why a streams group assigns no tasks. Only its members receive the coordinator's own reason. */
   private async explainNotReady(sourceTopics: readonly string[]): Promise<Finding> {
-    const { topics } = await this.admin.metadata(sourceTopics);
-    const missing = topics.flatMap(({ name, errorCode }) =>
-      errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ? name : [],
-    );
+    const missing = await missingTopics(this.admin, sourceTopics);
     const notReady = `The streams group ${this.question.group} is not ready, so no member has tasks.`;
     if (missing.length === 0) {
       const message = `${notReady} The application logs the reason.`;

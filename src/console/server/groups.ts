@@ -16,6 +16,7 @@ import {
   type ResetTarget,
 } from "../../admin/groups/groups.js";
 import { partitionLag } from "../../admin/groups/partition-lag.js";
+import { missingTopics } from "../../admin/lookups.js";
 import type { PartitionReading } from "../../admin/reports.js";
 import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
 import type { ClusterLag, Reading } from "../shapes.js";
@@ -57,7 +58,10 @@ export async function fetchClusterLag(admin: Admin): Promise<ClusterLag> {
  * the time at which the data was read, in ms since 1970.
  */
 export async function describeGroup(admin: Admin, group: string, ports = admin.runtime.recordPorts()) {
-  const { state, protocol, epoch, members, committed } = await describeGroupWithoutLags(admin, group);
+  const { state, protocol, epoch, members, committed, isShareGroup, sourceTopics } = await describeGroupWithoutLags(
+    admin,
+    group,
+  );
   const [progress] = await measureProgress(admin, new Map([[group, { committed, members }]]), { withStarts: true });
   const at = admin.runtime.wallMs();
   const next = await fetchNextUnread(admin, progress.partitions, await ports, at);
@@ -66,6 +70,7 @@ export async function describeGroup(admin: Admin, group: string, ports = admin.r
     for (const each of partitions) owners.set(nameOf(each), [...(owners.get(nameOf(each)) ?? []), memberId]);
   return {
     group,
+    type: isShareGroup ? "share" : sourceTopics !== undefined ? "streams" : epoch === null ? "classic" : "consumer",
     at,
     state,
     protocol,
@@ -103,6 +108,7 @@ export async function describeGroup(admin: Admin, group: string, ports = admin.r
     ),
     totals: sumLags(progress),
     nextProblem: next.problem,
+    missingTopics: state === "NotReady" ? await missingTopics(admin, sourceTopics ?? []) : [],
   };
 }
 

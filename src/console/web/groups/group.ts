@@ -16,6 +16,7 @@ export interface Member {
 
 export interface Group {
   readonly group: string;
+  readonly type: "classic" | "consumer" | "share" | "streams";
   /** Time at which the data was read, on the server's clock, in ms since 1970. */
   readonly at: number;
   readonly state: string;
@@ -26,6 +27,8 @@ export interface Group {
   readonly totals: GroupLag;
   /** Reason why the next unread records could not be read; null if there was no error. */
   readonly nextProblem: string | null;
+  /** Source topics that a streams group is waiting for. */
+  readonly missingTopics: readonly string[];
   readonly rebalance: RebalanceReport;
 }
 

@@ -3,7 +3,7 @@ import { useMemo } from "react";
 import type { Point, Rates, Reading } from "../../shapes";
 import { formatDuration } from "../../units";
 import { explainLag, formatRate, type LagState, partitionName } from "../../why-lag";
-import { count } from "../ui/parts";
+import { count, counted } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 import { TimeChart } from "../ui/time-chart";
 import type { WatchedGroup } from "./group";
@@ -19,6 +19,8 @@ interface LagRow extends Reading {
 }
 
 const BROKEN: ReadonlySet<LagState> = new Set(["silent", "outside", "unowned", "stuck", "idle", "behind"]);
+/** Maximum number of a share group's members that a row names. */
+const MAX_OWNERS = 3;
 const TRENDS = { grows: "↗ grows", shrinks: "↘ shrinks", steady: "→ steady" };
 
 const COLUMNS: readonly Column<LagRow>[] = [
@@ -75,6 +77,15 @@ const COLUMNS: readonly Column<LagRow>[] = [
   { title: "End", isNumber: true, isWideOnly: true, cell: ({ end }) => count(end) },
 ];
 
+/** A share group's partitions have several readers, which finish records beyond the start offset. */
+const SHARE_TITLES: Readonly<Record<string, string>> = {
+  Owner: "Members",
+  "Read / s": "Finished / s",
+  Behind: "Behind at most",
+  "Next unread": "Start offset",
+};
+const SHARE_COLUMNS = COLUMNS.map((column) => ({ ...column, title: SHARE_TITLES[column.title] ?? column.title }));
+
 /** Explains why the group lags, and shows the lag by partition. */
 export function WhyLag({ group }: { group: WatchedGroup }) {
   const { at, partitions, members, trends, nextProblem } = group;
@@ -84,23 +95,37 @@ export function WhyLag({ group }: { group: WatchedGroup }) {
     const found = partitions.map((each): LagRow => {
       const { next } = each;
       const behindMs = next === null || next.timestamp < 0 ? null : Math.max(0, at - next.timestamp);
-      const owner = each.owners.map(nameOf).join(", ");
+      const { owners } = each;
+      const owner = owners.length > MAX_OWNERS ? counted(owners.length, "member") : owners.map(nameOf).join(", ");
       return { ...each, ...trends.partitions[partitionName(each)], owner, behindMs };
     });
     return { answer: explainLag(partitions, trends.partitions, nameOf), lines: found };
   }, [at, partitions, members, trends]);
+  const isNotReady = group.state === "NotReady";
   return (
     <section className="card" aria-label="Why it lags">
       <header>
         <h2>Lag</h2>
       </header>
-      <p className={BROKEN.has(answer.kind) ? "why is-broken" : "why"} data-why={answer.kind}>
-        {answer.text}
+      <p className={isNotReady || BROKEN.has(answer.kind) ? "why is-broken" : "why"} data-why={answer.kind}>
+        {isNotReady ? explainNotReady(group) : answer.text}
       </p>
       {trends.totals.length < 2 ? null : <TimeChart points={trends.totals} label="Total lag in the last 15 minutes" />}
       {lines.length === 0 ? null : (
-        <Table label="Lag per partition" columns={COLUMNS} rows={lines} isStacked rowKey={partitionName} />
+        <Table
+          label="Lag per partition"
+          columns={group.type === "share" ? SHARE_COLUMNS : COLUMNS}
+          rows={lines}
+          isStacked
+          rowKey={partitionName}
+        />
       )}
+      {group.type === "share" ? (
+        <p className="small muted after-form">
+          The lag counts unfinished records, including those that members hold. All records below the start offset are
+          finished.
+        </p>
+      ) : null}
       {nextProblem === null ? null : <p className="small muted">The age of unread records is unknown. {nextProblem}</p>}
       <p>
         <Link
@@ -112,6 +137,14 @@ export function WhyLag({ group }: { group: WatchedGroup }) {
       </p>
     </section>
   );
+}
+
+function explainNotReady({ missingTopics }: WatchedGroup): string {
+  const cause =
+    missingTopics.length > 0
+      ? `It is waiting for ${missingTopics.join(", ")} to be created.`
+      : "An internal topic is missing, or partition counts do not match; the application logs which.";
+  return `The group is not ready, so no member has tasks. ${cause}`;
 }
 
 /** Returns a link to the first record that the group has not read, if there is one. */

@@ -191,6 +191,8 @@ function List() {
   );
 }
 
+const TYPE_LABELS = { classic: "", consumer: "", share: "Share group · ", streams: "Streams group · " };
+
 function Detail({ name }: { name: string }) {
   const group = useGroup(name);
   const status = useStatus();
@@ -211,10 +213,11 @@ function Detail({ name }: { name: string }) {
           <h1>{name}</h1>
           {group.data === undefined ? null : (
             <p className="lede">
+              {TYPE_LABELS[group.data.type]}
               {group.data.state} · {counted(group.data.members.length, "member")} ·{" "}
               {group.data.totals.partitions === 0 ? "" : "lag "}
               <LagFigure found={group.data.totals} />
-              {group.data.protocol === "" ? "" : ` · ${group.data.protocol}`}
+              {group.data.protocol === "" || group.data.type === "share" ? "" : ` · ${group.data.protocol}`}
               {group.data.epoch === null ? "" : ` · epoch ${group.data.epoch}`}
             </p>
           )}
@@ -222,7 +225,8 @@ function Detail({ name }: { name: string }) {
       </header>
       {isDeleting ? (
         <DeleteDialog kind="groups" name={name} onClose={() => setIsDeleting(false)}>
-          This deletes the group's committed offsets, but no records. All members must have left.
+          This deletes {group.data?.type === "share" ? "the group's progress" : "the group's committed offsets"}, but no
+          records. All members must have left.
         </DeleteDialog>
       ) : null}
       {group.isPending ? <Loading what={name} /> : null}
