@@ -1,6 +1,7 @@
 // Builds the worker that runs a simulated cluster inside a page. The worker is a single file
 // without dependencies.
 import { join, relative, sep } from "node:path";
+import { minifyMethods } from "./minify-methods.mjs";
 
 /** Returns a replacement for the schemas of an API that the page's brokers do not serve. */
 function withoutFields(file) {
@@ -18,6 +19,21 @@ function recordWithoutFields(file) {
   return [`core/protocol/group-records/${file}`, code];
 }
 
+/**
+ * Returns a replacement for the handlers of APIs that no client in the page calls. The APIs are still
+ * advertised on the same listeners, because a run's hash covers the size of each response.
+ */
+function advertisedOnly(file, listenersByApi) {
+  const handlers = Object.entries(listenersByApi).map(([api, listeners]) => {
+    const methods = listeners.map((name) => `on${name}() {}`).join();
+    return `export const ${api[0].toLowerCase()}${api.slice(1)} = { api: Apis.${api}, ${methods} };`;
+  });
+  const code = `import { Apis } from "${"../".repeat(file.split("/").length + 1)}protocol/apis.js"; ${handlers.join("")}`;
+  return { [`core/server/handlers/${file}`]: code };
+}
+
+const [BROKER, CONTROLLER, BOTH] = [["Broker"], ["Controller"], ["Broker", "Controller"]];
+
 const STREAMS_RECORDS = [
   "17-streams-group-metadata",
   "19-streams-group-member-metadata",
@@ -28,26 +44,29 @@ const STREAMS_RECORDS = [
 ];
 
 const UNSERVED_MESSAGES = [
+  "17-sasl-handshake",
+  "25-add-offsets-to-txn",
+  "28-txn-offset-commit",
+  "29-describe-acls",
+  "30-create-acls",
+  "31-delete-acls",
+  "34-alter-replica-log-dirs",
+  "36-sasl-authenticate",
   "38-create-delegation-token",
   "39-renew-delegation-token",
   "40-expire-delegation-token",
   "41-describe-delegation-token",
+  "48-describe-client-quotas",
+  "49-alter-client-quotas",
+  "50-describe-user-scram-credentials",
+  "51-alter-user-scram-credentials",
+  "57-update-features",
   "71-get-telemetry-subscriptions",
   "72-push-telemetry",
-  "76-share-group-heartbeat",
-  "77-share-group-describe",
-  "78-share-fetch",
-  "79-share-acknowledge",
-  "83-initialize-share-group-state",
-  "84-read-share-group-state",
-  "85-write-share-group-state",
-  "86-delete-share-group-state",
-  "87-read-share-group-state-summary",
+  "80-add-raft-voter",
+  "81-remove-raft-voter",
   "88-streams-group-heartbeat",
   "89-streams-group-describe",
-  "90-describe-share-group-offsets",
-  "91-alter-share-group-offsets",
-  "92-delete-share-group-offsets",
 ];
 
 /**
@@ -63,46 +82,55 @@ const REPLACEMENTS = {
   "admin/clock-probe": "export const probeClock = undefined;",
   "cluster/broker-http": "export const serverNameOf = undefined;",
   // These modules implement SASL and TLS, but the simulated brokers have only plaintext listeners.
-  "core/security/certificate-subject": "export const certificateSubject = undefined;",
-  "core/security/login/login-network": "export const LoginNetwork = undefined;",
-  "core/security/sasl-authentication": "export const SaslAuthentication = undefined;",
-  "core/server/handlers/sasl": `import { Apis } from "../../protocol/apis.js";
-    export const [saslHandshake, saslAuthenticate] = [Apis.SaslHandshake, Apis.SaslAuthenticate]
-      .map((api) => ({ api, onBroker() {}, onController() {} }));`,
+  ...advertisedOnly("sasl", { SaslHandshake: BOTH, SaslAuthenticate: BOTH }),
+  ...advertisedOnly("describe-user-scram-credentials", { DescribeUserScramCredentials: BOTH }),
+  "core/metadata/controller/scram": "export const alterUserScramCredentials = undefined;",
+  "core/security/authenticators": `import { FixedAuthentication } from "./fixed-authentication.js";
+    import { ANONYMOUS } from "./principal.js";
+    export const createAuthenticator = () => ({ accept: () => new FixedAuthentication(ANONYMOUS) });`,
+  "core/security/login/peer-ports":
+    "export const portsToBrokers = (ports) => ports, portsToControllers = portsToBrokers;",
   "core/config/security/mechanisms/registry": 'export const findMechanism = () => null, MECHANISM_NAMES = "";',
   "core/config/security/principal-mapping": "export const PrincipalMapping = undefined;",
   // The simulated brokers have no authorizer, audit log or config providers.
   "core/security/authorizer": "export const createAuthorizer = () => null;",
+  ...advertisedOnly("acls", { DescribeAcls: BOTH, CreateAcls: CONTROLLER, DeleteAcls: CONTROLLER }),
+  "core/metadata/controller/acls": "export class AclState {}",
   "core/server/audit/audit-log": "export const AuditLog = undefined;",
   "core/config/providers": "export const resolveProviders = () => [];",
-  // This module reads environment variables, which the simulated brokers do not have.
+  // The simulated brokers have no environment variables.
+  "core/config/environment": "export const environmentProperties = () => [];",
   "core/config/security/image-variables":
     "export const deriveSecurityProperties = undefined, isImageVariable = undefined;",
   // Only the command line and the HTTP listener ask whether a node is safe to stop.
   "core/server/stopping/stop-checks": "export class StopChecks {}",
   // Only the command line takes backups.
   "core/server/handlers/backup-state": "export const respondToBackup = undefined;",
-  // The course has no share groups.
-  "admin/groups/share-offsets":
-    "export const fetchStartOffsets = () => [], alterStartOffsets = undefined, deleteStartOffsets = () => null;",
-  "admin/why/why-share": "export const explainShareGroup = undefined;",
-  "core/groups/share/share-groups": "export class ShareGroups { recordTypes = []; }",
-  // The APIs are still advertised, because a run's hash covers the size of each response. No client calls them.
-  "core/server/handlers/shares/handlers": `import { Apis } from "../../../protocol/apis.js";
-    export const SHARE_HANDLERS = Object.values(Apis)
-      .filter(({ name }) => /Share/.test(name))
-      .map((api) => ({ api, onBroker() {} }));`,
-  "core/shares/shares": `export class Shares {
-    groups = { deleteState: (_, reply) => reply(new Map()) };
-    start() {} stop() {} onMetadata() {} expireNow() { return true; }
-  }`,
-  // The course has no streams groups either.
+  // The course has no streams groups.
   ...Object.fromEntries(STREAMS_RECORDS.map(recordWithoutFields)),
   "core/groups/streams/streams-groups": 'export class StreamsGroups { type = "streams"; recordTypes = []; }',
   "core/server/broker/streams-topics": "export class StreamsTopics {}",
-  "core/server/handlers/streams/streams-group": `import { Apis } from "../../../protocol/apis.js";
-    export const streamsGroupHeartbeat = { api: Apis.StreamsGroupHeartbeat, onBroker() {} },
-      streamsGroupDescribe = { api: Apis.StreamsGroupDescribe, onBroker() {} };`,
+  ...advertisedOnly("streams/streams-group", { StreamsGroupHeartbeat: BROKER, StreamsGroupDescribe: BROKER }),
+  // The page cannot set quotas, change features or voters, or move replicas between directories.
+  ...advertisedOnly("describe-client-quotas", { DescribeClientQuotas: BROKER }),
+  ...advertisedOnly("alter-replica-log-dirs", { AlterReplicaLogDirs: BROKER }),
+  "core/metadata/controller/client-quotas": "export const alterClientQuotas = undefined;",
+  "core/metadata/controller/features": "export const updateFeatures = undefined;",
+  "core/raft/voters/auto-join": "export class AutoJoin { poll() { return Infinity; } }",
+  "core/server/quotas/client-quotas": `export class ClientQuotas {
+    countProduced() { return 0; } countConnection() { return 0; } requestThrottleTimeMs() { return 0; }
+    admitFetched() { return { isAdmitted: true, waitMs: 0 }; } maxFetchBytes() { return Infinity; }
+    hasRequestTimeQuota() { return false; } countTime() {} mutationQuotaFor() { return null; }
+  }`,
+  // The page's consumers subscribe by name, never mix protocols in a group, and commit outside transactions.
+  "core/groups/consumer/classic-members": "export class ClassicMembers {}",
+  "core/groups/consumer/conversion": "export const toConsumerGroup = undefined, toClassicGroup = undefined;",
+  "core/groups/consumer/regexes":
+    "export class RegexResolver { resolveIfDue() {} } export const regexRejection = () => null;",
+  ...advertisedOnly("add-offsets-to-txn", { AddOffsetsToTxn: BROKER }),
+  ...advertisedOnly("txn-offset-commit", { TxnOffsetCommit: BROKER }),
+  // The page's brokers publish events, so the console need not poll them.
+  "console/server/feed/protocol-watch": "export const ProtocolWatch = undefined;",
   // The page has no clients but its own.
   "core/server/clients/connected-settings": "export class ConnectedSettings { onRequest() {} }",
   "core/server/handlers/connected-clients": "export const respondWithClients = undefined;",
@@ -121,9 +149,13 @@ const REPLACEMENTS = {
   "cluster/engines/kafka": "export const KAFKA_VERSION = undefined;",
 };
 
-/** Lets the minifier remove log messages, which the page never shows. It keeps their arguments' side effects. */
-function withoutLogging(code) {
-  return code.replace(/^ *(?=[\w.]*\blogger\.(?:debug|info|warn|error)\()/gm, "/* @__PURE__ */ ");
+/** Log messages, which the page never shows, and checks of the brokers' properties, which are fixed and valid. */
+const NEEDLESS_CALLS =
+  /^ *(?=(?:[\w.]*\blogger\.(?:debug|info|warn|error)|checkNode|checkSupported|rejectMisspeltGuards|warnAboutUnknownConfigs)\()/gm;
+
+/** Lets the minifier remove `NEEDLESS_CALLS`. It keeps their arguments' side effects. */
+function withoutNeedlessCalls(code) {
+  return code.replace(NEEDLESS_CALLS, "/* @__PURE__ */ ");
 }
 
 /** Writes `tab-worker.js` to `folder`. Requires the output of `tsc`. */
@@ -143,7 +175,10 @@ export async function buildTabWorker(root, folder) {
           const name = relative(compiled, path).split(sep).join("/").replace(/\.js$/, "");
           return REPLACEMENTS[name] ?? null;
         },
-        transform: withoutLogging,
+        transform: withoutNeedlessCalls,
+        renderChunk(code) {
+          return minifyMethods(code, this.parse(code));
+        },
       },
     ],
     build: {
@@ -155,7 +190,7 @@ export async function buildTabWorker(root, folder) {
       rolldownOptions: {
         checks: { bundlerTimings: false },
         // Vite keeps whitespace in library builds, so minification must be enabled here.
-        output: { codeSplitting: false, minify: true },
+        output: { codeSplitting: false, minify: true, comments: false },
       },
     },
   });

@@ -214,7 +214,7 @@ test("a slow-motion animation can be skipped", async () => {
 
 // test/sim/tab-chapters.test.ts plays every chapter on simulated brokers. The next tests play some of
 // them on real processes, using the page's own buttons. They cover network partitions, broker restarts
-// and an unclean election; their variants add a lost folder, a consumer group, log compaction and a
+// and an unclean election; their variants add a lost folder, a consumer group, a share group, log compaction and a
 // crash during a transaction.
 
 async function openChapter(id: string): Promise<Chapter> {
@@ -255,6 +255,7 @@ const PLAYED = [
   { id: "late", choice: 1 },
   { id: "empty", choice: 0 },
   { id: "group", choice: 0 },
+  { id: "queue", choice: 0 },
   { id: "last", choice: 0 },
   { id: "half", choice: 0 },
 ];

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
 import { type ChapterRun, lessonTopicName } from "../../src/learn/chapters/chapter.js";
 import { EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
+import { queue } from "../../src/learn/chapters/programs.js";
 import { chapterTexts } from "../../src/learn/story/chapter-telling.js";
 import {
   buildConsumerView,
@@ -268,6 +269,17 @@ for (const chapter of EVERY_CHAPTER) {
     }
   });
 }
+
+test("a worker keeps its job while the learner thinks for longer than a lock lasts", async () => {
+  const run = await player.begin(queue);
+  for (const step of queue.steps) {
+    await player.take(run, step);
+    // The default lock lasts 30 s, and each call lets 2 s pass.
+    if (run.completedSteps === 2) for (let i = 0; i < 16; i++) await player.settle(queue);
+  }
+  const shown = player.play.programs.map(({ name, state, delivery }) => `${name} ${state} ${delivery}`);
+  assert.deepEqual(shown, ["Ann crashed 1", "Ben done 2"]);
+});
 
 test("the chapters show all expected message losses, removals and claims about replicas", () => {
   const expected = [

@@ -6,8 +6,14 @@ import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
 import { gzipSync } from "node:zlib";
+import { movesUpTo } from "../../src/learn/chapters/chapter.js";
+import { EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
+import { queue } from "../../src/learn/chapters/programs.js";
+import { readLink } from "../../src/learn/tab/link.js";
 import type { FromWorker } from "../../src/learn/tab/protocol.js";
 import { root } from "../house/source.js";
+import { ChapterPlayer } from "../support/chapter-player.js";
+import { sample } from "../support/variants.js";
 
 /**
  * Maximum compressed size of the worker, in bytes. The worker is the largest download of a first
@@ -23,7 +29,18 @@ const BROWSER_GLOBALS_SCRIPT = `
   void import(workerData);
 `;
 
-test("the page's worker is a single small file that starts a cluster without Node modules", async () => {
+/** Plays chapters on the complete brokers, and returns the run. */
+async function playChapters() {
+  const player = new ChapterPlayer(1);
+  for (const chapter of sample([...new Set([queue, ...EVERY_CHAPTER])])) {
+    const run = await player.begin(chapter);
+    for (const move of movesUpTo(chapter)) await player.take(run, move);
+  }
+  return readLink((await player.linkTo(null)).text);
+}
+
+test("the page's worker is a single small file without Node modules, and runs like the complete brokers", async () => {
+  const { seed, script, us, hash } = await playChapters();
   const folder = await mkdtemp(join(tmpdir(), "holdfast-tab-"));
   try {
     const build = (await import(pathToFileURL(join(root, "scripts", "tab-worker.mjs")).href)) as {
@@ -41,11 +58,11 @@ test("the page's worker is a single small file that starts a cluster without Nod
       const opened = new Promise<FromWorker>((resolve, reject) => {
         worker.once("error", reject);
         worker.on("message", (message: FromWorker) => {
-          if (message.type === "ready") worker.postMessage({ type: "open", seed: 1, script: [], us: 0 });
+          if (message.type === "ready") worker.postMessage({ type: "open", seed, script, us });
           if (message.type === "hash" || message.type === "failed") resolve(message);
         });
       });
-      assert.equal((await opened).type, "hash");
+      assert.deepEqual(await opened, { type: "hash", us, hash });
     } finally {
       await worker.terminate();
     }

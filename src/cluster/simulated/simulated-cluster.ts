@@ -30,6 +30,7 @@ const DISK = { readUs: 40, writeUs: 40, syncUs: 500 };
 const PROPERTIES = {
   "offsets.topic.num.partitions": "3",
   "transaction.state.log.num.partitions": "3",
+  "share.coordinator.state.topic.num.partitions": "1",
   "holdfast.ack.after": "write",
   ...clusterDefaults(BROKER_COUNT),
 };

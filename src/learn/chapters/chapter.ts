@@ -7,9 +7,10 @@ export type Role = "leader" | "copy" | "third" | "all";
 
 /**
  * Ways in which a program joins or leaves its consumer group. `leave` sends LeaveGroup, whereas
- * `die` crashes without sending it.
+ * `die` crashes without sending it. A worker in a share group instead locks one message with `take`,
+ * and finishes it with `accept`.
  */
-export const GROUP_STEPS = ["join", "leave", "die"] as const;
+export const GROUP_STEPS = ["join", "leave", "die", "take", "accept"] as const;
 export type GroupStep = (typeof GROUP_STEPS)[number];
 
 /** One action of a `Move`. The actions of a move are executed in order. */
@@ -161,6 +162,8 @@ export const payHalf = (value: string): ChapterAction => ({ do: "pay", values: [
 export const join = (member: string): ChapterAction => ({ do: "join", member });
 export const leave = (member: string): ChapterAction => ({ do: "leave", member });
 export const die = (member: string): ChapterAction => ({ do: "die", member });
+export const take = (member: string): ChapterAction => ({ do: "take", member });
+export const accept = (member: string): ChapterAction => ({ do: "accept", member });
 export const kill = (role: Role): ChapterAction => ({ do: "kill", role });
 export const start = (role: Role): ChapterAction => ({ do: "start", role });
 export const wipe = (role: Role): ChapterAction => ({ do: "wipe", role });

@@ -4,7 +4,7 @@ import { learn } from "./learn.js";
 import { line } from "./line.js";
 import { all, alone, early, force, late, quorum, refused, sleep, slow, twice } from "./machines.js";
 import { forgetful, hasty, mistake, poison } from "./people.js";
-import { apart, group, half, last } from "./programs.js";
+import { apart, group, half, last, queue } from "./programs.js";
 import { blocked, destroy, failingDisk, leaderless, lying } from "./repair.js";
 
 /** Chapters that tell a short story, in the order in which the page offers them. */
@@ -24,6 +24,7 @@ export const CHAPTERS: readonly Chapter[] = [
   mistake,
   poison,
   group,
+  queue,
   last,
   half,
 ];

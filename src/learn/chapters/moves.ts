@@ -33,6 +33,8 @@ export function requestFor(
     case "join":
     case "leave":
     case "die":
+    case "take":
+    case "accept":
       return { path: "/api/team", body: { topic, name: action.member, step: action.do } };
     case "read": {
       const isolation = action.isCommitted === true ? { isolation: "read_committed" } : {};

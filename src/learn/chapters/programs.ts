@@ -1,7 +1,20 @@
-import { awaitEvents, type Chapter, die, join, leave, pay, payHalf, read, readCommitted, send } from "./chapter.js";
+import {
+  accept,
+  awaitEvents,
+  type Chapter,
+  die,
+  join,
+  leave,
+  pay,
+  payHalf,
+  read,
+  readCommitted,
+  send,
+  take,
+} from "./chapter.js";
 
-// Chapters about programs that share their work in a consumer group, or that send messages in a
-// transaction.
+// Chapters about programs that share their work in a consumer group or a share group, or that send
+// messages in a transaction.
 
 export const group: Chapter = {
   id: "group",
@@ -60,7 +73,64 @@ export const group: Chapter = {
     },
   ],
   end: "Consumers come and go. The group rebalances and continues from the committed offset.",
-  next: ["poison", "half"],
+  next: ["queue", "poison", "half"],
+};
+
+export const queue: Chapter = {
+  id: "queue",
+  title: "A worker dies with a job in her hands",
+  copies: 3,
+  scene: "Ann and Ben are workers in a share group. They use this topic as a queue.",
+  steps: [
+    {
+      button: "Send two jobs",
+      do: [send("cake"), send("tea")],
+      expect: [{ kind: "acknowledged", offset: 1 }],
+      say: "Two jobs are waiting in one partition.",
+    },
+    {
+      button: "Let Ann take a job",
+      do: [take("Ann")],
+      expect: [{ kind: "program", offset: 0, name: "Ann", state: "working" }],
+      say: "Ann is baking the cake. The leader has locked that job for her.",
+    },
+    {
+      ask: "Ben asks for a job too. What does he get?",
+      answers: [
+        { say: "Nothing", reply: "In a consumer group, you would be right.", see: "group" },
+        { say: "The cake", reply: "If Ann's lock had expired, you would be right." },
+        { say: "The tea", right: true, reply: "A share group locks single messages, not whole partitions." },
+      ],
+      button: "Let Ben do a job",
+      do: [take("Ben"), accept("Ben")],
+      expect: [{ kind: "program", offset: 1, name: "Ben", state: "done" }],
+      say: "Ben made the tea, and accepted that job. Ann is still baking.",
+    },
+    {
+      ask: "Ann is killed before the cake is done. Which jobs are delivered again?",
+      answers: [
+        { say: "None", reply: "If taking a job also finished it, you would be right.", see: "hasty" },
+        { say: "Only the cake", right: true, reply: "The brokers remember each accepted job." },
+        { say: "The cake and the tea", reply: "With only a committed offset, you would be right." },
+      ],
+      button: "Kill Ann, and let Ben ask",
+      do: [die("Ann"), take("Ben")],
+      expect: [
+        { kind: "program", offset: 0, name: "Ann", state: "crashed" },
+        { kind: "program", offset: 0, name: "Ben", state: "working" },
+      ],
+      say: "Ann's connection closed, so her lock ended. Ben has the cake now.",
+      danger: true,
+    },
+    {
+      button: "Let Ben finish",
+      do: [accept("Ben")],
+      expect: [{ kind: "program", offset: 0, name: "Ben", state: "done" }],
+      say: "The cake is done: after the tea, and on its second delivery.",
+    },
+  ],
+  end: "A dead worker's job goes to another worker. So jobs can start twice, and finish out of order.",
+  next: ["poison", "group"],
 };
 
 const tea = (price: number) => send(`tea ${price}`, { key: "tea" });

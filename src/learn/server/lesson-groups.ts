@@ -1,10 +1,12 @@
 import type { Admin } from "../../admin/admin.js";
 import type { ScheduledCall } from "../../admin/client/client-runtime.js";
+import { alterConfigs } from "../../admin/configs.js";
 import { Failure } from "../../admin/failure.js";
 import { committedOffsets, deleteGroup, listGroups } from "../../admin/groups/groups.js";
 import type { ConsoleFeed } from "../../console/server/feed/feed.js";
 import { audit } from "../../console/server/served-cluster.js";
 import type { Target } from "../../console/server/target.js";
+import { OFFSET_RESET } from "./queue-worker.js";
 
 /** Pattern that matches the consumer groups of chapters and lessons. */
 const LESSON_GROUP = /^(lesson-.*|breakdown-reader|me|kitchen|forgetful|hasty)$/;
@@ -57,9 +59,12 @@ async function deleteUnusedGroups(admin: Admin): Promise<boolean> {
   const groups = (await listGroups(admin)).filter(({ group }) => LESSON_GROUP.test(group));
   const empty = groups.filter(({ state }) => state === "Empty");
   const topics = new Set((await admin.metadata(null)).topics.map(({ name }) => name));
-  for (const { group } of empty) {
+  for (const { group, type } of empty) {
     const partitions = [...(await committedOffsets(admin, group)).keys()];
-    if (!partitions.some((name) => topics.has(name.replace(/-\d+$/, "")))) await deleteGroup(admin, group);
+    if (partitions.some((name) => topics.has(name.replace(/-\d+$/, "")))) continue;
+    await deleteGroup(admin, group);
+    if (type === "share")
+      await alterConfigs(admin, { type: "group", name: group }, [{ name: OFFSET_RESET, value: null }]);
   }
   return empty.length === groups.length;
 }

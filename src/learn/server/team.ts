@@ -5,6 +5,7 @@ import { GroupReader } from "../../admin/groups/group-reader.js";
 import type { ConsoleFeed } from "../../console/server/feed/feed.js";
 import type { Target } from "../../console/server/target.js";
 import type { GroupStep } from "../chapters/chapter.js";
+import { QueueWorker } from "./queue-worker.js";
 
 export interface GroupStepRequest {
   readonly topic: string;
@@ -28,14 +29,20 @@ interface Member {
   readonly done: Promise<void>;
 }
 
+interface RunningWorker {
+  readonly worker: QueueWorker;
+  end(isKilled: boolean): void;
+}
+
 /**
- * The programs that read a chapter's topic as members of one consumer group. Their names determine
- * the order in which they are assigned partitions.
+ * The programs that read a chapter's topic as members of one consumer group or share group. In a
+ * consumer group, their names determine the order in which they are assigned partitions.
  */
 export class GroupMembers {
   private readonly target: Target;
   private readonly feed: ConsoleFeed;
   private readonly members = new Map<string, Member>();
+  private readonly workers = new Map<string, RunningWorker>();
 
   constructor(target: Target, feed: ConsoleFeed) {
     this.target = target;
@@ -45,7 +52,13 @@ export class GroupMembers {
 
   async runStep({ topic, name, step }: GroupStepRequest): Promise<object> {
     const known = this.members.get(name);
-    if (step === "join") {
+    const running = this.workers.get(name);
+    if (step === "take") await (running?.worker ?? (await this.startWorker(topic, name))).take();
+    else if (step === "accept") {
+      if (running === undefined) throw new Failure(`${name} has no job.`);
+      await running.worker.accept();
+    } else if (step === "die" && running !== undefined) running.end(true);
+    else if (step === "join") {
       if (known !== undefined) throw new Failure(`${name} is already a member.`);
       await this.join(topic, name);
     } else {
@@ -60,6 +73,28 @@ export class GroupMembers {
   /** Stops all members. Call this before deleting their topic. */
   endAll(): void {
     for (const [name, member] of this.members) this.kill(name, member);
+    for (const { end } of this.workers.values()) end(false);
+  }
+
+  /** Starts a worker, whose connections stay open until it ends. */
+  private startWorker(topic: string, name: string): Promise<QueueWorker> {
+    return new Promise((onStarted, reject) => {
+      const run = (admin: Admin) =>
+        new Promise<void>((onEnded) => {
+          const worker = new QueueWorker(admin, this.feed, topic, name);
+          const end = (isKilled: boolean): void => {
+            lifetimeTimer.cancel();
+            this.workers.delete(name);
+            worker.stop(isKilled);
+            onEnded();
+          };
+          const lifetimeTimer = this.target.runtime.later(LIFETIME_MS, () => end(false), false);
+          this.workers.get(name)?.end(false);
+          this.workers.set(name, { worker, end });
+          onStarted(worker);
+        });
+      this.target.as(name, run).catch(reject);
+    });
   }
 
   private async join(topic: string, name: string): Promise<void> {

@@ -87,7 +87,8 @@ function lossHighlight({ lostCount }: Play): Highlight | null {
 }
 
 function ackDurationHighlight(play: Play): Highlight | null {
-  // After a fault, the duration of an earlier send would be misleading.
+  // After a fault, or a step of a share group's worker, the duration of an earlier send would be misleading.
+  if (play.programs.some(({ delivery }) => delivery !== null)) return null;
   return play.last === null || play.period?.kind !== "send" ? null : ackHighlight(play.last);
 }
 

@@ -42,6 +42,15 @@ export interface ReadResult {
   readonly problem: string;
 }
 
+/** What a chapter's program last did with a message. */
+export interface ProgramState {
+  readonly name: string;
+  readonly message: SentMessage;
+  readonly state: "working" | "done" | "crashed";
+  /** Number of times that a share group has delivered the message; null outside share groups. */
+  readonly delivery: number | null;
+}
+
 /** An exit of a broker process that occurs after the learner has sent a message. */
 export interface Death {
   readonly broker: number;
@@ -94,8 +103,8 @@ export class Play {
   period: Period | null = null;
   /** Followers that have fetched the last message but have not yet reported appending it. */
   readonly copying = new Set<number>();
-  /** Last message that a chapter's program has processed; null if there is none. */
-  program: { readonly name: string; readonly message: SentMessage; readonly isDone: boolean } | null = null;
+  /** The chapter's program that acted last, or all workers of its share group, by name. */
+  programs: readonly ProgramState[] = [];
   /** Producer run of each message in the brokers' logs, by broker and offset. */
   private readonly runsByOffset = new Map<string, string>();
   /** Messages that each broker's log contains or once contained, by broker and producer run. */
@@ -218,13 +227,9 @@ export class Play {
       case "read":
         this.onRead(event);
         break;
-      case "program": {
-        const message = this.messages.findLast(({ offset }) => offset === event.offset);
-        // Skip programs that write messages, because the page shows them as producers.
-        if (message !== undefined && detail.writes !== true)
-          this.program = { name: String(detail.name ?? "Kitchen"), message, isDone: detail.state === "done" };
+      case "program":
+        this.onProgram(event);
         break;
-      }
       case "caught-up":
         // Without an event feed, a replica can truncate and fetch between two polls unnoticed.
         if (detail.via === "protocol") this.recordAppend(broker, 0, event.offset);
@@ -272,6 +277,17 @@ export class Play {
    */
   isCompacted({ id }: Lane, { offset }: SentMessage): boolean {
     return this.runsByOffset.get(`${id} ${offset}`) === COMPACTED;
+  }
+
+  private onProgram({ offset, detail = {} }: ConsoleEvent): void {
+    const message = this.messages.findLast((each) => each.offset === offset);
+    // Skip programs that write messages, because the page shows them as producers.
+    if (message === undefined || detail.writes === true) return;
+    const name = String(detail.name ?? "Kitchen");
+    const delivery = typeof detail.delivery === "number" ? detail.delivery : null;
+    const others = delivery === null ? [] : this.programs.filter((each) => each.name !== name);
+    const program = { name, message, state: detail.state as ProgramState["state"], delivery };
+    this.programs = [...others, program].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   private onRun(detail: Readonly<Record<string, unknown>>): void {

@@ -2,6 +2,8 @@ import type { ConsoleEvent } from "../../console/event.js";
 import { clientText, counted } from "../../core/base/text.js";
 import type { Story } from "./story.js";
 
+const PROGRAM_VERBS: Readonly<Record<string, string>> = { working: "has locked", done: "is done with" };
+
 /**
  * Describes an event in a sentence for the transcript. Returns null if the transcript omits the
  * event.
@@ -59,7 +61,7 @@ export function describeEvent(event: ConsoleEvent, story: Story, isOwn: boolean)
         ? `The consumer got nothing: ${cause}.`
         : `The consumer got the record from broker ${broker}, with ${detail.equal === true ? "the bytes that were sent" : "different bytes"}.`;
     case "program":
-      return `The program ${detail.name ?? detail.group} ${detail.state === "done" ? "is done with" : "crashed at"} the record at offset ${offset}: ${withFullStop(cause ?? "")}`;
+      return `The program ${detail.name ?? detail.group} ${PROGRAM_VERBS[String(detail.state)] ?? "crashed at"} the record at offset ${offset}: ${withFullStop(cause ?? "")}`;
     case "offset-committed":
       return `The consumer committed offset ${offset}.`;
     case "truncated":

@@ -29,8 +29,8 @@ export class ClientWorld {
     this.cluster = cluster;
     const [machine] = cluster.clientMachines;
     const client = cluster.simulation.startProcess(machine, "console");
-    // The page's brokers have no share or streams groups, and a run must send the same requests in Node.
-    const runtime = { ...createClientRuntime(cluster, client, seed), ignoredApis: /Share|Streams/ };
+    // The page's brokers have no streams groups, and a run must send the same requests in Node.
+    const runtime = { ...createClientRuntime(cluster, client, seed), ignoredApis: /Streams/ };
     this.target = new Target(brokerAddresses(cluster), cluster, false, [], runtime);
     cluster.onNews = () => {
       this.hasNews = true;

@@ -12,7 +12,13 @@ const FAULT_TEXTS: Readonly<Record<string, string>> = {
   heal: "healed",
 };
 
-const GROUP_STEP_TEXTS: Readonly<Record<string, string>> = { join: "started", leave: "stopped", die: "killed" };
+const GROUP_STEP_TEXTS: Readonly<Record<string, string>> = {
+  join: "started",
+  leave: "stopped",
+  die: "killed",
+  take: "gave a job to",
+  accept: "finished the job of",
+};
 
 /** Formats a virtual time, such as 1:02.345. */
 export function formatVirtualTime(us: Moment): string {

@@ -20,6 +20,7 @@ const TERMS: Readonly<Record<string, string>> = {
   mistake: "deleted topic",
   poison: "committed offset",
   group: "rebalance",
+  queue: "share group",
   last: "log compaction",
   half: "transaction",
 };

@@ -14,7 +14,7 @@ import {
   withoutLosses,
 } from "../../story/log-cells";
 import type { Lane } from "../../story/parts";
-import type { Play, SentMessage } from "../../story/play";
+import type { Play, ProgramState, SentMessage } from "../../story/play";
 import type { Story } from "../../story/story";
 import type { PageAction, PageTexts } from "../../story/telling";
 import { timeText } from "../../story/time-bar";
@@ -411,17 +411,37 @@ function FetchLines({ play, story, lanes }: { play: Play; story: Story; lanes: r
   });
 }
 
-/** Draws the consumer, or the chapter's program that processes one message at a time. */
+/** Draws the consumer, the chapter's program, or the workers of its share group. */
 function Consumer({ play, chapter, line }: Pick<CastProps, "play" | "chapter"> & { line: number }) {
-  const { program } = play;
-  const { message, says, isIntact }: ConsumerView =
-    program === null
-      ? buildConsumerView(play, chapter)
-      : { message: program.message, says: program.isDone ? "done" : "crashed here", isIntact: program.isDone };
+  const [first] = play.programs;
+  if (first === undefined) return <Reader name="Consumer" view={buildConsumerView(play, chapter)} line={line} />;
+  const readers = play.programs.map((program) => (
+    <Reader key={program.name} name={program.name} view={programView(program)} line={line} />
+  ));
+  if (first.delivery === null) return readers;
+  return (
+    <div className="workers" style={row(line)}>
+      {readers}
+    </div>
+  );
+}
+
+interface ReaderView extends ConsumerView {
+  readonly isWorking?: boolean;
+}
+
+function programView({ message, state, delivery }: ProgramState): ReaderView {
+  const says = { working: "locked", done: "done", crashed: "crashed here" }[state];
+  const again = delivery !== null && delivery > 1 ? `, delivery ${delivery}` : "";
+  return { message, says: says + again, isIntact: state === "done", isWorking: state === "working" };
+}
+
+function Reader({ name, view, line }: { name: string; view: ReaderView; line: number }) {
+  const { message, says, isIntact, isWorking } = view;
   const kind = message === null ? "is-idle" : "wire";
   return (
     <div className={`reader ${kind}`} style={row(line)} aria-hidden="true" data-thing="reader">
-      <span className="who">{program?.name ?? "Consumer"}</span>
+      <span className="who">{name}</span>
       {message === null ? (
         <span className="slot">{says}</span>
       ) : (
@@ -435,8 +455,8 @@ function Consumer({ play, chapter, line }: Pick<CastProps, "play" | "chapter"> &
           "\u00a0"
         ) : (
           <>
-            <span className={isIntact ? "good" : "bad"}>
-              <Icon name={isIntact ? "check" : "cross"} />
+            <span className={isWorking ? "" : isIntact ? "good" : "bad"}>
+              <Icon name={isWorking ? "slow" : isIntact ? "check" : "cross"} />
             </span>{" "}
             {says}
           </>
