@@ -17,6 +17,12 @@ func (c Client) CreateTopic(topic Topic) {
 	must[any](c.remote, "createTopic", Fields{"topic": topic})
 }
 
+// ConfigureGroup sets configs of a group, such as "share.auto.offset.reset". The group need not exist yet.
+func (c Client) ConfigureGroup(group string, configs map[string]string) {
+	c.t.Helper()
+	must[any](c.remote, "configureGroup", Fields{"group": group, "configs": configs})
+}
+
 // Produce writes records with acks=all, and returns their positions in the same order.
 func (c Client) Produce(topic string, records ...NewRecord) []Position {
 	c.t.Helper()

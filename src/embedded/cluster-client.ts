@@ -1,4 +1,5 @@
 import type { Admin } from "../admin/admin.js";
+import { alterConfigs, type ConfigChange } from "../admin/configs.js";
 import { Failure, NoResponseFailure } from "../admin/failure.js";
 import { topicExists } from "../admin/lookups.js";
 import { pause } from "../admin/readiness.js";
@@ -8,7 +9,7 @@ import { createTopic } from "../admin/topics/topics.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
 import { defaultTimeoutMs, WAIT_TIMEOUT_MS } from "./default-timeout.js";
 import { withHoldfastErrors } from "./error.js";
-import { checkOptionNames, invalidValue, type ResolvedTopic, resolveTopic } from "./options.js";
+import { checkOptionNames, checkStrings, invalidValue, type ResolvedTopic, resolveTopic } from "./options.js";
 import { waitForCaughtUp, waitForRecord } from "./record-waits.js";
 import {
   type CaughtUpMatch,
@@ -104,6 +105,22 @@ export class ClusterClient {
     };
     await withHoldfastErrors(() => this.retry(create, timeoutMs), "INVALID_ARGUMENT");
     await withHoldfastErrors(() => this.#access.waitUntilInSync(topic.name, timeoutMs));
+  }
+
+  async configureGroup(group: string, configs: Readonly<Record<string, string>>): Promise<void> {
+    this.#access.requireOpen();
+    checkField("group", group, "The group");
+    const changes = Object.entries(checkStrings("`configs`", configs, "INVALID_ARGUMENT"));
+    const change = (): Promise<void> =>
+      this.alterGroup(
+        group,
+        changes.map(([name, value]) => ({ name, value })),
+      );
+    await withHoldfastErrors(change);
+  }
+
+  alterGroup(group: string, changes: readonly ConfigChange[], timeoutMs?: number): Promise<void> {
+    return this.retry((admin) => alterConfigs(admin, { type: "group", name: group }, changes), timeoutMs);
   }
 
   produce(

@@ -59,6 +59,10 @@ export class ConnectedCluster implements AsyncDisposable {
     await this.#client.createTopic(topic);
   }
 
+  configureGroup(group: string, configs: Readonly<Record<string, string>>): Promise<void> {
+    return this.#client.configureGroup(group, configs);
+  }
+
   produce(
     topic: string,
     records: readonly (string | NewRecord)[],

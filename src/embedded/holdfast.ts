@@ -293,6 +293,14 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
+   * Sets configs of a group, such as `{ "share.auto.offset.reset": "earliest" }`. The group need not
+   * exist yet, and keeps its other configs.
+   */
+  configureGroup(group: string, configs: Readonly<Record<string, string>>): Promise<void> {
+    return this.#client.configureGroup(group, configs);
+  }
+
+  /**
    * Writes records with acks=all, and returns their partitions and offsets in the same order. A
    * string is used as the record's value; an object may also have a key, headers, a partition and a
    * timestamp.

@@ -25,6 +25,8 @@ export class Namespace implements AsyncDisposable {
   /** Prefix of all names in this namespace. */
   readonly prefix: string;
   private readonly client: ClusterClient;
+  /** Names of the configs that were set, by group. Deleting a group does not remove its configs. */
+  private readonly groupConfigs = new Map<string, ReadonlySet<string>>();
 
   /** Do not call this constructor directly. Use `Holdfast.namespace` instead. */
   constructor(client: ClusterClient, prefix: string | undefined) {
@@ -51,6 +53,13 @@ export class Namespace implements AsyncDisposable {
   /** Creates a topic. Resolves with its full name once all its replicas are in sync. */
   createTopic(topic: string | TopicSpec): Promise<string> {
     return this.client.createTopic(topic, (name) => this.fullName(name));
+  }
+
+  /** Like `Holdfast.configureGroup`, for a group of this namespace. */
+  async configureGroup(group: string, configs: Readonly<Record<string, string>>): Promise<void> {
+    const name = this.fullName(group);
+    await this.client.configureGroup(name, configs);
+    this.groupConfigs.set(name, new Set([...(this.groupConfigs.get(name) ?? []), ...Object.keys(configs)]));
   }
 
   /** Like `Holdfast.produce`, for a topic of this namespace. */
@@ -85,6 +94,13 @@ export class Namespace implements AsyncDisposable {
     await withHoldfastErrors(async () => {
       await this.client.retry((admin) => this.deleteGroups(admin));
       await this.client.retry((admin) => this.deleteTopics(admin));
+      for (const [group, names] of this.groupConfigs) {
+        await this.client.alterGroup(
+          group,
+          Array.from(names, (name) => ({ name, value: null })),
+        );
+        this.groupConfigs.delete(group);
+      }
     });
   }
 

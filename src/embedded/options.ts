@@ -352,7 +352,11 @@ function checkCount(name: string, given: unknown, max: number, code: HoldfastErr
   );
 }
 
-function checkStrings(subject: string, given: unknown, code: HoldfastErrorCode): Readonly<Record<string, string>> {
+export function checkStrings(
+  subject: string,
+  given: unknown,
+  code: HoldfastErrorCode,
+): Readonly<Record<string, string>> {
   if (!isPlainObject(given)) throw invalidValue(subject, given, "an object with strings as values", code);
   for (const [name, value] of Object.entries(given)) {
     if (typeof value !== "string")

@@ -173,19 +173,24 @@ async function checkCaughtUp(
   endsByTopic: Map<string, readonly PartitionEnd[]>,
 ): Promise<CaughtUpGroup | string> {
   const found = await describeIfExists(admin, group);
-  const committed = (found?.committed ?? []).map(({ topic, partition, committed: offset }) => {
-    return { topic, partition, offset };
-  });
-  const read = [...committed, ...(found?.members ?? []).flatMap(({ partitions }) => partitions)];
+  const read = [...(found?.committed ?? []), ...(found?.members ?? []).flatMap(({ partitions }) => partitions)];
   const topics = topic === undefined ? [...new Set(read.map((each) => each.topic))] : [topic];
   for (const name of topics.filter((each) => !endsByTopic.has(each))) {
     // Members keep the partitions of a deleted topic until their next rebalance.
     if (topic === undefined && !(await topicExists(admin, name))) continue;
     endsByTopic.set(name, await fetchEndOffsets(admin, name));
   }
-  if (found === null || committed.length === 0) return "the group has committed nothing";
+  if (found === null || found.committed.length === 0)
+    return found?.isShareGroup ? "the group has acknowledged nothing" : "the group has committed nothing";
+  const committed = found.committed.map(({ topic, partition, committed: offset, unfinished }) => {
+    // A share group stores its start offset only with the next acknowledgement, so that can stay behind.
+    const finished =
+      unfinished === 0 ? endsByTopic.get(topic)?.find((each) => each.partition === partition) : undefined;
+    return { topic, partition, offset: Math.max(offset, finished?.end ?? 0) };
+  });
   const left = await findFirstUnread(admin, committed, [...endsByTopic.values()].flat());
-  if (left !== null) return `it has not committed ${left}`;
+  if (left !== null)
+    return found.isShareGroup ? `it has unfinished records at or after ${left}` : `it has not committed ${left}`;
   if (topic === undefined && isRebalancing(found)) return "it is rebalancing, so its topics are not known";
   return { group, offsets: committed.filter((each) => endsByTopic.has(each.topic)) };
 }

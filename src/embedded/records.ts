@@ -85,7 +85,8 @@ export interface RecordMatch {
 /**
  * Condition "caught-up": the group has committed the offsets of all records that its topics
  * contained at the time of the call. The group's topics are those in which it has a committed
- * offset or an assigned partition. If `topic` is set, only that topic counts.
+ * offset or an assigned partition. If `topic` is set, only that topic counts. A share group must
+ * have accepted, rejected or archived the records.
  */
 export interface CaughtUpMatch {
   readonly group: string;

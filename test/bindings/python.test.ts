@@ -27,6 +27,11 @@ describe("the wheel, in an empty virtual environment without Node", { skip: unle
     assert.match(await project.run(runTests), /\b6 passed\b/);
   });
 
+  test("the example of a share group's worker passes", async () => {
+    project.write("queue/test_worker.py", blocksOf("share-groups", "python").join("\n\n"));
+    assert.match(await project.run("pytest -W error queue"), /\b1 passed\b/);
+  });
+
   test("the binding's own tests pass", async () => {
     await project.run("pytest -W error ../bindings/python/tests");
   });

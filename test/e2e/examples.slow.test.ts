@@ -105,6 +105,7 @@ function runsElsewhere({ page, language, code }: Example): boolean {
   const [first] = code.split("\n");
   // test/bindings/ runs the guides of the other languages.
   if (/\/(pytest|junit|go)\.md$/.test(page)) return true;
+  if (page === "docs/guide/share-groups.md" && language === "python") return true;
   if (Object.values(SERVERS).some((beginning) => first.startsWith(beginning))) return true;
   return first in NOT_RUN_HERE || (/\/(recipes|snapshots|time)\.md$/.test(page) && language === "ts");
 }

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { after, before, beforeEach, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
 import { recordPorts } from "../../src/admin/client/record-ports.js";
+import { describeConfigs } from "../../src/admin/configs.js";
 import { callCoordinator } from "../../src/admin/groups/groups.js";
 import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
 import { RecordSender } from "../../src/admin/records/record-sender.js";
@@ -64,7 +65,7 @@ const CONSUME = "consume jobs --share workers --from-beginning";
 
 /** Returns a member of `workers`, which starts at the oldest record. */
 async function joinWorkers(memberId = "ann"): Promise<ScriptedShareConsumer> {
-  await holdfast("group alter workers share.auto.offset.reset=earliest share.delivery.count.limit=2");
+  await cluster.configureGroup("workers", { "share.auto.offset.reset": "earliest", "share.delivery.count.limit": "2" });
   return ScriptedShareConsumer.join(admin, "workers", "jobs", memberId);
 }
 
@@ -160,6 +161,34 @@ test("`why` and the console show what a group has accepted, archived and left", 
   await member.leave();
   await resetGroup(admin, "workers", { to: "offset", value: 3, dryRun: false });
   assert.equal(await holdfast(CONSUME), "d\n");
+});
+
+test("a group has caught up once it has finished all records, although its start offset stays behind", async () => {
+  const member = await joinWorkers();
+  const caughtUp = () => cluster.waitFor("caught-up", { group: "workers" }, 0);
+  await member.fetch();
+  await assert.rejects(caughtUp, /the group has acknowledged nothing/);
+  await member.acknowledge(0, [accept, release, reject, accept]);
+  await assert.rejects(caughtUp, /it has unfinished records at or after jobs-0@0/);
+  await member.fetch();
+  await member.acknowledge(1, [accept]);
+  assert.deepEqual((await caughtUp()).offsets, [{ topic: "jobs", partition: 0, offset: 4 }]);
+});
+
+test("a namespace's reset removes the configs of its groups, and an invalid config is rejected", async () => {
+  const names = await cluster.namespace();
+  const offsetReset = async () => {
+    const configs = await describeConfigs(admin, { type: "group", name: names.group("g") });
+    return configs.find(({ name }) => name === "share.auto.offset.reset")?.value;
+  };
+  await names.configureGroup("g", { "share.auto.offset.reset": "earliest" });
+  await assert.rejects(names.configureGroup("g", { "share.offset.reset": "latest" }), {
+    code: "FAILED",
+    message: /Unknown group config name: share\.offset\.reset/,
+  });
+  assert.equal(await offsetReset(), "earliest");
+  await names.reset();
+  assert.equal(await offsetReset(), "latest");
 });
 
 test("skipped time ends the locks that become due, and archives records at the delivery limit", async () => {

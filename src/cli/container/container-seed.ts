@@ -25,7 +25,7 @@ export async function takeSeed(environment: NodeJS.ProcessEnv): Promise<Seed | n
     const where = file === null ? "" : ", counting the seed file";
     throw new Failure(`${TOPICS}: ${repeated.name} is given twice${where}.`, "", ExitCode.usage);
   }
-  return { users: new Map(), acls: [], schemas: [], ...file, topics };
+  return { users: new Map(), acls: [], schemas: [], groups: [], ...file, topics };
 }
 
 /** Parses `NAME[:PARTITIONS[:REPLICATION-FACTOR[:CLEANUP-POLICY]]]`. */

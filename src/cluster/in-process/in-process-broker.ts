@@ -387,6 +387,11 @@ export class InProcessBroker implements RunningBroker {
     if (this.state === "running") this.gate?.run(() => this.node?.adoptProducer(transactionalId, producer, onAdopted));
   }
 
+  /** Ends all share sessions, which releases their records. Does nothing if the broker is down or paused. */
+  closeShareSessions(): void {
+    if (this.state === "running") this.gate?.run(() => this.node?.shares?.leader.closeAllSessions());
+  }
+
   acceptRegistryClient(socket: Socket): void {
     if (this.registry === null) socket.destroy();
     else this.registry.accept(socket);

@@ -1,5 +1,5 @@
 import type { TopicsImage } from "../../core/metadata/image.js";
-import type { Apis } from "../../core/protocol/apis.js";
+import { Apis } from "../../core/protocol/apis.js";
 import type { Request } from "../../core/server/front/request.js";
 import { TOPIC_LISTS } from "../../core/server/front/topic-faults.js";
 
@@ -29,7 +29,10 @@ export interface ClientRequest {
   readonly transactionalId: string | null;
   /** The `acks` of a Produce request, where −1 means all; null for other APIs. */
   readonly acks: number | null;
-  /** The partitions of Produce, Fetch, ListOffsets, OffsetCommit, TxnOffsetCommit and OffsetForLeaderEpoch. */
+  /**
+   * The partitions of Produce, Fetch, ListOffsets, OffsetCommit, TxnOffsetCommit, OffsetForLeaderEpoch,
+   * ShareFetch and ShareAcknowledge.
+   */
   readonly partitions: readonly RequestedPartition[];
 }
 
@@ -85,7 +88,8 @@ export function partitionsOf(
   { api, body }: Request,
   topics: TopicsImage,
 ): (RequestedPartition & { readonly records: Uint8Array | null })[] {
-  const [list = ""] = TOPIC_LISTS.get(api.key) ?? [];
+  const isShare = api.key === Apis.ShareFetch.key || api.key === Apis.ShareAcknowledge.key;
+  const [list = isShare ? "topics" : ""] = TOPIC_LISTS.get(api.key) ?? [];
   const entries = (body as Record<string, readonly TopicEntry[] | null | undefined>)[list] ?? [];
   return entries.flatMap(({ name, topic, topicId = "", partitions, partitionData }) =>
     (partitions ?? partitionData ?? []).map((each) => ({

@@ -105,12 +105,42 @@ const ADVICE = {
     "Kafka Connect": "watch for tasks in the state FAILED, and restart them or the worker",
     kafkajs: "exit on the consumer's CRASH event if its `restart` is false",
   },
+  "accept-late": {
+    any: "Accept a record only after its output is acknowledged or stored.",
+    Java: "call get() on each send before acknowledge(); with implicit acknowledgement, before the next poll() or commitSync()",
+    librdkafka: "call flush() before acknowledge(); with implicit acknowledgement, before the next poll() or commit",
+  },
+  "release-failed": {
+    any: "Check the result of every write. After a failure, release the record or exit, but do not accept or reject it.",
+    Java: "call get() on the Future of each send, and use share.acknowledgement.mode=explicit with AcknowledgeType.RELEASE",
+    librdkafka: "check the error in the delivery callback; flush() does not report failures",
+  },
+  "accept-handled": {
+    any: "Use a fixed group id, and accept each handled record before its lock ends, and on SIGTERM.",
+  },
+  "reject-invalid": { any: "Reject records that cannot be parsed or have no value, and only those." },
+  "share-read-committed": {
+    any: "Set share.isolation.level=read_committed on the group: with `holdfast group alter`, and for this run under `groups` in a seed file.",
+  },
 } satisfies Record<string, Advice>;
 
 export type Remedy = keyof typeof ADVICE;
 
-export function adviceFor(remedy: Remedy, library: Library | null): string {
-  const advice: Advice = ADVICE[remedy];
+/** The remedies that differ for a share consumer, which has no offsets to commit. */
+const FOR_SHARE_CONSUMERS: { readonly [R in Remedy]?: Remedy } = {
+  "commit-late": "accept-late",
+  "store-first": "accept-late",
+  "check-sends": "release-failed",
+  "check-calls": "release-failed",
+  rewind: "release-failed",
+  "fixed-group": "accept-handled",
+  "commit-on-stop": "accept-handled",
+  "read-committed": "share-read-committed",
+  poison: "reject-invalid",
+};
+
+export function adviceFor(remedy: Remedy, library: Library | null, isShareConsumer: boolean): string {
+  const advice: Advice = ADVICE[(isShareConsumer && FOR_SHARE_CONSUMERS[remedy]) || remedy];
   const specific = library && advice[library];
   return specific ? `${advice.any} With ${library}, ${specific}.` : advice.any;
 }

@@ -9,10 +9,13 @@ const SPLIT_QUIET_MS = 500;
 
 /** Returns why the program cannot be tested, or null if it can. */
 export async function runBaseline(trial: Trial): Promise<string | null> {
-  const { ledger, options } = trial;
+  const { ledger, options, traffic } = trial;
   await trial.skipUsedIds();
   await trial.start();
   if (!(await trial.until(() => trial.isReady, trial.patienceMs))) return whyNotReading(trial);
+  // A share group chooses its start a moment after its first fetch, and would skip records that arrive in between.
+  if (traffic.isShareConsumer)
+    await trial.stage.client.configureGroup(traffic.settings.groupId, { "share.auto.offset.reset": "earliest" });
   const inputs = await trial.feed(RECORDS);
   const counts = (): number[] => inputs.map((input) => ledger.countOf(input));
   const isEven = (): boolean => counts().every((count) => count > 0 && count === counts()[0]);
@@ -67,7 +70,7 @@ function whyNoOutput(trial: Trial): string {
   if (options.input === undefined && !traffic.hasConnected) return whyNotReading(trial);
   if (trial.lastEnd !== "") return `The program ${trial.lastEnd} when it got the first records. ${format}`;
   if (traffic.settings.isTransactional) return `The program wrote to ${output.label}, but committed no transaction.`;
-  if (options.outputTopic === null && traffic.committed.size > 0)
+  if (options.outputTopic === null && traffic.hasCommitted)
     return `The program committed the records, but wrote nothing to ${output.label}. If it buffers its output, a crash would lose them: flush before each commit. ${format}`;
   return `The program wrote nothing to ${output.label} within ${Math.round(trial.patienceMs / 1000)} s. ${format}`;
 }

@@ -28,7 +28,7 @@ const MAX_LISTED_IDS = 3;
 /** Judges a scenario at the end of the run, so that late output is not called lost. */
 export function judge(trial: Trial, observation: Observation): ScenarioResult {
   const { name, injection, doubt, missing, duplicated, stall, durationMs } = observation;
-  const { ledger, options, output } = trial;
+  const { ledger, options, output, traffic } = trial;
   const inputs = ledger.inputsOf(name);
   const findings: ChaosFinding[] = [];
   const notes: string[] = [];
@@ -45,7 +45,7 @@ export function judge(trial: Trial, observation: Observation): ScenarioResult {
       ...{
         when: injection.when || "No fault was injected.",
         because,
-        advice: adviceFor(remedy, trial.traffic.library),
+        advice: adviceFor(remedy, traffic.library, traffic.isShareConsumer),
       },
       evidence: affected.map((input) => evidenceOf(trial, input)),
     });
@@ -73,7 +73,7 @@ export function judge(trial: Trial, observation: Observation): ScenarioResult {
     else notes.push(`${text}. That is normal for at-least-once delivery; readers must expect it.`);
   }
 
-  const reordered = ledger.reordered(inputs);
+  const reordered = traffic.isShareConsumer ? [] : ledger.reordered(inputs);
   if (reordered.length > 0)
     add(
       "reordered",
@@ -85,10 +85,7 @@ export function judge(trial: Trial, observation: Observation): ScenarioResult {
   const read = injection.aborted?.filter((input) => ledger.countOf(input) > 0) ?? [];
   if (read.length > 0) {
     const text = `${counted(read.length, "aborted record")} reached ${output.label}`;
-    const because = trial.traffic.settings.readsUncommitted
-      ? "The consumer reads with the isolation level read_uncommitted."
-      : "The consumer asks for read_committed, but does not skip the aborted records that the broker points out.";
-    if (options.transactionalInput) add("aborted-read", read, text, [because, "read-committed"]);
+    if (options.transactionalInput) add("aborted-read", read, text, [whyAbortedRead(trial), "read-committed"]);
     else
       notes.push(
         `${text}. That is harmless unless the input is written in transactions; if it is, set ${options.nameOf("transactionalInput")}.`,
@@ -98,7 +95,7 @@ export function judge(trial: Trial, observation: Observation): ScenarioResult {
   const deadLetters = inputs.filter((input) => ledger.isDeadLetter(input));
   if (deadLetters.length > 0) notes.push(`${counted(deadLetters.length)} went to "${options.deadLetter}".`);
 
-  const others = [...trial.traffic.topicsWritten].filter(
+  const others = [...traffic.topicsWritten].filter(
     (topic) => ![options.outputTopic, options.deadLetter].includes(topic),
   );
   if (lost.length > 0 && name === "send-fails" && options.deadLetter === undefined && others.length > 0)
@@ -161,14 +158,29 @@ function whyLost(trial: Trial, { name, injection }: Observation, lost: readonly 
   )
     return [`${whyNoOffsets(trial)} After the restart, it skipped ${place}.`, "fixed-group"];
   const state = options.outputTopic === null ? "stored" : "acknowledged";
+  if (traffic.isShareConsumer)
+    return [
+      lost.some((input) => trial.isPromised(input))
+        ? `Your program accepted ${place} before the output was ${state}, so the group never delivered that part again.`
+        : `Your program did not accept ${place} within the delivery limit, so the group archived that part.`,
+      "accept-late",
+    ];
   return [
     `Your program committed past ${place} before the output was ${state}, so the group never read that part again.`,
     options.outputTopic === null ? "store-first" : "commit-late",
   ];
 }
 
+function whyAbortedRead({ traffic }: Trial): string {
+  if (traffic.isShareConsumer) return "The share group reads with the isolation level read_uncommitted.";
+  return traffic.settings.readsUncommitted
+    ? "The consumer reads with the isolation level read_uncommitted."
+    : "The consumer asks for read_committed, but does not skip the aborted records that the broker points out.";
+}
+
 function whyNoOffsets({ traffic, commitDelayMs }: Trial): string {
   if (traffic.groups.size > 1) return "Your program uses a new group id each time it starts.";
+  if (traffic.isShareConsumer) return "Your program does not accept its records.";
   return commitDelayMs === null
     ? "Your program commits no offsets."
     : "Your program does not continue at the committed offsets.";
@@ -179,6 +191,13 @@ function whyDuplicated(trial: Trial, { name, injection }: Observation, duplicate
   const { isTransactional, isIdempotent, commitsInTransactions, commitsDirectly, omitsGeneration } = traffic.settings;
   if (traffic.groups.size > 1 || (name === "idle-restart" && trial.commitDelayMs === null))
     return [`${whyNoOffsets(trial)} After the restart, it read the input again.`, "fixed-group"];
+  if (traffic.isShareConsumer)
+    return name === "idle-restart"
+      ? ["Your program had not accepted these records, although it was idle.", "commit-on-stop"]
+      : [
+          "A share group delivers at least once, and its acknowledgements cannot be part of a transaction.",
+          "idempotent-output",
+        ];
   if (name === "idle-restart") {
     if (duplicated.every(({ partition, offset }) => offset === injection.committed?.get(partition)))
       return [

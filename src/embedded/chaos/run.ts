@@ -60,10 +60,14 @@ export async function chaos(
 
 function reportOf(trial: Trial, observations: readonly Observation[]): ChaosReport {
   const scenarios = observations.map((observation) => judge(trial, observation));
-  const { library, settings } = trial.traffic;
+  const { library, settings, isShareConsumer } = trial.traffic;
   return {
     ok: scenarios.every(({ status }) => status === "passed" || status === "not-triggered"),
-    program: [...(library === null ? [] : [library]), ...settingsText(settings)].join(", "),
+    program: [
+      ...(library === null ? [] : [library]),
+      ...(isShareConsumer ? ["share consumer"] : []),
+      ...settingsText(settings),
+    ].join(", "),
     notes: notesOf(trial),
     scenarios,
   };
@@ -184,7 +188,10 @@ function notesOf({ traffic, options, output, ledger }: Trial): string[] {
     keys.size > 1 &&
       keys.size === ledger.inputs.length &&
       `Order was not checked, because no ${nameOf("key")} repeats.`,
-    isOrderUnknown && "Order was not checked, because a query may return its rows in any order.",
+    traffic.isShareConsumer && "Order was not checked, because a share group does not keep it.",
+    !traffic.isShareConsumer &&
+      isOrderUnknown &&
+      "Order was not checked, because a query may return its rows in any order.",
     output.hold === undefined &&
       scenarios.includes("kill-after-commit") &&
       `Writes to ${output.label} cannot be held, so kill-after-commit can miss a commit that runs ahead of a fast handler. ${nameOf("outputHttp")} can hold them.`,

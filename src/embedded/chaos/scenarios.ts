@@ -111,13 +111,16 @@ export const SCENARIOS: Record<Exclude<ScenarioName, "baseline">, (trial: Trial)
     await trial.until(() => held.length > 0, trial.commitDelayMs === null ? 0 : Math.max(waitMs, trial.patienceMs));
     if (held.length === 0) {
       stop();
-      return { when: "", missed: "The program committed no offsets." };
+      return { when: "", missed: noCommitsText(trial) };
     }
     await trial.restart(() => {
       stop();
       for (const request of held) request.drop();
     });
-    return { when: "Your program was killed just before its offset commit reached the coordinator." };
+    const moment = trial.traffic.isShareConsumer
+      ? "its acknowledgements reached the leader"
+      : "its offset commit reached the coordinator";
+    return { when: `Your program was killed just before ${moment}.` };
   },
 
   async "idle-restart"(trial) {
@@ -156,10 +159,8 @@ export const SCENARIOS: Record<Exclude<ScenarioName, "baseline">, (trial: Trial)
     await trial.feed(RECORDS);
     const isWorking = (): boolean =>
       writes.held.length + opening.held.length > 0 ||
-      commits.held.some(({ summary }) =>
-        summary.partitions.some(({ partition, offset }) =>
-          ledger.inputsOf("zombie").some((input) => input.partition === partition && input.offset < (offset ?? 0)),
-        ),
+      commits.held.some(({ summary, request }) =>
+        ledger.inputsOf("zombie").some((input) => traffic.covers(summary, request, input)),
       );
     await trial.until(() => {
       // A late commit of earlier records would keep the program from reaching the new ones.
@@ -274,8 +275,12 @@ async function commitWaitMs(trial: Trial): Promise<number> {
   return Math.max(AUTO_COMMIT_MS, (trial.commitDelayMs ?? 0) + CONFIRMATION_MS);
 }
 
-function withoutCommits({ options, commitDelayMs }: Trial): Pick<Injection, "missed"> {
-  return options.input !== undefined && commitDelayMs === null ? { missed: "The program committed no offsets." } : {};
+function withoutCommits(trial: Trial): Pick<Injection, "missed"> {
+  return trial.options.input !== undefined && trial.commitDelayMs === null ? { missed: noCommitsText(trial) } : {};
+}
+
+function noCommitsText({ traffic }: Trial): string {
+  return traffic.isShareConsumer ? "The program accepted no records." : "The program committed no offsets.";
 }
 
 /** Waits until the program declares a record handled that has no output. */
@@ -317,7 +322,8 @@ async function killAfterCommitUnheld(trial: Trial): Promise<Injection> {
   return { when: `Your program was killed just after ${moment}.`, promised, ...withoutCommits(trial) };
 }
 
-function promiseText({ options, traffic }: Trial, [{ id, partition }]: readonly Input[]): string {
+function promiseText({ options, traffic }: Trial, [{ id, partition, offset }]: readonly Input[]): string {
   if (options.input === undefined) return `it printed ${id}`;
+  if (traffic.isShareConsumer) return `it accepted offset ${offset} of ${options.input}-${partition}`;
   return `it committed offset ${traffic.committed.get(partition)} of ${options.input}-${partition}`;
 }

@@ -33,7 +33,19 @@ const PROPERTIES = {
   // All groups then have the same coordinator, which `leader-dies` can spare.
   "offsets.topic.num.partitions": "1",
   "transaction.state.log.num.partitions": "1",
+  "share.coordinator.state.topic.num.partitions": "1",
+  // A restarted member of a share or streams group would otherwise wait 5 s for its partitions.
+  ...quickAssignment("share"),
+  ...quickAssignment("streams"),
 };
+
+function quickAssignment(type: "share" | "streams"): Record<string, string> {
+  return {
+    [`group.${type}.min.heartbeat.interval.ms`]: "500",
+    [`group.${type}.heartbeat.interval.ms`]: "500",
+    [`group.${type}.assignment.interval.ms`]: "0",
+  };
+}
 
 /** The cluster of one run, with its topics and schemas. */
 export class Stage {
@@ -121,11 +133,12 @@ export class Stage {
     );
   }
 
-  /** Removes all members from their groups, as their session timeouts would. */
+  /** Removes all members from their groups and releases their record locks, as their timeouts would. */
   async expireMembers(handedOut: Map<string, Set<string>>): Promise<void> {
     const members = new Map(groupMembers(this.cluster.brokers));
     for (const [group, ids] of handedOut) members.set(group, [...new Set([...(members.get(group) ?? []), ...ids])]);
     handedOut.clear();
+    for (const broker of this.cluster.brokers) broker.closeShareSessions();
     let attempts = 0;
     await removeFromGroups(this.cluster.brokers, members, "the session expired", () => {
       if (++attempts > READY_TIMEOUT_MS / 2) throw new HoldfastError("NOT_READY", "The groups have no coordinator.");

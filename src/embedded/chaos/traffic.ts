@@ -4,11 +4,13 @@ import type { RequestWatcher } from "../../cluster/requests/request-tap.js";
 import { Apis } from "../../core/protocol/apis.js";
 import { ObservedSettings } from "../../core/server/clients/observed-settings.js";
 import type { Request } from "../../core/server/front/request.js";
+import { type AcknowledgeResponse, contains, finishedIn, isStored, type OffsetRun } from "./acknowledgements.js";
+import type { Input } from "./ledger.js";
 import { type Library, libraryOf } from "./libraries.js";
 import { PARTITIONS } from "./templates.js";
 
 /** The fields of the responses that `Traffic` reads. */
-interface Response {
+interface Response extends AcknowledgeResponse {
   readonly errorCode?: number;
   readonly memberId?: string;
   readonly topics?: readonly { readonly partitions?: readonly { readonly errorCode?: number }[] }[];
@@ -16,7 +18,12 @@ interface Response {
 
 /** The timestamps with which ListOffsets asks for the ends of a log. */
 const [LATEST, EARLIEST] = [-1, -2];
-const JOINING_APIS: readonly string[] = ["JoinGroup", "ConsumerGroupHeartbeat", "StreamsGroupHeartbeat"];
+const JOINING_APIS: readonly string[] = [
+  "JoinGroup",
+  "ConsumerGroupHeartbeat",
+  "StreamsGroupHeartbeat",
+  "ShareGroupHeartbeat",
+];
 
 /** Follows the requests of the program under test. */
 export class Traffic implements RequestWatcher {
@@ -27,6 +34,8 @@ export class Traffic implements RequestWatcher {
   hasTriedLogin = false;
   /** Whether the program first asked only for the end of the input, as auto.offset.reset=latest does. */
   startsAtLatest = false;
+  /** Whether the program reads the input in a share group, where it acknowledges records instead of committing. */
+  isShareConsumer = false;
   /** Number of transactions that the program has aborted. */
   aborts = 0;
   readonly groups = new Set<string>();
@@ -40,6 +49,8 @@ export class Traffic implements RequestWatcher {
   private readonly input: string | undefined;
   private readonly output: string | null;
   private readonly fetched = new Set<number>();
+  /** The records of the input that a share consumer has accepted or rejected. */
+  private readonly finished: OffsetRun[] = [];
   private readonly askedTimestamps = new Set<number>();
   /** Produce requests for the output that have no response yet. */
   private readonly pending = new Set<ClientRequest>();
@@ -69,9 +80,27 @@ export class Traffic implements RequestWatcher {
     this.fetched.clear();
   }
 
-  /** Returns whether a commit would move the offset of an input partition forward. */
-  advances({ partitions }: ClientRequest): boolean {
-    return partitions.some(
+  get hasCommitted(): boolean {
+    return this.committed.size + this.finished.length > 0;
+  }
+
+  /** Returns whether the program's group will not deliver the record again. */
+  isCommitted(input: Input): boolean {
+    return input.offset < (this.committed.get(input.partition) ?? 0) || contains(this.finished, input);
+  }
+
+  /** Returns whether a commit or acknowledgement includes the record. */
+  covers(summary: ClientRequest, request: Request, input: Input): boolean {
+    if (contains(finishedIn(summary, request, this.input), input)) return true;
+    return summary.partitions.some(
+      ({ partition, offset }) => partition === input.partition && input.offset < (offset ?? 0),
+    );
+  }
+
+  /** Returns whether a request would move the offset of an input partition forward, or finish one of its records. */
+  advances(summary: ClientRequest, request: Request): boolean {
+    if (finishedIn(summary, request, this.input).length > 0) return true;
+    return summary.partitions.some(
       ({ topic, partition, offset }) => topic === this.input && (offset ?? 0) > (this.committed.get(partition) ?? 0),
     );
   }
@@ -99,9 +128,14 @@ export class Traffic implements RequestWatcher {
       case "Fetch":
         if (ofInput.length > 0 && !this.topicsRead.has(ofInput[0].topic))
           this.startsAtLatest = this.askedTimestamps.has(LATEST) && !this.askedTimestamps.has(EARLIEST);
-        for (const { topic } of partitions) this.topicsRead.add(topic);
-        for (const { partition } of ofInput) this.fetched.add(partition);
+        this.onFetch(summary);
         return request;
+      case "ShareFetch":
+        this.isShareConsumer ||= ofInput.length > 0;
+        this.onFetch(summary);
+        return this.watchAcknowledgements(summary, request);
+      case "ShareAcknowledge":
+        return this.watchAcknowledgements(summary, request);
       case "Produce":
         for (const { topic } of partitions) this.topicsWritten.add(topic);
         if (!isOutput) return request;
@@ -137,6 +171,21 @@ export class Traffic implements RequestWatcher {
     for (const each of this.pending) if (each.connection === connection) this.pending.delete(each);
   }
 
+  private onFetch({ partitions }: ClientRequest): void {
+    for (const { topic, partition } of partitions) {
+      this.topicsRead.add(topic);
+      if (topic === this.input) this.fetched.add(partition);
+    }
+  }
+
+  private watchAcknowledgements(summary: ClientRequest, request: Request): Request {
+    const runs = finishedIn(summary, request, this.input);
+    if (runs.length === 0) return request;
+    return onCompletion(request, (response) => {
+      this.finished.push(...runs.filter((run) => response !== null && isStored(run, response)));
+    });
+  }
+
   private commit({ partitions }: ClientRequest): void {
     for (const { topic, partition, offset } of partitions)
       if (topic === this.input && offset !== null) this.committed.set(partition, offset);
@@ -155,6 +204,7 @@ function onCompletion(request: Request, hook: (response: Response | null) => voi
   return request.withResponder({
     respond(copy, response) {
       hook(response as Response);
+      request.loans = copy.loans;
       request.throttle(copy.throttleMs);
       request.respond(response as object);
     },

@@ -2,7 +2,6 @@ import { availableParallelism, loadavg } from "node:os";
 import { pause } from "../../admin/readiness.js";
 import { REGISTRY_VARIABLE } from "../../admin/registry/own-registry.js";
 import { Guardian } from "../../cluster/guardian.js";
-import type { ClientRequest } from "../../cluster/requests/client-request.js";
 import type { HoldRule } from "../../cluster/requests/request-tap.js";
 import type { WaitingRequest } from "../../cluster/requests/tapped-connection.js";
 import { awakeMs } from "../../runtime/time/awake-time.js";
@@ -91,9 +90,9 @@ export class Trial {
     return ms * Math.min(MAX_SLOWDOWN, Math.max(1, loadavg()[0] / availableParallelism()));
   }
 
-  /** Returns whether the program has declared a record handled, by committing past it or by printing its id. */
-  isPromised({ id, partition, offset }: Input): boolean {
-    return partition < 0 ? this.printed.has(id) : offset < (this.traffic.committed.get(partition) ?? 0);
+  /** Returns whether the program has declared a record handled, by committing, acknowledging or printing its id. */
+  isPromised(input: Input): boolean {
+    return input.partition < 0 ? this.printed.has(input.id) : this.traffic.isCommitted(input);
   }
 
   /** Returns the inputs of this scenario that the program has declared handled, although they have no output. */
@@ -147,10 +146,10 @@ export class Trial {
     return { held, stop: () => rules.delete(complete) };
   }
 
-  /** Holds the commits that would move an offset of the input forward. */
+  /** Holds the commits that would move an offset of the input forward, and the acknowledgements that would finish a record. */
   holdCommits(onHeld?: () => void): ReturnType<Trial["holdRequests"]> {
-    const where = (request: ClientRequest): boolean => this.traffic.advances(request);
-    return this.holdRequests({ apis: ["OffsetCommit", "TxnOffsetCommit"], where }, onHeld);
+    const apis = ["OffsetCommit", "TxnOffsetCommit", "ShareFetch", "ShareAcknowledge"] as const;
+    return this.holdRequests({ apis, where: (summary, request) => this.traffic.advances(summary, request) }, onHeld);
   }
 
   /**
@@ -196,7 +195,7 @@ export class Trial {
     const done = ledger.inputs.filter((input) => ledger.isDone(input)).length;
     const progress = done + ledger.inputs.filter((input) => this.isPromised(input)).length;
     if (done > 0) this.firstOutputMs ??= awakeMs();
-    if (traffic.committed.size > 0) this.commitDelayMs ??= awakeMs() - (this.firstOutputMs ?? awakeMs());
+    if (traffic.hasCommitted) this.commitDelayMs ??= awakeMs() - (this.firstOutputMs ?? awakeMs());
     if (progress > this.progress) this.onProgress();
     this.progress = progress;
   }

@@ -50,6 +50,9 @@ const CLIENT_METHODS = {
   createTopic: taking<Client>(["topic"], (client, { topic }) =>
     client.createTopic(isPlainObject(topic) ? withoutNulls(topic) : (topic as Params)),
   ),
+  configureGroup: taking<Client>(["group", "configs"], (client, { group, configs }) =>
+    client.configureGroup(group, configs),
+  ),
   produce: (client, { topic, records, ...options }) => client.produce(topic, decodeRecords(records), options),
   records: async (client, { topic, ...options }) => (await client.records(topic, options)).map(encodeRecord),
   why: (client, question) => client.why(question),

@@ -28,10 +28,10 @@ export interface SeedTarget {
 }
 
 /**
- * Creates missing schemas, topics and ACLs, sets the users' passwords, and writes the records of topics that
- * never had any. Applying a seed again adds nothing.
+ * Creates missing schemas, topics and ACLs, sets the users' passwords and the groups' configs, and writes the
+ * records of topics that never had any. Applying a seed again adds nothing.
  */
-export async function applySeed({ topics, users, acls, schemas }: Seed, target: SeedTarget): Promise<void> {
+export async function applySeed({ topics, users, acls, schemas, groups }: Seed, target: SeedTarget): Promise<void> {
   const { access, accessControl, timeoutMs } = target;
   const client = new ClusterClient(access);
   for (const [name, password] of users) await client.retry(() => accessControl.createUser(name, password), timeoutMs);
@@ -41,6 +41,10 @@ export async function applySeed({ topics, users, acls, schemas }: Seed, target: 
     if (!(await client.retry((admin) => topicExists(admin, topic.name), timeoutMs)))
       await client.createInSync(topic, true, timeoutMs);
     if (topic.records.length > 0) await writeRecords(await access.admin(), topic, target);
+  }
+  for (const { name, configs } of groups) {
+    const changes = Object.entries(configs).map(([key, value]) => ({ name: key, value }));
+    await client.alterGroup(name, changes, timeoutMs);
   }
   // ACLs come last, because they may take rights away from this client.
   for (const acl of acls) await client.retry(() => accessControl.createAcl(acl), timeoutMs);

@@ -35,6 +35,8 @@ test("the error for an invalid seed names the place, but no password", () => {
       /^users, for shop, has the type array, but must be a password of at least one character.$/,
     ],
     ['{"acls":[{"user":"x","operation":"read","topic":"a"}]}', /^acls\[0\].user is "x", .* a name in `users`/],
+    ['{"groups":["g"]}', /^groups\[0\] is "g", but must be an object with a `name` and `configs`/],
+    ['{"groups":[{"name":"g","configs":{"a":1}}]}', /^groups\[0\].configs, for a, is 1, but must be a string/],
     [withRecord('{"id":1}'), /^topics\[0\].records\[0\] is \{"id":1\}, but must be .* with a `value`/],
     [withRecord('{"value":1,"partition":2}'), /partition is 2, but must be a partition number below 2/],
     [withRecord('{"value":1,"timestamp":-1}'), /timestamp is -1, but must be a time/],

@@ -7,7 +7,7 @@ import { decodeTextFile } from "../../core/config/file-text.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { parseMembers } from "../../schemas/json-text.js";
 import { formatValue, HoldfastError } from "../error.js";
-import { invalidValue, isPlainObject, type ResolvedTopic, resolveTopic } from "../options.js";
+import { checkStrings, invalidValue, isPlainObject, type ResolvedTopic, resolveTopic } from "../options.js";
 import { requireFields, resolveAcl, resolveUsers } from "../secure-options.js";
 import { findRepeatedName } from "./repeated-names.js";
 import { optionalText, parseSeedSchema, type SeedSchema } from "./seed-schemas.js";
@@ -24,6 +24,11 @@ export interface SeedTopic extends ResolvedTopic {
   readonly keySchema?: string;
 }
 
+export interface SeedGroup {
+  readonly name: string;
+  readonly configs: Readonly<Record<string, string>>;
+}
+
 /** The validated contents of a seed file. */
 export interface Seed {
   readonly topics: readonly SeedTopic[];
@@ -31,9 +36,10 @@ export interface Seed {
   readonly users: ReadonlyMap<string, string>;
   readonly acls: readonly Acl[];
   readonly schemas: readonly SeedSchema[];
+  readonly groups: readonly SeedGroup[];
 }
 
-const FILE_FIELDS = ["topics", "users", "acls", "schemas"];
+const FILE_FIELDS = ["topics", "users", "acls", "schemas", "groups"];
 const TOPIC_FIELDS = ["name", "partitions", "replicationFactor", "configs", "records", "schema", "keySchema"];
 const RECORD_FIELDS = ["value", "key", "headers", "partition", "timestamp"];
 const CODE = "INVALID_OPTION";
@@ -75,6 +81,7 @@ export function parseSeed(text: string, folder = "."): Seed {
   return {
     topics,
     schemas,
+    groups: itemsOf("groups", members.get("groups")).map(parseGroup),
     users,
     acls: acls.map((acl, index) => resolveAcl(`acls[${index}]`, acl, users, CODE, "users")),
   };
@@ -100,6 +107,16 @@ function parseTopic(text: string, index: number): SeedTopic {
     keySchema: optionalText(`${subject}.keySchema`, keySchema),
     records: records.map((each, at) => parseRecord(`${subject}.records[${at}]`, each, topic)),
   };
+}
+
+function parseGroup(text: string, index: number): SeedGroup {
+  const subject = `groups[${index}]`;
+  const given: unknown = JSON.parse(text);
+  if (!isPlainObject(given)) throw invalidValue(subject, given, "an object with a `name` and `configs`");
+  requireFields(subject, given, ["name", "configs"], CODE);
+  const { name, configs } = given;
+  if (typeof name !== "string" || name === "") throw invalidValue(`${subject}.name`, name, "the id of a group");
+  return { name, configs: checkStrings(`${subject}.configs`, configs, CODE) };
 }
 
 function parseRecord(subject: string, text: string, { partitions }: ResolvedTopic): SeedRecord {

@@ -22,6 +22,10 @@ class Client(Remote):
         topic = {"name": name, "partitions": partitions, "replicationFactor": replication_factor, "configs": configs}
         return self._call("createTopic", topic=topic) or name
 
+    def configure_group(self, group: str, configs: Mapping[str, str]) -> None:
+        """Sets configs of a group, such as `share.auto.offset.reset`. The group need not exist yet."""
+        self._call("configureGroup", group=group, configs=dict(configs))
+
     def produce(
         self,
         topic: str,

@@ -46,6 +46,7 @@ export class ObservedSettings {
       }
       case Apis.ConsumerGroupHeartbeat.key:
       case Apis.StreamsGroupHeartbeat.key:
+      case Apis.ShareGroupHeartbeat.key:
         this.groupId = (body as { groupId: string }).groupId;
         break;
       case Apis.OffsetCommit.key:

@@ -29,6 +29,11 @@ public abstract class Client {
     remote.call("createTopic", Map.of("topic", Map.of("name", name, "partitions", partitions, "configs", configs)));
   }
 
+  /** Sets configs of a group, such as {@code share.auto.offset.reset}. The group need not exist yet. */
+  public void configureGroup(String group, Map<String, String> configs) {
+    remote.call("configureGroup", Map.of("group", group, "configs", configs));
+  }
+
   /** Writes a record for each value. */
   public List<Position> produce(String topic, String... values) {
     return produce(topic, Stream.of(values).map(NewRecord::of).toArray(NewRecord[]::new));

@@ -41,6 +41,7 @@ class BindingTest {
   void recordsKeepTheirBytesAndLongNumbers(Cluster cluster) {
     try (Namespace names = cluster.namespace()) {
       names.createTopic("t", 2, Map.of());
+      names.configureGroup("g", Map.of("share.auto.offset.reset", "earliest"));
       NewRecord full = NewRecord.json(Long.MAX_VALUE).key(new byte[] {-1}).header("a", "é").timestamp(cluster.now());
       NewRecord empty = NewRecord.tombstone().header("none", (String) null);
       assertEquals(new Position(1, 0), names.produce("t", full.partition(1), empty).get(0));
