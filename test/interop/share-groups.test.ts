@@ -42,12 +42,13 @@ test("every kafka-share-groups.sh command prints the same output as it does agai
 
   await makeTopic(cluster, "t:2:3");
   await startAtEarliest(cluster, "g");
-  for (const partition of [0, 1]) await sendBatches(cluster, "t", partition, 2);
+  // With a second batch, the stored start offset would depend on when the client acknowledges the first.
+  for (const partition of [0, 1]) await sendBatches(cluster, "t", partition, 1);
   const file = readFileSync(join(repositoryRoot(), "test", "interop", "share-groups-tool.txt"), "utf8");
   const [withMember, withoutMember] = file.trimEnd().split("\n\n");
   const member = await javaClient(["share", cluster.bootstrapServers, "t", "g", "accept"]);
   try {
-    await until("all records are accepted", 120_000, async () => member.acknowledged.length === 20);
+    await until("all records are accepted", 120_000, async () => member.acknowledged.length === 10);
     await replay(withMember);
   } finally {
     await member.leave();
