@@ -1,14 +1,18 @@
 // Builds the worker that runs a simulated cluster inside a page. The worker is a single file
 // without dependencies.
+import { readFileSync } from "node:fs";
 import { join, relative, sep } from "node:path";
 import { minifyMethods } from "./minify-methods.mjs";
 
-/** Returns a replacement for the schemas of an API that the page's brokers do not serve. */
+/** Returns a replacement for the schemas of an API that the page's brokers do not serve. It keeps their versions. */
 function withoutFields(file) {
   const api = file.replace(/^\d+/, "").replace(/-(\w)/g, (_, letter) => letter.toUpperCase());
-  const code = `import { message } from "../schema.js";
-    export const ${api}Request = message("", "0", "0+", {}), ${api}Response = ${api}Request;`;
-  return [`core/protocol/messages/${file}`, code];
+  const replace = (original) => {
+    const [, versions] = /message\(\s*"\w+Request",\s*("[^"]+")/.exec(original);
+    return `import { message } from "../schema.js";
+      export const ${api}Request = message("", ${versions}, "0+", {}), ${api}Response = ${api}Request;`;
+  };
+  return [`core/protocol/messages/${file}`, replace];
 }
 
 /** Returns a replacement for the schemas of a group record that the page's brokers never write. */
@@ -173,7 +177,8 @@ export async function buildTabWorker(root, folder) {
         enforce: "pre",
         load(path) {
           const name = relative(compiled, path).split(sep).join("/").replace(/\.js$/, "");
-          return REPLACEMENTS[name] ?? null;
+          const replacement = REPLACEMENTS[name] ?? null;
+          return typeof replacement === "function" ? replacement(readFileSync(path, "utf8")) : replacement;
         },
         transform: withoutNeedlessCalls,
         renderChunk(code) {
