@@ -1,10 +1,15 @@
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
+import type { Readable } from "node:stream";
 import { after, before, beforeEach, test } from "node:test";
+import { promisify } from "node:util";
 import { Admin } from "../../src/admin/admin.js";
 import { recordPorts } from "../../src/admin/client/record-ports.js";
 import { describeConfigs } from "../../src/admin/configs.js";
-import { callCoordinator } from "../../src/admin/groups/groups.js";
+import { callCoordinator, commitOffsets } from "../../src/admin/groups/groups.js";
 import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
 import { RecordSender } from "../../src/admin/records/record-sender.js";
 import { Backup } from "../../src/cluster/backup/backup.js";
@@ -17,6 +22,7 @@ import { AcknowledgeType } from "../../src/core/shares/acknowledgements.js";
 import { Holdfast, type Snapshot } from "../../src/index.js";
 import { makeTopic, startCluster, until } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
+import { MAIN } from "../support/main-process.js";
 import { MemoryStore } from "../support/memory-store.js";
 import { ScriptedShareConsumer } from "../support/scripted-share-consumer.js";
 import { sendBatches, startAtEarliest } from "../support/share-tests.js";
@@ -90,6 +96,50 @@ test("`consume --share` takes only the records that it prints, and `group` descr
   assert.equal(await holdfast(`${CONSUME} --max-messages 2`), "a\nb\n");
   await holdfast("group delete workers");
   assert.equal(await holdfast("group list"), "");
+  assert.equal(await holdfast(CONSUME), "a\nb\nc\nd\n");
+});
+
+test("`trace` and a shift take a share group that has finished all records to be at the end of the log", async () => {
+  await holdfast(`${CONSUME} --max-messages 1`);
+  assert.match(await holdfast("trace jobs:0@0"), /^Group workers committed 0\.$/m);
+  await holdfast(CONSUME);
+  assert.match(await holdfast("trace jobs:0@3"), /^Group workers committed 4 and has read the record\.$/m);
+  await holdfast("group reset workers --topic jobs --shift-by -1");
+  assert.equal(await holdfast(CONSUME), "d\n");
+  await commitOffsets(admin, "workers", [{ topic: "jobs", partition: 0, before: null, after: 1000 }]);
+  assert.match(await why(3), /^offset-beyond-log: The start offset, 1000, is beyond the end of the log, 4\./);
+});
+
+test("`consume --share` releases the records that it cannot print, says so, and leaves its group", async () => {
+  const { child, ended } = cli.start([...CONSUME.split(" "), "--bootstrap-server", cluster.bootstrapServers]);
+  child.stdout?.destroy();
+  const { code, stderr } = await ended;
+  assert.equal(code, 0, stderr);
+  assert.match(stderr, /^Released 4 records without printing, which counts as a delivery\./);
+  assert.match(await holdfast("group list"), /^workers +Empty /m);
+  assert.equal(await holdfast(CONSUME), "a\nb\nc\nd\n");
+});
+
+test("`consume --share` says that it waits for records that another member holds", async () => {
+  const ann = await joinWorkers();
+  await ann.fetch();
+  const { child, ended } = cli.start([...CONSUME.split(" "), "--bootstrap-server", cluster.bootstrapServers]);
+  const text = await Promise.race([once(child.stderr as Readable, "data"), ended.then(() => "It has exited.")]);
+  assert.match(String(text), /^Waiting for unfinished records/);
+  await ann.acknowledge(0, [accept, accept, accept, release]);
+  assert.equal((await ended).stdout, "d\n");
+});
+
+test("a full disk ends a command with one line", {
+  skip: !existsSync("/dev/full") && "there is no /dev/full",
+}, async () => {
+  for (const line of [CONSUME, "consume jobs --from-beginning"]) {
+    const args = ["-c", '"$@" > /dev/full', "sh", process.execPath, MAIN, ...line.split(" ")];
+    await assert.rejects(promisify(execFile)("sh", [...args, "--bootstrap-server", cluster.bootstrapServers]), {
+      code: 1,
+      stderr: /^(?!.*\n +at ).*holdfast: The output cannot be written: ENOSPC/s,
+    });
+  }
   assert.equal(await holdfast(CONSUME), "a\nb\nc\nd\n");
 });
 

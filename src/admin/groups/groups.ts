@@ -7,7 +7,7 @@ import type { BrokerLink } from "../client/broker-link.js";
 import { errorFailure } from "../error-failure.js";
 import { Failure, NoResponseFailure } from "../failure.js";
 import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.js";
-import { type CommittedOffsets, fetchCommitted } from "./committed-offsets.js";
+import { type CommittedOffset, type CommittedOffsets, fetchCommitted } from "./committed-offsets.js";
 import { alterStartOffsets, deleteStartOffsets, type PartitionErrors } from "./share-offsets.js";
 
 export interface GroupListing {
@@ -50,11 +50,33 @@ export async function listGroups(admin: Admin): Promise<GroupListing[]> {
 
 /** Returns all committed offsets of a group, by partition name. */
 export async function committedOffsets(admin: Admin, group: string): Promise<Map<string, number>> {
-  const offsets = await callCoordinator(admin, group, async (link) => {
+  return byPartitionName(await fetchOffsets(admin, group));
+}
+
+/**
+ * Returns a group's committed offsets. A share group stores its start offset only with the next
+ * acknowledgement, so if it has finished all records of a partition, the end of the log replaces that offset.
+ */
+export async function groupPositions(admin: Admin, group: string): Promise<readonly CommittedOffset[]> {
+  const offsets = await fetchOffsets(admin, group);
+  const finished = offsets.filter(({ unfinished }) => unfinished === 0);
+  if (finished.length === 0) return offsets;
+  const ends = await offsetsAt(admin, finished, LATEST);
+  // Only a lag that is read after the end proves that the group has reached it.
+  return (await fetchOffsets(admin, group)).map((each) =>
+    each.unfinished === 0 ? { ...each, committed: Math.max(each.committed, ends.get(nameOf(each)) ?? 0) } : each,
+  );
+}
+
+export function byPartitionName(offsets: readonly CommittedOffset[]): Map<string, number> {
+  return new Map(offsets.map((each) => [nameOf(each), each.committed]));
+}
+
+function fetchOffsets(admin: Admin, group: string): Promise<readonly CommittedOffset[]> {
+  return callCoordinator(admin, group, async (link) => {
     const { errorCode, offsets: result } = (await fetchCommitted(link, [group])).get(group) ?? NO_OFFSETS;
     return { errorCode, result };
   });
-  return new Map(offsets.map((each) => [nameOf(each), each.committed]));
 }
 
 const NO_OFFSETS: CommittedOffsets = { errorCode: ErrorCode.NONE, offsets: [] };
@@ -83,7 +105,7 @@ export async function planReset(
   topics: readonly { readonly topic: string; readonly partitions: readonly number[] | null }[] | null,
   target: ResetTarget,
 ): Promise<Reset[]> {
-  const committed = await committedOffsets(admin, group);
+  const committed = byPartitionName(await groupPositions(admin, group));
   const partitions = topics === null ? committedPartitions(committed) : await expandTopics(admin, topics);
   if (partitions.length === 0) {
     throw new Failure(

@@ -29,7 +29,12 @@ export interface ShareReadOptions {
   /** Number of records after which to stop. The reader does not lock more than these. */
   readonly maxRecords: number;
   readonly prepare?: ReadOptions["prepare"];
+  /** Called once if the reader, without `follow`, waits for records that it cannot get. */
+  readonly onWaiting?: () => void;
 }
+
+/** Returns whether the record could be handled. If not, the reader releases it and stops. */
+type OnRecord = (record: ReadRecord) => boolean;
 
 /** A share session with one leader. */
 interface Session {
@@ -48,10 +53,14 @@ const RECORD_LIMIT_MODE = 1;
 const IDLE_WAIT_MS = 100;
 const RESPONSE_TIMEOUT_MS = 20_000;
 const RETRY_LIMIT_MS = 60_000;
+/** Time without records after which `onWaiting` is called, in ms. */
+const WAITING_MS = 3_000;
 const CLOSE_EPOCH = -1;
 
 /** Reads a topic as a member of a share group, and accepts each record after it was delivered. */
 export class ShareReader {
+  /** Number of records that the reader locked but did not handle. */
+  released = 0;
   private readonly admin: Admin;
   private readonly topic: string;
   private readonly options: ShareReadOptions;
@@ -76,7 +85,7 @@ export class ShareReader {
   }
 
   /** Calls `onRecord` for each record that the member gets, and leaves the group at the end. */
-  read(onRecord: (record: ReadRecord) => void): Promise<void> {
+  read(onRecord: OnRecord): Promise<void> {
     return needing(this.member.rights, () => this.joinAndRead(onRecord));
   }
 
@@ -85,7 +94,7 @@ export class ShareReader {
     this.isStopping = true;
   }
 
-  private async joinAndRead(onRecord: (record: ReadRecord) => void): Promise<void> {
+  private async joinAndRead(onRecord: OnRecord): Promise<void> {
     const link = await this.admin.any();
     if (link.versionOf(Apis.ShareFetch) === null) throw new UnsupportedFailure(link.name, "share groups", "4.2");
     const { partitions } = await requireTopic(this.admin, this.topic);
@@ -102,9 +111,11 @@ export class ShareReader {
     await this.leave();
   }
 
-  private async readUntilStopped(onRecord: (record: ReadRecord) => void): Promise<void> {
+  private async readUntilStopped(onRecord: OnRecord): Promise<void> {
     const { runtime } = this.admin;
     let progressMs = runtime.wallMs();
+    let deliveryMs = progressMs;
+    let { onWaiting } = this.options;
     for (let isIdle = false; !this.isStopping && this.remaining > 0; ) {
       if ((await this.member.heartbeatIfDue()) || this.problem !== null) await this.findLeaders();
       const waitMs: number = isIdle ? IDLE_WAIT_MS : 0;
@@ -113,6 +124,7 @@ export class ShareReader {
       // One leader is asked at a time, so that no more records are locked than are wanted.
       for (const leader of this.led.keys()) if (this.remaining > 0) count += await this.poll(leader, waitMs, onRecord);
       isIdle = count === 0;
+      if (!isIdle) deliveryMs = runtime.wallMs();
       if (this.problem === null || !isIdle) progressMs = runtime.wallMs();
       else if (runtime.wallMs() - progressMs > RETRY_LIMIT_MS)
         throw new Failure(
@@ -120,7 +132,12 @@ export class ShareReader {
           "`holdfast status` shows what is down.",
         );
       if (this.led.size === 0 || this.problem !== null) await runtime.pause(IDLE_WAIT_MS / 2);
-      else if (isIdle && waitMs > 0 && !this.options.follow && (await this.hasGroupFinished())) return;
+      else if (isIdle && waitMs > 0 && !this.options.follow) {
+        if (await this.hasGroupFinished()) return;
+        if (runtime.wallMs() - deliveryMs < WAITING_MS) continue;
+        onWaiting?.();
+        onWaiting = undefined;
+      }
     }
   }
 
@@ -146,7 +163,12 @@ export class ShareReader {
 
   private async hasGroupFinished(): Promise<boolean> {
     const { offsets } = await describeGroup(this.admin, this.member.groupId);
-    return offsets.every(({ topic, lag }) => topic !== this.topic || (lag ?? 0) === 0);
+    const own = offsets.filter(({ topic }) => topic === this.topic);
+    if (own.some(({ lag }) => (lag ?? 0) > 0)) return false;
+    // A group that starts at `earliest` stores no offset until its first acknowledgement.
+    const unstarted = own.filter(({ lag }) => lag === null);
+    const starts = await offsetsAt(this.admin, unstarted, EARLIEST);
+    return unstarted.every((each) => (starts.get(nameOf(each)) as number) >= each.end);
   }
 
   private async findLeaders(): Promise<void> {
@@ -161,7 +183,7 @@ export class ShareReader {
   }
 
   /** Fetches from one leader, and delivers and acknowledges the records. Returns how many partitions had any. */
-  private async poll(leader: number, maxWaitMs: number, onRecord: (record: ReadRecord) => void): Promise<number> {
+  private async poll(leader: number, maxWaitMs: number, onRecord: OnRecord): Promise<number> {
     const topics = this.led.get(leader) ?? [];
     try {
       if (leader < 0) throw new NoResponseFailure(`partition ${topics[0].partitions[0].partitionIndex} has no leader.`);
@@ -216,7 +238,7 @@ export class ShareReader {
   }
 
   /** Calls `onRecord` for the acquired records, and returns their acknowledgements. */
-  private async deliver(fetched: Fetched, onRecord: (record: ReadRecord) => void): Promise<AcknowledgementBatch[]> {
+  private async deliver(fetched: Fetched, onRecord: OnRecord): Promise<AcknowledgementBatch[]> {
     const { cursor, topic } = this;
     const { partitionIndex: partition, acquiredRecords } = fetched;
     const records = fetched.records ?? new Uint8Array(0);
@@ -230,14 +252,13 @@ export class ShareReader {
         const { offset, timestamp, exactTimestamp, key, value, headers } = cursor;
         while (next < batches.length && batches[next].lastOffset < offset) next++;
         if (next === batches.length || offset < batches[next].firstOffset) continue;
-        const isWanted = this.remaining > 0;
-        const { acknowledgeTypes, firstOffset } = batches[next];
-        acknowledgeTypes[offset - firstOffset] = isWanted ? AcknowledgeType.accept : AcknowledgeType.release;
-        if (!isWanted) continue;
         const record = { topic, partition, offset, timestamp, exactTimestamp, key, value, headers };
-        await this.options.prepare?.(record);
-        onRecord(record);
-        this.remaining--;
+        if (this.remaining > 0) await this.options.prepare?.(record);
+        const isHandled = this.remaining > 0 && onRecord(record);
+        const { acknowledgeTypes, firstOffset } = batches[next];
+        acknowledgeTypes[offset - firstOffset] = isHandled ? AcknowledgeType.accept : AcknowledgeType.release;
+        this.remaining = isHandled ? this.remaining - 1 : 0;
+        if (!isHandled) this.released++;
       }
       if (cursor.flaw !== null) throw new Failure(`${topic}-${partition}: a record batch is damaged: ${cursor.flaw}`);
       at += batchBytes(records, at);

@@ -20,7 +20,7 @@ import type { Admin } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import { describeConfigs } from "../configs.js";
 import { Failure, messageOf } from "../failure.js";
-import { committedOffsets, listGroups } from "../groups/groups.js";
+import { groupPositions, listGroups } from "../groups/groups.js";
 import type { PartitionReport } from "../reports.js";
 import { fetchEligibleReplicas, fetchReplicaEndOffset } from "../topics/replica-state.js";
 import { describeTopics } from "../topics/topics.js";
@@ -99,7 +99,8 @@ export interface PartitionTrace {
   readonly record: RecordTrace | null;
   /**
    * Groups with a committed offset in this partition; null if a coordinator does not respond.
-   * `read` is true if the committed offset is past the record.
+   * `read` is true if the committed offset is past the record, and null if a share group may have
+   * finished the record out of order.
    */
   readonly groups: readonly GroupProgress[] | null;
   readonly verdict: string;
@@ -278,8 +279,11 @@ async function fetchGroupOffsets(
   const found: GroupProgress[] = [];
   try {
     for (const { group } of await listGroups(admin)) {
-      const committed = (await committedOffsets(admin, group)).get(nameOf(where));
-      if (committed !== undefined) found.push({ group, committed, read: offset === null ? null : committed > offset });
+      const position = (await groupPositions(admin, group)).find((each) => nameOf(each) === nameOf(where));
+      if (position === undefined) continue;
+      const { committed, unfinished = 0 } = position;
+      const isUnknown = offset === null || (unfinished > 0 && committed <= offset);
+      found.push({ group, committed, read: isUnknown ? null : committed > offset });
     }
   } catch (error) {
     if (!(error instanceof Failure)) throw error;

@@ -53,6 +53,14 @@ export async function explainShareGroup(
       causes: stored.deliveryCount > 1 ? ["delivery-limit", "rejected"] : ["rejected"],
     };
   }
+  if (progress !== undefined && progress.committed > offset) {
+    const end = (await offsetsAt(admin, [question], LATEST)).get(name) as number;
+    if (progress.committed > end) {
+      evidence.add("ListOffsets", `the log ends at ${end}`);
+      const message = `The start offset, ${progress.committed}, is beyond the end of the log, ${end}. \`holdfast group reset\` changes the offset.`;
+      return { reason: "offset-beyond-log", message, causes: ["log-replaced", "wrong-commit"] };
+    }
+  }
   if (progress !== undefined && (progress.committed > offset || progress.unfinished === 0)) {
     const causes = ["processed", "rejected", "delivery-limit", "started-later"] as const;
     return { reason: "already-read", message: "The group has passed the record, and does not get it again.", causes };

@@ -5,8 +5,10 @@ import { ExitCode, Failure, NoResponseFailure } from "../../admin/failure.js";
 import { ISOLATIONS, type Isolation } from "../../admin/records/isolation.js";
 import type { ReadOptions, ReadRecord } from "../../admin/records/record-reader.js";
 import { RecordDecoder } from "../../admin/registry/record-decoder.js";
+import { counted } from "../../core/base/text.js";
 import { ASSIGNORS, type Assignor } from "../../core/client/assignors.js";
 import { nonEmpty, schemaRegistryOption, topicName, wholeNumber } from "../options.js";
+import { stopOnClosedPipe } from "../output/closed-pipe.js";
 import { GapNotes } from "../output/gap-notes.js";
 import { note, printBytes } from "../output/output.js";
 import { keyFormatOption, keySeparatorOption, type RecordFormat, recordFormatter } from "../output/record-output.js";
@@ -271,9 +273,18 @@ async function readShared(
     follow: follow || !fromBeginning,
     maxRecords: maxMessages,
     prepare,
+    onWaiting: () => note("Waiting for unfinished records, which other members or an open transaction hold."),
   });
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => reader.stop());
-  await reader.read(show);
+  stopOnClosedPipe(() => reader.stop());
+  await reader.read((record) => {
+    show(record);
+    return process.stdout.errored === null;
+  });
+  if (reader.released > 0) {
+    const what = counted(reader.released, "record");
+    note(`Released ${what} without printing, which counts as a delivery. Use --max-messages to take fewer.`);
+  }
 }
 
 function addAssignor(value: string, before: Assignor[]): Assignor[] {

@@ -8,9 +8,10 @@ import {
   sumLags,
 } from "../../admin/groups/group-lags.js";
 import {
+  byPartitionName,
   commitOffsets,
-  committedOffsets,
   committedPartitions,
+  groupPositions,
   listGroups as groupsOf,
   planResets,
   type ResetTarget,
@@ -172,7 +173,7 @@ export function describeReset(group: string, { plan }: ResetPlan): string {
  * without applying them. The group must have no members.
  */
 export async function resetGroup(admin: Admin, group: string, reset: Reset): Promise<ResetPlan> {
-  const committed = await committedOffsets(admin, group);
+  const committed = byPartitionName(await groupPositions(admin, group));
   const places = reset.only === undefined ? committedPartitions(committed).sort(comparePartitions) : [reset.only];
   const moves = await planResets(admin, group, committed, places, toResetTarget(reset));
   const plan = moves.map(({ topic, partition, before, after: target, start, end }) => {
