@@ -33,7 +33,7 @@ export const BEYOND_THE_SAMPLE = [
   ...inFolder("conformance", "java-files"),
   ...inFolder("e2e", "backup-nodes broker-moves command-line-data controllers figures open-files", ".slow"),
   ...inFolder("e2e", "recover-quorum securing separate-nodes storage", ".slow"),
-  ...inFolder("embedded", "data-faults leaks pytest", ".slow"),
+  ...inFolder("embedded", "data-faults delegation-tokens leaks pytest", ".slow"),
   ...inFolder("interop", "compacted-log connect consumer-groups-tool dump-log dynamic-quorum group-kinds"),
   ...inFolder("interop", "java-groups java-restores java-transactions kafka-tools quotas transaction-errors"),
   ...inFolder("package", "executable lifetime start"),

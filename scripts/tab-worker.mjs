@@ -102,6 +102,15 @@ const REPLACEMENTS = {
   "core/metadata/controller/acls": "export class AclState {}",
   "core/server/audit/audit-log": "export const AuditLog = undefined;",
   "core/config/providers": "export const resolveProviders = () => [];",
+  // Delegation tokens need a login.
+  "core/security/delegation-tokens": "export const createTokenSecrets = () => null;",
+  "core/server/controller/token-expiry": "export class TokenExpiry { onActivated() {} onResigned() {} expireNow() {} }",
+  ...advertisedOnly("delegation-tokens", {
+    CreateDelegationToken: BOTH,
+    RenewDelegationToken: BOTH,
+    ExpireDelegationToken: BOTH,
+    DescribeDelegationToken: BOTH,
+  }),
   // The simulated brokers have no environment variables.
   "core/config/environment": "export const environmentProperties = () => [];",
   "core/config/security/image-variables":

@@ -5,6 +5,7 @@ import type { SaslHost } from "../config/security/mechanisms/mechanism.js";
 import { PrincipalMapping } from "../config/security/principal-mapping.js";
 import type { MetadataImage } from "../metadata/image.js";
 import type { Connection, Ports } from "../ports/index.js";
+import type { TokenLogins } from "../protocol/sasl/scram-server.js";
 import { textBytes } from "../protocol/text.js";
 import type { Authentication } from "./authentication.js";
 import { certificateSubject } from "./certificate-subject.js";
@@ -30,10 +31,11 @@ export function createAuthenticator(
   ports: Ports,
   config: NodeConfig,
   image: () => MetadataImage,
+  tokens: TokenLogins | null,
 ): Authenticator {
   if (securityProtocol === 0) return { accept: () => ANONYMOUS_AUTHENTICATION };
   if (usesSasl(securityProtocol)) {
-    const offered = offeredMechanisms(name, ports, config, image);
+    const offered = offeredMechanisms(name, ports, config, image, tokens);
     return { accept: () => new SaslAuthentication(offered, ports.clock.monotonicMs()) };
   }
   const mapping = PrincipalMapping.parse(new ListenerValues(config, name).text("ssl.principal.mapping.rules"));
@@ -51,10 +53,12 @@ function offeredMechanisms(
   ports: Ports,
   config: NodeConfig,
   image: () => MetadataImage,
+  tokens: TokenLogins | null,
 ): OfferedMechanism[] {
   const host: SaslHost = {
     ports,
     findCredential: (mechanism, user) => image().scram.get(`${mechanism.id}:${user}`) ?? null,
+    tokens,
     saltKey: () => deriveSaltKey(image(), ports),
   };
   return listenerMechanisms(config, listener).map((settings) => ({

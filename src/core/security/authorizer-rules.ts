@@ -184,7 +184,8 @@ export const API_RULES = {
   RenewDelegationToken: {},
   ExpireDelegationToken: {},
   DescribeDelegationToken: {
-    token: perResource(["Describe DelegationToken", "DescribeTokens User"], "others' tokens"),
+    token: perResource("Describe DelegationToken", "another user's token"),
+    user: perResource("DescribeTokens User", "instead, for all tokens of a user"),
   },
   DeleteGroups: { group: perResource("Delete Group") },
   ElectLeaders: ALTER_CLUSTER,

@@ -3,6 +3,8 @@ export interface KafkaPrincipal {
   /** Type of the principal; `User` for all principals that Kafka itself creates. */
   readonly type: string;
   readonly name: string;
+  /** Whether the client logged in with a delegation token of this principal. */
+  readonly isTokenAuthenticated?: boolean;
 }
 
 /** Principal of clients that have not authenticated. */

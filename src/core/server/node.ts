@@ -20,6 +20,7 @@ import { RaftNode, type RaftStopListener } from "../raft/raft-node.js";
 import type { Partition } from "../replication/partition.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
 import { createAuthorizer } from "../security/authorizer.js";
+import { createTokenSecrets } from "../security/delegation-tokens.js";
 import { portsToBrokers, portsToControllers } from "../security/login/peer-ports.js";
 import {
   type CloseCompletion,
@@ -218,12 +219,13 @@ export class HoldfastNode
 
   /**
    * Runs the wall-clock checks now instead of at their next scheduled time. The checks abort
-   * timed-out transactions, compact logs, and delete expired offsets, unused transactional ids and
-   * old records. Returns a description of unfinished work, or null. Call this method repeatedly
-   * until it returns null.
+   * timed-out transactions, compact logs, and delete expired offsets, unused transactional ids,
+   * expired delegation tokens and old records. Returns a description of unfinished work, or null.
+   * Call this method repeatedly until it returns null.
    */
   runDueChecks(): string | null {
     this.delay.flush();
+    if (this.parts?.controllerService?.tokenExpiry.expireNow() === false) return "expired tokens have not been removed";
     return this.parts?.broker?.runDueChecks() ?? null;
   }
 
@@ -427,6 +429,7 @@ export class HoldfastNode
         return loader.image;
       },
       authorizer,
+      tokenSecrets: createTokenSecrets(ports, config, () => loader.image),
       tlsStores,
       raft,
       channel,

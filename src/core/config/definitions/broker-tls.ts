@@ -95,35 +95,27 @@ export const brokerTls = [
     "How long a SASL session lasts before the client must authenticate again; 0 means no limit.",
   ),
   ignored(text("security.providers", null, "low", "Java classes that provide security algorithms. Not supported.")),
-  ignored(
-    password(
-      "delegation.token.secret.key",
-      null,
-      "medium",
-      "Secret key used to sign delegation tokens. If it is not set, delegation tokens are disabled.",
-    ),
+  password(
+    "delegation.token.secret.key",
+    null,
+    "medium",
+    "Secret key used to sign delegation tokens, the same on all brokers and controllers. If it is not set, delegation tokens are disabled.",
   ),
-  ignored(
-    long("delegation.token.max.lifetime.ms", 604800000, "medium", "Maximum lifetime of a delegation token.", {
-      min: 1,
-    }),
+  long("delegation.token.max.lifetime.ms", 604800000, "medium", "Maximum lifetime of a delegation token.", {
+    min: 1,
+  }),
+  long(
+    "delegation.token.expiry.time.ms",
+    86400000,
+    "medium",
+    "How long a delegation token is valid unless it is renewed.",
+    { min: 1 },
   ),
-  ignored(
-    long(
-      "delegation.token.expiry.time.ms",
-      86400000,
-      "medium",
-      "How long a delegation token is valid unless it is renewed.",
-      { min: 1 },
-    ),
-  ),
-  ignored(
-    long(
-      "delegation.token.expiry.check.interval.ms",
-      3600000,
-      "low",
-      "How often expired delegation tokens are removed.",
-      { min: 1 },
-    ),
+  long(
+    "delegation.token.expiry.check.interval.ms",
+    3600000,
+    "low",
+    "How often expired delegation tokens are removed.",
+    { min: 1 },
   ),
 ] as const;

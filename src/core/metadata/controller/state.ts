@@ -50,6 +50,7 @@ export class ControllerState {
   readonly features: Map<string, number>;
   /** Existing SCRAM credentials, as `mechanism:user`. */
   readonly scramCredentials: Set<string>;
+  delegationTokens: MetadataImage["delegationTokens"];
   metadataVersion: number;
   nextProducerId: number;
   readonly acls: AclState;
@@ -91,6 +92,7 @@ export class ControllerState {
     this.configs = new Map(image.configs.byResource);
     this.features = new Map(image.features.finalized);
     this.scramCredentials = new Set(image.scram.keys());
+    this.delegationTokens = image.delegationTokens;
     this.metadataVersion = image.features.metadataVersion;
     this.nextProducerId = image.producerIds.nextProducerId;
     this.acls = new AclState(image.acls.values());
@@ -196,10 +198,15 @@ export class ControllerState {
       case "ClientQuotaRecord":
         this.setQuotas(record.value);
         break;
+      case "DelegationTokenRecord":
+        this.delegationTokens = this.delegationTokens.set(record.value.tokenId, record.value);
+        break;
+      case "RemoveDelegationTokenRecord":
+        this.delegationTokens = this.delegationTokens.delete(record.value.tokenId);
+        break;
       default:
-        // Delegation tokens do not affect the controller's decisions. Records in a metadata
-        // transaction apply as soon as they are appended, so the beginning and end of a transaction
-        // do not matter.
+        // Records in a metadata transaction apply as soon as they are appended, so the beginning and
+        // end of a transaction do not matter.
         break;
     }
   }

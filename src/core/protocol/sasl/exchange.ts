@@ -6,6 +6,8 @@ export interface SaslServer {
   readonly claimedUser: string;
   /** Time from the end of the exchange until the credential expires, in ms; absent if it never expires. */
   readonly expiresInMs?: number;
+  /** Whether the client logs in with a delegation token of `user`. */
+  readonly usesToken?: boolean;
   /**
    * Reason why the login has failed, if the mechanism first tells the client in a regular response;
    * null or absent otherwise. It is logged, but not sent.

@@ -11,6 +11,8 @@ const NONCE_BYTES = 24;
 export interface Login {
   readonly username: string;
   readonly password: string;
+  /** Whether `username` and `password` are the id and the HMAC of a delegation token. */
+  readonly isToken?: boolean;
 }
 
 /** Caches salted passwords, because deriving one takes milliseconds. */
@@ -70,6 +72,7 @@ export class ScramClient implements SaslClient {
     ports.random.fill(nonce);
     this.nonce = toBase64(nonce);
     this.firstMessage = `n=${login.username.replaceAll("=", "=3D").replaceAll(",", "=2C")},r=${this.nonce}`;
+    if (login.isToken === true) this.firstMessage += ",tokenauth=true";
   }
 
   start(send: SendToken): void {

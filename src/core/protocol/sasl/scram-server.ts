@@ -13,7 +13,22 @@ export interface ScramCredential extends ScramKeys {
 /** Returns a user's credential, or null if the user does not exist. */
 export type FindCredential = (mechanism: ScramMechanism, user: string) => ScramCredential | null;
 
+/** The delegation tokens that clients can log in with. The user name is a token's id, and the password is its HMAC. */
+export interface TokenLogins {
+  /** Passes the token's credential to `receive`, now or in a later turn, or null if the token does not exist. */
+  deriveCredential(
+    mechanism: ScramMechanism,
+    tokenId: string,
+    salt: Uint8Array,
+    receive: (credential: ScramCredential | null) => void,
+  ): void;
+  /** Returns the name of the token's owner and its remaining lifetime, or null if the token does not exist. */
+  findOwner(tokenId: string): { readonly user: string; readonly expiresInMs: number } | null;
+}
+
 const CLIENT_FIRST = /^n,(?:a=([^,]*))?,(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+)(?:,.*)?)$/;
+/** The extension with which a client announces a delegation token. It follows the user name and the nonce. */
+const TOKEN_EXTENSION = /,tokenauth=true(?:,|$)/i;
 const CLIENT_FINAL = /^(c=([^,]+),r=([\x21-\x2b\x2d-\x7e]+)(?:,.*)?),p=([^,]+)$/;
 /** Base64 of `n,,`, which a client without channel binding sends. */
 const NO_BINDING = "biws";
@@ -24,11 +39,14 @@ const INVALID = "Authentication failed during authentication due to invalid cred
 /** Authenticates a client with SCRAM. The server never receives the password. */
 export class ScramServer implements SaslServer {
   user: string | null = null;
+  expiresInMs: number = Number.POSITIVE_INFINITY;
+  usesToken = false;
   private readonly mechanism: ScramMechanism;
   private readonly ports: Pick<Ports, "secrets" | "random">;
   private readonly find: FindCredential;
   /** Secret from which the salts for unknown users are derived. */
   private readonly saltKey: Uint8Array;
+  private readonly tokens: TokenLogins | null;
   claimedUser = "";
   private credential: ScramCredential | null = null;
   private nonce = "";
@@ -40,11 +58,27 @@ export class ScramServer implements SaslServer {
     ports: Pick<Ports, "secrets" | "random">,
     find: FindCredential,
     saltKey: Uint8Array,
+    tokens: TokenLogins | null = null,
   ) {
     this.mechanism = mechanism;
     this.ports = ports;
     this.find = find;
     this.saltKey = saltKey;
+    this.tokens = tokens;
+  }
+
+  /** Derives the credential of the delegation token that the client's first message names, if any. */
+  prepare(token: Uint8Array, done: () => void): void {
+    const match = this.nonce === "" ? CLIENT_FIRST.exec(readText(token, 0, token.length)) : null;
+    if (match === null || this.tokens === null || !TOKEN_EXTENSION.test(match[2])) {
+      done();
+      return;
+    }
+    const tokenId = match[3];
+    this.tokens.deriveCredential(this.mechanism, tokenId, this.saltForUnknownUser(tokenId), (credential) => {
+      this.credential = credential;
+      done();
+    });
   }
 
   evaluate(token: Uint8Array): Uint8Array {
@@ -64,7 +98,8 @@ export class ScramServer implements SaslServer {
     }
     this.claimedUser = user;
     if (authorizationId !== "") this.channelBinding = toBase64(textBytes(`n,a=${authorizationId},`));
-    this.credential = this.find(this.mechanism, user);
+    this.usesToken = TOKEN_EXTENSION.test(bare);
+    if (!this.usesToken) this.credential = this.find(this.mechanism, user);
     this.nonce = `${clientNonce}${this.newNonce()}`;
     // An unknown user gets a stable salt too, so that the response does not reveal which users
     // exist.
@@ -97,7 +132,11 @@ export class ScramServer implements SaslServer {
     ) {
       throw new SaslFailure(`${INVALID}${name}`);
     }
-    this.user = this.claimedUser;
+    // The token may have been removed or renewed since the first message.
+    const owner = this.usesToken ? this.tokens?.findOwner(this.claimedUser) : null;
+    if (this.usesToken && !owner) throw new SaslFailure(`${INVALID}${name}`);
+    if (owner) this.expiresInMs = owner.expiresInMs;
+    this.user = owner?.user ?? this.claimedUser;
     return `v=${toBase64(secrets.hmac(hash, keys.serverKey, authMessage))}`;
   }
 

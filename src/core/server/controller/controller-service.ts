@@ -19,6 +19,7 @@ import { META_PROPERTIES } from "../../storage/directories/meta-properties.js";
 import { FailureDetector } from "./failure-detector.js";
 import { MetadataPropagation } from "./metadata-propagation.js";
 import { SilenceDetector } from "./silence-detector.js";
+import { TokenExpiry } from "./token-expiry.js";
 
 /**
  * Minimum and maximum delay between checks for due work, in ms. The minimum avoids a busy loop, and
@@ -47,6 +48,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
   readonly controller: Controller;
   readonly failureDetector: FailureDetector;
   readonly propagation: MetadataPropagation;
+  readonly tokenExpiry: TokenExpiry;
   private readonly silenceDetector: SilenceDetector;
   private readonly ports: Ports;
   private readonly options: ControllerServiceOptions;
@@ -96,6 +98,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
     this.failureDetector = new FailureDetector(ports, this.controller, config.interBrokerListenerName);
     this.silenceDetector = new SilenceDetector(portsToBrokers(ports, config), config, this.controller, raft);
     this.propagation = new MetadataPropagation(ports.timers, config.nodeId);
+    this.tokenExpiry = new TokenExpiry(ports, config, this.controller, this.propagation);
     raft.fetches.listener = this.propagation;
   }
 
@@ -110,6 +113,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
     this.controller.activate(image, epoch, { bootstrap: this.options.bootstrap, inTransaction });
     this.failureDetector.onActivated();
     this.silenceDetector.onActivated();
+    this.tokenExpiry.onActivated();
     this.scheduleTick();
   }
 
@@ -117,6 +121,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
     this.controller.resign();
     this.failureDetector.onResigned();
     this.silenceDetector.onResigned();
+    this.tokenExpiry.onResigned();
     this.propagation.onResigned();
     this.timer?.cancel();
     this.timer = null;

@@ -24,6 +24,7 @@ import { decodeResponse, encodeRequest, FrameReader } from "../../protocol/frame
 import type { Input } from "../../protocol/schema.js";
 import { ReplicaManager } from "../../replication/replica-manager.js";
 import type { StandardAuthorizer } from "../../security/authorizer.js";
+import { createTokenSecrets } from "../../security/delegation-tokens.js";
 import { Shares } from "../../shares/shares.js";
 import type { StorageConfig } from "../../storage/log-config.js";
 import { openManager } from "../../storage/testing/opened.js";
@@ -284,6 +285,7 @@ export class FrontBench {
       get authorizer() {
         return bench.authorizer;
       },
+      tokenSecrets: createTokenSecrets(this.ports, config, () => cluster.image),
       tlsStores: null,
       // The quorum is stubbed, because it has its own tests.
       raft: {

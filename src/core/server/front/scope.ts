@@ -8,6 +8,7 @@ import type { Ports, TlsStores } from "../../ports/index.js";
 import type { RaftNode } from "../../raft/raft-node.js";
 import type { ReplicaManager } from "../../replication/replica-manager.js";
 import type { StandardAuthorizer } from "../../security/authorizer.js";
+import type { TokenSecrets } from "../../security/delegation-tokens.js";
 import type { Shares } from "../../shares/shares.js";
 import type { Transactions } from "../../transactions/transactions.js";
 import type { TransactionalAppends } from "../broker/transactional-appends.js";
@@ -28,6 +29,8 @@ export interface ServerScope {
    * everything.
    */
   readonly authorizer: StandardAuthorizer | null;
+  /** Secrets of the delegation tokens; null if tokens are disabled. */
+  readonly tokenSecrets: TokenSecrets | null;
   /** Key and trust stores of the TLS listeners; null if they cannot change. */
   readonly tlsStores: TlsStores | null;
   readonly raft: RaftNode;

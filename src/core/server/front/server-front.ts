@@ -128,7 +128,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
         served: this.dispatcher.servedApis(kind),
       };
       const { ports, config, scope } = this;
-      const authenticator = createAuthenticator(listener, ports, config, () => scope.image);
+      const authenticator = createAuthenticator(listener, ports, config, () => scope.image, scope.tokenSecrets);
       const acceptor = new Acceptor(this, info, isProtected, authenticator, observer);
       this.acceptors.push(acceptor);
       acceptor.open(ports.network, listener);

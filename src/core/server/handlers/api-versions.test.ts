@@ -15,7 +15,6 @@ test("a broker advertises its APIs in key order and omits controller APIs", () =
   assert.deepEqual(range(18), [0, 4]);
   assert.deepEqual(range(19), [2, 7]);
   assert.deepEqual([range(52), range(58), range(62), range(63)], [null, null, null, null]);
-  assert.deepEqual([range(38), range(71)], [null, null], "unsupported APIs are not advertised");
   assert.deepEqual(
     apiKeys.map(({ apiKey }) => apiKey),
     apiKeys.map(({ apiKey }) => apiKey).sort((a, b) => a - b),

@@ -8,7 +8,6 @@ import { authorizerWith } from "../../security/authorizer.test.support.js";
 import { API_RULES, type Right, type Rule } from "../../security/authorizer-rules.js";
 import { batchOf } from "../../storage/testing/batches.js";
 import { FrontBench } from "../front/front.test.support.js";
-import { API_REGISTRY } from "./registry.js";
 
 // Sends a request for each rule in API_RULES: once without the rule's rights, and once with each
 // right on its own.
@@ -313,7 +312,8 @@ function hasError(value: unknown, code: number): boolean {
 
 for (const api of Object.values(Apis) as Api[]) {
   const name = api.name as ApiName;
-  if (API_REGISTRY[name].handlers.length === 0) continue;
+  // These APIs need a login, so delegation-tokens.test.ts tests their rules.
+  if (name.endsWith("DelegationToken")) continue;
   const rules: Readonly<Record<string, Rule>> = API_RULES[name];
   for (const [key, rule] of Object.entries(rules)) {
     const kind = rule.listener ?? (api.listeners.includes("broker") ? "broker" : "controller");

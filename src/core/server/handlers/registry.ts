@@ -25,6 +25,12 @@ import { restrictCreation, restrictPartitionCreation } from "./authorized-topics
 import { brokerHeartbeat } from "./broker-heartbeat.js";
 import { consumerGroupDescribe } from "./consumer-group-describe.js";
 import { consumerGroupHeartbeat } from "./consumer-group-heartbeat.js";
+import {
+  createDelegationToken,
+  describeDelegationToken,
+  expireDelegationToken,
+  renewDelegationToken,
+} from "./delegation-tokens.js";
 import { deleteGroups } from "./delete-groups.js";
 import { deleteRecords } from "./delete-records.js";
 import { deleteTopics } from "./delete-topics.js";
@@ -130,10 +136,10 @@ export const API_REGISTRY: Readonly<Record<ApiName, ServedApi>> = {
       restrict: restrictPartitionCreation,
     }),
   ),
-  CreateDelegationToken: forwarded(),
-  RenewDelegationToken: forwarded(),
-  ExpireDelegationToken: forwarded(),
-  DescribeDelegationToken: served(),
+  CreateDelegationToken: forwarded(createDelegationToken),
+  RenewDelegationToken: forwarded(renewDelegationToken),
+  ExpireDelegationToken: forwarded(expireDelegationToken),
+  DescribeDelegationToken: served(describeDelegationToken),
   DeleteGroups: served(deleteGroups),
   ElectLeaders: forwarded(handledByController(Apis.ElectLeaders, electLeaders, USER_REQUEST_RULES)),
   IncrementalAlterConfigs: forwarded(incrementalAlterConfigs),

@@ -1,6 +1,6 @@
 import type { Ports } from "../../../ports/index.js";
 import type { SaslClient, SaslServer } from "../../../protocol/sasl/exchange.js";
-import type { FindCredential } from "../../../protocol/sasl/scram-server.js";
+import type { FindCredential, TokenLogins } from "../../../protocol/sasl/scram-server.js";
 import type { NamedValues } from "../../listener-values.js";
 import type { SettingProblem } from "../../problems.js";
 import type { JaasModule } from "../jaas.js";
@@ -43,6 +43,8 @@ export type LoginPorts = Pick<Ports, "clock" | "secrets" | "random" | "oauth">;
 export interface SaslHost {
   readonly ports: Ports;
   readonly findCredential: FindCredential;
+  /** The delegation tokens; null if they are disabled. */
+  readonly tokens: TokenLogins | null;
   /** Returns the secret from which the salts of unknown users are derived. */
   saltKey(): Uint8Array;
 }

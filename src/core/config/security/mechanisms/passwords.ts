@@ -31,7 +31,8 @@ export function scram(variant: ScramMechanism): SaslMechanism {
     module: "scram",
     passwordStore: "metadata",
     loginOptions: LOGIN_OPTIONS,
-    serverFactory: (_, host) => () => new ScramServer(variant, host.ports, host.findCredential, host.saltKey()),
+    serverFactory: (_, host) => () =>
+      new ScramServer(variant, host.ports, host.findCredential, host.saltKey(), host.tokens),
     clientFactory(settings, ports) {
       const passwords = new SaltedPasswords(ports.secrets);
       return () => new ScramClient(variant, ports, loginOf(settings), passwords);
@@ -47,5 +48,5 @@ export function plainUsers({ options }: SaslSettings): Map<string, string> {
 
 function loginOf({ options }: SaslSettings): Login {
   const [username, password] = LOGIN_OPTIONS.map((name) => options.get(name) as string);
-  return { username, password };
+  return { username, password, isToken: options.get("tokenauth")?.toLowerCase() === "true" };
 }

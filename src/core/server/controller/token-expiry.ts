@@ -1,0 +1,75 @@
+import type { NodeConfig } from "../../config/node-config.js";
+import type { ControllerHandler } from "../../metadata/controller/handler.js";
+import type { Controller } from "../../metadata/controller.js";
+import type { DelegationTokenRecord } from "../../metadata/records.js";
+import type { Ports, Timer, TimerTask } from "../../ports/index.js";
+import { Apis } from "../../protocol/apis.js";
+import { type MetadataPropagation, PROPAGATION_WAIT_MS } from "./metadata-propagation.js";
+import { isExpired, removal } from "./token-decisions.js";
+
+const MAX_REMOVALS_PER_BATCH = 1000;
+const COMMIT_TIMEOUT_MS = 30_000;
+
+/** Lets the active controller remove expired delegation tokens. */
+export class TokenExpiry implements TimerTask {
+  private readonly ports: Pick<Ports, "clock" | "timers">;
+  private readonly config: NodeConfig;
+  private readonly controller: Controller;
+  private readonly propagation: Pick<MetadataPropagation, "wait">;
+  private timer: Timer | null = null;
+  /** Whether a removal is not committed yet, or has not reached the brokers. */
+  private isRemoving = false;
+
+  constructor(
+    ports: Pick<Ports, "clock" | "timers">,
+    config: NodeConfig,
+    controller: Controller,
+    propagation: Pick<MetadataPropagation, "wait">,
+  ) {
+    this.ports = ports;
+    this.config = config;
+    this.controller = controller;
+    this.propagation = propagation;
+  }
+
+  onActivated(): void {
+    if (!this.config.optionalText("delegation.token.secret.key")) return;
+    this.timer = this.ports.timers.schedule(this.config.number("delegation.token.expiry.check.interval.ms"), this);
+  }
+
+  onResigned(): void {
+    this.timer?.cancel();
+    this.timer = null;
+  }
+
+  onTimer(): void {
+    this.onActivated();
+    this.expireNow();
+  }
+
+  /** Starts removing the expired tokens. Returns whether all of them are gone. */
+  expireNow(): boolean {
+    if (this.isRemoving) return false;
+    if (this.expiredTokens().length === 0) return true;
+    this.isRemoving = true;
+    const handler: ControllerHandler = {
+      api: Apis.ExpireDelegationToken,
+      decide: () => ({ records: this.expiredTokens().slice(0, MAX_REMOVALS_PER_BATCH).map(removal), response: {} }),
+    };
+    this.controller.handle({ handler, version: 1, body: {}, timeoutMs: COMMIT_TIMEOUT_MS }, (response) => {
+      if ("errorCode" in (response as object)) this.isRemoving = false;
+      else this.propagation.wait(this.controller.stateOffset, PROPAGATION_WAIT_MS, () => this.onRemoved());
+    });
+    return false;
+  }
+
+  private onRemoved(): void {
+    this.isRemoving = false;
+    this.expireNow();
+  }
+
+  private expiredTokens(): DelegationTokenRecord[] {
+    const nowMs = this.ports.clock.wallMs();
+    return [...(this.controller.state?.delegationTokens.values() ?? [])].filter((token) => isExpired(token, nowMs));
+  }
+}
