@@ -131,6 +131,15 @@ async function javaArguments(
   ];
 }
 
+/** Runs the test program that calls every method of the Admin client, and returns its output. */
+export async function adminCalls(propertiesFile: string): Promise<string> {
+  const jars = `${await kafkaJars()}/*`;
+  const classes = await compile(["AdminCalls.java", "AdminResults.java"], jars);
+  const { code, output } = await runProgram("java", await javaArguments([jars, classes], "AdminCalls", [propertiesFile]));
+  if (code !== 0) throw new Error(`AdminCalls exited with code ${code}:\n${output}`);
+  return output;
+}
+
 /**
  * Starts a test program that runs one of Apache Kafka's frameworks until its standard input is
  * closed. The class `WordCount` uses Kafka Streams. `Attached` runs another class, such as a Kafka

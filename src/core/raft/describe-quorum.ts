@@ -54,7 +54,7 @@ export function describeQuorum(node: DescribeQuorumOwner, request: DescribeReque
     highWatermark: state.highWatermark,
     currentVoters: state.voters.voters.map((voter) =>
       voter.id === node.localVoter.id
-        ? localState(node, version, wallMs)
+        ? localState(node, voter, version, wallMs)
         : replicaState(voterProgress(state, voter.id), version),
     ),
     observers: state.liveObservers(node.clock.nowMs()).map((observer) => replicaState(observer, version)),
@@ -71,14 +71,15 @@ function voterProgress(leader: Leader, id: number): ReplicaProgress | { readonly
   return leader.followers.get(id) ?? { id };
 }
 
-function localState(node: DescribeQuorumOwner, version: number, wallMs: number) {
+/** `voter` is from the set of voters, which has no directory ids in a static quorum. */
+function localState(node: DescribeQuorumOwner, voter: Voter, version: number, wallMs: number) {
   const state = {
     replicaId: node.localVoter.id,
     logEndOffset: node.raftLog.endOffset,
     lastFetchTimestamp: wallMs,
     lastCaughtUpTimestamp: wallMs,
   };
-  return version >= 2 ? { ...state, replicaDirectoryId: node.localVoter.directoryId } : state;
+  return version >= 2 ? { ...state, replicaDirectoryId: voter.directoryId } : state;
 }
 
 function replicaState(progress: ReplicaProgress | { readonly id: number }, version: number) {

@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { type ClusterSecurity, clientSettings } from "../../src/cluster/security/cluster-security.js";
+import { formatProperties } from "../../src/core/config/properties.js";
+import { engine, makeTopic, startCluster, withAdmin } from "../support/cluster.js";
+import { adminCalls } from "../support/java.js";
+import { repositoryRoot } from "../support/repository.js";
+import { ScriptedStreamsMember, STREAMS_PROPERTIES } from "../support/scripted-streams-member.js";
+import { SHARE_PROPERTIES } from "../support/share-tests.js";
+
+// admin-calls.txt has Apache Kafka's results. To record them again:
+// HOLDFAST_RECORD=true npm test -- test/interop/admin-calls.test.ts --engine kafka
+
+const RECORDED = join(repositoryRoot(), "test", "interop", "admin-calls.txt");
+
+const PROPERTIES = {
+  ...SHARE_PROPERTIES,
+  ...STREAMS_PROPERTIES,
+  "transaction.state.log.num.partitions": "1",
+  "auto.create.topics.enable": "false",
+  "delegation.token.secret.key": "the brokers' secret",
+  "group.consumer.max.session.timeout.ms": "3600000",
+  "group.consumer.session.timeout.ms": "3600000",
+};
+
+function parse(output: string): Map<string, unknown> {
+  const lines = [...output.matchAll(/^([a-z][\w ,.]+): (.*)$/gm)];
+  return new Map(lines.map(([, call, result]) => [call, call === "not called" ? result : JSON.parse(result)]));
+}
+
+test("every method of Java's Admin client has the same result as on Apache Kafka", async (context) => {
+  const cluster = await startCluster({ brokers: 1, secure: true, properties: PROPERTIES });
+  context.after(() => cluster.stop());
+  const topic = await makeTopic(cluster, "clicks:1:1");
+  await withAdmin(cluster, async (admin) => {
+    for (const group of ["counter", "idle"]) {
+      await makeTopic(cluster, `${group}-store-changelog:1:1`);
+      const member = new ScriptedStreamsMember(admin, group, topic, "thread");
+      await member.untilAssigned("active 0 standby -");
+      await member.heartbeat(group === "idle" ? -1 : undefined);
+    }
+  });
+  const security = cluster.plan.security as ClusterSecurity;
+  const file = join(security.directory as string, "admin.properties");
+  const own = { "bootstrap.servers": cluster.bootstrapServers, "enable.metrics.push": "false" };
+  await writeFile(file, formatProperties({ ...clientSettings(security).java, ...own }));
+
+  const output = await adminCalls(file);
+  if (engine === "kafka" && process.env.HOLDFAST_RECORD === "true")
+    await writeFile(RECORDED, `${output.match(/^[a-z][\w ,.]+: .*$/gm)?.join("\n")}\n`);
+  const results = parse(output);
+  assert.equal(results.get("not called"), "[]");
+  const expected = parse(await readFile(RECORDED, "utf8"));
+  assert.deepEqual([...results.keys()], [...expected.keys()]);
+  for (const [call, result] of expected) await context.test(call, () => assert.deepEqual(results.get(call), result));
+});
