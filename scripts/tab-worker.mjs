@@ -147,6 +147,8 @@ const REPLACEMENTS = {
   // The page has no clients but its own.
   "core/server/clients/connected-settings": "export class ConnectedSettings { onRequest() {} }",
   "core/server/handlers/connected-clients": "export const respondWithClients = undefined;",
+  "console/server/routes/client-routes": "export function addClientRoutes() {}",
+  "core/server/telemetry/client-telemetry": "export class ClientTelemetry { isEnabled() {} }",
   "core/protocol/describe-cluster-fields": "export const OWN_REQUEST_FIELDS = {}, OWN_RESPONSE_FIELDS = {};",
   // The page has no schema registry.
   "core/server/broker/schema-checks": "export class SchemaChecks { check() { return true; } }",

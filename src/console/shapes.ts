@@ -13,7 +13,7 @@ import type {
   TopicReport,
 } from "../admin/reports.js";
 
-export type { ClientsReport, ConnectedClient } from "../admin/clients/client-reports.js";
+export type { ClientMetric, ClientsReport, ConnectedClient } from "../admin/clients/client-reports.js";
 export type * from "../admin/registry/registry-reports.js";
 export type {
   BrokerVersions,

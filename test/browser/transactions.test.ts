@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
+import { Admin } from "../../src/admin/admin.js";
 import { commitOffsets } from "../../src/admin/groups/groups.js";
 import { Apis } from "../../src/core/protocol/apis.js";
+import { encodeMetrics } from "../../src/core/server/telemetry/otlp.test.support.js";
 import { writeBatch } from "../../src/sim/workload/records.js";
+import { subscribeToMetrics } from "../support/client-metrics.js";
 import { makeTopic, until, withAdmin } from "../support/cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
 import { navigate, Stage } from "./browser.js";
@@ -58,6 +61,32 @@ test("Brokers: a connected producer is listed with its risky settings", async (c
   const risks = await cell(page, "Clients", "With acks=1, acknowledged records are lost").boundingBox();
   assert.ok((risks?.width ?? 0) > PHONE.width / 2, "the risks are squeezed into a narrow column");
   await checkLooks(page, "clients");
+});
+
+test("Brokers: the metrics that a client pushes can be opened and searched", async (context) => {
+  const topic = await makeTopic(stage.cluster, "measured:1:1");
+  await subscribeToMetrics(stage.cluster, "all", { metrics: "*", match: "client_id=shop" });
+  const admin = await Admin.connect(stage.cluster.bootstrapServers, "shop");
+  context.after(() => admin.close());
+  const link = await admin.broker((await admin.metadata([topic])).topics[0].partitions[0].leaderId);
+  await link.call(Apis.Fetch, { topics: [] });
+  const { clientInstanceId, subscriptionId } = await link.call(Apis.GetTelemetrySubscriptions, {});
+  const metrics = encodeMetrics([
+    {
+      name: "org.apache.kafka.consumer.fetch.manager.records.lag",
+      value: 1234,
+      attributes: { topic: "<b>measured</b>" },
+    },
+    { name: "org.apache.kafka.consumer.poll.idle.ratio.avg", value: 0.25 },
+  ]);
+  await link.call(Apis.PushTelemetry, { clientInstanceId, subscriptionId, metrics });
+  const page = await stage.visit("brokers");
+  await page.getByRole("button", { name: "Show 2 metrics" }).click();
+  await cell(page, "Client metrics", "0.25").waitFor();
+  await checkLooks(page, "client-metrics");
+  await page.getByRole("dialog").getByLabel("Find").fill("lag");
+  await cell(page, "Client metrics", "0.25").waitFor({ state: "detached" });
+  await cell(page, "Client metrics", "topic=<b>measured</b>").waitFor();
 });
 
 test("a hanging transaction that blocks consumers can be aborted", async () => {

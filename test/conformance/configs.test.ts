@@ -70,6 +70,7 @@ const HOLDFAST_ONLY = [
   "holdfast.set.aside.retention.bytes",
   "holdfast.set.aside.retention.ms",
   "holdfast.strict",
+  "holdfast.telemetry.max.series",
   "holdfast.sync",
   "holdfast.unread.answers.max.bytes",
   "http.listeners",

@@ -20,6 +20,7 @@ export const OWN_FIELDS: readonly string[] = [
   "DescribeClusterRequest.backup",
   "DescribeClusterResponse.backup",
   "DescribeClusterRequest.includeClients",
+  "DescribeClusterRequest.metricsOf",
   "DescribeClusterResponse.clients",
   "DescribeLogDirsRequest.stopCheck",
   "DescribeLogDirsResponse.stopObstacles",

@@ -20,6 +20,20 @@ export interface ConnectedClient {
   /** The settings that the requests have revealed, such as "acks=all". */
   readonly settings: readonly string[];
   readonly risks: readonly ClientRisk[];
+  /** Number of values that the client has pushed for a client metrics subscription. */
+  readonly metricCount: number;
+}
+
+export type ClientIdentity = Pick<ConnectedClient, "clientId" | "software" | "host" | "user">;
+
+/** The latest value of a metric that a client has pushed. */
+export interface ClientMetric {
+  /** Id of the running client. Several may have the same client id. */
+  readonly instanceId: string;
+  readonly name: string;
+  /** Labels such as "topic=orders, partition=0". */
+  readonly labels: string;
+  readonly value: number;
 }
 
 export interface ClientsReport {

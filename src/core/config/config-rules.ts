@@ -1,4 +1,6 @@
 import { assert } from "../base/assert.js";
+import { REGEXP_PATTERNS } from "../base/regexp-patterns.js";
+import type { Patterns } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
 import {
   type BrokerNames,
@@ -88,9 +90,11 @@ export interface EffectiveEntry {
  */
 export class ConfigRules {
   private readonly node: NodeConfig;
+  private readonly patterns: Patterns;
 
-  constructor(node: NodeConfig) {
+  constructor(node: NodeConfig, patterns: Patterns = REGEXP_PATTERNS) {
     this.node = node;
+    this.patterns = patterns;
   }
 
   /**
@@ -106,7 +110,7 @@ export class ConfigRules {
       case GROUP:
         return invalidConfig(validateValues(groupDefinitions, "group", overrides) ?? this.validateGroup(overrides));
       case CLIENT_METRICS:
-        return clientMetricsError(overrides);
+        return clientMetricsError(overrides, this.patterns);
       default:
         return invalidConfig(`Configs of resource type ${type} cannot be altered.`);
     }
@@ -297,7 +301,7 @@ function validateBounds(broker: EffectiveBroker): string | null {
   return null;
 }
 
-function clientMetricsError(overrides: Overrides): ConfigError | null {
+function clientMetricsError(overrides: Overrides, engine: Patterns): ConfigError | null {
   for (const name of overrides.keys()) {
     if (!clientMetricsDefinitions.has(name)) return invalidRequest(`Unknown client metrics config name: ${name}`);
   }
@@ -309,25 +313,16 @@ function clientMetricsError(overrides: Overrides): ConfigError | null {
       `Invalid value ${interval} for configuration interval.ms: it must be from ${MIN_PUSH_MS} to ${MAX_PUSH_MS}.`,
     );
   }
-  return invalidConfig(validateMatchPatterns(overrides));
+  return invalidConfig(validateMatchPatterns(overrides, engine));
 }
 
-function validateMatchPatterns(overrides: Overrides): string | null {
+function validateMatchPatterns(overrides: Overrides, engine: Patterns): string | null {
   const patterns = overrides.get("match") ?? "";
   for (const pattern of patterns === "" ? [] : patterns.split(",")) {
     const [name, regex, ...rest] = pattern.split("=").map((part) => part.trim());
-    if (!MATCH_NAMES.includes(name) || !regex || rest.length > 0 || !isRegex(regex)) {
-      return `Illegal client matching pattern: ${pattern} (NAME=REGEX, where NAME is one of ${MATCH_NAMES.join(", ")})`;
+    if (!MATCH_NAMES.includes(name) || !regex || rest.length > 0 || typeof engine.compile(regex) === "string") {
+      return `Illegal client matching pattern: ${pattern} (NAME=REGEX in the syntax of RE2, where NAME is one of ${MATCH_NAMES.join(", ")})`;
     }
   }
   return null;
-}
-
-function isRegex(text: string): boolean {
-  try {
-    new RegExp(text);
-    return true;
-  } catch {
-    return false;
-  }
 }

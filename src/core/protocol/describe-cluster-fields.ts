@@ -1,7 +1,7 @@
 // Holdfast's extensions of DescribeCluster, for `holdfast backup create` and `holdfast status --clients`.
 // Apache Kafka ignores unknown tags.
 
-import { array, bool, bytes, int16, int32, int64, string, struct, uuid } from "./schema.js";
+import { array, bool, bytes, float64, int16, int32, int64, string, struct, uuid } from "./schema.js";
 
 export const OWN_REQUEST_FIELDS = {
   backup: struct("2+", { nullable: "2+", default: null, tag: 10_000 }).of({
@@ -10,6 +10,8 @@ export const OWN_REQUEST_FIELDS = {
     includeMetadata: bool("2+"),
   }),
   includeClients: bool("2+", { tag: 10_001 }),
+  /** Id of the clients whose pushed metrics are wanted. Of other clients, only their number is returned. */
+  metricsOf: string("2+", { nullable: "2+", default: null, tag: 10_002 }),
 };
 
 export const OWN_RESPONSE_FIELDS = {
@@ -53,6 +55,16 @@ export const OWN_RESPONSE_FIELDS = {
       commitsDirectly: bool("2+"),
       commitsInTransactions: bool("2+"),
       omitsGeneration: bool("2+"),
+    }),
+    /** The connected clients that have pushed metrics. */
+    instances: array("2+", { tag: 0 }).of({
+      clientId: string("2+"),
+      software: string("2+"),
+      host: string("2+"),
+      user: string("2+"),
+      instanceId: uuid("2+"),
+      metricCount: int32("2+"),
+      metrics: array("2+").of({ name: string("2+"), labels: string("2+"), value: float64("2+") }),
     }),
   }),
 };

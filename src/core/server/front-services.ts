@@ -14,6 +14,7 @@ import { EncodedTopics } from "./handlers/encoded-topics.js";
 import { LogLevels } from "./log-levels.js";
 import { ClientQuotas } from "./quotas/client-quotas.js";
 import { StopChecks } from "./stopping/stop-checks.js";
+import { ClientTelemetry } from "./telemetry/client-telemetry.js";
 
 /** Services shared by all handlers on a node. */
 export class FrontServices {
@@ -27,6 +28,7 @@ export class FrontServices {
   readonly schemaChecks = new SchemaChecks();
   readonly connectedSettings = new ConnectedSettings();
   readonly quotas: ClientQuotas;
+  readonly telemetry: ClientTelemetry;
   readonly stopChecks: StopChecks;
   /** Rate-limited log for denied requests. */
   readonly denials: RateLimitedLogger;
@@ -49,6 +51,7 @@ export class FrontServices {
     this.loggers = loggers;
     this.stopChecks = new StopChecks(ports, config, channel);
     this.quotas = new ClientQuotas(ports.clock, config);
+    this.telemetry = new ClientTelemetry(ports, config);
     this.denials = new RateLimitedLogger(ports.clock, ports.logger.child({ component: "authorizer" }));
   }
 }

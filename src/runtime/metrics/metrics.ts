@@ -4,6 +4,7 @@ import type { HoldfastNode } from "../../core/server/node.js";
 import type { NodePorts } from "../process/ports.js";
 import { performance } from "../time/real-time.js";
 import { exposeNode } from "./broker-metrics.js";
+import { exposeClients } from "./client-metrics.js";
 import { exposeCluster } from "./cluster-metrics.js";
 import { Exposition } from "./exposition.js";
 import { runInSlices } from "./slices.js";
@@ -44,6 +45,8 @@ export class NodeMetrics {
     exposeTurns(this.ports.loop.watch, exposition);
     await expose(exposeNode(this.node, 1 - utilization, exposition));
     await exposeCluster(this.node, this.ports, exposition, expose);
+    const telemetry = this.node.brokerScope?.services.telemetry;
+    if (telemetry !== undefined) await expose(exposeClients(telemetry, exposition));
     chunks.push(Buffer.from(exposition.take()), Buffer.from(await this.registry.metrics()));
     return Buffer.concat(chunks);
   }

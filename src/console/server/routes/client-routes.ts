@@ -1,8 +1,12 @@
 import type { Hono } from "hono";
-import { reportClients } from "../../../admin/clients/connected-clients.js";
+import { reportClientMetrics, reportClients } from "../../../admin/clients/connected-clients.js";
 import type { ServedCluster } from "../served-cluster.js";
 
-/** Adds the route that lists the connected clients. */
+/** Adds the routes that list the connected clients and their metrics. */
 export function addClientRoutes(app: Hono, { target }: ServedCluster): void {
   app.get("/api/clients", async (context) => context.json(await target.ask(reportClients)));
+  app.get("/api/clients/metrics", async (context) => {
+    const { clientId = "", software = "", host = "", user = "" } = context.req.query();
+    return context.json(await target.ask((admin) => reportClientMetrics(admin, { clientId, software, host, user })));
+  });
 }

@@ -1,8 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
+import { useState } from "react";
 import type { ClientsReport, ConnectedClient } from "../../shapes";
 import { ask } from "../ui/api";
-import { count, ErrorNote, Loading } from "../ui/parts";
+import { count, counted, ErrorNote, Loading } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
+import { ClientMetrics } from "./client-metrics";
 
 /** Longer tables need rows of equal height. */
 const MAX_ROWS = 100;
@@ -20,6 +22,20 @@ const COLUMNS: readonly Column<ConnectedClient>[] = [
   },
 ];
 
+function metricsColumn(show: (client: ConnectedClient) => void): Column<ConnectedClient> {
+  return {
+    title: "Metrics",
+    cell: (client) =>
+      client.metricCount === 0 ? (
+        "–"
+      ) : (
+        <button type="button" onClick={() => show(client)}>
+          Show {counted(client.metricCount, "metric")}
+        </button>
+      ),
+  };
+}
+
 /** Lists the connected producers and consumers, with the settings that can lose, repeat or reorder records. */
 export function ConnectedClients() {
   const report = useQuery({
@@ -28,6 +44,8 @@ export function ConnectedClients() {
     refetchInterval: 3000,
   });
   const { clients = [], unreportedBrokers = [] } = report.data ?? {};
+  const [shown, setShown] = useState<ConnectedClient | null>(null);
+  const hasMetrics = clients.some(({ metricCount }) => metricCount > 0);
   const risky = clients.filter(({ risks }) => risks.length > 0).length;
   return (
     <section className="card connected-clients" aria-label="Clients">
@@ -40,7 +58,7 @@ export function ConnectedClients() {
       {clients.length === 0 ? null : (
         <Table
           label="Connected clients"
-          columns={COLUMNS}
+          columns={hasMetrics ? [...COLUMNS, metricsColumn(setShown)] : COLUMNS}
           rows={clients.slice(0, MAX_ROWS)}
           isStacked
           rowKey={({ clientId, software, host, user }) => JSON.stringify([clientId, software, host, user])}
@@ -57,6 +75,7 @@ export function ConnectedClients() {
       ) : report.data !== undefined && clients.length === 0 ? (
         <p className="muted">No producer or consumer is connected.</p>
       ) : null}
+      {shown === null ? null : <ClientMetrics client={shown} onClose={() => setShown(null)} />}
     </section>
   );
 }

@@ -161,7 +161,16 @@ export const brokerNode = [
       { isInternal: true },
     ),
   ),
-  ignored(int("telemetry.max.bytes", 1048576, "low", "Maximum size of the metrics that a client pushes.", { min: 1 })),
+  int("telemetry.max.bytes", 1048576, "low", "Maximum size of the metrics that a client pushes, compressed or not.", {
+    min: 1,
+  }),
+  int(
+    "holdfast.telemetry.max.series",
+    20000,
+    "low",
+    "Maximum number of series that a broker keeps of the metrics that clients push.",
+    { min: 0 },
+  ),
   text(
     "holdfast.ack.after",
     "write",

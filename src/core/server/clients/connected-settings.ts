@@ -35,9 +35,13 @@ export class ConnectedSettings implements ConnectionObserver {
       if (client === null) return [];
       const { clientId, settings } = client;
       if (!settings.hasProduced && !settings.hasFetched && settings.groupId === "") return [];
-      const { clientSoftwareName: name, clientSoftwareVersion: version, remoteAddress: host } = connection;
-      const software = name === "unknown" ? "" : `${name} ${version}`.slice(0, MAX_SOFTWARE_LENGTH);
-      return { ...settings, clientId, software, host, user: principalText(connection.authentication.principal) };
+      return { ...settings, clientId, ...identityOf(connection) };
     });
   }
+}
+
+export function identityOf(connection: ClientConnection): Pick<ConnectionReport, "software" | "host" | "user"> {
+  const { clientSoftwareName: name, clientSoftwareVersion: version, remoteAddress: host } = connection;
+  const software = name === "unknown" ? "" : `${name} ${version}`.slice(0, MAX_SOFTWARE_LENGTH);
+  return { software, host, user: principalText(connection.authentication.principal) };
 }

@@ -90,7 +90,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
         maxIdleIntervalMs: config.number("metadata.max.idle.interval.ms"),
         isDiskCaseInsensitive: ports.disk.exists(`${config.metadataLogDir}/${META_PROPERTIES.toUpperCase()}`),
         isFetching: (brokerId) => this.silenceDetector.isFetching(brokerId),
-        configs: new ConfigRules(config),
+        configs: new ConfigRules(config, ports.patterns),
         events: options.events,
       },
       raft,

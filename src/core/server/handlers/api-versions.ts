@@ -1,6 +1,6 @@
 import { KRAFT_VERSION, METADATA_VERSION, SUPPORTED_FEATURES } from "../../metadata/feature-levels.js";
 import type { FeaturesImage } from "../../metadata/image.js";
-import { Apis, type ResponseOf } from "../../protocol/apis.js";
+import { type Api, Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { OWN_SOFTWARE } from "../../protocol/messages/18-api-versions.js";
 import { STEPS_DOWN_FEATURES } from "../controller/silence-detector.js";
@@ -17,6 +17,8 @@ const SOFTWARE_PATTERN = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
  */
 const LEVEL_ZERO_FROM = 4;
 const SOFTWARE_FROM = 3;
+/** These APIs are advertised only if a subscription exists, because clients that see them send extra requests. */
+const TELEMETRY: readonly Api[] = [Apis.GetTelemetrySubscriptions, Apis.PushTelemetry];
 
 export const apiVersions = sharedHandler({
   api: Apis.ApiVersions,
@@ -36,8 +38,11 @@ export const apiVersions = sharedHandler({
     if (body.clientSoftwareName === OWN_SOFTWARE) {
       for (const name of STEPS_DOWN_FEATURES) supported.push({ name, minVersion: 1, maxVersion: 1 });
     }
+    const hasTelemetry = scope.services.telemetry.isEnabled(scope.image);
     request.respond({
-      apiKeys: connection.listener.served.map(toAdvertisedApi),
+      apiKeys: connection.listener.served
+        .filter((api) => hasTelemetry || !TELEMETRY.includes(api))
+        .map(toAdvertisedApi),
       supportedFeatures: supported,
       finalizedFeatures: finalizedFeatures(features),
       finalizedFeaturesEpoch: offset,

@@ -65,15 +65,13 @@ import { saslAuthenticate, saslHandshake } from "./sasl.js";
 import { SHARE_HANDLERS } from "./shares/handlers.js";
 import { streamsGroupDescribe, streamsGroupHeartbeat } from "./streams/streams-group.js";
 import { syncGroup } from "./sync-group.js";
+import { getTelemetrySubscriptions, pushTelemetry } from "./telemetry.js";
 import { txnOffsetCommit } from "./txn-offset-commit.js";
 import { writeTxnMarkers } from "./write-txn-markers.js";
 
 /** The handlers and forwarding rule of an API. */
 export interface ServedApi {
-  /**
-   * One handler, or one per listener type. Empty if the API is unsupported and therefore not
-   * advertised.
-   */
+  /** One handler, or one per listener type. */
   readonly handlers: readonly Handler[];
   /**
    * Whether a broker may forward the request to the controller in an envelope, on behalf of a
@@ -173,8 +171,8 @@ export const API_REGISTRY: Readonly<Record<ApiName, ServedApi>> = {
   ConsumerGroupHeartbeat: served(consumerGroupHeartbeat),
   ConsumerGroupDescribe: served(consumerGroupDescribe),
   ControllerRegistration: served(handledByController(Apis.ControllerRegistration, registerController)),
-  GetTelemetrySubscriptions: served(),
-  PushTelemetry: served(),
+  GetTelemetrySubscriptions: served(getTelemetrySubscriptions),
+  PushTelemetry: served(pushTelemetry),
   AssignReplicasToDirs: served(handledByController(Apis.AssignReplicasToDirs, assignReplicasToDirectories)),
   ListConfigResources: served(listConfigResources),
   DescribeTopicPartitions: served(describeTopicPartitions),

@@ -1,0 +1,12 @@
+import { Apis } from "../../protocol/apis.js";
+import { handler } from "../front/handler.js";
+
+export const getTelemetrySubscriptions = handler({
+  api: Apis.GetTelemetrySubscriptions,
+  onBroker: (request, { services, image }) => request.respond(services.telemetry.subscribe(request, image)),
+});
+
+export const pushTelemetry = handler({
+  api: Apis.PushTelemetry,
+  onBroker: (request, { services, image }) => request.respond({ errorCode: services.telemetry.push(request, image) }),
+});
