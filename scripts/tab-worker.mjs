@@ -150,6 +150,13 @@ const REPLACEMENTS = {
   "console/server/routes/client-routes": "export function addClientRoutes() {}",
   "core/server/telemetry/client-telemetry": "export class ClientTelemetry { isEnabled() {} }",
   "core/protocol/describe-cluster-fields": "export const OWN_REQUEST_FIELDS = {}, OWN_RESPONSE_FIELDS = {};",
+  // The page opens few connections, and all of them without a login.
+  "core/server/front/connection-limits": `export class ConnectionLimits {
+    hasRoom = true; admits() { return true; } tryCreate() { return true; } add() {} remove() {}
+    forListener() { return { hasRoom: true, waiting: 0 }; }
+  }`,
+  "core/config/security/login-settings":
+    "export const usesTls = () => false, usesSasl = usesTls, listenerMechanisms = undefined, peerLogin = undefined;",
   // The page has no schema registry.
   "core/server/broker/schema-checks": "export class SchemaChecks { check() { return true; } }",
   "core/replication/conditional-append":

@@ -6,6 +6,7 @@ import {
   groupDefinitions,
   topicDefinitions,
 } from "../../src/core/config/catalogue.js";
+import { findIgnoredReason } from "../../src/core/config/ignored-reasons.js";
 import { brokerSynonyms } from "../../src/core/config/synonyms.js";
 import { filesBelow, read } from "./source.js";
 
@@ -52,6 +53,16 @@ test("every config either has an effect or is marked as accepted only for compat
     wronglyIgnored.map(({ name }) => name),
     [],
     "these configs are marked as ignored, but the broker reads them",
+  );
+});
+
+test("every documented config without effect has a reason in ignored-reasons.ts", () => {
+  const ignored = configSections
+    .flatMap(({ definitions }) => definitions)
+    .filter((each) => each.isIgnored && !each.isInternal);
+  assert.deepEqual(
+    ignored.map(({ name }) => name).filter((name) => findIgnoredReason(name) === null),
+    [],
   );
 });
 

@@ -135,7 +135,10 @@ async function javaArguments(
 export async function adminCalls(propertiesFile: string): Promise<string> {
   const jars = `${await kafkaJars()}/*`;
   const classes = await compile(["AdminCalls.java", "AdminResults.java"], jars);
-  const { code, output } = await runProgram("java", await javaArguments([jars, classes], "AdminCalls", [propertiesFile]));
+  const { code, output } = await runProgram(
+    "java",
+    await javaArguments([jars, classes], "AdminCalls", [propertiesFile]),
+  );
   if (code !== 0) throw new Error(`AdminCalls exited with code ${code}:\n${output}`);
   return output;
 }

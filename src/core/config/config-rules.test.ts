@@ -123,6 +123,8 @@ test("values that would break a running broker are rejected", () => {
   assert.match(rejectionReason(broker, "", { "log.cleaner.dedupe.buffer.size": "100" })!, /more than 1 MiB per thread/);
   assert.match(rejectionReason(broker, "", { "max.connections": "0" })!, /at least 1/);
   assert.match(rejectionReason(broker, "", { "max.connection.creation.rate": "0" })!, /at least 1/);
+  for (const limit of ["max.connections", "max.connection.creation.rate"])
+    assert.equal(rejectionReason(broker, "1", { [`listener.name.plaintext.${limit}`]: "5" }), null);
   assert.match(
     rejectionReason(broker, "1", { "max.connections.per.ip": "0" })!,
     /0 only with max\.connections\.per\.ip\.overrides/,

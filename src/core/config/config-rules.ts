@@ -65,6 +65,7 @@ const MATCH_NAMES = [
   "client_source_address",
   "client_source_port",
 ];
+const LISTENER_LIMITS = ["max.connections", "max.connection.creation.rate"];
 const ADDRESS_LIMITS = "max.connections.per.ip.overrides";
 const MIN_PUSH_MS = 100;
 const MAX_PUSH_MS = 3600000;
@@ -267,7 +268,9 @@ function validateBroker(resource: string, overrides: Overrides): string | null {
       return `This config can only be updated for the whole cluster, not for one broker: ${name}`;
     }
     // A config that has no effect may change in any way.
-    const isFixed = isOfListener ? !definition.isIgnored && !isListenerTlsStore(name) : FIXED_WHILE_RUNNING.has(name);
+    const isFixed = isOfListener
+      ? !definition.isIgnored && !isListenerTlsStore(name) && !LISTENER_LIMITS.includes(definition.name)
+      : FIXED_WHILE_RUNNING.has(name);
     if (isFixed || ACCEPTED_CLASSES.get(name)?.test(text) === false) {
       return `A Holdfast broker cannot change this config while it runs: ${name}`;
     }

@@ -1,5 +1,6 @@
 import { type ConfigSection, configSections } from "./catalogue.js";
 import type { ConfigDefinition, ConfigScope } from "./definition.js";
+import { findIgnoredReason, IGNORED_REASONS } from "./ignored-reasons.js";
 import { allowedValues } from "./values.js";
 
 const HEAD = `# Configuration
@@ -8,11 +9,11 @@ Configs have the names of Apache Kafka 4.3. Those that begin with \`holdfast.\`,
 \`server.properties\` of Apache Kafka works unchanged. Unknown names cause a warning. Invalid values stop the node with an error that names the line.
 \`--set NAME=VALUE\` takes precedence over the environment (\`KAFKA_NUM_PARTITIONS\` is \`num.partitions\`), which takes precedence over the file.
 
-Tiered storage and the SASL mechanisms GSSAPI and OAUTHBEARER are not supported yet. Files may contain their configs, but enabling one of them is an
+Tiered storage and the SASL mechanism GSSAPI are not supported yet. Files may contain their configs, but enabling one of them is an
 error. The [security guide](guide/security.md) describes TLS, SASL and access control.
 
 Configs marked *no effect* exist for compatibility: they are validated and shown to clients, but change nothing. At startup, a node logs one line that
-names those that are set.
+names those that are set. [The last section](#why-configs-have-no-effect) gives the reason for each.
 
 \`node scripts/configuration.mjs\` generates this page from \`src/core/config/definitions/\`, after a build.
 `;
@@ -49,7 +50,18 @@ export function configurationDocument(): string {
       parts.push(renderTable(section));
     }
   }
-  return parts.join("\n");
+  return [...parts, renderReasons()].join("\n");
+}
+
+function renderReasons(): string {
+  const ignored = configSections
+    .flatMap(({ definitions }) => definitions)
+    .filter((each) => each.isIgnored && !each.isInternal);
+  const rows = IGNORED_REASONS.flatMap(([, reason]) => {
+    const names = ignored.filter(({ name }) => findIgnoredReason(name) === reason).map(({ name }) => `\`${name}\``);
+    return names.length === 0 ? [] : `| ${names.join(", ")} | ${reason} |`;
+  });
+  return `## Why configs have no effect\n\n| configs | reason |\n|---|---|\n${rows.join("\n")}\n`;
 }
 
 function renderTable(section: ConfigSection): string {

@@ -1,7 +1,7 @@
 import type { ListenerConfig, NodeConfig } from "../config/node-config.js";
 import type { NetworkError } from "../ports/index.js";
+import type { ListenObserver } from "./front/acceptor.js";
 import type { ListenerInfo } from "./front/request.js";
-import type { ListenObserver } from "./front/server-front.js";
 
 export interface NodeListenersHost {
   /** Called when all listeners are bound. */

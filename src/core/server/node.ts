@@ -213,7 +213,7 @@ export class HoldfastNode
     this.phase = "leaving";
     this.delay.stop();
     this.ports.logger.info("Shutting down the node.");
-    if (parts.broker === null) this.onLeft();
+    if (parts.broker === null || !this.config.boolean("controlled.shutdown.enable")) this.onLeft();
     else parts.broker.leave();
   }
 
@@ -547,7 +547,20 @@ export class HoldfastNode
       this.fail(`All data directories have failed. ${why}`);
     } else {
       parts?.broker?.lifecycle.sendImmediately();
+      this.failUnlessReported(directory);
     }
+  }
+
+  /** Stops a broker that cannot report a failed directory, whose partitions would otherwise get no new leaders. */
+  private failUnlessReported({ id, path }: LogDirectoryInfo): void {
+    const name = "log.dir.failure.timeout.ms";
+    if (!this.config.properties.has(name) || id === "") return;
+    this.ports.timers.schedule(this.config.number(name), {
+      onTimer: () => {
+        if (this.phase === "started" && this.parts?.broker?.lifecycle.reportedOffline.includes(id) === false)
+          this.fail(`The failure of ${path} could not be reported to the controller within ${name}.`);
+      },
+    });
   }
 
   // Callbacks from the listeners.

@@ -11,14 +11,12 @@ export const brokerLog = [
   list("cordoned.log.dirs", "", "medium", "Log directories that get no new partitions; * means all.", {
     updateMode: "per-broker",
   }),
-  ignored(
-    long(
-      "log.dir.failure.timeout.ms",
-      30000,
-      "low",
-      "Time after which a broker stops if it cannot report a failed log directory to the controller.",
-      { min: 1 },
-    ),
+  long(
+    "log.dir.failure.timeout.ms",
+    30000,
+    "low",
+    "Time after which a broker stops if it cannot report a failed log directory to the controller. Unless this is set, the broker keeps trying.",
+    { min: 1 },
   ),
   int("log.segment.bytes", 1073741824, "high", "Segment size at which a new segment is rolled.", {
     min: 1048576,

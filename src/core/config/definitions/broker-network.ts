@@ -82,10 +82,16 @@ export const brokerNetwork = [
       "Maximum timeout for establishing a connection after repeated failures.",
     ),
   ),
-  int("max.connections", INT_MAX, "medium", "Maximum number of connections to a broker across all listeners.", {
-    min: 0,
-    updateMode: "cluster-wide",
-  }),
+  int(
+    "max.connections",
+    INT_MAX,
+    "medium",
+    "Maximum number of connections to a broker across all listeners. With the prefix listener.name.NAME., it limits one listener.",
+    {
+      min: 0,
+      updateMode: "cluster-wide",
+    },
+  ),
   int("max.connections.per.ip", INT_MAX, "medium", "Maximum number of connections from one IP address.", {
     min: 0,
     updateMode: "cluster-wide",
@@ -97,11 +103,15 @@ export const brokerNetwork = [
     "Connection limits for specific addresses: HOST:COUNT, comma-separated.",
     { updateMode: "cluster-wide" },
   ),
-  ignored(
-    int("max.connection.creation.rate", INT_MAX, "medium", "Maximum number of connections accepted per second.", {
+  int(
+    "max.connection.creation.rate",
+    INT_MAX,
+    "medium",
+    "Maximum number of connections accepted per second. Further connections wait. With the prefix listener.name.NAME., it limits one listener.",
+    {
       min: 0,
       updateMode: "cluster-wide",
-    }),
+    },
   ),
   long("connections.max.idle.ms", 600000, "medium", "Time after which idle connections are closed."),
   int(

@@ -22,13 +22,11 @@ export const brokerNode = [
     "medium",
     "How long a starting broker tries to register with the controller before it gives up.",
   ),
-  ignored(
-    boolean(
-      "controlled.shutdown.enable",
-      true,
-      "medium",
-      "Whether a broker hands over the partitions that it leads before it stops.",
-    ),
+  boolean(
+    "controlled.shutdown.enable",
+    true,
+    "medium",
+    "Whether a broker hands over the partitions that it leads before it stops.",
   ),
   ignored(
     long("server.max.startup.time.ms", LONG_MAX, "medium", "Timeout of the startup.", { min: 0, isInternal: true }),

@@ -71,6 +71,8 @@ export class BrokerLifecycle implements TimerTask {
   readonly clockCheck: ClockCheck;
   /** Monotonic time of the last heartbeat response, in ms. */
   respondedMs = 0;
+  /** Ids of the failed directories in the last heartbeat that the controller accepted. */
+  reportedOffline: readonly Uuid[] = [];
   private readonly ports: Ports;
   private readonly config: NodeConfig;
   private readonly channel: ControllerChannel;
@@ -236,7 +238,10 @@ export class BrokerLifecycle implements TimerTask {
   private heartbeat(): void {
     const { host, state } = this;
     // A directory that could not be opened has no id, and is not part of the registration.
-    const offline = host.directories().filter(({ online, id }) => !online && id !== "");
+    const offline = host
+      .directories()
+      .filter(({ online, id }) => !online && id !== "")
+      .map(({ id }) => id);
     const cordoned = host.directories().filter(({ cordoned, id }) => cordoned && id !== "");
     const reportsCordoned = state !== "catching-up" && state !== "recovering";
     this.channel.heartbeats.call(
@@ -247,7 +252,7 @@ export class BrokerLifecycle implements TimerTask {
         currentMetadataOffset: host.image.offset,
         wantFence: state === "catching-up" || state === "recovering",
         wantShutDown: state === "leaving",
-        offlineLogDirs: offline.map(({ id }) => id),
+        offlineLogDirs: offline,
         cordonedLogDirs:
           reportsCordoned && supportsCordonedDirectories(host.image.features.metadataVersion)
             ? cordoned.map(({ id }) => id)
@@ -256,12 +261,15 @@ export class BrokerLifecycle implements TimerTask {
         replicaReports: host.replicaReports(),
         timeMs: this.clockCheck.takeTime(),
       },
-      { onResponse: (response) => this.onHeartbeat(response), onNoResponse: (why) => this.onHeartbeatNoResponse(why) },
+      {
+        onResponse: (response) => this.onHeartbeat(response, offline),
+        onNoResponse: (why) => this.onHeartbeatNoResponse(why),
+      },
       this.sessionMs,
     );
   }
 
-  private onHeartbeat(response: ResponseOf<typeof Apis.BrokerHeartbeat>): void {
+  private onHeartbeat(response: ResponseOf<typeof Apis.BrokerHeartbeat>, offline: readonly Uuid[]): void {
     const { errorCode } = response;
     this.respondedMs = this.ports.clock.monotonicMs();
     if (errorCode === ErrorCode.STALE_BROKER_EPOCH || errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED) {
@@ -270,6 +278,7 @@ export class BrokerLifecycle implements TimerTask {
       this.ports.logger.warn("The controller rejected a heartbeat.", { reason: errorName(errorCode) });
       this.scheduleNext(REGISTRATION_RETRY_MS);
     } else {
+      this.reportedOffline = offline;
       this.clockCheck.onVerdict(response.clockVerdict);
       this.scheduleNext(this.applyResponse(response));
     }

@@ -1,10 +1,42 @@
+import { INT_MAX } from "../../config/definition.js";
 import type { ConfigValues } from "../../config/node-config.js";
+import { Rate } from "../quotas/rate.js";
+
+type LimitName = "max.connections" | "max.connection.creation.rate";
+
+/** The connections of one listener, and the limits that apply to it alone. */
+export class ListenerLimits {
+  connections = 0;
+  /** Number of connections that wait because of any limit. */
+  waiting = 0;
+  readonly creations: Rate;
+  private readonly find: (name: LimitName) => string | undefined;
+
+  constructor(find: (name: LimitName) => string | undefined, creations: Rate) {
+    this.find = find;
+    this.creations = creations;
+  }
+
+  get hasRoom(): boolean {
+    return this.connections < this.limit("max.connections");
+  }
+
+  limit(name: LimitName): number {
+    return Number(this.find(name) ?? INT_MAX);
+  }
+}
+
+/** As in Apache Kafka, a limit of 0 still admits a connection now and then. */
+function admit(rate: Rate, limit: number, nowMs: number): boolean {
+  return limit === INT_MAX || rate.admit(1, Math.max(1, limit), nowMs).isAdmitted;
+}
 
 /** Counts connections by address and enforces the connection limits (Kafka: ConnectionQuotas). */
 export class ConnectionLimits {
   /** Returns the limits in effect, which can change while the node runs. */
   private readonly values: () => ConfigValues;
   private readonly byAddress = new Map<string, number>();
+  private readonly creations: Rate;
   private total = 0;
   private overridesText = "";
   /** Connection limits for individual addresses (`max.connections.per.ip.overrides`). */
@@ -12,6 +44,32 @@ export class ConnectionLimits {
 
   constructor(values: () => ConfigValues) {
     this.values = values;
+    this.creations = this.newRate();
+  }
+
+  /** `find` returns the value of a property for the listener alone, or undefined if it has none. */
+  forListener(find: (name: LimitName) => string | undefined): ListenerLimits {
+    return new ListenerLimits(find, this.newRate());
+  }
+
+  /**
+   * Counts a new connection and returns true, unless it would exceed a `max.connection.creation.rate`.
+   * For a protected listener, only its own limit applies.
+   */
+  tryCreate(listener: ListenerLimits, isProtected: boolean, nowMs: number): boolean {
+    const name = "max.connection.creation.rate";
+    if (!admit(listener.creations, listener.limit(name), nowMs)) return false;
+    if (isProtected || admit(this.creations, this.values().number(name), nowMs)) return true;
+    listener.creations.subtract(1);
+    return false;
+  }
+
+  private newRate(): Rate {
+    const values = this.values();
+    return new Rate({
+      count: values.number("quota.window.num"),
+      ms: values.number("quota.window.size.seconds") * 1000,
+    });
   }
 
   /** Whether `max.connections` allows another connection. */

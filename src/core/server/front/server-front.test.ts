@@ -46,6 +46,31 @@ test("connections above max.connections are queued until other clients disconnec
   assert.equal(front.front.metrics.connectionsRefused, 0);
 });
 
+test("connections above max.connection.creation.rate wait, but not those of the controller's listener", () => {
+  const front = new FrontBench({ "quota.window.num": "2" });
+  front.cluster.setConfig(4, "", "max.connection.creation.rate", "5");
+  const clients = Array.from({ length: 30 }, () => front.connect());
+  const served = () => clients.filter(({ socket }) => !socket.isPaused).length;
+  assert.equal(served(), 5);
+  assert.equal(front.connect("controller").socket.isPaused, false);
+  front.testPorts.advance(3000);
+  assert.ok(served() >= 15 && served() <= 20, `${served()} connections are served`);
+  front.testPorts.advance(4000);
+  assert.equal(served(), 30);
+});
+
+test("a listener's own limits hold back only its connections", () => {
+  for (const limit of ["max.connections", "max.connection.creation.rate"]) {
+    const front = new FrontBench({ [`listener.name.controller.${limit}`]: "1", "quota.window.num": "2" });
+    const clients = [front.connect("controller"), front.connect("controller"), front.connect(), front.connect()];
+    const paused = () => clients.map(({ socket }) => socket.isPaused);
+    assert.deepEqual(paused(), [false, true, false, false], limit);
+    clients[0].close();
+    front.testPorts.advance(2100);
+    assert.equal(paused()[1], false, limit);
+  }
+});
+
 test("max.connections does not apply to the controller's listener", () => {
   const keeper = new Keeper(Apis.Heartbeat);
   const front = new FrontBench({ "max.connections": "1" }, [asHandler(keeper)]);

@@ -1,28 +1,15 @@
 import { javaAddress, plainAddress } from "../../base/network-address.js";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
-import { usesTls } from "../../config/security/login-settings.js";
+import { ConfigResource } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
-import type {
-  Clock,
-  Connection,
-  ConnectionHandler,
-  Handshake,
-  ListenHandler,
-  Loop,
-  Network,
-  NetworkError,
-  NetworkListener,
-  Ports,
-  Timer,
-  Timers,
-  TimerTask,
-} from "../../ports/index.js";
+import type { Clock, Connection, Handshake, Loop, Ports, Timer, Timers, TimerTask } from "../../ports/index.js";
 import type { ListenerKind } from "../../protocol/apis.js";
-import { type Authenticator, createAuthenticator } from "../../security/authenticators.js";
+import { createAuthenticator } from "../../security/authenticators.js";
 import type { KafkaPrincipal } from "../../security/principal.js";
+import { Acceptor, type ListenObserver } from "./acceptor.js";
 import type { BufferedResponses } from "./buffered-responses.js";
 import type { ConnectionFront } from "./connection-front.js";
-import { ConnectionLimits } from "./connection-limits.js";
+import { ConnectionLimits, type ListenerLimits } from "./connection-limits.js";
 import { Dispatcher } from "./dispatcher.js";
 import type { Handler } from "./handler.js";
 import { RateLimitedLogger } from "./rate-limited-logger.js";
@@ -32,24 +19,14 @@ import type { NodeScopes, ServerScope } from "./scope.js";
 import { ServerConnection } from "./server-connection.js";
 import type { ServerMetrics } from "./server-metrics.js";
 
-/** Receives the results of `listen`. It is called once for each listener, in a later turn. */
-export interface ListenObserver {
-  /**
-   * Called when the listener is bound. If the configured port is 0, `port` is the port that the
-   * system chose.
-   */
-  onListening(listener: ListenerInfo, port: number): void;
-  /** Called when binding fails, which means that the node cannot start. */
-  onListenFailed(listener: ListenerInfo, error: NetworkError): void;
-}
-
 /** Interval between checks for idle connections, in ms. */
 const IDLE_CHECK_MS = 10_000;
 /**
- * Maximum number of connections that wait because of `max.connections`. Further connections are
- * closed.
+ * Maximum number of connections that wait because of a limit. Further connections are closed.
  */
 const MAX_WAITING_CONNECTIONS = 1000;
+/** Delay before connections that wait because of `max.connection.creation.rate` are considered again, in ms. */
+const CREATION_RETRY_MS = 100;
 /** How long a bound listener accepts connections while the node is still starting, in ms. */
 const START_GRACE_MS = 250;
 
@@ -73,8 +50,8 @@ export class ServerFront implements ConnectionFront, TimerTask {
   private readonly acceptors: Acceptor[] = [];
   private readonly connections = new Set<ServerConnection>();
   /**
-   * Connections above `max.connections`, in order of arrival. They are not read until other
-   * connections have closed.
+   * Connections above `max.connections` or `max.connection.creation.rate`, in order of arrival.
+   * They are not read yet.
    */
   private readonly waiting = new Set<ServerConnection>();
   /** TLS handshakes in progress, which count towards the connection limits. */
@@ -82,6 +59,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
   private readonly served = new Set<ListenerKind>();
   private nextConnectionId = 0;
   private timer: Timer | null = null;
+  private creationTimer: Timer | null = null;
   private lastCheckMs = 0;
   private lastStalledMs = 0;
 
@@ -129,7 +107,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
       };
       const { ports, config, scope } = this;
       const authenticator = createAuthenticator(listener, ports, config, () => scope.image, scope.tokenSecrets);
-      const acceptor = new Acceptor(this, info, isProtected, authenticator, observer);
+      const acceptor = new Acceptor(this, info, isProtected, this.listenerLimits(listener), authenticator, observer);
       this.acceptors.push(acceptor);
       acceptor.open(ports.network, listener);
     }
@@ -183,6 +161,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
     for (const connection of [...this.connections, ...this.waiting]) connection.close();
     this.timer?.cancel();
     this.timer = null;
+    this.creationTimer?.cancel();
     this.memory.stop();
   }
 
@@ -231,11 +210,11 @@ export class ServerFront implements ConnectionFront, TimerTask {
    * client's certificate.
    */
   accept(acceptor: Acceptor, socket: Connection): ServerConnection | null {
-    const { info, isProtected } = acceptor;
+    const { info } = acceptor;
     // New connections must not overtake waiting ones.
-    const mayStart = isProtected || (this.waiting.size === 0 && this.limits.hasRoom);
+    const hasRoom = acceptor.limits.waiting === 0 && this.hasRoom(acceptor);
     const address = plainAddress(socket.remoteAddress);
-    if (mayStart ? !this.limits.admits(address) : this.waiting.size >= MAX_WAITING_CONNECTIONS) {
+    if (hasRoom ? !this.limits.admits(address) : this.waiting.size >= MAX_WAITING_CONNECTIONS) {
       this.reportRefusal(info, address);
       return null;
     }
@@ -252,6 +231,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
     }
     if (authentication.isComplete && socket.peerCertificate)
       this.auditHandshake(info, address, authentication.principal, null);
+    const mayStart = hasRoom && this.tryCreate(acceptor);
     const isServed = mayStart && this.served.has(info.kind);
     const id = this.nextConnectionId++;
     const connection = new ServerConnection(this, id, info, socket, authentication, isServed);
@@ -260,8 +240,11 @@ export class ServerFront implements ConnectionFront, TimerTask {
       return connection;
     }
     this.waiting.add(connection);
+    acceptor.limits.waiting++;
     this.rateLimitedLogger.warn(
-      "A new connection must wait until another one closes, because max.connections is reached.",
+      this.hasRoom(acceptor)
+        ? "A new connection must wait, because max.connection.creation.rate is reached."
+        : "A new connection must wait until another one closes, because max.connections is reached.",
       {
         listener: info.name,
         remoteAddress: address,
@@ -272,6 +255,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
 
   private addConnection(connection: ServerConnection): void {
     this.connections.add(connection);
+    this.acceptorOf(connection).limits.connections++;
     this.limits.add(connection.remoteAddress);
     this.metrics.connections++;
     this.metrics.connectionsAccepted++;
@@ -285,10 +269,46 @@ export class ServerFront implements ConnectionFront, TimerTask {
     });
   }
 
+  /** Returns whether the rate of new connections allows another one. If not, admits the waiting ones later. */
+  private tryCreate({ limits, isProtected }: Acceptor): boolean {
+    if (this.limits.tryCreate(limits, isProtected, this.clock.monotonicMs())) return true;
+    this.creationTimer ??= this.timers.schedule(CREATION_RETRY_MS, {
+      onTimer: () => {
+        this.creationTimer = null;
+        this.admitWaiting();
+      },
+    });
+    return false;
+  }
+
+  private hasRoom({ limits, isProtected }: Acceptor): boolean {
+    return limits.hasRoom && (isProtected || this.limits.hasRoom);
+  }
+
+  private acceptorOf({ listener }: ServerConnection): Acceptor {
+    return this.acceptors.find(({ info }) => info === listener) as Acceptor;
+  }
+
+  private listenerLimits({ name: listener }: ListenerConfig): ListenerLimits {
+    const { config, scope } = this;
+    return this.limits.forListener((limit) => {
+      const name = `listener.name.${listener.toLowerCase()}.${limit}`;
+      return (
+        scope.image.configs.of(ConfigResource.broker, String(config.nodeId)).get(name) ?? config.properties.get(name)
+      );
+    });
+  }
+
   private admitWaiting(): void {
+    const blocked = new Set<Acceptor>();
     for (const connection of this.waiting) {
-      if (!this.limits.hasRoom) return;
+      const acceptor = this.acceptorOf(connection);
+      if (blocked.has(acceptor) || !this.hasRoom(acceptor) || !this.tryCreate(acceptor)) {
+        blocked.add(acceptor);
+        continue;
+      }
       this.waiting.delete(connection);
+      acceptor.limits.waiting--;
       const { listener, remoteAddress } = connection;
       if (!this.limits.admits(remoteAddress)) {
         this.reportRefusal(listener, remoteAddress);
@@ -317,7 +337,10 @@ export class ServerFront implements ConnectionFront, TimerTask {
   }
 
   onConnectionGone(connection: ServerConnection): void {
-    if (this.waiting.delete(connection) || !this.connections.delete(connection)) return;
+    const { limits } = this.acceptorOf(connection);
+    if (this.waiting.delete(connection)) limits.waiting--;
+    if (!this.connections.delete(connection)) return;
+    limits.connections--;
     this.limits.remove(connection.remoteAddress);
     this.metrics.connections--;
     this.metrics.connectionsClosed++;
@@ -368,105 +391,3 @@ function requestMemoryLimit(config: NodeConfig): number {
   const bytes = config.number(name);
   return bytes > 0 ? bytes : Number.POSITIVE_INFINITY;
 }
-
-/** Accepts the connections of one listener. */
-class Acceptor implements ListenHandler, TimerTask {
-  readonly info: ListenerInfo;
-  readonly isProtected: boolean;
-  readonly authenticator: Authenticator;
-  port = 0;
-  private readonly front: ServerFront;
-  private readonly observer: ListenObserver;
-  private host = "";
-  private socket: NetworkListener | null = null;
-  /** Whether the port is closed until `serve` is called. */
-  private isPaused = false;
-
-  constructor(
-    front: ServerFront,
-    info: ListenerInfo,
-    isProtected: boolean,
-    authenticator: Authenticator,
-    observer: ListenObserver,
-  ) {
-    this.front = front;
-    this.info = info;
-    this.isProtected = isProtected;
-    this.authenticator = authenticator;
-    this.observer = observer;
-  }
-
-  open(network: Network, { host, port }: ListenerConfig): void {
-    this.host = host;
-    this.listen(network, port);
-  }
-
-  close(): void {
-    this.socket?.close();
-    this.socket = null;
-    this.isPaused = false;
-  }
-
-  pause(): void {
-    if (this.socket === null) return;
-    this.close();
-    this.isPaused = true;
-  }
-
-  reopen(network: Network): void {
-    if (!this.isPaused) return;
-    this.isPaused = false;
-    this.listen(network, this.port);
-  }
-
-  private listen(network: Network, port: number): void {
-    const { name, securityProtocol } = this.info;
-    this.socket = network.listen(this.host, port, this, usesTls(securityProtocol) ? name : undefined);
-  }
-
-  onTimer(): void {
-    this.front.onStartDelayed(this);
-  }
-
-  onListening(port: number): void {
-    if (this.port !== 0) return;
-    this.port = port;
-    this.front.onBound(this);
-    this.observer.onListening(this.info, port);
-  }
-
-  onListenError(error: NetworkError): void {
-    this.socket = null;
-    this.observer.onListenFailed(this.info, error);
-  }
-
-  onHandshakeStarted(handshake: Handshake): void {
-    this.front.admitHandshake(this, handshake);
-  }
-
-  onHandshakeEnded(handshake: Handshake): void {
-    this.front.onHandshakeEnded(handshake);
-  }
-
-  onHandshakeFailed(remoteAddress: string, error: NetworkError): void {
-    const fields = { listener: this.info.name, remoteAddress, reason: error.message };
-    this.front.rateLimitedLogger.warn("A client failed the TLS handshake.", fields);
-    this.front.auditHandshake(this.info, remoteAddress, null, error.message);
-  }
-
-  onAccept(socket: Connection): ConnectionHandler {
-    if (this.front.rejectAboveQuota(this, socket)) return IGNORE_EVENTS;
-    const connection = this.front.accept(this, socket);
-    if (connection !== null) return connection;
-    socket.destroy();
-    return IGNORE_EVENTS;
-  }
-}
-
-/** Handler for connections that are not served. */
-const IGNORE_EVENTS: ConnectionHandler = {
-  onOpen(): void {},
-  onData(): void {},
-  onDrain(): void {},
-  onClose(): void {},
-};
