@@ -6,6 +6,7 @@ import kafkajs from "kafkajs";
 import { pause } from "../../src/admin/readiness.js";
 import { ALLOWED_URLS } from "../../src/cluster/security/oauth-clients.js";
 import { formatProperties } from "../../src/core/config/properties.js";
+import { engine } from "../support/cluster.js";
 import { KafkaTools } from "../support/java.js";
 import { testOAuthClients } from "../support/oauth-tests.js";
 
@@ -17,6 +18,7 @@ testOAuthClients(
     {
       name: "Java",
       rejection: /invalid_token/,
+      ownRejections: { "unsigned-token": /Malformed JWT provided/ },
       async produce({ bootstrapServers, java }, topic, count, pauseMs) {
         const settings = { ...java, "bootstrap.servers": bootstrapServers, "enable.metrics.push": "false" };
         const file = join(dirname(java["ssl.truststore.location"]), "java.properties");
@@ -31,7 +33,7 @@ testOAuthClients(
     {
       name: "kafkajs",
       // kafkajs takes the broker's error for success, and then sends a request that is not allowed yet.
-      rejection: /Closed connection|Connection error/,
+      rejection: engine === "kafka" ? /not valid given the current SASL state/ : /Closed connection|Connection error/,
       async produce({ bootstrapServers, kafkajs: login }, topic, count, pauseMs) {
         const producer = new kafkajs.Kafka({
           ...{

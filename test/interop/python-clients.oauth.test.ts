@@ -10,6 +10,7 @@ testOAuthClients([
   {
     name: "librdkafka",
     rejection: /invalid_token/,
+    ownRejections: { "expired-token": /Must supply an unexpired token/ },
     async produce({ bootstrapServers, librdkafka }, topic, count, pauseMs) {
       const settings = JSON.stringify({ ...librdkafka, "bootstrap.servers": bootstrapServers });
       const args = [PROGRAM, settings, topic, String(count), String(pauseMs)];

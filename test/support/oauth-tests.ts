@@ -11,6 +11,7 @@ import {
   kafkajsProvider,
   librdkafkaOAuth,
   TOKEN_PROBLEMS,
+  type TokenProblem,
 } from "../../src/cluster/security/oauth-clients.js";
 import type { TokenIssuer, TokenSpec } from "../../src/cluster/security/token-issuer.js";
 import { makeTopic, startCluster } from "./cluster.js";
@@ -25,6 +26,8 @@ export interface OAuthClient {
   readonly name: string;
   /** Matches the client's error for a rejected token. */
   readonly rejection: RegExp;
+  /** The errors for tokens that the client rejects itself. */
+  readonly ownRejections?: Partial<Record<TokenProblem, RegExp>>;
   /** Writes `count` records to partition 0, one every `pauseMs`, with one producer. Rejects if any of them fails. */
   produce(login: OAuthLogin, topic: string, count: number, pauseMs: number): Promise<void>;
 }
@@ -80,7 +83,7 @@ export function testOAuthClients(
     };
   }
 
-  for (const { name, rejection, produce } of clients) {
+  for (const { name, rejection, ownRejections = {}, produce } of clients) {
     test(`${name}: a client logs in with a token of Holdfast's issuer`, async () => {
       await produce(ownLogin(), await makeTopic(cluster, `${name}:1:1`), 1, 0);
     });
@@ -95,11 +98,10 @@ export function testOAuthClients(
       await produce(ownLogin({ lifetimeSeconds: LIFETIME_S }), name, 4 * (LIFETIME_S + 2), 250);
     });
 
-    // Some clients reject an expired or unsigned token themselves, with errors of their own.
-    const problems = TOKEN_PROBLEMS.filter((each) => each !== "expired-token" && each !== "unsigned-token");
-    for (const problem of sample(problems)) {
+    // A problem that only the broker can notice comes first.
+    for (const problem of sample([...new Set(["future-token", ...TOKEN_PROBLEMS] as const)])) {
       test(`${name}: a token with the problem ${problem} is rejected`, async () => {
-        await assert.rejects(produce(ownLogin({ problem }), name, 1, 0), rejection);
+        await assert.rejects(produce(ownLogin({ problem }), name, 1, 0), ownRejections[problem] ?? rejection);
       });
     }
   }
