@@ -102,6 +102,15 @@ const REPLACEMENTS = {
   "core/metadata/controller/acls": "export class AclState {}",
   "core/server/audit/audit-log": "export const AuditLog = undefined;",
   "core/config/providers": "export const resolveProviders = () => [];",
+  // Delegation tokens need a login.
+  "core/security/delegation-tokens": "export const createTokenSecrets = () => null;",
+  "core/server/controller/token-expiry": "export class TokenExpiry { onActivated() {} onResigned() {} expireNow() {} }",
+  ...advertisedOnly("delegation-tokens", {
+    CreateDelegationToken: BOTH,
+    RenewDelegationToken: BOTH,
+    ExpireDelegationToken: BOTH,
+    DescribeDelegationToken: BOTH,
+  }),
   // The simulated brokers have no environment variables.
   "core/config/environment": "export const environmentProperties = () => [];",
   "core/config/security/image-variables":
@@ -138,7 +147,16 @@ const REPLACEMENTS = {
   // The page has no clients but its own.
   "core/server/clients/connected-settings": "export class ConnectedSettings { onRequest() {} }",
   "core/server/handlers/connected-clients": "export const respondWithClients = undefined;",
+  "console/server/routes/client-routes": "export function addClientRoutes() {}",
+  "core/server/telemetry/client-telemetry": "export class ClientTelemetry { isEnabled() {} }",
   "core/protocol/describe-cluster-fields": "export const OWN_REQUEST_FIELDS = {}, OWN_RESPONSE_FIELDS = {};",
+  // The page opens few connections, and all of them without a login.
+  "core/server/front/connection-limits": `export class ConnectionLimits {
+    hasRoom = true; admits() { return true; } tryCreate() { return true; } add() {} remove() {}
+    forListener() { return { hasRoom: true, waiting: 0 }; }
+  }`,
+  "core/config/security/login-settings":
+    "export const usesTls = () => false, usesSasl = usesTls, listenerMechanisms = undefined, peerLogin = undefined;",
   // The page has no schema registry.
   "core/server/broker/schema-checks": "export class SchemaChecks { check() { return true; } }",
   "core/replication/conditional-append":

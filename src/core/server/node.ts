@@ -20,6 +20,7 @@ import { RaftNode, type RaftStopListener } from "../raft/raft-node.js";
 import type { Partition } from "../replication/partition.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
 import { createAuthorizer } from "../security/authorizer.js";
+import { createTokenSecrets } from "../security/delegation-tokens.js";
 import { portsToBrokers, portsToControllers } from "../security/login/peer-ports.js";
 import {
   type CloseCompletion,
@@ -212,18 +213,19 @@ export class HoldfastNode
     this.phase = "leaving";
     this.delay.stop();
     this.ports.logger.info("Shutting down the node.");
-    if (parts.broker === null) this.onLeft();
+    if (parts.broker === null || !this.config.boolean("controlled.shutdown.enable")) this.onLeft();
     else parts.broker.leave();
   }
 
   /**
    * Runs the wall-clock checks now instead of at their next scheduled time. The checks abort
-   * timed-out transactions, compact logs, and delete expired offsets, unused transactional ids and
-   * old records. Returns a description of unfinished work, or null. Call this method repeatedly
-   * until it returns null.
+   * timed-out transactions, compact logs, and delete expired offsets, unused transactional ids,
+   * expired delegation tokens and old records. Returns a description of unfinished work, or null.
+   * Call this method repeatedly until it returns null.
    */
   runDueChecks(): string | null {
     this.delay.flush();
+    if (this.parts?.controllerService?.tokenExpiry.expireNow() === false) return "expired tokens have not been removed";
     return this.parts?.broker?.runDueChecks() ?? null;
   }
 
@@ -427,6 +429,7 @@ export class HoldfastNode
         return loader.image;
       },
       authorizer,
+      tokenSecrets: createTokenSecrets(ports, config, () => loader.image),
       tlsStores,
       raft,
       channel,
@@ -544,7 +547,20 @@ export class HoldfastNode
       this.fail(`All data directories have failed. ${why}`);
     } else {
       parts?.broker?.lifecycle.sendImmediately();
+      this.failUnlessReported(directory);
     }
+  }
+
+  /** Stops a broker that cannot report a failed directory, whose partitions would otherwise get no new leaders. */
+  private failUnlessReported({ id, path }: LogDirectoryInfo): void {
+    const name = "log.dir.failure.timeout.ms";
+    if (!this.config.properties.has(name) || id === "") return;
+    this.ports.timers.schedule(this.config.number(name), {
+      onTimer: () => {
+        if (this.phase === "started" && this.parts?.broker?.lifecycle.reportedOffline.includes(id) === false)
+          this.fail(`The failure of ${path} could not be reported to the controller within ${name}.`);
+      },
+    });
   }
 
   // Callbacks from the listeners.

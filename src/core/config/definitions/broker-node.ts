@@ -22,13 +22,11 @@ export const brokerNode = [
     "medium",
     "How long a starting broker tries to register with the controller before it gives up.",
   ),
-  ignored(
-    boolean(
-      "controlled.shutdown.enable",
-      true,
-      "medium",
-      "Whether a broker hands over the partitions that it leads before it stops.",
-    ),
+  boolean(
+    "controlled.shutdown.enable",
+    true,
+    "medium",
+    "Whether a broker hands over the partitions that it leads before it stops.",
   ),
   ignored(
     long("server.max.startup.time.ms", LONG_MAX, "medium", "Timeout of the startup.", { min: 0, isInternal: true }),
@@ -161,7 +159,16 @@ export const brokerNode = [
       { isInternal: true },
     ),
   ),
-  ignored(int("telemetry.max.bytes", 1048576, "low", "Maximum size of the metrics that a client pushes.", { min: 1 })),
+  int("telemetry.max.bytes", 1048576, "low", "Maximum size of the metrics that a client pushes, compressed or not.", {
+    min: 1,
+  }),
+  int(
+    "holdfast.telemetry.max.series",
+    20000,
+    "low",
+    "Maximum number of series that a broker keeps of the metrics that clients push.",
+    { min: 0 },
+  ),
   text(
     "holdfast.ack.after",
     "write",
