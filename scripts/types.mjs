@@ -16,8 +16,13 @@ export function writeTypes(root, modules) {
   for (const path of found) {
     const copy = join(target, path.slice(source.length));
     mkdirSync(dirname(copy), { recursive: true });
-    writeFileSync(copy, withTabs(readFileSync(path, "utf8")));
+    writeFileSync(copy, withTabs(withoutPrivateComments(readFileSync(path, "utf8"))));
   }
+}
+
+/** Removes the comments of private members, which no user of the types can see. */
+function withoutPrivateComments(text) {
+  return text.replace(/^ +\/\*\*(?:(?!\*\/).)*\*\/\n(?= +private )/gms, "");
 }
 
 /**
