@@ -103,6 +103,22 @@ export const ROWS: Readonly<Record<string, Row>> = {
       };
     },
   },
+  tiered: {
+    isOnDemand: true,
+    figures: {
+      "reading 2 GB from a directory store": { unit: "MB/s", better: "higher", bound: "≥ Kafka" },
+      "the broker's CPU time for that": { unit: "s", better: "lower", bound: "" },
+      "the broker's extra memory for that": { unit: "MB", better: "lower", bound: "≤ 100" },
+    },
+    measure: async (engine): Promise<Record<string, number>> => {
+      const { megabytesPerSecond, cpuSeconds, growthMb } = await (await import("./tiered.js")).tieredRead(engine);
+      return {
+        "reading 2 GB from a directory store": megabytesPerSecond,
+        "the broker's CPU time for that": cpuSeconds,
+        "the broker's extra memory for that": growthMb,
+      };
+    },
+  },
   registry: {
     isOnDemand: true,
     figures: {

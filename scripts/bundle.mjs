@@ -17,13 +17,19 @@ export const ENTRIES = {
 };
 
 /** All files in dist/lib that other code loads by name. */
-const LIB_ENTRIES = { ...ENTRIES, cli: "cli/main", registry: "registry/server", oauth: "runtime/oauth/tokens" };
+const LIB_ENTRIES = {
+  ...ENTRIES,
+  cli: "cli/main",
+  registry: "registry/server",
+  oauth: "runtime/oauth/tokens",
+  tiers: "runtime/tiers/open",
+};
 
 /**
  * Libraries that are bundled, so that users need not install them. Only a small part of each
  * library is used.
  */
-const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "jose"];
+const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "aws4fetch", "jose"];
 
 /**
  * Bundles the program that runs a broker, and all files of the package: library, command line,

@@ -23,7 +23,7 @@ const ON_KAFKA_SAMPLE = /^test\/interop\/strict\./;
 /** Tests that start Apache Kafka's brokers themselves, apart from their sample, both-engines.test.ts. */
 const WITH_KAFKA = /^test\/(interop\/(both-engines-secured|embedded-kafka|moving|tiered)|browser\/kafka)\./;
 const LONG_SIMULATIONS =
-  /^(test\/sim\/(backup|broker-moves|compaction|damage-[a-z]+|lessons|nearly-full-disk|planted[-a-z]*|raft|raft-voters|registry|request-limits|safe-to-stop|silence[-a-z]*|skipped-time|strict|tab-[a-z]+|throttles)|src\/(learn\/tab\/moments|sim\/world))\.test/;
+  /^(test\/sim\/(backup|broker-moves|compaction|damage-[a-z]+|lessons|nearly-full-disk|planted[-a-z]*|raft|raft-voters|registry|request-limits|safe-to-stop|silence[-a-z]*|skipped-time|strict|tab-[a-z]+|throttles|tiers[-a-z]*)|src\/(learn\/tab\/moments|sim\/world))\.test/;
 
 const inFolder = (folder, names, kind = "") => names.split(" ").map((name) => `test/${folder}/${name}${kind}.test.ts`);
 
@@ -32,7 +32,7 @@ export const BEYOND_THE_SAMPLE = [
   ...inFolder("browser", "breakdown experiments lessons operations services stage states"),
   ...inFolder("conformance", "java-files"),
   ...inFolder("e2e", "backup-nodes broker-moves command-line-data controllers figures open-files", ".slow"),
-  ...inFolder("e2e", "recover-quorum securing separate-nodes storage", ".slow"),
+  ...inFolder("e2e", "recover-quorum securing separate-nodes storage tiered-s3", ".slow"),
   ...inFolder("embedded", "data-faults delegation-tokens leaks pytest", ".slow"),
   ...inFolder("interop", "compacted-log connect consumer-groups-tool dump-log dynamic-quorum group-kinds"),
   ...inFolder("interop", "java-groups java-restores java-transactions kafka-tools quotas transaction-errors"),

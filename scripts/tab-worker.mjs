@@ -94,6 +94,12 @@ const REPLACEMENTS = {
     export const createAuthenticator = () => ({ accept: () => new FixedAuthentication(ANONYMOUS) });`,
   "core/security/login/peer-ports":
     "export const portsToBrokers = (ports) => ports, portsToControllers = portsToBrokers;",
+  "core/config/security/jaas": `export const JAAS_FILE_HINT = "", parseJaas = undefined, formatJaas = undefined,
+    jaasPropertyName = undefined, quoteJaasValue = undefined, parseJaasFile = undefined;`,
+  "admin/client/connection-advice": `import { NoResponseFailure } from "../failure.js";
+    export const NotAcceptedFailure = NoResponseFailure, unreachableFailure = (reasons) =>
+      new NoResponseFailure("No broker is responding. " + reasons.slice(0, 3).join(" "), "Is the cluster running?");`,
+  "core/server/tls-store-settings": "export const TlsStoreSettings = undefined;",
   "core/config/security/mechanisms/registry": 'export const findMechanism = () => null, MECHANISM_NAMES = "";',
   "core/config/security/principal-mapping": "export const PrincipalMapping = undefined;",
   // The simulated brokers have no authorizer, audit log or config providers.
@@ -164,9 +170,14 @@ const REPLACEMENTS = {
   "schemas/json-text": "export const indentJson = undefined;",
   "schemas/typed-value": "export class EncodingError extends Error {}",
   "schemas/schema-id": "export const splitSchemaId = () => null, isGuess = undefined;",
-  // The simulated brokers never open Apache Kafka's directories.
+  // The page's brokers have no tiered storage.
+  "core/config/tiered-storage": `export const REMOTE_METADATA_TOPIC = null, remoteMetadataSpec = undefined,
+    checkTieredStorage = () => {},
+    validateTieredTopic = (values) => (values.boolean("remote.storage.enable") ? "Tiered storage is not enabled." : null);`,
+  "sim/tiers/tier-plan": "export const withTiers = undefined;",
+  "sim/tiers/tiered-run": "export const TieredRun = undefined;",
   "core/server/broker/tiered-topics":
-    "export const findRemoteIndexCache = () => null, tieredTopicsProblem = undefined;",
+    "export const findRemoteIndexCache = () => null, tieredTopicsProblem = undefined, openTiers = undefined;",
   // This module starts Apache Kafka.
   "cluster/engines/kafka": "export const KAFKA_VERSION = undefined;",
 };

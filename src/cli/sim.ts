@@ -8,7 +8,6 @@ import {
   runScenario,
   runSeed,
   scenarioFor,
-  scenarioFromSeed,
   shrink,
 } from "../sim/index.js";
 import { exitOnClosedPipe } from "./output/closed-pipe.js";
@@ -17,7 +16,8 @@ import { describeViolation, SeedRecording } from "./seed-recording.js";
 /**
  * Arguments of the simulator, `npm run sim -- …`. With `--seed N [--transcript] [--shrink]
  * [--open]`, it runs one seed, and `--open` writes a file that the console can play. With
- * `--seeds COUNT [--from N]`, it runs a batch and prints a summary. With
+ * `--seeds COUNT [--from N]`, it runs a batch and prints a summary. `--tiered` makes the topics of
+ * these runs tiered. With
  * `--planted NAME [--seeds COUNT] [--open]`, it plants a bug and looks for a seed that exposes it.
  * `--planted list` prints the names of the available bugs. The exit code is 0 if all seeds are
  * clean or the planted bug was found, 1 if there was a violation or the planted bug was not found,
@@ -30,6 +30,7 @@ interface Arguments {
   transcript: boolean;
   open: boolean;
   shrink: boolean;
+  tiered: boolean;
   keepGoing: boolean;
   planted: string | null;
 }
@@ -42,6 +43,7 @@ function parseArguments(words: readonly string[]): Arguments | string {
     transcript: false,
     open: false,
     shrink: false,
+    tiered: false,
     keepGoing: false,
     planted: null,
   };
@@ -50,6 +52,7 @@ function parseArguments(words: readonly string[]): Arguments | string {
     if (word === "--transcript") result.transcript = true;
     else if (word === "--open") result.open = true;
     else if (word === "--shrink") result.shrink = true;
+    else if (word === "--tiered") result.tiered = true;
     else if (word === "--keep-going") result.keepGoing = true;
     else if (word === "--planted") {
       if (++i >= words.length) return "--planted needs the name of a bug";
@@ -91,10 +94,10 @@ function saveRecording(scenario: Scenario): void {
 }
 
 function runOne(seed: number, args: Arguments): number {
-  const result = runSeed(seed, productionParts(), { verbose: args.transcript });
+  const result = runSeed(seed, productionParts(), { verbose: args.transcript, isTiered: args.tiered });
   if (args.transcript) for (const line of result.transcript) print(line);
   else {
-    for (const line of describeScenario(scenarioFromSeed(seed))) print(line);
+    for (const line of describeScenario(result.scenario)) print(line);
     if (result.violation !== null) for (const line of result.transcript.slice(-60)) print(line);
   }
   print(verdict(result));
@@ -115,15 +118,21 @@ function runOne(seed: number, args: Arguments): number {
 
 function runMany(args: Arguments, count: number): number {
   const started = cpuSeconds();
-  const summary = runBatch(args.from, count, productionParts(), (result) => {
-    const failed = result.violation !== null || !result.deterministic;
-    if (failed) {
-      print(
-        `seed ${result.scenario.seed}: ${result.deterministic ? "" : "its second run differed; "}${verdict(result)}`,
-      );
-    }
-    return args.keepGoing || !failed || args.seeds !== null;
-  });
+  const summary = runBatch(
+    args.from,
+    count,
+    productionParts(),
+    (result) => {
+      const failed = result.violation !== null || !result.deterministic;
+      if (failed) {
+        print(
+          `seed ${result.scenario.seed}: ${result.deterministic ? "" : "its second run differed; "}${verdict(result)}`,
+        );
+      }
+      return args.keepGoing || !failed || args.seeds !== null;
+    },
+    args.tiered,
+  );
   const cpu = cpuSeconds() - started;
   print(
     `${summary.seeds} seeds, ${summary.counted} of them counted; ${summary.failures.length} with a violation, ${summary.notDeterministic.length} not deterministic`,

@@ -38,7 +38,9 @@ export class BatchSummary {
    */
   neverMet(): string[] {
     if (this.seeds < 200) return [];
-    return REQUIRED_EVENTS.filter((name) => !this.counters.has(name));
+    // Tiered scenarios have no restore.
+    const isExempt = (name: string): boolean => name === "cluster restored" && this.counters.has("segment uploaded");
+    return REQUIRED_EVENTS.filter((name) => !this.counters.has(name) && !isExempt(name));
   }
 
   /** Whether too many runs were too short, idle or without faults. Smaller batches may be unlucky. */
@@ -123,13 +125,14 @@ export function runBatch(
   count: number,
   parts: WorldParts,
   onSeed: (result: SeedResult & { deterministic: boolean }) => boolean,
+  isTiered = false,
 ): BatchSummary {
   const summary = new BatchSummary();
   for (let seed = from; seed < from + count; seed++) {
     const result = runSeed(
       seed,
       parts,
-      { verbose: false },
+      { verbose: false, isTiered },
       ({ violation }) => violation !== null || seed % REPEAT_INTERVAL === 0,
     );
     summary.add(result);

@@ -15,7 +15,7 @@ export const CLUSTER_ID: Uuid = "c2ltdWxhdGVkLWNsdXN0ZA";
 export const BROKER_PORT = 9092;
 const CONTROLLER_PORT = 9093;
 
-export interface BrokerOptions extends Pick<Ports, "observer" | "smallSizes"> {
+export interface BrokerOptions extends Pick<Ports, "observer" | "smallSizes" | "tieredStorage"> {
   /** Broker properties other than the node id and the addresses. */
   readonly properties: Readonly<Record<string, string>>;
   /** Returns the event feed for a broker that is about to start. */
@@ -63,7 +63,8 @@ export class BrokerProgram implements Program {
       cluster.ring.loggerFor(node.machine.name),
       options.worker,
     );
-    const ports = { ...simPorts, observer: options.observer, smallSizes: options.smallSizes };
+    const { observer, smallSizes, tieredStorage } = options;
+    const ports = { ...simPorts, observer, smallSizes, tieredStorage };
     const broker = new HoldfastNode(ports, {
       config: this.nodeConfig(node),
       clusterId: CLUSTER_ID,

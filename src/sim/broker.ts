@@ -7,6 +7,7 @@ import { DATA_DIRECTORIES } from "./data-directories.js";
 import { observerFor } from "./observer.js";
 import type { Recorder } from "./recorder.js";
 import type { Scenario } from "./scenario.js";
+import { TieredRun } from "./tiers/tiered-run.js";
 import { SHARE_PROPERTIES } from "./workload/share-group.js";
 import { STREAMS_PROPERTIES } from "./workload/streams-group.js";
 import { Workload } from "./workload/workload.js";
@@ -16,9 +17,11 @@ import type { WorldParts } from "./world.js";
 export function productionParts(recorder?: Recorder): WorldParts {
   return {
     recorder,
-    program: (world) =>
-      new BrokerProgram(world, {
-        properties: brokerProperties(world.scenario),
+    program: (world) => {
+      const tiered = world.scenario.tiers && new TieredRun(world, world.scenario.tiers);
+      return new BrokerProgram(world, {
+        properties: { ...brokerProperties(world.scenario), ...tiered?.properties },
+        tieredStorage: tiered?.store.port,
         observer: observerFor(world),
         smallSizes: smallSizesOf(world.scenario),
         worker: {
@@ -33,7 +36,8 @@ export function productionParts(recorder?: Recorder): WorldParts {
           return feed;
         },
         onCreated: (node, broker) => world.checker.attach(node, broker),
-      }),
+      });
+    },
     checker: (world) => new ClusterChecker(world),
     workload: (world, earlier) => new Workload(world, earlier),
   };

@@ -1,6 +1,7 @@
 import type { Violation } from "./checkers/violation.js";
 import { formatLine } from "./log-ring.js";
 import { type Scenario, scenarioFromSeed } from "./scenario.js";
+import { withTiers } from "./tiers/tier-plan.js";
 import { World, type WorldParts } from "./world.js";
 
 /** Result of a simulated run. */
@@ -20,6 +21,8 @@ export interface SeedResult {
 export interface RunOptions {
   /** Whether to keep debug lines and a longer transcript. */
   readonly verbose: boolean;
+  /** Whether `runSeed` makes the topics tiered. */
+  readonly isTiered?: boolean;
 }
 
 export function runScenario(scenario: Scenario, parts: WorldParts, options: RunOptions): SeedResult {
@@ -48,7 +51,7 @@ export function runSeed(
   options: RunOptions,
   repeats: (first: SeedResult) => boolean = () => true,
 ): SeedResult & { deterministic: boolean } {
-  const scenario = scenarioFromSeed(seed);
+  const scenario = options.isTiered === true ? withTiers(scenarioFromSeed(seed)) : scenarioFromSeed(seed);
   const first = runScenario(scenario, parts, options);
   if (!repeats(first)) return { ...first, deterministic: true };
   const second = runScenario(scenario, parts, options);

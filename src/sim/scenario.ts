@@ -70,6 +70,21 @@ export interface Scenario {
   readonly partitionsPerRequest?: number;
   /** Whether the brokers have `holdfast.strict`; false by default. */
   readonly isStrict?: boolean;
+  /** Tiered storage for all topics; undefined without it. Only `withTiers` sets it. */
+  readonly tiers?: TierPlan;
+}
+
+export interface TierPlan {
+  /** Configs that all topics get. */
+  readonly configs: readonly { readonly name: string; readonly value: string }[];
+  readonly faults: readonly StoreFault[];
+}
+
+/** A fault of the remote store. With `kill`, a broker crashes while it changes objects. */
+export interface StoreFault {
+  readonly atMs: number;
+  readonly kind: "slow" | "failing" | "down" | "kill";
+  readonly durationMs: number;
 }
 
 /** The plan for the transactional producers, which write to their own topic. */
@@ -606,6 +621,7 @@ export function describeScenario(scenario: Scenario): string[] {
     ...(scenario.streamsGroup === undefined ? [] : [describeMembers("streams group", scenario.streamsGroup)]),
     ...(scenario.hasAuthorizer ? ["access control entries are created and deleted"] : []),
     ...(scenario.hasMoves ? ["partitions are reassigned, and replication is throttled"] : []),
+    ...(scenario.tiers === undefined ? [] : [`tiered storage: ${JSON.stringify(scenario.tiers)}`]),
     ...(scenario.hasQuotas ? ["client quotas are set and removed"] : []),
     ...(scenario.transactions === null ? [] : [describeTransactions(scenario.transactions)]),
     ...(scenario.restore === undefined ? [] : [describeRestore(scenario.restore)]),

@@ -145,5 +145,6 @@ test("docs/metrics.md lists all exposed metrics", {
     for (const [, name] of text.matchAll(/^# HELP ((?:kafka|holdfast)_\S+)/gm)) exposed.add(name);
   }
   const listed = [...read("docs/metrics.md").matchAll(/^\| `((?:kafka|holdfast)_\S+)`/gm)].map(([, name]) => name);
-  assert.deepEqual(listed.sort(), [...exposed].sort());
+  // tiered.slow.test.ts compares the metrics of tiered storage.
+  assert.deepEqual(listed.filter((name) => !name.startsWith("holdfast_remote_")).sort(), [...exposed].sort());
 });

@@ -22,6 +22,7 @@ const LAYERS = [
   "core/groups",
   "core/transactions",
   "core/shares",
+  "core/tiers",
   "core/security",
   "core/server",
   "sim",

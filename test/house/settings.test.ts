@@ -12,7 +12,7 @@ import { filesBelow, read } from "./source.js";
 
 /** Folders whose code runs in a broker's process. */
 const BROKER_FOLDERS =
-  /^src\/(core\/(config|storage|raft|metadata|replication|coordinator|groups|transactions|shares|security|server)|runtime)\//;
+  /^src\/(core\/(config|storage|raft|metadata|replication|coordinator|groups|transactions|shares|tiers|security|server)|runtime)\//;
 /**
  * Files that validate, describe or group configs. A config that is mentioned in these files is not
  * necessarily implemented.
@@ -20,12 +20,9 @@ const BROKER_FOLDERS =
 const DESCRIBING_FILES =
   /^src\/core\/config\/(definitions\/.*|config-rules|describe|documentation|group-ranges|node-checks|synonyms|environment|thread-counts)\.ts$/;
 
-/** Configs that Holdfast rejects because it lacks the corresponding feature. */
-const REJECTED = ["remote.storage.enable"];
-
 /** Returns the names of all configs that appear in the brokers' code, ignoring comments. */
 function namesInCode(): Set<string> {
-  const names = new Set<string>(REJECTED);
+  const names = new Set<string>();
   for (const path of filesBelow("src", /\.ts$/)) {
     if (!BROKER_FOLDERS.test(path) || DESCRIBING_FILES.test(path) || /\.test\.|\/testing\//.test(path)) continue;
     const code = read(path).replace(/^\s*(\/\/|\/?\*).*$/gm, "");

@@ -1,102 +1,112 @@
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { reassign } from "../../src/admin/topics/reassignments.js";
 import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
 import { clusterDefaults } from "../../src/cluster/cluster-defaults.js";
-import { KAFKA_VERSION, runProgram } from "../../src/cluster/engines/kafka.js";
-import { makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
+import { leaderOf, makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
 import { freePorts, NodeGroup } from "../support/node-group.js";
-import { CACHE, createOnce } from "../support/tools.js";
-import { Workload } from "../support/workload.js";
-
-const LIMIT_MS = 180_000;
-
-/** Returns the jar with Apache Kafka's LocalTieredStorage, which keeps remote segments in a folder. */
-async function storageJar(): Promise<string> {
-  const folder = await createOnce(join(CACHE, `kafka-storage-test-${KAFKA_VERSION}`), async (target) => {
-    const artifact = `-Dartifact=org.apache.kafka:kafka-storage:${KAFKA_VERSION}:jar:test`;
-    const args = ["-q", "-B", "dependency:copy", artifact, `-DoutputDirectory=${target}`];
-    const { code, output } = await runProgram("mvn", args);
-    assert.equal(code, 0, output);
-  });
-  return join(folder, `kafka-storage-${KAFKA_VERSION}-test.jar`);
-}
+import { Archive, EAGER_TIERS, kafkaDirectoryStore, LIMIT_MS, TIERED_TOPIC } from "../support/tiered-storage.js";
 
 async function contentsOf(folder: string): Promise<[name: string, bytes: Buffer][]> {
   return Promise.all((await readdir(folder)).map(async (name) => [name, await readFile(join(folder, name))]));
 }
 
-test("a broker refuses Apache Kafka's tiered topic without changing it, and starts once the topic is gone", async (t) => {
-  const ports = await freePorts(1);
-  const [port, controllerPort] = [ports.brokers[0], ports.controllers[0]];
-  const properties = {
+test("a tiered topic travels between Apache Kafka and Holdfast, in a directory and through replication", async (t) => {
+  const { brokers: ports, controllers } = await freePorts(2);
+  const common = {
     ...clusterDefaults(1),
-    "process.roles": "broker,controller",
+    ...EAGER_TIERS,
+    ...(await kafkaDirectoryStore()),
     "controller.listener.names": "CONTROLLER",
-    "controller.quorum.voters": `1@127.0.0.1:${controllerPort}`,
-    listeners: `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`,
-    "remote.log.storage.system.enable": "true",
-    "remote.log.storage.manager.class.path": await storageJar(),
-    "remote.log.storage.manager.class.name": "org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
-    "remote.log.metadata.manager.listener.name": "PLAINTEXT",
-    "remote.log.manager.task.interval.ms": "500",
-    "log.retention.check.interval.ms": "500",
-    "log.initial.task.delay.ms": "500",
+    "controller.quorum.voters": `1@127.0.0.1:${controllers[0]}`,
     "rsm.config.dir": "$DIR/remote",
-    "rlmm.config.remote.log.metadata.topic.num.partitions": "1",
     "rlmm.config.remote.log.metadata.topic.replication.factor": "1",
     "rlmm.config.remote.log.metadata.topic.min.isr": "1",
   };
-  const nodes = await NodeGroup.make([{ id: 1, port, properties }]);
+  const listeners = ports.map((port) => `PLAINTEXT://127.0.0.1:${port}`);
+  const controller = {
+    "process.roles": "broker,controller",
+    listeners: `${listeners[0]},CONTROLLER://127.0.0.1:${controllers[0]}`,
+  };
+  const nodes = await NodeGroup.make([
+    { id: 1, port: ports[0], properties: { ...common, ...controller } },
+    { id: 2, port: ports[1], properties: { ...common, "process.roles": "broker", listeners: listeners[1] } },
+  ]);
   t.after(() => nodes.end());
   await mkdir(join(nodes.directory, "remote"));
+  const first = {
+    bootstrapServers: `127.0.0.1:${ports[0]}`,
+    plan: nodes.plan,
+    get brokers() {
+      return [nodes.node(1)];
+    },
+  };
   const { configFile, dataDir } = nodes.node(1).plan;
   const tiered = await readFile(configFile, "utf8");
-  const switchTo = async (engine: "kafka" | "holdfast"): Promise<void> => {
+  const run = async (id: number, engine: "kafka" | "holdfast"): Promise<void> => {
+    await nodes.node(id).stop(LIMIT_MS);
+    await nodes.setEngine(id, engine);
+    await nodes.node(id).start();
+  };
+  const archive = new Archive(first, "archive");
+  const extendOn = async (id: number): Promise<void> => {
+    await untilInSync(first, "archive", LIMIT_MS);
+    await archive.write();
+    // Apache Kafka fails reads of remote records until it has loaded their metadata, which it has once it offloads.
+    await archive.untilOffloaded(nodes.node(id).plan.dataDir);
+    await archive.verify();
+  };
+  const moveTo = async (id: number): Promise<void> => {
+    await withAdmin(first, (admin) => reassign(admin, "archive", [{ partition: 0, replicas: [id] }]));
+    await until(`broker ${id} leads`, LIMIT_MS, async () => (await leaderOf(first, "archive")) === id);
+  };
+
+  for (const id of [1, 2]) await nodes.format(id);
+  await run(1, "kafka");
+  await untilServing(first, LIMIT_MS);
+  await makeTopic(first, "archive:1:1", TIERED_TOPIC);
+  await extendOn(1);
+
+  await t.test("without tiered storage, Holdfast refuses the directory and leaves it unchanged", async () => {
     await nodes.node(1).stop(LIMIT_MS);
-    await writeFile(
-      configFile,
-      engine === "kafka" ? tiered : tiered.replace("system.enable=true", "system.enable=false"),
-    );
-    await nodes.setEngine(1, engine);
-    await nodes.start();
-  };
-  const fill = async (topic: string): Promise<Workload> => {
-    const workload = await Workload.start(nodes, topic, 1, 50);
-    await workload.progress(30);
-    await workload.stop();
-    return workload;
-  };
+    const before = await contentsOf(join(dataDir, "archive-0"));
+    await writeFile(configFile, tiered.replace("system.enable=true", "system.enable=false"));
+    await run(1, "holdfast");
+    await until("the broker exits", LIMIT_MS, async () => !nodes.node(1).isUp);
+    assert.match(await nodes.logOf(1), /this broker does not have tiered storage: archive\. /);
+    assert.deepEqual(await contentsOf(join(dataDir, "archive-0")), before);
+    await writeFile(configFile, tiered);
+  });
 
-  await writeFile(configFile, tiered.replace("system.enable=true", "system.enable=false"));
-  await nodes.format(1);
-  await switchTo("kafka");
-  await untilServing(nodes, LIMIT_MS);
-  const local = await fill(await makeTopic(nodes, "local:1:1"));
-  const configs = { "remote.storage.enable": "true", "segment.ms": "200", "local.retention.bytes": "1" };
-  const archive = await fill(await makeTopic(nodes, "archive:1:1", configs));
-  const folder = join(dataDir, "archive-0");
-  const firstSegment = join(folder, `${"0".repeat(20)}.log`);
-  await until("the first segment is only remote", LIMIT_MS, async () => !existsSync(firstSegment));
-  await nodes.node(1).stop(LIMIT_MS);
-  const before = await contentsOf(folder);
+  await t.test("Holdfast continues Apache Kafka's directory", async () => {
+    await run(1, "holdfast");
+    await untilServing(first, LIMIT_MS);
+    await extendOn(1);
+  });
 
-  await switchTo("holdfast");
-  await until("the broker exits", LIMIT_MS, async () => !nodes.node(1).isUp);
-  assert.match(await nodes.logOf(1), /Holdfast cannot read tiered storage: archive\. /);
-  assert.deepEqual(await contentsOf(folder), before);
+  await t.test("a new replica on each engine starts after the other's remote segments", async () => {
+    await run(2, "kafka");
+    await untilServing(nodes, LIMIT_MS);
+    await moveTo(2);
+    await extendOn(2);
+    await moveTo(1);
+    await nodes.node(2).stop(LIMIT_MS);
+    await extendOn(1);
+  });
 
-  await switchTo("kafka");
-  await untilServing(nodes, LIMIT_MS);
-  await untilInSync(nodes, "archive");
-  // Apache Kafka fails reads of remote records until it has loaded their metadata.
-  await until("the remote records can be read", LIMIT_MS, () => archive.verify().then(() => true));
-  await withAdmin(nodes, (admin) => deleteTopicAndWait(admin, "archive"));
+  await t.test("Apache Kafka continues Holdfast's directory", async () => {
+    await run(1, "kafka");
+    await untilServing(first, LIMIT_MS);
+    await extendOn(1);
+  });
 
-  await switchTo("holdfast");
-  await untilServing(nodes, LIMIT_MS);
-  await untilInSync(nodes, "local");
-  await local.verify();
+  await t.test("Holdfast deletes the segments of both engines", async () => {
+    await run(1, "holdfast");
+    await untilServing(first, LIMIT_MS);
+    await withAdmin(first, (admin) => deleteTopicAndWait(admin, "archive"));
+    const store = join(nodes.directory, "remote", "kafka-tiered-storage");
+    await until("the store is empty", LIMIT_MS, async () => (await readdir(store)).length === 0);
+  });
 });

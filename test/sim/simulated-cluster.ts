@@ -47,6 +47,7 @@ interface Host {
  */
 export class SimulatedCluster {
   protected readonly observer?: Observer;
+  protected readonly tieredStorage?: Ports["tieredStorage"];
   readonly simulation: Simulation;
   readonly network: SimNetwork;
   readonly ring: LogRing;
@@ -185,7 +186,7 @@ export class SimulatedCluster {
         this.simulation.random.fork(),
         this.ring.loggerFor(machine.name),
       );
-      const ports = { ...simPorts, observer: this.observer };
+      const ports = { ...simPorts, observer: this.observer, tieredStorage: this.tieredStorage };
       const node = new HoldfastNode(ports, {
         config: nodeConfigOf(this.propertiesOf(id)),
         clusterId: CLUSTER_ID,

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { commitOffsets } from "../../src/admin/groups/groups.js";
-import { partitionForKey } from "../../src/admin/records/partitioner.js";
 import type {
   ClusterLag,
   ConfigEntry,
@@ -15,6 +14,7 @@ import type {
   TopicGroups,
 } from "../../src/console/shapes.js";
 import { explainLag } from "../../src/console/why-lag.js";
+import { partitionForKey } from "../../src/core/base/partitioner.js";
 import { produceRecords } from "../../src/embedded/records.js";
 import { sendHeartbeat } from "../support/group-heartbeat.js";
 import { SimulatedConsole } from "../support/simulated-console.js";

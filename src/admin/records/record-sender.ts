@@ -1,3 +1,4 @@
+import { partitionForKey } from "../../core/base/partitioner.js";
 import type { CodecId } from "../../core/ports/compression.js";
 import { ErrorCode, errorMessage, isRetriable } from "../../core/protocol/errors.js";
 import { buildBatch, type RecordInput } from "../../core/protocol/records/builder.js";
@@ -7,7 +8,6 @@ import type { RecordPorts } from "../client/client-runtime.js";
 import { METADATA_REFRESH_MS } from "../client/metadata-refresh.js";
 import { ThrottledFailure } from "../client/throttle.js";
 import { Failure, messageOf } from "../failure.js";
-import { partitionForKey } from "./partitioner.js";
 import {
   initProducerId,
   type ProduceResult,

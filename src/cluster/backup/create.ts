@@ -6,6 +6,7 @@ import { Failure, NoResponseFailure } from "../../admin/failure.js";
 import { loadDigest } from "../../runtime/codecs/digest.js";
 import { RELEASE } from "../../runtime/release.js";
 import { newUuid } from "../engines/meta-properties.js";
+import { requireUntiered } from "../snapshots/untiered.js";
 import { Repository } from "./repository.js";
 import { requireRestorable } from "./restored-records.js";
 import type { BackupStore } from "./store.js";
@@ -108,6 +109,7 @@ async function copyLogs(
 ): Promise<{ cut: Cut; logs: SavedLog[] }> {
   const copies = new Map<string, LogCopy>();
   for (let cut = firstCut, pass = 1; ; pass++) {
+    requireUntiered(cut.image, "Backups");
     requireRestorable(cut.image);
     const logs: SavedLog[] = [];
     let problem: string | null = null;

@@ -13,6 +13,7 @@ import { type ClusterSnapshot, memoryDirectoryOf } from "./cluster-snapshot.js";
 import { MAX_CONTENT_BYTES } from "./manifest.js";
 import { portableProperties } from "./portable.js";
 import { tooLargeFailure } from "./snapshot-file.js";
+import { requireUntiered } from "./untiered.js";
 
 /** Some systems prevent other processes from reading this file while it is locked. */
 const LOCK_FILE = ".lock";
@@ -58,6 +59,7 @@ export function snapshotFromFiles(cluster: StoredCluster): ClusterSnapshot {
   }
   const takenAt = cluster.takenAt ?? writtenMs;
   const { image } = latest;
+  requireUntiered(image, "Snapshots");
   return { clusterId, properties, security: null, takenAt, skips, disks, image };
 }
 

@@ -43,7 +43,10 @@ test("an invalid topic config is rejected with an error that states the reason",
     rejectionReason(topic, "t", { "min.compaction.lag.ms": "9", "max.compaction.lag.ms": "8" })!,
     /\(9\).*\(8\)/,
   );
-  assert.match(rejectionReason(topic, "t", { "remote.storage.enable": "true" })!, /does not support tiered storage/);
+  assert.match(
+    rejectionReason(topic, "t", { "remote.storage.enable": "true" })!,
+    /requires remote.log.storage.system.enable=true/,
+  );
   assert.equal(rejectionReason(topic, "t", { "leader.replication.throttled.replicas": "0:1,1:2" }), null);
   assert.equal(rejectionReason(topic, "t", { "leader.replication.throttled.replicas": "*" }), null);
   assert.match(rejectionReason(topic, "t", { "leader.replication.throttled.replicas": "*,0:1" })!, /PARTITION:BROKER/);

@@ -26,6 +26,7 @@ import {
   type Overrides,
 } from "./settings.js";
 import { baseConfigName, isListenerTlsStore, isTlsStore } from "./synonyms.js";
+import { validateTieredTopic } from "./tiered-storage.js";
 import { parseValue } from "./values.js";
 
 /** Ids of Kafka's ConfigResource.Type. */
@@ -100,12 +101,15 @@ export class ConfigRules {
 
   /**
    * Returns why the resource's overrides are invalid, or null if they are valid. `overrides` must
-   * also contain the existing overrides that are being kept. Error codes match Apache Kafka's.
+   * also contain the existing overrides that are being kept, and `previous` has those from before
+   * the change. Error codes match Apache Kafka's.
    */
-  validate(type: number, name: string, overrides: Overrides): ConfigError | null {
+  validate(type: number, name: string, overrides: Overrides, previous = NO_OVERRIDES): ConfigError | null {
     switch (type) {
       case TOPIC:
-        return invalidConfig(validateValues(topicDefinitions, "topic", overrides) ?? this.validateTopic(overrides));
+        return invalidConfig(
+          validateValues(topicDefinitions, "topic", overrides) ?? this.validateTopic(overrides, previous),
+        );
       case BROKER:
         return invalidRequest(validateBroker(name, overrides) ?? this.validateBrokerCombination(name, overrides));
       case GROUP:
@@ -168,17 +172,14 @@ export class ConfigRules {
     return `log.cleaner.min.compaction.lag.ms (${lowest}) must not be more than log.cleaner.max.compaction.lag.ms (${highest}).`;
   }
 
-  private validateTopic(overrides: Overrides): string | null {
+  private validateTopic(overrides: Overrides, previous: Overrides): string | null {
     const values = new EffectiveResource<TopicNames>(topicDefinitions, overrides, this.broker(NO_OVERRIDES));
     const lowest = values.number("min.compaction.lag.ms");
     const highest = values.number("max.compaction.lag.ms");
     if (lowest > highest) {
       return `The topic's min.compaction.lag.ms (${lowest}) must not be more than its max.compaction.lag.ms (${highest}).`;
     }
-    if (values.boolean("remote.storage.enable")) {
-      return "Invalid value true for configuration remote.storage.enable: Holdfast does not support tiered storage.";
-    }
-    return null;
+    return validateTieredTopic(values, previous, this.node);
   }
 
   private validateGroup(overrides: Overrides): string | null {

@@ -9,8 +9,8 @@ Configs have the names of Apache Kafka 4.3. Those that begin with \`holdfast.\`,
 \`server.properties\` of Apache Kafka works unchanged. Unknown names cause a warning. Invalid values stop the node with an error that names the line.
 \`--set NAME=VALUE\` takes precedence over the environment (\`KAFKA_NUM_PARTITIONS\` is \`num.partitions\`), which takes precedence over the file.
 
-Tiered storage and the SASL mechanism GSSAPI are not supported yet. Files may contain their configs, but enabling one of them is an
-error. The [security guide](guide/security.md) describes TLS, SASL and access control.
+The SASL mechanism GSSAPI is not supported. Files may contain its configs, but enabling it is an error. The [security guide](guide/security.md)
+describes TLS, SASL and access control, and [tiered storage](guide/tiered-storage.md) has a guide too.
 
 Configs marked *no effect* exist for compatibility: they are validated and shown to clients, but change nothing. At startup, a node logs one line that
 names those that are set. [The last section](#why-configs-have-no-effect) gives the reason for each.

@@ -216,7 +216,7 @@ test("a config that requires an unsupported feature is rejected with an explanat
   );
   assert.match(
     problemMessages(`${COMBINED}remote.log.storage.system.enable=true`)[0],
-    /tiered storage is not supported/,
+    /rsm.config.dir.*a directory that all brokers share/,
   );
 });
 

@@ -3,6 +3,7 @@ import { checkListenerSettings } from "./listener-checks.js";
 import type { NodeConfig } from "./node-config.js";
 import type { Problems } from "./problems.js";
 import { findSimilarName } from "./similar-name.js";
+import { checkTieredStorage } from "./tiered-storage.js";
 
 const REPLICA_SELECTORS = [
   "",
@@ -83,9 +84,7 @@ export function checkSupported(config: NodeConfig, problems: Problems): void {
       `it must be one of the built-in selectors: ${REPLICA_SELECTORS.slice(1).join(", ")}`,
     );
   }
-  if (config.boolean("remote.log.storage.system.enable")) {
-    problems.error("remote.log.storage.system.enable", "tiered storage is not supported");
-  }
+  checkTieredStorage(config, problems);
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { NodeConfig } from "../config/node-config.js";
+import { REMOTE_METADATA_TOPIC, remoteMetadataSpec } from "../config/tiered-storage.js";
 
 /** Name, size and configs of an internal topic, for CreateTopics. */
 export interface InternalTopicSpec {
@@ -93,6 +94,7 @@ export function isInternalTopic(name: string): boolean {
 
 /** Returns the specification of an internal topic, or null if the topic is not internal. */
 export function internalTopicSpec(name: string, config: NodeConfig): InternalTopicSpec | null {
+  if (name === REMOTE_METADATA_TOPIC) return remoteMetadataSpec(config);
   const type = BY_TOPIC.get(name);
   return type === undefined ? null : { name, ...type.topicSpec(config) };
 }

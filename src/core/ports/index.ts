@@ -8,6 +8,7 @@ import type { OAuth } from "./oauth.js";
 import type { Observer, SmallSizes } from "./observer.js";
 import type { Patterns } from "./patterns.js";
 import type { Random } from "./random.js";
+import type { TieredStorage } from "./remote-store.js";
 import type { Secrets } from "./secrets.js";
 import type { Worker } from "./worker.js";
 
@@ -30,6 +31,8 @@ export interface Ports {
   readonly worker: Worker;
   /** Absent in the simulator, whose brokers have no issuer. */
   readonly oauth?: OAuth;
+  /** Absent where brokers cannot use tiered storage. */
+  readonly tieredStorage?: TieredStorage;
   /** Only the simulator provides these two. */
   readonly observer?: Observer;
   readonly smallSizes?: SmallSizes;

@@ -9,7 +9,7 @@ import type { Partition } from "./partition.js";
 export function nextFetchOffset(partition: Partition, log: Log): number {
   const { damage } = log;
   if (damage === null || damage === partition.truncatedDamage) return log.appendEndOffset;
-  return Math.min(log.appendEndOffset, Math.max(damage.offset, log.localLogStartOffset));
+  return Math.min(log.appendEndOffset, damage.offset < log.localLogStartOffset ? log.logStartOffset : damage.offset);
 }
 
 /**

@@ -1,3 +1,4 @@
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
 import { isInternalTopic } from "../metadata/coordinator-types.js";
 import { RECOVERING } from "../metadata/image.js";
 import type { FetchRequest } from "../protocol/messages/01-fetch.js";
@@ -21,7 +22,8 @@ const HANDOVER_INTERVAL_MS = 2000;
  * in-sync follower whose disk has.
  */
 export function admitOrHandOver(partition: Partition, log: Log, writer: DiskWriter, bytes: number): boolean {
-  if (log.reserve.hasRoom(writer, bytes)) return true;
+  // Uploads free a full disk, but only if they can be recorded.
+  if (log.reserve.hasRoom(log.topic === REMOTE_METADATA_TOPIC ? "coordinator" : writer, bytes)) return true;
   const { manager, isr } = partition;
   const nowMs = manager.activeMs();
   if (partition.proposal !== null || partition.recoveryState === RECOVERING) return false;
@@ -38,7 +40,8 @@ export function admitOrHandOver(partition: Partition, log: Log, writer: DiskWrit
 
 /** Returns whether a follower's disk has room for `bytes` of fetched records. */
 export function hasRoomToFollow({ topic, reserve }: Log, bytes: number): boolean {
-  return reserve.hasRoom("replica", bytes) || (isInternalTopic(topic) && reserve.hasRoom("coordinator", bytes));
+  const isInternal = isInternalTopic(topic) || topic === REMOTE_METADATA_TOPIC;
+  return reserve.hasRoom("replica", bytes) || (isInternal && reserve.hasRoom("coordinator", bytes));
 }
 
 /**

@@ -414,7 +414,7 @@ export class Partition implements LogListener {
     }
   }
 
-  private wakeConsumers(): void {
+  wakeConsumers(): void {
     for (const fetch of this.consumerFetches) this.manager.operations.wake(fetch);
     for (const part of this.consumerParts) {
       part.markStale();

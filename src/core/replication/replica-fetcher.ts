@@ -52,7 +52,7 @@ export class PartitionFetchState implements ThrottledPart {
    * partition is not fetched, because the fetch offset would report the data as written.
    */
   isWriting = false;
-  /** Whether `FetchOffsetReset` is requesting the start and end of the leader's log. */
+  /** Whether the offset at which to continue is being requested from the leader or remote storage. */
   isResetting = false;
   isCaughtUp = false;
   /** Whether the disk had no room for the last fetched records. */
@@ -553,8 +553,26 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
         fetchState.isResetting = true;
         new FetchOffsetReset(this, fetchState).start();
         return;
+      case ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE:
+        this.restartFromRemote(fetchState, log);
+        return;
       default:
         this.pause(fetchState, data.errorCode);
+    }
+  }
+
+  private restartFromRemote(fetchState: PartitionFetchState, { remote, topic, partition }: Log): void {
+    const done = (isRestarted: boolean): void => {
+      if (!isRestarted) this.pause(fetchState, ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE);
+      this.onReset(fetchState);
+    };
+    fetchState.witnessOffset = -1;
+    fetchState.isResetting = true;
+    if (remote !== null) remote.restartFollower(done);
+    else {
+      const fields = { topic, partition };
+      this.manager.ports.logger.warn("A replica cannot catch up, because it does not have tiered storage.", fields);
+      done(false);
     }
   }
 

@@ -39,6 +39,15 @@ import { ReplicationThrottles } from "./throttles/replication-throttles.js";
 import { TopicStatsTable } from "./topic-stats.js";
 import { UncleanElections } from "./unclean-elections.js";
 
+/** The part of `Tiers` that the rest of the broker uses. */
+export interface TierManager {
+  /** Prepares for serving. `done` gets the reason why the broker must not start, or null. */
+  start(done: (problem: string | null) => void): void;
+  /** Called when a replica was opened, and when its topic's configs may have changed. */
+  configure(partition: Partition): void;
+  stop(): void;
+}
+
 /**
  * Manages this broker's replicas. Creates and removes them and makes them leaders or followers as
  * the metadata requires, and serves clients and followers.
@@ -62,6 +71,8 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   /** The last published metadata image. Partitions may not have applied all of it yet. */
   image: MetadataImage;
   isStopped = false;
+  /** Tiered storage; null unless it is enabled. It must be set before `start`. */
+  tiers: TierManager | null = null;
 
   /** Operations that wait for replicas. */
   readonly operations: Operations;
@@ -171,6 +182,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     partition.isLeaderThrottled = this.throttles.appliesTo("leader", partition.topic, partition.index, this.image);
     partition.isFollowerThrottled = this.throttles.appliesTo("follower", partition.topic, partition.index, this.image);
     if (partition.log !== null) partition.log.updateConfig(values.log);
+    this.tiers?.configure(partition);
     partition.onLocalEndMoved();
   }
 
@@ -186,6 +198,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.proposals.stop();
     this.assignments.stop();
     this.repairs.stop();
+    this.tiers?.stop();
     this.lagCheck.stop();
     this.followers.stop();
     for (const partition of this.partitionSet.all()) {

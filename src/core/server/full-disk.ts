@@ -15,7 +15,9 @@ export function freeFullDisks(ports: Ports, config: NodeConfig): void {
       if (!isFull(ports.disk, directory)) continue;
       const image = readStoredMetadata(ports, config.metadataLogDir)?.image;
       const freedBytes = freeSpace(ports, directory, ({ topic, topicId }) => {
-        return image?.topics.byId.has(topicId) === true ? configs.valuesOf(topic, image).log : null;
+        const values = image?.topics.byId.has(topicId) === true ? configs.valuesOf(topic, image) : null;
+        // The oldest records of a tiered topic are not on this disk.
+        return values === null || values.boolean("remote.storage.enable") ? null : values.log;
       });
       ports.logger.warn("A disk is full, so retention was applied before the start.", { path: directory, freedBytes });
     } catch (error) {

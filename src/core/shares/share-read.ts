@@ -38,7 +38,9 @@ export class ShareRead extends LogRead {
 
   /** Lists the batches that were read. */
   batches(log: Log, isReadCommitted: boolean, compression: Compression): LocatedBatch[] {
-    const transactions = isReadCommitted ? log.abortedTransactions(this.startOffset, this.nextOffset) : [];
+    const transactions = isReadCommitted
+      ? (this.remote?.aborted ?? log.abortedTransactions(this.startOffset, this.nextOffset))
+      : [];
     const aborted = transactions.length > 0 ? new AbortedBatches(transactions, new RecordCursor(compression)) : null;
     const batches: LocatedBatch[] = [];
     this.chunks.forEach((bytes, chunk) => {

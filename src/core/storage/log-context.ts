@@ -34,6 +34,8 @@ export class LogContext {
   flushAfterWrite: boolean;
   /** Whether this run has appended to a log without `flushAfterWrite`. */
   hasUnflushedAppends = false;
+  /** Whether the broker has tiered storage, so that any log may start below its first segment. */
+  hasTiers = false;
   /** Number of new logs whose directories are being synced. */
   logsBeingCreated = 0;
   /** Feed for events about validated client batches and compactions; null if there is none. */

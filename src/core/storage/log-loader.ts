@@ -439,7 +439,7 @@ export class LogLoader implements RecoveryPosition {
     if (options.mustRewrite) rewriteFrom(log, options.recoveryPoint);
     const end = this.nextOffset;
     log.offsets.onLoaded(end, this.plan.isClean ? end : Math.min(options.recoveryPoint, end));
-    if (end < this.plan.durableEnd && log.localLogStartOffset < this.plan.durableEnd && this.damage === null) {
+    if (end < this.plan.durableEnd && log.logStartOffset < this.plan.durableEnd && this.damage === null) {
       this.recordDamage(end);
       this.damage = {
         offset: end,
@@ -471,9 +471,9 @@ export class LogLoader implements RecoveryPosition {
     if (log.producers.endOffset > end) rebuildProducers(log);
     log.producers.endOffset = end;
     log.snapshots.removeStrays(log.segments.baseOffsets());
-    if (log.localLogStartOffset > end) log.truncateFullyAndStartAt(log.localLogStartOffset);
+    if (log.localLogStartOffset > end) log.truncateFullyAndStartAt(log.logStartOffset);
     log.epochs.truncateFromStart(log.logStartOffset);
-    log.offsets.setHighWatermark(log.logStartOffset);
+    log.offsets.setHighWatermark(log.localLogStartOffset);
     // The next inventory describes the files, so they must have the entries that were rebuilt.
     if (end > log.activeSegment.baseOffset) log.activeSegment.saveIndexes();
     for (const segment of log.segments.all) {

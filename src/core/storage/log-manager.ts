@@ -278,7 +278,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     const isUnnoted = directory.ends.isCurrent && record.knownEnd === undefined && log.logEndOffset > 0;
     log.setUnverified(isUnverified || isUnnoted);
     log.offsets.onCleaned(Math.min(record.cleanedOffset, log.appendEndOffset));
-    log.setHighWatermark(Math.min(Math.max(record.highWatermark, log.logStartOffset), log.appendEndOffset));
+    log.setHighWatermark(Math.min(Math.max(record.highWatermark, log.localLogStartOffset), log.appendEndOffset));
     this.byName.set(key, log);
     this.byDirectory.get(directory)?.set(key, log);
     log.setEndSlot(directory.ends.slotsOf(log.topicId, log.partition));
@@ -661,7 +661,8 @@ export class LogManager implements CheckpointerOwner, TimerTask {
       if (log.failure !== null || !log.hasDirectory) continue;
       const name = `${log.topic} ${log.partition}`;
       recovery.push(`${name} ${Math.max(log.flushedOffset, log.damage?.expectedEnd ?? 0)}`);
-      if (log.logStartOffset > log.segments.first.baseOffset) starts.push(`${name} ${log.logStartOffset}`);
+      if (log.logStartOffset > log.segments.first.baseOffset || this.context.hasTiers)
+        starts.push(`${name} ${log.logStartOffset}`);
       if (log.offsets.cleanedOffset > 0) cleaned.push(`${name} ${log.offsets.cleanedOffset}`);
       highWatermarks.push(`${name} ${log.highWatermark}`);
       listing += formatListedLog(listLog(log, true));

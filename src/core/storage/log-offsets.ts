@@ -22,12 +22,22 @@ export class LogOffsets {
    */
   checkedFrom = 0;
 
-  /**
-   * First offset that this disk must have. It equals `logStartOffset`, because no segments are
-   * stored elsewhere.
-   */
+  /** Offset below which the records have left this disk for remote storage; 0 if none have. */
+  private offloadedEnd = 0;
+
+  /** First offset that this disk must have. */
   get localLogStartOffset(): number {
-    return this.logStartOffset;
+    return Math.max(this.logStartOffset, this.offloadedEnd);
+  }
+
+  offloadBelow(offset: number): void {
+    if (offset > this.offloadedEnd) this.offloadedEnd = offset;
+  }
+
+  /** Records that remote storage has the records from `offset` to the start of this log. */
+  extendDownTo(offset: number): void {
+    this.offloadedEnd = this.localLogStartOffset;
+    this.logStartOffset = offset;
   }
 
   /** Restores the offsets that are known before the log is read. */
@@ -82,6 +92,7 @@ export class LogOffsets {
 
   truncateTo(end: number): void {
     this.logStartOffset = Math.min(this.logStartOffset, end);
+    this.offloadedEnd = Math.min(this.offloadedEnd, end);
     this.appendEndOffset = end;
     this.logEndOffset = Math.min(this.logEndOffset, end);
     this.flushedOffset = Math.min(this.flushedOffset, end);
@@ -90,6 +101,7 @@ export class LogOffsets {
 
   restartAt(offset: number): void {
     this.logStartOffset = offset;
+    this.offloadedEnd = 0;
     this.appendEndOffset = offset;
     this.logEndOffset = offset;
     this.flushedOffset = offset;

@@ -43,6 +43,8 @@ export abstract class LogRead {
    */
   segmentBaseOffset = -1;
   position = -1;
+  /** Result of a read from remote storage; null for a local read. */
+  remote: RemoteResult | null = null;
 
   /** Takes ownership of a loan of memory that holds some of the `chunks`. */
   borrow(loan: Loan): void {
@@ -62,6 +64,7 @@ export abstract class LogRead {
     this.nextOffset = this.startOffset;
     this.segmentBaseOffset = -1;
     this.position = -1;
+    this.remote = null;
   }
 }
 
@@ -94,6 +97,13 @@ export abstract class OffsetLookup {
    * Called once, in a later turn, if the lookup did not complete immediately and was not cancelled.
    */
   abstract onOffsetFound(lookup: this): void;
+}
+
+export interface RemoteResult {
+  /** Aborted transactions that overlap the returned batches. */
+  readonly aborted: readonly AbortedTransaction[];
+  /** How long a fetch should wait for records that are being loaded, in ms; 0 if none are. */
+  readonly waitMs: number;
 }
 
 export interface AbortedTransaction {

@@ -17,6 +17,7 @@ import type { ReadBuffer } from "./files/read-buffers.js";
 import type { LocalLog } from "./local-log.js";
 import type { LogRead } from "./log-read.js";
 import type { LogTail, TailEntry } from "./memory-tail.js";
+import type { RemoteLog } from "./remote-log.js";
 import type { Segment } from "./segment.js";
 
 /**
@@ -31,6 +32,7 @@ export interface ReaderOwner extends LocalLog, PlacementOwner {
   readonly tail: LogTail;
   readonly holes: LogHoles;
   readonly truncations: number;
+  readonly remote: RemoteLog | null;
 }
 
 /** Reads the records that a log has in memory or on this disk. */
@@ -58,7 +60,9 @@ export class LogReader {
     }
     const start = read.startOffset;
     if (start < log.offsets.localLogStartOffset || start > log.offsets.appendEndOffset) {
-      read.error = ErrorCode.OFFSET_OUT_OF_RANGE;
+      const isRemote = start >= log.offsets.logStartOffset && start <= log.offsets.appendEndOffset;
+      if (isRemote && log.remote !== null && !read.isBackground) log.remote.read(read);
+      else read.error = ErrorCode.OFFSET_OUT_OF_RANGE;
       return true;
     }
     if (start >= read.maxOffset || start === log.offsets.appendEndOffset || (read.maxBytes <= 0 && !read.minOneBatch))

@@ -25,7 +25,8 @@ export function truncateLog(log: Log, offset: number, keepsAll: boolean): void {
     return;
   }
   if (offset < log.segments.first.baseOffset) {
-    truncateFully(log, offset);
+    // A tiered log keeps its start, and gets its remote part again from the leader.
+    truncateFully(log, log.remote === null ? offset : Math.min(offset, log.logStartOffset));
     return;
   }
   const index = log.segments.indexFor(offset);

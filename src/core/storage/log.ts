@@ -28,6 +28,7 @@ import { type LogCompletion, PendingFlushes } from "./pending-flushes.js";
 import { ProducerSnapshots } from "./producers/producer-snapshots.js";
 import { ProducerState } from "./producers/producer-state.js";
 import type { BatchGuard } from "./producers/verification-guard.js";
+import type { RemoteLog } from "./remote-log.js";
 import { Segment } from "./segment.js";
 import { removeSegments, retireSegments, rollLog } from "./segment-lifecycle.js";
 
@@ -57,6 +58,8 @@ export class Log implements LocalLog {
   hasDirectory: boolean;
   config: LogConfig;
   listener: LogListener | null = null;
+  /** The log's part in remote storage; null unless its topic is tiered. */
+  remote: RemoteLog | null = null;
   readonly epochs = new LeaderEpochs();
   readonly producers = new ProducerState();
   readonly snapshots: ProducerSnapshots;
@@ -183,6 +186,10 @@ export class Log implements LocalLog {
 
   setListener(listener: LogListener | null): void {
     this.listener = listener;
+  }
+
+  setRemote(remote: RemoteLog | null): void {
+    this.remote = remote;
   }
 
   setUnverified(isUnverified: boolean): void {

@@ -39,11 +39,13 @@ export function rollLog(log: Log, nowMs: number, baseOffset: number): Segment {
 
 /**
  * Removes the segments that lie entirely below the log start offset. If `cleanup.policy` includes
- * `delete`, also removes segments that exceed `retention.ms` or `retention.bytes`. Never removes a
- * segment that extends beyond the high watermark.
+ * `delete`, also removes segments that exceed `retention.ms` or `retention.bytes`, or the local
+ * limits of a tiered log. Never removes a segment that extends beyond the high watermark.
  */
 export function removeSegments(log: Log): void {
   if (log.failure !== null || log.isTruncating || log.compaction?.isSwapping === true) return;
+  // Until the log has a partition, it is unknown whether its topic is tiered.
+  if (log.context.hasTiers && log.listener === null) return;
   const count = countRemovable(log, log.highWatermark);
   if (count === 0) return;
   if (count === log.segments.all.length) rollLog(log, log.context.ports.clock.wallMs(), log.appendEndOffset);
@@ -62,7 +64,8 @@ export function removeSegments(log: Log): void {
   }
   const removed = log.segments.removeFirst(count);
   const start = log.segments.first.baseOffset;
-  log.advanceStart(Math.max(start, log.logStartOffset));
+  if (log.remote?.isOffloading) log.offsets.offloadBelow(start);
+  else log.advanceStart(start);
   dropTailBelow(log, start);
   log.reader.onSegmentsRemoved(removed);
   log.context.ports.logger.info("Removing old segments.", {
@@ -88,7 +91,7 @@ export function removeSegments(log: Log): void {
  * `offset` are considered.
  */
 export function countRemovable(log: Log, offset: number): number {
-  const { config } = log;
+  const { config, remote } = log;
   const { clock } = log.context.ports;
   const nowMs = clock.wallMs();
   let laterBytes = log.sizeInBytes;
@@ -102,7 +105,10 @@ export function countRemovable(log: Log, offset: number): number {
     const ageMs = (): number =>
       log.context.isClockTrusted ? nowMs - clock.clusterTimeOf(segment.retentionTimestamp()) : -1;
     laterBytes -= segment.size;
-    if (!exceedsRetention(config, ageMs, laterBytes) && !isBelowStart) break;
+    const isExpired = remote?.isOffloading
+      ? remote.mayOffload(end, ageMs, laterBytes)
+      : exceedsRetention(config, ageMs, laterBytes);
+    if (!isExpired && !isBelowStart) break;
     count++;
   }
   return count;
@@ -112,7 +118,11 @@ export function countRemovable(log: Log, offset: number): number {
  * Returns whether retention deletes the oldest segment. `laterBytes` is the size of the log without
  * it. `ageMs` may read an index, so it is called only if the age matters.
  */
-export function exceedsRetention(config: LogConfig, ageMs: () => number, laterBytes: number): boolean {
+export function exceedsRetention(
+  config: Pick<LogConfig, "delete" | "retentionMs" | "retentionBytes">,
+  ageMs: () => number,
+  laterBytes: number,
+): boolean {
   if (!config.delete) return false;
   const { retentionMs, retentionBytes } = config;
   return (retentionMs >= 0 && ageMs() > retentionMs) || (retentionBytes >= 0 && laterBytes >= retentionBytes);

@@ -4,9 +4,11 @@ import type { MetadataImage } from "../../core/metadata/image.js";
 import type { Ports } from "../../core/ports/index.js";
 import type { ReplicaManager } from "../../core/replication/replica-manager.js";
 import type { HoldfastNode } from "../../core/server/node.js";
+import type { Tiers } from "../../core/tiers/tiers.js";
 import { endOffsetsAtLeaders } from "./ends-at-leaders.js";
 import type { Exposition } from "./exposition.js";
 import { exposeShares } from "./share-metrics.js";
+import { exposeTiers } from "./tier-metrics.js";
 
 // Metric names match those of kafka_exporter. Each broker reports only the partitions that it leads
 // and the groups that it coordinates, so summing over all brokers counts nothing twice.
@@ -28,6 +30,7 @@ export async function exposeCluster(
   const fetched = groups === null ? [] : await fetchCommittedOffsets(groups);
   exposeBrokers(image, into);
   await expose(exposePartitions(image, replicas, into));
+  if (replicas.tiers !== null) await expose(exposeTiers(replicas.tiers as Tiers, into));
   if (groups === null) return;
   const rows = committedOffsetsIn(fetched);
   const isElsewhere = ({ topic, partition }: CommittedRow): boolean => !replicas.partition(topic, partition)?.isLeader;

@@ -31,6 +31,7 @@ export async function serve(options: ServeOptions): Promise<void> {
       // The program shares the library's copy of the registry, which most brokers never load.
       loadRegistry: () => import(new URL("lib/registry.js", DISTRIBUTION).href),
       loadOAuth: () => import(new URL("lib/oauth.js", DISTRIBUTION).href),
+      loadTiers: () => import(new URL("lib/tiers.js", DISTRIBUTION).href),
     });
   });
 }

@@ -3,6 +3,7 @@ import { EventFeed } from "../../core/base/events.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { describeIgnoredConfigs } from "../../core/config/unsupported.js";
 import type { Logger } from "../../core/ports/index.js";
+import type { TieredStorage } from "../../core/ports/remote-store.js";
 import type { LogLevelName } from "../../core/server/log-levels.js";
 import { HoldfastNode } from "../../core/server/node.js";
 import { META_PROPERTIES } from "../../core/storage/directories/meta-properties.js";
@@ -43,6 +44,7 @@ export interface ServeOptions extends ConfigOptions {
 export interface Loaders {
   loadRegistry: RegistryOptions["load"];
   loadOAuth: NodeOAuthOptions["load"];
+  loadTiers(): Promise<TieredStorage>;
 }
 
 /** Timeout for a controlled shutdown, in ms. */
@@ -75,7 +77,7 @@ export class NodeProcess {
    * Creates the node from its configuration. Throws a StartFailure if the configuration is invalid.
    * Calls `onReady` when the node is ready to serve.
    */
-  constructor(options: ServeOptions, onReady: () => void, { loadRegistry, loadOAuth }: Loaders) {
+  constructor(options: ServeOptions, onReady: () => void, { loadRegistry, loadOAuth, loadTiers }: Loaders) {
     this.onReady = () => {
       onReady();
       options.onReady?.(this.config, this.ports.logger);
@@ -106,7 +108,10 @@ export class NodeProcess {
         formatDirectories({ ...options, clusterId: options.clusterId, ignoreFormatted: true });
     }
     const logger = this.ports.logger.child({ broker: this.config.nodeId });
-    this.ports = { ...this.ports, logger, oauth: new NodeOAuth({ load: loadOAuth, logger }) };
+    const tieredStorage: TieredStorage = {
+      open: (host, done) => void loadTiers().then(({ open }) => open(host, done)),
+    };
+    this.ports = { ...this.ports, logger, oauth: new NodeOAuth({ load: loadOAuth, logger }), tieredStorage };
     this.volatileDisk = this.permit === null ? null : new VolatileDisk(this.ports.disk, this.permit.powerLosses);
     if (this.volatileDisk !== null) this.ports = { ...this.ports, disk: this.volatileDisk };
     this.faults = this.permit === null ? null : new NodeFaults(this.ports, this.permit.state);

@@ -159,7 +159,7 @@ export class ClusterChecker {
     for (const topic of image.topics.byId.values()) {
       const minInsync =
         this.world.scenario.topics.find((plan) => plan.name === topic.name)?.minInsync ??
-        (UNLISTED_TOPICS.has(topic.name) ? 2 : 1);
+        (UNLISTED_TOPICS.has(topic.name) || this.world.scenario.tiers !== undefined ? 2 : 1);
       for (const partition of topic.partitions) {
         if (!partition.replicas.includes(node.id)) continue;
         if (partition.replicas.length < 3 || minInsync < 2)
@@ -365,7 +365,7 @@ export class ClusterChecker {
     if (shadow.flushed > shadow.written) {
       checker.fail(13, `node ${id} has fsynced ${shadow.flushed}, beyond the written end ${shadow.written}`);
     }
-    shadow.start = log.logStartOffset;
+    shadow.start = log.localLogStartOffset;
     if (partition.isLeader && (!tracked.wasLeader || tracked.leaderEpoch !== partition.leaderEpoch)) {
       this.onBecameLeader(state, tracked);
     }

@@ -68,7 +68,7 @@ export class DamageChecker {
     const stored = new Map(this.intactBatches(checker, [folderOf(log)]).map((batch) => [batch.base, batch]));
     const shadow = checker.shadow(this.node.id);
     const batches: ShadowBatch[] = [];
-    for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
+    for (let offset = log.localLogStartOffset; offset < log.logEndOffset; ) {
       const batch = stored.get(offset) ?? shadow.find(offset) ?? checker.truth.find(offset);
       if (batch !== null && batch.last < log.logEndOffset) batches.push(batch);
       offset = (batch?.last ?? offset) + 1;
@@ -79,7 +79,7 @@ export class DamageChecker {
   /** Returns the first offset of a damaged log whose batch is not intact on disk; −1 if none. */
   firstUnrepaired(checker: PartitionChecker, log: LogProbe): number {
     if (!this.isHit(checker) || checker.tainted) return -1;
-    let offset = log.logStartOffset;
+    let offset = log.localLogStartOffset;
     for (const { base, last } of this.intactBatches(checker, [folderOf(log)])) {
       if (base > offset) break;
       offset = Math.max(offset, last + 1);
@@ -100,7 +100,7 @@ export class DamageChecker {
     const reference = checker.tainted ? checker.shadow(this.node.id) : checker.truth;
     const batches = this.intactBatches(checker, [folderOf(log)]).filter((batch) => {
       const committed = reference.find(batch.base);
-      const isRemoved = batch.base >= Math.max(offset, log.logStartOffset) && batch.last < log.appendEndOffset;
+      const isRemoved = batch.base >= Math.max(offset, log.localLogStartOffset) && batch.last < log.appendEndOffset;
       return isRemoved && batch.last < committedEnd && committed !== null && isSameBatch(batch, committed);
     });
     if (batches.length > 0) this.removals.push({ checker, batches });

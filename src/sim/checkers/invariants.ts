@@ -53,4 +53,9 @@ export const INVARIANTS: ReadonlyMap<number, string> = new Map([
   [38, "a share group gets every record until it accepts or rejects it"],
   [39, "no task of a streams group is active in two members, or runs twice in one process"],
   [40, "after healing, every task of a streams group runs, with its standby"],
+  [41, "every record of a tiered log that has left a replica's disk is in the store"],
+  [42, "only committed records of decided transactions are uploaded"],
+  [43, "a replica knows the leader epochs of its remote records"],
+  [44, "a tiered log keeps at least retention.bytes"],
+  [45, "after healing, copying and retention catch up, and no object is left without a segment"],
 ]);

@@ -27,11 +27,11 @@ export function reconcileLoadedLog(
   if (isHit) {
     // A damaged log may have lost anything. The other checks see to it that the loss does no harm.
     const batches = state.damage.presumedBatches(checker, log);
-    shadow.restartAt(log.logStartOffset);
+    shadow.restartAt(log.localLogStartOffset);
     shadow.batches = batches;
     if (log.damage !== null || log.holes.all.length > 0) world.count("corruption found");
   } else reconcileIntactLog(state, log, checker);
-  shadow.start = log.logStartOffset;
+  shadow.start = log.localLogStartOffset;
   shadow.end = log.logEndOffset;
   shadow.written = shadow.end;
   shadow.flushed = Math.min(Math.max(log.flushedOffset, isHit ? 0 : flushed), shadow.end);
@@ -55,9 +55,9 @@ function reconcileIntactLog(state: NodeState, log: LogProbe, checker: PartitionC
     );
   }
   const before = shadow.batches.slice();
-  shadow.restartAt(log.logStartOffset);
+  shadow.restartAt(log.localLogStartOffset);
   for (const batch of found) {
-    if (batch.last < log.logStartOffset) continue;
+    if (batch.last < log.localLogStartOffset) continue;
     if (shadow.batches.length === 0) shadow.end = batch.base;
     if (batch.base < required) {
       const old = before.find((each) => each.base === batch.base);

@@ -19,6 +19,7 @@ export interface LogProbe {
   /** The disk error that took the log out of service, if any. */
   readonly failure?: object | null;
   readonly logStartOffset: number;
+  readonly localLogStartOffset: number;
   readonly highWatermark: number;
   readonly appendEndOffset: number;
   readonly logEndOffset: number;

@@ -51,6 +51,7 @@ function logOf(lastSequence: number, logStartOffset = 0): LogProbe {
     partition: 0,
     topicId: "",
     logStartOffset,
+    localLogStartOffset: logStartOffset,
     appendEndOffset: 9,
     logEndOffset: 9,
     flushedOffset: 9,

@@ -89,7 +89,7 @@ export class ReplayChecker {
    * only if that replica happened to lead.
    */
   compareAborted(name: string, logs: readonly { readonly nodeId: number; readonly log: LogProbe }[]): void {
-    const start = Math.max(...logs.map(({ log }) => log.logStartOffset));
+    const start = Math.max(...logs.map(({ log }) => log.localLogStartOffset));
     const end = Math.min(...logs.map(({ log }) => log.highWatermark));
     const lists = logs.map(({ log }) =>
       log.segments.all

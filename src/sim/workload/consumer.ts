@@ -126,6 +126,13 @@ export class PartitionReader {
     }
     if (advanced) this.world.count("fetch with records");
     if (this.kind === "verifies") this.pollAgain(advanced ? 0 : 200);
+    // A fetch returns only one of the tiny remote segments.
+    else if (
+      this.kind === "member" &&
+      this.world.scenario.tiers !== undefined &&
+      this.position + 10 < this.highWatermark
+    )
+      this.pollAgain(advanced ? 20 : 400);
     else if (this.kind === "member") this.pollAgain(400);
     else this.pollAgain(advanced ? 100 : 150);
   }

@@ -81,7 +81,7 @@ export class TransactionWorkload {
 
   private createTopic(admin: ClusterClient, numPartitions: number): void {
     const retry = () => admin.ports.timers.schedule(300, { onTimer: () => this.createTopic(admin, numPartitions) });
-    const configs = [{ name: "min.insync.replicas", value: "2" }];
+    const configs = [{ name: "min.insync.replicas", value: "2" }, ...(this.world.scenario.tiers?.configs ?? [])];
     admin.anyLink().send(
       Apis.CreateTopics,
       7,

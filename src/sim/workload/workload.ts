@@ -228,6 +228,7 @@ export class Workload {
             { name: "min.insync.replicas", value: String(topic.minInsync) },
             { name: "segment.bytes", value: String(Math.max(1 << 20, scenario.segmentBytes)) },
             ...(topic.retentionMs === undefined ? [] : [{ name: "retention.ms", value: String(topic.retentionMs) }]),
+            ...(scenario.tiers?.configs ?? []),
           ],
         })),
       },

@@ -64,7 +64,7 @@ export const brokerReplication = [
       "follower.fetch.last.tiered.offset.enable",
       false,
       "medium",
-      "Whether an empty follower starts fetching after the records in tiered storage, which Holdfast does not support.",
+      "Whether an empty follower starts fetching after the records in tiered storage.",
       { updateMode: "cluster-wide" },
     ),
   ),

@@ -1,16 +1,11 @@
 import { boolean, double, ignored, int, LONG_MAX, long, text } from "../definition.js";
 
-/**
- * Configs for tiered storage, which Holdfast does not support. They are defined so that Apache
- * Kafka's properties files are accepted.
- */
+/** Configs for tiered storage. */
 export const brokerTieredStorage = [
-  boolean("remote.log.storage.system.enable", false, "medium", "Enables tiered storage. Not supported."),
-  ignored(
-    text("remote.log.storage.manager.class.name", null, "medium", "Java class that implements remote storage.", {
-      nonEmpty: true,
-    }),
-  ),
+  boolean("remote.log.storage.system.enable", false, "medium", "Enables tiered storage."),
+  text("remote.log.storage.manager.class.name", null, "medium", "Name of a built-in store; a directory if unset.", {
+    nonEmpty: true,
+  }),
   ignored(
     text(
       "remote.log.storage.manager.class.path",
@@ -19,23 +14,19 @@ export const brokerTieredStorage = [
       "Class path of remote.log.storage.manager.class.name.",
     ),
   ),
-  ignored(
-    text(
-      "remote.log.storage.manager.impl.prefix",
-      "rsm.config.",
-      "medium",
-      "Prefix of the properties that are passed to the class in remote.log.storage.manager.class.name.",
-      { nonEmpty: true },
-    ),
+  text(
+    "remote.log.storage.manager.impl.prefix",
+    "rsm.config.",
+    "medium",
+    "Prefix of the properties that are passed to the class in remote.log.storage.manager.class.name.",
+    { nonEmpty: true },
   ),
-  ignored(
-    text(
-      "remote.log.metadata.manager.class.name",
-      "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager",
-      "medium",
-      "Java class that stores the metadata of remote segments.",
-      { nonEmpty: true },
-    ),
+  text(
+    "remote.log.metadata.manager.class.name",
+    "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager",
+    "medium",
+    "Keeper of the metadata of remote segments; only the default is built in.",
+    { nonEmpty: true },
   ),
   ignored(
     text(
@@ -45,14 +36,12 @@ export const brokerTieredStorage = [
       "Class path of remote.log.metadata.manager.class.name.",
     ),
   ),
-  ignored(
-    text(
-      "remote.log.metadata.manager.impl.prefix",
-      "rlmm.config.",
-      "medium",
-      "Prefix of the properties that are passed to the class in remote.log.metadata.manager.class.name.",
-      { nonEmpty: true },
-    ),
+  text(
+    "remote.log.metadata.manager.impl.prefix",
+    "rlmm.config.",
+    "medium",
+    "Prefix of the properties that are passed to the class in remote.log.metadata.manager.class.name.",
+    { nonEmpty: true },
   ),
   ignored(
     text(
@@ -89,17 +78,15 @@ export const brokerTieredStorage = [
       min: 1,
     }),
   ),
-  ignored(
-    int(
-      "remote.log.manager.copier.thread.pool.size",
-      10,
-      "medium",
-      "Number of threads that copy segments to remote storage.",
-      {
-        min: 1,
-        updateMode: "cluster-wide",
-      },
-    ),
+  int(
+    "remote.log.manager.copier.thread.pool.size",
+    10,
+    "medium",
+    "Number of partitions that copy segments at the same time.",
+    {
+      min: 1,
+      updateMode: "cluster-wide",
+    },
   ),
   ignored(
     int(
@@ -122,11 +109,9 @@ export const brokerTieredStorage = [
       { min: 1, updateMode: "cluster-wide" },
     ),
   ),
-  ignored(
-    long("remote.log.manager.task.interval.ms", 30000, "low", "How often a broker looks for segments to copy.", {
-      min: 1,
-    }),
-  ),
+  long("remote.log.manager.task.interval.ms", 30000, "low", "How often a broker looks for segments to copy.", {
+    min: 1,
+  }),
   ignored(
     long("remote.log.manager.task.retry.backoff.ms", 500, "low", "Initial delay after a failed copy.", {
       min: 1,
@@ -146,14 +131,12 @@ export const brokerTieredStorage = [
       isInternal: true,
     }),
   ),
-  ignored(
-    long(
-      "remote.log.manager.copy.max.bytes.per.second",
-      LONG_MAX,
-      "medium",
-      "Maximum bytes per second that a broker copies to remote storage.",
-      { min: 1, updateMode: "cluster-wide" },
-    ),
+  long(
+    "remote.log.manager.copy.max.bytes.per.second",
+    LONG_MAX,
+    "medium",
+    "Maximum bytes per second that a broker copies to remote storage.",
+    { min: 1, updateMode: "cluster-wide" },
   ),
   ignored(
     int(
@@ -175,14 +158,12 @@ export const brokerTieredStorage = [
       },
     ),
   ),
-  ignored(
-    long(
-      "remote.log.manager.fetch.max.bytes.per.second",
-      LONG_MAX,
-      "medium",
-      "Maximum bytes per second that a broker reads from remote storage.",
-      { min: 1, updateMode: "cluster-wide" },
-    ),
+  long(
+    "remote.log.manager.fetch.max.bytes.per.second",
+    LONG_MAX,
+    "medium",
+    "Maximum bytes per second that a broker reads from remote storage.",
+    { min: 1, updateMode: "cluster-wide" },
   ),
   ignored(
     int(
@@ -213,40 +194,32 @@ export const brokerTieredStorage = [
   ignored(
     int("remote.log.reader.max.pending.tasks", 100, "medium", "Maximum number of queued remote reads.", { min: 1 }),
   ),
-  ignored(
-    int("remote.fetch.max.wait.ms", 500, "medium", "Maximum time that a fetch waits for remote records.", {
+  int("remote.fetch.max.wait.ms", 500, "medium", "Maximum time that a fetch waits for remote records.", {
+    min: 1,
+    updateMode: "cluster-wide",
+  }),
+  long(
+    "remote.list.offsets.request.timeout.ms",
+    30000,
+    "medium",
+    "Maximum time that ListOffsets waits for remote storage.",
+    {
       min: 1,
       updateMode: "cluster-wide",
-    }),
+    },
   ),
-  ignored(
-    long(
-      "remote.list.offsets.request.timeout.ms",
-      30000,
-      "medium",
-      "Maximum time that ListOffsets waits for remote storage.",
-      {
-        min: 1,
-        updateMode: "cluster-wide",
-      },
-    ),
+  long(
+    "log.local.retention.ms",
+    -2,
+    "medium",
+    "How long records stay on the broker's local disk; -2 means the value of log.retention.ms.",
+    { min: -2, updateMode: "cluster-wide" },
   ),
-  ignored(
-    long(
-      "log.local.retention.ms",
-      -2,
-      "medium",
-      "How long records stay on the broker's local disk; -2 means the value of log.retention.ms.",
-      { min: -2, updateMode: "cluster-wide" },
-    ),
-  ),
-  ignored(
-    long(
-      "log.local.retention.bytes",
-      -2,
-      "medium",
-      "Maximum bytes per partition kept on the broker's local disk; -2 means the value of log.retention.bytes.",
-      { min: -2, updateMode: "cluster-wide" },
-    ),
+  long(
+    "log.local.retention.bytes",
+    -2,
+    "medium",
+    "Maximum bytes per partition kept on the broker's local disk; -2 means the value of log.retention.bytes.",
+    { min: -2, updateMode: "cluster-wide" },
   ),
 ] as const;

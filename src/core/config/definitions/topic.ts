@@ -174,38 +174,30 @@ export const topicConfigs = [
     "Replicas whose replication is throttled on the follower side: PARTITION:BROKER, comma-separated, or *.",
     { pattern: /^(\d+:\d+|\*)$/, exclusiveItem: "*", patternDescription: "PARTITION:BROKER, or * alone" },
   ),
-  boolean("remote.storage.enable", false, "medium", "Enables tiered storage for this topic. Not supported."),
-  ignored(
-    boolean(
-      "remote.log.copy.disable",
-      false,
-      "medium",
-      "Stops copying to tiered storage; copied records stay readable.",
-    ),
+  boolean("remote.storage.enable", false, "medium", "Enables tiered storage for this topic."),
+  boolean("remote.log.copy.disable", false, "medium", "Stops copying to tiered storage; copied records stay readable."),
+  boolean(
+    "remote.log.delete.on.disable",
+    false,
+    "medium",
+    "Allows disabling tiered storage, which deletes the remote records.",
   ),
-  ignored(
-    boolean("remote.log.delete.on.disable", false, "medium", "Deletes tiered records when tiered storage is disabled."),
+  long(
+    "local.retention.ms",
+    -2,
+    "medium",
+    "How long records stay on the broker's local disk; -2 means the value of retention.ms.",
+    {
+      min: -2,
+      synonyms: ["log.local.retention.ms"],
+    },
   ),
-  ignored(
-    long(
-      "local.retention.ms",
-      -2,
-      "medium",
-      "How long records stay on the broker's local disk; -2 means the value of retention.ms.",
-      {
-        min: -2,
-        synonyms: ["log.local.retention.ms"],
-      },
-    ),
-  ),
-  ignored(
-    long(
-      "local.retention.bytes",
-      -2,
-      "medium",
-      "Maximum bytes per partition kept on the broker's local disk; -2 means the value of retention.bytes.",
-      { min: -2, synonyms: ["log.local.retention.bytes"] },
-    ),
+  long(
+    "local.retention.bytes",
+    -2,
+    "medium",
+    "Maximum bytes per partition kept on the broker's local disk; -2 means the value of retention.bytes.",
+    { min: -2, synonyms: ["log.local.retention.bytes"] },
   ),
   int("internal.segment.bytes", null, "medium", "Segment size without the usual lower limit. For testing only.", {
     isInternal: true,

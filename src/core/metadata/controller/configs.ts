@@ -170,7 +170,7 @@ export function applyOverrides(
       value: { resourceType: type, resourceName: name, name: change.name, value },
     });
   }
-  const error = scope.options.configs.validate(type, name, overrides);
+  const error = scope.options.configs.validate(type, name, overrides, current);
   if (error !== null) return error;
   // Replicas that were eligible under the old minimum ISR may not be eligible under the new minimum
   // (KIP-966). A new topic has no eligible replicas yet.

@@ -84,7 +84,12 @@ export interface ControllerConfigs {
    * Validates `overrides` as a resource's complete set of overrides. Returns the error, or null if
    * they are valid.
    */
-  validate(type: number, name: string, overrides: ReadonlyMap<string, string>): ApiError | null;
+  validate(
+    type: number,
+    name: string,
+    overrides: ReadonlyMap<string, string>,
+    previous?: ReadonlyMap<string, string>,
+  ): ApiError | null;
   /** Returns whether the config is a list and therefore supports APPEND and SUBTRACT. */
   isList(type: number, key: string): boolean;
   /**

@@ -410,10 +410,23 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
       this.bytes += part.bytes;
       if (this.readCommitted && !this.isFromFollower) {
         part.aborted =
-          part.bytes === 0 ? NO_ABORTED : partition.log.abortedTransactions(part.fetchOffset, part.nextOffset);
+          part.remote?.aborted ??
+          (part.bytes === 0 ? NO_ABORTED : partition.log.abortedTransactions(part.fetchOffset, part.nextOffset));
       }
+      if (part.remote !== null) this.onRemoteResult(part.bytes, part.remote.waitMs);
     }
     if (part.mustRespondNow) this.mustRespondNow = true;
+  }
+
+  /** Records that are being loaded get their time, however short the client's own wait is. */
+  private onRemoteResult(bytes: number, waitMs: number): void {
+    if (bytes > 0) this.mustRespondNow = true;
+    if (waitMs === 0 || this.isWaiting) return;
+    this.isOverdue = false;
+    this.deadlineMs = Math.max(
+      this.deadlineMs,
+      (this.manager as FetchReplicaContext).ports.clock.monotonicMs() + waitMs,
+    );
   }
 
   /** Clients give up on CORRUPT_MESSAGE, so they get a retriable error while a repair may succeed. */

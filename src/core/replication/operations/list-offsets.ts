@@ -76,14 +76,15 @@ export abstract class ListOffsetsQuery extends OffsetLookup {
         if (this.offsetUnavailableError !== ErrorCode.NONE) return this.fail(this.offsetUnavailableError);
         return this.setResult(this.limit, partition.leaderEpoch);
       case OffsetSpec.EARLIEST:
-      case OffsetSpec.EARLIEST_LOCAL:
-        return this.setResult(log.logStartOffset, log.epochs.epochForOffset(log.logStartOffset));
-      case OffsetSpec.LATEST_TIERED:
-      case OffsetSpec.EARLIEST_PENDING_UPLOAD:
-        return this.setResult(-1, -1);
+      case OffsetSpec.EARLIEST_LOCAL: {
+        const start = this.timestamp === OffsetSpec.EARLIEST ? log.logStartOffset : log.localLogStartOffset;
+        return this.setResult(start, log.epochs.epochForOffset(start));
+      }
       default: {
+        if (log.remote === null && this.timestamp <= OffsetSpec.LATEST_TIERED) return this.setResult(-1, -1);
         const isDone =
-          this.timestamp === OffsetSpec.MAX_TIMESTAMP ? log.offsetOfMaxTimestamp(this) : log.offsetForTimestamp(this);
+          log.remote?.lookUp(this) ??
+          (this.timestamp === OffsetSpec.MAX_TIMESTAMP ? log.offsetOfMaxTimestamp(this) : log.offsetForTimestamp(this));
         if (isDone) this.checkResult();
         return isDone;
       }

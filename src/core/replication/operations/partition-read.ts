@@ -132,6 +132,11 @@ function prepareFollower(operation: FetchOperation, part: FetchPart, partition: 
     part.fail(ErrorCode.OFFSET_OUT_OF_RANGE);
     return null;
   }
+  if (offset < log.localLogStartOffset) {
+    part.fail(ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE);
+    part.logStart = log.logStartOffset;
+    return null;
+  }
   if (replica.lastFetchPart !== part) partition.onFetchPartChanged(part, replica);
   partition.onFollowerFetch(replica, offset, part.followerLogStart, operation.replicaEpoch);
   setLogOffsets(part, log);

@@ -20,7 +20,7 @@ import { countRemovable } from "../../storage/segment-lifecycle.js";
 import { Transactions } from "../../transactions/transactions.js";
 import { BrokerLifecycle, type LifecycleHost } from "./broker-lifecycle.js";
 import type { ProducerIdPool } from "./producer-id-pool.js";
-import { findRemoteIndexCache, tieredTopicsProblem } from "./tiered-topics.js";
+import { findRemoteIndexCache, openTiers, tieredTopicsProblem } from "./tiered-topics.js";
 
 /**
  * Time limits for a controlled shutdown, in ms. The shorter limit applies while no controller
@@ -77,6 +77,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   private indexCache: string | null = null;
   private isCaughtUp = false;
   private isLoaded = false;
+  private isOpeningTiers = false;
   private isServing = false;
   private isReady = false;
   private isStopped = false;
@@ -119,7 +120,14 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
 
   /** Starts loading the logs while the node joins its quorum. */
   load(): void {
-    this.indexCache = findRemoteIndexCache(this.ports, this.parts.logs);
+    this.isOpeningTiers = this.parts.config.boolean("remote.log.storage.system.enable");
+    if (this.isOpeningTiers) {
+      openTiers(this.ports, this.replicas, this.parts.createInternalTopic, (problem) => {
+        this.isOpeningTiers = problem !== null;
+        if (problem === null) this.serveIfPossible();
+        else if (!this.isStopped) this.host.onJoinFailed(problem);
+      });
+    } else this.indexCache = findRemoteIndexCache(this.ports, this.parts.logs);
     this.parts.logs.load(this, null, this.indexCache !== null);
   }
 
@@ -180,7 +188,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     if (this.isServing) {
       for (const coordinator of this.coordinators) coordinator.stop();
       this.replicas.stop();
-    }
+    } else this.replicas.tiers?.stop();
   }
 
   /** Gives up on the controlled shutdown if it takes too long. */
@@ -267,7 +275,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   }
 
   private serveIfPossible(): void {
-    if (!this.isCaughtUp || !this.isLoaded || this.isServing || this.isStopped) return;
+    if (!this.isCaughtUp || !this.isLoaded || this.isOpeningTiers || this.isServing || this.isStopped) return;
     this.isServing = true;
     this.replicas.start(this.image);
     for (const coordinator of this.coordinators) coordinator.start(this.image);

@@ -43,7 +43,9 @@ export function listStoredLogs(disk: Disk, directory: string): StoredLog[] {
 /** Reads every batch of a log, and compares the log with the inventory. Throws DiskError. */
 export function checkLog(ports: Ports, { path, listed }: StoredLog): CheckedLog {
   const files = ports.disk.exists(path) ? segmentFiles(ports.disk, path) : [];
-  const start = Math.max(listed?.logStartOffset ?? (files.length === 0 ? 0 : offsetOfFile(files[0])), 0);
+  // The first listed segment of a tiered log may be above its start.
+  const firstListed = listed?.segments[0]?.baseOffset ?? 0;
+  const start = Math.max(listed?.logStartOffset ?? (files.length === 0 ? 0 : offsetOfFile(files[0])), firstListed);
   const damage: FileDamage[] = [];
   let end = start;
   let lastEpoch = -1;

@@ -107,6 +107,8 @@ export class RecoveryPlan {
     if (present.has(TRUNCATION_FILE) || this.damagedFrom >= 0) this.needsSync = true;
     const gapsEnd = Math.max(options.listed?.gapsEnd ?? 0, options.knownEnd?.gapsEnd ?? 0);
     log.offsets.restore(options.logStartOffset, gapsEnd, options.listed?.checkedFrom ?? Number.MAX_SAFE_INTEGER);
+    const mayBeTiered = log.context.hasTiers && options.isMetadata !== true;
+    if (mayBeTiered) log.offsets.offloadBelow(options.listed?.segments[0]?.baseOffset ?? 0);
     this.restoreEpochs();
     log.snapshots.attach(names);
     const listed = options.listed === undefined ? null : new ListedSegments(log, options.listed, this.savedEnd);
@@ -129,10 +131,12 @@ export class RecoveryPlan {
       this.exactEnd = this.savedEnd;
     }
     if (bases.length === 0) {
-      const segment = log.addSegment(options.logStartOffset, clock.wallMs());
+      const segment = log.addSegment(log.localLogStartOffset, clock.wallMs());
       segment.file.open(true);
     }
-    log.offsets.advanceStart(log.segments.first.baseOffset);
+    // If the topic turns out not to be tiered, `Tiers.configure` raises the start.
+    if (mayBeTiered) log.offsets.offloadBelow(log.segments.first.baseOffset);
+    else log.offsets.advanceStart(log.segments.first.baseOffset);
     if (lacksStart) {
       const detail = `the segments before ${log.segments.all[1].path} are missing`;
       log.holes.add(log.segments.first, { from: bases[0], to: bases[1], detail }, true);

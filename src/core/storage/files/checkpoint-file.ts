@@ -59,7 +59,15 @@ export function parseOffsets(lines: readonly string[]): OffsetCheckpoint | null 
 }
 
 export function readEpochCheckpoint(disk: Disk, path: string): EpochEntry[] | null {
-  const lines = readCheckpoint(disk, path);
+  return parseEpochs(readCheckpoint(disk, path));
+}
+
+/** Returns the entries of a leader epoch checkpoint, or null if it is malformed. */
+export function parseEpochCheckpoint(bytes: Uint8Array): EpochEntry[] | null {
+  return parseEpochs(decodeCheckpoint(bytes));
+}
+
+function parseEpochs(lines: readonly string[] | null): EpochEntry[] | null {
   if (lines === null) return null;
   const entries: EpochEntry[] = [];
   for (const line of lines) {

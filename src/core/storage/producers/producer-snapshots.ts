@@ -20,11 +20,13 @@ import type { ProducerState } from "./producer-state.js";
 export class ProducerSnapshots {
   /** Whether the producer state is incomplete, so that no snapshot may be taken of it. */
   isSuspended = false;
+  /** Offset at which the last `load` had to start without a snapshot; −1 if it found one. */
+  missingAt = -1;
   private readonly ports: Ports;
   private readonly directory: string;
   private readonly context: LogContext;
   /** Checksum of the log's name. */
-  private readonly owner: number;
+  readonly owner: number;
   /** End offsets of the existing snapshots, in increasing order. */
   private offsets: number[] = [];
 
@@ -118,6 +120,7 @@ export class ProducerSnapshots {
    * by Apache Kafka have no such file, and are used without it.
    */
   load(state: ProducerState, offset: number, localLogStartOffset: number): void {
+    this.missingAt = -1;
     for (let i = this.offsets.length - 1; i >= 0; i--) {
       const at = this.offsets[i];
       if (at > offset) continue;
@@ -146,6 +149,7 @@ export class ProducerSnapshots {
       );
       return;
     }
+    this.missingAt = localLogStartOffset;
     state.clear(localLogStartOffset);
   }
 }

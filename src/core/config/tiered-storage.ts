@@ -1,0 +1,166 @@
+import type { TopicNames } from "./catalogue.js";
+import type { ConfigValues, NodeConfig } from "./node-config.js";
+import type { Problems } from "./problems.js";
+
+/** The topic that lists the remote segments. */
+export const REMOTE_METADATA_TOPIC = "__remote_log_metadata";
+
+const STORAGE_PACKAGE = "org.apache.kafka.server.log.remote";
+const DIRECTORY_STORE = `${STORAGE_PACKAGE}.storage.LocalTieredStorage`;
+const S3_STORE = "io.aiven.kafka.tieredstorage.RemoteStorageManager";
+const METADATA_MANAGER = `${STORAGE_PACKAGE}.metadata.storage.TopicBasedRemoteLogMetadataManager`;
+const TOPIC_SETTINGS = ["num.partitions", "replication.factor", "min.isr"] as const;
+/** Value of `local.retention.*` that stands for the value of `retention.*`. */
+export const SAME_AS_TOTAL = -2;
+
+type Rule = readonly [key: string, pattern: RegExp, reason: string];
+
+const DIRECTORY_RULES: readonly Rule[] = [["dir", /./, "tiered storage needs a directory that all brokers share"]];
+const S3_RULES: readonly Rule[] = [
+  ["storage.backend.class", /^$|\.S3Storage$/, "only S3Storage is built in"],
+  ["storage.s3.bucket.name", /^[a-z0-9][a-z0-9.-]{2,62}$/, "it must be the name of a bucket"],
+  ["storage.s3.region", /^[\w-]+$/, "it must be a region, such as us-east-1"],
+  [
+    "storage.s3.endpoint.url",
+    /^$|^https?:\/\/([\w.-]+|\[[\da-f:]+])(:\d{1,5})?\/?$/i,
+    "it must be http[s]://HOST[:PORT]",
+  ],
+  ["storage.s3.path.style.access.enabled", /^(true|false|)$/i, "it must be true or false"],
+  ["storage.aws.access.key.id", /^[!-~]+$/, "it is required, because credentials are not looked up elsewhere"],
+  ["storage.aws.secret.access.key", /./, "it is required, because credentials are not looked up elsewhere"],
+  ["key.prefix", /^(\w[\w.-]*\/)*(\w[\w.-]*)?$/, "it may contain letters, digits and . _ - between slashes"],
+  ["compression.enabled", /^(false|)$/i, "compressed remote segments are not supported"],
+  ["encryption.enabled", /^(false|)$/i, "encrypted remote segments are not supported"],
+];
+
+export interface S3Settings {
+  readonly bucket: string;
+  /** Address of the bucket, without a slash at the end. */
+  readonly bucketUrl: string;
+  readonly region: string;
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly keyPrefix: string;
+  /** Names of the properties, for error messages. */
+  readonly names: Readonly<Record<"bucket" | "region" | "accessKeyId", string>>;
+}
+
+function storeClass(config: NodeConfig): string {
+  return config.optionalText("remote.log.storage.manager.class.name") ?? DIRECTORY_STORE;
+}
+
+/** Returns the settings of the S3 store, or null if the broker uses a directory. */
+export function s3Settings(config: NodeConfig): S3Settings | null {
+  if (storeClass(config) !== S3_STORE) return null;
+  const [bucket, region, endpoint, pathStyle, keyId, secret] = [
+    "s3.bucket.name",
+    "s3.region",
+    "s3.endpoint.url",
+    "s3.path.style.access.enabled",
+    "aws.access.key.id",
+    "aws.secret.access.key",
+  ].map((key) => storeProperty(config, `storage.${key}`));
+  const server = endpoint.value.replace(/\/$/, "").toLowerCase() || `https://s3.${region.value}.amazonaws.com`;
+  // Certificates do not cover a bucket with dots as a subdomain, and other servers rarely have subdomains.
+  const isInPath = /^true$/i.test(pathStyle.value || String(endpoint.value !== "" || bucket.value.includes(".")));
+  return {
+    bucket: bucket.value,
+    bucketUrl: isInPath ? `${server}/${bucket.value}` : server.replace("://", `://${bucket.value}.`),
+    region: region.value,
+    accessKeyId: keyId.value,
+    secretAccessKey: secret.value,
+    keyPrefix: storeProperty(config, "key.prefix").value,
+    names: { bucket: bucket.name, region: region.name, accessKeyId: keyId.name },
+  };
+}
+
+/** Returns the full name and the value of one of the store's properties. The value is "" if unset. */
+export function storeProperty(config: NodeConfig, key: string): { readonly name: string; readonly value: string } {
+  const name = config.text("remote.log.storage.manager.impl.prefix") + key;
+  return { name, value: config.properties.get(name)?.trim() ?? "" };
+}
+
+function topicPropertyName(config: NodeConfig, key: string): string {
+  return `${config.text("remote.log.metadata.manager.impl.prefix")}remote.log.metadata.topic.${key}`;
+}
+
+/** Returns the size and configs of `REMOTE_METADATA_TOPIC`, or null without tiered storage. */
+export function remoteMetadataSpec(config: NodeConfig): {
+  readonly name: string;
+  readonly numPartitions: number;
+  readonly replicationFactor: number;
+  readonly configs: readonly { readonly name: string; readonly value: string }[];
+} | null {
+  if (!config.boolean("remote.log.storage.system.enable")) return null;
+  const setting = (key: (typeof TOPIC_SETTINGS)[number], defaultValue: number): number =>
+    Number(config.properties.get(topicPropertyName(config, key)) ?? defaultValue);
+  const replicationFactor = setting("replication.factor", config.number("offsets.topic.replication.factor"));
+  return {
+    name: REMOTE_METADATA_TOPIC,
+    numPartitions: setting("num.partitions", 50),
+    replicationFactor,
+    configs: [
+      { name: "cleanup.policy", value: "delete" },
+      { name: "min.insync.replicas", value: String(setting("min.isr", Math.min(2, replicationFactor))) },
+      { name: "retention.bytes", value: "-1" },
+      { name: "retention.ms", value: "-1" },
+    ],
+  };
+}
+
+/** Reports the configs with which a broker cannot use tiered storage. */
+export function checkTieredStorage(config: NodeConfig, problems: Problems): void {
+  if (!config.boolean("remote.log.storage.system.enable") || !config.isBroker) return;
+  if (config.text("remote.log.metadata.manager.class.name") !== METADATA_MANAGER) {
+    const reason = "Java classes are not supported; only Kafka's default is built in";
+    problems.error("remote.log.metadata.manager.class.name", reason);
+  }
+  for (const name of TOPIC_SETTINGS.map((key) => topicPropertyName(config, key))) {
+    if (!/^\s*[1-9]\d{0,3}\s*$/.test(config.properties.get(name) ?? "1"))
+      problems.error(name, "it must be a whole number from 1 to 9999");
+  }
+  const retention = topicPropertyName(config, "retention.ms");
+  if ((config.properties.get(retention)?.trim() ?? "-1") !== "-1")
+    problems.error(retention, "it must be -1, because remote segments cannot be read without their metadata");
+  const store = storeClass(config);
+  if (store !== DIRECTORY_STORE && store !== S3_STORE) {
+    const reason = `Java classes are not supported; the built-in stores are ${DIRECTORY_STORE} and ${S3_STORE}`;
+    problems.error("remote.log.storage.manager.class.name", reason);
+    return;
+  }
+  for (const [key, pattern, reason] of store === S3_STORE ? S3_RULES : DIRECTORY_RULES) {
+    const { name, value } = storeProperty(config, key);
+    if (!pattern.test(value)) problems.error(name, reason);
+  }
+}
+
+/** Returns why a topic's configs for tiered storage are invalid, or null if they are valid. */
+export function validateTieredTopic(
+  values: ConfigValues<TopicNames>,
+  previous: ReadonlyMap<string, string>,
+  node: NodeConfig,
+): string | null {
+  if (!values.boolean("remote.storage.enable")) {
+    const wasTiered = previous.get("remote.storage.enable")?.trim().toLowerCase() === "true";
+    if (!wasTiered || values.boolean("remote.log.delete.on.disable")) return null;
+    return (
+      "Disabling remote.storage.enable deletes the remote records, so it requires remote.log.delete.on.disable=true. " +
+      "To keep them readable and only stop copying, set remote.log.copy.disable=true instead."
+    );
+  }
+  if (!node.boolean("remote.log.storage.system.enable"))
+    return "remote.storage.enable=true requires remote.log.storage.system.enable=true on all brokers and controllers.";
+  if (values.list("cleanup.policy").includes("compact"))
+    return "A compacted topic cannot have remote.storage.enable=true; its cleanup.policy must be delete.";
+  for (const unit of ["ms", "bytes"] as const) {
+    const local = values.number(`local.retention.${unit}`);
+    const total = values.number(`retention.${unit}`);
+    if (local === SAME_AS_TOTAL || local === total) continue;
+    const invalid = `Invalid value ${local} for configuration local.retention.${unit}`;
+    if (values.boolean("remote.log.copy.disable"))
+      return `${invalid}: with remote.log.copy.disable=true, it must be -2 or equal to retention.${unit} (${total}).`;
+    if (total >= 0 && (local < 0 || local > total))
+      return `${invalid}: it must not exceed retention.${unit} (${total}).`;
+  }
+  return null;
+}

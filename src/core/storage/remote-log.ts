@@ -1,0 +1,18 @@
+import type { LogRead, OffsetLookup } from "./log-read.js";
+
+/** The records of a tiered log that are in remote storage. */
+export interface RemoteLog {
+  /** Whether the local retention limits apply, and remove only segments that have been copied. */
+  readonly isOffloading: boolean;
+  /** Returns whether the oldest local segment, which ends at `end`, may leave this disk. */
+  mayOffload(end: number, ageMs: () => number, laterBytes: number): boolean;
+  /**
+   * Reads below the local log start offset, without waiting. If the records are not in memory, the
+   * result is empty, and the partition's waiting fetches are woken once they are.
+   */
+  read(read: LogRead): void;
+  /** Runs a ListOffsets query over both tiers. Returns whether it is already complete. */
+  lookUp(lookup: OffsetLookup): boolean;
+  /** Restarts a follower's log where the leader's local records start. Calls `done` in a later turn. */
+  restartFollower(done: (isRestarted: boolean) => void): void;
+}

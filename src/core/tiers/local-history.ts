@@ -1,0 +1,57 @@
+import { baseOffset, batchBytes, producerId } from "../protocol/records/batch.js";
+import type { Log } from "../storage/log.js";
+import { ProducerState } from "../storage/producers/producer-state.js";
+import { readLocal, release } from "./local-reads.js";
+import { type Task, TierError } from "./tasks.js";
+
+// What a replica must remember of the records that have left its disk: their leader epochs, by which
+// it finds them, and their producers, whose transactions may still be open.
+
+/** Marks a log as damaged if it has lost either, so that it gets them again from the leader or the store. */
+export function requireHistory(log: Log): void {
+  const { logStartOffset: offset, snapshots } = log;
+  const lacksProducers = snapshots.missingAt === log.localLogStartOffset;
+  snapshots.missingAt = -1;
+  if (offset >= log.localLogStartOffset || (log.epochs.epochForOffset(offset) >= 0 && !lacksProducers)) return;
+  if (log.damage !== null && log.damage.reason !== "holes" && log.damage.offset <= offset) return;
+  const detail = `the ${lacksProducers ? "producers" : "leader epochs"} of the records in remote storage are unknown`;
+  log.markDamaged({ offset, reason: "missing bytes", expectedEnd: 0, detail });
+}
+
+/** Returns the producer state at offset `end`. If its snapshot is missing, an earlier one is brought up to date. */
+export function* producersAt(log: Log, end: number): Task<ProducerState> {
+  const { truncations } = log;
+  const state = new ProducerState();
+  requireHistory(log);
+  if (log.guard(() => log.snapshots.load(state, end, log.localLogStartOffset))) requireHistory(log);
+  for (let from = state.endOffset; from < end && log.damage === null; ) {
+    const read = yield* readLocal(log, from, end);
+    for (const batches of read.chunks) {
+      for (let at = 0; at < batches.length; at += batchBytes(batches, at))
+        if (baseOffset(batches, at) >= from && producerId(batches, at) >= 0)
+          state.update(batches, at, log.context.cursor);
+    }
+    release(read);
+    from = read.bytes === 0 ? end : read.nextOffset;
+  }
+  if (log.failure !== null || log.damage !== null || log.truncations !== truncations)
+    throw new TierError(`the producers at offset ${end} are unknown`);
+  state.endOffset = end;
+  return state;
+}
+
+/** Writes and syncs a snapshot of `state`. This is rare enough to block the event loop. */
+export function saveProducers(log: Log, state: ProducerState): void {
+  log.guard(() => {
+    log.snapshots.take(state);
+    for (const path of log.snapshots.pathsOf(state.endOffset)) {
+      const file = log.context.ports.disk.open(path, false);
+      try {
+        file.syncSync();
+      } finally {
+        file.close();
+      }
+    }
+    log.context.ports.disk.syncDirectorySync(log.directory);
+  });
+}

@@ -1,0 +1,206 @@
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
+import type { TopicImage } from "../metadata/image.js";
+import type { RemotePartition, RemoteSegmentInfo } from "../ports/remote-store.js";
+import { Apis } from "../protocol/apis.js";
+import { ErrorCode } from "../protocol/errors.js";
+import {
+  batchBytes,
+  batchFlaw,
+  computeCrc,
+  crc,
+  isControl,
+  lastOffset,
+  partitionLeaderEpoch,
+} from "../protocol/records/batch.js";
+import { buildBatch } from "../protocol/records/builder.js";
+import { RecordCursor } from "../protocol/records/cursor.js";
+import { RemoteSegments } from "./remote-segments.js";
+import {
+  decodeSegmentEvent,
+  encodeSegmentEvent,
+  metadataPartitionOf,
+  type SegmentEvent,
+  SegmentState,
+} from "./segment-events.js";
+import { inStore, type Task, TierError, wait } from "./tasks.js";
+import { REQUEST_TIMEOUT_MS, requireSuccess, type TierContext } from "./tier-context.js";
+
+/** Number of bytes to replay in one turn. */
+const FETCH_BYTES = 131072;
+/** First Fetch version with topic ids. */
+const FETCH_VERSION = 13;
+
+/** What this broker has read of one partition of the topic. */
+class MetadataPartition {
+  readonly segments = new Map<string, RemoteSegments>();
+  nextOffset = 0;
+  lastEpoch = -1;
+  /** Time at which the last successful catch-up began, in monotonic ms. */
+  freshMs: number = Number.NEGATIVE_INFINITY;
+  /** Callers that wait for the catch-up in progress; null if there is none. */
+  waiting: ((error: unknown) => void)[] | null = null;
+
+  segmentsOf(name: RemotePartition): RemoteSegments {
+    const key = `${name.topicId}-${name.partition}`;
+    const segments = this.segments.get(key) ?? new RemoteSegments(name);
+    this.segments.set(key, segments);
+    return segments;
+  }
+}
+
+/**
+ * Reads and writes `__remote_log_metadata` as a client (Kafka: TopicBasedRemoteLogMetadataManager).
+ * A broker knows a prefix of each partition, and nothing fences a former leader's writes. Decisions
+ * must therefore rest on events that were read, never on the absence of one.
+ */
+export class MetadataTopic {
+  private readonly context: TierContext;
+  private readonly partitions = new Map<number, MetadataPartition>();
+  private topicId = "";
+
+  constructor(context: TierContext) {
+    this.context = context;
+  }
+
+  /** The topic's image; undefined until it is created. */
+  get topic(): TopicImage | undefined {
+    return this.context.host.replicas.image.topics.byName.get(REMOTE_METADATA_TOPIC);
+  }
+
+  /** Returns the known segments of a partition. Do not keep the result across turns. */
+  segmentsOf(name: RemotePartition): RemoteSegments {
+    return this.partitionAt(this.indexOf(name)).segmentsOf(name);
+  }
+
+  /** Returns the segments of all partitions whose events are in the partition `index`. */
+  segmentsIn(index: number): RemoteSegments[] {
+    return [...this.partitionAt(index).segments.values()];
+  }
+
+  indexOf(name: RemotePartition): number {
+    return metadataPartitionOf(name, this.topic?.partitions.length ?? 1);
+  }
+
+  private partitionAt(index: number): MetadataPartition {
+    const topicId = this.topic?.id ?? "";
+    if (topicId !== this.topicId) this.partitions.clear();
+    this.topicId = topicId;
+    const partition = this.partitions.get(index) ?? new MetadataPartition();
+    this.partitions.set(index, partition);
+    return partition;
+  }
+
+  /** Reads the partition `index` to its end, unless that was done since the monotonic time `sinceMs`. */
+  *catchUp(index: number, sinceMs: number = Number.POSITIVE_INFINITY): Task {
+    const partition = this.partitionAt(index);
+    if (partition.freshMs >= sinceMs) return;
+    const error = yield* wait<unknown>((done) => {
+      if (partition.waiting !== null) {
+        partition.waiting.push(done);
+        return;
+      }
+      const waiting = [done];
+      partition.waiting = waiting;
+      this.context.tasks.run(this.readToEnd(index, partition), (result) => {
+        partition.waiting = null;
+        for (const resume of waiting) resume(result);
+      });
+    });
+    if (error instanceof TierError) throw error;
+  }
+
+  private *readToEnd(index: number, partition: MetadataPartition): Task {
+    const { context } = this;
+    const startedMs = context.ports.clock.monotonicMs();
+    for (;;) {
+      const { topicId, leader, leaderEpoch: currentLeaderEpoch } = this.leaderOf(index);
+      const { nextOffset: fetchOffset, lastEpoch: lastFetchedEpoch } = partition;
+      const part = { partition: index, currentLeaderEpoch, fetchOffset, lastFetchedEpoch };
+      const topics = [{ topicId, partitions: [{ ...part, partitionMaxBytes: FETCH_BYTES }] }];
+      const { responses } = yield* context.call(leader, Apis.Fetch, FETCH_VERSION, { topics });
+      const data = responses[0]?.partitions[0];
+      if (data?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE || data?.divergingEpoch.epoch >= 0) {
+        if (fetchOffset === 0) throw new TierError(`records were deleted from ${REMOTE_METADATA_TOPIC}-${index}`);
+        this.partitions.delete(index);
+        throw new TierError(`${REMOTE_METADATA_TOPIC}-${index} has lost records, and is read again`);
+      }
+      const { records, highWatermark } = requireSuccess(data, `reading ${REMOTE_METADATA_TOPIC}-${index}`);
+      if (records !== null) this.replay(partition, records);
+      if (partition.nextOffset >= highWatermark) break;
+      if (partition.nextOffset === fetchOffset)
+        throw new TierError(`${REMOTE_METADATA_TOPIC}-${index} cannot be read at offset ${fetchOffset}`);
+    }
+    partition.freshMs = startedMs;
+  }
+
+  private replay(partition: MetadataPartition, batches: Uint8Array): void {
+    const { ports, logger } = this.context;
+    const cursor = new RecordCursor(ports.compression);
+    for (let at = 0; batchFlaw(batches, at, batches.length) === null; at += batchBytes(batches, at)) {
+      if (crc(batches, at) !== computeCrc(ports.digest, batches, at)) return;
+      cursor.reset(batches, at);
+      while (!isControl(batches, at) && cursor.next()) {
+        const event = decodeSegmentEvent(cursor);
+        if (event !== null) partition.segmentsOf(event).apply(event);
+        else logger.warn(`An unknown record in ${REMOTE_METADATA_TOPIC} is ignored.`, { offset: cursor.offset });
+      }
+      partition.nextOffset = lastOffset(batches, at) + 1;
+      partition.lastEpoch = partitionLeaderEpoch(batches, at);
+    }
+  }
+
+  private leaderOf(index: number): { topicId: string; leader: number; leaderEpoch: number } {
+    const { topic } = this;
+    const image = topic?.partitions[index];
+    if (topic === undefined || image === undefined) throw new TierError(`${REMOTE_METADATA_TOPIC} does not exist`);
+    if (image.leader < 0) throw new TierError(`${REMOTE_METADATA_TOPIC}-${index} has no leader`);
+    return { topicId: topic.id, leader: image.leader, leaderEpoch: image.leaderEpoch };
+  }
+
+  /**
+   * Commits a new state for segments of one partition, and reads it back. Repeating a write is
+   * harmless, because the states only move forward.
+   */
+  *write(
+    segments: readonly RemoteSegmentInfo[],
+    state: number,
+    more: Partial<Pick<SegmentEvent, "added" | "checksums">> = {},
+  ): Task {
+    const { context } = this;
+    const { nodeId: brokerId, image } = context.host.replicas;
+    const timestamp = context.ports.clock.wallMs();
+    const index = this.indexOf(segments[0]);
+    const metadataOffset = image.topics.byId.has(segments[0].topicId) ? image.offset : -1;
+    const common = { state, brokerId, eventTimestamp: timestamp, metadataOffset, added: null, checksums: [], ...more };
+    const events = segments.map((segment) => encodeSegmentEvent({ ...segment, ...common }));
+    const { topicId, leader } = this.leaderOf(index);
+    const partitionData = [{ index, records: buildBatch({ timestamp }, events, context.ports) }];
+    const { responses } = yield* context.call(leader, Apis.Produce, Apis.Produce.minVersion, {
+      acks: -1,
+      timeoutMs: REQUEST_TIMEOUT_MS - 1000,
+      topicData: [{ name: REMOTE_METADATA_TOPIC, topicId, partitionData }],
+    });
+    const what = `writing to ${REMOTE_METADATA_TOPIC}-${index}`;
+    const end = requireSuccess(responses[0]?.partitionResponses[0], what).baseOffset + events.length;
+    // The first catch-up may be one that began before the write.
+    for (let attempt = 0; this.partitionAt(index).nextOffset < end; attempt++) {
+      if (attempt === 2) throw new TierError(`${what} could not be confirmed`);
+      yield* this.catchUp(index);
+    }
+  }
+
+  /** Deletes segments of one partition, or resumes their deletion. */
+  *delete(segments: readonly (RemoteSegmentInfo & { readonly state: number })[]): Task {
+    const { store, stats } = this.context;
+    for (let at = 0; at < segments.length; at += DELETIONS_PER_WRITE) {
+      const group = segments.slice(at, at + DELETIONS_PER_WRITE);
+      const live = group.filter(({ state }) => state < SegmentState.DELETE_STARTED);
+      if (live.length > 0) yield* this.write(live, SegmentState.DELETE_STARTED);
+      for (const segment of group) yield* inStore((done) => store.remove(segment, done));
+      yield* this.write(group, SegmentState.DELETE_FINISHED);
+      stats.deletedSegments += group.length;
+    }
+  }
+}
+
+const DELETIONS_PER_WRITE = 50;

@@ -1,0 +1,69 @@
+import type { RemoteSegmentName } from "../ports/remote-store.js";
+import type { MetadataTopic } from "./metadata-topic.js";
+import type { RemoteSegments } from "./remote-segments.js";
+import { inStore, type Task } from "./tasks.js";
+import type { TierContext } from "./tier-context.js";
+
+/** Maximum number of rounds between two listings of a partition's objects: a day by default. */
+const MAX_ROUNDS = 2880;
+/** Number of listed segments that delay the next listing by one round. */
+const SEGMENTS_PER_ROUND = 100;
+
+interface Sweep {
+  /** Value of `RemoteSegments.deletedCount` at the last listing. */
+  deletedCount: number;
+  /** Rounds since the last listing, and the least and most that should pass before the next. */
+  rounds: number;
+  minRounds: number;
+  maxRounds: number;
+}
+
+/**
+ * Removes the objects that no replica is responsible for: the segments of deleted topics, and
+ * objects that arrived after their segment was deleted. The leader of a partition of
+ * `__remote_log_metadata` does this for the partitions that it lists, so the work survives any crash.
+ * Objects that the topic never listed are left alone.
+ */
+export class OrphanCleaner {
+  private readonly context: TierContext;
+  private readonly metadata: MetadataTopic;
+  private readonly sweeps = new WeakMap<RemoteSegments, Sweep>();
+
+  constructor(context: TierContext, metadata: MetadataTopic) {
+    this.context = context;
+    this.metadata = metadata;
+  }
+
+  /** Does one round of work for the partition `index` of the metadata topic. Throws TierError. */
+  *clean(index: number, sinceMs: number): Task {
+    const { metadata } = this;
+    yield* metadata.catchUp(index, sinceMs);
+    for (const segments of metadata.segmentsIn(index)) {
+      if (this.isTopicDeleted(segments)) yield* metadata.delete([...segments.byId.values()]);
+      if (segments.deletedCount > 0) yield* this.sweepIfDue(segments);
+    }
+  }
+
+  /** A topic that is missing from this broker's image may also be newer than the image. */
+  isTopicDeleted(segments: RemoteSegments): boolean {
+    const { image } = this.context.host.replicas;
+    if (!image.topics.byId.has(segments.name.topicId))
+      return segments.metadataOffset >= 0 && image.offset >= segments.metadataOffset;
+    if (segments.metadataOffset < 0) segments.metadataOffset = image.offset;
+    return false;
+  }
+
+  /** Lists the objects soon after each deletion, and then at doubling intervals. */
+  private *sweepIfDue(segments: RemoteSegments): Task {
+    const { store } = this.context;
+    const sweep = this.sweeps.get(segments) ?? { deletedCount: 0, rounds: 0, minRounds: 0, maxRounds: 1 };
+    this.sweeps.set(segments, sweep);
+    const { deletedCount } = segments;
+    if (deletedCount !== sweep.deletedCount) sweep.maxRounds = 1;
+    if (++sweep.rounds < Math.max(sweep.minRounds, sweep.maxRounds)) return;
+    const listed = yield* inStore<readonly RemoteSegmentName[]>((done) => store.list(segments.name, done));
+    for (const name of listed) if (segments.deletedIds.has(name.id)) yield* inStore((done) => store.remove(name, done));
+    const maxRounds = Math.min(sweep.maxRounds * 2, MAX_ROUNDS);
+    Object.assign(sweep, { deletedCount, rounds: 0, minRounds: listed.length / SEGMENTS_PER_ROUND, maxRounds });
+  }
+}

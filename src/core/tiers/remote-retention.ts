@@ -1,0 +1,83 @@
+import type { Partition } from "../replication/partition.js";
+import type { Log } from "../storage/log.js";
+import { exceedsRetention } from "../storage/segment-lifecycle.js";
+import type { RemoteSegment, RemoteSegments, Span } from "./remote-segments.js";
+import { SegmentState } from "./segment-events.js";
+
+/**
+ * Decides what a leader removes from a tiered log. Retention only raises the log start offset, and
+ * a finished segment is deleted only once it is below that offset. Other replicas can therefore rely
+ * on a finished segment, even if a former leader is still at work.
+ */
+export class RemoteRetention {
+  private readonly partition: Partition;
+  private readonly log: Log;
+  private readonly segments: RemoteSegments;
+
+  constructor(partition: Partition, log: Log, segments: RemoteSegments) {
+    this.partition = partition;
+    this.log = log;
+    this.segments = segments;
+  }
+
+  /** Raises the log start offset over the remote records that are deleted or exceed the retention limits. */
+  advanceStart(): void {
+    const { log, segments } = this;
+    // An earlier leader may have deleted segments before this replica learned the new start.
+    for (let gap = segments.coveredEnd(log, log.logStartOffset); gap < log.localLogStartOffset; ) {
+      const end = segments.deletedEnd(log, gap);
+      if (end === gap) break;
+      this.startAt(end);
+      gap = segments.coveredEnd(log, end);
+    }
+    const { clock } = log.context.ports;
+    const spans = [...segments.spansFrom(log, log.logStartOffset)];
+    const sizes = countedSizes(spans);
+    let laterBytes = sizes.reduce((sum, size) => sum + size, this.uncopiedBytes(spans.at(-1)?.to ?? 0));
+    let start = log.logStartOffset;
+    for (const [index, { segment, to }] of spans.entries()) {
+      const ageMs = (): number =>
+        log.context.isClockTrusted ? clock.wallMs() - clock.clusterTimeOf(segment.maxTimestamp) : -1;
+      laterBytes -= sizes[index];
+      if (!exceedsRetention(log.config, ageMs, laterBytes)) break;
+      start = to;
+    }
+    this.startAt(start);
+  }
+
+  /** Returns the size of the local segments that are entirely at or above `copiedEnd`. */
+  uncopiedBytes(copiedEnd: number): number {
+    return this.log.segments.all.reduce((sum, { baseOffset, size }) => sum + (baseOffset >= copiedEnd ? size : 0), 0);
+  }
+
+  private startAt(offset: number): void {
+    const { log } = this;
+    const start = Math.min(offset, log.highWatermark);
+    if (start <= log.logStartOffset) return;
+    log.advanceStart(start);
+    this.partition.completeFollowerFetches();
+  }
+
+  /** Returns the segments to delete. */
+  obsolete(): RemoteSegment[] {
+    const { log, segments } = this;
+    return [...segments.byId.values()].filter(({ state, startOffset, endOffset, epochs }) => {
+      // After an unclean election, a later leader may have other records at these offsets.
+      if (epochs.some(({ epoch }) => epoch > this.partition.leaderEpoch)) return false;
+      if (state === SegmentState.DELETE_STARTED || endOffset < log.logStartOffset) return true;
+      // An unfinished copy may finish at any moment, so it is given up only once others replace it.
+      const from = Math.max(startOffset, log.logStartOffset);
+      return state === SegmentState.COPY_STARTED && segments.coveredEnd(log, from) > endOffset;
+    });
+  }
+}
+
+/** Returns the bytes that each span adds to the log. A segment that overlaps an earlier one adds none. */
+export function countedSizes(spans: readonly Span[]): number[] {
+  let countedEnd = -1;
+  return spans.map(({ segment }) => {
+    if (segment.startOffset <= countedEnd) return 0;
+    countedEnd = segment.endOffset;
+    return segment.sizeBytes;
+  });
+}

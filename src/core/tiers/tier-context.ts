@@ -1,0 +1,81 @@
+import type { ConfigValues } from "../config/node-config.js";
+import type { ImageConfigs } from "../metadata/image-configs.js";
+import type { Logger, Ports } from "../ports/index.js";
+import type { RemoteStore } from "../ports/remote-store.js";
+import type { Api, ResponseOf } from "../protocol/apis.js";
+import { ErrorCode, errorName } from "../protocol/errors.js";
+import type { Input } from "../protocol/schema.js";
+import type { ReplicaManager } from "../replication/replica-manager.js";
+import { BrokerLinks } from "../transactions/broker-links.js";
+import { Pace, sleep, type Task, Tasks, TierError, wait } from "./tasks.js";
+
+/** The parts of a broker that tiered storage uses. */
+export interface TierHost {
+  readonly ports: Ports;
+  readonly replicas: ReplicaManager;
+  readonly configs: ImageConfigs;
+  /** Whether the broker has never run with tiered storage. */
+  readonly isFirstUse: boolean;
+  createInternalTopic(name: string): void;
+}
+
+/** Timeout of requests to other brokers, in ms. */
+export const REQUEST_TIMEOUT_MS = 6000;
+
+/** State and services that all parts of tiered storage share. */
+export class TierContext {
+  readonly host: TierHost;
+  readonly ports: Ports;
+  readonly store: RemoteStore;
+  readonly logger: Logger;
+  readonly tasks = new Tasks();
+  readonly links: BrokerLinks;
+  /** Totals since the broker started. */
+  readonly stats = { copiedBytes: 0, fetchedBytes: 0, deletedSegments: 0, taskErrors: 0, readErrors: 0 };
+  private readonly paces = { copy: new Pace(), fetch: new Pace() };
+
+  constructor(host: TierHost, store: RemoteStore) {
+    const { ports, replicas } = host;
+    this.host = host;
+    this.ports = ports;
+    this.store = store;
+    this.logger = ports.logger.child({ component: "tiered-storage" });
+    this.links = new BrokerLinks(ports, {
+      clientId: `broker-${replicas.nodeId}-tiered-storage`,
+      listener: replicas.interBrokerListener,
+      requestTimeoutMs: REQUEST_TIMEOUT_MS,
+    });
+  }
+
+  /** The broker's current configs. */
+  get settings(): ConfigValues {
+    return this.host.configs.brokerValues(this.host.replicas.image);
+  }
+
+  /** Waits until the broker's limit for this direction allows `bytes` more. */
+  *throttle(direction: "copy" | "fetch", bytes: number): Task {
+    const { settings, ports } = this;
+    const limit =
+      direction === "copy"
+        ? settings.number("remote.log.manager.copy.max.bytes.per.second")
+        : settings.number("remote.log.manager.fetch.max.bytes.per.second");
+    const waitMs = this.paces[direction].reserve(bytes, limit, ports.clock.monotonicMs());
+    if (waitMs > 0) yield* sleep(ports.timers, waitMs);
+  }
+
+  /** Sends a request to a broker. Throws TierError if there is no response. */
+  *call<A extends Api>(brokerId: number, api: A, minVersion: number, body: Input<A["request"]>): Task<ResponseOf<A>> {
+    const { image } = this.host.replicas;
+    const result = yield* wait<ResponseOf<A> | string>((done) =>
+      this.links.call(brokerId, image, api, body, { onResponse: done, onNoResponse: done }, minVersion),
+    );
+    if (typeof result === "string") throw new TierError(`${api.name} to broker ${brokerId} failed: ${result}`);
+    return result;
+  }
+}
+
+/** Returns a partition's part of a response. Throws TierError if it is missing or has an error. */
+export function requireSuccess<T extends { readonly errorCode: number }>(result: T | undefined, what: string): T {
+  if (result?.errorCode === ErrorCode.NONE) return result;
+  throw new TierError(`${what} failed: ${errorName(result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR)}`);
+}

@@ -1,0 +1,213 @@
+import type { TopicSettings } from "../config/settings.js";
+import { SAME_AS_TOTAL } from "../config/tiered-storage.js";
+import type { Partition } from "../replication/partition.js";
+import type { Log } from "../storage/log.js";
+import type { LogRead, OffsetLookup } from "../storage/log-read.js";
+import type { RemoteLog } from "../storage/remote-log.js";
+import { exceedsRetention } from "../storage/segment-lifecycle.js";
+import { FollowerRestart } from "./follower-restart.js";
+import { producersAt, requireHistory, saveProducers } from "./local-history.js";
+import type { MetadataTopic } from "./metadata-topic.js";
+import { OffsetSearch } from "./offset-search.js";
+import type { ReadCache } from "./read-cache.js";
+import { RemoteDamage } from "./remote-indexes.js";
+import type { RemoteReader } from "./remote-reader.js";
+import { countedSizes, RemoteRetention } from "./remote-retention.js";
+import { SegmentCopier } from "./segment-copier.js";
+import { inStore, type Task, TierError } from "./tasks.js";
+import type { TierContext } from "./tier-context.js";
+
+/** The parts that all tiered logs of a broker share. */
+export interface TierParts {
+  readonly context: TierContext;
+  readonly metadata: MetadataTopic;
+  readonly reader: RemoteReader;
+  readonly cache: ReadCache;
+}
+
+/** How much of a tiered log is in remote storage. */
+export interface TierUsage {
+  readonly remoteBytes: number;
+  /** Size of the local segments that are not completely copied, including the active one. */
+  readonly pendingBytes: number;
+  /** Age of the first of these segments' records, in ms; 0 if there are none. */
+  readonly pendingMs: number;
+}
+
+/** Number of segments that a partition copies before the other partitions get their turn. */
+const COPIES_PER_TURN = 8;
+
+/** A replica of a tiered topic, or of one whose remote segments remain to be deleted. */
+export class TieredLog implements RemoteLog {
+  readonly partition: Partition;
+  readonly log: Log;
+  values: TopicSettings;
+  private readonly parts: TierParts;
+  private readonly copier: SegmentCopier;
+  /** Offset below which this broker has found the local records in the store, as of `log.truncations`. */
+  private verified = { end: 0, truncations: 0 };
+  /** The last reported reason why work failed; null if it succeeded since. */
+  private problem: string | null = null;
+
+  constructor(parts: TierParts, partition: Partition, log: Log, values: TopicSettings) {
+    this.parts = parts;
+    this.partition = partition;
+    this.log = log;
+    this.values = values;
+    this.copier = new SegmentCopier(parts.context, parts.metadata, partition, log);
+  }
+
+  private get isCopying(): boolean {
+    return this.log.remote === this && !this.values.boolean("remote.log.copy.disable");
+  }
+
+  get isOffloading(): boolean {
+    return this.isCopying || this.log.localLogStartOffset > this.log.logStartOffset;
+  }
+
+  /** First local offset that is not in remote storage. It is derived from the live segments alone. */
+  private get copiedEnd(): number {
+    return this.parts.metadata.segmentsOf(this.log).coveredEnd(this.log, this.log.localLogStartOffset);
+  }
+
+  private get verifiedEnd(): number {
+    return this.verified.truncations === this.log.truncations ? this.verified.end : 0;
+  }
+
+  mayOffload(end: number, ageMs: () => number, laterBytes: number): boolean {
+    const { log, verifiedEnd } = this;
+    // Above the recovery point, a restart would need the batches to know their leader epochs.
+    if (end > Math.min(verifiedEnd, log.checkpoint.recoveryPoint) || log.damage !== null) return false;
+    // The other replicas may no longer have the records of a hole, but the store does.
+    const hasHole = log.holes.segments.some(
+      (segment) =>
+        segment.baseOffset < verifiedEnd &&
+        log.segments.endOffsetOf(segment) >= end &&
+        log.holes.of(segment)?.holes.length,
+    );
+    return hasHole || this.exceedsLocalRetention(ageMs, laterBytes);
+  }
+
+  private exceedsLocalRetention(ageMs: () => number, laterBytes: number): boolean {
+    const { config } = this.log;
+    const ms = this.values.number("local.retention.ms");
+    const bytes = this.values.number("local.retention.bytes");
+    const retentionMs = ms === SAME_AS_TOTAL ? config.retentionMs : ms;
+    const retentionBytes = bytes === SAME_AS_TOTAL ? config.retentionBytes : bytes;
+    return exceedsRetention({ delete: config.delete, retentionMs, retentionBytes }, ageMs, laterBytes);
+  }
+
+  read(read: LogRead): void {
+    this.parts.cache.read(this.partition, this.log, read);
+  }
+
+  lookUp(lookup: OffsetLookup): boolean {
+    const { context, metadata, reader } = this.parts;
+    return new OffsetSearch(context, metadata, reader, this.log, lookup).start();
+  }
+
+  restartFollower(done: (isRestarted: boolean) => void): void {
+    const { context, metadata, reader } = this.parts;
+    const restart = new FollowerRestart(context, metadata, reader.indexes, this.partition, this.log);
+    context.tasks.run(restart.run(), (result) => {
+      this.report(result, "A follower cannot continue from remote storage yet.");
+      context.ports.timers.schedule(0, { onTimer: () => done(!(result instanceof TierError)) });
+    });
+  }
+
+  /** Counts a failure, and logs it unless it repeats the previous one. */
+  report(result: unknown, message: string): void {
+    const { context } = this.parts;
+    const reason = result instanceof TierError ? result.message : null;
+    if (reason !== null) context.stats.taskErrors++;
+    if (reason !== null && reason !== this.problem)
+      context.logger.warn(message, { topic: this.log.topic, partition: this.log.partition, reason });
+    this.problem = reason;
+  }
+
+  /**
+   * Does the periodic work, with segment metadata from `sinceMs` or later. Returns whether more
+   * segments are ready to be copied. Throws TierError.
+   */
+  *maintain(sinceMs: number): Task<boolean> {
+    const { log, partition } = this;
+    const { metadata } = this.parts;
+    if (log.remote === this) requireHistory(log);
+    yield* metadata.catchUp(metadata.indexOf(log), sinceMs);
+    if (!partition.isUsable || log.isTruncating) return false;
+    const retention = (): RemoteRetention => new RemoteRetention(partition, log, metadata.segmentsOf(log));
+    if (partition.isActiveLeader && log.remote === this) retention().advanceStart();
+    let copies = 0;
+    let failure: TierError | null = null;
+    try {
+      if (partition.isActiveLeader && this.isCopying) this.rollIfDue();
+      while (copies < COPIES_PER_TURN && partition.isActiveLeader && this.isCopying) {
+        if (!(yield* this.copier.copyFrom(this.copiedEnd))) break;
+        copies++;
+      }
+    } catch (error) {
+      if (!(error instanceof TierError)) throw error;
+      // A full store rejects copies, but deletions make room in it.
+      failure = error;
+    }
+    if (partition.isActiveLeader) yield* metadata.delete(retention().obsolete());
+    if (log.remote === this) yield* this.offload();
+    if (failure !== null) throw failure;
+    return copies === COPIES_PER_TURN;
+  }
+
+  /** Closes an old active segment without waiting for an append, which bounds the delay of its copy. */
+  private rollIfDue(): void {
+    const { log } = this;
+    const { clock } = log.context.ports;
+    const { activeSegment: active } = log;
+    if (active.size === 0 || log.isTruncating) return;
+    log.guard(() => {
+      const ageMs = (): number => clock.wallMs() - clock.clusterTimeOf(active.retentionTimestamp());
+      if (clock.wallMs() >= active.rollTimeMs(log.config, clock) || this.exceedsLocalRetention(ageMs, 0)) log.roll();
+    });
+  }
+
+  /**
+   * Applies the local retention limits. Each replica first reads the end of each copy, so that a
+   * broker with the wrong store keeps its records.
+   */
+  private *offload(): Task {
+    const { log } = this;
+    const { context, metadata } = this.parts;
+    const { truncations } = log;
+    if (log.isTruncating || log.damage !== null) return;
+    this.verified = { end: Math.min(this.verifiedEnd, this.copiedEnd), truncations };
+    const from = Math.max(this.verified.end, log.localLogStartOffset);
+    try {
+      for (const { segment, from: start, to } of [...metadata.segmentsOf(log).spansFrom(log, from)]) {
+        const into = new Uint8Array(Math.min(1, segment.sizeBytes));
+        const position = segment.sizeBytes - into.length;
+        const count = yield* inStore<number>((done) => context.store.readRecords(segment, position, into, done));
+        if (count < into.length) throw new RemoteDamage(segment, `it has fewer than ${segment.sizeBytes} bytes`);
+        // Any of these offsets may become the local start, where only a snapshot has the producers.
+        for (const base of log.segments.baseOffsets().filter((each) => each > start && each <= to))
+          if (log.snapshots.pathsOf(base).length === 0) saveProducers(log, yield* producersAt(log, base));
+        this.verified = { end: to, truncations };
+      }
+    } finally {
+      log.guard(() => log.removeOldSegments());
+    }
+  }
+
+  usage(): TierUsage {
+    const { log, copiedEnd } = this;
+    const { clock } = log.context.ports;
+    const spans = [...this.parts.metadata.segmentsOf(log).spansFrom(log, log.logStartOffset)];
+    const pending = copiedEnd < log.appendEndOffset ? log.segments.all.slice(log.segments.indexFor(copiedEnd)) : [];
+    let oldestMs = -1;
+    log.guard(() => {
+      oldestMs = pending[0]?.firstBatchTimestamp() ?? -1;
+    });
+    return {
+      remoteBytes: countedSizes(spans).reduce((sum, size) => sum + size, 0),
+      pendingBytes: pending.reduce((sum, { size }) => sum + size, 0),
+      pendingMs: oldestMs < 0 ? 0 : Math.max(0, clock.wallMs() - clock.clusterTimeOf(oldestMs)),
+    };
+  }
+}

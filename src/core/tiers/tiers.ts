@@ -1,0 +1,149 @@
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
+import { isInternalTopic } from "../metadata/coordinator-types.js";
+import type { Timer, TimerTask } from "../ports/index.js";
+import type { RemoteStore } from "../ports/remote-store.js";
+import type { Partition } from "../replication/partition.js";
+import type { TierManager } from "../replication/replica-manager.js";
+import { requireHistory } from "./local-history.js";
+import { MetadataTopic } from "./metadata-topic.js";
+import { OrphanCleaner } from "./orphan-cleaner.js";
+import { ReadCache } from "./read-cache.js";
+import { RemoteReader } from "./remote-reader.js";
+import { TierError } from "./tasks.js";
+import { TierContext, type TierHost } from "./tier-context.js";
+import { TieredLog, type TierParts } from "./tiered-log.js";
+
+/** Longest time that a broker's first start with tiered storage waits for the store, in ms. */
+const CHECK_MS = 5000;
+
+/** A broker's tiered storage (KIP-405; Kafka: RemoteLogManager). It schedules the work of its tiered replicas. */
+export class Tiers implements TierManager, TimerTask {
+  readonly parts: TierParts;
+  readonly logs = new Map<Partition, TieredLog>();
+  private readonly orphans: OrphanCleaner;
+  /** Replicas that wait for their turn, and those that are at work. */
+  private readonly due = new Set<TieredLog>();
+  private readonly busy = new Set<TieredLog>();
+  /** Partitions of the metadata topic whose orphans are being removed. */
+  private readonly cleaning = new Set<number>();
+  /** Time at which the current round began, in monotonic ms. */
+  private roundMs = 0;
+  private timer: Timer | null = null;
+  private isDispatching = false;
+
+  constructor(host: TierHost, store: RemoteStore) {
+    const context = new TierContext(host, store);
+    const metadata = new MetadataTopic(context);
+    const reader = new RemoteReader(context, metadata);
+    this.parts = { context, metadata, reader, cache: new ReadCache(context, reader) };
+    this.orphans = new OrphanCleaner(context, metadata);
+  }
+
+  /** Wrong configs stop only the first start, because later the local records must be served regardless. */
+  start(done: (problem: string | null) => void): void {
+    const { host, store, ports, logger } = this.parts.context;
+    let isDecided = false;
+    const decide = (problem: string | null): void => {
+      if (isDecided) return;
+      isDecided = true;
+      timer.cancel();
+      if (problem === null) this.schedule();
+      done(problem);
+    };
+    const timer = ports.timers.schedule(host.isFirstUse ? CHECK_MS : 0, { onTimer: () => decide(null) });
+    store.check((result) => {
+      const reason = "problem" in result ? result.problem : result.value;
+      if (reason !== null && "value" in result && host.isFirstUse && !isDecided) decide(reason);
+      else if (reason !== null) logger.error("Remote storage cannot be used.", { reason });
+      decide(null);
+    });
+  }
+
+  stop(): void {
+    const { tasks, links } = this.parts.context;
+    tasks.isStopped = true;
+    this.timer?.cancel();
+    links.close();
+  }
+
+  configure(partition: Partition): void {
+    const { host } = this.parts.context;
+    const { log, topic } = partition;
+    if (log === null) return;
+    const values = host.configs.valuesOf(topic, host.replicas.image);
+    const mayBeTiered = !isInternalTopic(topic) && topic !== REMOTE_METADATA_TOPIC;
+    const isTiered = mayBeTiered && values.boolean("remote.storage.enable");
+    // Without tiered storage, the records that have left this disk are no longer part of the log.
+    if (!isTiered) log.advanceStart(log.localLogStartOffset);
+    if (!isTiered && !values.boolean("remote.log.delete.on.disable")) {
+      this.logs.delete(partition);
+      log.setRemote(null);
+      return;
+    }
+    const tiered = this.logs.get(partition) ?? new TieredLog(this.parts, partition, log, values);
+    tiered.values = values;
+    this.logs.set(partition, tiered);
+    log.setRemote(isTiered ? tiered : null);
+    if (isTiered) requireHistory(log);
+    if (isTiered && this.parts.metadata.topic === undefined) host.createInternalTopic(REMOTE_METADATA_TOPIC);
+  }
+
+  private schedule(): void {
+    const { ports, settings, tasks } = this.parts.context;
+    if (!tasks.isStopped)
+      this.timer = ports.timers.schedule(settings.number("remote.log.manager.task.interval.ms"), this);
+  }
+
+  onTimer(): void {
+    const { context, metadata, cache } = this.parts;
+    const { replicas } = context.host;
+    this.schedule();
+    this.roundMs = context.ports.clock.monotonicMs();
+    cache.dropIdle();
+    for (const id of replicas.image.cluster.brokers.keys()) context.links.closeIfGone(id, replicas.image);
+    for (const partition of this.logs.keys())
+      if (partition.isRemoved || !partition.isUsable) this.logs.delete(partition);
+    if (metadata.topic === undefined) {
+      const isNeeded = [...this.logs.values()].some(({ log }) => log.remote !== null);
+      if (isNeeded) context.host.createInternalTopic(REMOTE_METADATA_TOPIC);
+      return;
+    }
+    for (const tiered of this.logs.values()) if (!this.busy.has(tiered)) this.due.add(tiered);
+    this.dispatch();
+    for (const partition of replicas.partitionsOf(REMOTE_METADATA_TOPIC))
+      if (partition?.isActiveLeader === true) this.removeOrphans(partition.index);
+  }
+
+  /** Starts the work of waiting replicas, as far as the limit allows. */
+  private dispatch(): void {
+    if (this.isDispatching) return;
+    const { tasks, settings } = this.parts.context;
+    const limit = settings.number("remote.log.manager.copier.thread.pool.size");
+    this.isDispatching = true;
+    for (const tiered of this.due) {
+      if (this.busy.size >= limit) break;
+      this.due.delete(tiered);
+      this.busy.add(tiered);
+      tasks.run(tiered.maintain(this.roundMs), (result) => {
+        this.busy.delete(tiered);
+        if (!tiered.partition.isRemoved)
+          tiered.report(result, "The work on remote segments failed, and will be retried.");
+        if (result === true) this.due.add(tiered);
+        this.dispatch();
+      });
+    }
+    this.isDispatching = false;
+  }
+
+  private removeOrphans(index: number): void {
+    const { tasks, stats, logger } = this.parts.context;
+    if (this.cleaning.has(index)) return;
+    this.cleaning.add(index);
+    tasks.run(this.orphans.clean(index, this.roundMs), (result) => {
+      this.cleaning.delete(index);
+      if (!(result instanceof TierError)) return;
+      stats.taskErrors++;
+      logger.debug("Orphaned remote segments could not be removed yet.", { reason: result.message });
+    });
+  }
+}

@@ -1,0 +1,24 @@
+import type { Tiers } from "../../core/tiers/tiers.js";
+import type { Exposition } from "./exposition.js";
+
+/** Adds the metrics of tiered storage. Only its leader reports a partition. Yields after each partition. */
+export function* exposeTiers(tiers: Tiers, into: Exposition): Iterable<void> {
+  const { stats } = tiers.parts.context;
+  into.counter("holdfast_remote_copied_bytes_total", "Bytes of records uploaded.", stats.copiedBytes);
+  into.counter("holdfast_remote_fetched_bytes_total", "Bytes of records downloaded.", stats.fetchedBytes);
+  into.counter("holdfast_remote_deleted_segments_total", "Remote segments deleted.", stats.deletedSegments);
+  into.counter("holdfast_remote_task_errors_total", "Failed rounds of copying and deleting.", stats.taskErrors);
+  into.counter("holdfast_remote_read_errors_total", "Failed reads and searches of remote records.", stats.readErrors);
+  const rows = [];
+  for (const tiered of [...tiers.logs.values()]) {
+    const { topic, partition, remote } = tiered.log;
+    if (tiered.partition.isLeader && remote !== null) rows.push({ labels: { topic, partition }, ...tiered.usage() });
+    yield;
+  }
+  into.family("holdfast_remote_bytes", "gauge", "Size of the partition's records in remote storage.");
+  for (const { labels, remoteBytes } of rows) into.sample(remoteBytes, labels);
+  into.family("holdfast_remote_pending_bytes", "gauge", "Size of the segments that are not uploaded yet.");
+  for (const { labels, pendingBytes } of rows) into.sample(pendingBytes, labels);
+  into.family("holdfast_remote_pending_seconds", "gauge", "Age of the oldest segment that is not uploaded yet.");
+  for (const { labels, pendingMs } of rows) into.sample(pendingMs / 1000, labels);
+}

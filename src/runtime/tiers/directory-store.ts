@@ -1,0 +1,178 @@
+import { constants } from "node:fs";
+import { access, type FileHandle, mkdir, open, readdir, readFile, rmdir, stat, unlink } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+import {
+  REMOTE_INDEXES,
+  type RemoteIndex,
+  type RemoteIndexes,
+  type RemotePartition,
+  type RemoteSegmentName,
+  type RemoteStore,
+  type RemoteUpload,
+  type StoreCompletion,
+} from "../../core/ports/remote-store.js";
+import { offsetName } from "../../core/storage/files/file-names.js";
+import { SYNCS_DIRECTORIES } from "../disk/directory-sync.js";
+import { complete } from "./completion.js";
+
+const RECORDS_SUFFIX = ".log";
+const SUFFIXES: Readonly<Record<RemoteIndex, string>> = {
+  offset: ".index",
+  timestamp: ".timeindex",
+  producerSnapshot: ".snapshot",
+  leaderEpoch: ".leader_epoch_checkpoint",
+  transaction: ".txnindex",
+  producerWindows: ".producers",
+};
+/**
+ * Number of operations at a time. Node has four threads for all files, and a mount that hangs must
+ * leave some of them to the local logs.
+ */
+const MAX_OPERATIONS = 2;
+
+/** Keeps remote segments in a directory, in the layout of Apache Kafka's LocalTieredStorage. */
+export class DirectoryStore implements RemoteStore {
+  private readonly directory: string;
+  private readonly configName: string;
+  private readonly waiting: (() => void)[] = [];
+  private running = 0;
+
+  /** `directory` must exist, because an automatically created one would hide a missing mount. */
+  constructor(directory: string, configName: string) {
+    this.directory = resolve(directory);
+    this.configName = configName;
+  }
+
+  check(done: StoreCompletion<string | null>): void {
+    this.run(done, async () => {
+      const unusable = (why: string): string =>
+        `${this.configName}: ${this.directory} ${why}. It must be a writable directory that all brokers share.`;
+      try {
+        if (!(await stat(this.directory)).isDirectory()) return unusable("is not a directory");
+        await access(this.directory, constants.R_OK | constants.W_OK);
+        return null;
+      } catch (error) {
+        const { code } = error as NodeJS.ErrnoException;
+        return unusable(code === "ENOENT" ? "does not exist" : `cannot be used (${code})`);
+      }
+    });
+  }
+
+  upload(segment: RemoteSegmentName): RemoteUpload {
+    const folder = this.folderOf(segment);
+    const folders = [dirname(folder), folder];
+    let file: FileHandle | null = null;
+    const records = async (): Promise<FileHandle> => {
+      if (file !== null) return file;
+      for (const path of folders) await unless(["EEXIST"], mkdir(path));
+      file = await open(this.pathOf(segment, RECORDS_SUFFIX), "w");
+      return file;
+    };
+    const finish = async (indexes: RemoteIndexes): Promise<void> => {
+      await (await records()).datasync();
+      for (const index of REMOTE_INDEXES) {
+        const bytes = indexes[index];
+        if (bytes === null) continue;
+        await withFile(this.pathOf(segment, SUFFIXES[index]), "w", (each) =>
+          each.writeFile(bytes).then(() => each.datasync()),
+        );
+      }
+      for (const path of SYNCS_DIRECTORIES ? [this.directory, ...folders] : [])
+        await withFile(path, "r", (each) => each.sync());
+    };
+    return {
+      write: (bytes, done) => this.run(done, async () => (await records()).writeFile(bytes)),
+      finish: (indexes, done) => this.run(done, () => finish(indexes)),
+      // The records are either synced or given up, so the result does not matter.
+      close: () =>
+        this.run(
+          () => {},
+          async () => file?.close(),
+        ),
+    };
+  }
+
+  readRecords(segment: RemoteSegmentName, position: number, into: Uint8Array, done: StoreCompletion<number>): void {
+    this.run(done, () =>
+      withFile(this.pathOf(segment, RECORDS_SUFFIX), "r", async (file) => {
+        let count = 0;
+        while (count < into.length) {
+          const { bytesRead } = await file.read(into, count, into.length - count, position + count);
+          if (bytesRead === 0) break;
+          count += bytesRead;
+        }
+        return count;
+      }),
+    );
+  }
+
+  readIndex(segment: RemoteSegmentName, index: RemoteIndex, done: StoreCompletion<Uint8Array | null>): void {
+    this.run(done, async () => {
+      const bytes = await unless(["ENOENT"], readFile(this.pathOf(segment, SUFFIXES[index])));
+      // While the directory is not mounted, every index would seem not to exist.
+      if (bytes === null) await access(this.pathOf(segment, RECORDS_SUFFIX));
+      return bytes;
+    });
+  }
+
+  remove(segment: RemoteSegmentName, done: StoreCompletion): void {
+    this.run(done, async () => {
+      await access(this.directory);
+      for (const suffix of [RECORDS_SUFFIX, ...Object.values(SUFFIXES)])
+        await unless(["ENOENT"], unlink(this.pathOf(segment, suffix)));
+      await unless(["ENOENT", "ENOTEMPTY", "EEXIST"], rmdir(this.folderOf(segment)));
+    });
+  }
+
+  list(partition: RemotePartition, done: StoreCompletion<readonly RemoteSegmentName[]>): void {
+    this.run(done, async () => {
+      await access(this.directory);
+      const found = new Map<string, RemoteSegmentName>();
+      for (const name of (await unless(["ENOENT"], readdir(this.folderOf(partition)))) ?? []) {
+        const [, offset, id] = /^(\d{20})-([\w-]{22})\./.exec(name) ?? [];
+        if (id !== undefined) found.set(id, { ...partition, id, startOffset: Number(offset) });
+      }
+      return [...found.values()];
+    });
+  }
+
+  private folderOf({ topic, partition, topicId }: RemotePartition): string {
+    return join(this.directory, "kafka-tiered-storage", `${topic}-${partition}-${topicId}`);
+  }
+
+  private pathOf(segment: RemoteSegmentName, suffix: string): string {
+    return join(this.folderOf(segment), `${offsetName(segment.startOffset)}-${segment.id}${suffix}`);
+  }
+
+  private run<T>(done: StoreCompletion<T>, operation: () => Promise<T>): void {
+    const start = (): void => {
+      this.running++;
+      const result = operation().finally(() => {
+        this.running--;
+        this.waiting.shift()?.();
+      });
+      complete(result, done);
+    };
+    if (this.running < MAX_OPERATIONS) start();
+    else this.waiting.push(start);
+  }
+}
+
+/** Returns the result of `operation`, or null if it fails with one of these error codes. */
+async function unless<T>(codes: readonly string[], operation: Promise<T>): Promise<T | null> {
+  try {
+    return await operation;
+  } catch (error) {
+    if (codes.includes((error as NodeJS.ErrnoException).code ?? "")) return null;
+    throw error;
+  }
+}
+
+async function withFile<T>(path: string, flags: string, work: (file: FileHandle) => Promise<T>): Promise<T> {
+  const file = await open(path, flags);
+  try {
+    return await work(file);
+  } finally {
+    await file.close();
+  }
+}

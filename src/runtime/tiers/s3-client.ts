@@ -1,0 +1,90 @@
+import { type ClientRequest, Agent as HttpAgent, type IncomingMessage, request } from "node:http";
+import { Agent as HttpsAgent } from "node:https";
+import { AwsV4Signer } from "aws4fetch";
+import type { S3Settings } from "../../core/config/tiered-storage.js";
+
+/** Time without any data after which a request fails, in ms. */
+const SILENCE_MS = 30_000;
+const MAX_ERROR_BYTES = 65536;
+
+/** A response with an error status. */
+export class S3Error extends Error {
+  readonly status: number;
+  /** S3's name of the error, such as NoSuchKey; empty if the response has none. */
+  readonly code: string;
+
+  constructor(what: string, status: number, body: string) {
+    const code = /<Code>(\w{1,80})<\/Code>/.exec(body)?.[1] ?? "";
+    super(`${what} failed with status ${status} ${code}`.trim());
+    this.status = status;
+    this.code = code;
+  }
+}
+
+type BucketAccess = Pick<S3Settings, "bucketUrl" | "region" | "accessKeyId" | "secretAccessKey">;
+
+/** A request whose body the caller writes. */
+export interface S3Request {
+  readonly body: ClientRequest;
+  /** Resolves if the status is a success. The caller must read the response to its end. */
+  readonly response: Promise<IncomingMessage>;
+}
+
+/** Sends signed requests to one bucket. It never retries, and never follows redirects. */
+export class S3Client {
+  private readonly settings: BucketAccess;
+  private readonly agent: HttpAgent;
+  private readonly signingKeys = new Map<string, ArrayBuffer>();
+
+  constructor(settings: BucketAccess) {
+    this.settings = settings;
+    this.agent = new (settings.bucketUrl.startsWith("https:") ? HttpsAgent : HttpAgent)({ keepAlive: true });
+  }
+
+  /** Starts a request. `target` is an object's key, or a query that begins with "?". */
+  async begin(method: string, target: string, headers: Record<string, string> = {}): Promise<S3Request> {
+    const { bucketUrl, region, accessKeyId, secretAccessKey } = this.settings;
+    const url = `${bucketUrl}/${target}`;
+    const credentials = { region, accessKeyId, secretAccessKey, service: "s3", cache: this.signingKeys };
+    const signed = await new AwsV4Signer({ method, url, headers, ...credentials }).sign();
+    const { agent } = this;
+    const body = request(url, { method, headers: Object.fromEntries(signed.headers), agent, timeout: SILENCE_MS });
+    const what = `${method} ${url}`;
+    const response = new Promise<IncomingMessage>((resolve, reject) => {
+      body.on("timeout", () => body.destroy(new Error(`no response within ${SILENCE_MS} ms`)));
+      body.on("error", (error: NodeJS.ErrnoException) =>
+        reject(new Error(`${what} failed: ${error.message || error.code}`)),
+      );
+      body.on("response", (message) => {
+        const status = message.statusCode ?? 0;
+        if (status >= 200 && status < 300) resolve(message);
+        else readAll(message, MAX_ERROR_BYTES).then((text) => reject(new S3Error(what, status, String(text))), reject);
+      });
+    });
+    return { body, response };
+  }
+
+  /** Sends a request, and returns the response without reading it. */
+  async open(
+    method: string,
+    target: string,
+    headers: Record<string, string> = {},
+    bytes?: Uint8Array,
+  ): Promise<IncomingMessage> {
+    const { body, response } = await this.begin(method, target, headers);
+    body.end(bytes);
+    return response;
+  }
+}
+
+/** Returns the body of a response. Throws if it is incomplete, or longer than `maxBytes`. */
+export async function readAll(response: IncomingMessage, maxBytes: number): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    length += chunk.length;
+    if (length > maxBytes) throw new Error(`a response of the S3 server has more than ${maxBytes} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}

@@ -1,0 +1,126 @@
+import type { SeededRandom } from "../../core/base/random.js";
+import type { Ports } from "../../core/ports/index.js";
+import {
+  REMOTE_INDEXES,
+  type RemoteIndex,
+  type RemoteSegmentInfo,
+  type RemoteStore,
+  type StoreCompletion,
+  type TieredStorage,
+} from "../../core/ports/remote-store.js";
+import type { TierHost } from "../../core/tiers/tier-context.js";
+import { Tiers } from "../../core/tiers/tiers.js";
+import { type Simulation, WorldEvent } from "../kernel/simulation.js";
+
+/** The objects of one segment. */
+export interface StoredSegment {
+  readonly info: RemoteSegmentInfo;
+  readonly objects: Map<RemoteIndex | "records", Uint8Array>;
+}
+
+/** Longest time after which a failed change may still take effect, in ms. */
+const LATE_MS = 3000;
+
+/** An object store that all simulated brokers share. A change takes effect even if its caller dies. */
+export class SimStore {
+  /** The segments that have at least one object, by id. */
+  readonly segments = new Map<string, StoredSegment>();
+  /** Longest duration of an operation, in ms. */
+  latencyMs = 5;
+  /** Probability that an operation fails. A failed change may take effect partly, completely or late. */
+  failureRate = 0;
+  isDown = false;
+  /** Called when a broker begins an operation that changes objects. */
+  onChange: ((nodeId: number, uploaded: StoredSegment | null) => void) | null = null;
+  private readonly simulation: Simulation;
+  private readonly random: SeededRandom;
+
+  constructor(simulation: Simulation, random: SeededRandom) {
+    this.simulation = simulation;
+    this.random = random;
+  }
+
+  /** The port that gives a broker tiered storage in this store. */
+  readonly port: TieredStorage = {
+    open: (host: TierHost, done) => {
+      const tiers = new Tiers(host, this.storeFor(host.ports, host.replicas.nodeId));
+      host.ports.timers.schedule(0, { onTimer: () => done(tiers) });
+    },
+  };
+
+  private storeFor(ports: Ports, nodeId: number): RemoteStore {
+    const read = <T>(done: StoreCompletion<T>, result: () => T | undefined): void =>
+      this.operate(ports, [], (isFailed) => {
+        const value = isFailed ? undefined : result();
+        done(value === undefined ? { problem: isFailed ? "the store failed" : "no such object" } : { value });
+      });
+    const change = (done: StoreCompletion, uploaded: StoredSegment | null, effects: (() => void)[]): void => {
+      this.onChange?.(nodeId, uploaded);
+      this.operate(ports, effects, (isFailed) =>
+        done(isFailed ? { problem: "the store failed" } : { value: undefined }),
+      );
+    };
+    return {
+      check: (done) => read(done, () => null),
+      upload: (info) => {
+        const records = new Uint8Array(info.sizeBytes);
+        let position = 0;
+        return {
+          write: (bytes, done) => {
+            records.set(bytes, position);
+            position += bytes.length;
+            change(done, null, []);
+          },
+          finish: (indexes, done) => {
+            const objects: StoredSegment["objects"] = new Map([["records", records]]);
+            for (const index of REMOTE_INDEXES) if (indexes[index] !== null) objects.set(index, indexes[index].slice());
+            const puts = [...objects].map(([name, bytes]) => () => {
+              const stored = this.segments.get(info.id) ?? { info, objects: new Map() };
+              this.segments.set(info.id, stored);
+              stored.objects.set(name, bytes);
+            });
+            change(done, { info, objects }, puts);
+          },
+          close: () => {},
+        };
+      },
+      readRecords: ({ id }, position, into, done) =>
+        read(done, () => {
+          const bytes = this.segments
+            .get(id)
+            ?.objects.get("records")
+            ?.subarray(position, position + into.length);
+          if (bytes !== undefined) into.set(bytes);
+          return bytes?.length;
+        }),
+      readIndex: ({ id }, index, done) =>
+        read(done, () => (this.segments.has(id) ? (this.segments.get(id)?.objects.get(index) ?? null) : undefined)),
+      remove: ({ id }, done) =>
+        change(done, null, [() => this.segments.get(id)?.objects.delete("records"), () => this.segments.delete(id)]),
+      list: ({ topicId, partition }, done) =>
+        read(done, () =>
+          [...this.segments.values()]
+            .map(({ info }) => info)
+            .filter((info) => info.topicId === topicId && info.partition === partition),
+        ),
+    };
+  }
+
+  private operate(ports: Ports, all: readonly (() => void)[], done: (isFailed: boolean) => void): void {
+    const { random } = this;
+    const isFailed = this.isDown || random.chance(this.failureRate);
+    const delayMs = random.between(1, this.latencyMs);
+    const effects = all.slice(0, this.isDown ? 0 : isFailed ? random.below(all.length + 1) : all.length);
+    const apply = (): void => {
+      for (const effect of effects.splice(0)) effect();
+    };
+    const effectMs = isFailed && random.chance(0.5) ? random.below(LATE_MS) : delayMs;
+    if (effects.length > 0) this.simulation.schedule(new WorldEvent(apply), effectMs * 1000);
+    ports.timers.schedule(delayMs, {
+      onTimer: () => {
+        if (!isFailed) apply();
+        done(isFailed);
+      },
+    });
+  }
+}

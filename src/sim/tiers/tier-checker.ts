@@ -1,0 +1,131 @@
+import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
+import type { ReplicaManager } from "../../core/replication/replica-manager.js";
+import type { Log } from "../../core/storage/log.js";
+import { metadataPartitionOf, SegmentState } from "../../core/tiers/segment-events.js";
+import type { Tiers } from "../../core/tiers/tiers.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.js";
+import { readBatches } from "../checkers/disk-log.js";
+import type { PartitionChecker } from "../checkers/partition-checker.js";
+import { isSameBatch, type ShadowBatch } from "../checkers/shadow-log.js";
+import { Violation } from "../checkers/violation.js";
+import type { SimStore, StoredSegment } from "./sim-store.js";
+
+/** Time after an upload during which its partition counts as still catching up, in ms. */
+const SETTLE_MS = 4000;
+
+/** Compares the store and the tiered replicas with the committed records (invariants 41 to 45). */
+export class TierChecker {
+  private readonly world: CheckedCluster;
+  private readonly store: SimStore;
+  private readonly batches = new WeakMap<Uint8Array, ShadowBatch[]>();
+  /** The highest log start offset that any replica of a partition has had. */
+  private readonly starts = new Map<PartitionChecker, number>();
+
+  /** Virtual time of each partition's last upload, in ms. */
+  private readonly uploadedMs = new Map<PartitionChecker, number>();
+
+  constructor(world: CheckedCluster, store: SimStore) {
+    this.world = world;
+    this.store = store;
+  }
+
+  private replicasOf(nodeId: number): ReplicaManager | null {
+    return (this.world.checker.states[nodeId - 1].probe?.replicas as ReplicaManager | undefined) ?? null;
+  }
+
+  tiersOf(nodeId: number): Tiers | null {
+    return (this.replicasOf(nodeId)?.tiers ?? null) as Tiers | null;
+  }
+
+  /** Returns the tiered logs of the running brokers, except for partitions that may have lost records. */
+  logs(): { nodeId: number; log: Log; truth: PartitionChecker; isLeader: boolean }[] {
+    return this.world.nodes.flatMap(({ id: nodeId }) =>
+      (this.replicasOf(nodeId)?.partitions() ?? []).flatMap(({ log, isLeader }) => {
+        if (log?.remote == null || this.world.checker.committed?.topics.byId.has(log.topicId) !== true) return [];
+        const truth = this.world.checker.checkerOf(log.topicId, log.topic, log.partition);
+        return truth.tainted ? [] : [{ nodeId, log, truth, isLeader }];
+      }),
+    );
+  }
+
+  /** Called before a broker changes objects. A deletion may follow a start that no periodic check has seen. */
+  onChange(nodeId: number, uploaded: StoredSegment | null): void {
+    for (const { log, topicId, topic, index } of this.replicasOf(nodeId)?.partitions() ?? [])
+      if (log !== null) this.noteStart(this.world.checker.checkerOf(topicId, topic, index), log);
+    if (uploaded === null) return;
+    const { topicId, topic, partition, endOffset } = uploaded.info;
+    const truth = this.world.checker.checkerOf(topicId, topic, partition);
+    this.world.count("segment uploaded");
+    this.uploadedMs.set(truth, this.world.simulation.nowUs / 1000);
+    if (truth.tainted) return;
+    const stable = this.replicasOf(nodeId)?.partitionById(topicId, partition)?.log?.lastStableOffset ?? 0;
+    if (endOffset >= Math.min(stable, truth.trueHighWatermark))
+      truth.fail(42, `node ${nodeId} uploads offset ${endOffset}, but its last stable offset is ${stable}`);
+    for (const batch of this.batchesOf(uploaded)) {
+      const committed = truth.truth.find(batch.base);
+      if (committed !== null && !isSameBatch(batch, committed))
+        truth.fail(42, `node ${nodeId} uploads a batch at offset ${batch.base} that was not committed`);
+    }
+  }
+
+  private noteStart(truth: PartitionChecker, log: Log): void {
+    this.starts.set(truth, Math.max(this.starts.get(truth) ?? 0, log.logStartOffset));
+  }
+
+  private batchesOf({ objects }: StoredSegment): ShadowBatch[] {
+    const records = objects.get("records");
+    if (records === undefined) return [];
+    const batches = this.batches.get(records) ?? readBatches(records, []);
+    this.batches.set(records, batches);
+    return batches;
+  }
+
+  check(): void {
+    const logs = this.logs();
+    for (const { log, truth } of logs) this.noteStart(truth, log);
+    for (const { nodeId, log, truth } of logs) {
+      if (log.damage !== null || log.localLogStartOffset <= log.logStartOffset) continue;
+      let offset = this.starts.get(truth) as number;
+      const stored = [...this.store.segments.values()]
+        .filter(({ info }) => info.topicId === log.topicId && info.partition === log.partition)
+        .filter(({ objects }) => objects.has("records") && objects.has("producerSnapshot"))
+        .sort((a, b) => a.info.startOffset - b.info.startOffset);
+      for (const { info } of stored) if (info.startOffset <= offset) offset = Math.max(offset, info.endOffset + 1);
+      if (offset < log.localLogStartOffset)
+        truth.fail(41, `offset ${offset} is neither on the disk of node ${nodeId} nor in the store`, offset);
+      for (const { base, epoch } of truth.truth.batches) {
+        if (base < log.logStartOffset || base >= log.localLogStartOffset) continue;
+        const known = log.epochs.epochForOffset(base);
+        if (known !== epoch) truth.fail(43, `node ${nodeId} has epoch ${known} for offset ${base} of epoch ${epoch}`);
+      }
+    }
+  }
+
+  /** Returns whether the partition is still being copied. On a slow network, a backlog outlasts the run. */
+  isRecent(truth: PartitionChecker): boolean {
+    return this.world.simulation.nowUs / 1000 - (this.uploadedMs.get(truth) ?? 0) < SETTLE_MS;
+  }
+
+  /** Checks that copying has caught up, and that every object belongs to a finished segment. */
+  finish(): void {
+    for (const { nodeId, log, truth, isLeader } of this.logs()) {
+      const segments = (this.tiersOf(nodeId) as Tiers).parts.metadata.segmentsOf(log);
+      const copiedEnd = segments.coveredEnd(log, log.logStartOffset);
+      if (isLeader && copiedEnd < log.activeSegment.baseOffset && !this.isRecent(truth))
+        truth.fail(45, `after healing, node ${nodeId} has copied only the offsets below ${copiedEnd}`);
+    }
+    const image = this.world.checker.committed;
+    const owners = image?.topics.byName.get(REMOTE_METADATA_TOPIC)?.partitions ?? [];
+    for (const { info } of this.store.segments.values()) {
+      const { leader } = owners[metadataPartitionOf(info, owners.length)];
+      if (leader < 0) throw new Violation(31, `${REMOTE_METADATA_TOPIC} has no leader after healing`);
+      const state = this.tiersOf(leader)?.parts.metadata.segmentsOf(info).byId.get(info.id)?.state;
+      const truth = this.world.checker.checkerOf(info.topicId, info.topic, info.partition);
+      const isDeleted = image?.topics.byId.has(info.topicId) !== true;
+      const isRecent = this.isRecent(truth);
+      if (!isDeleted && (state === SegmentState.COPY_FINISHED || isRecent || (truth.tainted && state !== undefined)))
+        continue;
+      throw new Violation(45, `${truth.name}: the objects of the segment at offset ${info.startOffset} are orphans`);
+    }
+  }
+}

@@ -1,0 +1,29 @@
+import { SeededRandom } from "../../core/base/random.js";
+import type { Scenario, StoreFault } from "../scenario.js";
+
+/** Returns the scenario with tiered topics and faults of their store. It has no restore, which the store would not follow. */
+export function withTiers(scenario: Scenario): Scenario {
+  const random = new SeededRandom(scenario.seed + 19_000_013).fork();
+  const faults = Array.from(
+    { length: random.between(2, 8) },
+    (): StoreFault => ({
+      atMs: random.between(scenario.chaosFromMs, scenario.chaosToMs - 1),
+      kind: random.pick(["slow", "failing", "failing", "down", "kill", "kill"] as const),
+      durationMs: random.pick([500, 2000, 8000, 15_000]),
+    }),
+  ).sort((a, b) => a.atMs - b.atMs);
+  const configs = [
+    { name: "remote.storage.enable", value: "true" },
+    random.pick([
+      { name: "local.retention.bytes", value: "1" },
+      { name: "local.retention.bytes", value: "8192" },
+      { name: "local.retention.ms", value: "1500" },
+    ]),
+  ];
+  return {
+    ...scenario,
+    restore: undefined,
+    segmentBytes: random.pick([4096, 8192, 16_384]),
+    tiers: { configs, faults },
+  };
+}

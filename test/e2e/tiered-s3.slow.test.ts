@@ -1,0 +1,143 @@
+import assert from "node:assert/strict";
+import { after, before, describe, test } from "node:test";
+import { reassign } from "../../src/admin/topics/reassignments.js";
+import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
+import { nodeConfigOf } from "../../src/core/config/node-config-from.js";
+import { type S3Settings, s3Settings } from "../../src/core/config/tiered-storage.js";
+import type { StoreCompletion } from "../../src/core/ports/remote-store.js";
+import { S3Store } from "../../src/runtime/tiers/s3-store.js";
+import { engine, leaderOf, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
+import { holdfast } from "../support/node-group.js";
+import { BUCKET, S3_KEYS, type S3Server, startS3Server } from "../support/s3-server.js";
+import { Archive, EAGER_TIERS, LIMIT_MS, TIERED_TOPIC } from "../support/tiered-storage.js";
+import { toolSkipReason } from "../support/tools.js";
+
+const skip = (engine === "kafka" && "Apache Kafka needs a plugin for S3") || toolSkipReason("micromamba", "--version");
+
+function call<T>(start: (done: StoreCompletion<T>) => void): Promise<T> {
+  return new Promise((resolve, reject) =>
+    start((result) => ("problem" in result ? reject(new Error(result.problem)) : resolve(result.value))),
+  );
+}
+
+describe("tiered storage on an S3 server", { skip }, () => {
+  let server: S3Server;
+  const properties = (changes: Record<string, string> = {}): Record<string, string> => ({
+    ...EAGER_TIERS,
+    "remote.log.storage.manager.class.name": "io.aiven.kafka.tieredstorage.RemoteStorageManager",
+    "rsm.config.storage.s3.endpoint.url": server.endpoint,
+    "rsm.config.storage.s3.bucket.name": BUCKET,
+    "rsm.config.storage.s3.region": "us-east-1",
+    "rsm.config.storage.aws.access.key.id": S3_KEYS.accessKeyId,
+    "rsm.config.storage.aws.secret.access.key": S3_KEYS.secretAccessKey,
+    "rsm.config.key.prefix": "cluster-1/",
+    ...changes,
+  });
+  const storeWith = (changes: Record<string, string> = {}): S3Store => {
+    const node = { "process.roles": "broker,controller", "node.id": "1", "controller.listener.names": "CONTROLLER" };
+    const addresses = {
+      listeners: "PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:2",
+      "controller.quorum.voters": "1@127.0.0.1:2",
+    };
+    return new S3Store(s3Settings(nodeConfigOf({ ...node, ...addresses, ...properties(changes) })) as S3Settings);
+  };
+
+  before(async () => {
+    server = await startS3Server();
+  });
+  after(() => server.stop());
+
+  test("a topic moves to a new broker, is read completely and is deleted", async (t) => {
+    const cluster = await startCluster({ brokers: 2, properties: properties() });
+    t.after(() => cluster.stopNow());
+    const topic = await makeTopic(cluster, "archive:1:1", TIERED_TOPIC);
+    const first = await leaderOf(cluster, topic);
+    const archive = new Archive(cluster, topic);
+    await archive.write();
+    await archive.untilOffloaded(cluster.brokers[first - 1].plan.dataDir);
+    await withAdmin(cluster, (admin) => reassign(admin, topic, [{ partition: 0, replicas: [3 - first] }]));
+    await until("the partition has moved", LIMIT_MS, async () => (await leaderOf(cluster, topic)) !== first);
+    await archive.verify();
+    const keys = await server.keys();
+    assert.ok(keys.length >= 12);
+    for (const key of keys) assert.match(key, /^cluster-1\/archive-[\w-]{22}\/0\/\d{20}-[\w-]{22}\.[a-z-]+$/);
+    const described = await holdfast([
+      "config",
+      "describe",
+      "broker/1",
+      "--all",
+      "--json",
+      "--bootstrap-server",
+      cluster.bootstrapServers,
+    ]);
+    assert.equal(described.code, 0, described.stderr);
+    assert.ok(!described.stdout.includes(S3_KEYS.secretAccessKey));
+    await withAdmin(cluster, (admin) => deleteTopicAndWait(admin, topic));
+    await until("the bucket is empty", LIMIT_MS, async () => (await server.keys()).length === 0);
+  });
+
+  test("wrong credentials and a missing bucket stop the first start, and name the config", async () => {
+    const start = (changes: Record<string, string>) => startCluster({ brokers: 1, properties: properties(changes) });
+    await assert.rejects(
+      start({ "rsm.config.storage.aws.secret.access.key": "wrong" }),
+      /access\.key\.id: these credentials are wrong/,
+    );
+    await assert.rejects(
+      start({ "rsm.config.storage.s3.bucket.name": "absent" }),
+      /bucket\.name: the bucket absent does not exist/,
+    );
+  });
+
+  test("a large segment is read in ranges, a rejected upload fails, and a compressed segment is refused", async () => {
+    const name = {
+      topic: "large",
+      topicId: "pn68DhVGTvOKHqBYX41cBQ",
+      partition: 0,
+      id: "c2ltdWxhdGVkLWNsdXN0ZA",
+      startOffset: 7,
+    };
+    const records = Uint8Array.from({ length: 12_000_000 }, (_, index) => index % 251);
+    const segment = {
+      ...name,
+      endOffset: 9,
+      sizeBytes: records.length,
+      maxTimestamp: 0,
+      brokerId: 1,
+      eventTimestamp: 0,
+      epochs: [],
+    };
+    const [offset, timestamp, producerSnapshot, leaderEpoch] = [0, 1, 2, 3].map((size) =>
+      new Uint8Array(size).fill(size),
+    );
+    const indexes = { offset, timestamp, producerSnapshot, leaderEpoch, transaction: null, producerWindows: null };
+    const upload = async (store: S3Store): Promise<void> => {
+      const started = store.upload(segment);
+      try {
+        for (let at = 0; at < records.length; at += 1_000_000)
+          await call<void>((done) => started.write(records.subarray(at, at + 1_000_000), done));
+        await call<void>((done) => started.finish(indexes, done));
+      } finally {
+        started.close();
+      }
+    };
+    await assert.rejects(upload(storeWith({ "rsm.config.storage.aws.secret.access.key": "wrong" })), /PUT .* failed/);
+    const store = storeWith();
+    await upload(store);
+    const into = new Uint8Array(2_000_000);
+    assert.equal(await call((done) => store.readRecords(segment, 10_500_000, into, done)), 1_500_000);
+    assert.ok(Buffer.from(records.subarray(10_500_000)).equals(into.subarray(0, 1_500_000)));
+    for (const [index, bytes] of Object.entries(indexes))
+      assert.deepEqual(await call((done) => store.readIndex(segment, index as keyof typeof indexes, done)), bytes);
+    const { topic, topicId, partition } = name;
+    assert.deepEqual(await call((done) => store.list({ topic, topicId, partition }, done)), [name]);
+
+    const key = (await server.keys()).find((each) => /large-.*manifest$/.test(each)) as string;
+    await server.put(key, String(await server.get(key)).replace('"compression":false', '"compression":true'));
+    await assert.rejects(
+      call((done) => storeWith().readRecords(segment, 0, into, done)),
+      /a compressed segment/,
+    );
+    for (let i = 0; i < 2; i++) await call<void>((done) => store.remove(segment, done));
+    assert.deepEqual(await server.keys(), []);
+  });
+});

@@ -1,0 +1,314 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { SeededRandom } from "../../src/core/base/random.js";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { ErrorCode } from "../../src/core/protocol/errors.js";
+import { RemoteSegments, type Span } from "../../src/core/tiers/remote-segments.js";
+import { START_WALL_MS } from "../../src/sim/kernel/simulation.js";
+import { replaceMethod } from "../../src/sim/planted/plant.js";
+import { sampleSize } from "../support/variants.js";
+import { PER_SEGMENT, ROUND_MS, TIERED, TieredCluster } from "./tiered-cluster.js";
+
+const [MAX_TIMESTAMP, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING] = [-3, -4, -5, -6];
+
+/** Returns one broker with the offsets 0 to 29 only in the store, and 30 to 34 only on its disk. */
+function offloaded(configs: Record<string, string> = {}): TieredCluster {
+  const cluster = new TieredCluster();
+  cluster.createTopic({ ...TIERED, ...configs });
+  cluster.produce(3.5 * PER_SEGMENT);
+  cluster.untilOffloaded(30);
+  return cluster;
+}
+
+function startsInStore({ stored }: TieredCluster): number[] {
+  return stored.map(({ info }) => info.startOffset);
+}
+
+test("fetches and every kind of offset query cover both tiers, also after a restart", () => {
+  const cluster = new TieredCluster();
+  cluster.createTopic(TIERED);
+  assert.deepEqual(
+    [EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING].map((spec) => cluster.offsetFor(spec)),
+    [0, -1, -1],
+  );
+  cluster.produce(17);
+  cluster.produce(1, { timestamp: START_WALL_MS + 500 });
+  cluster.produce(17);
+  cluster.untilOffloaded(30);
+  for (const stop of [() => cluster.shutdown(1), () => cluster.kill(1), () => {}]) {
+    cluster.assertReadable();
+    const specs = [MAX_TIMESTAMP, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING];
+    assert.deepEqual(
+      specs.map((spec) => cluster.offsetFor(spec)),
+      [17, 30, 29, 30],
+    );
+    for (let offset = 0; offset < 35; offset++) {
+      assert.equal(cluster.offsetFor(START_WALL_MS + offset), Math.min(offset, 17));
+      assert.equal(cluster.read(offset).values[offset], cluster.written[offset]);
+    }
+    assert.equal(cluster.offsetFor(START_WALL_MS + 501), -1);
+    stop();
+    if (cluster.running().length === 0) cluster.restart(1);
+  }
+  cluster.produce(1, { timestamp: START_WALL_MS + 900 });
+  assert.deepEqual(
+    [START_WALL_MS + 501, MAX_TIMESTAMP].map((spec) => cluster.offsetFor(spec)),
+    [35, 35],
+  );
+});
+
+test("a store that is down or slow delays neither writes nor local reads, and loses nothing", () => {
+  const cluster = offloaded();
+  cluster.createTopic({}, [1], "local");
+  cluster.produce(1, { topic: "local" });
+  cluster.store.latencyMs = 100_000;
+  const before = cluster.nowMs;
+  const [remote, local] = cluster.fetch(0, ["t", "local"]);
+  assert.deepEqual([remote.errorCode, remote.records?.length, local.records?.length !== 0], [0, 0, true]);
+  cluster.produce(PER_SEGMENT);
+  assert.equal(cluster.read(30).values.length, 45);
+  assert.ok(cluster.nowMs - before < 100);
+  cluster.alter({ "remote.list.offsets.request.timeout.ms": "50" }, 4, "");
+  assert.equal(cluster.listOffset(START_WALL_MS).errorCode, ErrorCode.REQUEST_TIMED_OUT);
+  cluster.until(() => cluster.fetch(0)[0].records?.length !== 0, 200_000, "a read that is always late delivers");
+
+  Object.assign(cluster.store, { latencyMs: 5, isDown: true });
+  cluster.kill(1);
+  cluster.restart(1);
+  cluster.produce(3 * PER_SEGMENT);
+  cluster.run(20_000);
+  assert.equal(cluster.read(0).errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+  assert.ok(cluster.log().localLogStartOffset <= 40);
+  const events = cluster.node(1).replicas?.partition("__remote_log_metadata", 0)?.highWatermark ?? 0;
+  assert.ok(events <= 10, `the retries wrote ${events} records`);
+  cluster.store.isDown = false;
+  cluster.untilOffloaded(70);
+  cluster.run(ROUND_MS);
+  cluster.assertReadable();
+});
+
+test("a flipped bit in any remote object never changes what a consumer gets", () => {
+  const cluster = offloaded();
+  const random = new SeededRandom(1);
+  const { objects } = cluster.stored[1];
+  const records = objects.get("records") as Uint8Array;
+  const batchBytes = records.length / PER_SEGMENT;
+  let refused = 0;
+  for (let trial = 0; trial < sampleSize(60, 3000); trial++) {
+    // Most flips are in the first 27 bytes of a batch, which the CRC covers only in part.
+    const at = random.below(PER_SEGMENT) * batchBytes + random.below(trial % 5 === 0 ? batchBytes : 27);
+    const bit = 1 << random.below(8);
+    const from = 10 + random.below(PER_SEGMENT);
+    records[at] ^= bit;
+    const { values, errorCode } = cluster.read(from);
+    assert.deepEqual(values.slice(from), cluster.written.slice(from, Math.max(from, values.length)), `byte ${at}`);
+    if (values.length < 35) refused++;
+    // The read ahead may have been the one that failed.
+    assert.ok(values.length === 35 || errorCode === ErrorCode.KAFKA_STORAGE_ERROR);
+    records[at] ^= bit;
+    cluster.run(3000 + ROUND_MS);
+  }
+  assert.ok(refused > 20);
+  for (const index of ["offset", "timestamp"] as const) (objects.get(index) as Uint8Array)[3] ^= 8;
+  cluster.kill(1);
+  cluster.restart(1);
+  assert.equal(cluster.offsetFor(START_WALL_MS + 17), 17);
+  assert.deepEqual(cluster.read(18).values.slice(18), cluster.written.slice(18));
+  assert.match(cluster.transcript(2000), /its offset index does not match its checksum/);
+});
+
+test("retention, DeleteRecords and the deletion of a topic remove remote segments", () => {
+  const cluster = offloaded();
+  cluster.deleteRecords(13);
+  cluster.until(() => cluster.stored.length === 2, 5000, "the first segment is deleted");
+  cluster.assertReadable(13);
+  assert.equal(cluster.offsetFor(START_WALL_MS), 13);
+  assert.equal(cluster.read(12).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE);
+  cluster.produce(2 * PER_SEGMENT);
+  assert.equal(cluster.alter({ "retention.bytes": "20000" }), null);
+  cluster.run(5000);
+  assert.deepEqual(startsInStore(cluster), [30, 40]);
+  cluster.assertReadable(30);
+  assert.equal(cluster.alter({ "retention.ms": "600000" }), null);
+  cluster.skipTime(700_000);
+  cluster.run(5000);
+  assert.deepEqual(startsInStore(cluster), []);
+  cluster.assertReadable(55);
+  cluster.produce(2 * PER_SEGMENT + 1, { timestamp: START_WALL_MS + Math.ceil(cluster.nowMs) });
+  cluster.untilOffloaded(75);
+  cluster.store.isDown = true;
+  cluster.deleteTopic();
+  cluster.kill(1);
+  cluster.restart(1);
+  cluster.store.isDown = false;
+  cluster.until(() => cluster.stored.length === 0, 5000, "the topic's segments are deleted");
+});
+
+test("disks that filled up during an outage of the store are freed afterwards", () => {
+  const properties = { "holdfast.disk.reserve.bytes": "200000", "log.segment.delete.delay.ms": "100" };
+  const cluster = new TieredCluster({ nodes: 3, properties });
+  cluster.createTopic(TIERED, [1, 2, 3]);
+  cluster.store.isDown = true;
+  for (const id of cluster.ids) cluster.disk(id).behaviour.capacityBytes = 400_000;
+  assert.throws(() => cluster.produce(400), { actual: ErrorCode.KAFKA_STORAGE_ERROR });
+  cluster.run(2000);
+  cluster.store.isDown = false;
+  cluster.run(10_000);
+  cluster.produce(PER_SEGMENT);
+  cluster.assertReadable();
+});
+
+test("a replica restores a producer snapshot before it offloads, and is fetched again if it loses one later", () => {
+  const cluster = new TieredCluster({ nodes: 3 });
+  cluster.createTopic({ ...TIERED, "local.retention.bytes": "-2" }, [1, 2]);
+  cluster.produce(35);
+  const snapshots = (): string[] => cluster.files(2, "/data/t-0").filter((name) => name.endsWith(".snapshot"));
+  const restartWithout = (names: readonly string[]): void => {
+    for (const name of names) cluster.log(2).snapshots.remove(Number.parseInt(name, 10));
+    cluster.kill(2);
+    cluster.restart(2);
+  };
+  const atLocalStart = `${"30".padStart(20, "0")}.snapshot`;
+  cluster.run(5000);
+  restartWithout([atLocalStart]);
+  cluster.alter(TIERED);
+  cluster.untilOffloaded(30, 2);
+  assert.ok(snapshots().includes(atLocalStart));
+  cluster.run(1000);
+  restartWithout(snapshots());
+  cluster.until(() => /A damaged log was replaced/.test(cluster.transcript()), 20_000, "the replica is fetched again");
+  assert.ok(snapshots().includes(atLocalStart));
+  cluster.assertReadable(0, 2);
+});
+
+test("an idle partition is uploaded after segment.ms", () => {
+  const cluster = new TieredCluster();
+  cluster.createTopic({ ...TIERED, "segment.ms": "5000" });
+  cluster.produce(1, { timestamp: START_WALL_MS + Math.floor(cluster.nowMs) });
+  const elapsedMs = cluster.until(() => cluster.stored.length === 1, 5000 + 2 * ROUND_MS, "the record is uploaded");
+  assert.ok(elapsedMs > 4900);
+});
+
+test("disabling tiered storage and enabling it again loses no record that was still local", () => {
+  const cluster = offloaded({ "local.retention.bytes": "3000" });
+  assert.equal(cluster.alter({ "local.retention.bytes": "-2" }), null);
+  cluster.produce(2 * PER_SEGMENT);
+  cluster.until(() => cluster.stored.length === 5, 5000, "the new segments are copied");
+  assert.match(cluster.alter({ "remote.storage.enable": "false" }) ?? "", /requires remote.log.delete.on.disable=true/);
+  assert.equal(cluster.alter({ "remote.storage.enable": "false", "remote.log.delete.on.disable": "true" }), null);
+  cluster.run(2000);
+  assert.deepEqual(startsInStore(cluster), [30, 40]);
+  cluster.assertReadable(30);
+  assert.equal(cluster.alter(TIERED), null);
+  cluster.untilOffloaded(50);
+  cluster.assertReadable(30);
+});
+
+test("with copying disabled, remote records stay readable and retention covers both tiers", () => {
+  const cluster = offloaded();
+  assert.match(cluster.alter({ "remote.log.copy.disable": "true" }) ?? "", /must be -2 or equal to retention.bytes/);
+  assert.equal(cluster.alter({ "remote.log.copy.disable": "true", "local.retention.bytes": "-2" }), null);
+  cluster.produce(3 * PER_SEGMENT);
+  cluster.run(5000);
+  assert.deepEqual(startsInStore(cluster), [0, 10, 20]);
+  cluster.assertReadable();
+  assert.equal(cluster.alter({ "retention.bytes": "12000" }), null);
+  cluster.run(5000);
+  assert.deepEqual(startsInStore(cluster), []);
+  cluster.assertReadable(50);
+});
+
+test("a topic that was compacted before it became tiered is read across its gaps", () => {
+  const cluster = new TieredCluster({ nodes: 1, properties: { "log.cleaner.backoff.ms": "100" } });
+  cluster.createTopic({
+    "cleanup.policy": "compact",
+    "internal.segment.bytes": "10000",
+    "min.cleanable.dirty.ratio": "0",
+  });
+  for (let i = 0; i < 45; i++) cluster.produce(1, { key: i % 10 === 3 && i < 20 ? `kept ${i}` : "same" });
+  cluster.produce(PER_SEGMENT, { key: "last" });
+  cluster.run(10_000);
+  assert.match(cluster.alter(TIERED) ?? "", /compacted topic cannot have remote.storage.enable=true/);
+  assert.equal(cluster.alter({ ...TIERED, "cleanup.policy": "delete" }), null);
+  const { values } = cluster.read(0);
+  assert.ok(Object.keys(values).length < 20);
+  cluster.untilOffloaded(50);
+  for (let from = 0; from < 55; from++) assert.deepEqual(cluster.read(from).values.slice(from), values.slice(from));
+});
+
+test("a broker keeps its segments if their copies are not in its own store", () => {
+  const cluster = new TieredCluster();
+  cluster.createTopic({ ...TIERED, "local.retention.bytes": "-2" });
+  cluster.produce(PER_SEGMENT + 1);
+  cluster.run(5000);
+  cluster.shutdown(1);
+  cluster.store.segments.clear();
+  cluster.restart(1);
+  cluster.alter({ "local.retention.bytes": "1" });
+  cluster.run(10_000);
+  cluster.assertReadable();
+  assert.match(cluster.transcript(), /will be retried.*no such object/);
+});
+
+test("a broker without tiered storage refuses its tiered topics, and serves them again with it", () => {
+  const cluster = offloaded();
+  const { properties } = cluster;
+  cluster.shutdown(1);
+  cluster.properties = { ...properties, "remote.log.storage.system.enable": "false" };
+  cluster.start(1);
+  cluster.until(() => cluster.stopReason(1) !== null, 10_000, "the broker stops");
+  assert.match(cluster.stopReason(1) ?? "", /this broker does not have tiered storage: t\. /);
+  cluster.kill(1);
+  cluster.properties = properties;
+  cluster.restart(1);
+  cluster.assertReadable();
+});
+
+test("a new replica starts after the remote segments, and serves them as leader", () => {
+  const cluster = new TieredCluster({ nodes: 3 });
+  cluster.createTopic(TIERED);
+  cluster.produce(35);
+  cluster.untilOffloaded(30);
+  const topics = [{ name: "t", partitions: [{ partitionIndex: 0, replicas: [2] }] }];
+  assert.equal(cluster.request(1, Apis.AlterPartitionReassignments, 0, { timeoutMs: 5000, topics }).errorCode, 0);
+  cluster.until(() => cluster.partition().leader === 2, 20_000, "the partition has moved");
+  assert.equal(cluster.log().localLogStartOffset, 30);
+  cluster.kill(2);
+  cluster.restart(2);
+  cluster.assertReadable();
+  assert.deepEqual(startsInStore(cluster), [0, 10, 20]);
+});
+
+/** After an unclean election, two remote segments have different records at the offsets 10 to 19. */
+function readAfterUncleanElection(): void {
+  const cluster = new TieredCluster({ nodes: 3 });
+  cluster.createTopic({ ...TIERED, "unclean.leader.election.enable": "true" }, [2, 3]);
+  cluster.produce(PER_SEGMENT);
+  cluster.shutdown(3);
+  cluster.produce(2 * PER_SEGMENT + 1, { label: "lost" });
+  cluster.untilOffloaded(30);
+  cluster.kill(2);
+  cluster.start(3);
+  cluster.until(() => cluster.partition().leader === 3 && cluster.log()?.latestEpoch > 0, 30_000, "broker 3 leads");
+  cluster.written.length = PER_SEGMENT;
+  cluster.produce(PER_SEGMENT + 5, { label: "kept" });
+  cluster.untilOffloaded(20);
+  cluster.assertReadable();
+  cluster.restart(2);
+  cluster.until(() => cluster.partition().isr.length === 2, 30_000, "broker 2 is in sync");
+  cluster.assertReadable(0, 2);
+}
+
+test("after an unclean election, no replica serves the former leader's remote records", readAfterUncleanElection);
+
+test("a planted bug is found: the lookup of a remote segment ignores the leader epoch", (t) => {
+  t.after(
+    replaceMethod(RemoteSegments, "find", (original) => {
+      return function find(this: RemoteSegments, epoch: number, offset: number): Span | null {
+        const inEpoch = (each: number) => (original as RemoteSegments["find"]).call(this, each, offset);
+        return inEpoch(0) ?? inEpoch(epoch);
+      };
+    }),
+  );
+  assert.throws(readAfterUncleanElection, /lost 10/);
+});

@@ -1,0 +1,73 @@
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { runProgram } from "../../src/cluster/engines/kafka.js";
+import { readAll, S3Client } from "../../src/runtime/tiers/s3-client.js";
+import { until } from "./cluster.js";
+import { freePorts } from "./node-group.js";
+import { CACHE, createOnce } from "./tools.js";
+
+const VERSION = "4.18";
+export const S3_KEYS = { accessKeyId: "test-key", secretAccessKey: "test-secret" };
+export const BUCKET = "segments";
+
+export interface S3Server {
+  readonly endpoint: string;
+  /** Returns the keys in the bucket. */
+  keys(): Promise<string[]>;
+  get(key: string): Promise<Buffer>;
+  put(key: string, text: string): Promise<void>;
+  stop(): Promise<void>;
+}
+
+/** Installs SeaweedFS from conda-forge, and starts it on the loopback address with one empty bucket. */
+export async function startS3Server(): Promise<S3Server> {
+  const installed = await createOnce(join(CACHE, `seaweedfs-${VERSION}`), async (folder) => {
+    const args = ["create", "-q", "-y", "-p", join(folder, "env"), "-c", "conda-forge", `seaweedfs=${VERSION}`];
+    const { code, output } = await runProgram("micromamba", args);
+    assert.equal(code, 0, output);
+  });
+  const directory = await mkdtemp(join(tmpdir(), "holdfast-s3-"));
+  const credentials = [{ accessKey: S3_KEYS.accessKeyId, secretKey: S3_KEYS.secretAccessKey }];
+  const identities = [{ name: "test", credentials, actions: ["Admin", "Read", "List", "Write"] }];
+  await writeFile(join(directory, "s3.json"), JSON.stringify({ identities }));
+  const { brokers: ports, controllers: grpcPorts } = await freePorts(4);
+  const args = [
+    ...["server", "-s3", `-s3.config=${join(directory, "s3.json")}`, `-dir=${directory}`],
+    ...["-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3.ip.bind=127.0.0.1", "-s3.port.iceberg=0"],
+    ...["-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=100", "-volume.minFreeSpace=0"],
+    ...["s3", "filer"].map((part) => `-${part}.localSocket=${join(directory, `${part}.sock`)}`),
+    ...["s3", "master", "volume", "filer"].flatMap((part, index) => [
+      `-${part}.port=${ports[index]}`,
+      `-${part}.port.grpc=${grpcPorts[index]}`,
+    ]),
+  ];
+  const child = spawn(join(installed, "env", "bin", "weed"), args, { cwd: directory, env: {}, stdio: "ignore" });
+  const ended = once(child, "exit");
+  const stop = async (): Promise<void> => {
+    child.kill("SIGKILL");
+    await ended;
+    await rm(directory, { recursive: true, force: true, maxRetries: 5 });
+  };
+  const endpoint = `http://127.0.0.1:${ports[0]}`;
+  const client = new S3Client({ ...S3_KEYS, bucketUrl: `${endpoint}/${BUCKET}`, region: "us-east-1" });
+  const send = async (method: string, target: string, text = ""): Promise<Buffer> =>
+    readAll(await client.open(method, target, {}, Buffer.from(text)), 2 ** 24);
+  try {
+    await until("the S3 server creates a bucket", 180_000, () => send("PUT", "").then(() => true));
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+  return {
+    endpoint,
+    keys: async () =>
+      [...String(await send("GET", "?list-type=2")).matchAll(/<Key>(.*?)<\/Key>/g)].map(([, key]) => key),
+    get: (key) => send("GET", key),
+    put: async (key, text) => void (await send("PUT", key, text)),
+    stop,
+  };
+}
