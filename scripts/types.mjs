@@ -3,6 +3,10 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 
+/** Parts of a broker that no export offers. They are included only because the simulator's types refer to them. */
+const INTERNAL = /^[\\/]core[\\/](raft|replication|coordinator|groups|transactions|shares)[\\/]/;
+const COMMENT = /^ *\/\*\*(?:(?!\*\/).)*\*\/\n/gms;
+
 /**
  * Writes the declarations of `modules` and of everything that they import. `modules` holds paths
  * relative to src, without extensions.
@@ -16,7 +20,9 @@ export function writeTypes(root, modules) {
   for (const path of found) {
     const copy = join(target, path.slice(source.length));
     mkdirSync(dirname(copy), { recursive: true });
-    writeFileSync(copy, withTabs(withoutPrivateComments(readFileSync(path, "utf8"))));
+    const text = readFileSync(path, "utf8");
+    const isInternal = INTERNAL.test(path.slice(source.length));
+    writeFileSync(copy, withTabs(isInternal ? text.replace(COMMENT, "") : withoutPrivateComments(text)));
   }
 }
 
