@@ -37,7 +37,7 @@ export const BEYOND_THE_SAMPLE = [
   ...inFolder("interop", "compacted-log connect consumer-groups-tool dump-log dynamic-quorum group-kinds"),
   ...inFolder("interop", "java-groups java-restores java-transactions kafka-tools quotas transaction-errors"),
   ...inFolder("package", "executable lifetime start"),
-  ...inFolder("sim", "silence tab-stage throttles"),
+  ...inFolder("sim", "silence tab-stage throttles tiers-faults"),
 ];
 
 /** Lanes limit how many of their jobs run at the same time. */
