@@ -99,7 +99,6 @@ export class Namespace implements AsyncDisposable {
           group,
           Array.from(names, (name) => ({ name, value: null })),
         );
-        this.groupConfigs.delete(group);
       }
     });
   }

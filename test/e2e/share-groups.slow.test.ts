@@ -237,8 +237,12 @@ test("a namespace's reset removes the configs of its groups, and an invalid conf
     message: /Unknown group config name: share\.offset\.reset/,
   });
   assert.equal(await offsetReset(), "earliest");
+  const configured = await cluster.snapshot();
   await names.reset();
   assert.equal(await offsetReset(), "latest");
+  await cluster.restore(configured);
+  await names.reset();
+  assert.equal(await offsetReset(), "latest", "also those that a restore has brought back");
 });
 
 test("skipped time ends the locks that become due, and archives records at the delivery limit", async () => {

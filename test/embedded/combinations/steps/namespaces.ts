@@ -22,6 +22,7 @@ export const NAMESPACE_STEPS: StepKinds = {
         // Names are reused after a reset or restore, and must then be free again.
         const topic = `topic-${stored.namespaceTopics.length}`;
         stored.namespaceTopics.push(await namespace.createTopic(topic));
+        await namespace.configureGroup("workers", { "share.auto.offset.reset": "earliest" });
         await namespace.produce(topic, [{ key: "first", value: null, headers: { topic } }]);
         const where = async (record: TopicRecord) => record.keyText() === "first";
         assert.equal((await namespace.waitFor("record", { topic, where })).headerText("topic"), topic);
