@@ -4,7 +4,10 @@ const NOT_RUNNING = "Is the cluster running? `holdfast doctor` lists the cluster
 
 /** Advice by the error code of a connection that a broker accepted, the most specific first. */
 const REMEDIES: readonly (readonly [code: RegExp, advice: string])[] = [
-  [/^EACCES$/, "Check sasl.mechanism, the user name and the password in the client properties (--command-config)."],
+  [
+    /^EACCES$/,
+    "Check sasl.mechanism, the user name and the password in the client properties (--command-config). For a rejected token, the broker's log has the reason.",
+  ],
   [/ALTNAME/, "Connect with a host name that the broker's certificate contains."],
   [/^CERT_(HAS_EXPIRED|NOT_YET_VALID)/, "Renew the broker's certificate, or check this machine's clock."],
   [
