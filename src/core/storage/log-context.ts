@@ -36,6 +36,8 @@ export class LogContext {
   hasUnflushedAppends = false;
   /** Whether the broker has tiered storage, so that any log may start below its first segment. */
   hasTiers = false;
+  /** Whether the logs belong to a broker, whose partitions give them their topics' configs. */
+  hasPartitions = false;
   /** Number of new logs whose directories are being synced. */
   logsBeingCreated = 0;
   /** Feed for events about validated client batches and compactions; null if there is none. */

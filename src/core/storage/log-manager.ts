@@ -586,7 +586,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   }
 
   private maintain(log: Log, expiresProducers: boolean): void {
-    if (log.failure !== null) return;
+    if (log.failure !== null || !log.hasTopicConfig) return;
     log.guard(() => log.removeOldSegments());
     if (expiresProducers && this.context.isClockTrusted)
       log.producers.removeExpired(this.ports.clock, this.config.producerIdExpirationMs);

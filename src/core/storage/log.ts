@@ -152,6 +152,11 @@ export class Log implements LocalLog {
     return this.pendingTruncations.length > 0;
   }
 
+  /** Whether `config` is the topic's. Until then it holds the broker's defaults, which must not delete anything. */
+  get hasTopicConfig(): boolean {
+    return this.listener !== null || !this.context.hasPartitions;
+  }
+
   get activeSegment(): Segment {
     return this.segments.active;
   }

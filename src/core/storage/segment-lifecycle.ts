@@ -44,8 +44,7 @@ export function rollLog(log: Log, nowMs: number, baseOffset: number): Segment {
  */
 export function removeSegments(log: Log): void {
   if (log.failure !== null || log.isTruncating || log.compaction?.isSwapping === true) return;
-  // Until the log has a partition, it is unknown whether its topic is tiered.
-  if (log.context.hasTiers && log.listener === null) return;
+  if (!log.hasTopicConfig) return;
   const count = countRemovable(log, log.highWatermark);
   if (count === 0) return;
   if (count === log.segments.all.length) rollLog(log, log.context.ports.clock.wallMs(), log.appendEndOffset);

@@ -116,6 +116,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     this.coordinators = [this.groups, this.transactions, this.shares];
     this.lifecycle = new BrokerLifecycle(ports, config, channel, this, parts.incarnationId);
     logs.context.clockCheck = this.lifecycle.clockCheck;
+    logs.context.hasPartitions = true;
   }
 
   /** Starts loading the logs while the node joins its quorum. */
