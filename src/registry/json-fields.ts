@@ -27,11 +27,15 @@ export class JsonFields {
   }
 
   text(name: string): string | undefined {
+    const found = this.values[name];
+    if (typeof found === "string" || found === undefined) return found;
     const value = this.read(name, "a string", (each) => typeof each !== "object");
     return value === undefined ? undefined : String(value);
   }
 
   integer(name: string): number | undefined {
+    const found = this.values[name];
+    if (found === undefined || (typeof found === "number" && Object.is(found, found | 0))) return found;
     const isValid = (each: unknown): boolean => typeof each !== "object" && String(Number(each) | 0) === String(each);
     const value = this.read(name, "a 32-bit integer", isValid);
     return value === undefined ? undefined : Number(value);

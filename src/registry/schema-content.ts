@@ -37,7 +37,7 @@ export function readContent(fields: JsonFields): SchemaContent {
   }));
   return {
     schemaType: fields.text("schemaType") || "AVRO",
-    references: unlessEmpty(references),
+    references: references.length === 0 ? undefined : references,
     metadata: readMetadata(fields.object("metadata")),
     schema: fields.text("schema") ?? "",
   };

@@ -10,7 +10,7 @@ import { Code, RegistryError, Unavailable } from "./errors.js";
 import type { IssuedSchemas } from "./issued-schemas.js";
 import type { StoreRecord } from "./records.js";
 import { RegistryState } from "./state.js";
-import { Mutex, type Task } from "./tasks.js";
+import { Mutex, sleep, type Task } from "./tasks.js";
 import { EARLIEST, LATEST, TopicClient } from "./topic-client.js";
 
 const UTF8 = new TextDecoder();
@@ -137,20 +137,26 @@ export class SchemaLog {
 
   /** Reads up to `end`. Returns false if the copy must be replaced. */
   private *readInto(copy: Copy, topic: TopicImage, end: number): Task<boolean> {
-    while (copy.offset < end) {
-      const { offset } = copy;
-      if (!this.apply(copy, yield* this.client.fetch(topic, offset, false))) return false;
-      if (copy.offset === offset) throw new Unavailable(`${SCHEMAS_TOPIC} has no records at offset ${offset}`);
+    let { offset } = copy;
+    let fetch = offset < end ? this.client.fetch(topic, offset, false) : null;
+    while (fetch !== null) {
+      const bytes: Uint8Array = yield* fetch;
+      const last = batchPositions(bytes).at(-1);
+      const next = last === undefined ? offset : lastOffset(bytes, last) + 1;
+      if (next <= offset) throw new Unavailable(`${SCHEMAS_TOPIC} has no records at offset ${offset}`);
+      offset = next;
+      // The leader reads the next batches while these are applied. The request leaves when the turn ends.
+      fetch = offset < end ? this.client.fetch(topic, offset, false) : null;
+      if (fetch !== null) yield* sleep(this.ports, 0);
+      if (!this.apply(copy, bytes)) return false;
     }
     return true;
   }
 
   /** Applies batches. Returns false if compaction overtook the copy in use, which may then miss a deletion. */
   private apply(copy: Copy, bytes: Uint8Array): boolean {
-    const isWhole = (at: number): boolean =>
-      at + LOG_OVERHEAD_BYTES <= bytes.length && at + batchBytes(bytes, at) <= bytes.length;
     const cursor = new RecordCursor(this.ports.compression);
-    for (let at = 0; isWhole(at); at += batchBytes(bytes, at)) {
+    for (const at of batchPositions(bytes)) {
       const end = lastOffset(bytes, at) + 1;
       if (end <= copy.offset) continue;
       if (copy === this.copy && recordCount(bytes, at) !== end - copy.offset) return false;
@@ -183,4 +189,15 @@ export class SchemaLog {
       throw new RegistryError(Code.store, `A batch of ${SCHEMAS_TOPIC} is damaged: ${cursor.flaw}`);
     return records;
   }
+}
+
+/** Returns where the complete batches in `bytes` begin. */
+function batchPositions(bytes: Uint8Array): number[] {
+  const positions: number[] = [];
+  let at = 0;
+  while (at + LOG_OVERHEAD_BYTES <= bytes.length && at + batchBytes(bytes, at) <= bytes.length) {
+    positions.push(at);
+    at += batchBytes(bytes, at);
+  }
+  return positions;
 }

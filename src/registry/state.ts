@@ -1,5 +1,6 @@
 import { BY_ID_SUBJECT, type IssuedSchemas } from "./issued-schemas.js";
 import { JsonFields } from "./json-fields.js";
+import { MultiMap } from "./multi-map.js";
 import {
   type Association,
   type Config,
@@ -29,8 +30,10 @@ export class RegistryState {
   /** Associations by the key of their record. */
   readonly associations = new Map<string, Association & { readonly createTs: number; readonly updateTs: number }>();
   private readonly subjects = new Map<string, Map<number, StoredVersion>>();
-  /** Versions by id, by GUID and by what they reference (see `indexKeys`). */
-  private readonly index = new Map<string, Set<StoredVersion>>();
+  private readonly byId = new MultiMap<number, StoredVersion>();
+  private readonly byGuid = new MultiMap<string, StoredVersion>();
+  /** Versions by the `versionKey` of each version that they reference. */
+  private readonly byReference = new MultiMap<string, StoredVersion>();
   private readonly highestIds = new Map<string, number>();
 
   constructor(issued?: IssuedSchemas) {
@@ -54,11 +57,11 @@ export class RegistryState {
   }
 
   withId(context: string, id: number): StoredVersion[] {
-    return this.indexed(`id ${context}${id}`);
+    return this.byId.get(id).filter(({ subject }) => contextOf(subject) === context);
   }
 
   withGuid(guid: string): StoredVersion[] {
-    return this.indexed(`guid ${guid}`);
+    return this.byGuid.get(guid);
   }
 
   /** Like `withId` or `withGuid`, followed by the versions that a restore has removed. */
@@ -81,7 +84,7 @@ export class RegistryState {
   }
 
   referrers({ subject, version }: Version): StoredVersion[] {
-    return this.indexed(`uses ${version} ${subject}`);
+    return this.byReference.get(versionKey(subject, version));
   }
 
   /** Returns the highest id that the context has ever issued, even before a restore, or 0. */
@@ -172,8 +175,7 @@ export class RegistryState {
     }
     this.remember(stored);
     this.subjects.set(subject, (this.subjects.get(subject) ?? new Map()).set(version, stored));
-    for (const key of indexKeys(stored))
-      this.index.set(key, (this.index.get(key) ?? new Set<StoredVersion>()).add(stored));
+    this.index(stored, "add");
     this.noteId(subject, stored.id);
   }
 
@@ -189,48 +191,51 @@ export class RegistryState {
   }
 
   private remove(stored: StoredVersion): void {
-    removeMember(this.subjects, stored.subject, stored.version);
-    for (const key of indexKeys(stored)) removeMember(this.index, key, stored);
+    const versions = this.subjects.get(stored.subject);
+    versions?.delete(stored.version);
+    if (versions?.size === 0) this.subjects.delete(stored.subject);
+    this.index(stored, "delete");
+  }
+
+  private index(stored: StoredVersion, change: "add" | "delete"): void {
+    this.byId[change](stored.id, stored);
+    this.byGuid[change](stored.guid, stored);
+    for (const { subject, version } of stored.references ?? [])
+      this.byReference[change](versionKey(qualify(subject, contextOf(stored.subject)), version), stored);
   }
 
   private noteId(subject: string, id: number): void {
     const context = contextOf(subject);
     this.highestIds.set(context, Math.max(id, this.highestId(context)));
   }
-
-  private indexed(key: string): StoredVersion[] {
-    return [...(this.index.get(key) ?? [])];
-  }
 }
 
 function readVersion(subject: string, version: number, value: JsonFields, ts: number): StoredVersion {
   const content = readContent(value);
-  const [id, deleted] = [value.requiredInteger("id"), value.flag("deleted") ?? false];
+  const id = value.requiredInteger("id");
+  const deleted = value.flag("deleted") ?? false;
+  const { schemaType, references, metadata, schema } = content;
+  const ruleSet = value.object("ruleSet")?.values;
   return {
     subject,
     version,
     id,
     guid: guidOf(content),
-    ...content,
-    ruleSet: value.object("ruleSet")?.values,
+    schemaType,
+    references,
+    metadata,
+    schema,
+    ruleSet,
     ts,
     deleted,
   };
 }
 
-function indexKeys({ subject, id, guid, references = [] }: StoredVersion): string[] {
-  const context = contextOf(subject);
-  const used = references.map((each) => `uses ${each.version} ${qualify(each.subject, context)}`);
-  return [`id ${context}${id}`, `guid ${guid}`, ...used];
+function versionKey(subject: string, version: number): string {
+  return `${version} ${subject}`;
 }
 
 function setOrDelete<T>(map: Map<string, T>, key: string, value: T | undefined): void {
   if (value === undefined) map.delete(key);
   else map.set(key, value);
-}
-
-function removeMember<T>(groups: Map<string, Pick<Set<T>, "delete" | "size">>, key: string, member: T): void {
-  const group = groups.get(key);
-  group?.delete(member);
-  if (group?.size === 0) groups.delete(key);
 }

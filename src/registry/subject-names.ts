@@ -5,7 +5,7 @@
 export const GLOBAL_CONTEXT = ":.__GLOBAL:";
 
 export function contextOf(subject: string): string {
-  return /^:\.[^:]*:/.exec(subject)?.[0] ?? "";
+  return subject.startsWith(":.") ? subject.slice(0, subject.indexOf(":", 2) + 1) : "";
 }
 
 export function withoutContext(subject: string): string {

@@ -14,6 +14,19 @@ export function* waitFor<T = void>(start: (resume: (value: T) => void) => void):
   return (yield start) as T;
 }
 
+/** Like `waitFor`, but calls `start` immediately, so that the caller can do other work before it waits. */
+export function begin<T>(start: (resume: (value: T) => void) => void): Task<T> {
+  let wait: (resume: (value: T) => void) => void;
+  let onValue = (value: T): void => {
+    wait = (resume) => resume(value);
+  };
+  wait = (resume) => {
+    onValue = resume;
+  };
+  start((value) => onValue(value));
+  return waitFor((resume) => wait(resume));
+}
+
 /** Lets other tasks and the broker run. */
 export function giveWay(): Task {
   return waitFor((resume) => resume());

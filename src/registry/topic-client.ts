@@ -9,7 +9,7 @@ import { makeConditional, REGISTRY_CLIENT, SCHEMAS_TOPIC } from "../core/replica
 import type { BrokerScope } from "../core/server/front/scope.js";
 import { BrokerLinks } from "../core/transactions/broker-links.js";
 import { Code, RegistryError, Unavailable } from "./errors.js";
-import { type Task, waitFor } from "./tasks.js";
+import { begin, type Task, waitFor } from "./tasks.js";
 
 export const EARLIEST = -2;
 export const LATEST = -1;
@@ -88,16 +88,13 @@ export class TopicClient {
     if (!isConfirmed) throw new Unavailable(`too few replicas of ${SCHEMAS_TOPIC} confirm its leader`);
   }
 
-  /** Returns committed batches. If `waits` and there are none, waits briefly for the next. */
-  *fetch(topic: TopicImage, fetchOffset: number, waits: boolean): Task<Uint8Array> {
+  /** Requests committed batches immediately. If `waits` and there are none, the leader waits briefly for the next. */
+  fetch(topic: TopicImage, fetchOffset: number, waits: boolean): Task<Uint8Array> {
     const [{ leader, leaderEpoch }] = topic.partitions;
     const partitions = [{ partition: 0, currentLeaderEpoch: leaderEpoch, fetchOffset, partitionMaxBytes: FETCH_BYTES }];
     const topics = [{ topic: topic.name, topicId: topic.id, partitions }];
     const request = { maxWaitMs: waits ? COMMIT_WAIT_MS : 0, minBytes: 1, maxBytes: FETCH_BYTES, topics };
-    const response = yield* this.call(waits ? this.writes : this.reads, leader, Apis.Fetch, request);
-    const found = response.responses[0]?.partitions[0];
-    check(found?.errorCode ?? response.errorCode, `reading ${SCHEMAS_TOPIC}`);
-    return found?.records ?? new Uint8Array(0);
+    return recordsOf(this.call(waits ? this.writes : this.reads, leader, Apis.Fetch, request));
   }
 
   /** Appends a batch at exactly this offset, and waits for its commit. Returns false if the offset is taken. */
@@ -174,10 +171,21 @@ function handlerFor<A extends Api>(receive: (response: ResponseOf<A> | NoRespons
   return { onResponse: receive, onNoResponse: receive };
 }
 
-function* responseFrom<A extends Api>(peer: string, send: (handler: CallHandler<A>) => void): Task<ResponseOf<A>> {
-  const response = yield* waitFor<ResponseOf<A> | NoResponse>((resume) => send(handlerFor(resume)));
-  if (typeof response === "string") throw new Unavailable(`${peer} does not respond (${response})`);
-  return response;
+/** Calls `send` immediately. */
+function responseFrom<A extends Api>(peer: string, send: (handler: CallHandler<A>) => void): Task<ResponseOf<A>> {
+  const sent = begin<ResponseOf<A> | NoResponse>((resume) => send(handlerFor(resume)));
+  return (function* (): Task<ResponseOf<A>> {
+    const response = yield* sent;
+    if (typeof response === "string") throw new Unavailable(`${peer} does not respond (${response})`);
+    return response;
+  })();
+}
+
+function* recordsOf(fetch: Task<ResponseOf<typeof Apis.Fetch>>): Task<Uint8Array> {
+  const response = yield* fetch;
+  const found = response.responses[0]?.partitions[0];
+  check(found?.errorCode ?? response.errorCode, `reading ${SCHEMAS_TOPIC}`);
+  return found?.records ?? new Uint8Array(0);
 }
 
 function check(errorCode: number, action: string, message: string | null = null): void {
