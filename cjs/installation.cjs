@@ -43,6 +43,8 @@ function missingDependency() {
   const { dependencies } = require("../package.json");
   const { resolve } = createRequire(__filename);
   const missing = Object.keys(dependencies).find((name) => {
+    // Resolving a package takes a millisecond.
+    if (existsSync(join(root, "node_modules", name, "package.json"))) return false;
     try {
       resolve(name);
       return false;

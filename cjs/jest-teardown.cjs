@@ -1,4 +1,3 @@
 "use strict";
 require("./installation.cjs").check();
-const { createRequire } = require("node:vm").runInThisContext("process").getBuiltinModule("node:module");
-module.exports = createRequire(__filename)("../dist/lib/jest.js").globalTeardown;
+module.exports = require("./library.cjs")("jest").globalTeardown;

@@ -1,9 +1,7 @@
 "use strict";
-// Entry point for `require`. Jest runs test files in a sandbox that cannot load ES modules, so Node
-// itself loads the package outside the sandbox.
+// Entry point for `require`.
 require("./installation.cjs").check();
-const { createRequire } = require("node:vm").runInThisContext("process").getBuiltinModule("node:module");
-const loaded = createRequire(__filename)("../dist/lib/jest.js");
+const loaded = require("./library.cjs")("jest");
 
 // When this module is the global setup, Jest calls it as a function. Only this file can see the
 // sandbox's hooks.

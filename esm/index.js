@@ -1,7 +1,8 @@
 // For `import`. A missing build is reported here, before Node looks for it.
-import installation from "../cjs/installation.cjs";
+import { createRequire } from "node:module";
 
-installation.check();
+// Importing a CommonJS file would make Node load a parser for its exports.
+createRequire(import.meta.url)("../cjs/installation.cjs").check();
 const library = await import("../dist/lib/index.js");
 
 export const { Holdfast, HoldfastError, Namespace } = library;

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { chunkGroups } from "./chunks.mjs";
 import { writeCommonJs } from "./commonjs.mjs";
 import { withConstants } from "./constants.mjs";
+import { cachedLibrary, entryFile, requireLoadable } from "./library.mjs";
 import { writeTypes } from "./types.mjs";
 
 /** The package's exports: file names in dist/lib, mapped to the modules that they bundle. */
@@ -42,6 +43,8 @@ export async function bundle(root) {
   // that a broker does not start Node's ES module loader.
   const entry = { main: compiled("runtime/process/main") };
   await writeBundle(root, "program", entry, { format: "cjs", external: [/\/serve-node\.js$/] });
+  const loader = { loader: compiled("runtime/process/library-loader") };
+  await writeBundle(root, "program", loader, { replaces: false, format: "cjs" });
   const program = { "serve-node": compiled("runtime/process/serve-node") };
   await writeBundle(root, "program", program, { replaces: false, format: "cjs", load: withStaticImports });
   // The worker has its own bundle, because code that it shares with the broker's program would
@@ -79,8 +82,13 @@ async function writeBundle(
       {
         name: "source-maps-of-tsc",
         load,
-        renderChunk: withConstants,
+        renderChunk(code, { name }) {
+          const tree = this.parse(code);
+          if (folder === "lib") requireLoadable(name, tree);
+          return withConstants(code, tree);
+        },
       },
+      folder === "lib" && cachedLibrary(),
     ],
     ssr: { noExternal: BUNDLED },
     build: {
@@ -103,7 +111,7 @@ async function writeBundle(
           format,
           codeSplitting:
             format === "es" && (folder === "lib" ? { groups: chunkGroups(root, Object.values(LIB_ENTRIES)) } : true),
-          entryFileNames: format === "es" ? "[name].js" : "[name].cjs",
+          entryFileNames: format === "es" ? ({ name }) => entryFile(name) : "[name].cjs",
           chunkFileNames: "chunks/[name]-[hash].js",
           // Removing comments and indentation halves the size. Functions and classes keep their names,
           // for stack traces and profiles. A single character outside Latin-1 would make V8 use two

@@ -1,13 +1,8 @@
-// Writes dist/cjs, which contains the files for `require`. Jest runs test files in a sandbox that
-// cannot load ES modules. These files therefore make Node load a single copy of the package outside
-// the sandbox.
+// Writes dist/cjs, which contains the files for `require`.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-
-const LOAD = `"use strict";
-require("../../cjs/installation.cjs").check();
-const { createRequire } = require("node:vm").runInThisContext("process").getBuiltinModule("node:module");`;
+import { CACHED_ENTRIES } from "./library.mjs";
 
 /**
  * Writes the files. `entries` maps names of files in dist/lib to their modules below dist/types.
@@ -29,8 +24,12 @@ export async function writeCommonJs(root, entries) {
 
 function codeText(library, names) {
   const lines = names.map((name) => `exports.${name} = loaded.${name};`);
-  return `${LOAD}
-const loaded = createRequire(__filename)("../lib/${library}.js");
+  const load = CACHED_ENTRIES.includes(library)
+    ? `require("../../cjs/library.cjs")("${library}")`
+    : `require("../../cjs/outside.cjs")("../dist/lib/${library}.js")`;
+  return `"use strict";
+require("../../cjs/installation.cjs").check();
+const loaded = ${load};
 Object.defineProperty(exports, "__esModule", { value: true });
 ${lines.join("\n")}
 `;

@@ -6,8 +6,7 @@
  * classes and many constants into `var`. When V8 optimizes a function, it treats only `const`
  * variables as constants.
  */
-export function withConstants(code) {
-  const { body } = this.parse(code);
+export function withConstants(code, { body }) {
   const assigned = new Set();
   for (const statement of body) collectAssigned(statement, assigned);
   const parts = [];
@@ -27,7 +26,7 @@ export function withConstants(code) {
 }
 
 /** Adds the names of all variables that a statement or expression assigns to. */
-function collectAssigned(node, names) {
+export function collectAssigned(node, names) {
   if (node.type === "AssignmentExpression" || node.type === "ForInStatement" || node.type === "ForOfStatement") {
     collectTargets(node.left, names);
   } else if (node.type === "UpdateExpression") {

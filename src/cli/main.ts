@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 import { exitOnClosedPipe } from "./output/closed-pipe.js";
 import { forStream } from "./output/output.js";
 import { describeError, run } from "./program.js";

@@ -14,6 +14,7 @@ import { openRegistryPort, type RegistryPort } from "../cluster/registry/registr
 import type { RunningBroker, RunningCluster } from "../cluster/running-cluster.js";
 import { type ClientSettings, clientSettings } from "../cluster/security/cluster-security.js";
 import { nodeVersionProblem } from "../runtime/node-version.js";
+import { saveCode } from "../runtime/process/save-code.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
 import type { AccessControl } from "./access-control.js";
 import type { BrokerHandle } from "./broker-handle.js";
@@ -234,6 +235,7 @@ export class Holdfast implements AsyncDisposable {
         await cluster.#closeAdmin();
         throw error;
       }
+      saveCode(`start ${resolved.mode}`);
       return cluster;
     } catch (error) {
       await console?.close();
@@ -603,6 +605,7 @@ export class Holdfast implements AsyncDisposable {
       const { rm } = await import("node:fs/promises");
       await rm(dataDir, { recursive: true, force: true, maxRetries: 5 });
     }
+    saveCode("stop");
   }
 
   #warn(text: string): void {

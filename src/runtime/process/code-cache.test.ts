@@ -1,45 +1,62 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { runCached } from "./code-cache.js";
+import { CachedScript } from "./code-cache.js";
 
 let directory: string;
-let path: string;
 before(() => {
   directory = mkdtempSync(join(tmpdir(), "holdfast-code-"));
-  path = join(directory, "program.cjs");
 });
 after(() => rmSync(directory, { recursive: true }));
 
-/** Runs the program. Returns its result and whether it ran from cached code. */
-function run(): { value: number; isCached: boolean } {
-  const program = runCached<{ value(): number }>(path);
-  const value = program.exports.value();
-  program.save();
-  return { value, isCached: program.isCached };
+/** Runs a script that returns a function. Returns that function's result, and whether its code was cached. */
+function run(name: string, text: string, use = "test"): { value: unknown; isCached: boolean } {
+  const script = new CachedScript(join(directory, name), Buffer.from(`\n${text}`));
+  const value = (script.run() as () => unknown)();
+  script.save(use);
+  return { value, isCached: script.isCached };
 }
 
-test("a program runs from cached code until the program or the cache changes", () => {
-  writeFileSync(path, "exports.value = () => 1;");
-  assert.deepEqual(run(), { value: 1, isCached: false });
-  assert.deepEqual(run(), { value: 1, isCached: true });
-
+test("a script runs from cached code until it changes", () => {
+  assert.deepEqual(run("stale", "() => 1"), { value: 1, isCached: false });
+  assert.deepEqual(run("stale", "() => 1"), { value: 1, isCached: true });
   // V8 alone would run the stale code, because the new source has the same length.
-  writeFileSync(path, "exports.value = () => 2;");
-  assert.deepEqual(run(), { value: 2, isCached: false });
-  assert.deepEqual(run(), { value: 2, isCached: true });
-
-  const saved = join(directory, readdirSync(directory).find((name) => name.endsWith(".code")) as string);
-  const damaged = readFileSync(saved);
-  damaged[damaged.length - 9] ^= 1;
-  writeFileSync(saved, damaged);
-  assert.deepEqual(run(), { value: 2, isCached: false });
-  assert.deepEqual(run(), { value: 2, isCached: true });
+  assert.deepEqual(run("stale", "() => 2"), { value: 2, isCached: false });
+  assert.deepEqual(run("stale", "() => 2"), { value: 2, isCached: true });
 });
 
-test("positions in stack traces match the program's file", () => {
-  writeFileSync(path, "exports.value = () => { throw new Error('no') };");
-  assert.throws(run, (error: Error) => error.stack?.includes(`${path}:1:31`) === true);
+test("a damaged, truncated or foreign cache is replaced", () => {
+  run("other", "() => 4");
+  run("damaged", "() => 3");
+  const file = join(directory, "damaged.code");
+  const intact = readFileSync(file);
+  const flipped = [0, 10, intact.length - 9].map((at) => intact.map((byte, index) => (index === at ? byte ^ 1 : byte)));
+  const truncated = [0, 3, 4, intact.length - 1].map((length) => intact.subarray(0, length));
+  for (const bytes of [...flipped, ...truncated, Buffer.alloc(4), readFileSync(join(directory, "other.code"))]) {
+    writeFileSync(file, bytes);
+    assert.deepEqual(run("damaged", "() => 3"), { value: 3, isCached: false });
+    assert.deepEqual(run("damaged", "() => 3"), { value: 3, isCached: true });
+  }
+});
+
+test("the cache is written once for each use", () => {
+  const fileAfter = (use: string): number => {
+    run("uses", "() => 5", use);
+    return statSync(join(directory, "uses.code")).ino;
+  };
+  const first = fileAfter("first");
+  assert.equal(fileAfter("first"), first);
+  const second = fileAfter("second");
+  assert.notEqual(second, first);
+  assert.equal(fileAfter("first"), second);
+});
+
+test("positions in stack traces match the script's file", () => {
+  const position = `${join(directory, "throws")}:1:15`;
+  assert.throws(
+    () => run("throws", "() => { throw new Error('no') }"),
+    (error: Error) => error.stack?.includes(position) === true,
+  );
 });

@@ -1,84 +1,104 @@
-import { createHash, randomUUID } from "node:crypto";
+import { isAscii } from "node:buffer";
 import { accessSync, constants, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import { cachedDataVersionTag } from "node:v8";
 import { Script } from "node:vm";
+import { crc32 } from "node:zlib";
 
-const DIGEST = "sha256";
-const DIGEST_BYTES = 32;
+const CHECKSUM_BYTES = 4;
+const NEWLINE = 10;
 
-/** A CommonJS file that runs from code compiled by an earlier process. */
-export interface CachedProgram<Exports> {
-  readonly exports: Exports;
-  /** Whether the program runs from cached code. */
+/** The contents of a cache file: a checksum of the rest, a line of JSON, and the code. */
+interface SavedCode {
+  /** Identifies the engine and the source that the code belongs to. */
+  readonly origin: string;
+  /** The uses of the script whose functions the code contains. */
+  readonly uses: readonly string[];
+  readonly code: Buffer;
+}
+
+/**
+ * A script whose compiled code is cached next to its file. That location is safe, because anyone who
+ * can modify the cache can also modify the script. Node's own cache is not used, because it requires
+ * Node 22.1 or later, and lacks the functions that V8 compiles on their first call.
+ */
+export class CachedScript {
+  /** Whether the script runs from cached code. */
   readonly isCached: boolean;
-  /**
-   * Saves the functions compiled so far, unless `isCached` is true. Takes about 30 ms. V8's flags
-   * must not have changed since startup, because V8 rejects code that was saved with different
-   * flags.
-   */
-  save(): void;
-}
+  private readonly script: Script;
+  private readonly cacheFile: string;
+  private readonly flags = cachedDataVersionTag();
+  /** See `SavedCode.origin`; null if no other process could use the code. */
+  private readonly origin: string | null;
+  private uses: readonly string[] = [];
 
-/**
- * Runs a CommonJS file and caches its compiled code next to it. That location is safe, because
- * anyone who can modify the cache can also modify the program. Node's own cache is not used,
- * because it requires Node 22.1 or later.
- */
-export function runCached<Exports>(path: string): CachedProgram<Exports> {
-  // The wrapper is on a separate line, so that the program's columns match those of its file.
-  const source = `(function (exports, require, module, __filename) { "use strict";\n${readFileSync(path)}\n})`;
-  const saved = `${path}.code`;
-  const origin = Buffer.from(engineIdentity() + source);
-  const cachedData = readCode(saved, origin);
-  const script = new Script(source, {
-    filename: path,
-    lineOffset: -1,
-    ...(cachedData === null ? {} : { cachedData }),
-  });
-  const module = { exports: {} };
-  script.runInThisContext()(module.exports, createRequire(path), module, path);
-  const isCached = cachedData !== null && script.cachedDataRejected !== true;
-  return {
-    exports: module.exports as Exports,
-    isCached,
-    save: () => {
-      if (!isCached && isWritable(dirname(path))) writeCode(saved, origin, script.createCachedData());
-    },
-  };
-}
-
-/**
- * Returns a string that identifies the Node executable and V8's flags. Compiled code refers to
- * objects inside the executable. V8 checks only its own version, and crashes if the code comes from
- * another release of Node 20.
- */
-function engineIdentity(): string {
-  const file = statSync(process.execPath, { throwIfNoEntry: false });
-  // If the executable has been replaced since this process started, no other process can use the
-  // compiled code.
-  const identity = file === undefined ? [randomUUID()] : [file.size, file.mtimeMs];
-  return [process.version, process.arch, ...identity, cachedDataVersionTag()].join();
-}
-
-/**
- * Returns the cached code if it was saved for exactly this `origin`, or null otherwise. `origin`
- * identifies the engine and the source. V8 itself checks only the length of the source, and would
- * run corrupt code.
- */
-function readCode(path: string, origin: Uint8Array): Buffer | null {
-  let bytes: Buffer;
-  try {
-    bytes = readFileSync(path);
-  } catch {
-    return null;
+  /** The first line of `source` precedes the file's text, so that positions match those of the file. */
+  constructor(path: string, source: Buffer) {
+    const engine = engineIdentity();
+    this.cacheFile = `${path}.code`;
+    this.origin = engine === null ? null : [engine, this.flags, source.length, crc32(source)].join();
+    const saved = this.read();
+    // Decoding UTF-8 takes many times as long as copying.
+    const text = source.toString(isAscii(source) ? "latin1" : "utf8");
+    this.script = new Script(text, { filename: path, lineOffset: -1, ...(saved && { cachedData: saved.code }) });
+    this.isCached = saved !== null && this.script.cachedDataRejected !== true;
+    if (saved !== null && this.isCached) this.uses = saved.uses;
   }
-  const code = bytes.subarray(DIGEST_BYTES);
-  return computeDigest(origin, code).equals(bytes.subarray(0, DIGEST_BYTES)) ? code : null;
+
+  /** Runs the script, and returns the value of its last statement. */
+  run(): unknown {
+    return this.script.runInThisContext();
+  }
+
+  /**
+   * Saves the functions compiled so far, unless the cache already has those of this `use`. Takes about
+   * 20 ms per MB of source. Does nothing once V8's flags have changed, because V8 would reject the code.
+   */
+  save(use: string): void {
+    const { origin, cacheFile } = this;
+    if (this.uses.includes(use) || origin === null) return;
+    this.uses = [...this.uses, use];
+    if (cachedDataVersionTag() !== this.flags || !isWritable(dirname(cacheFile))) return;
+    const compiled = this.script.createCachedData();
+    // V8 discards functions that have not run for a long time, so the file may have more of them.
+    const before = this.isCached ? this.read() : null;
+    const code = before !== null && before.code.length > compiled.length ? before.code : compiled;
+    write(cacheFile, { origin, uses: this.uses, code });
+  }
+
+  /**
+   * Returns the cached code if it is intact and was saved for this engine and source, or null
+   * otherwise. V8 itself checks only the length of the source, and would run corrupt code.
+   */
+  private read(): SavedCode | null {
+    try {
+      const bytes = readFileSync(this.cacheFile);
+      if (bytes.readUInt32BE() !== crc32(bytes.subarray(CHECKSUM_BYTES))) return null;
+      const end = bytes.indexOf(NEWLINE, CHECKSUM_BYTES);
+      const { origin, uses } = JSON.parse(bytes.toString("utf8", CHECKSUM_BYTES, end)) as SavedCode;
+      return origin === this.origin ? { origin, uses, code: bytes.subarray(end + 1) } : null;
+    } catch {
+      // The file is missing, unreadable or truncated.
+      return null;
+    }
+  }
 }
 
-function isWritable(folder: string): boolean {
+let identity: string | null | undefined;
+
+/**
+ * Returns a string that identifies the Node executable; null if it has been deleted. Compiled code
+ * refers to objects inside the executable. V8 checks only its own version, and crashes if the code
+ * comes from another release of Node 20.
+ */
+export function engineIdentity(): string | null {
+  if (identity !== undefined) return identity;
+  const file = statSync(process.execPath, { throwIfNoEntry: false });
+  identity = file === undefined ? null : [process.version, process.arch, file.size, file.mtimeMs].join();
+  return identity;
+}
+
+export function isWritable(folder: string): boolean {
   try {
     accessSync(folder, constants.W_OK);
     return true;
@@ -88,14 +108,17 @@ function isWritable(folder: string): boolean {
 }
 
 /**
- * Replaces the cache file atomically, because several brokers may write it at the same time.
- * Ignores failures, such as a full disk or another process reading the file on Windows. After a
- * failure, the program is compiled again at the next start.
+ * Replaces the cache file atomically, because several processes and threads may write it at the same
+ * time. Ignores failures, such as a full disk or another process reading the file on Windows. After a
+ * failure, the script is compiled again at the next start.
  */
-function writeCode(path: string, origin: Uint8Array, code: Uint8Array): void {
-  const temporary = `${path}.${process.pid}`;
+function write(path: string, { code, ...header }: SavedCode): void {
+  const temporary = `${path}.${Math.random().toString(36).slice(2)}.code`;
+  const bytes = Buffer.concat([Buffer.alloc(CHECKSUM_BYTES), Buffer.from(`${JSON.stringify(header)}\n`), code]);
+  bytes.writeUInt32BE(crc32(bytes.subarray(CHECKSUM_BYTES)));
   try {
-    writeFileSync(temporary, Buffer.concat([computeDigest(origin, code), code]));
+    // Whatever the umask, other users must not be able to change the code.
+    writeFileSync(temporary, bytes, { flag: "wx", mode: 0o644 });
     renameSync(temporary, path);
   } catch {
     remove(temporary);
@@ -108,8 +131,4 @@ function remove(path: string): void {
   } catch {
     // A virus scanner may have the file open on Windows. A leftover file is never read.
   }
-}
-
-function computeDigest(origin: Uint8Array, code: Uint8Array): Buffer {
-  return createHash(DIGEST).update(origin).update(code).digest();
 }

@@ -1,8 +1,9 @@
-import { existsSync, realpathSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import { DISTRIBUTION } from "../distribution.js";
 import { nodeVersionProblem } from "../node-version.js";
-import { type CachedProgram, runCached } from "./code-cache.js";
+import { CachedScript } from "./code-cache.js";
 import type { ServeOptions } from "./node-process.js";
 import { reportFailures } from "./report-failures.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
@@ -36,9 +37,14 @@ export async function serve(options: ServeOptions): Promise<void> {
   });
 }
 
-async function load(): Promise<CachedProgram<Program>> {
-  if (existsSync(BUNDLE)) return runCached<Program>(fileURLToPath(BUNDLE));
-  return { exports: await import("./serve-node.js"), isCached: false, save: () => undefined };
+async function load(): Promise<{ exports: Program; save(): void }> {
+  if (!existsSync(BUNDLE)) return { exports: await import("./serve-node.js"), save: () => undefined };
+  const path = fileURLToPath(BUNDLE);
+  const head = Buffer.from('(function (exports, require, module, __filename) { "use strict";\n');
+  const script = new CachedScript(path, Buffer.concat([head, readFileSync(path), Buffer.from("\n})")]));
+  const module = { exports: {} };
+  (script.run() as (...scope: unknown[]) => void)(module.exports, createRequire(path), module, path);
+  return { exports: module.exports as Program, save: () => script.save("start") };
 }
 
 const USAGE = "usage: node main.cjs [--config FILE] [--cluster-id ID] [--set NAME=VALUE]…";
