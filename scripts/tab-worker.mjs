@@ -117,6 +117,10 @@ const REPLACEMENTS = {
     ExpireDelegationToken: BOTH,
     DescribeDelegationToken: BOTH,
   }),
+  // The page's brokers are not strict, so they never delay metadata.
+  "core/server/metadata-delay": `export class MetadataDelay {
+    constructor(ports, apply) { this.onCommit = apply; } flush() {} abandon() {} stop() {}
+  }`,
   // The simulated brokers have no environment variables.
   "core/config/environment": "export const environmentProperties = () => [];",
   "core/config/security/image-variables":
@@ -133,6 +137,7 @@ const REPLACEMENTS = {
   // The page cannot set quotas, change features or voters, or move replicas between directories.
   ...advertisedOnly("describe-client-quotas", { DescribeClientQuotas: BROKER }),
   ...advertisedOnly("alter-replica-log-dirs", { AlterReplicaLogDirs: BROKER }),
+  "core/replication/moves/directory-moves": "export const openMoves = () => null;",
   "core/metadata/controller/client-quotas": "export const alterClientQuotas = undefined;",
   "core/metadata/controller/features": "export const updateFeatures = undefined;",
   "core/raft/voters/auto-join": "export class AutoJoin { poll() { return Infinity; } }",

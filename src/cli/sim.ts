@@ -17,7 +17,7 @@ import { describeViolation, SeedRecording } from "./seed-recording.js";
  * Arguments of the simulator, `npm run sim -- …`. With `--seed N [--transcript] [--shrink]
  * [--open]`, it runs one seed, and `--open` writes a file that the console can play. With
  * `--seeds COUNT [--from N]`, it runs a batch and prints a summary. `--tiered` makes the topics of
- * these runs tiered. With
+ * these runs tiered, and `--directory-moves` moves their replicas between log directories. With
  * `--planted NAME [--seeds COUNT] [--open]`, it plants a bug and looks for a seed that exposes it.
  * `--planted list` prints the names of the available bugs. The exit code is 0 if all seeds are
  * clean or the planted bug was found, 1 if there was a violation or the planted bug was not found,
@@ -31,6 +31,7 @@ interface Arguments {
   open: boolean;
   shrink: boolean;
   tiered: boolean;
+  directoryMoves: boolean;
   keepGoing: boolean;
   planted: string | null;
 }
@@ -44,6 +45,7 @@ function parseArguments(words: readonly string[]): Arguments | string {
     open: false,
     shrink: false,
     tiered: false,
+    directoryMoves: false,
     keepGoing: false,
     planted: null,
   };
@@ -53,6 +55,7 @@ function parseArguments(words: readonly string[]): Arguments | string {
     else if (word === "--open") result.open = true;
     else if (word === "--shrink") result.shrink = true;
     else if (word === "--tiered") result.tiered = true;
+    else if (word === "--directory-moves") result.directoryMoves = true;
     else if (word === "--keep-going") result.keepGoing = true;
     else if (word === "--planted") {
       if (++i >= words.length) return "--planted needs the name of a bug";
@@ -94,7 +97,11 @@ function saveRecording(scenario: Scenario): void {
 }
 
 function runOne(seed: number, args: Arguments): number {
-  const result = runSeed(seed, productionParts(), { verbose: args.transcript, isTiered: args.tiered });
+  const result = runSeed(seed, productionParts(), {
+    verbose: args.transcript,
+    isTiered: args.tiered,
+    hasDirectoryMoves: args.directoryMoves,
+  });
   if (args.transcript) for (const line of result.transcript) print(line);
   else {
     for (const line of describeScenario(result.scenario)) print(line);
@@ -132,6 +139,7 @@ function runMany(args: Arguments, count: number): number {
       return args.keepGoing || !failed || args.seeds !== null;
     },
     args.tiered,
+    args.directoryMoves,
   );
   const cpu = cpuSeconds() - started;
   print(

@@ -38,8 +38,9 @@ export class BatchSummary {
    */
   neverMet(): string[] {
     if (this.seeds < 200) return [];
-    // Tiered scenarios have no restore.
-    const isExempt = (name: string): boolean => name === "cluster restored" && this.counters.has("segment uploaded");
+    // Scenarios with tiers or with moves between log directories have no restore.
+    const hasNoRestore = this.counters.has("segment uploaded") || this.counters.has("log directory requested");
+    const isExempt = (name: string): boolean => name === "cluster restored" && hasNoRestore;
     return REQUIRED_EVENTS.filter((name) => !this.counters.has(name) && !isExempt(name));
   }
 
@@ -126,13 +127,14 @@ export function runBatch(
   parts: WorldParts,
   onSeed: (result: SeedResult & { deterministic: boolean }) => boolean,
   isTiered = false,
+  hasDirectoryMoves = false,
 ): BatchSummary {
   const summary = new BatchSummary();
   for (let seed = from; seed < from + count; seed++) {
     const result = runSeed(
       seed,
       parts,
-      { verbose: false, isTiered },
+      { verbose: false, isTiered, hasDirectoryMoves },
       ({ violation }) => violation !== null || seed % REPEAT_INTERVAL === 0,
     );
     summary.add(result);

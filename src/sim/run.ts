@@ -2,6 +2,7 @@ import type { Violation } from "./checkers/violation.js";
 import { formatLine } from "./log-ring.js";
 import { type Scenario, scenarioFromSeed } from "./scenario.js";
 import { withTiers } from "./tiers/tier-plan.js";
+import { withDirectoryMoves } from "./workload/directory-moves.js";
 import { World, type WorldParts } from "./world.js";
 
 /** Result of a simulated run. */
@@ -23,6 +24,8 @@ export interface RunOptions {
   readonly verbose: boolean;
   /** Whether `runSeed` makes the topics tiered. */
   readonly isTiered?: boolean;
+  /** Whether `runSeed` moves replicas between log directories. */
+  readonly hasDirectoryMoves?: boolean;
 }
 
 export function runScenario(scenario: Scenario, parts: WorldParts, options: RunOptions): SeedResult {
@@ -51,7 +54,9 @@ export function runSeed(
   options: RunOptions,
   repeats: (first: SeedResult) => boolean = () => true,
 ): SeedResult & { deterministic: boolean } {
-  const scenario = options.isTiered === true ? withTiers(scenarioFromSeed(seed)) : scenarioFromSeed(seed);
+  let scenario = scenarioFromSeed(seed);
+  if (options.isTiered) scenario = withTiers(scenario);
+  if (options.hasDirectoryMoves) scenario = withDirectoryMoves(scenario);
   const first = runScenario(scenario, parts, options);
   if (!repeats(first)) return { ...first, deterministic: true };
   const second = runScenario(scenario, parts, options);

@@ -60,6 +60,8 @@ export interface Scenario {
   readonly hasQuotas: boolean;
   /** Whether partitions are reassigned and replication is throttled during the run. */
   readonly hasMoves?: boolean;
+  /** Whether replicas move between log directories. Only `withDirectoryMoves` sets it. */
+  readonly hasDirectoryMoves?: boolean;
   /** Times at which a snapshot is taken and restored; undefined if there is no restore. */
   readonly restore?: { readonly takenAtMs: number; readonly atMs: number };
   /** Behaviour of the brokers' worker threads. */
@@ -622,6 +624,7 @@ export function describeScenario(scenario: Scenario): string[] {
     ...(scenario.hasAuthorizer ? ["access control entries are created and deleted"] : []),
     ...(scenario.hasMoves ? ["partitions are reassigned, and replication is throttled"] : []),
     ...(scenario.tiers === undefined ? [] : [`tiered storage: ${JSON.stringify(scenario.tiers)}`]),
+    ...(scenario.hasDirectoryMoves ? ["replicas move between log directories"] : []),
     ...(scenario.hasQuotas ? ["client quotas are set and removed"] : []),
     ...(scenario.transactions === null ? [] : [describeTransactions(scenario.transactions)]),
     ...(scenario.restore === undefined ? [] : [describeRestore(scenario.restore)]),

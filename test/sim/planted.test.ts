@@ -20,6 +20,7 @@ const LIKELY_SEEDS: Record<string, number> = {
   "late-end-not-fenced": 13,
   "no-leader-taken-for-deleted": 2,
   "isr-ignored-in-a-restore": 2,
+  "switch-without-last-records": 5,
 };
 
 for (const bug of PLANTED_BUGS.filter(({ isRare }) => !isRare)) {

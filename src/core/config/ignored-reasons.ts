@@ -53,7 +53,7 @@ export const IGNORED_REASONS: readonly (readonly [names: RegExp, reason: string]
     /^sasl\.oauthbearer\.scope\.claim\.name$/,
     "Only an authorizer written in Java could read a token's scope. ACLs apply to its subject.",
   ],
-  [/alter\.log\.dirs/, "Replicas do not move between log directories."],
+  [/^alter\.log\.dirs/, "Moves between log directories are paced evenly, without time windows."],
   [
     /^remote\.|local\.retention\.|\.tiered\./,
     "These tune parts of Apache Kafka's tiered storage that Holdfast does not have.",

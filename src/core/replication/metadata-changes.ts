@@ -4,11 +4,13 @@ import { type MetadataImage, type PartitionImage, RECOVERING } from "../metadata
 import { directoryOf, isReservedDirectory } from "../metadata/partition.js";
 import { DiskError, type TimerTask } from "../ports/index.js";
 import type { Log } from "../storage/log.js";
+import type { DirectoryMoves } from "./moves/directory-moves.js";
 import { Partition, type PartitionOwner } from "./partition.js";
 import type { PartitionSet } from "./partition-set.js";
 
 interface MetadataChangesOwner extends PartitionOwner {
   readonly fetchers: { assignFetcher(partition: Partition): void };
+  readonly moves: DirectoryMoves | null;
   /** Called when the controller has elected this replica although it had reported its damage. */
   onElectedDamaged(partition: Partition, log: Log): void;
   /** Called after each change of a partition. */
@@ -140,6 +142,7 @@ export class MetadataChanges implements TimerTask {
     const partition = new Partition(this.manager, topic, topicId, image);
     partition.log = this.openLog(partition, image);
     this.manager.configure(partition);
+    this.manager.moves?.onOpened(partition);
     const { log } = partition;
     if (log !== null && log.damage === null && directoryOf(image, this.manager.nodeId) === DIRECTORY_LOST) {
       const detail = "the log was damaged before this broker restarted, and has not caught up since";
@@ -155,7 +158,9 @@ export class MetadataChanges implements TimerTask {
    * Opens or creates the partition's log. Returns null if its directory is offline or the log
    * cannot be created.
    */
-  private openLog({ topic, topicId, index }: Partition, image: PartitionImage): Log | null {
+  private openLog(partition: Partition, image: PartitionImage): Log | null {
+    const { topic, topicId, index } = partition;
+    const { moves } = this.manager;
     const { logs, topics } = this.manager.options;
     const found = logs.log(topic, index);
     if (found !== undefined) {
@@ -167,7 +172,7 @@ export class MetadataChanges implements TimerTask {
     const info = logs.directories().find((one) => one.id === directory);
     // The partition's log is in a failed directory. An empty log in another directory would look
     // complete.
-    if (info !== undefined && !info.online) return null;
+    if (info?.online === false || moves?.isOffline(partition)) return null;
     const isElsewhere = info === undefined && !isReservedDirectory(directory);
     if (isElsewhere && logs.directories().some(({ id }) => id === "")) return null;
     const missingEnd = this.isStarting ? logs.missingEndOf(topic, topicId, index) : 0;
@@ -181,7 +186,7 @@ export class MetadataChanges implements TimerTask {
       const config = topics.valuesOf(topic, this.manager.image).log;
       const log = logs.create(topic, topicId, index, {
         config,
-        directoryId: info?.id,
+        directoryId: moves?.takeRemembered(partition) ?? info?.id,
         missingEnd: isMissing ? missingEnd : undefined,
       });
       log.setUnverified(this.isStarting && logs.mayHaveLostLogs);
@@ -200,6 +205,7 @@ export class MetadataChanges implements TimerTask {
     this.manager.fetchers.assignFetcher(partition);
     this.partitionSet.remove(partition);
     partition.log = null;
+    this.manager.moves?.onWithoutLog(partition);
     if (log?.topicId === partition.topicId) logs.delete(partition.topic, partition.index);
   }
 

@@ -24,6 +24,7 @@ import { HoleRepairs } from "./hole-repairs.js";
 import { shrinkIsr } from "./isr-changes.js";
 import { IsrProposals } from "./isr-proposals.js";
 import { MetadataChanges } from "./metadata-changes.js";
+import type { DirectoryMoves } from "./moves/directory-moves.js";
 import type { AppendPart } from "./operations/append-operation.js";
 import type { FetchOperation } from "./operations/fetch-operation.js";
 import { FetchSessions } from "./operations/fetch-session.js";
@@ -73,6 +74,8 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   isStopped = false;
   /** Tiered storage; null unless it is enabled. It must be set before `start`. */
   tiers: TierManager | null = null;
+  /** Moves between log directories; null if there is only one directory. It must be set before `start`. */
+  moves: DirectoryMoves | null = null;
 
   /** Operations that wait for replicas. */
   readonly operations: Operations;
@@ -161,6 +164,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   onAssigned(): void {
     if (this.hasNotifiedStarted || !this.isFirstImageApplied || this.assignments.hasUnreportedLoss) return;
     this.hasNotifiedStarted = true;
+    this.moves?.onStarted();
     this.options.hooks.onStarted?.();
   }
 
@@ -199,6 +203,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.assignments.stop();
     this.repairs.stop();
     this.tiers?.stop();
+    this.moves?.stop();
     this.lagCheck.stop();
     this.followers.stop();
     for (const partition of this.partitionSet.all()) {
@@ -345,7 +350,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   // --- called by partitions and their fetchers
 
   onOffline(partition: Partition): void {
-    this.fetchers.assignFetcher(partition);
+    this.onChanged(partition);
     this.operations.onLogProgress();
   }
 
@@ -361,9 +366,10 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   onChanged(partition: Partition): void {
     this.fetchers.assignFetcher(partition);
     const { log, image } = partition;
+    if (log === null) this.moves?.onWithoutLog(partition);
     if (log === null || this.repairs.isAcceptingLoss(partition)) return;
     this.clearIfRefetched(partition, log);
-    const wanted = log.damage === null ? log.directoryId : DIRECTORY_LOST;
+    const wanted = log.damage === null ? (this.moves?.wantedDirectory(partition) ?? log.directoryId) : DIRECTORY_LOST;
     if (directoryOf(image, this.nodeId) !== wanted || this.assignments.isPending(partition))
       this.assignments.assign(partition, wanted);
     if (image.leader !== NO_LEADER || !needsReport(partition)) return;

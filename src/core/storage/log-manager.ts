@@ -247,9 +247,10 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     completion: LoadCompletion,
     configOf: ((topic: string, topicId: Uuid) => LogConfig) | null = null,
     isHeld = false,
-  ): void {
+  ): LoadTask {
     this.loadTask = new LoadTask(this, this.context, completion, configOf);
     this.loadTask.start(isHeld);
+    return this.loadTask;
   }
 
   /** Continues a load that is held. Call this method once. */
@@ -308,6 +309,19 @@ export class LogManager implements CheckpointerOwner, TimerTask {
 
   logsIn(directory: LogDirectory): Iterable<Log> {
     return this.byDirectory.get(directory)?.values() ?? [];
+  }
+
+  /**
+   * Sets whether the inventory and the checkpoint files of `directory` have `log`, which is moving to
+   * or from there. Calls `done` once they are durable, unless the directory fails.
+   */
+  setListed(log: Log, directory: LogDirectory, isListed: boolean, done: () => void): void {
+    const key = partitionDirectoryName(log.topic, log.partition);
+    const logs = this.byDirectory.get(directory) as Map<string, Log>;
+    if (isListed) logs.set(key, log);
+    else if (logs.get(key) === log) logs.delete(key);
+    directory.staleCheckpoints.add(key);
+    if (directory.online && !this.isClosed) this.checkpointer.writeFiles(directory, true, done);
   }
 
   private get config(): StorageConfig {
@@ -548,8 +562,8 @@ export class LogManager implements CheckpointerOwner, TimerTask {
       duringSync,
     });
     if (duringSync) this.recordSyncFailure(directory);
-    for (const log of [...this.logsIn(directory)]) log.fail(error, duringSync);
-    for (const log of this.metadataLogs) if (log.parentDirectory === directory.path) log.fail(error, duringSync);
+    for (const log of [...this.logsIn(directory), ...this.metadataLogs])
+      if (log.parentDirectory === directory.path) log.fail(error, duringSync);
     this.loadTask?.onDirectoryFailed(directory);
     this.listener.onDirectoryFailed(directory, error);
   }

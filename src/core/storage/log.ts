@@ -44,16 +44,19 @@ export interface RunningCompaction {
  * The log of a partition. Appended records can be read from memory immediately, and are written at
  * the end of the turn. After `failure` is set, the log can no longer be read or written. Only this
  * class assigns its fields. Appends, truncations, rolls and replays change several parts of the log
- * together, so they use the whole class; the parts themselves do not know it.
+ * together, so they use the whole class; the parts themselves do not know it. Longer than
+ * 500 lines because every assignment is here.
  */
 export class Log implements LocalLog {
   readonly topic: string;
   readonly partition: number;
   readonly topicId: Uuid;
   /** Path and id of the log directory that contains this log. */
-  readonly parentDirectory: string;
-  readonly directoryId: Uuid;
-  readonly directory: string;
+  parentDirectory: string;
+  directoryId: Uuid;
+  directory: string;
+  /** Whether the log has a future log in another directory. Compaction pauses meanwhile. */
+  isMoving = false;
   /** Whether the partition's directory exists. An empty log may not have one yet. */
   hasDirectory: boolean;
   config: LogConfig;
@@ -88,7 +91,7 @@ export class Log implements LocalLog {
   readonly writer: LogWriter;
   readonly syncer: LogSyncer;
   readonly context: LogContext;
-  readonly reserve: DiskReserve;
+  reserve: DiskReserve;
   /** Number of truncations so far. If it changes during a read, the read starts again. */
   truncations = 0;
   /**
@@ -114,7 +117,7 @@ export class Log implements LocalLog {
     this.directory = identity.directory;
     this.hasDirectory = hasDirectory;
     this.config = config;
-    this.snapshots = new ProducerSnapshots(context, identity);
+    this.snapshots = new ProducerSnapshots(context, this);
     this.holes = new LogHoles(this);
     this.flushAfterWrite = context.flushAfterWrite;
     this.writer = new LogWriter(this, context);
@@ -207,6 +210,20 @@ export class Log implements LocalLog {
 
   setFlushAfterWrite(flushAfterWrite: boolean): void {
     this.flushAfterWrite = flushAfterWrite;
+  }
+
+  setMoving(isMoving: boolean): void {
+    this.isMoving = isMoving;
+    if (isMoving) this.compaction?.abort();
+  }
+
+  /** Continues in a folder that has the same files. No file may be open, and no operation may rely on a path. */
+  relocate(identity: LogIdentity): void {
+    this.parentDirectory = identity.parentDirectory;
+    this.directoryId = identity.directoryId;
+    this.directory = identity.directory;
+    this.reserve = this.context.reserveOf(identity.parentDirectory);
+    for (const segment of this.segments.all) segment.relocate(identity.directory);
   }
 
   onCompactionStarted(compaction: RunningCompaction): void {

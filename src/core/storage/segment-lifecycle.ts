@@ -134,14 +134,16 @@ export function exceedsRetention(
 class RemovalAfterSync implements DiskCompletion {
   private readonly log: Log;
   private readonly next: Segment;
+  private readonly directory: string;
 
   constructor(log: Log, next: Segment) {
     this.log = log;
+    this.directory = log.directory;
     this.next = next;
   }
 
   onDiskDone(error: DiskError | null): void {
-    if (this.log.failure !== null) return;
+    if (this.log.failure !== null || this.log.directory !== this.directory) return;
     if (error !== null) {
       this.log.fail(error, true);
       return;

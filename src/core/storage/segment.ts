@@ -91,7 +91,7 @@ export class Segment {
    */
   isRemoved = false;
   private readonly pool: FilePool;
-  private readonly pathPrefix: string;
+  private pathPrefix: string;
 
   constructor(pool: FilePool, directory: string, baseOffset: number, config: LogConfig, nowMs: number, random: number) {
     this.baseOffset = baseOffset;
@@ -175,6 +175,12 @@ export class Segment {
     this.offsetIndex.path = this.pathPrefix + INDEX_SUFFIX + suffix;
     this.timeIndex.path = this.pathPrefix + TIME_INDEX_SUFFIX + suffix;
     this.transactionIndex.path = this.pathPrefix + TRANSACTION_INDEX_SUFFIX + suffix;
+  }
+
+  /** Changes the folder of all paths. Does not move the files. */
+  relocate(directory: string): void {
+    this.pathPrefix = `${directory}/${offsetName(this.baseOffset)}`;
+    this.setSuffix("");
   }
 
   /**

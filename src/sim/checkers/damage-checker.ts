@@ -35,7 +35,7 @@ export class DamageChecker {
     for (const path of paths) {
       const [, , name] = path.split("/");
       if (name === undefined) this.isEverythingHit = true;
-      else this.hitFolders.add(name);
+      else this.hitFolders.add(name.replace(/\.\w+-future$/, ""));
     }
   }
 
@@ -65,7 +65,7 @@ export class DamageChecker {
    * If no such batch is known, the result has a gap.
    */
   presumedBatches(checker: PartitionChecker, log: LogProbe): ShadowBatch[] {
-    const stored = new Map(this.intactBatches(checker, [folderOf(log)]).map((batch) => [batch.base, batch]));
+    const stored = new Map(this.intactBatches(checker, [log.directory]).map((batch) => [batch.base, batch]));
     const shadow = checker.shadow(this.node.id);
     const batches: ShadowBatch[] = [];
     for (let offset = log.localLogStartOffset; offset < log.logEndOffset; ) {
@@ -80,7 +80,7 @@ export class DamageChecker {
   firstUnrepaired(checker: PartitionChecker, log: LogProbe): number {
     if (!this.isHit(checker) || checker.tainted) return -1;
     let offset = log.localLogStartOffset;
-    for (const { base, last } of this.intactBatches(checker, [folderOf(log)])) {
+    for (const { base, last } of this.intactBatches(checker, [log.directory])) {
       if (base > offset) break;
       offset = Math.max(offset, last + 1);
     }
@@ -89,7 +89,7 @@ export class DamageChecker {
 
   /** Returns whether a fault has damaged the log, and its files have no intact batch at `offset`. */
   lacksBatchAt(checker: PartitionChecker, log: LogProbe, offset: number): boolean {
-    return this.isHit(checker) && this.intactBatches(checker, [folderOf(log)]).every(({ base }) => base !== offset);
+    return this.isHit(checker) && this.intactBatches(checker, [log.directory]).every(({ base }) => base !== offset);
   }
 
   /** Called before a replica removes its batches from `offset` on. */
@@ -98,7 +98,7 @@ export class DamageChecker {
     const committedEnd = checker.tainted ? log.highWatermark : checker.trueHighWatermark;
     if (offset >= Math.min(committedEnd, log.appendEndOffset)) return;
     const reference = checker.tainted ? checker.shadow(this.node.id) : checker.truth;
-    const batches = this.intactBatches(checker, [folderOf(log)]).filter((batch) => {
+    const batches = this.intactBatches(checker, [log.directory]).filter((batch) => {
       const committed = reference.find(batch.base);
       const isRemoved = batch.base >= Math.max(offset, log.localLogStartOffset) && batch.last < log.appendEndOffset;
       return isRemoved && batch.last < committedEnd && committed !== null && isSameBatch(batch, committed);
@@ -153,8 +153,4 @@ export class DamageChecker {
       .flatMap((folder) => readIntactBatches(this.node.disk, folder))
       .filter((batch) => checker.wasAppended(batch));
   }
-}
-
-export function folderOf(log: LogProbe): string {
-  return `${log.parentDirectory}/${log.topic}-${log.partition}`;
 }

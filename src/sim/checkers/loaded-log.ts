@@ -1,5 +1,4 @@
 import type { ScenarioCluster } from "../scenario-cluster.js";
-import { folderOf } from "./damage-checker.js";
 import { readLogDirectory } from "./disk-log.js";
 import type { NodeState } from "./node-state.js";
 import type { PartitionChecker } from "./partition-checker.js";
@@ -22,7 +21,7 @@ export function reconcileLoadedLog(
   if (shadow.batches.length > 0) world.count("log recovered");
   // After a failed sync, the page cache may lose any page that was not durable yet.
   const [hole] = log.holes.all;
-  if (hole !== undefined && state.node.damaged && hole.from >= flushed) state.damage.onDamaged([folderOf(log)]);
+  if (hole !== undefined && state.node.damaged && hole.from >= flushed) state.damage.onDamaged([log.directory]);
   const isHit = state.damage.isHit(checker);
   if (isHit) {
     // A damaged log may have lost anything. The other checks see to it that the loss does no harm.
@@ -42,7 +41,7 @@ export function reconcileLoadedLog(
 function reconcileIntactLog(state: NodeState, log: LogProbe, checker: PartitionChecker): void {
   const { node } = state;
   const shadow = checker.shadow(node.id);
-  const found = readLogDirectory(node.disk, folderOf(log), log.logEndOffset);
+  const found = readLogDirectory(node.disk, log.directory, log.logEndOffset);
   const lossy = state.lostPower || node.damaged;
   let required = lossy ? shadow.flushed : shadow.written;
   // A log that was emptied to restart at a higher offset has nothing to lose until its next write.

@@ -13,8 +13,8 @@ export interface LogProbe {
   readonly topic: string;
   readonly partition: number;
   readonly topicId: string;
-  /** The log directory that contains the log's folder. */
-  readonly parentDirectory: string;
+  /** Path of the log's folder. */
+  readonly directory: string;
   readonly isUnverified?: boolean;
   /** The disk error that took the log out of service, if any. */
   readonly failure?: object | null;

@@ -56,7 +56,7 @@ function logOf(lastSequence: number, logStartOffset = 0): LogProbe {
     logEndOffset: 9,
     flushedOffset: 9,
     damage: null,
-    parentDirectory: "/data",
+    directory: "/data/t-0",
     highWatermark: 0,
     holes: { all: [] },
     segments: { all: [] },

@@ -15,6 +15,7 @@ import {
   MISSING_LOG_CREATED_EMPTY,
   SHORT_VOTER_VOTES,
 } from "./damage.js";
+import { SWITCH_BEFORE_SYNC, SWITCH_WITHOUT_LAST_RECORDS } from "./directory-moves.js";
 import { BATCH_SKIPPED_AT_LOAD, OLD_GENERATION_COMMITS } from "./groups.js";
 import type { PlantedBug } from "./plant.js";
 import { VOTE_BEFORE_FSYNC } from "./raft.js";
@@ -115,4 +116,6 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ABORTS_OF_ONE_SEGMENT,
   REMOTE_SNAPSHOT_SKIPPED,
   COPIES_COUNTED_TWICE,
+  SWITCH_BEFORE_SYNC,
+  SWITCH_WITHOUT_LAST_RECORDS,
 ];

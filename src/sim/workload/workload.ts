@@ -6,6 +6,7 @@ import type { SimProcess } from "../kernel/process.js";
 import { AclWorkload } from "./acls.js";
 import { type ClusterClient, clientFor } from "./client.js";
 import { PartitionReader } from "./consumer.js";
+import { DirectoryMoveWorkload } from "./directory-moves.js";
 import { GroupWorkload } from "./groups.js";
 import { History } from "./history.js";
 import { MoveWorkload } from "./moves.js";
@@ -49,6 +50,7 @@ export class Workload {
   private readonly acls: AclWorkload;
   private readonly quotas: QuotaWorkload;
   private readonly moves: MoveWorkload;
+  private readonly directoryMoves: DirectoryMoveWorkload | null;
   readonly inFlight: number;
   acknowledged: number;
   private readonly admin: ClusterClient;
@@ -81,6 +83,7 @@ export class Workload {
     this.acls = new AclWorkload(world);
     this.quotas = new QuotaWorkload(world);
     this.moves = new MoveWorkload(world);
+    this.directoryMoves = world.scenario.hasDirectoryMoves ? new DirectoryMoveWorkload(world) : null;
     this.inFlight = world.scenario.inFlight;
     this.acknowledged = earlier?.workload.acknowledged ?? 0;
     this.producerNamePrefix = earlier === undefined ? "" : "restored/";
@@ -142,6 +145,7 @@ export class Workload {
     if (scenario.hasAuthorizer) this.world.later(900_000, () => this.acls.start());
     if (scenario.hasQuotas) this.world.later(950_000, () => this.quotas.start());
     if (scenario.hasMoves) this.world.later(scenario.chaosFromMs * 1000, () => this.moves.start());
+    if (this.directoryMoves !== null) this.world.later(scenario.chaosFromMs * 1000, () => this.directoryMoves?.start());
     const width = Math.min(scenario.partitionsPerRequest ?? 1, partitions.length);
     const everyUs = Math.floor((width * 1_000_000) / scenario.batchesPerSecond);
     const tick = () => {
@@ -382,6 +386,7 @@ export class Workload {
     this.acls.finish();
     this.quotas.finish();
     this.moves.finish();
+    this.directoryMoves?.finish();
     for (const lane of this.lanes) {
       if (lane.queuedBatches > 0 && !lane.tainted) {
         throw new Violation(31, `${lane.name} still has ${lane.queuedBatches} unacknowledged batches after healing`);

@@ -100,13 +100,11 @@ export const brokerDynamicOnly = [
       updateMode: "cluster-wide",
     },
   ),
-  ignored(
-    long(
-      "replica.alter.log.dirs.io.max.bytes.per.second",
-      LONG_MAX,
-      "medium",
-      "Maximum bytes per second for replica moves between log directories.",
-      { min: 0, updateMode: "cluster-wide" },
-    ),
+  long(
+    "replica.alter.log.dirs.io.max.bytes.per.second",
+    LONG_MAX,
+    "medium",
+    "Maximum bytes per second for replica moves between log directories.",
+    { min: 0, updateMode: "cluster-wide" },
   ),
 ] as const;

@@ -9,8 +9,18 @@ export const THROTTLE_CONFIGS = {
   leader: { rate: "leader.replication.throttled.rate", replicas: "leader.replication.throttled.replicas" },
   follower: { rate: "follower.replication.throttled.rate", replicas: "follower.replication.throttled.replicas" },
 } as const;
+/** The config that limits a broker's moves between its log directories. */
+export const MOVE_RATE_CONFIG = "replica.alter.log.dirs.io.max.bytes.per.second";
 export const THROTTLE_SIDES = ["leader", "follower"] as const;
 export type ThrottleSide = (typeof THROTTLE_SIDES)[number];
+
+/** Returns the rate that the dynamic config `name` sets for a broker, in bytes per second; infinite if none. */
+export function throttledRate({ configs }: MetadataImage, nodeId: number, name: string): number {
+  const own = configs.of(ConfigResource.broker, String(nodeId)).get(name);
+  const rate = Number(own ?? configs.of(ConfigResource.broker, "").get(name));
+  // The default, which means no limit, is the largest 64-bit number.
+  return Number.isSafeInteger(rate) && rate >= 0 ? rate : Number.POSITIVE_INFINITY;
+}
 
 /** This broker's replication throttles, as the dynamic configs define them. */
 export class ReplicationThrottles {
@@ -31,14 +41,9 @@ export class ReplicationThrottles {
     this.nodeId = config.nodeId;
   }
 
-  updateRates({ configs }: MetadataImage): void {
-    for (const side of THROTTLE_SIDES) {
-      const name = THROTTLE_CONFIGS[side].rate;
-      const own = configs.of(ConfigResource.broker, String(this.nodeId)).get(name);
-      const rate = Number(own ?? configs.of(ConfigResource.broker, "").get(name));
-      // The default, which means no limit, is the largest 64-bit number.
-      this[side].setRate(Number.isSafeInteger(rate) && rate >= 0 ? rate : Number.POSITIVE_INFINITY);
-    }
+  updateRates(image: MetadataImage): void {
+    for (const side of THROTTLE_SIDES)
+      this[side].setRate(throttledRate(image, this.nodeId, THROTTLE_CONFIGS[side].rate));
   }
 
   /** Returns whether a rate is set and the topic lists this broker's replica of partition `index`. */

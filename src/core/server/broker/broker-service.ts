@@ -11,6 +11,7 @@ import { ImageConfigs } from "../../metadata/image-configs.js";
 import type { MetadataLoader, MetadataPublisher } from "../../metadata/loader.js";
 import type { Ports, Timer, TimerTask } from "../../ports/index.js";
 import type { RaftNode } from "../../raft/raft-node.js";
+import { openMoves } from "../../replication/moves/directory-moves.js";
 import type { Partition } from "../../replication/partition.js";
 import { ReplicaManager } from "../../replication/replica-manager.js";
 import { replicaReports } from "../../replication/replica-reports.js";
@@ -129,7 +130,8 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
         else if (!this.isStopped) this.host.onJoinFailed(problem);
       });
     } else this.indexCache = findRemoteIndexCache(this.ports, this.parts.logs);
-    this.parts.logs.load(this, null, this.indexCache !== null);
+    this.replicas.moves = openMoves(this.replicas, this.parts.logs.load(this, null, true));
+    if (this.indexCache === null && !this.replicas.moves?.needsMetadata) this.parts.logs.resumeLoad();
   }
 
   /** Starts registering the broker. Call this method once the listeners are bound. */
@@ -252,11 +254,11 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
 
   onCaughtUp(): void {
     this.isCaughtUp = true;
-    if (this.indexCache !== null) {
-      const problem = tieredTopicsProblem(this.image, this.indexCache);
-      if (problem === null) this.parts.logs.resumeLoad();
-      else this.host.onJoinFailed(problem);
-    }
+    const { moves } = this.replicas;
+    const problem = this.indexCache === null ? null : tieredTopicsProblem(this.image, this.indexCache);
+    if (problem !== null) this.host.onJoinFailed(problem);
+    else if (moves?.needsMetadata) moves.settle(this.image);
+    else if (this.indexCache !== null) this.parts.logs.resumeLoad();
     this.serveIfPossible();
   }
 

@@ -2,6 +2,7 @@ import { CLUSTER_NAME } from "../../metadata/acls.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
+import { hasFutureName } from "../../storage/moves/future-folder.js";
 import { authorize } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { BrokerScope } from "../front/scope.js";
@@ -9,9 +10,9 @@ import type { BrokerScope } from "../front/scope.js";
 type Result = ResponseOf<typeof Apis.AlterReplicaLogDirs>["results"][number];
 
 /**
- * AlterReplicaLogDirs (key 34). Replicas cannot move between directories, so only a request for the
- * current directory succeeds. Other requests are rejected as unsupported. The replicas in `acceptLoss`
- * give up the holes that no other replica can fill.
+ * AlterReplicaLogDirs (key 34): starts, redirects or cancels moves between log directories, and
+ * responds without waiting for them. The replicas in `acceptLoss` give up the holes that no other
+ * replica can fill.
  */
 export const alterReplicaLogDirs = handler({
   api: Apis.AlterReplicaLogDirs,
@@ -27,8 +28,7 @@ export const alterReplicaLogDirs = handler({
     for (const { path, topics } of request.body.dirs) {
       for (const { name, partitions } of topics) {
         if (!results.has(name)) results.set(name, { topicName: name, partitions: [] });
-        for (const index of partitions)
-          addResult(name, index, isAllowed ? moveError(path, name, index, scope) : denied);
+        for (const index of partitions) addResult(name, index, isAllowed ? move(path, name, index, scope) : denied);
       }
     }
     let pending = 1;
@@ -62,10 +62,18 @@ function missingReplicaError(topic: string, index: number, scope: BrokerScope): 
   return isKnown ? ErrorCode.REPLICA_NOT_AVAILABLE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
-function moveError(path: string, topic: string, index: number, scope: BrokerScope): number {
-  if (!scope.config.logDirs.includes(path)) return ErrorCode.LOG_DIR_NOT_FOUND;
+function move(path: string, topic: string, index: number, scope: BrokerScope): number {
+  const { moves, options } = scope.replicas;
+  const directory = options.logs.openDirectories.find((each) => each.path === path);
+  if (!hasFutureName(topic, index)) return ErrorCode.INVALID_TOPIC_EXCEPTION;
+  if (directory === undefined) return ErrorCode.LOG_DIR_NOT_FOUND;
+  if (!directory.online) return ErrorCode.KAFKA_STORAGE_ERROR;
+  if (directory.cordoned) return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
   const partition = scope.replicas.partition(topic, index);
-  if (partition === null) return missingReplicaError(topic, index, scope);
+  if (partition === null) {
+    moves?.remember(topic, index, directory);
+    return missingReplicaError(topic, index, scope);
+  }
   if (partition.log === null) return ErrorCode.KAFKA_STORAGE_ERROR;
-  return partition.log.parentDirectory === path ? ErrorCode.NONE : ErrorCode.UNSUPPORTED_VERSION;
+  return moves?.move(partition, directory) ?? ErrorCode.NONE;
 }

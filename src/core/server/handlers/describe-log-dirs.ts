@@ -3,6 +3,7 @@ import { ErrorCode } from "../../protocol/errors.js";
 import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describe-log-dirs.js";
 import type { Input } from "../../protocol/schema.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
+import type { Log } from "../../storage/log.js";
 import { isAuthorized } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import { brokerHealth } from "./broker-health.js";
@@ -25,24 +26,20 @@ export const describeLogDirs = handler({
     const isRequested = (topic: string, index: number): boolean =>
       requested?.get(topic)?.has(index) ?? requested === null;
     const byDirectory = new Map<string, Map<string, DirectoryPartition[]>>();
+    const add = ({ topic, partition }: Log, path: string, partitionSize: number, lag: number, isFutureKey: boolean) => {
+      const topics = byDirectory.get(path) ?? new Map<string, DirectoryPartition[]>();
+      const partitions = topics.get(topic) ?? [];
+      byDirectory.set(path, topics.set(topic, partitions));
+      partitions.push({ partitionIndex: partition, partitionSize, offsetLag: Math.max(0, lag), isFutureKey });
+    };
     for (const { topic, index, log } of replicas.partitions()) {
-      if (log === null || !isRequested(topic, index)) continue;
-      let topics = byDirectory.get(log.parentDirectory);
-      if (topics === undefined) {
-        topics = new Map();
-        byDirectory.set(log.parentDirectory, topics);
-      }
-      let partitions = topics.get(topic);
-      if (partitions === undefined) {
-        partitions = [];
-        topics.set(topic, partitions);
-      }
-      partitions.push({
-        partitionIndex: index,
-        partitionSize: log.sizeInBytes,
-        offsetLag: Math.max(0, log.highWatermark - log.logEndOffset),
-        isFutureKey: false,
-      });
+      if (log !== null && isRequested(topic, index))
+        add(log, log.parentDirectory, log.sizeInBytes, log.highWatermark - log.logEndOffset, false);
+    }
+    for (const future of replicas.moves?.futureLogs() ?? []) {
+      const { log } = future;
+      if (isRequested(log.topic, log.partition))
+        add(log, future.folder.directory.path, future.sizeInBytes, log.logEndOffset - future.endOffset, true);
     }
     const results = replicas.options.logs.directories().map(({ path, online, cordoned: isCordoned }): Directory => {
       if (!online) return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, logDir: path, topics: [], isCordoned };

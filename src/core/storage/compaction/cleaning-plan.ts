@@ -24,7 +24,7 @@ export function planCleaning(log: Log, nowMs: number, evenIfClean = false): Clea
   if (!log.config.compact || log.failure !== null || log.damage !== null || log.isClosing) return null;
   // A cleaning would drop tombstones by age, and must not merge a segment that is being repaired.
   if (!log.context.isClockTrusted || log.holes.segments.length > 0) return null;
-  if (log.isTruncating || !log.hasTopicConfig) return null;
+  if (log.isMoving || log.isTruncating || !log.hasTopicConfig) return null;
   const end = cleanableEnd(log, nowMs);
   const first = log.segments.first.baseOffset;
   let firstDirtyOffset = Math.max(log.offsets.cleanedOffset, log.localLogStartOffset);

@@ -15,15 +15,26 @@ import type { LoadCompletion, LogManager } from "../log-manager.js";
 import type { LogDirectory, LogRecord } from "./log-directory.js";
 import { encodePartitionMetadata, readPartitionMetadata } from "./meta-properties.js";
 
+/** A folder in a log directory. */
+export interface FoundFolder {
+  readonly directory: LogDirectory;
+  readonly name: string;
+  /** How to load the folder, if the directory's own record does not describe it. */
+  readonly record?: LogRecord;
+}
+
 /**
  * Loads all logs after making new data directories durable. The work is spread over several turns.
  */
 export class LoadTask implements TimerTask, DiskCompletion {
+  /** The folders that remain to be loaded, from last to first. They may be changed while the load is held. */
+  readonly folders: FoundFolder[] = [];
+  /** Folders that are neither logs nor deleted or stray, such as future logs. */
+  readonly otherFolders: FoundFolder[] = [];
   private readonly manager: LogManager;
   private readonly context: LogContext;
   private readonly completion: LoadCompletion;
   private readonly configOf: ((topic: string, topicId: Uuid) => LogConfig) | null;
-  private readonly waiting: { readonly directory: LogDirectory; readonly name: string }[] = [];
   private current: { readonly directory: LogDirectory; readonly loader: LogLoader; readonly record: LogRecord } | null =
     null;
   private pendingSyncs = 0;
@@ -49,7 +60,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
     for (const directory of this.manager.openDirectories) {
       if (directory.online) this.guard(directory, () => this.collect(directory));
     }
-    this.waiting.reverse();
+    this.folders.reverse();
     this.onDiskDone(null);
   }
 
@@ -81,8 +92,8 @@ export class LoadTask implements TimerTask, DiskCompletion {
         timers.schedule(0, new TreeRemoval(this.context.ports, `${directory.path}/${entry.name}`));
       } else if (!isStrayDirectoryName(entry.name)) {
         const partition = parsePartitionDirectoryName(entry.name);
-        if (partition !== null && partition.topic !== METADATA_TOPIC)
-          this.waiting.push({ directory, name: entry.name });
+        if (partition?.topic !== METADATA_TOPIC)
+          (partition === null ? this.otherFolders : this.folders).push({ directory, name: entry.name });
       }
     }
     directory.keepBrokerEpoch(this.context.flushAfterWrite);
@@ -138,13 +149,13 @@ export class LoadTask implements TimerTask, DiskCompletion {
       });
       return true;
     }
-    const next = this.waiting.pop();
+    const next = this.folders.pop();
     if (next === undefined) return false;
-    if (next.directory.online) this.guard(next.directory, () => this.begin(next.directory, next.name));
+    if (next.directory.online) this.guard(next.directory, () => this.begin(next));
     return true;
   }
 
-  private begin(directory: LogDirectory, name: string): void {
+  private begin({ directory, name, record: given }: FoundFolder): void {
     const partition = parsePartitionDirectoryName(name) as { topic: string; partition: number };
     const path = `${directory.path}/${name}`;
     const topicId = this.readTopicId(directory, name);
@@ -157,7 +168,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
       directory: path,
     };
     const config = this.configOf?.(identity.topic, identity.topicId) ?? this.context.config.logConfig;
-    const record = directory.recordOf(name, identity.topicId, identity.partition);
+    const record = given ?? directory.recordOf(name, identity.topicId, identity.partition);
     this.current = { directory, loader: new LogLoader(this.context, identity, config, record), record };
   }
 

@@ -128,18 +128,24 @@ export class LogCheckpointer implements TimerTask {
       const directoryChanges = changes.filter(({ log }) => log.parentDirectory === directory.path);
       if (directoryChanges.length === 0) continue;
       const hasNew = directoryChanges.some(({ isNew }) => isNew);
-      let files = hasNew ? 5 : 3;
-      const onWritten = (): void => {
-        if (--files > 0) return;
+      this.writeFiles(directory, hasNew, () => {
         for (const change of directoryChanges) this.unrecorded.delete(change);
         for (const { log, done } of directoryChanges) if (log.failure === null) done();
-      };
-      this.writeRecoveryPoints(directory, onWritten);
-      this.writeLogStartOffsets(directory, onWritten);
-      if (!hasNew) continue;
-      this.writeCleanedOffsets(directory, onWritten);
-      this.writeHighWatermarks(directory, onWritten);
+      });
     }
+  }
+
+  /** Writes the inventory, the recovery points and the start offsets, and with `writesAll` the other files too. */
+  writeFiles(directory: LogDirectory, writesAll: boolean, done: () => void): void {
+    let files = writesAll ? 5 : 3;
+    const onWritten = (): void => {
+      if (--files === 0) done();
+    };
+    this.writeRecoveryPoints(directory, onWritten);
+    this.writeLogStartOffsets(directory, onWritten);
+    if (!writesAll) return;
+    this.writeCleanedOffsets(directory, onWritten);
+    this.writeHighWatermarks(directory, onWritten);
   }
 
   private writeRecoveryPoints(directory: LogDirectory, done: (() => void) | null): void {

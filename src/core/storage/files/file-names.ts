@@ -77,10 +77,15 @@ export function parsePartitionDirectoryName(name: string): { topic: string; part
 const MAX_DIRECTORY_NAME = 255;
 
 /**
- * Returns a unique name of the form `<topic>-<n>.<32 hex>-delete` (or `-stray`), at most 255
+ * Returns a unique name of the form `<topic>-<n>.<32 hex>-delete` (or `-stray`, or `-future`), at most 255
  * characters long.
  */
-export function setAsideName(topic: string, partition: number, random: Random, ending: "delete" | "stray"): string {
+export function setAsideName(
+  topic: string,
+  partition: number,
+  random: Random,
+  ending: "delete" | "stray" | "future",
+): string {
   const bytes = new Uint8Array(16);
   random.fill(bytes);
   let hex = "";

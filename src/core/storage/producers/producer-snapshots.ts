@@ -23,18 +23,18 @@ export class ProducerSnapshots {
   /** Offset at which the last `load` had to start without a snapshot; −1 if it found one. */
   missingAt = -1;
   private readonly ports: Ports;
-  private readonly directory: string;
+  private readonly log: LogIdentity;
   private readonly context: LogContext;
   /** Checksum of the log's name. */
   readonly owner: number;
   /** End offsets of the existing snapshots, in increasing order. */
   private offsets: number[] = [];
 
-  constructor(context: LogContext, { topic, partition, directory }: LogIdentity) {
+  constructor(context: LogContext, log: LogIdentity) {
     this.ports = context.ports;
-    this.directory = directory;
+    this.log = log;
     this.context = context;
-    this.owner = checksum(asciiBytes(`${topic} ${partition}`));
+    this.owner = checksum(asciiBytes(`${log.topic} ${log.partition}`));
   }
 
   /** Finds the existing snapshots in a directory listing. */
@@ -46,7 +46,7 @@ export class ProducerSnapshots {
     }
     for (const name of names) {
       const offset = parseOffsetName(name, WINDOWS_SUFFIX);
-      if (offset >= 0 && !this.offsets.includes(offset)) this.ports.disk.remove(`${this.directory}/${name}`);
+      if (offset >= 0 && !this.offsets.includes(offset)) this.ports.disk.remove(`${this.log.directory}/${name}`);
     }
     this.offsets.sort((a, b) => a - b);
   }
@@ -64,11 +64,11 @@ export class ProducerSnapshots {
   }
 
   private path(offset: number): string {
-    return `${this.directory}/${offsetName(offset)}${SNAPSHOT_SUFFIX}`;
+    return `${this.log.directory}/${offsetName(offset)}${SNAPSHOT_SUFFIX}`;
   }
 
   private windowsPath(offset: number): string {
-    return `${this.directory}/${offsetName(offset)}${WINDOWS_SUFFIX}`;
+    return `${this.log.directory}/${offsetName(offset)}${WINDOWS_SUFFIX}`;
   }
 
   /** Writes a snapshot of the state, without syncing it. Throws DiskError. */

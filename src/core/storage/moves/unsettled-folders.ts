@@ -1,0 +1,214 @@
+import type { Uuid } from "../../base/uuid.js";
+import { DiskError } from "../../ports/index.js";
+import type { FoundFolder, LoadTask } from "../directories/load-task.js";
+import type { LogDirectory } from "../directories/log-directory.js";
+import { readPartitionMetadata } from "../directories/meta-properties.js";
+import {
+  LOG_SUFFIX,
+  PARTITION_METADATA,
+  parsePartitionDirectoryName,
+  partitionDirectoryName,
+  setAsideName,
+} from "../files/file-names.js";
+import type { LogManager } from "../log-manager.js";
+import { deleteFutureFolder, type FutureFolder, parseFutureFolder } from "./future-folder.js";
+
+/** What the metadata says about this broker's replica of a partition. */
+export interface ReplicaPlace {
+  readonly topicId: Uuid;
+  /** Null if the metadata names no particular directory. */
+  readonly directoryId: Uuid | null;
+  readonly isOnlyReplica: boolean;
+}
+
+/**
+ * What must happen to a future folder that still exists when the logs are loaded.
+ * - `resume`: the log exists, and its move continues.
+ * - `wait`: the log may be in an offline directory, so the replica stays offline.
+ * - `orphan`: the log is lost, and the folder has only a part of it.
+ */
+export interface LeftFuture {
+  readonly folder: FutureFolder;
+  readonly fate: "resume" | "wait" | "orphan";
+}
+
+/** How to load a copy that its directory's inventory knows nothing about. */
+const UNKNOWN_LOG = {
+  clean: false,
+  mustRewrite: true,
+  recoveryPoint: 0,
+  writtenPoint: -1,
+  logStartOffset: 0,
+  highWatermark: 0,
+  cleanedOffset: 0,
+};
+
+/**
+ * The partitions with a future folder, or with a folder in several log directories. Only the
+ * metadata shows which folder is the log, so the logs are loaded after `settle`.
+ */
+export class UnsettledFolders {
+  /** The remaining future folders, by the plain name of their partition. */
+  readonly left = new Map<string, LeftFuture>();
+  private readonly logs: LogManager;
+  private readonly task: LoadTask;
+  private readonly partitions = new Map<string, { plain: FoundFolder[]; futures: FutureFolder[] }>();
+  /** Directories whose inventories must be rewritten before a log is written. */
+  private readonly outdated = new Set<LogDirectory>();
+
+  constructor(logs: LogManager, task: LoadTask) {
+    this.logs = logs;
+    this.task = task;
+    const foldersOf = (name: string) => {
+      const folders = this.partitions.get(name) ?? { plain: [], futures: [] };
+      this.partitions.set(name, folders);
+      return folders;
+    };
+    for (const folder of task.folders) foldersOf(folder.name).plain.unshift(folder);
+    for (const { directory, name } of task.otherFolders) {
+      const future = parseFutureFolder(directory, name);
+      if (future !== null) foldersOf(partitionDirectoryName(future.topic, future.partition)).futures.push(future);
+    }
+    for (const [name, { plain, futures }] of this.partitions)
+      if (plain.length === 1 && futures.length === 0) this.partitions.delete(name);
+    if (this.isEmpty) return;
+    // A switch may have renamed the old folder without a sync. It must not come back half deleted.
+    for (const each of logs.openDirectories)
+      this.guard(each, () => logs.context.ports.disk.syncDirectorySync(each.path));
+  }
+
+  get isEmpty(): boolean {
+    return this.partitions.size === 0;
+  }
+
+  /** Decides which folders are loaded, and resumes the load. `placeOf` returns null if the broker has no such replica. */
+  settle(placeOf: (topic: string, partition: number) => ReplicaPlace | null): void {
+    for (const [name, { plain, futures }] of this.partitions) {
+      const { topic, partition } = parsePartitionDirectoryName(name) as { topic: string; partition: number };
+      const place = placeOf(topic, partition);
+      const isNamed = ({ directory }: { directory: LogDirectory }): number =>
+        Number(directory.id === place?.directoryId);
+      const owned = plain.filter(({ directory }) => this.belongsTo(place, directory, `${directory.path}/${name}`));
+      let log: FoundFolder | undefined = owned.sort((a, b) => isNamed(b) - isNamed(a))[0];
+      const isListed = ({ directory }: FutureFolder): number => Number(directory.listedLogs.has(name));
+      for (const future of futures.sort((a, b) => isListed(b) - isListed(a) || isNamed(b) - isNamed(a))) {
+        const isTaken = plain.some(({ directory }) => directory === future.directory);
+        this.guard(future.directory, () => {
+          log = this.settleFuture(name, future, place, log, isTaken) ?? log;
+        });
+      }
+      if (log === undefined) continue;
+      // Of two logs with one name, the second to be loaded is set aside. The list is loaded from its end.
+      const { folders } = this.task;
+      if (folders.includes(log)) folders.splice(folders.indexOf(log), 1);
+      folders.push(log);
+    }
+    this.partitions.clear();
+    this.resumeLoad();
+  }
+
+  /** Returns the folder if it has become the partition's log. Throws DiskError. */
+  private settleFuture(
+    name: string,
+    future: FutureFolder,
+    place: ReplicaPlace | null,
+    log: FoundFolder | undefined,
+    isNameTaken: boolean,
+  ): FoundFolder | null {
+    const { directory } = future;
+    const { ports } = this.logs.context;
+    const directories = this.logs.openDirectories;
+    const isOwned = this.belongsTo(place, directory, future.path);
+    const isListed = !isNameTaken && directory.listedLogs.has(name);
+    const isNamed = place?.directoryId === directory.id;
+    if (log === undefined && isListed) {
+      // If the metadata names a missing directory, the log went on there while this one was offline.
+      const named = place?.directoryId ?? directory.id;
+      if (directories.some(({ id, online }) => online && id === named)) return this.promote(name, future);
+    }
+    if (isListed) {
+      directory.listedLogs.delete(name);
+      this.outdated.add(directory);
+    }
+    if (place === null || !isOwned || this.left.has(name)) deleteFutureFolder(ports, future);
+    else if (log !== undefined && log.directory !== directory) {
+      // After a failed sync, a comparison would see pages that are not on the disk.
+      if (directory.mustRewrite) this.removeSegments(future);
+      this.left.set(name, { folder: future, fate: "resume" });
+    } else if (log === undefined && directories.some(({ online }) => !online))
+      this.left.set(name, { folder: future, fate: "wait" });
+    else if (isNamed && place.isOnlyReplica && !isNameTaken) {
+      ports.logger.error(
+        "A log was lost at the end of its move; its copy, which may lack the last records, replaces it.",
+        {
+          path: future.path,
+        },
+      );
+      return { ...this.promote(name, future), record: UNKNOWN_LOG };
+    } else this.left.set(name, { folder: future, fate: "orphan" });
+    return null;
+  }
+
+  /** Returns whether the folder at `path` may be of the topic that the metadata has under its name. */
+  private belongsTo(place: ReplicaPlace | null, directory: LogDirectory, path: string): boolean {
+    let topicId: Uuid | null = null;
+    this.guard(directory, () => {
+      topicId = readPartitionMetadata(this.logs.context.ports.disk, `${path}/${PARTITION_METADATA}`);
+    });
+    return directory.online && (place === null || topicId === null || topicId === place.topicId);
+  }
+
+  private promote(name: string, { directory, path }: FutureFolder): FoundFolder {
+    const { disk, logger } = this.logs.context.ports;
+    disk.rename(path, `${directory.path}/${name}`);
+    disk.syncDirectorySync(directory.path);
+    logger.info("An interrupted move between log directories was completed.", { path: `${directory.path}/${name}` });
+    return { directory, name };
+  }
+
+  private removeSegments({ path }: FutureFolder): void {
+    const { disk } = this.logs.context.ports;
+    for (const { name } of disk.list(path).reverse()) if (name.endsWith(LOG_SUFFIX)) disk.remove(`${path}/${name}`);
+  }
+
+  private resumeLoad(): void {
+    const { outdated } = this;
+    for (const directory of outdated) directory.writeInventory("", () => outdated.delete(directory));
+    const onTimer = (): void => {
+      if (this.logs.isClosed) return;
+      if ([...outdated].some(({ online }) => online)) this.logs.context.ports.timers.schedule(1, { onTimer });
+      else this.logs.resumeLoad();
+    };
+    onTimer();
+  }
+
+  /**
+   * Sets the orphans aside, and deletes the future folders that no replica has taken. Call this method
+   * once the controller knows which logs are lost.
+   */
+  clearLeft(): void {
+    const { disk, random, logger } = this.logs.context.ports;
+    for (const [name, { folder, fate }] of this.left) {
+      this.left.delete(name);
+      if (fate !== "orphan") {
+        deleteFutureFolder(this.logs.context.ports, folder);
+        continue;
+      }
+      const path = `${folder.directory.path}/${setAsideName(folder.topic, folder.partition, random, "stray")}`;
+      this.guard(folder.directory, () => {
+        disk.rename(folder.path, path);
+        logger.warn("A log was lost during its move; the part that had been copied was set aside.", { path });
+        this.logs.context.onSetAside?.();
+      });
+    }
+  }
+
+  private guard(directory: LogDirectory, work: () => void): void {
+    try {
+      if (directory.online) work();
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.logs.fail(directory, error, false);
+    }
+  }
+}

@@ -1,0 +1,183 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { productionParts, runSeed } from "../../src/sim/index.js";
+import { sampleSize, unlessAllVariants } from "../support/variants.js";
+import { DirectoryCluster, FROM, META, TO } from "./directory-cluster.js";
+
+const RECORDS = 24;
+
+interface Run {
+  readonly cluster: DirectoryCluster;
+  readonly stopProducer: () => void;
+}
+
+/** Returns a cluster whose log has three segments and gets a record every 2 ms. */
+function underLoad(ackAfter: string): Run {
+  const cluster = new DirectoryCluster({ properties: { "holdfast.ack.after": ackAfter } }).open(0);
+  const stopProducer = cluster.keepProducing(0, 2);
+  cluster.until(() => cluster.written.length >= RECORDS, 5000, "the log is filled");
+  cluster.deleteRecords(3);
+  cluster.runOn(1, () => cluster.node(1).logs?.checkpointNow());
+  cluster.run(5);
+  return { cluster, stopProducer };
+}
+
+/**
+ * Moves the log, and calls `atStep` before each disk operation from the request to the removal of the
+ * old folder. The producer stops after the switch. Returns early once `isOver` is true.
+ */
+function move({ cluster, stopProducer }: Run, atStep: DirectoryCluster["watcher"], isOver = () => false): void {
+  cluster.watcher = atStep;
+  cluster.requestMove(TO);
+  const { simulation } = cluster;
+  for (const endMs = cluster.nowMs + 5000; !isOver() && cluster.folders().join() !== `${TO}/t-0`; simulation.step()) {
+    assert.ok(cluster.nowMs < endMs, `the move does not end\n${cluster.transcript()}`);
+    if (cluster.written.length > RECORDS + 20) stopProducer();
+  }
+  stopProducer();
+}
+
+/** Returns the disk operations of an undisturbed move. */
+function stepsOf(ackAfter: string): string[] {
+  const steps: string[] = [];
+  move(underLoad(ackAfter), (operation, path) => void steps.push(`${operation} ${path}`));
+  assert.ok(steps.length > 100);
+  return steps;
+}
+
+/** The gate runs every `interval`th step, and those around the two renames of the switch. */
+function sampled(steps: readonly string[], interval: number): number[] {
+  const isRename = (step = ""): boolean => /^rename \/\w+\/t-0[^/]*$/.test(step);
+  return [...steps.keys()].filter(
+    (at) => at % sampleSize(interval, 1) === 0 || [at - 1, at].some((near) => isRename(steps[near])),
+  );
+}
+
+/** Restarts the broker, and checks the records, the producer's state and the folders. */
+function assertRecovers(cluster: DirectoryCluster, required: number, where: string): void {
+  cluster.watcher = null;
+  cluster.restart(1);
+  const end = cluster.log().logEndOffset;
+  assert.ok(end >= required, `${where}: the log ends at ${end} instead of ${required}`);
+  cluster.written.length = Math.min(end, cluster.written.length);
+  // The first record is a retry, which must get its original offset.
+  const stopProducer = cluster.keepProducing(end - 1, 2);
+  cluster.until(() => cluster.written.length > end + 2, 5000, `${where}: the producer continues`);
+  stopProducer();
+  cluster.until(() => cluster.folders().length === 1, 5000, `${where}: one folder remains`);
+  cluster.untilIn(cluster.log().parentDirectory);
+  cluster.assertReadable(3);
+  cluster.assertNoDamage(where);
+}
+
+class Crash extends Error {}
+
+for (const [name, ackAfter, losesPower] of [
+  ["is killed", "write", false],
+  ["loses power", "write", true],
+  ["syncs every write and loses power", "fsync", true],
+] as const) {
+  test(`a broker that ${name} at any disk operation of a move loses nothing and leaves no folder behind`, () => {
+    const steps = stepsOf(ackAfter);
+    for (const step of sampled(steps, 31)) {
+      const run = underLoad(ackAfter);
+      const { cluster } = run;
+      const where = `step ${step} of ${steps.length}, ${steps[step]}`;
+      const log = cluster.log();
+      let count = 0;
+      const crashAtStep = (): undefined => {
+        if (count++ >= step) throw new Crash();
+      };
+      try {
+        move(run, crashAtStep, () => count > step);
+      } catch (error) {
+        if (!(error instanceof Crash)) throw error;
+        run.stopProducer();
+      }
+      assert.ok(count > step, where);
+      const hadFuture = cluster.folders().some((path) => path.startsWith(TO));
+      cluster.kill(1, losesPower);
+      // Apache Kafka does not start with two logs of one name.
+      assert.ok(cluster.folders().filter((path) => path.endsWith("/t-0")).length <= 1, where);
+      cluster.run(1);
+      assertRecovers(cluster, losesPower ? log.flushedOffset : cluster.written.length, where);
+      if (hadFuture && !losesPower) assert.deepEqual(cluster.folders(), [`${TO}/t-0`], where);
+    }
+  });
+}
+
+test("a broker that is shut down at any disk operation of a move completes it after its restart", () => {
+  const steps = stepsOf("write");
+  for (const step of sampled(steps, 97)) {
+    const run = underLoad("write");
+    const { cluster } = run;
+    let count = 0;
+    move(
+      run,
+      () => void count++,
+      () => count > step,
+    );
+    // Without the controller's response, the broker stops while the move is where it was.
+    cluster.runOn(1, () => cluster.node(1).replicas?.moves?.stop());
+    assert.equal(cluster.shutdown(1), "The node was shut down.");
+    assertRecovers(cluster, cluster.written.length, `step ${step}, ${steps[step]}`);
+    assert.deepEqual(cluster.folders(), [`${TO}/t-0`]);
+  }
+});
+
+test("a move that is cancelled or redirected at any disk operation ends in the requested directory", () => {
+  const steps = stepsOf("write");
+  for (const step of sampled(steps, 97)) {
+    const run = underLoad("write");
+    const { cluster } = run;
+    const path = step % 2 === 0 ? FROM : META;
+    let count = 0;
+    move(
+      { cluster, stopProducer: () => {} },
+      () => void count++,
+      () => count > step,
+    );
+    assert.equal(cluster.move(path), "NONE");
+    cluster.run(20);
+    run.stopProducer();
+    cluster.untilIn(path);
+    cluster.kill(1);
+    assertRecovers(cluster, cluster.written.length, `step ${step}, ${steps[step]}`);
+    assert.deepEqual(cluster.folders(), [`${path}/t-0`]);
+  }
+});
+
+for (const failing of [FROM, TO]) {
+  test(`a failure of the ${failing === TO ? "target" : "source"} at any disk operation of a move loses nothing`, () => {
+    const steps = stepsOf("write");
+    for (const step of sampled(steps, 97)) {
+      const run = underLoad("write");
+      const { cluster } = run;
+      const where = `step ${step}, ${steps[step]}`;
+      let count = 0;
+      const failFromStep = (_: string, path: string): string | undefined => {
+        if (count++ < step) return undefined;
+        run.stopProducer();
+        return path.startsWith(failing) ? "EIO" : undefined;
+      };
+      move(run, failFromStep, () => count > step);
+      cluster.run(1000);
+      // After a failed sync, the broker has stopped. Otherwise the controller must know whether it can lead.
+      if (cluster.running().length > 0)
+        assert.equal(cluster.partition().leader, cluster.log(1) === null ? -1 : 1, where);
+      cluster.kill(1);
+      assertRecovers(cluster, cluster.written.length, where);
+    }
+  });
+}
+
+test("moves between log directories keep all invariants under random faults", { skip: unlessAllVariants }, () => {
+  for (let seed = 1; seed <= 100; seed++) {
+    const options = { verbose: false, hasDirectoryMoves: true, isTiered: seed % 5 === 0 };
+    const result = runSeed(seed, productionParts(), options, () => seed % 50 === 0);
+    const command = `npm run sim -- --directory-moves${options.isTiered ? " --tiered" : ""} --seed ${seed}`;
+    assert.equal(result.violation?.message, undefined, command);
+    assert.ok(result.deterministic);
+    assert.ok(result.counters.has("log directory requested"));
+  }
+});
