@@ -343,6 +343,8 @@ const INVALID_VALUES: Readonly<Record<string, readonly string[] | string>> = {
   "--to-datetime": ["", "noon", "2026-13-01", "2026-02-30", "2026-01-31 12:00", "1700000000"],
   "--before-offset": NUMBERS,
   "--before-datetime": ["", "noon", "2026-13-01"],
+  "topic reassign --log-dir": ["", "x", "/mnt/b", "1=", "a=/mnt/b"],
+  "topic reassign --partitions": ["", "x", "1,1", "-1"],
   "topic reassign --brokers": ["", "x", "1,1", "1,"],
   "--throttle": [...NUMBERS, "0", "20", "20Mb", "20TB"],
   "--replicas": ["", "0", "0=", "x=1", "0=1,1"],

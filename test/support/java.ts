@@ -98,7 +98,7 @@ export class KafkaTools {
   }
 }
 
-const CLIENTS = ["Exchange.java", "ShareRate.java", "Tools.java", "TransactionRate.java"];
+const CLIENTS = ["Exchange.java", "LogDirs.java", "ShareRate.java", "Tools.java", "TransactionRate.java"];
 const FRAMEWORKS = ["Attached.java", "WordCount.java"];
 
 /** Returns the `java` arguments that run a class from Apache Kafka or from this project. */

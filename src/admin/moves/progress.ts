@@ -9,11 +9,11 @@ import { describeTopics } from "../topics/topics.js";
 import type { Move } from "./plan.js";
 import { runningBrokers } from "./throttles.js";
 
-const POLL_MS = 200;
+export const POLL_MS = 200;
 /** Interval between reports of the copied bytes, in ms. Each report lists the logs of all brokers. */
-const REPORT_MS = 5000;
+export const REPORT_MS = 5000;
 /** How long the cluster may fail to respond before a wait gives up, in ms. */
-const OUTAGE_LIMIT_MS = 60_000;
+export const OUTAGE_LIMIT_MS = 60_000;
 /** How long the brokers' metadata may lag behind the controller's, in ms. */
 const METADATA_LAG_MS = 10_000;
 

@@ -10,6 +10,8 @@ interface ReassignOptions extends CommonOptions {
   readonly brokers?: readonly number[];
   readonly replicationFactor?: number;
   readonly replicas: Placement[];
+  readonly logDir: { broker: number; path: string }[];
+  readonly partitions?: readonly number[];
   readonly throttle?: Throttle;
   readonly cancel?: boolean;
   readonly dryRun?: boolean;
@@ -21,7 +23,7 @@ export function addReassignCommand(topic: Command): void {
   addCommonOptions(
     topic
       .command("reassign")
-      .description("move the replicas of a topic to other brokers, and wait until they are in sync")
+      .description("move the replicas of a topic to other brokers or log directories, and wait until they are in sync")
       .argument("<topic>", "name of the topic", topicName),
   )
     .option("--brokers <ids>", "spread all replicas evenly over these brokers, such as 1,2,3", idParser("--brokers"))
@@ -36,6 +38,17 @@ export function addReassignCommand(topic: Command): void {
       each(parsePlacement),
       [],
     )
+    .option(
+      "--log-dir <id=path>",
+      "move a broker's replicas into this log directory, such as 1=/mnt/b; repeatable",
+      each(parseLogDirectory),
+      [],
+    )
+    .option(
+      "--partitions <numbers>",
+      "with --log-dir: only these partitions, such as 0,2",
+      idParser("--partitions", "partition numbers"),
+    )
     .addOption(throttleOption())
     .option("--cancel", "restore the previous replicas of partitions that are still being moved")
     .option("--dry-run", "print the new replicas without moving anything")
@@ -48,23 +61,33 @@ The first replica of a partition is its preferred leader. Records stay available
 
 Examples:
   holdfast topic reassign orders --brokers 1,2,3,4 --throttle 20MB
-  holdfast topic reassign orders --replicas 0=3,1,2 --replicas 1=1,2,3`,
+  holdfast topic reassign orders --replicas 0=3,1,2 --replicas 1=1,2,3
+  holdfast topic reassign orders --log-dir 1=/mnt/b --throttle 50MB`,
     )
     .action(reassignTopic);
 }
 
 async function reassignTopic(topic: string, options: ReassignOptions): Promise<void> {
-  const choices = [options.brokers !== undefined, options.replicas.length > 0, options.cancel === true];
-  const { throttle } = options;
+  const { throttle, logDir } = options;
+  const choices = [
+    options.brokers !== undefined,
+    options.replicas.length > 0,
+    logDir.length > 0,
+    options.cancel === true,
+  ];
   const isRateChange = throttle !== undefined && !choices.includes(true) && options.dryRun !== true;
   if (choices.filter(Boolean).length !== 1 && !isRateChange)
     throw new Failure(
       "Specify where to move the replicas.",
-      "Use one of --brokers, --replicas or --cancel.",
+      "Use one of --brokers, --replicas, --log-dir or --cancel.",
       ExitCode.usage,
     );
   if (options.replicationFactor !== undefined && options.brokers === undefined)
     throw new Failure("--replication-factor needs --brokers.", "", ExitCode.usage);
+  if (options.partitions !== undefined && logDir.length === 0)
+    throw new Failure("--partitions needs --log-dir.", "", ExitCode.usage);
+  if (new Set(logDir.map(({ broker }) => broker)).size < logDir.length)
+    throw new Failure("--log-dir names a broker twice.", "Use one directory for each broker.", ExitCode.usage);
   if (options.cancel === true && throttle !== undefined)
     throw new Failure("--cancel cannot be combined with --throttle.", "", ExitCode.usage);
   await withAdmin(
@@ -85,8 +108,13 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
       ]);
       if (options.cancel === true) {
         const open = await fetchReassignments(admin, topic);
-        const cancelled = open.length;
-        if (options.dryRun !== true) await runCancel(admin, open);
+        const { planDirectoryCancels, startDirectoryMoves } = await import("../../admin/moves/directory-moves.js");
+        const copying = await planDirectoryCancels(admin, topic);
+        const cancelled = new Set([...open, ...copying].map(({ partition }) => partition)).size;
+        if (options.dryRun !== true) {
+          await startDirectoryMoves(admin, copying);
+          await runCancel(admin, open);
+        }
         if (options.json) printJson({ topic, dryRun: options.dryRun === true, cancelled });
         else
           print(
@@ -97,6 +125,10 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
         return;
       }
       const [{ partitions }] = await describeTopics(admin, [topic]);
+      if (logDir.length > 0) {
+        await (await import("./run-directory-moves.js")).runDirectoryMoves(admin, topic, options);
+        return;
+      }
       if (isRateChange) {
         await changeThrottle(admin, topic, throttle);
         if (options.json) printJson({ topic, throttle: throttle === "off" ? null : throttle });
@@ -147,11 +179,11 @@ function requireEnoughBrokers(topic: string, replicas: number, brokers: number):
   );
 }
 
-function idParser(option: string): (text: string) => number[] {
+function idParser(option: string, what = "broker ids"): (text: string) => number[] {
   return (text) => {
     const ids = parseIds(text);
     if (ids === null)
-      throw new Failure(`Invalid ${option}: "${text}".`, "Use distinct broker ids, such as 1,2,3.", ExitCode.usage);
+      throw new Failure(`Invalid ${option}: "${text}".`, `Use distinct ${what}, such as 1,2,3.`, ExitCode.usage);
     return ids;
   };
 }
@@ -162,6 +194,13 @@ function parsePlacement(text: string): Placement {
   if (replicas === null)
     throw new Failure(`Invalid --replicas: ${text}.`, "Use PARTITION=IDS, such as 0=3,1,2.", ExitCode.usage);
   return { partition: Number(partition), replicas };
+}
+
+function parseLogDirectory(text: string): { broker: number; path: string } {
+  const [, broker, path] = /^(\d{1,9})=(.+)$/.exec(text) ?? [];
+  if (path === undefined)
+    throw new Failure(`Invalid --log-dir: "${text}".`, "Use BROKER=PATH, such as 1=/mnt/b.", ExitCode.usage);
+  return { broker: Number(broker), path: path.replace(/(?<=[^:])\/+$/, "") };
 }
 
 /** Parses a list of distinct broker ids. Returns null if `text` is not such a list. */
