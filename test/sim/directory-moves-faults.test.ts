@@ -5,6 +5,7 @@ import { sampleSize, unlessAllVariants } from "../support/variants.js";
 import { DirectoryCluster, FROM, META, TO } from "./directory-cluster.js";
 
 const RECORDS = 24;
+const LISTING = `writeFileAtomically ${TO}/recovery-point-offset-checkpoint`;
 
 interface Run {
   readonly cluster: DirectoryCluster;
@@ -45,9 +46,9 @@ function stepsOf(ackAfter: string): string[] {
   return steps;
 }
 
-/** The gate runs every `interval`th step, and those around the two renames of the switch. */
+/** The gate runs every `interval`th step, and those at the two renames and the listing in the target. */
 function sampled(steps: readonly string[], interval: number): number[] {
-  const isRename = (step = ""): boolean => /^rename \/\w+\/t-0[^/]*$/.test(step);
+  const isRename = (step = ""): boolean => /^rename \/\w+\/t-0[^/]*$/.test(step) || step === LISTING;
   return [...steps.keys()].filter(
     (at) => at % sampleSize(interval, 1) === 0 || [at - 1, at].some((near) => isRename(steps[near])),
   );

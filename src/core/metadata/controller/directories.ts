@@ -92,12 +92,16 @@ function assignReplica(
 ): void {
   const { state } = scope;
   const isAcceptable = (replica: number) => state.isActive(replica) && !(isOffline && replica === brokerId);
+  // If the target of a move has failed, the replica can lead again as soon as its real directory is recorded.
+  const directories = partition.directories.map((old, at) =>
+    partition.replicas[at] === brokerId && old !== DIRECTORY_LOST ? id : old,
+  );
   const record = changePartition(
     state,
     topic.id,
     partition,
     effectiveMinIsr(scope, topic),
-    leaderPredicate(scope, partition, isAcceptable),
+    leaderPredicate(scope, { ...partition, directories }, isAcceptable),
     {
       election: isUncleanElectionEnabled(scope, topic.name) ? "unclean" : "online",
       isr: isOffline ? partition.isr.filter((replica) => replica !== brokerId) : partition.isr,
