@@ -3,7 +3,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { inTurnsWithBareNode, START_ENVIRONMENT } from "./bare-node.js";
 import { noteTurn } from "./longest-turns.js";
+import { median } from "./statistics.js";
 
 export const LIBRARY = new URL("../lib/index.js", import.meta.url).href;
 
@@ -17,21 +19,24 @@ export const WATCH_EVENT_LOOP = `
   delay.enable();
 `;
 
+const PROGRAMS = 7;
+
 /**
- * Program that measures the startup time of the first cluster and of four later ones. It runs in a
- * new process and uses the packaged files.
+ * Program that measures the import with the first start, and ten later starts. It runs in a new
+ * process and imports the package as users do. Processor time includes all threads, but not Node's
+ * own start.
  */
 const STARTS_PROGRAM = `${WATCH_EVENT_LOOP}
-  import { Holdfast } from ${JSON.stringify(LIBRARY)};
-  const took = [];
-  for (let i = 0; i < 5; i++) {
-    const begin = performance.now();
-    const cluster = await Holdfast.start();
-    took.push(performance.now() - begin);
+  const starts = [];
+  for (let i = 0; i <= 10; i++) {
+    const [begin, usage] = [performance.now(), process.cpuUsage()];
+    globalThis.library ??= await import(${JSON.stringify(new URL("../../esm/index.js", import.meta.url))});
+    const cluster = await library.Holdfast.start();
+    const { user, system } = process.cpuUsage(usage);
+    starts.push({ ms: performance.now() - begin, cpuSeconds: (user + system) / 1e6 });
     await cluster.stop();
   }
-  const [first, ...others] = took;
-  console.log(JSON.stringify({ first, others, turnMs: delay.max / 1e6 }));
+  console.log(JSON.stringify({ starts, turnMs: delay.max / 1e6 }));
 `;
 
 const CLUSTERS = 50;
@@ -108,14 +113,25 @@ export async function manyClusters(): Promise<ManyClusters> {
   }
 }
 
-/** Returns the times from `Holdfast.start()` until three brokers are ready, in ms. */
-export function inProcessStarts(): Promise<{ first: number; others: number[] }> {
-  return runProgram(STARTS_PROGRAM);
+/** Returns the times from `Holdfast.start()` until three brokers are ready. */
+export async function inProcessFigures(): Promise<Record<string, number>> {
+  const { bare, samples } = await inTurnsWithBareNode(PROGRAMS, () =>
+    runProgram<{ starts: { ms: number; cpuSeconds: number }[] }>(STARTS_PROGRAM, START_ENVIRONMENT),
+  );
+  const first = samples.map(({ starts }) => starts[0]);
+  const later = samples.flatMap(({ starts }) => starts.slice(1));
+  const multiple = (starts: typeof first): number => median(starts.map((each) => each.cpuSeconds)) / bare.cpuSeconds;
+  return {
+    "three brokers in a program: its first cluster is ready": median(first.map(({ ms }) => ms)),
+    "three brokers in a program: its next ones": median(later.map(({ ms }) => ms)),
+    "CPU of the import and the first start, as a multiple of `node -e 0`": multiple(first),
+    "CPU of a later start, as a multiple of `node -e 0`": multiple(later),
+  };
 }
 
 /** Runs a program in a new process, and returns the figures that it prints. */
-export async function runProgram<T>(program: string): Promise<T> {
-  const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
+export async function runProgram<T>(program: string, env: NodeJS.ProcessEnv = process.env): Promise<T> {
+  const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program], { env });
   return parseFigures(stdout);
 }
 

@@ -28,7 +28,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   startup: {
     figures: {
       "up --json from an empty directory to its line": { unit: "s", better: "lower", bound: "≤ 1.5" },
-      "the same, as a multiple of `node -e 0`": { unit: "×", better: "lower", bound: "" },
+      "the same, as a multiple of `node -e 0`": { unit: "×", better: "lower", bound: "≤ 10" },
       "CPU of up until then, as a multiple of `node -e 0`": { unit: "×", better: "lower", bound: "" },
       "CPU of a broker until then, as a multiple of `node -e 0`": { unit: "×", better: "lower", bound: "" },
     },
@@ -38,14 +38,16 @@ export const ROWS: Readonly<Record<string, Row>> = {
     figures: {
       "three brokers in a program: its first cluster is ready": { unit: "ms", better: "lower", bound: "≤ 400" },
       "three brokers in a program: its next ones": { unit: "ms", better: "lower", bound: "≤ 400" },
+      "CPU of the import and the first start, as a multiple of `node -e 0`": {
+        unit: "×",
+        better: "lower",
+        bound: "≤ 7",
+      },
+      "CPU of a later start, as a multiple of `node -e 0`": { unit: "×", better: "lower", bound: "≤ 1" },
     },
     measure: async (engine): Promise<Record<string, number>> => {
       if (engine === "kafka") return {};
-      const { first, others } = await (await import("./in-process.js")).inProcessStarts();
-      return {
-        "three brokers in a program: its first cluster is ready": first,
-        "three brokers in a program: its next ones": median(others),
-      };
+      return (await import("./in-process.js")).inProcessFigures();
     },
   },
   fifty: {

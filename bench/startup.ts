@@ -1,27 +1,31 @@
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
+import { pause } from "../src/admin/readiness.js";
 import type { EngineName } from "../src/cluster/engine.js";
 import { DEFAULT_OPTIONS } from "../src/cluster/local-cluster.js";
+import { inTurnsWithBareNode, START_ENVIRONMENT } from "./bare-node.js";
 import { cpuSeconds } from "./instruments.js";
 import { noteTurnsAt } from "./longest-turns.js";
-import { meanWithConfidence } from "./statistics.js";
+import { meanWithConfidence, median } from "./statistics.js";
 
-/**
- * Environment of the processes whose startup is timed. Extra CA certificates would make `node -e 0`
- * several times slower, so the cluster's startup would look short by comparison.
- */
-const START_ENVIRONMENT = { ...process.env, NODE_EXTRA_CA_CERTS: "" };
+const STARTS = 7;
 const REGISTRY_PAIRS = 24;
+/** Time after which brokers have saved what speeds up later starts, in ms. */
+const SAVE_MS = 5000;
 
 export async function startupFigures(engine: EngineName): Promise<Record<string, number>> {
-  const before = bareNodeSeconds();
-  const { seconds, commandCpuSeconds, brokerCpuSeconds } = await timeStartup(engine);
-  const bare = (before + bareNodeSeconds()) / 2;
+  let stayMs = engine === "kafka" ? 0 : SAVE_MS;
+  const { bare, samples } = await inTurnsWithBareNode(engine === "kafka" ? 1 : STARTS, async () => {
+    const startup = await timeStartup(engine, [], stayMs);
+    stayMs = 0;
+    return startup;
+  });
+  const typical = (name: keyof Startup): number => median(samples.map((each) => each[name]));
   return {
-    "up --json from an empty directory to its line": seconds,
-    "the same, as a multiple of `node -e 0`": seconds / bare,
-    "CPU of up until then, as a multiple of `node -e 0`": commandCpuSeconds / bare,
-    "CPU of a broker until then, as a multiple of `node -e 0`": brokerCpuSeconds / bare,
+    "up --json from an empty directory to its line": typical("seconds"),
+    "the same, as a multiple of `node -e 0`": typical("seconds") / bare.seconds,
+    "CPU of up until then, as a multiple of `node -e 0`": typical("commandCpuSeconds") / bare.cpuSeconds,
+    "CPU of a broker until then, as a multiple of `node -e 0`": typical("brokerCpuSeconds") / bare.cpuSeconds,
   };
 }
 
@@ -31,7 +35,7 @@ export async function startupFigures(engine: EngineName): Promise<Record<string,
  */
 export async function registryStartCost(): Promise<{ mean: number; half: number }> {
   const cost = async (isOn: boolean): Promise<number> => {
-    const times = await timeStartup("holdfast", "--set", `holdfast.schema.registry=${isOn}`);
+    const times = await timeStartup("holdfast", ["--set", `holdfast.schema.registry=${isOn}`]);
     return times.commandCpuSeconds + DEFAULT_OPTIONS.brokers * times.brokerCpuSeconds;
   };
   // The first start saves the brokers' compiled code.
@@ -45,13 +49,6 @@ export async function registryStartCost(): Promise<{ mean: number; half: number 
   return meanWithConfidence(changes);
 }
 
-/** Returns the time that Node takes to start and exit with an empty program, in s. */
-function bareNodeSeconds(): number {
-  const begin = performance.now();
-  spawnSync(process.execPath, ["-e", "0"], { env: START_ENVIRONMENT });
-  return (performance.now() - begin) / 1000;
-}
-
 /** Times of a start, from running the command until it prints its ready line, in s. */
 interface Startup {
   readonly seconds: number;
@@ -60,7 +57,7 @@ interface Startup {
   readonly brokerCpuSeconds: number;
 }
 
-async function timeStartup(engine: EngineName, ...more: string[]): Promise<Startup> {
+async function timeStartup(engine: EngineName, more: string[], stayMs = 0): Promise<Startup> {
   const main = fileURLToPath(new URL("../../bin/holdfast.js", import.meta.url));
   const begin = performance.now();
   const child = spawn(process.execPath, [main, "up", "--json", "--any-port", "--engine", engine, ...more], {
@@ -81,6 +78,7 @@ async function timeStartup(engine: EngineName, ...more: string[]): Promise<Start
     const commandCpuSeconds = cpuSeconds({ brokers: [child] });
     const brokerCpuSeconds = cpuSeconds({ brokers }) / brokers.length;
     await noteTurnsAt(brokers);
+    await pause(stayMs);
     return { seconds: readyMs / 1000, commandCpuSeconds, brokerCpuSeconds };
   } finally {
     child.kill("SIGTERM");

@@ -43,8 +43,13 @@ export async function bundle(root) {
   // that a broker does not start Node's ES module loader.
   const entry = { main: compiled("runtime/process/main") };
   await writeBundle(root, "program", entry, { format: "cjs", external: [/\/serve-node\.js$/] });
-  const loader = { loader: compiled("runtime/process/library-loader") };
-  await writeBundle(root, "program", loader, { replaces: false, format: "cjs" });
+  for (const [name, module] of Object.entries({ loader: "library-loader", snapshot: "snapshot-main" }))
+    await writeBundle(
+      root,
+      "program",
+      { [name]: compiled(`runtime/process/${module}`) },
+      { replaces: false, format: "cjs" },
+    );
   const program = { "serve-node": compiled("runtime/process/serve-node") };
   await writeBundle(root, "program", program, { replaces: false, format: "cjs", load: withStaticImports });
   // The worker has its own bundle, because code that it shares with the broker's program would

@@ -37,7 +37,10 @@ const COMMAND_LINE = `${PRELUDE}
 loader().run(require.resolve("./${entryFile("cli")}"));
 `;
 
-/** The loader runs code outside any sandbox, so a test runner that has one loads the modules itself. */
+/**
+ * The loader runs code outside any sandbox, so a test runner that has one loads the modules itself. It
+ * gets one entry point at a time, because Jest fails if concurrent imports share a module.
+ */
 function moduleText(name, exports) {
   const file = JSON.stringify(`./${entryFile(name)}`);
   const lines = exports.map((each) =>
@@ -45,7 +48,9 @@ function moduleText(name, exports) {
   );
   return `${PRELUDE}
 const isInSandbox = require("node:vm").runInThisContext("Object") !== Object;
-const loaded = isInSandbox ? await import(${file}) : loader().load(require.resolve(${file}));
+const last = Symbol.for("holdfast.import");
+const importInTurn = () => (globalThis[last] = Promise.allSettled([globalThis[last]]).then(() => import(${file})));
+const loaded = isInSandbox ? await importInTurn() : loader().load(require.resolve(${file}));
 ${lines.join("\n")}
 `;
 }

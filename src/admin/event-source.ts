@@ -1,4 +1,4 @@
-import { type ClientRequest, get, type IncomingMessage } from "node:http";
+import type { ClientRequest, IncomingMessage } from "node:http";
 import { clearTimeout, setTimeout } from "../runtime/time/real-time.js";
 import type { Address } from "./client/broker-link.js";
 import { Failure, messageOf } from "./failure.js";
@@ -74,6 +74,8 @@ export class EventSource {
     this.process = process;
     const headers = this.lastId === "" ? {} : { "Last-Event-ID": this.lastId };
     const { host, port } = this.address;
+    // Loading the module at the top would slow down the start of clusters that do not need it.
+    const { get } = globalThis.process.getBuiltinModule("node:http");
     const request = get({ host, port, path: "/events", headers, agent: false }, (response) =>
       this.onResponse(response),
     );

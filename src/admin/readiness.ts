@@ -17,6 +17,8 @@ export interface ReadinessOptions {
 }
 
 const POLL_MS = 10;
+/** Delay between attempts to connect, in ms. A broker listens much longer than this before it is ready. */
+const CONNECT_POLL_MS = 50;
 
 /**
  * Waits until every broker lists all brokers as unfenced. Returns null on success, or a description
@@ -46,7 +48,7 @@ async function waitForBroker(address: Address, count: number, options: Readiness
       }
       if (wallMs() >= options.deadline) return missing;
       await options.check();
-      await pause(POLL_MS);
+      await pause(link === null ? CONNECT_POLL_MS : POLL_MS);
     }
   } finally {
     link?.close();

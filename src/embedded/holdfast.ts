@@ -9,7 +9,7 @@ import { awakeRuntime, closableRuntime } from "../cluster/awake-runtime.js";
 import type { Corruption, CorruptionSpec } from "../cluster/faults/corruption.js";
 import type { PowerLoss } from "../cluster/faults/power-losses.js";
 import type { InProcessCluster } from "../cluster/in-process/in-process-cluster.js";
-import { DEFAULT_OPTIONS, LocalCluster } from "../cluster/local-cluster.js";
+import type { LocalCluster } from "../cluster/local-cluster.js";
 import { openRegistryPort, type RegistryPort } from "../cluster/registry/registry-port.js";
 import type { RunningBroker, RunningCluster } from "../cluster/running-cluster.js";
 import { type ClientSettings, clientSettings } from "../cluster/security/cluster-security.js";
@@ -758,6 +758,7 @@ async function startCluster(options: ResolvedOptions, secure: boolean | "oauth")
     const { InProcessCluster } = await import("../cluster/in-process/in-process-cluster.js");
     return InProcessCluster.start({ brokers, dataDir, from, ports, properties, readyTimeoutMs, secure });
   }
+  const { DEFAULT_OPTIONS, LocalCluster } = await import("../cluster/local-cluster.js");
   return LocalCluster.start({
     ...DEFAULT_OPTIONS,
     brokers: brokers ?? DEFAULT_OPTIONS.brokers,

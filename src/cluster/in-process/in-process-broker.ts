@@ -10,7 +10,7 @@ import { ShareGroups } from "../../core/groups/share/share-groups.js";
 import { StreamsGroup } from "../../core/groups/streams/group.js";
 import { StreamsGroups } from "../../core/groups/streams/streams-groups.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
-import type { Disk } from "../../core/ports/index.js";
+import type { Disk, Network } from "../../core/ports/index.js";
 import type { ReplicaManager } from "../../core/replication/replica-manager.js";
 import { HoldfastNode } from "../../core/server/node.js";
 import type { AdoptedProducer } from "../../core/transactions/rules.js";
@@ -43,6 +43,7 @@ import { forceRebalance, type RebalanceOutcome } from "./forced-rebalance.js";
 import { GatedNetwork, OpenSockets } from "./gated-network.js";
 import { GatedDisk, GatedLoop, GatedSecrets, GatedTimers, GatedWorker } from "./gated-ports.js";
 import { GatedRegistry } from "./gated-registry.js";
+import { MemoryNetwork } from "./memory-network.js";
 import { ProcessGate } from "./process-gate.js";
 import { RecentLines } from "./recent-lines.js";
 
@@ -67,7 +68,7 @@ export class SharedPorts {
   readonly clock = new SkippingClock();
   readonly timers: NodeTimers;
   readonly loop: NodeLoop;
-  readonly network: NodeNetwork;
+  readonly network: Network;
   readonly random = new NodeRandom();
   readonly compression = new NodeCompression();
   readonly secrets = new NodeSecrets();
@@ -78,7 +79,7 @@ export class SharedPorts {
   constructor() {
     this.timers = new NodeTimers(this.clock);
     this.loop = new NodeLoop(this.clock);
-    this.network = new NodeNetwork(this.loop, this.timers);
+    this.network = new MemoryNetwork(new NodeNetwork(this.loop, this.timers), this.loop);
     this.digest = loadDigest();
     this.loop.startProbe();
   }
@@ -162,7 +163,7 @@ export class InProcessBroker implements RunningBroker {
     if (result.config === null) {
       throw new Failure(result.problems.map(({ message }) => message).join("\n"), "", ExitCode.usage);
     }
-    const network = networkOf(result.config, shared);
+    const { network, tlsStores } = networkOf(result.config, shared);
     const audit = AuditFile.open(result.config);
     if (typeof audit === "string") throw new Failure(audit, "", ExitCode.usage);
     this.recentLines = new RecentLines();
@@ -193,7 +194,7 @@ export class InProcessBroker implements RunningBroker {
       clusterId: options.clusterId,
       release: RELEASE,
       events: this.events,
-      tlsStores: network.tlsStores,
+      tlsStores,
       audit,
       interceptor: options.tap.interceptor(
         this.plan.id,
@@ -216,7 +217,7 @@ export class InProcessBroker implements RunningBroker {
       this.finishRun("died");
       throw new Failure(`Broker ${this.plan.id} could not be started: ${messageOf(error)}`);
     }
-    this.registry = new GatedRegistry(node, gate, network.tlsStores, options.clients.schemas);
+    this.registry = new GatedRegistry(node, gate, tlsStores, options.clients.schemas);
     this.notifyState();
   }
 
@@ -228,6 +229,13 @@ export class InProcessBroker implements RunningBroker {
     if (this.node?.status.ready) return Promise.resolve();
     if (this.gate === null) return Promise.reject(this.notRunningFailure());
     return new Promise((resolve, reject) => this.readyWaiters.push({ resolve, reject }));
+  }
+
+  /** Returns whether the broker is ready, and its metadata lists `count` unfenced brokers. */
+  sees(count: number): boolean {
+    const { node } = this;
+    if (!node?.image || !node.status.ready) return false;
+    return [...node.image.cluster.brokers.values()].filter(({ fenced }) => !fenced).length === count;
   }
 
   /** Throws a `Failure` with the reason if the broker is not running. */
@@ -462,11 +470,11 @@ function formatStack(error: unknown): string {
  * Returns the shared network, or a network with the broker's own certificates if a listener uses
  * TLS.
  */
-function networkOf(config: NodeConfig, shared: SharedPorts): NodeNetwork {
-  if (!config.listeners.some(({ securityProtocol }) => usesTls(securityProtocol))) return shared.network;
+function networkOf(config: NodeConfig, shared: SharedPorts): { network: Network; tlsStores?: TlsContexts } {
+  if (!config.listeners.some(({ securityProtocol }) => usesTls(securityProtocol))) return { network: shared.network };
   try {
     const settings = { ...networkSettings(config), tls: TlsContexts.of(config) };
-    return new NodeNetwork(shared.loop, shared.timers, settings);
+    return { network: new NodeNetwork(shared.loop, shared.timers, settings), tlsStores: settings.tls };
   } catch (error) {
     if (!(error instanceof TlsSettingError)) throw error;
     throw new Failure(error.message, "", ExitCode.usage);

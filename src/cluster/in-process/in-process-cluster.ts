@@ -79,6 +79,8 @@ const DUE_WORK_POLL_MS = 2;
  * limit counts polls rather than time, so that a stalled process does not give up early.
  */
 const MAX_POLLS = 1000;
+/** Number of event loop turns within which the brokers usually learn of each other. */
+const QUICK_TURNS = 20;
 
 /**
  * A cluster whose brokers run inside this process, for tests that need a cluster within
@@ -231,10 +233,16 @@ export class InProcessCluster implements RunningCluster {
   /** Waits until every broker is unfenced and sees all other brokers as unfenced. */
   async waitUntilReady(): Promise<void> {
     await Promise.all(this.brokers.map((broker) => broker.waitUntilReady()));
+    for (let turns = 0; !this.brokers.every((broker) => broker.sees(this.brokers.length)); turns++) {
+      this.requireAlive();
+      await (turns < QUICK_TURNS ? new Promise((resolve) => setImmediate(resolve)) : pause(DUE_WORK_POLL_MS));
+    }
+    const { security = null } = this.plan;
+    if (security === null) return;
+    // The brokers must also know the cluster's user.
     const addresses = this.plan.brokers.map(({ port }) => ({ host: HOST, port }));
     const watch = { deadline: Number.POSITIVE_INFINITY, check: async () => this.requireAlive() };
-    const { security = null } = this.plan;
-    if (security !== null) this.runtime = await createClusterUser(security, addresses, watch);
+    this.runtime = await createClusterUser(security, addresses, watch);
     await waitForBrokers(addresses, { ...watch, runtime: awakeRuntime(this.runtime) });
   }
 

@@ -28,6 +28,7 @@ export function compileFunction(
   helpers: Readonly<Record<string, unknown>>,
 ): unknown {
   const names = Object.keys(helpers);
-  const source = `"use strict";\nreturn function ${name}(${parameters}) {\n${body.toString()}\n};`;
+  // The parentheses make V8 compile the function immediately, instead of parsing it twice.
+  const source = `"use strict";\nreturn(function ${name}(${parameters}) {\n${body.toString()}\n})`;
   return new Function(...names, source)(...names.map((each) => helpers[each]));
 }

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { Worker as Thread } from "node:worker_threads";
+import type { Worker as Thread } from "node:worker_threads";
 import type { Worker, WorkerCompletion, WorkerJob, WorkerResult, WorkerRun } from "../../core/ports/index.js";
 import { DISTRIBUTION } from "../distribution.js";
 import { clearTimeout, setImmediate, setTimeout } from "../time/real-time.js";
@@ -106,6 +106,7 @@ export class NodeWorker implements Worker {
 
   private start(): Thread {
     requireAddressSpace(THREAD_ADDRESS_BYTES);
+    const { Worker: Thread } = process.getBuiltinModule("node:worker_threads");
     const thread = new Thread(this.program, { execArgv: [] });
     let failure = "its thread exited";
     thread.on("message", (response: ThreadResponse) => {

@@ -1,4 +1,4 @@
-import { MessageChannel, type MessagePort } from "node:worker_threads";
+import type { MessagePort } from "node:worker_threads";
 
 const OUT_OF_MEMORY_CODES: ReadonlySet<unknown> = new Set([
   "ENOMEM",
@@ -41,7 +41,7 @@ export function requireAddressSpace(bytes: number): void {
 /** Frees `buffer` by transferring it to a closed port, without waiting for garbage collection. */
 function free(buffer: ArrayBuffer): void {
   if (closedPort === null) {
-    closedPort = new MessageChannel().port1;
+    closedPort = new (process.getBuiltinModule("node:worker_threads").MessageChannel)().port1;
     closedPort.close();
   }
   closedPort.postMessage(null, [buffer]);

@@ -1,5 +1,3 @@
-import { MessageChannel } from "node:worker_threads";
-
 interface Transferable {
   /** Available in Node 22 and later. */
   transfer?(newByteLength: number): ArrayBuffer;
@@ -16,7 +14,7 @@ export function freeMemory(buffer: ArrayBuffer): void {
     return;
   }
   // Data sent to a closed port is discarded together with its memory.
-  const { port1, port2 } = new MessageChannel();
+  const { port1, port2 } = new (process.getBuiltinModule("node:worker_threads").MessageChannel)();
   port2.close();
   port1.postMessage(null, [buffer]);
 }

@@ -1,17 +1,15 @@
-import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import { DISTRIBUTION } from "../distribution.js";
 import { nodeVersionProblem } from "../node-version.js";
-import { CachedScript } from "./code-cache.js";
+import { type BundledProgram, type Program, runBundle, snapshotKey } from "./bundled-program.js";
 import type { ServeOptions } from "./node-process.js";
 import { reportFailures } from "./report-failures.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 
 // Entry point of a broker process. This file imports almost nothing, because it is compiled on
 // every start, whereas the main program runs from cached code.
-
-type Program = typeof import("./serve-node.js");
 
 /** The bundled program, located next to the bundled version of this module. */
 const BUNDLE = new URL("serve-node.cjs", import.meta.url);
@@ -37,14 +35,11 @@ export async function serve(options: ServeOptions): Promise<void> {
   });
 }
 
-async function load(): Promise<{ exports: Program; save(): void }> {
-  if (!existsSync(BUNDLE)) return { exports: await import("./serve-node.js"), save: () => undefined };
+async function load(): Promise<Pick<BundledProgram, "exports" | "save">> {
   const path = fileURLToPath(BUNDLE);
-  const head = Buffer.from('(function (exports, require, module, __filename) { "use strict";\n');
-  const script = new CachedScript(path, Buffer.concat([head, readFileSync(path), Buffer.from("\n})")]));
-  const module = { exports: {} };
-  (script.run() as (...scope: unknown[]) => void)(module.exports, createRequire(path), module, path);
-  return { exports: module.exports as Program, save: () => script.save("start") };
+  const fromSnapshot = (globalThis as Record<symbol, Program | undefined>)[snapshotKey(path)];
+  if (fromSnapshot === undefined && existsSync(path)) return runBundle(path, createRequire(path));
+  return { exports: fromSnapshot ?? (await import("./serve-node.js")), save: () => undefined };
 }
 
 const USAGE = "usage: node main.cjs [--config FILE] [--cluster-id ID] [--set NAME=VALUE]…";
