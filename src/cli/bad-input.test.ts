@@ -629,6 +629,12 @@ test("recover rejects paths without data, and options that it would ignore", asy
   await assertRejected(["recover", "--data-dir", "/nowhere/data"], "no such directory");
   await assertRejected(["recover", "--config", "/nowhere/file"], "/nowhere/file");
   await assertRejected(["recover", "--dry-run", "quorum", "--from", "1"], '--dry-run must come after "quorum"');
+  const store = ["--from-bucket", "--set", "rsm.config.dir=/nowhere/remote"];
+  await assertRejected(["recover", "--from-bucket", "--dry-run"], "rsm.config.dir", "needs a directory");
+  await assertRejected(["recover", ...store], "The recovery has no target");
+  await assertRejected(["recover", ...store, "--topic", "orders"], "--topic cannot be combined with --from-bucket");
+  await assertRejected(["recover", ...store, "--data-dir", "a", "--data-dir", "b"], "only one --data-dir");
+  await assertRejected(["recover", ...store.slice(1)], "--set requires --from-bucket");
   await assertRejected(["recover", "quorum", "--from", "1"], "--config FILE or --data-dir DIR");
   await assertRejected(["recover", "export", "/nowhere/orders-0"], "/nowhere/orders-0 does not exist");
   await assertRejected(["recover", "export", scratch], scratch, ".log");

@@ -7,12 +7,17 @@ import { type S3Settings, s3Settings } from "../../src/core/config/tiered-storag
 import type { StoreCompletion } from "../../src/core/ports/remote-store.js";
 import { S3Store } from "../../src/runtime/tiers/s3-store.js";
 import { engine, leaderOf, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
+import { CommandLine } from "../support/command-line.js";
+import { loseAndRecover } from "../support/lost-cluster.js";
 import { holdfast } from "../support/node-group.js";
 import { BUCKET, S3_KEYS, type S3Server, startS3Server } from "../support/s3-server.js";
 import { Archive, EAGER_TIERS, LIMIT_MS, TIERED_TOPIC } from "../support/tiered-storage.js";
 import { toolSkipReason } from "../support/tools.js";
 
 const skip = (engine === "kafka" && "Apache Kafka needs a plugin for S3") || toolSkipReason("micromamba", "--version");
+
+const cli = await CommandLine.open();
+after(() => cli.close());
 
 function call<T>(start: (done: StoreCompletion<T>) => void): Promise<T> {
   return new Promise((resolve, reject) =>
@@ -58,7 +63,9 @@ describe("tiered storage on an S3 server", { skip }, () => {
     await withAdmin(cluster, (admin) => reassign(admin, topic, [{ partition: 0, replicas: [3 - first] }]));
     await until("the partition has moved", LIMIT_MS, async () => (await leaderOf(cluster, topic)) !== first);
     await archive.verify();
-    const keys = await server.keys();
+    const segmentKeys = async (): Promise<string[]> =>
+      (await server.keys()).filter((key) => !key.startsWith("cluster-1/holdfast/"));
+    const keys = await segmentKeys();
     assert.ok(keys.length >= 12);
     for (const key of keys) assert.match(key, /^cluster-1\/archive-[\w-]{22}\/0\/\d{20}-[\w-]{22}\.[a-z-]+$/);
     const described = await holdfast([
@@ -73,7 +80,11 @@ describe("tiered storage on an S3 server", { skip }, () => {
     assert.equal(described.code, 0, described.stderr);
     assert.ok(!described.stdout.includes(S3_KEYS.secretAccessKey));
     await withAdmin(cluster, (admin) => deleteTopicAndWait(admin, topic));
-    await until("the bucket is empty", LIMIT_MS, async () => (await server.keys()).length === 0);
+    await until("the segments are gone", LIMIT_MS, async () => (await segmentKeys()).length === 0);
+    await assert.rejects(
+      startCluster({ brokers: 1, properties: properties() }),
+      new RegExp(`s3://${BUCKET}/cluster-1/ belongs to cluster ${cluster.plan.clusterId}, but this broker belongs to`),
+    );
   });
 
   test("wrong credentials and a missing bucket stop the first start, and name the config", async () => {
@@ -126,6 +137,7 @@ describe("tiered storage on an S3 server", { skip }, () => {
     const into = new Uint8Array(2_000_000);
     assert.equal(await call((done) => store.readRecords(segment, 10_500_000, into, done)), 1_500_000);
     assert.ok(Buffer.from(records.subarray(10_500_000)).equals(into.subarray(0, 1_500_000)));
+    assert.equal(await call((done) => store.readRecords(segment, records.length, into, done)), 0);
     for (const [index, bytes] of Object.entries(indexes))
       assert.deepEqual(await call((done) => store.readIndex(segment, index as keyof typeof indexes, done)), bytes);
     const { topic, topicId, partition } = name;
@@ -138,6 +150,23 @@ describe("tiered storage on an S3 server", { skip }, () => {
       /a compressed segment/,
     );
     for (let i = 0; i < 2; i++) await call<void>((done) => store.remove(segment, done));
-    assert.deepEqual(await server.keys(), []);
+    assert.deepEqual(
+      (await server.keys()).filter((each) => each.includes("/large-")),
+      [],
+    );
   });
+
+  test("a claim is never replaced, and a listing continues after its first page", async () => {
+    const { objects } = storeWith({ "rsm.config.key.prefix": "objects/" });
+    for (const text of ["first", "second"])
+      await call<void>((done) => objects.create("claim", Buffer.from(text), done));
+    assert.equal(String(await call((done) => objects.get("claim", done))), "first");
+    assert.equal(await call((done) => objects.get("absent", done)), null);
+    const names = Array.from({ length: 1001 }, (_, index) => `${index % 2}/${index}`).sort();
+    for (const name of names) await call<void>((done) => objects.put(`many/${name}`, new Uint8Array(0), done));
+    assert.deepEqual((await call<readonly string[]>((done) => objects.list("many", done))).toSorted(), names);
+  });
+
+  test("three secured nodes lose their disks, and come back from the bucket", (context) =>
+    loseAndRecover(context, cli, properties({ "rsm.config.key.prefix": "lost/" })));
 });

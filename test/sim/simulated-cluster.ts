@@ -23,6 +23,7 @@ const CLUSTER_ID = "c2ltdWxhdGVkLWNsdXN0ZA";
 
 export interface SimulatedClusterOptions {
   readonly seed?: number;
+  readonly clusterId?: string;
   readonly nodes?: number;
   /**
    * Number of controller-only nodes. They have the lowest ids, and all other nodes are broker-only.
@@ -48,6 +49,7 @@ interface Host {
 export class SimulatedCluster {
   protected readonly observer?: Observer;
   protected readonly tieredStorage?: Ports["tieredStorage"];
+  readonly clusterId: string;
   readonly simulation: Simulation;
   readonly network: SimNetwork;
   readonly ring: LogRing;
@@ -61,6 +63,7 @@ export class SimulatedCluster {
   private readonly links: Map<string, PeerLink>;
 
   constructor(options: SimulatedClusterOptions = {}) {
+    this.clusterId = options.clusterId ?? CLUSTER_ID;
     this.simulation = new Simulation(options.seed ?? 1);
     const behaviour = { latencyMinUs: 50, latencySpreadUs: 50, splitOneOf: 0, spikeOneOf: 0, spikeUs: 0 };
     this.network = new SimNetwork(this.simulation, behaviour);
@@ -138,7 +141,7 @@ export class SimulatedCluster {
   format(id: number, features: ReadonlyMap<string, number>): void {
     this.prepare(id, (ports) => {
       const directories = { directories: ["/data"], metadataDirectory: "/data" };
-      const meta = { clusterId: CLUSTER_ID, nodeId: id, release: "test", timestamp: ports.clock.wallMs() };
+      const meta = { clusterId: this.clusterId, nodeId: id, release: "test", timestamp: ports.clock.wallMs() };
       formatNode({ ...meta, ...directories, ignoreFormatted: false, features }, ports);
     });
   }
@@ -189,7 +192,7 @@ export class SimulatedCluster {
       const ports = { ...simPorts, observer: this.observer, tieredStorage: this.tieredStorage };
       const node = new HoldfastNode(ports, {
         config: nodeConfigOf(this.propertiesOf(id)),
-        clusterId: CLUSTER_ID,
+        clusterId: this.clusterId,
         release: "test",
         events: new EventFeed(),
         onStopped: (reason) => {

@@ -31,7 +31,11 @@ export class TieredCluster extends SimulatedCluster {
   /** The acknowledged values of "t", by offset. */
   readonly written: string[] = [];
 
-  constructor({ properties, ...options }: SimulatedClusterOptions = { nodes: 1 }) {
+  /** `prepare` replaces the start of all nodes. */
+  constructor(
+    { properties, ...options }: SimulatedClusterOptions = { nodes: 1 },
+    prepare?: (cluster: TieredCluster) => void,
+  ) {
     super({
       ...options,
       properties: {
@@ -43,8 +47,19 @@ export class TieredCluster extends SimulatedCluster {
         ...properties,
       },
     });
-    this.startAll();
-    this.untilReady();
+    if (prepare !== undefined) prepare(this);
+    else {
+      this.startAll();
+      this.untilReady();
+    }
+  }
+
+  /** Replaces the contents of the store with a copy of another's. */
+  copyStore({ segments, objects }: SimStore): void {
+    this.store.segments.clear();
+    this.store.objects.clear();
+    for (const [id, { info, objects }] of segments) this.store.segments.set(id, { info, objects: new Map(objects) });
+    for (const [name, bytes] of objects) this.store.objects.set(name, bytes);
   }
 
   createTopic(configs: Configs, brokerIds = [1], name = "t"): void {

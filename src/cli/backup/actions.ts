@@ -1,19 +1,16 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { type Manifest, objectsOf, sizeOf } from "../../admin/backup/manifest.js";
-import { ExitCode, Failure } from "../../admin/failure.js";
+import { Failure } from "../../admin/failure.js";
 import type { Backup } from "../../cluster/backup/backup.js";
 import { DirectoryStore } from "../../cluster/backup/directory-store.js";
 import { DAMAGE_ADVICE, Repository } from "../../cluster/backup/repository.js";
-import type { Restored } from "../../cluster/backup/restore.js";
 import { formatBytes } from "../../console/units.js";
 import { isInternalTopic } from "../../core/metadata/coordinator-types.js";
-import type { InitialControllers } from "../../runtime/process/initial-voters.js";
-import type { ConfigOptions } from "../../runtime/process/properties-file.js";
-import { StartFailure } from "../../runtime/process/start-failure.js";
 import { wallMs } from "../../runtime/time/real-time.js";
 import { counted, note, print, printJson, table } from "../output/output.js";
 import { type CommonOptions, withAdmin } from "../with-admin.js";
+import { chooseTarget, type TargetOptions } from "./target.js";
 
 const PROGRESS_INTERVAL_MS = 5_000;
 const OLD_BACKUP_MS = 86_400_000;
@@ -28,9 +25,7 @@ export interface ReadOptions {
   readonly json?: boolean;
 }
 
-export interface RestoreOptions extends ReadOptions, ConfigOptions, InitialControllers {
-  readonly dataDir?: string;
-}
+export interface RestoreOptions extends ReadOptions, TargetOptions {}
 
 interface Summary extends Pick<Manifest, "id" | "takenAt" | "clusterId" | "lacksUsers"> {
   readonly topics: number;
@@ -86,10 +81,10 @@ export async function verify(directory: string, options: ReadOptions): Promise<v
 
 export async function restore(directory: string, options: RestoreOptions): Promise<void> {
   const { dataDir } = options;
-  const write = await chooseTarget(options);
+  const target = await chooseTarget(options, "restore");
   const backup = await open(directory, options, "Restored");
   const { manifest, image } = backup;
-  const restored = await write(backup);
+  const restored = await target.write(backup);
   const { id, restoredClusterId } = manifest;
   if (options.json) printJson({ ...summaryOf(manifest), restoredClusterId, ...restored });
   else {
@@ -106,29 +101,6 @@ export async function restore(directory: string, options: RestoreOptions): Promi
     note(
       "Records and group positions that have passed their retention time will be deleted. To keep them, start with high values for log.initial.task.delay.ms and offsets.retention.minutes.",
     );
-  }
-}
-
-/** Returns a function that restores a backup into the target that `options` name. */
-async function chooseTarget(options: RestoreOptions): Promise<(backup: Backup) => Promise<Restored>> {
-  const { dataDir, config, set } = options;
-  const hasVariables = Object.keys(process.env).some((name) => /^KAFKA_(CFG_)?PROCESS_ROLES$/.test(name));
-  if (dataDir === undefined && config === undefined && set.length === 0 && !hasVariables) {
-    const advice = "Use --data-dir DIR for `holdfast up`, or --config FILE for a node of `holdfast serve`.";
-    throw new Failure("The restore has no target.", advice, ExitCode.usage);
-  }
-  const [{ restoreCluster, restoreNode }, { loadConfig }, { resolveInitialVoters }] = await Promise.all([
-    import("../../cluster/backup/restore.js"),
-    import("../../runtime/process/properties-file.js"),
-    import("../../runtime/process/initial-voters.js"),
-  ]);
-  if (dataDir !== undefined) return (backup) => restoreCluster(backup, dataDir);
-  try {
-    const node = loadConfig(options).config;
-    const voters = resolveInitialVoters(node, options);
-    return (backup) => restoreNode(backup, node, voters);
-  } catch (error) {
-    throw error instanceof StartFailure ? new Failure(error.message, "", ExitCode.usage) : error;
   }
 }
 

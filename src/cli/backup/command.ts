@@ -1,7 +1,8 @@
 import { Command, Option } from "commander";
-import { assignment, each, jsonOption, nonEmpty, nonEmptyName, wholeNumber } from "../options.js";
+import { jsonOption, nonEmpty, nonEmptyName, wholeNumber } from "../options.js";
 import { addCommonOptions } from "../with-admin.js";
 import type { CreateOptions, ReadOptions, RestoreOptions } from "./actions.js";
+import { addFormatOptions } from "./node-options.js";
 
 const MAX_ID = 2147483647;
 const NODE_OPTIONS = ["config", "set", "standalone", "initialControllers"];
@@ -37,7 +38,7 @@ export function define(): Command {
     .addOption(jsonOption())
     .action(async (directory: string, options: ReadOptions) => (await actions()).verify(directory, options));
 
-  subcommand(
+  const restore = subcommand(
     "restore",
     "write a backup into the empty directories of a new cluster",
     `Examples:
@@ -50,16 +51,8 @@ export function define(): Command {
         .argParser(nonEmpty("--data-dir"))
         .conflicts(NODE_OPTIONS),
     )
-    .option("--config <file>", "restore the node of this server.properties", nonEmpty("--config"))
-    .option("--set <name=value>", "set one property, overriding the file; repeatable", each(assignment("--set")), [])
-    .addOption(
-      new Option("--standalone", "dynamic quorum: this controller is the only voter").conflicts("initialControllers"),
-    )
-    .option(
-      "--initial-controllers <id@host:port:directory,…>",
-      "dynamic quorum: the first voters; the same for all nodes",
-    )
-    .option("--no-initial-controllers", "dynamic quorum: this controller joins an existing quorum")
+    .option("--config <file>", "restore the node of this server.properties", nonEmpty("--config"));
+  addFormatOptions(restore)
     .addOption(jsonOption())
     .action(async (directory: string, options: RestoreOptions) => (await actions()).restore(directory, options));
   return backup;

@@ -1,12 +1,16 @@
 import { Command, Option } from "commander";
 import { ExitCode, Failure } from "../../admin/failure.js";
 import { ISOLATIONS } from "../../admin/records/isolation.js";
+import { addFormatOptions } from "../backup/node-options.js";
 import { each, jsonOption, nonEmpty, topicName, wholeNumber } from "../options.js";
 import { keyFormatOption, keySeparatorOption } from "../output/record-output.js";
-import type { ExportOptions, QuorumOptions, RecoverOptions } from "../recovery/recover-options.js";
+import type { BucketOptions, ExportOptions, QuorumOptions, RecoverOptions } from "../recovery/recover-options.js";
 import { addCommonOptions } from "../with-admin.js";
 
 const MAX_NODE_ID = 2_147_483_647;
+const NODE_OPTIONS = ["--config", "--data-dir", "--json"];
+const QUORUM_OPTIONS = ["--standalone", "--initial-controllers", "--no-initial-controllers"];
+const BUCKET_OPTIONS = ["--from-bucket", "--set", ...QUORUM_OPTIONS];
 
 export function define(): Command {
   const command = new Command("recover")
@@ -19,19 +23,28 @@ export function define(): Command {
       each(wholeNumber("--without", 0, MAX_NODE_ID)),
       [],
     );
-  addConfirmationOptions(addNodeOptions(addCommonOptions(command), "show what this node has on disk"))
+  addConfirmationOptions(addNodeOptions(addCommonOptions(command), "show what this node has on disk")).option(
+    "--from-bucket",
+    "write a lost cluster from its tiered storage into the empty directories of --data-dir or --config",
+  );
+  addFormatOptions(command, "with --from-bucket: ")
     .addHelpText(
       "after",
       `
 In a running cluster, the command elects the most complete replica of each partition without a leader, and gives up bad batches that
 no replica has. It shows what is lost and asks first. With --config or --data-dir, it only reads the files of a node.
 
+After all disks are lost, --from-bucket recovers what tiered storage has uploaded, and shows what is missing. It takes the store's
+configs from --config and --set.
+
 Exit codes: 0 nothing is left to do, 1 damage remains, 2 usage or no terminal to ask on, 3 waiting for a broker.
 
 Examples:
   holdfast recover
   holdfast recover --topic orders --without 3
-  holdfast recover --config server.properties`,
+  holdfast recover --config server.properties
+  holdfast recover --from-bucket --config server.properties
+  holdfast recover --from-bucket --set rsm.config.dir=remote --data-dir recovered`,
     )
     .action(recover)
     .hook("preSubcommand", rejectOwnOptions);
@@ -45,19 +58,39 @@ function rejectOwnOptions(command: Command, subcommand: Command): void {
     throw new Failure(`${given.long} must come after "${subcommand.name()}".`, "", ExitCode.usage);
 }
 
-async function recover(options: RecoverOptions, command: Command): Promise<void> {
+async function recover(options: RecoverOptions & BucketOptions, command: Command): Promise<void> {
+  const given = command.options
+    .filter((option) => command.getOptionValueSource(option.attributeName()) === "cli")
+    .map(({ long }) => long ?? "");
+  const reject = (option: string | undefined, why: string): void => {
+    if (option !== undefined) throw new Failure(`${option} ${why}.`, "", ExitCode.usage);
+  };
+  if (options.fromBucket) {
+    const allowed = [...BUCKET_OPTIONS, ...NODE_OPTIONS, "--yes", "--dry-run"];
+    reject(
+      given.find((long) => !allowed.includes(long)),
+      "cannot be combined with --from-bucket",
+    );
+    if (options.dataDir.length > 0)
+      reject(
+        given.find((long) => QUORUM_OPTIONS.includes(long)),
+        "cannot be combined with --data-dir",
+      );
+    await (await import("../recovery/recover-bucket.js")).recoverFromBucket(options);
+    return;
+  }
+  reject(
+    given.find((long) => BUCKET_OPTIONS.includes(long)),
+    "requires --from-bucket",
+  );
   if (options.config.length + options.dataDir.length === 0) {
     await (await import("../recovery/recover-cluster.js")).recoverCluster(options);
     return;
   }
-  const other = command.options.find(
-    (option) =>
-      command.getOptionValueSource(option.attributeName()) === "cli" &&
-      !["--config", "--data-dir", "--json"].includes(option.long ?? ""),
-  );
+  const other = given.find((long) => !NODE_OPTIONS.includes(long));
   if (other !== undefined)
     throw new Failure(
-      `${other.long} cannot be combined with --config or --data-dir, which only read a node's files.`,
+      `${other} cannot be combined with --config or --data-dir, which only read a node's files.`,
       "To change them, use `holdfast recover quorum`.",
       ExitCode.usage,
     );

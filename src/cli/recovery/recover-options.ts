@@ -1,4 +1,5 @@
 import type { Isolation } from "../../admin/records/isolation.js";
+import type { InitialControllers } from "../../runtime/process/initial-voters.js";
 import type { RecordFormat } from "../output/record-output.js";
 import type { CommonOptions } from "../with-admin.js";
 
@@ -16,6 +17,12 @@ export interface Confirmation {
 export interface RecoverOptions extends CommonOptions, NodeChoice, Confirmation {
   readonly topic: readonly string[];
   readonly without: readonly number[];
+}
+
+export interface BucketOptions extends NodeChoice, Confirmation, InitialControllers {
+  readonly fromBucket?: boolean;
+  readonly set: readonly string[];
+  readonly json?: boolean;
 }
 
 export interface QuorumOptions extends NodeChoice, Confirmation {

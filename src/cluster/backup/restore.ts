@@ -8,6 +8,7 @@ import type { NodeConfig } from "../../core/config/node-config.js";
 import { ConfigResource, configKey } from "../../core/metadata/image.js";
 import { DiskError, type DiskLock } from "../../core/ports/index.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
+import { INDEX_CACHE } from "../../core/server/broker/tiered-topics.js";
 import { formatNode, type InitialVoters } from "../../core/server/format.js";
 import {
   HIGH_WATERMARKS,
@@ -16,8 +17,13 @@ import {
   START_OFFSETS,
 } from "../../core/storage/directories/log-directory.js";
 import { encodePartitionMetadata, META_PROPERTIES } from "../../core/storage/directories/meta-properties.js";
-import { formatCheckpoint } from "../../core/storage/files/checkpoint-file.js";
-import { PARTITION_METADATA } from "../../core/storage/files/file-names.js";
+import { encodeEpochs, formatCheckpoint } from "../../core/storage/files/checkpoint-file.js";
+import {
+  LEADER_EPOCH_CHECKPOINT,
+  offsetName,
+  PARTITION_METADATA,
+  SNAPSHOT_SUFFIX,
+} from "../../core/storage/files/file-names.js";
 import { StorageError } from "../../core/storage/storage-error.js";
 import { lockDirectory } from "../../runtime/disk/directory-lock.js";
 import { makeDirectoriesDurably, replaceFileDurably, syncEntries } from "../../runtime/disk/durable-files.js";
@@ -26,8 +32,8 @@ import { RELEASE } from "../../runtime/release.js";
 import { RESTORED_FILE } from "../data-directory.js";
 import { MAX_LOCAL_BROKERS } from "../local-cluster-options.js";
 import { asFailure } from "../system-failure.js";
-import type { Backup } from "./backup.js";
 import { brokerIdsOf, RESTORED_BROKER_EPOCH, restoredRecords } from "./restored-records.js";
+import type { SavedCluster } from "./saved-cluster.js";
 import { SegmentWriter } from "./segment-writer.js";
 
 /** Folder in which a restore writes, so that no broker starts on a part of the data. */
@@ -48,7 +54,7 @@ interface NodeLayout {
 }
 
 /** Restores all brokers into a new data directory for `holdfast up`, which numbers them from 1. */
-export async function restoreCluster(backup: Backup, path: string): Promise<Restored> {
+export async function restoreCluster(backup: SavedCluster, path: string): Promise<Restored> {
   const ids = brokerIdsOf(backup.image);
   if (ids.length > MAX_LOCAL_BROKERS) {
     const text = `The backup has ${ids.length} brokers, but \`holdfast up\` runs at most ${MAX_LOCAL_BROKERS}.`;
@@ -64,13 +70,14 @@ export async function restoreCluster(backup: Backup, path: string): Promise<Rest
       await writeNode(backup, records, { nodeId, directories: [directory], metadataDirectory: directory });
     }
     await replaceFileDurably(join(stagingOf(root), RESTORED_FILE), "");
+    await backup.commit();
   });
   return { nodes, directories: [root] };
 }
 
 /** Restores one node of `holdfast serve` into the empty directories that its configuration names. */
 export async function restoreNode(
-  backup: Backup,
+  backup: SavedCluster,
   config: NodeConfig,
   initialVoters: InitialVoters | null,
 ): Promise<Restored> {
@@ -90,7 +97,10 @@ export async function restoreNode(
     initialVoters,
   };
   const directories = [...new Set([...logDirs, metadataLogDir])];
-  await fillDirectories(directories, () => writeNode(backup, [...restoredRecords(backup.image)], layout));
+  await fillDirectories(directories, async () => {
+    await writeNode(backup, [...restoredRecords(backup.image)], layout);
+    await backup.commit();
+  });
   return { nodes: [nodeId], directories };
 }
 
@@ -102,7 +112,7 @@ function stagingOf(directory: string): string {
 async function fillDirectories(directories: readonly string[], write: () => Promise<void>): Promise<void> {
   const locks = new Map<string, DiskLock>();
   try {
-    for (const directory of directories) await requireEmpty(directory);
+    await requireEmpty(directories);
     for (const directory of directories) {
       await makeDirectoriesDurably(directory, 0o700);
       locks.set(directory, lockDirectory(directory));
@@ -122,12 +132,16 @@ async function fillDirectories(directories: readonly string[], write: () => Prom
   }
 }
 
-async function requireEmpty(directory: string): Promise<void> {
-  const names = existsSync(directory) ? await readdir(directory) : [];
-  const found = names.find((name) => ![STAGING, ".lock", "lost+found"].includes(name));
-  if (found === undefined) return;
-  const advice = "A restore overwrites nothing. Move the directory aside, or choose another one.";
-  throw new Failure(`${directory} is not empty: it contains ${found}.`, advice);
+/** Throws a `Failure` unless each directory is empty or missing. */
+export async function requireEmpty(directories: readonly string[]): Promise<void> {
+  for (const directory of directories) {
+    const listing = existsSync(directory) ? readdir(directory) : Promise.resolve([]);
+    const names = await listing.catch((error: unknown) => Promise.reject(asFailure(error, directory)));
+    const found = names.find((name) => ![STAGING, ".lock", "lost+found"].includes(name));
+    if (found === undefined) continue;
+    const advice = "A restore overwrites nothing. Move the directory aside, or choose another one.";
+    throw new Failure(`${directory} is not empty: it contains ${found}.`, advice);
+  }
 }
 
 async function publish(directory: string): Promise<void> {
@@ -144,7 +158,7 @@ async function publish(directory: string): Promise<void> {
 }
 
 /** Writes the files of a node that has stopped cleanly. */
-async function writeNode(backup: Backup, restored: readonly MetadataRecord[], layout: NodeLayout): Promise<void> {
+async function writeNode(backup: SavedCluster, restored: readonly MetadataRecord[], layout: NodeLayout): Promise<void> {
   const own = new Set<string>();
   for (const { kind, value } of restored) {
     if (kind === "PartitionRecord" && value.replicas.includes(layout.nodeId))
@@ -157,6 +171,8 @@ async function writeNode(backup: Backup, restored: readonly MetadataRecord[], la
   for (const log of logs.filter((each) => own.has(keyOf(each)))) {
     const target = targets.reduce((emptiest, each) => (each.bytes < emptiest.bytes ? each : emptiest));
     const end = await writeLog(backup, log, join(target.path, nameOf(log)));
+    // Without this folder, a broker that lacks tiered storage would drop the remote records.
+    if (backup.remotePartOf(log) !== null) await mkdir(join(target.path, INDEX_CACHE), { recursive: true });
     target.bytes += sizeOf(log.chunks) + 1;
     target.starts.push(`${log.topic} ${log.partition} ${log.start}`);
     target.ends.push(`${log.topic} ${log.partition} ${end}`);
@@ -170,14 +186,19 @@ async function writeNode(backup: Backup, restored: readonly MetadataRecord[], la
 }
 
 /** Writes one replica, and returns its end offset. */
-async function writeLog(backup: Backup, log: SavedLog, directory: string): Promise<number> {
+async function writeLog(backup: SavedCluster, log: SavedLog, directory: string): Promise<number> {
   await mkdir(directory);
   const configured = backup.image.configs.byResource
     .get(configKey(ConfigResource.topic, log.topic))
     ?.get("segment.bytes");
+  const remote = backup.remotePartOf(log);
+  if (remote !== null) {
+    await replaceFileDurably(join(directory, LEADER_EPOCH_CHECKPOINT), encodeEpochs(remote.epochs));
+    await replaceFileDurably(join(directory, offsetName(log.end) + SNAPSHOT_SUFFIX), remote.producers);
+  }
   const writer = new SegmentWriter(
     directory,
-    log.start,
+    remote === null ? log.start : log.end,
     Math.min(Number(configured ?? MAX_SEGMENT_BYTES), MAX_SEGMENT_BYTES),
   );
   try {

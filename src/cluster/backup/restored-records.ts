@@ -12,7 +12,7 @@ import { RestoredConfigs } from "./restored-configs.js";
 
 /** The original cluster went on after the backup, so its clients may know higher values than the backup. */
 const EPOCH_MARGIN = 10_000;
-const PRODUCER_ID_MARGIN = 1_000_000_000;
+export const PRODUCER_ID_MARGIN = 1_000_000_000;
 /** The first controller writes all restored records as one batch, with a few of its own. */
 const MAX_METADATA_BYTES = MAX_BATCH_BYTES - 1024;
 /** Epoch with which each restored broker claims to have stopped cleanly. It proves that its logs are complete. */

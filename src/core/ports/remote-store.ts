@@ -42,10 +42,19 @@ export type RemoteIndex = (typeof REMOTE_INDEXES)[number];
 export type RemoteIndexes = Readonly<Record<RemoteIndex, Uint8Array | null>>;
 
 /** Called once, in a later turn. An operation that has a problem may still take effect, even later. */
-export type StoreCompletion<T = void> = (result: { readonly value: T } | { readonly problem: string }) => void;
+export type StoreCompletion<T = void> = (result: { readonly value: T } | StoreProblem) => void;
+
+export interface StoreProblem {
+  readonly problem: string;
+  /** Whether the store has responded that an object is missing or invalid. */
+  readonly isDamage?: boolean;
+}
 
 /** The place where all brokers keep remote segments (Kafka: RemoteStorageManager). */
 export interface RemoteStore {
+  /** The directory, or the bucket and the prefix, for messages. */
+  readonly location: string;
+  readonly objects: RemoteObjects;
   /** Returns why the configs cannot work, or null if they can. An outage is a problem, not a result. */
   check(done: StoreCompletion<string | null>): void;
   /** Starts to write a segment. Objects from an earlier attempt are replaced. */
@@ -58,6 +67,19 @@ export interface RemoteStore {
   remove(segment: RemoteSegmentName, done: StoreCompletion): void;
   /** Returns the segments that have at least one object. */
   list(partition: RemotePartition, done: StoreCompletion<readonly RemoteSegmentName[]>): void;
+}
+
+/** The objects next to the segments, which are written and read whole. Names are relative paths with slashes. */
+export interface RemoteObjects {
+  /** Returns the names of all objects below `folder`, relative to it. */
+  list(folder: string, done: StoreCompletion<readonly string[]>): void;
+  /** Returns null if the object does not exist. */
+  get(name: string, done: StoreCompletion<Uint8Array | null>): void;
+  /** Stores an object atomically and durably. */
+  put(name: string, bytes: Uint8Array, done: StoreCompletion): void;
+  /** Like `put`, but leaves an existing object unchanged. */
+  create(name: string, bytes: Uint8Array, done: StoreCompletion): void;
+  remove(name: string, done: StoreCompletion): void;
 }
 
 /** An upload in progress. Each call must wait for the previous one. */

@@ -22,7 +22,7 @@ import {
   type SegmentEvent,
   SegmentState,
 } from "./segment-events.js";
-import { inStore, type Task, TierError, wait } from "./tasks.js";
+import { type Task, TierError, wait } from "./tasks.js";
 import { REQUEST_TIMEOUT_MS, requireSuccess, type TierContext } from "./tier-context.js";
 
 /** Number of bytes to replay in one turn. */
@@ -196,7 +196,7 @@ export class MetadataTopic {
       const group = segments.slice(at, at + DELETIONS_PER_WRITE);
       const live = group.filter(({ state }) => state < SegmentState.DELETE_STARTED);
       if (live.length > 0) yield* this.write(live, SegmentState.DELETE_STARTED);
-      for (const segment of group) yield* inStore((done) => store.remove(segment, done));
+      for (const segment of group) yield* this.context.change((done) => store.remove(segment, done));
       yield* this.write(group, SegmentState.DELETE_FINISHED);
       stats.deletedSegments += group.length;
     }

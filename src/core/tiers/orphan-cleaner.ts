@@ -62,7 +62,8 @@ export class OrphanCleaner {
     if (deletedCount !== sweep.deletedCount) sweep.maxRounds = 1;
     if (++sweep.rounds < Math.max(sweep.minRounds, sweep.maxRounds)) return;
     const listed = yield* inStore<readonly RemoteSegmentName[]>((done) => store.list(segments.name, done));
-    for (const name of listed) if (segments.deletedIds.has(name.id)) yield* inStore((done) => store.remove(name, done));
+    for (const name of listed)
+      if (segments.deletedIds.has(name.id)) yield* this.context.change((done) => store.remove(name, done));
     const maxRounds = Math.min(sweep.maxRounds * 2, MAX_ROUNDS);
     Object.assign(sweep, { deletedCount, rounds: 0, minRounds: listed.length / SEGMENTS_PER_ROUND, maxRounds });
   }

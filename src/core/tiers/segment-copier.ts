@@ -70,7 +70,8 @@ export class SegmentCopier {
     }
     this.attempt = null;
     // Another leader has given up this copy.
-    if (state() !== SegmentState.COPY_FINISHED) yield* inStore((done) => this.context.store.remove(segment, done));
+    if (state() !== SegmentState.COPY_FINISHED)
+      yield* this.context.change((done) => this.context.store.remove(segment, done));
     return true;
   }
 
@@ -120,6 +121,7 @@ export class SegmentCopier {
     const { segment } = attempt;
     const end = segment.endOffset + 1;
     const builder = new IndexBuilder(segment.startOffset, segment.sizeBytes);
+    yield* context.owner.confirm();
     const upload = context.store.upload(segment);
     try {
       for (let { from } = attempt; builder.position < segment.sizeBytes; ) {

@@ -78,6 +78,16 @@ export function encodeSegmentEvent(event: SegmentEvent): RecordInput {
   return { key: null, value, headers: [{ key: asciiBytes(HEADER), value: asciiBytes(extras) }] };
 }
 
+/** Returns the records that bring a segment into its state, in a cluster whose first image has its topic. */
+export function eventsOf(
+  segment: NonNullable<SegmentEvent["added"]> & Pick<SegmentEvent, "state" | "checksums">,
+): RecordInput[] {
+  const { state } = segment;
+  const common = { ...segment, metadataOffset: 0 };
+  const addition = encodeSegmentEvent({ ...common, state: SegmentState.COPY_STARTED, added: segment, checksums: [] });
+  return state === SegmentState.COPY_STARTED ? [addition] : [addition, encodeSegmentEvent({ ...common, added: null })];
+}
+
 /** Returns null for a record that is not a segment's event. */
 export function decodeSegmentEvent({ value, headers = [] }: RecordInput): SegmentEvent | null {
   if (value === null || value[0] !== FRAME_VERSION || value[1] > UPDATE || value[2] !== 0) return null;

@@ -23,6 +23,16 @@ export function* inStore<T = void>(start: (done: StoreCompletion<T>) => void): T
   return result.value;
 }
 
+/** Returns the result of `task`, or its TierError. */
+export function* attempt<T>(task: Task<T>): Task<T | TierError> {
+  try {
+    return yield* task;
+  } catch (error) {
+    if (!(error instanceof TierError)) throw error;
+    return error;
+  }
+}
+
 /** Runs tasks until the broker stops. */
 export class Tasks {
   isStopped = false;

@@ -1,13 +1,14 @@
 import type { ConfigValues } from "../config/node-config.js";
 import type { ImageConfigs } from "../metadata/image-configs.js";
 import type { Logger, Ports } from "../ports/index.js";
-import type { RemoteStore } from "../ports/remote-store.js";
+import type { RemoteStore, StoreCompletion } from "../ports/remote-store.js";
 import type { Api, ResponseOf } from "../protocol/apis.js";
 import { ErrorCode, errorName } from "../protocol/errors.js";
 import type { Input } from "../protocol/schema.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
 import { BrokerLinks } from "../transactions/broker-links.js";
-import { Pace, sleep, type Task, Tasks, TierError, wait } from "./tasks.js";
+import { StoreOwner } from "./store-owner.js";
+import { inStore, Pace, sleep, type Task, Tasks, TierError, wait } from "./tasks.js";
 
 /** The parts of a broker that tiered storage uses. */
 export interface TierHost {
@@ -27,6 +28,8 @@ export class TierContext {
   readonly host: TierHost;
   readonly ports: Ports;
   readonly store: RemoteStore;
+  readonly clusterId: string;
+  readonly owner: StoreOwner;
   readonly logger: Logger;
   readonly tasks = new Tasks();
   readonly links: BrokerLinks;
@@ -39,6 +42,8 @@ export class TierContext {
     this.host = host;
     this.ports = ports;
     this.store = store;
+    this.clusterId = replicas.options.logs.clusterId;
+    this.owner = new StoreOwner(store, ports, replicas);
     this.logger = ports.logger.child({ component: "tiered-storage" });
     this.links = new BrokerLinks(ports, {
       clientId: `broker-${replicas.nodeId}-tiered-storage`,
@@ -50,6 +55,12 @@ export class TierContext {
   /** The broker's current configs. */
   get settings(): ConfigValues {
     return this.host.configs.brokerValues(this.host.replicas.image);
+  }
+
+  /** Waits for an operation that changes the store. Throws TierError, also if another cluster owns the store. */
+  *change(start: (done: StoreCompletion) => void): Task {
+    yield* this.owner.confirm();
+    yield* inStore(start);
   }
 
   /** Waits until the broker's limit for this direction allows `bytes` more. */

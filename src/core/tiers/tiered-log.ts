@@ -1,3 +1,4 @@
+import { concatBytes } from "../base/bytes.js";
 import type { TopicSettings } from "../config/settings.js";
 import { SAME_AS_TOTAL } from "../config/tiered-storage.js";
 import type { Partition } from "../replication/partition.js";
@@ -13,8 +14,11 @@ import type { ReadCache } from "./read-cache.js";
 import { RemoteDamage } from "./remote-indexes.js";
 import type { RemoteReader } from "./remote-reader.js";
 import { countedSizes, RemoteRetention } from "./remote-retention.js";
+import { batchesOf, logFolder } from "./saved/format.js";
+import type { StateWriter } from "./saved/state-writer.js";
 import { SegmentCopier } from "./segment-copier.js";
-import { inStore, type Task, TierError } from "./tasks.js";
+import { eventsOf } from "./segment-events.js";
+import { attempt, inStore, type Task, TierError } from "./tasks.js";
 import type { TierContext } from "./tier-context.js";
 
 /** The parts that all tiered logs of a broker share. */
@@ -23,6 +27,7 @@ export interface TierParts {
   readonly metadata: MetadataTopic;
   readonly reader: RemoteReader;
   readonly cache: ReadCache;
+  readonly states: StateWriter;
 }
 
 /** How much of a tiered log is in remote storage. */
@@ -48,6 +53,8 @@ export class TieredLog implements RemoteLog {
   private verified = { end: 0, truncations: 0 };
   /** The last reported reason why work failed; null if it succeeded since. */
   private problem: string | null = null;
+  /** Identifies the last state that this broker saved for a recovery. */
+  private saved = "";
 
   constructor(parts: TierParts, partition: Partition, log: Log, values: TopicSettings) {
     this.parts = parts;
@@ -137,23 +144,46 @@ export class TieredLog implements RemoteLog {
     if (!partition.isUsable || log.isTruncating) return false;
     const retention = (): RemoteRetention => new RemoteRetention(partition, log, metadata.segmentsOf(log));
     if (partition.isActiveLeader && log.remote === this) retention().advanceStart();
-    let copies = 0;
-    let failure: TierError | null = null;
-    try {
-      if (partition.isActiveLeader && this.isCopying) this.rollIfDue();
-      while (copies < COPIES_PER_TURN && partition.isActiveLeader && this.isCopying) {
-        if (!(yield* this.copier.copyFrom(this.copiedEnd))) break;
-        copies++;
-      }
-    } catch (error) {
-      if (!(error instanceof TierError)) throw error;
-      // A full store rejects copies, but deletions make room in it.
-      failure = error;
-    }
+    const copies = yield* attempt(this.copy());
+    // A recovery must not count on segments that are deleted next.
+    const saved = yield* attempt(this.save());
     if (partition.isActiveLeader) yield* metadata.delete(retention().obsolete());
     if (log.remote === this) yield* this.offload();
-    if (failure !== null) throw failure;
+    // These errors are thrown last, because deletions make room in a full store.
+    for (const result of [copies, saved]) if (result instanceof TierError) throw result;
     return copies === COPIES_PER_TURN;
+  }
+
+  /** Returns the number of segments that were copied. */
+  private *copy(): Task<number> {
+    const { partition } = this;
+    let copies = 0;
+    if (partition.isActiveLeader && this.isCopying) this.rollIfDue();
+    while (copies < COPIES_PER_TURN && partition.isActiveLeader && this.isCopying) {
+      if (!(yield* this.copier.copyFrom(this.copiedEnd))) break;
+      copies++;
+    }
+    return copies;
+  }
+
+  /** Saves the leader's start, epochs and remote segments for a recovery, if they have changed. */
+  private *save(): Task {
+    const { log, partition } = this;
+    const { context, metadata, states } = this.parts;
+    if (context.owner.term === null && partition.isActiveLeader) yield* context.owner.confirm();
+    if (!partition.isActiveLeader || log.remote !== this) return;
+    const { leaderEpoch } = partition;
+    const { logStartOffset: start } = log;
+    const segments = metadata.segmentsOf(log);
+    const end = segments.coveredEnd(log, start);
+    if (end < log.localLogStartOffset) throw new TierError(`no remote segment has offset ${end}`);
+    const key = [context.owner.term, leaderEpoch, start, end, segments.byId.size, segments.deletedCount].join();
+    if (key === this.saved) return;
+    const first = { baseOffset: 0, leaderEpoch, timestamp: 0 };
+    const batches = concatBytes(batchesOf([...segments.byId.values()].flatMap(eventsOf), first, context.ports));
+    const epochs = log.epochs.entries.filter(({ startOffset }) => startOffset < end);
+    yield* states.save(logFolder(log), { leaderEpoch, start, end, epochs, batches });
+    this.saved = key;
   }
 
   /** Closes an old active segment without waiting for an append, which bounds the delay of its copy. */

@@ -9,7 +9,9 @@ import { MetadataTopic } from "./metadata-topic.js";
 import { OrphanCleaner } from "./orphan-cleaner.js";
 import { ReadCache } from "./read-cache.js";
 import { RemoteReader } from "./remote-reader.js";
-import { TierError } from "./tasks.js";
+import { StateSaver } from "./saved/state-saver.js";
+import { StateWriter } from "./saved/state-writer.js";
+import { type Task, TierError } from "./tasks.js";
 import { TierContext, type TierHost } from "./tier-context.js";
 import { TieredLog, type TierParts } from "./tiered-log.js";
 
@@ -20,6 +22,7 @@ const CHECK_MS = 5000;
 export class Tiers implements TierManager, TimerTask {
   readonly parts: TierParts;
   readonly logs = new Map<Partition, TieredLog>();
+  readonly saver: StateSaver;
   private readonly orphans: OrphanCleaner;
   /** Replicas that wait for their turn, and those that are at work. */
   private readonly due = new Set<TieredLog>();
@@ -35,13 +38,18 @@ export class Tiers implements TierManager, TimerTask {
     const context = new TierContext(host, store);
     const metadata = new MetadataTopic(context);
     const reader = new RemoteReader(context, metadata);
-    this.parts = { context, metadata, reader, cache: new ReadCache(context, reader) };
+    const states = new StateWriter(context);
+    this.parts = { context, metadata, reader, states, cache: new ReadCache(context, reader) };
+    this.saver = new StateSaver(context, states);
     this.orphans = new OrphanCleaner(context, metadata);
   }
 
-  /** Wrong configs stop only the first start, because later the local records must be served regardless. */
+  /**
+   * Wrong configs stop only the first start, because later the local records must be served regardless. Later
+   * starts do not wait for the store, so `done` is called again if it turns out to be another cluster's.
+   */
   start(done: (problem: string | null) => void): void {
-    const { host, store, ports, logger } = this.parts.context;
+    const { host, store, ports, logger, owner, tasks } = this.parts.context;
     let isDecided = false;
     const decide = (problem: string | null): void => {
       if (isDecided) return;
@@ -51,11 +59,25 @@ export class Tiers implements TierManager, TimerTask {
       done(problem);
     };
     const timer = ports.timers.schedule(host.isFirstUse ? CHECK_MS : 0, { onTimer: () => decide(null) });
-    store.check((result) => {
-      const reason = "problem" in result ? result.problem : result.value;
-      if (reason !== null && "value" in result && host.isFirstUse && !isDecided) decide(reason);
-      else if (reason !== null) logger.error("Remote storage cannot be used.", { reason });
+    const fail = (reason: string): void => {
+      logger.error("Remote storage cannot be used.", { reason });
       decide(null);
+    };
+    owner.onRefused = (problem) => {
+      this.stop();
+      isDecided = true;
+      timer.cancel();
+      done(problem);
+    };
+    function* checkOwner(): Task {
+      yield* owner.claim();
+      decide(null);
+      yield* owner.checkInstance();
+    }
+    store.check((result) => {
+      if ("problem" in result) fail(result.problem);
+      else if (result.value !== null) (host.isFirstUse && !isDecided ? decide : fail)(result.value);
+      else tasks.run(checkOwner(), (error) => error instanceof TierError && !tasks.isStopped && fail(error.message));
     });
   }
 
@@ -104,10 +126,12 @@ export class Tiers implements TierManager, TimerTask {
     for (const partition of this.logs.keys())
       if (partition.isRemoved || !partition.isUsable) this.logs.delete(partition);
     if (metadata.topic === undefined) {
+      this.saver.savedMs = this.roundMs;
       const isNeeded = [...this.logs.values()].some(({ log }) => log.remote !== null);
       if (isNeeded) context.host.createInternalTopic(REMOTE_METADATA_TOPIC);
       return;
     }
+    this.saver.startRound();
     for (const tiered of this.logs.values()) if (!this.busy.has(tiered)) this.due.add(tiered);
     this.dispatch();
     for (const partition of replicas.partitionsOf(REMOTE_METADATA_TOPIC))

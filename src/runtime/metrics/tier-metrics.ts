@@ -9,6 +9,9 @@ export function* exposeTiers(tiers: Tiers, into: Exposition): Iterable<void> {
   into.counter("holdfast_remote_deleted_segments_total", "Remote segments deleted.", stats.deletedSegments);
   into.counter("holdfast_remote_task_errors_total", "Failed rounds of copying and deleting.", stats.taskErrors);
   into.counter("holdfast_remote_read_errors_total", "Failed reads and searches of remote records.", stats.readErrors);
+  const unsavedMs = tiers.parts.context.ports.clock.monotonicMs() - tiers.saver.savedMs;
+  into.family("holdfast_remote_state_age_seconds", "gauge", "Age of the uploaded metadata, schemas and positions.");
+  into.sample(Math.round(unsavedMs) / 1000, {});
   const rows = [];
   for (const tiered of [...tiers.logs.values()]) {
     const { topic, partition, remote } = tiered.log;

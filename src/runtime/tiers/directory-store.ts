@@ -5,6 +5,7 @@ import {
   REMOTE_INDEXES,
   type RemoteIndex,
   type RemoteIndexes,
+  type RemoteObjects,
   type RemotePartition,
   type RemoteSegmentName,
   type RemoteStore,
@@ -14,6 +15,7 @@ import {
 import { offsetName } from "../../core/storage/files/file-names.js";
 import { SYNCS_DIRECTORIES } from "../disk/directory-sync.js";
 import { complete } from "./completion.js";
+import { DirectoryObjects, unless } from "./directory-objects.js";
 
 const RECORDS_SUFFIX = ".log";
 const SUFFIXES: Readonly<Record<RemoteIndex, string>> = {
@@ -32,24 +34,33 @@ const MAX_OPERATIONS = 2;
 
 /** Keeps remote segments in a directory, in the layout of Apache Kafka's LocalTieredStorage. */
 export class DirectoryStore implements RemoteStore {
-  private readonly directory: string;
+  readonly location: string;
+  readonly objects: RemoteObjects;
   private readonly configName: string;
   private readonly waiting: (() => void)[] = [];
   private running = 0;
 
   /** `directory` must exist, because an automatically created one would hide a missing mount. */
   constructor(directory: string, configName: string) {
-    this.directory = resolve(directory);
+    this.location = resolve(directory);
     this.configName = configName;
+    const files = new DirectoryObjects(this.location);
+    this.objects = {
+      list: (folder, done) => this.run(done, () => files.list(folder)),
+      get: (name, done) => this.run(done, () => files.get(name)),
+      put: (name, bytes, done) => this.run(done, () => files.put(name, bytes)),
+      create: (name, bytes, done) => this.run(done, () => files.create(name, bytes)),
+      remove: (name, done) => this.run(done, () => files.remove(name)),
+    };
   }
 
   check(done: StoreCompletion<string | null>): void {
     this.run(done, async () => {
       const unusable = (why: string): string =>
-        `${this.configName}: ${this.directory} ${why}. It must be a writable directory that all brokers share.`;
+        `${this.configName}: ${this.location} ${why}. It must be a writable directory that all brokers share.`;
       try {
-        if (!(await stat(this.directory)).isDirectory()) return unusable("is not a directory");
-        await access(this.directory, constants.R_OK | constants.W_OK);
+        if (!(await stat(this.location)).isDirectory()) return unusable("is not a directory");
+        await access(this.location, constants.R_OK | constants.W_OK);
         return null;
       } catch (error) {
         const { code } = error as NodeJS.ErrnoException;
@@ -77,7 +88,7 @@ export class DirectoryStore implements RemoteStore {
           each.writeFile(bytes).then(() => each.datasync()),
         );
       }
-      for (const path of SYNCS_DIRECTORIES ? [this.directory, ...folders] : [])
+      for (const path of SYNCS_DIRECTORIES ? [this.location, ...folders] : [])
         await withFile(path, "r", (each) => each.sync());
     };
     return {
@@ -117,7 +128,7 @@ export class DirectoryStore implements RemoteStore {
 
   remove(segment: RemoteSegmentName, done: StoreCompletion): void {
     this.run(done, async () => {
-      await access(this.directory);
+      await access(this.location);
       for (const suffix of [RECORDS_SUFFIX, ...Object.values(SUFFIXES)])
         await unless(["ENOENT"], unlink(this.pathOf(segment, suffix)));
       await unless(["ENOENT", "ENOTEMPTY", "EEXIST"], rmdir(this.folderOf(segment)));
@@ -126,7 +137,7 @@ export class DirectoryStore implements RemoteStore {
 
   list(partition: RemotePartition, done: StoreCompletion<readonly RemoteSegmentName[]>): void {
     this.run(done, async () => {
-      await access(this.directory);
+      await access(this.location);
       const found = new Map<string, RemoteSegmentName>();
       for (const name of (await unless(["ENOENT"], readdir(this.folderOf(partition)))) ?? []) {
         const [, offset, id] = /^(\d{20})-([\w-]{22})\./.exec(name) ?? [];
@@ -137,7 +148,7 @@ export class DirectoryStore implements RemoteStore {
   }
 
   private folderOf({ topic, partition, topicId }: RemotePartition): string {
-    return join(this.directory, "kafka-tiered-storage", `${topic}-${partition}-${topicId}`);
+    return join(this.location, "kafka-tiered-storage", `${topic}-${partition}-${topicId}`);
   }
 
   private pathOf(segment: RemoteSegmentName, suffix: string): string {
@@ -155,16 +166,6 @@ export class DirectoryStore implements RemoteStore {
     };
     if (this.running < MAX_OPERATIONS) start();
     else this.waiting.push(start);
-  }
-}
-
-/** Returns the result of `operation`, or null if it fails with one of these error codes. */
-async function unless<T>(codes: readonly string[], operation: Promise<T>): Promise<T | null> {
-  try {
-    return await operation;
-  } catch (error) {
-    if (codes.includes((error as NodeJS.ErrnoException).code ?? "")) return null;
-    throw error;
   }
 }
 

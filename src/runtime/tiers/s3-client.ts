@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { type ClientRequest, Agent as HttpAgent, type IncomingMessage, request } from "node:http";
 import { Agent as HttpsAgent } from "node:https";
 import { AwsV4Signer } from "aws4fetch";
@@ -6,6 +7,8 @@ import type { S3Settings } from "../../core/config/tiered-storage.js";
 /** Time without any data after which a request fails, in ms. */
 const SILENCE_MS = 30_000;
 const MAX_ERROR_BYTES = 65536;
+/** Maximum size of a response that is read into memory as a whole, in bytes. */
+export const MAX_BODY_BYTES = 268435456;
 
 /** A response with an error status. */
 export class S3Error extends Error {
@@ -28,6 +31,14 @@ export interface S3Request {
   readonly body: ClientRequest;
   /** Resolves if the status is a success. The caller must read the response to its end. */
   readonly response: Promise<IncomingMessage>;
+}
+
+export interface ListedObject {
+  /** The key, without the prefix that was listed. */
+  readonly name: string;
+  readonly bytes: number;
+  /** Time of the last write by the server's clock, in ms since 1970. */
+  readonly modifiedMs: number;
 }
 
 /** Sends signed requests to one bucket. It never retries, and never follows redirects. */
@@ -75,6 +86,58 @@ export class S3Client {
     body.end(bytes);
     return response;
   }
+
+  async get(target: string): Promise<Buffer> {
+    return readAll(await this.open("GET", target), MAX_BODY_BYTES);
+  }
+
+  async put(key: string, bytes: Uint8Array, conditions: Record<string, string> = {}): Promise<void> {
+    const md5 = createHash("md5").update(bytes).digest("base64");
+    const headers = { ...conditions, "content-length": String(bytes.length), "content-md5": md5 };
+    await readAll(await this.open("PUT", key, headers, bytes), MAX_ERROR_BYTES);
+  }
+
+  /** Like `put`, but leaves an existing object unchanged, unless the server lacks conditional writes. */
+  async create(key: string, bytes: Uint8Array): Promise<void> {
+    try {
+      await this.put(key, bytes, { "if-none-match": "*" });
+    } catch (error) {
+      if (!(error instanceof S3Error) || ![412, 501].includes(error.status)) throw error;
+      if (error.status === 501) await this.put(key, bytes);
+    }
+  }
+
+  /** Removes an object, if it exists. */
+  async remove(key: string): Promise<void> {
+    await this.open("DELETE", key).then((response) => readAll(response, MAX_ERROR_BYTES), ignoreMissing);
+  }
+
+  /** Lists the objects whose keys start with `prefix`. With `limit`, returns only the first page of that size. */
+  async list(prefix: string, limit?: number): Promise<ListedObject[]> {
+    const found: ListedObject[] = [];
+    const query = new URLSearchParams({ "list-type": "2", "max-keys": String(limit ?? 1000), prefix });
+    for (;;) {
+      const page = String(await this.get(`?${query}`));
+      // Other servers answer with status 200 too, and an empty list would be taken as a fact.
+      if (!page.includes("</ListBucketResult>")) throw new Error(`${this.settings.bucketUrl} sent no list of objects`);
+      for (const [entry] of page.matchAll(/<Contents>.*?<\/Contents>/gs)) {
+        const [key, size, time] = ["Key", "Size", "LastModified"].map((name) => textOf(entry, name));
+        found.push({ name: key.slice(prefix.length), bytes: Number(size), modifiedMs: Date.parse(time) });
+      }
+      const token = textOf(page, "NextContinuationToken");
+      if (token === "" || limit !== undefined) return found;
+      query.set("continuation-token", token);
+    }
+  }
+}
+
+function textOf(xml: string, element: string): string {
+  return new RegExp(`<${element}>([^<]*)<`).exec(xml)?.[1].replaceAll("&amp;", "&") ?? "";
+}
+
+export function ignoreMissing(error: unknown): null {
+  if (error instanceof S3Error && error.code === "NoSuchKey") return null;
+  throw error;
 }
 
 /** Returns the body of a response. Throws if it is incomplete, or longer than `maxBytes`. */

@@ -1,8 +1,8 @@
-import { createHash } from "node:crypto";
 import type { S3Settings } from "../../core/config/tiered-storage.js";
 import type {
   RemoteIndex,
   RemoteIndexes,
+  RemoteObjects,
   RemotePartition,
   RemoteSegmentInfo,
   RemoteSegmentName,
@@ -11,24 +11,36 @@ import type {
   StoreCompletion,
 } from "../../core/ports/remote-store.js";
 import { offsetName } from "../../core/storage/files/file-names.js";
-import { complete } from "./completion.js";
-import { readAll, S3Client, S3Error, type S3Request } from "./s3-client.js";
+import { complete, ObjectDamage } from "./completion.js";
+import { ignoreMissing, MAX_BODY_BYTES, readAll, S3Client, S3Error, type S3Request } from "./s3-client.js";
 import { decodeManifest, encodeManifest, type IndexRanges, JOINED_INDEXES } from "./segment-manifest.js";
 
 const SUFFIXES = { manifest: ".rsm-manifest", records: ".log", indexes: ".indexes", windows: ".producers" } as const;
-/** Maximum size of a response that is read into memory as a whole, in bytes. */
-const MAX_BODY_BYTES = 134217728;
 const MAX_CACHED_MANIFESTS = 1000;
 
 /** Keeps remote segments in an S3 bucket, in the layout of Aiven's plugin for Apache Kafka. */
 export class S3Store implements RemoteStore {
+  readonly location: string;
+  readonly objects: RemoteObjects;
   private readonly settings: S3Settings;
   private readonly client: S3Client;
   private readonly manifests = new Map<string, IndexRanges>();
 
   constructor(settings: S3Settings) {
     this.settings = settings;
-    this.client = new S3Client(settings);
+    const { bucket, keyPrefix } = settings;
+    const client = new S3Client(settings);
+    const list = async (folder: string): Promise<string[]> =>
+      (await client.list(`${keyPrefix}${folder}/`)).map(({ name }) => name);
+    this.client = client;
+    this.location = `s3://${bucket}/${keyPrefix}`;
+    this.objects = {
+      list: (folder, done) => complete(list(folder), done),
+      get: (name, done) => complete(client.get(keyPrefix + name).catch(ignoreMissing), done),
+      put: (name, bytes, done) => complete(client.put(keyPrefix + name, bytes), done),
+      create: (name, bytes, done) => complete(client.create(keyPrefix + name, bytes), done),
+      remove: (name, done) => complete(client.remove(keyPrefix + name), done),
+    };
   }
 
   check(done: StoreCompletion<string | null>): void {
@@ -41,7 +53,7 @@ export class S3Store implements RemoteStore {
       return `${names.region}: the region or the endpoint does not fit the bucket ${bucket} (${error.message}).`;
     };
     complete(
-      this.listPage(keyPrefix, "", 1).then(() => null, explain),
+      this.client.list(keyPrefix, 1).then(() => null, explain),
       done,
     );
   }
@@ -61,9 +73,10 @@ export class S3Store implements RemoteStore {
       (await put).body.end();
       await stored;
       const joined = Buffer.concat(JOINED_INDEXES.flatMap((index) => indexes[index] ?? []));
-      await this.put(this.keyOf(segment, "indexes"), joined);
-      if (indexes.producerWindows !== null) await this.put(this.keyOf(segment, "windows"), indexes.producerWindows);
-      await this.put(this.keyOf(segment, "manifest"), encodeManifest(segment, indexes));
+      await this.client.put(this.keyOf(segment, "indexes"), joined);
+      if (indexes.producerWindows !== null)
+        await this.client.put(this.keyOf(segment, "windows"), indexes.producerWindows);
+      await this.client.put(this.keyOf(segment, "manifest"), encodeManifest(segment, indexes));
     };
     return {
       write: (bytes, done) =>
@@ -88,12 +101,13 @@ export class S3Store implements RemoteStore {
 
   readIndex(segment: RemoteSegmentName, index: RemoteIndex, done: StoreCompletion<Uint8Array | null>): void {
     const read = async (): Promise<Uint8Array | null> => {
-      if (index === "producerWindows") return this.get(this.keyOf(segment, "windows")).catch(ignoreMissing);
+      if (index === "producerWindows") return this.client.get(this.keyOf(segment, "windows")).catch(ignoreMissing);
       const range = (await this.manifestOf(segment))[index];
       if (range == null) return null;
       const key = this.keyOf(segment, "indexes");
       const bytes = new Uint8Array(range.size);
-      if ((await this.readRange(key, range.position, bytes)) < range.size) throw new Error(`${key} is too short`);
+      if ((await this.readRange(key, range.position, bytes)) < range.size)
+        throw new ObjectDamage(`${key} is too short`);
       return bytes;
     };
     complete(read(), done);
@@ -103,7 +117,7 @@ export class S3Store implements RemoteStore {
     const remove = async (): Promise<void> => {
       this.manifests.delete(segment.id);
       for (const object of Object.keys(SUFFIXES) as (keyof typeof SUFFIXES)[])
-        await this.send("DELETE", this.keyOf(segment, object)).catch(ignoreMissing);
+        await this.client.remove(this.keyOf(segment, object));
     };
     complete(remove(), done);
   }
@@ -111,26 +125,18 @@ export class S3Store implements RemoteStore {
   list(partition: RemotePartition, done: StoreCompletion<readonly RemoteSegmentName[]>): void {
     const list = async (): Promise<RemoteSegmentName[]> => {
       const found = new Map<string, RemoteSegmentName>();
-      for (let token: string | undefined = ""; token !== undefined; ) {
-        const page = await this.listPage(this.prefixOf(partition), token, 1000);
-        for (const [, offset, id] of page.matchAll(/\/(\d{20})-([\w-]{22})\.[a-z-]+<\/Key>/g))
-          found.set(id, { ...partition, id, startOffset: Number(offset) });
-        token = /<NextContinuationToken>([^<]+)</.exec(page)?.[1].replaceAll("&amp;", "&");
+      for (const { name } of await this.client.list(this.prefixOf(partition))) {
+        const [, offset, id] = /^(\d{20})-([\w-]{22})\./.exec(name) ?? [];
+        if (id !== undefined) found.set(id, { ...partition, id, startOffset: Number(offset) });
       }
       return [...found.values()];
     };
     complete(list(), done);
   }
 
-  private async listPage(prefix: string, token: string, maxKeys: number): Promise<string> {
-    const query = new URLSearchParams({ "list-type": "2", "max-keys": String(maxKeys), prefix });
-    if (token !== "") query.set("continuation-token", token);
-    return String(await this.get(`?${query}`));
-  }
-
   private async manifestOf(segment: RemoteSegmentName): Promise<IndexRanges> {
     const key = this.keyOf(segment, "manifest");
-    const ranges = this.manifests.get(segment.id) ?? decodeManifest(await this.get(key), key);
+    const ranges = this.manifests.get(segment.id) ?? decodeManifest(await this.client.get(key), key);
     if (this.manifests.size >= MAX_CACHED_MANIFESTS) this.manifests.clear();
     this.manifests.set(segment.id, ranges);
     return ranges;
@@ -138,7 +144,13 @@ export class S3Store implements RemoteStore {
 
   private async readRange(key: string, position: number, into: Uint8Array): Promise<number> {
     if (into.length === 0) return 0;
-    const response = await this.client.open("GET", key, { range: `bytes=${position}-${position + into.length - 1}` });
+    const range = `bytes=${position}-${position + into.length - 1}`;
+    const response = await this.client.open("GET", key, { range }).catch((error: unknown) => {
+      // The object ends before the range.
+      if (error instanceof S3Error && error.status === 416) return null;
+      throw error;
+    });
+    if (response === null) return 0;
     // Some servers answer a range with status 200, so only this header shows that they applied it.
     if (position > 0 && response.headers["content-range"]?.startsWith(`bytes ${position}-`) !== true) {
       response.destroy();
@@ -154,24 +166,6 @@ export class S3Store implements RemoteStore {
     return count;
   }
 
-  private get(target: string): Promise<Buffer> {
-    return this.send("GET", target);
-  }
-
-  private put(key: string, bytes: Uint8Array): Promise<Buffer> {
-    const md5 = createHash("md5").update(bytes).digest("base64");
-    return this.send("PUT", key, { "content-length": String(bytes.length), "content-md5": md5 }, bytes);
-  }
-
-  private async send(
-    method: string,
-    target: string,
-    headers?: Record<string, string>,
-    bytes?: Uint8Array,
-  ): Promise<Buffer> {
-    return readAll(await this.client.open(method, target, headers, bytes), MAX_BODY_BYTES);
-  }
-
   private prefixOf({ topic, topicId, partition }: RemotePartition): string {
     return `${this.settings.keyPrefix}${topic}-${topicId}/${partition}/`;
   }
@@ -179,9 +173,4 @@ export class S3Store implements RemoteStore {
   private keyOf(segment: RemoteSegmentName, object: keyof typeof SUFFIXES): string {
     return `${this.prefixOf(segment)}${offsetName(segment.startOffset)}-${segment.id}${SUFFIXES[object]}`;
   }
-}
-
-function ignoreMissing(error: unknown): null {
-  if (error instanceof S3Error && error.code === "NoSuchKey") return null;
-  throw error;
 }

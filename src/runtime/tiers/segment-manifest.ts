@@ -1,4 +1,5 @@
 import type { RemoteIndex, RemoteIndexes, RemoteSegmentInfo } from "../../core/ports/remote-store.js";
+import { ObjectDamage } from "./completion.js";
 
 // The `.rsm-manifest` object of Aiven's plugin for Apache Kafka, which rejects unknown fields.
 
@@ -53,7 +54,7 @@ export function decodeManifest(bytes: Buffer, key: string): IndexRanges {
   try {
     manifest = JSON.parse(String(bytes));
   } catch {
-    throw new Error(`${key} is not valid JSON`);
+    throw new ObjectDamage(`${key} is not valid JSON`);
   }
   if (manifest?.version !== "1") throw new Error(`${key} does not have version 1`);
   if (manifest.compression === true) throw new Error(`${key} describes a compressed segment, which is not supported`);
@@ -62,7 +63,7 @@ export function decodeManifest(bytes: Buffer, key: string): IndexRanges {
   for (const index of JOINED_INDEXES) {
     const range = ranges[index];
     const isValid = range == null ? index === "transaction" : [range.position, range.size].every(isByteCount);
-    if (!isValid) throw new Error(`${key} has no valid place for the ${index} index`);
+    if (!isValid) throw new ObjectDamage(`${key} has no valid place for the ${index} index`);
   }
   return ranges;
 }

@@ -25,6 +25,8 @@ const LATE_MS = 3000;
 export class SimStore {
   /** The segments that have at least one object, by id. */
   readonly segments = new Map<string, StoredSegment>();
+  /** The objects next to the segments, by name. */
+  readonly objects = new Map<string, Uint8Array>();
   /** Longest duration of an operation, in ms. */
   latencyMs = 5;
   /** Probability that an operation fails. A failed change may take effect partly, completely or late. */
@@ -48,11 +50,12 @@ export class SimStore {
     },
   };
 
-  private storeFor(ports: Ports, nodeId: number): RemoteStore {
+  storeFor(ports: Pick<Ports, "timers">, nodeId: number): RemoteStore {
     const read = <T>(done: StoreCompletion<T>, result: () => T | undefined): void =>
       this.operate(ports, [], (isFailed) => {
         const value = isFailed ? undefined : result();
-        done(value === undefined ? { problem: isFailed ? "the store failed" : "no such object" } : { value });
+        const problem = isFailed ? "the store failed" : "no such object";
+        done(value === undefined ? { problem, isDamage: !isFailed } : { value });
       });
     const change = (done: StoreCompletion, uploaded: StoredSegment | null, effects: (() => void)[]): void => {
       this.onChange?.(nodeId, uploaded);
@@ -60,7 +63,23 @@ export class SimStore {
         done(isFailed ? { problem: "the store failed" } : { value: undefined }),
       );
     };
+    const { objects } = this;
+    const write = (done: StoreCompletion, effect: () => void): void =>
+      this.operate(ports, [effect], (isFailed) =>
+        done(isFailed ? { problem: "the store failed" } : { value: undefined }),
+      );
     return {
+      location: "/remote",
+      objects: {
+        list: (folder, done) =>
+          read(done, () =>
+            [...objects.keys()].flatMap((name) => (name.startsWith(`${folder}/`) ? name.slice(folder.length + 1) : [])),
+          ),
+        get: (name, done) => read(done, () => objects.get(name) ?? null),
+        put: (name, bytes, done) => write(done, () => objects.set(name, bytes)),
+        create: (name, bytes, done) => write(done, () => objects.has(name) || objects.set(name, bytes)),
+        remove: (name, done) => write(done, () => objects.delete(name)),
+      },
       check: (done) => read(done, () => null),
       upload: (info) => {
         const records = new Uint8Array(info.sizeBytes);
@@ -106,7 +125,7 @@ export class SimStore {
     };
   }
 
-  private operate(ports: Ports, all: readonly (() => void)[], done: (isFailed: boolean) => void): void {
+  private operate(ports: Pick<Ports, "timers">, all: readonly (() => void)[], done: (isFailed: boolean) => void): void {
     const { random } = this;
     const isFailed = this.isDown || random.chance(this.failureRate);
     const delayMs = random.between(1, this.latencyMs);

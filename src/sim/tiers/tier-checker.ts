@@ -1,6 +1,7 @@
 import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
 import type { ReplicaManager } from "../../core/replication/replica-manager.js";
 import type { Log } from "../../core/storage/log.js";
+import { clusterFolder, decodeState, logFolder, versionsIn } from "../../core/tiers/saved/format.js";
 import { metadataPartitionOf, SegmentState } from "../../core/tiers/segment-events.js";
 import type { Tiers } from "../../core/tiers/tiers.js";
 import type { CheckedCluster } from "../checkers/cluster-checker.js";
@@ -13,7 +14,7 @@ import type { SimStore, StoredSegment } from "./sim-store.js";
 /** Time after an upload during which its partition counts as still catching up, in ms. */
 const SETTLE_MS = 4000;
 
-/** Compares the store and the tiered replicas with the committed records (invariants 41 to 45). */
+/** Compares the store and the tiered replicas with the committed records (invariants 41 to 46). */
 export class TierChecker {
   private readonly world: CheckedCluster;
   private readonly store: SimStore;
@@ -106,6 +107,14 @@ export class TierChecker {
     return this.world.simulation.nowUs / 1000 - (this.uploadedMs.get(truth) ?? 0) < SETTLE_MS;
   }
 
+  /** Returns the end up to which a recovery would find the log's records; −1 if it would find no state. */
+  private savedEnd(nodeId: number, log: Log): number {
+    const folder = `${clusterFolder((this.tiersOf(nodeId) as Tiers).parts.context.clusterId)}/${logFolder(log)}/`;
+    const names = [...this.store.objects.keys()].filter((name) => name.startsWith(folder));
+    const object = this.store.objects.get(folder + versionsIn(names.map((name) => name.slice(folder.length)))[0]);
+    return (object && decodeState(log.context.ports.digest, object)?.end) ?? -1;
+  }
+
   /** Checks that copying has caught up, and that every object belongs to a finished segment. */
   finish(): void {
     for (const { nodeId, log, truth, isLeader } of this.logs()) {
@@ -113,6 +122,8 @@ export class TierChecker {
       const copiedEnd = segments.coveredEnd(log, log.logStartOffset);
       if (isLeader && copiedEnd < log.activeSegment.baseOffset && !this.isRecent(truth))
         truth.fail(45, `after healing, node ${nodeId} has copied only the offsets below ${copiedEnd}`);
+      if (isLeader && !this.isRecent(truth) && this.savedEnd(nodeId, log) !== copiedEnd)
+        truth.fail(46, `after healing, the saved state ends at ${this.savedEnd(nodeId, log)} instead of ${copiedEnd}`);
     }
     const image = this.world.checker.committed;
     const owners = image?.topics.byName.get(REMOTE_METADATA_TOPIC)?.partitions ?? [];

@@ -9,11 +9,11 @@ import type { LogManager } from "../../storage/log-manager.js";
 // topic would lose its remote records that way, so the broker refuses it before any log is loaded.
 
 /** Like Apache Kafka, a broker that runs with tiered storage creates this folder in its log directories. */
-const INDEX_CACHE = "remote-log-index-cache";
+export const INDEX_CACHE = "remote-log-index-cache";
 
 /**
  * Loads tiered storage and gives it to `replicas`. Call this function before the logs are loaded.
- * `done` is called in a later turn, with the reason why the broker cannot start, or null.
+ * `done` is called in a later turn, with the reason why the broker cannot start, or null. A reason may follow a null.
  */
 export function openTiers(
   ports: Ports,

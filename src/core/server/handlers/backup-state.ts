@@ -1,14 +1,10 @@
-import { isSecret } from "../../config/problems.js";
 import { parseSuperUsers } from "../../config/security/super-users.js";
 import { CLUSTER_NAME } from "../../metadata/acls.js";
-import { ConfigResource } from "../../metadata/image.js";
-import { snapshotRecords } from "../../metadata/snapshot.js";
 import type { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
-import { encodeMetadataRecord } from "../../protocol/metadata-records.js";
-import { buildBatch } from "../../protocol/records/builder.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import { principalText } from "../../security/principal.js";
+import { encodePortableMetadata } from "../../tiers/saved/portable-metadata.js";
 import type { TransactionShard } from "../../transactions/transaction-shard.js";
 import { authorize } from "../front/access.js";
 import type { Request } from "../front/request.js";
@@ -45,7 +41,7 @@ export function respondToBackup(
   });
   const backup = {
     metadataOffset: scope.image.offset,
-    metadata: includeMetadata ? encodeMetadata(scope, showsUsers) : new Uint8Array(0),
+    metadata: includeMetadata ? encodePortableMetadata(scope.image, scope.ports, showsUsers) : new Uint8Array(0),
     lacksUsers: !showsUsers && scope.image.scram.size > 0,
     commits: coordinator.commits.count,
     isCommitting: coordinator.shards().some(mayBeCommitting),
@@ -65,14 +61,4 @@ function mayBeCommitting(shard: TransactionShard | null): boolean {
 function maySeeCredentials({ caller }: BackupRequest, { authorizer, config }: BrokerScope): boolean {
   if (authorizer !== null && !config.boolean("allow.everyone.if.no.acl.found")) return true;
   return parseSuperUsers(config.text("super.users")).includes(principalText(caller.principal));
-}
-
-/** Encodes the metadata without the brokers' own passwords and keys. */
-function encodeMetadata({ image, ports }: BrokerScope, showsUsers: boolean): Uint8Array {
-  const records = [...snapshotRecords(image)].filter(({ kind, value }) => {
-    if (kind === "ConfigRecord") return value.resourceType !== ConfigResource.broker || !isSecret(value.name);
-    return kind === "UserScramCredentialRecord" ? showsUsers : kind !== "DelegationTokenRecord";
-  });
-  const values = records.map((record) => ({ key: null, value: encodeMetadataRecord(record) }));
-  return values.length === 0 ? new Uint8Array(0) : buildBatch({ timestamp: 0 }, values, ports);
 }

@@ -1,24 +1,22 @@
-import type { SavedLog } from "../../admin/backup/manifest.js";
-import type { RecordPorts } from "../../admin/client/client-runtime.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { ZERO_UUID } from "../../core/base/uuid.js";
-import { GroupOffsets } from "../../core/groups/offsets/group-offsets.js";
+import type { TopicPartition } from "../../base/topic-partition.js";
+import { ZERO_UUID } from "../../base/uuid.js";
+import { GroupOffsets } from "../../groups/offsets/group-offsets.js";
 import {
   decodeRecordKey,
   decodeRecordValue,
   encodeRecordKey,
   encodeRecordValue,
   recordTypeOf,
-} from "../../core/protocol/coordinator-record.js";
-import { GroupRecords } from "../../core/protocol/group-records.js";
-import { isControl, isTransactional, producerId } from "../../core/protocol/records/batch.js";
-import { buildBatch, type RecordInput } from "../../core/protocol/records/builder.js";
-import { ControlType, parseControlType } from "../../core/protocol/records/control.js";
-import { RecordCursor } from "../../core/protocol/records/cursor.js";
+} from "../../protocol/coordinator-record.js";
+import { GroupRecords } from "../../protocol/group-records.js";
+import { isControl, isTransactional, producerId } from "../../protocol/records/batch.js";
+import type { RecordInput } from "../../protocol/records/builder.js";
+import { ControlType, parseControlType } from "../../protocol/records/control.js";
+import { RecordCursor } from "../../protocol/records/cursor.js";
+import type { RecordCodecs } from "./format.js";
 
 const { OffsetCommit, LegacyOffsetCommit } = GroupRecords;
 const VALUE_VERSION = 4;
-const RECORDS_PER_BATCH = 100;
 const LEGACY_DEFAULTS = { leaderEpoch: -1, expireTimestamp: -1, topicId: ZERO_UUID };
 
 /**
@@ -27,12 +25,10 @@ const LEGACY_DEFAULTS = { leaderEpoch: -1, expireTimestamp: -1, topicId: ZERO_UU
  */
 export class Positions {
   private readonly offsets = new GroupOffsets();
-  private readonly ports: RecordPorts;
   private readonly cursor: RecordCursor;
 
-  constructor(ports: RecordPorts) {
-    this.ports = ports;
-    this.cursor = new RecordCursor(ports.compression);
+  constructor({ compression }: RecordCodecs) {
+    this.cursor = new RecordCursor(compression);
   }
 
   replay(batch: Uint8Array): void {
@@ -57,33 +53,23 @@ export class Positions {
     return this.offsets.committed.hasGroup(group);
   }
 
-  /**
-   * Yields a log that contains `others` and the positions in `logs`, which are keyed by name. None is
-   * beyond its log's end.
-   */
-  *toBatches(
-    logs: ReadonlyMap<string, SavedLog>,
-    first: { readonly baseOffset: number; readonly leaderEpoch: number; readonly timestamp: number },
-    others: readonly RecordInput[],
-  ): Generator<Uint8Array> {
-    const records: RecordInput[] = [...others];
+  /** Returns a commit of each position, lowered to its log's end. `logOf` returns undefined for a log that is gone. */
+  toRecords(
+    logOf: (name: TopicPartition) => { readonly topicId: string; readonly end: number } | undefined,
+    timestamp: number,
+  ): RecordInput[] {
+    const records: RecordInput[] = [];
     this.offsets.committed.forEach((group, topic, partition, { offset, leaderEpoch, metadata, topicId }) => {
-      const log = logs.get(nameOf({ topic, partition }));
+      const log = logOf({ topic, partition });
       if (log === undefined || (topicId !== ZERO_UUID && topicId !== log.topicId)) return;
       const position = offset > log.end ? { offset: log.end, leaderEpoch: -1 } : { offset, leaderEpoch };
       // In a group without members, a position expires by the time of its commit.
-      const value = { ...position, metadata, topicId, commitTimestamp: first.timestamp };
+      const value = { ...position, metadata, topicId: log.topicId, commitTimestamp: timestamp };
       records.push({
         key: encodeRecordKey(OffsetCommit, { group, topic, partition }),
         value: encodeRecordValue(OffsetCommit, VALUE_VERSION, value),
       });
     });
-    for (let at = 0; at < records.length; at += RECORDS_PER_BATCH) {
-      yield buildBatch(
-        { ...first, baseOffset: first.baseOffset + at },
-        records.slice(at, at + RECORDS_PER_BATCH),
-        this.ports,
-      );
-    }
+    return records;
   }
 }

@@ -1,0 +1,15 @@
+import { type Command, Option } from "commander";
+import { assignment, each } from "../options.js";
+
+/** Adds the options with which a restored node is formatted. */
+export function addFormatOptions(command: Command, condition = ""): Command {
+  const set = `${condition}set one property, overriding the file; repeatable`;
+  const quorum = `${condition}dynamic quorum:`;
+  return command
+    .option("--set <name=value>", set, each(assignment("--set")), [])
+    .addOption(
+      new Option("--standalone", `${quorum} this controller is the only voter`).conflicts("initialControllers"),
+    )
+    .option("--initial-controllers <id@host:port:directory,…>", `${quorum} the first voters; the same for all nodes`)
+    .option("--no-initial-controllers", `${quorum} this controller joins an existing quorum`);
+}

@@ -1,0 +1,47 @@
+import { ExitCode, Failure } from "../../admin/failure.js";
+import type { Restored } from "../../cluster/backup/restore.js";
+import type { SavedCluster } from "../../cluster/backup/saved-cluster.js";
+import type { NodeConfig } from "../../core/config/node-config.js";
+import type { InitialControllers } from "../../runtime/process/initial-voters.js";
+import type { ConfigOptions } from "../../runtime/process/properties-file.js";
+import { StartFailure } from "../../runtime/process/start-failure.js";
+
+export interface TargetOptions extends ConfigOptions, InitialControllers {
+  readonly dataDir?: string;
+}
+
+/** The directories into which a saved cluster is written. */
+export interface Target {
+  /** The node of `holdfast serve`; null for all brokers of `holdfast up`. */
+  readonly node: NodeConfig | null;
+  /** Throws a `Failure` unless the directories are empty. */
+  check(): Promise<void>;
+  write(saved: SavedCluster): Promise<Restored>;
+}
+
+/** Returns the target that `options` name. `action` is "restore" or "recovery". */
+export async function chooseTarget(options: TargetOptions, action: string): Promise<Target> {
+  const { dataDir, config, set } = options;
+  const hasRoles =
+    Object.keys(process.env).some((name) => /^KAFKA_(CFG_)?PROCESS_ROLES$/.test(name)) ||
+    set.some((pair) => /^\s*process\.roles\s*=/.test(pair));
+  if (dataDir === undefined && config === undefined && !hasRoles) {
+    const advice = "Use --data-dir DIR for `holdfast up`, or --config FILE for a node of `holdfast serve`.";
+    throw new Failure(`The ${action} has no target.`, advice, ExitCode.usage);
+  }
+  const [{ requireEmpty, restoreCluster, restoreNode }, { loadConfig }, { resolveInitialVoters }] = await Promise.all([
+    import("../../cluster/backup/restore.js"),
+    import("../../runtime/process/properties-file.js"),
+    import("../../runtime/process/initial-voters.js"),
+  ]);
+  if (dataDir !== undefined)
+    return { node: null, check: () => requireEmpty([dataDir]), write: (saved) => restoreCluster(saved, dataDir) };
+  try {
+    const node = loadConfig(options).config;
+    const voters = resolveInitialVoters(node, options);
+    const check = (): Promise<void> => requireEmpty([...node.logDirs, node.metadataLogDir]);
+    return { node, check, write: (saved) => restoreNode(saved, node, voters) };
+  } catch (error) {
+    throw error instanceof StartFailure ? new Failure(error.message, "", ExitCode.usage) : error;
+  }
+}

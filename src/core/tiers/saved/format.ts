@@ -1,0 +1,171 @@
+import { readUint32, writeInt32 } from "../../base/bytes.js";
+import type { Compression, Digest } from "../../ports/index.js";
+import { decode, encode } from "../../protocol/codec.js";
+import { ProtocolError } from "../../protocol/protocol-error.js";
+import { buildBatch, type RecordInput } from "../../protocol/records/builder.js";
+import { array, bytes, int32, int64, message, uuid, type Value } from "../../protocol/schema.js";
+import { asciiBytes, asciiText } from "../../storage/files/checkpoint-file.js";
+
+// The objects that brokers keep next to the remote segments, so that a lost cluster can be recovered:
+//
+//   holdfast/owners/NUMBER                            `Claim` of a cluster
+//   holdfast/CLUSTER/instance                         `Claim` of its instance
+//   holdfast/CLUSTER/brokers/ID                       `BrokerReport`
+//   holdfast/CLUSTER/metadata/VERSION                 `SavedState`
+//   holdfast/CLUSTER/logs/TOPIC_ID-PARTITION/VERSION  `SavedState`
+//   holdfast/CLUSTER/recovery                         the state from which the cluster began
+
+export const OWNERS = "holdfast/owners";
+const CLAIM = /^\d{10}$/;
+/** A leader epoch, a sequence number, and the offset of the writer's metadata image. */
+const VERSION = /^\d{10}-(\d{10})-(\d+)$/;
+const MAX_CLAIM_BYTES = 300;
+const CRC_BYTES = 4;
+const RECORDS_PER_BATCH = 100;
+
+export interface RecordCodecs {
+  readonly digest: Digest;
+  readonly compression: Compression;
+}
+
+const Report = message("BrokerReport", "0", "0+", {
+  savedAt: int64("0+"),
+  /** Time until the next report, in ms. */
+  intervalMs: int64("0+"),
+  logs: array("0+").of({
+    topicId: uuid("0+"),
+    partition: int32("0+"),
+    leaderEpoch: int32("0+"),
+    start: int64("0+"),
+    end: int64("0+"),
+  }),
+});
+/** The offsets of a broker's replicas. It also shows that the broker was running. */
+export type BrokerReport = Value<typeof Report>;
+
+const State = message("SavedState", "0", "0+", {
+  savedAt: int64("0+"),
+  leaderEpoch: int32("0+"),
+  /** The log's start, the end of its saved or uploaded records, and a tiered log's leader epochs. */
+  start: int64("0+"),
+  end: int64("0+"),
+  epochs: array("0+").of({ epoch: int32("0+"), startOffset: int64("0+") }),
+  /** Metadata records, an internal topic's records, or the events of a tiered log's remote segments. */
+  batches: bytes("0+"),
+});
+export type SavedState = Value<typeof State>;
+
+export function encodeReport(digest: Digest, report: BrokerReport): Uint8Array {
+  return seal(digest, encode(Report, 0, report));
+}
+
+/** Returns null if the object is damaged. */
+export function decodeReport(digest: Digest, object: Uint8Array): BrokerReport | null {
+  return unseal(digest, object, () => decode(Report, 0, object, CRC_BYTES));
+}
+
+export function encodeState(digest: Digest, state: SavedState): Uint8Array {
+  return seal(digest, encode(State, 0, state));
+}
+
+/** Returns null if the object is damaged. */
+export function decodeState(digest: Digest, object: Uint8Array): SavedState | null {
+  return unseal(digest, object, () => decode(State, 0, object, CRC_BYTES));
+}
+
+function seal(digest: Digest, body: Uint8Array): Uint8Array {
+  const object = new Uint8Array(CRC_BYTES + body.length);
+  object.set(body, CRC_BYTES);
+  writeInt32(object, 0, digest.crc32c(object, CRC_BYTES, object.length));
+  return object;
+}
+
+function unseal<T>(digest: Digest, object: Uint8Array, read: () => T): T | null {
+  if (object.length <= CRC_BYTES || readUint32(object, 0) !== digest.crc32c(object, CRC_BYTES, object.length))
+    return null;
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof ProtocolError)) throw error;
+    return null;
+  }
+}
+
+export interface FirstBatch {
+  readonly baseOffset: number;
+  readonly leaderEpoch: number;
+  readonly timestamp: number;
+}
+
+/** Returns batches with consecutive offsets. */
+export function batchesOf(records: readonly RecordInput[], first: FirstBatch, codecs: RecordCodecs): Uint8Array[] {
+  const batches: Uint8Array[] = [];
+  for (let at = 0; at < records.length; at += RECORDS_PER_BATCH) {
+    const options = { ...first, baseOffset: first.baseOffset + at };
+    batches.push(buildBatch(options, records.slice(at, at + RECORDS_PER_BATCH), codecs));
+  }
+  return batches;
+}
+
+/** Returns the full name of the newest claim in a listing of `OWNERS`, or null if there is none. */
+export function newestClaim(listed: readonly string[]): string | null {
+  const claims = listed.filter((name) => CLAIM.test(name)).sort();
+  return claims.length === 0 ? null : `${OWNERS}/${claims.at(-1)}`;
+}
+
+export function nextClaim(previous: string | null): string {
+  return `${OWNERS}/${padded(Number(previous?.slice(OWNERS.length + 1) ?? 0) + 1)}`;
+}
+
+/** The id of a cluster or an instance that owns the store, and since when, in ms since 1970. */
+export interface Claim {
+  readonly id: string;
+  readonly timeMs: number;
+}
+
+export function encodeClaim({ id, timeMs }: Claim): Uint8Array {
+  return asciiBytes(`${encodeURIComponent(id)}\n${Math.round(timeMs)}\n`);
+}
+
+/** Returns null if the claim is damaged. The time is optional, so that an operator can write a claim. */
+export function decodeClaim(object: Uint8Array): Claim | null {
+  const found = /^([!-~]+)\s*(\d*)\s*$/.exec(asciiText(object.subarray(0, MAX_CLAIM_BYTES)));
+  try {
+    return found === null ? null : { id: decodeURIComponent(found[1]), timeMs: Number(found[2]) };
+  } catch {
+    // The id has an invalid escape.
+    return null;
+  }
+}
+
+export function clusterFolder(clusterId: string): string {
+  return `holdfast/${clusterId.replace(/[^\w-]/g, "_")}`;
+}
+
+/** Returns the folder of a partition's versions, within its cluster's folder. */
+export function logFolder({ topicId, partition }: { readonly topicId: string; readonly partition: number }): string {
+  return `logs/${topicId}-${partition}`;
+}
+
+/** Returns a name that sorts after those of earlier leader epochs and sequence numbers. */
+export function versionName(leaderEpoch: number, sequence: number, metadataOffset: number): string {
+  return `${padded(leaderEpoch)}-${padded(sequence)}-${metadataOffset}`;
+}
+
+/** Returns null for other names, such as those of unfinished files. */
+export function parseVersion(name: string): { readonly sequence: number; readonly metadataOffset: number } | null {
+  const found = VERSION.exec(name);
+  return found === null ? null : { sequence: Number(found[1]), metadataOffset: Number(found[2]) };
+}
+
+/** Returns the versions in a folder's listing, newest first. */
+export function versionsIn(listed: readonly string[]): string[] {
+  return listed
+    .filter((name) => VERSION.test(name))
+    .sort()
+    .reverse();
+}
+
+function padded(number: number): string {
+  return String(number).padStart(10, "0");
+}

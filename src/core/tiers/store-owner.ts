@@ -1,0 +1,115 @@
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
+import type { Ports } from "../ports/index.js";
+import type { RemoteStore } from "../ports/remote-store.js";
+import type { ReplicaManager } from "../replication/replica-manager.js";
+import { type Claim, clusterFolder, decodeClaim, encodeClaim, newestClaim, nextClaim, OWNERS } from "./saved/format.js";
+import { inStore, sleep, type Task, TierError } from "./tasks.js";
+
+/** Time for which a confirmation allows changes, in ms. */
+const VALID_MS = 1000;
+/** Time within which a broker that has just caught up with the metadata learns of a new topic, in ms. */
+const METADATA_LAG_MS = 10_000;
+const POLL_MS = 100;
+
+/**
+ * Keeps a broker from changing another cluster's store. The newest claim names the owner. The first cluster
+ * makes claim 1, and only a recovery makes a later one. Clusters can be formatted with the same id, so the
+ * owner also records its instance: the id of its `__remote_log_metadata`, without which it changes nothing.
+ */
+export class StoreOwner {
+  /** Called if the store is another cluster's, unless this broker has changed it since it started. */
+  onRefused: (problem: string) => void = () => {};
+  /** Identifies the last confirmed ownership; null if there was none. It changes if the store was emptied. */
+  term: string | null = null;
+  private readonly store: RemoteStore;
+  private readonly ports: Ports;
+  private readonly replicas: ReplicaManager;
+  private readonly clusterId: string;
+  private readonly instanceName: string;
+  private confirmedMs: number = Number.NEGATIVE_INFINITY;
+
+  constructor(store: RemoteStore, ports: Ports, replicas: ReplicaManager) {
+    this.store = store;
+    this.ports = ports;
+    this.replicas = replicas;
+    this.clusterId = replicas.options.logs.clusterId;
+    this.instanceName = `${clusterFolder(this.clusterId)}/instance`;
+  }
+
+  private get instanceId(): string | undefined {
+    return this.replicas.image.topics.byName.get(REMOTE_METADATA_TOPIC)?.id;
+  }
+
+  /** Claims a store that has no owner. Throws TierError unless the owner has this cluster's id. */
+  *claim(): Task<Claim> {
+    const listed = yield* inStore<readonly string[]>((done) => this.store.objects.list(OWNERS, done));
+    const name = newestClaim(listed) ?? nextClaim(null);
+    const claim = yield* this.readOrCreate(name, this.clusterId);
+    if (claim.id === this.clusterId) return claim;
+    return this.refuse(
+      `cluster ${claim.id}${name === nextClaim(null) ? "" : ", which was recovered from it"}, ` +
+        `but this broker belongs to cluster ${this.clusterId}`,
+    );
+  }
+
+  /** Waits until the broker serves. Throws TierError if the store belongs to another instance of its cluster. */
+  *checkInstance(): Task {
+    const { clock, timers } = this.ports;
+    const instance = yield* this.read(this.instanceName);
+    if (instance === null) return;
+    while (this.replicas.image.offset < 0) yield* sleep(timers, POLL_MS);
+    const lagMs = Math.min(instance.timeMs + METADATA_LAG_MS - clock.wallMs(), METADATA_LAG_MS);
+    if (this.instanceId === undefined && lagMs > 0) yield* sleep(timers, Math.ceil(lagMs));
+    this.requireInstance(instance);
+  }
+
+  /** Throws TierError unless this broker may change the store. */
+  *confirm(): Task {
+    const startedMs = this.ports.clock.monotonicMs();
+    if (startedMs - this.confirmedMs < VALID_MS) return;
+    const { instanceId } = this;
+    if (instanceId === undefined) throw new TierError(`${REMOTE_METADATA_TOPIC} does not exist`);
+    const claim = yield* this.claim();
+    const instance = yield* this.readOrCreate(this.instanceName, instanceId);
+    this.requireInstance(instance);
+    this.term = `${claim.timeMs} ${instance.timeMs}`;
+    this.confirmedMs = startedMs;
+  }
+
+  private requireInstance({ id }: Claim): void {
+    if (id === this.instanceId) return;
+    const own = this.instanceId === undefined ? "this cluster has none" : `this cluster's has ${this.instanceId}`;
+    this.refuse(
+      `another cluster with the id ${this.clusterId}, or to this one before it lost its data: ` +
+        `its ${REMOTE_METADATA_TOPIC} has the id ${id}, but ${own}`,
+    );
+  }
+
+  private *read(name: string): Task<Claim | null> {
+    const object = yield* inStore<Uint8Array | null>((done) => this.store.objects.get(name, done));
+    const claim = object && decodeClaim(object);
+    if (object !== null && claim === null) throw new TierError(`${name} in ${this.store.location} is damaged`);
+    return claim;
+  }
+
+  /** Returns the claim `name`. If there is none, tries to make it for `id`, in a race with other brokers. */
+  private *readOrCreate(name: string, id: string): Task<Claim> {
+    const existing = yield* this.read(name);
+    if (existing !== null) return existing;
+    const object = encodeClaim({ id, timeMs: this.ports.clock.wallMs() });
+    yield* inStore((done) => this.store.objects.create(name, object, done));
+    const created = yield* this.read(name);
+    if (created === null) throw new TierError(`${name} in ${this.store.location} has disappeared`);
+    return created;
+  }
+
+  private refuse(owner: string): never {
+    const problem =
+      `The remote store ${this.store.location} belongs to ${owner}. ` +
+      "Give each cluster a directory or key.prefix of its own. " +
+      "To bring back a lost cluster, use `holdfast recover --from-bucket`.";
+    this.confirmedMs = Number.NEGATIVE_INFINITY;
+    if (this.term === null) this.onRefused(problem);
+    throw new TierError(problem);
+  }
+}

@@ -1,0 +1,346 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, relative } from "node:path";
+import { after, test } from "node:test";
+import type { Plan } from "../../src/cluster/backup/bucket/plan.js";
+import type { Recovery } from "../../src/cluster/backup/bucket/recovery.js";
+import { prepareRecovery, type RecoveryOptions } from "../../src/cluster/backup/bucket/takeover.js";
+import { restoreCluster } from "../../src/cluster/backup/restore.js";
+import { SeededRandom } from "../../src/core/base/random.js";
+import type { Timers } from "../../src/core/ports/index.js";
+import type { RemoteStore } from "../../src/core/ports/remote-store.js";
+import type { Tiers } from "../../src/core/tiers/tiers.js";
+import { sampleSize } from "../support/variants.js";
+import { PER_SEGMENT, ROUND_MS, TIERED, TieredCluster } from "./tiered-cluster.js";
+
+const OTHER_ID = "b3RoZXItY2x1c3Rlci1pZA";
+const scratch = mkdtempSync(join(tmpdir(), "holdfast-recovery-"));
+after(() => rmSync(scratch, { recursive: true, force: true, maxRetries: 5 }));
+
+/** Returns one broker with the offsets 0 to 39 in the store, and 40 to 44 only on its disk. */
+function uploaded(): TieredCluster {
+  const cluster = new TieredCluster();
+  cluster.createTopic(TIERED);
+  cluster.produce(4.5 * PER_SEGMENT);
+  cluster.untilOffloaded(40);
+  cluster.run(2 * ROUND_MS);
+  return cluster;
+}
+
+/** Returns the store as the command uses it. `onOperation` is called before each operation. */
+function storeOf(cluster: TieredCluster, onOperation = (): void => {}): RemoteStore {
+  const schedule: Timers["schedule"] = (_, task) => {
+    queueMicrotask(() => task.onTimer());
+    onOperation();
+    return { cancel() {} };
+  };
+  return cluster.store.storeFor({ timers: { schedule } as Timers }, 0);
+}
+
+function prepare(
+  lost: TieredCluster,
+  options: Partial<RecoveryOptions> = {},
+  store = storeOf(lost),
+): Promise<Recovery> {
+  return prepareRecovery(store, { nodeId: null, pause: async () => {}, ...options });
+}
+
+/** Recovers a cluster from the store of `lost` as it is now, and starts it on a copy of that store. */
+async function recover(lost: TieredCluster): Promise<{ cluster: TieredCluster; plan: Plan }> {
+  const recovery = await prepare(lost);
+  const root = mkdtempSync(join(scratch, "cluster-"));
+  const { nodes } = await restoreCluster(recovery, root);
+  const { plan } = recovery;
+  const cluster = new TieredCluster(
+    { nodes: nodes.length, clusterId: plan.recoveredClusterId, seed: 7 + lost.nowMs },
+    (fresh) => {
+      fresh.copyStore(lost.store);
+      for (const id of nodes) {
+        const directory = join(root, `broker-${id}`);
+        const entries = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((each) =>
+          each.isFile(),
+        );
+        const files = entries.map(({ parentPath, name }) => {
+          const path = join(parentPath, name);
+          return [`/data/${relative(directory, path).replaceAll("\\", "/")}`, readFileSync(path, "base64")];
+        });
+        fresh.restore(id, Object.fromEntries(files));
+      }
+      fresh.startAll();
+      fresh.untilReady();
+      fresh.until(() => fresh.partition().isr.length === fresh.partition().replicas.length, 20_000, "t is in sync");
+    },
+  );
+  cluster.written.push(...lost.written.slice(0, plan.partitions.find(({ topic }) => topic === "t")?.end));
+  return { cluster, plan };
+}
+
+function offsetsIn({ partitions }: Plan): string {
+  const { start, end, missing } = partitions.find(({ topic }) => topic === "t") as Plan["partitions"][number];
+  return [`${start}-${end}`, ...missing.map(({ from, to, reason }) => `${reason} ${from}-${to}`)].join(", ");
+}
+
+/** Writes, offloads and reads both old and new records, also after a restart. */
+function assertUsable(cluster: TieredCluster, start = 0): void {
+  cluster.assertReadable(start);
+  const end = cluster.written.length;
+  cluster.produce(2 * PER_SEGMENT + 1, { label: "new" });
+  for (const id of cluster.partition().replicas) cluster.untilOffloaded(end + PER_SEGMENT, id);
+  const { leader } = cluster.partition();
+  cluster.shutdown(leader);
+  cluster.restart(leader);
+  cluster.assertReadable(start);
+}
+
+function namesIn({ store }: TieredCluster, pattern: RegExp): string[] {
+  return [...store.objects.keys()].filter((name) => pattern.test(name)).sort();
+}
+
+function assertRefused(cluster: TieredCluster, expected: RegExp): void {
+  const before = structuredClone([cluster.store.objects, cluster.store.segments]);
+  cluster.start(1);
+  cluster.until(() => cluster.stopReason(1) !== null, 20_000, "the broker stops");
+  assert.match(cluster.stopReason(1) ?? "", expected);
+  assert.deepEqual(structuredClone([cluster.store.objects, cluster.store.segments]), before);
+}
+
+test("a broker refuses another cluster's store, even if that cluster has no tiered topic yet", () => {
+  const first = new TieredCluster();
+  const second = new TieredCluster({ nodes: 1, clusterId: OTHER_ID }, (fresh) => fresh.copyStore(first.store));
+  assertRefused(second, new RegExp(`/remote belongs to cluster ${first.clusterId}, but .* to cluster ${OTHER_ID}\\.`));
+  first.run(5000);
+  assert.deepEqual(namesIn(first, /./), ["holdfast/owners/0000000001"]);
+});
+
+test("a broker that is formatted with a lost cluster's id does not overwrite what that cluster saved", async () => {
+  const lost = uploaded();
+  const blank = (seed: number): TieredCluster =>
+    new TieredCluster({ nodes: 1, seed }, (fresh) => fresh.copyStore(lost.store));
+  assertRefused(blank(2), /or to this one before it lost its data.*holdfast recover --from-bucket/);
+
+  const late = blank(3);
+  late.store.isDown = true;
+  late.restart(1);
+  late.createTopic(TIERED);
+  late.produce(PER_SEGMENT + 1);
+  late.store.isDown = false;
+  late.until(() => late.stopReason(1) !== null, 20_000, "the broker stops");
+  assert.equal(offsetsIn((await prepare(late)).plan), "0-40, not-uploaded 40-45");
+});
+
+test("a recovered cluster continues after the uploaded records, and can be recovered again", async () => {
+  const lost = uploaded();
+  lost.deleteRecords(13);
+  lost.run(2 * ROUND_MS);
+  const first = await recover(lost);
+  assert.equal(offsetsIn(first.plan), "13-40, not-uploaded 40-45");
+  assert.ok(first.cluster.partition().leaderEpoch > lost.partition().leaderEpoch);
+  assertUsable(first.cluster, 13);
+  first.cluster.run(2 * ROUND_MS);
+  const { cluster, plan } = await recover(first.cluster);
+  assert.deepEqual([offsetsIn(plan), plan.problems], ["13-60, not-uploaded 60-61", []]);
+  assertUsable(cluster, 13);
+  cluster.deleteTopic();
+  cluster.run(5000);
+  assert.deepEqual([cluster.stored, namesIn(cluster, new RegExp(`${cluster.clusterId}/logs/`))], [[], []]);
+});
+
+test("a lost cluster that comes back changes nothing in the store, and does not start again", async () => {
+  const lost = uploaded();
+  await (await prepare(lost)).commit();
+  lost.run(1000);
+  const before = structuredClone([lost.store.objects, lost.store.segments]);
+  lost.deleteRecords(30);
+  lost.produce(2 * PER_SEGMENT);
+  lost.run(5000);
+  assert.deepEqual(structuredClone([lost.store.objects, lost.store.segments]), before);
+  lost.assertReadable(30);
+  assert.match(lost.transcript(), /belongs to cluster [\w-]+, which was recovered from it/);
+  lost.kill(1);
+  assertRefused(lost, /which was recovered from it, but this broker belongs to cluster/);
+});
+
+test("a recovery does not take the store from a cluster that writes to it in the meantime", async () => {
+  const cluster = uploaded();
+  const recovery = await prepare(cluster);
+  cluster.run(2 * ROUND_MS);
+  await assert.rejects(recovery.commit(), /is still writing to \/remote/);
+  assert.equal(namesIn(cluster, /owners/).length, 1);
+});
+
+test("all nodes get one plan, and of two whole recoveries only the later one owns the store", async () => {
+  const lost = uploaded();
+  const [first, rival] = [await prepare(lost, { nodeId: 1 }), await prepare(lost, { nodeId: 2 })];
+  await first.commit();
+  await assert.rejects(rival.commit(), /Another recovery has given/);
+  lost.store.segments.delete(lost.stored[0].info.id);
+  assert.deepEqual((await prepare(lost, { nodeId: 2 })).plan, first.plan);
+  const whole = await prepare(lost);
+  assert.notEqual(whole.plan.recoveredClusterId, first.plan.recoveredClusterId);
+  await whole.commit();
+  await assert.rejects(first.commit(), /Another recovery has given/);
+});
+
+test("an outage at any step of a recovery is not taken for damage, and a repetition completes it", async () => {
+  const original = uploaded();
+  for (let step = 1, isDone = false; !isDone; step++) {
+    const lost = new TieredCluster({ nodes: 1 }, (fresh) => fresh.copyStore(original.store));
+    let count = 0;
+    const store = storeOf(lost, () => {
+      lost.store.isDown = ++count === step;
+    });
+    await prepare(lost, {}, store)
+      .then((recovery) => recovery.commit())
+      .then(
+        () => assert.ok((isDone = count <= step), `the failure of step ${step} was ignored`),
+        (error: Error) => assert.match(error.message, /cannot be used: the store failed/),
+      );
+    lost.store.isDown = false;
+    const again = await prepare(lost);
+    await again.commit();
+    assert.deepEqual([offsetsIn(again.plan), again.plan.problems], ["0-40, not-uploaded 40-45", []]);
+  }
+});
+
+const DAMAGE: readonly (readonly [string, number, "records" | "producerSnapshot", string])[] = [
+  ["the first segment's records", 0, "records", "10-40, damaged 0-10, not-uploaded 40-45"],
+  ["the last segment's records", 3, "records", "0-30, damaged 30-40, not-uploaded 40-45"],
+  ["the last segment's producers", 3, "producerSnapshot", "0-30, damaged 30-40, not-uploaded 40-45"],
+];
+for (const [name, index, object, expected] of DAMAGE) {
+  test(`a recovery gives up only one segment if ${name} are truncated`, async () => {
+    const lost = uploaded();
+    const { objects, info } = lost.stored[index];
+    objects.set(object, (objects.get(object) as Uint8Array).subarray(0, -1));
+    const { cluster, plan } = await recover(lost);
+    assert.equal(offsetsIn(plan), expected);
+    assert.match(plan.problems.join(), new RegExp(`^t-0: segment ${info.id} `));
+    assertUsable(cluster, Number.parseInt(expected, 10));
+    assert.ok(!cluster.store.segments.has(info.id));
+  });
+}
+
+test("a segment that is missing in the middle stays part of the log, and is readable once it is restored", async () => {
+  const lost = uploaded();
+  const [, missing] = lost.stored;
+  lost.store.segments.delete(missing.info.id);
+  const { cluster, plan } = await recover(lost);
+  assert.equal(offsetsIn(plan), "0-40, unreadable 10-20, not-uploaded 40-45");
+  assert.deepEqual(cluster.read(20).values.slice(20), cluster.written.slice(20));
+  cluster.store.segments.set(missing.info.id, missing);
+  assertUsable(cluster);
+});
+
+test("a flipped bit in any saved object is reported, and an earlier version replaces a damaged one", async () => {
+  const original = uploaded();
+  original.produce(PER_SEGMENT);
+  original.alter({ "retention.ms": "123456789" });
+  original.run(3 * ROUND_MS);
+  const random = new SeededRandom(1);
+  const newest = (pattern: RegExp): string => namesIn(original, pattern).at(-1) as string;
+  for (const [name, offsets] of [
+    [newest(/\/logs\//), "0-40, not-uploaded 40-55"],
+    [newest(/\/metadata\//), "0-50, not-uploaded 50-55"],
+    [newest(/\/brokers\//), "0-50"],
+  ]) {
+    const intact = original.store.objects.get(name) as Uint8Array;
+    for (let i = 0; i < sampleSize(10, 500); i++) {
+      const bytes = intact.slice(0, i % 5 === 0 ? random.below(intact.length) : undefined);
+      if (bytes.length === intact.length) bytes[random.below(bytes.length)] ^= 1 << random.below(8);
+      original.store.objects.set(name, bytes);
+      const { plan } = await prepare(original);
+      assert.equal(offsetsIn(plan), offsets);
+      assert.match(plan.problems[0], /is damaged/);
+    }
+    original.store.objects.set(name, intact);
+  }
+  for (const name of namesIn(original, /\/logs\//)) original.store.objects.delete(name);
+  const { plan } = await prepare(original);
+  assert.deepEqual([offsetsIn(plan), plan.problems.length], ["0-0, not-uploaded 0-55", 1]);
+  assert.match(plan.problems[0], /lacks 5 segments/);
+  for (const name of namesIn(original, /\/metadata\//)) original.store.objects.delete(name);
+  await assert.rejects(prepare(original), /has no intact metadata/);
+});
+
+test("the state is saved again after an outage and after it was removed, and idle rounds only report", () => {
+  const cluster = uploaded();
+  const tiers = cluster.node(1).replicas?.tiers as Tiers;
+  const names = namesIn(cluster, /./);
+  cluster.run(5000);
+  assert.deepEqual(namesIn(cluster, /./), names);
+  cluster.store.isDown = true;
+  const { savedMs } = tiers.saver;
+  cluster.store.objects.clear();
+  cluster.run(5000);
+  assert.ok(tiers.saver.savedMs <= savedMs + ROUND_MS);
+  cluster.store.isDown = false;
+  cluster.run(3 * ROUND_MS);
+  assert.ok(tiers.saver.savedMs > savedMs + 5000);
+  assert.equal(namesIn(cluster, /\/(owners|brokers|metadata|logs)\/|instance/).length, 5);
+});
+
+/** Returns a cluster whose leader has the offsets 0 to 14 of a former leader's segments for 0 to 29. */
+function afterUncleanElection(): TieredCluster {
+  const cluster = new TieredCluster({ nodes: 3 });
+  cluster.createTopic({ ...TIERED, "unclean.leader.election.enable": "true" }, [2, 3]);
+  cluster.produce(15);
+  cluster.shutdown(3);
+  cluster.produce(16, { label: "lost" });
+  cluster.untilOffloaded(30);
+  cluster.kill(2);
+  cluster.start(3);
+  cluster.until(() => cluster.partition().leader === 3 && cluster.log()?.latestEpoch > 0, 30_000, "broker 3 leads");
+  cluster.written.length = 15;
+  return cluster;
+}
+
+test("after an unclean election, a recovery follows the new leader through overlapping segments", async () => {
+  const lost = afterUncleanElection();
+  lost.run(10_000);
+  const early = new TieredCluster({ nodes: 1 }, (fresh) => fresh.copyStore(lost.store));
+  assert.equal(offsetsIn((await prepare(early)).plan), "0-10, not-uploaded 10-15");
+  lost.produce(20, { label: "kept" });
+  lost.untilOffloaded(30);
+  lost.run(2 * ROUND_MS);
+  const { cluster, plan } = await recover(lost);
+  assert.equal(offsetsIn(plan), "0-30, not-uploaded 30-35");
+  assertUsable(cluster);
+});
+
+test("whenever all brokers are lost, a recovery has a prefix of the acknowledged records", async () => {
+  for (let seed = 1; seed <= sampleSize(2, 100); seed++) {
+    const random = new SeededRandom(seed);
+    const lost = new TieredCluster({ nodes: 3, seed });
+    lost.createTopic({ ...TIERED, "min.insync.replicas": "2" }, [1, 2, 3]);
+    lost.produce(PER_SEGMENT + 1);
+    lost.run(4 * ROUND_MS);
+    Object.assign(lost.store, { failureRate: 0.1, latencyMs: random.pick([5, 200]) });
+    let deletedEnd = 0;
+    for (let round = random.between(2, 5); round > 0; round--) {
+      lost.produce(random.below(3 * PER_SEGMENT));
+      if (random.chance(0.3)) lost.deleteRecords((deletedEnd = random.between(deletedEnd, lost.written.length)));
+      lost.run(random.below(3000));
+      const { leader } = lost.partition();
+      // The replicas then close their segments at different offsets.
+      lost.runOn(leader, () => lost.log().roll());
+      lost.run(random.below(2 * ROUND_MS));
+      lost.kill(leader);
+      lost.run(random.below(2000));
+      lost.restart(leader);
+      lost.until(() => lost.partition().isr.length === 3, 60_000, "all replicas are in sync");
+      lost.run(200);
+    }
+    const isSettled = seed % 2 === 0;
+    Object.assign(lost.store, { failureRate: 0, latencyMs: 5 });
+    lost.run(isSettled ? 5000 : 0);
+    const { cluster, plan } = await recover(lost);
+    const [{ start, end }] = plan.partitions;
+    assert.ok(start <= deletedEnd, `seed ${seed}`);
+    if (isSettled) {
+      assert.deepEqual([start, plan.problems], [deletedEnd, []], `seed ${seed}`);
+      assert.ok(end >= lost.log().activeSegment.baseOffset, `seed ${seed}`);
+    }
+    assertUsable(cluster, start);
+  }
+});
