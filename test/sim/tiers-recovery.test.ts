@@ -10,6 +10,7 @@ import { restoreCluster } from "../../src/cluster/backup/restore.js";
 import { SeededRandom } from "../../src/core/base/random.js";
 import type { Timers } from "../../src/core/ports/index.js";
 import type { RemoteStore } from "../../src/core/ports/remote-store.js";
+import { Apis } from "../../src/core/protocol/apis.js";
 import type { Tiers } from "../../src/core/tiers/tiers.js";
 import { sampleSize } from "../support/variants.js";
 import { PER_SEGMENT, ROUND_MS, TIERED, TieredCluster } from "./tiered-cluster.js";
@@ -306,6 +307,18 @@ test("after an unclean election, a recovery follows the new leader through overl
   const { cluster, plan } = await recover(lost);
   assert.equal(offsetsIn(plan), "0-30, not-uploaded 30-35");
   assertUsable(cluster);
+});
+
+test("a new replica catches up while the leader's disk starts within a former leader's divergent segment", () => {
+  const cluster = afterUncleanElection();
+  // The idle segment is closed, and leaves the disk because the former leader's copy has its records.
+  cluster.runOn(3, () => cluster.log().roll());
+  cluster.produce(2, { label: "kept" });
+  cluster.untilOffloaded(15);
+  const topics = [{ name: "t", partitions: [{ partitionIndex: 0, replicas: [3, 1] }] }];
+  assert.equal(cluster.request(3, Apis.AlterPartitionReassignments, 0, { timeoutMs: 5000, topics }).errorCode, 0);
+  cluster.until(() => cluster.partition().isr.includes(1), 30_000, "broker 1 is in sync");
+  cluster.assertReadable(0, 1);
 });
 
 test("whenever all brokers are lost, a recovery has a prefix of the acknowledged records", async () => {

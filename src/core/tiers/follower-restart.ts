@@ -9,7 +9,7 @@ import type { ProducerEntry } from "../storage/producers/producer-state.js";
 import { saveProducers } from "./local-history.js";
 import type { MetadataTopic } from "./metadata-topic.js";
 import { RemoteDamage, type RemoteIndexCache } from "./remote-indexes.js";
-import type { RemoteSegment } from "./remote-segments.js";
+import { lastEpochOf, type RemoteSegment } from "./remote-segments.js";
 import { sleep, type Task, TierError, wait } from "./tasks.js";
 import { requireSuccess, type TierContext } from "./tier-context.js";
 
@@ -58,6 +58,10 @@ export class FollowerRestart {
     yield* metadata.catchUp(metadata.indexOf(log));
     const segment = metadata.segmentsOf(log).find(epoch, local.offset - 1)?.segment;
     if (segment === undefined) throw new TierError(`no remote segment has offset ${local.offset - 1}`);
+    // After an unclean election, the segment may end with records that the leader lacks.
+    const last = yield* this.endOfEpoch(lastEpochOf(segment));
+    if (last.leaderEpoch !== lastEpochOf(segment) || last.endOffset <= segment.endOffset)
+      throw new TierError(`the remote segment with offset ${local.offset - 1} diverges from the leader's log`);
     const epochs = yield* this.loadEpochs(segment);
     const producers = yield* this.loadProducers(segment);
     const isCurrent = partition.fetchState === fetchState && partition.leaderEpoch === this.leaderEpoch;
@@ -87,14 +91,19 @@ export class FollowerRestart {
 
   /** Returns the leader's epoch at `offset` − 1, given its epoch at `offset`. */
   private *epochBefore(offset: number, epoch: number): Task<number> {
-    const { context, log } = this;
     if (epoch <= 0) return epoch;
+    const earlier = yield* this.endOfEpoch(epoch - 1);
+    return earlier.endOffset === offset ? earlier.leaderEpoch : epoch;
+  }
+
+  /** Returns the leader's highest epoch up to `leaderEpoch`, and its end. */
+  private *endOfEpoch(leaderEpoch: number): Task<{ readonly leaderEpoch: number; readonly endOffset: number }> {
+    const { context, log } = this;
     const api = Apis.OffsetForLeaderEpoch;
-    const partitions = [{ partition: log.partition, currentLeaderEpoch: this.leaderEpoch, leaderEpoch: epoch - 1 }];
+    const partitions = [{ partition: log.partition, currentLeaderEpoch: this.leaderEpoch, leaderEpoch }];
     const body = { replicaId: context.host.replicas.nodeId, topics: [{ topic: log.topic, partitions }] };
     const { topics } = yield* context.call(this.leaderId, api, api.minVersion, body);
-    const earlier = requireSuccess(topics[0]?.partitions[0], api.name);
-    return earlier.endOffset === offset ? earlier.leaderEpoch : epoch;
+    return requireSuccess(topics[0]?.partitions[0], api.name);
   }
 
   private *loadEpochs(segment: RemoteSegment): Task<readonly EpochEntry[]> {

@@ -123,6 +123,18 @@ export class RemoteSegments {
   }
 
   /**
+   * Like `coveredEnd`, but stops before a last segment that goes on with records which the log lacks. A new
+   * replica can continue only after a whole segment, so that segment is not enough of a copy.
+   */
+  wholeEnd(log: Lineage, from: number): number {
+    let end = from;
+    for (const { segment, to } of this.spansFrom(log, from))
+      if (segment.endOffset < log.appendEndOffset && epochAt(log, segment.endOffset).epoch === lastEpochOf(segment))
+        end = to;
+    return end;
+  }
+
+  /**
    * Given an offset without a span, returns the end of the deleted records that start there. Returns
    * `offset` if no deletion explains why the span is missing.
    */
@@ -132,6 +144,10 @@ export class RemoteSegments {
     const next = spans[firstAbove(spans, offset)]?.from ?? end;
     return Math.max(offset, Math.min(this.deletedEnds.get(epoch) ?? 0, next, end));
   }
+}
+
+export function lastEpochOf({ epochs, endOffset }: RemoteSegmentInfo): number {
+  return epochs.findLast(({ startOffset }) => startOffset <= endOffset)?.epoch ?? -1;
 }
 
 function epochAt({ epochs: { entries }, appendEndOffset }: Lineage, offset: number): { epoch: number; end: number } {

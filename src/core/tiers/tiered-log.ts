@@ -74,7 +74,7 @@ export class TieredLog implements RemoteLog {
 
   /** First local offset that is not in remote storage. It is derived from the live segments alone. */
   private get copiedEnd(): number {
-    return this.parts.metadata.segmentsOf(this.log).coveredEnd(this.log, this.log.localLogStartOffset);
+    return this.parts.metadata.segmentsOf(this.log).wholeEnd(this.log, this.log.localLogStartOffset);
   }
 
   private get verifiedEnd(): number {
@@ -207,10 +207,12 @@ export class TieredLog implements RemoteLog {
     const { context, metadata } = this.parts;
     const { truncations } = log;
     if (log.isTruncating || log.damage !== null) return;
-    this.verified = { end: Math.min(this.verifiedEnd, this.copiedEnd), truncations };
+    const { copiedEnd } = this;
+    this.verified = { end: Math.min(this.verifiedEnd, copiedEnd), truncations };
     const from = Math.max(this.verified.end, log.localLogStartOffset);
     try {
       for (const { segment, from: start, to } of [...metadata.segmentsOf(log).spansFrom(log, from)]) {
+        if (to > copiedEnd) break;
         const into = new Uint8Array(Math.min(1, segment.sizeBytes));
         const position = segment.sizeBytes - into.length;
         const count = yield* inStore<number>((done) => context.store.readRecords(segment, position, into, done));
