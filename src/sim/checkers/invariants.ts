@@ -59,5 +59,5 @@ export const INVARIANTS: ReadonlyMap<number, string> = new Map([
   [44, "a tiered log keeps at least retention.bytes"],
   [45, "after healing, copying and retention catch up, and no object is left without a segment"],
   [46, "after healing, every move between log directories ends"],
-  [46, "after healing, the state that a recovery reads has all uploaded records"],
+  [47, "after healing, the state that a recovery reads has all uploaded records"],
 ]);

@@ -14,7 +14,7 @@ import type { SimStore, StoredSegment } from "./sim-store.js";
 /** Time after an upload during which its partition counts as still catching up, in ms. */
 const SETTLE_MS = 4000;
 
-/** Compares the store and the tiered replicas with the committed records (invariants 41 to 46). */
+/** Compares the store and the tiered replicas with the committed records (invariants 41 to 45 and 47). */
 export class TierChecker {
   private readonly world: CheckedCluster;
   private readonly store: SimStore;
@@ -123,7 +123,7 @@ export class TierChecker {
       if (isLeader && copiedEnd < log.activeSegment.baseOffset && !this.isRecent(truth))
         truth.fail(45, `after healing, node ${nodeId} has copied only the offsets below ${copiedEnd}`);
       if (isLeader && !this.isRecent(truth) && this.savedEnd(nodeId, log) !== copiedEnd)
-        truth.fail(46, `after healing, the saved state ends at ${this.savedEnd(nodeId, log)} instead of ${copiedEnd}`);
+        truth.fail(47, `after healing, the saved state ends at ${this.savedEnd(nodeId, log)} instead of ${copiedEnd}`);
     }
     const image = this.world.checker.committed;
     const owners = image?.topics.byName.get(REMOTE_METADATA_TOPIC)?.partitions ?? [];
