@@ -22,13 +22,20 @@ export function writeTypes(root, modules) {
     mkdirSync(dirname(copy), { recursive: true });
     const text = readFileSync(path, "utf8");
     const isInternal = INTERNAL.test(path.slice(source.length));
-    writeFileSync(copy, withTabs(isInternal ? text.replace(COMMENT, "") : withoutPrivateComments(text)));
+    const commented = isInternal ? text.replace(COMMENT, "") : withoutPrivateComments(text);
+    writeFileSync(copy, withTabs(withSchemaImport(commented)));
   }
 }
 
 /** Removes the comments of private members, which no user of the types can see. */
 function withoutPrivateComments(text) {
   return text.replace(/^ +\/\*\*(?:(?!\*\/).)*\*\/\n(?= +private )/gms, "");
+}
+
+/** Imports the protocol's schema types once, because tsc writes an import for each field of each message. */
+function withSchemaImport(text) {
+  const [inline, path] = /import\(("[^"]*\/schema\.js")\)/.exec(text) ?? [];
+  return inline === undefined ? text : `import type * as $ from ${path};\n${text.replaceAll(inline, () => "$")}`;
 }
 
 /**
