@@ -150,6 +150,8 @@ test("disks that filled up during an outage of the store are freed afterwards", 
   cluster.createTopic(TIERED, [1, 2, 3]);
   cluster.store.isDown = true;
   for (const id of cluster.ids) cluster.disk(id).behaviour.capacityBytes = 400_000;
+  // The brokers see the new size at their next measurement.
+  cluster.run(1000);
   assert.throws(() => cluster.produce(400), { actual: ErrorCode.KAFKA_STORAGE_ERROR });
   cluster.run(2000);
   cluster.store.isDown = false;
@@ -279,8 +281,8 @@ test("a new replica starts after the remote segments, and serves them as leader"
   assert.deepEqual(startsInStore(cluster), [0, 10, 20]);
 });
 
-/** After an unclean election, two remote segments have different records at the offsets 10 to 19. */
-function readAfterUncleanElection(): void {
+/** Returns a cluster in which two remote segments have different records at the offsets 10 to 19. */
+function afterUncleanElection(): TieredCluster {
   const cluster = new TieredCluster({ nodes: 3 });
   cluster.createTopic({ ...TIERED, "unclean.leader.election.enable": "true" }, [2, 3]);
   cluster.produce(PER_SEGMENT);
@@ -293,15 +295,19 @@ function readAfterUncleanElection(): void {
   cluster.written.length = PER_SEGMENT;
   cluster.produce(PER_SEGMENT + 5, { label: "kept" });
   cluster.untilOffloaded(20);
+  return cluster;
+}
+
+test("after an unclean election, no replica serves the former leader's remote records", () => {
+  const cluster = afterUncleanElection();
   cluster.assertReadable();
   cluster.restart(2);
   cluster.until(() => cluster.partition().isr.length === 2, 30_000, "broker 2 is in sync");
   cluster.assertReadable(0, 2);
-}
-
-test("after an unclean election, no replica serves the former leader's remote records", readAfterUncleanElection);
+});
 
 test("a planted bug is found: the lookup of a remote segment ignores the leader epoch", (t) => {
+  const cluster = afterUncleanElection();
   t.after(
     replaceMethod(RemoteSegments, "find", (original) => {
       return function find(this: RemoteSegments, epoch: number, offset: number): Span | null {
@@ -310,5 +316,5 @@ test("a planted bug is found: the lookup of a remote segment ignores the leader 
       };
     }),
   );
-  assert.throws(readAfterUncleanElection, /lost 10/);
+  assert.throws(() => cluster.assertReadable(), /lost 10/);
 });
