@@ -3,13 +3,13 @@ import { runInNewContext } from "node:vm";
 import { type Manifest, objectsOf, sizeOf } from "../../admin/backup/manifest.js";
 import { Failure } from "../../admin/failure.js";
 import type { Backup } from "../../cluster/backup/backup.js";
-import { DirectoryStore } from "../../cluster/backup/directory-store.js";
 import { DAMAGE_ADVICE, Repository } from "../../cluster/backup/repository.js";
 import { formatBytes } from "../../console/units.js";
 import { isInternalTopic } from "../../core/metadata/coordinator-types.js";
 import { wallMs } from "../../runtime/time/real-time.js";
 import { counted, note, print, printJson, table } from "../output/output.js";
 import { type CommonOptions, withAdmin } from "../with-admin.js";
+import { openStore } from "./open-store.js";
 import { chooseTarget, type TargetOptions } from "./target.js";
 
 const PROGRESS_INTERVAL_MS = 5_000;
@@ -34,6 +34,7 @@ interface Summary extends Pick<Manifest, "id" | "takenAt" | "clusterId" | "lacks
 
 export async function create(directory: string, options: CreateOptions): Promise<void> {
   const { createBackup } = await import("../../cluster/backup/create.js");
+  const store = await openStore(directory);
   const report = progress("Copied");
   // On its own, V8 lets tens of megabytes of used receive buffers pile up before it collects them.
   setFlagsFromString("--expose-gc");
@@ -43,7 +44,7 @@ export async function create(directory: string, options: CreateOptions): Promise
     collectGarbage?.({ type: "minor" });
   };
   const { manifest, copiedBytes, removed } = await withAdmin(options, (admin) =>
-    createBackup(admin, new DirectoryStore(directory), { ...options, onProgress }),
+    createBackup(admin, store, { ...options, onProgress }),
   );
   if (options.json) printJson({ ...summaryOf(manifest), copiedBytes, removed });
   else {
@@ -54,7 +55,7 @@ export async function create(directory: string, options: CreateOptions): Promise
 }
 
 export async function list(directory: string, options: ReadOptions): Promise<void> {
-  const repository = await Repository.open(new DirectoryStore(directory));
+  const repository = await Repository.open(await openStore(directory));
   const backups: Summary[] = [];
   const damaged: number[] = [];
   for (const id of await repository.ids()) {
@@ -105,7 +106,7 @@ export async function restore(directory: string, options: RestoreOptions): Promi
 }
 
 async function open(directory: string, { id }: ReadOptions, verb: string): Promise<Backup> {
-  const backup = await (await import("../../cluster/backup/backup.js")).Backup.open(new DirectoryStore(directory), id);
+  const backup = await (await import("../../cluster/backup/backup.js")).Backup.open(await openStore(directory), id);
   backup.onProgress = progress(verb);
   return backup;
 }

@@ -8,13 +8,15 @@ const MAX_ID = 2147483647;
 const NODE_OPTIONS = ["config", "set", "standalone", "initialControllers"];
 
 export function define(): Command {
-  const backup = new Command("backup").description("back up a running cluster into a directory, and restore it");
+  const backup = new Command("backup").description(
+    "back up a running cluster into a directory or an S3 bucket, and restore it",
+  );
   const actions = () => import("./actions.js");
   const subcommand = (name: string, description: string, help: string): Command =>
     backup
       .command(name)
       .description(description)
-      .argument("<directory>", "the directory of the backups", nonEmptyName("directory"))
+      .argument("<directory>", "the directory of the backups, or s3://BUCKET/PREFIX", nonEmptyName("directory"))
       .addHelpText("after", `\n${help}`);
   const idOption = (): Option =>
     new Option("--id <number>", "the backup to read (default: the newest)").argParser(wholeNumber("--id", 1, MAX_ID));
@@ -23,13 +25,18 @@ export function define(): Command {
     subcommand(
       "create",
       "add a backup of records, group positions, configs, users and ACLs; only new records are copied",
-      "Example:\n  holdfast backup create ./backups --keep 7\n\nThe user needs ClusterAction on the cluster, and Read on all topics.",
+      `Examples:
+  holdfast backup create ./backups --keep 7
+  holdfast backup create s3://my-bucket/kafka
+
+The user needs ClusterAction on the cluster, and Read on all topics.
+For S3, set AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL.`,
     )
       .option("--keep <count>", "afterwards, remove all but this many backups", wholeNumber("--keep", 1, MAX_ID))
       .option("--full", "copy all records again"),
   ).action(async (directory: string, options: CreateOptions) => (await actions()).create(directory, options));
 
-  subcommand("list", "list the backups in a directory", "Example:\n  holdfast backup list ./backups")
+  subcommand("list", "list the backups in a directory or bucket", "Example:\n  holdfast backup list ./backups")
     .addOption(jsonOption())
     .action(async (directory: string, options: ReadOptions) => (await actions()).list(directory, options));
 

@@ -9,11 +9,8 @@ import { lockDirectory } from "../../runtime/disk/directory-lock.js";
 import { makeDirectoriesDurably, replaceFileDurably, syncEntries } from "../../runtime/disk/durable-files.js";
 import { clearInterval, setInterval } from "../../runtime/time/real-time.js";
 import { asFailure } from "../system-failure.js";
-import { type BackupStore, STAMP } from "./store.js";
+import { type BackupStore, LEASE_MS, LEASE_PREFIX, STAMP } from "./store.js";
 
-const LEASE_PREFIX = ".writer-";
-/** Age at which the lease of a writer on another machine is ignored, in ms. */
-const LEASE_MS = 60_000;
 const NETWORK_NAMESPACE = "/proc/self/ns/net";
 
 /** Keeps backups in a directory. Only the owner can read them, because they hold records and credentials. */

@@ -26,7 +26,7 @@ export class Repository {
   static async open(store: BackupStore): Promise<Repository> {
     const bytes = await store.get(STAMP);
     if (bytes === null) {
-      const advice = "Use the directory that you passed to `holdfast backup create`.";
+      const advice = "Use the directory or URL that you passed to `holdfast backup create`.";
       throw new Failure(`${store.location} contains no backups: ${STAMP} is missing.`, advice);
     }
     const { format, version, clusterId } = parseStamp(bytes);
@@ -50,7 +50,7 @@ export class Repository {
     if (repository.clusterId === clusterId) return repository;
     throw new Failure(
       `${store.location} holds backups of cluster ${repository.clusterId}, not of ${clusterId}.`,
-      "Choose another directory. A restored cluster has a new id, so it needs its own too.",
+      "Choose another directory or prefix. A restored cluster has a new id, so it needs its own too.",
     );
   }
 

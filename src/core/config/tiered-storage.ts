@@ -16,7 +16,7 @@ export const SAME_AS_TOTAL = -2;
 type Rule = readonly [key: string, pattern: RegExp, reason: string];
 
 const DIRECTORY_RULES: readonly Rule[] = [["dir", /./, "tiered storage needs a directory that all brokers share"]];
-const S3_RULES: readonly Rule[] = [
+export const S3_RULES: readonly Rule[] = [
   ["storage.backend.class", /^$|\.S3Storage$/, "only S3Storage is built in"],
   ["storage.s3.bucket.name", /^[a-z0-9][a-z0-9.-]{2,62}$/, "it must be the name of a bucket"],
   ["storage.s3.region", /^[\w-]+$/, "it must be a region, such as us-east-1"],
@@ -60,18 +60,23 @@ export function s3Settings(config: NodeConfig): S3Settings | null {
     "aws.access.key.id",
     "aws.secret.access.key",
   ].map((key) => storeProperty(config, `storage.${key}`));
-  const server = endpoint.value.replace(/\/$/, "").toLowerCase() || `https://s3.${region.value}.amazonaws.com`;
-  // Certificates do not cover a bucket with dots as a subdomain, and other servers rarely have subdomains.
-  const isInPath = /^true$/i.test(pathStyle.value || String(endpoint.value !== "" || bucket.value.includes(".")));
   return {
     bucket: bucket.value,
-    bucketUrl: isInPath ? `${server}/${bucket.value}` : server.replace("://", `://${bucket.value}.`),
+    bucketUrl: bucketUrlOf(bucket.value, region.value, endpoint.value, pathStyle.value),
     region: region.value,
     accessKeyId: keyId.value,
     secretAccessKey: secret.value,
     keyPrefix: storeProperty(config, "key.prefix").value,
     names: { bucket: bucket.name, region: region.name, accessKeyId: keyId.name },
   };
+}
+
+/** Returns a bucket's address. `endpoint` is empty for Amazon's servers, and `pathStyle` for the default. */
+export function bucketUrlOf(bucket: string, region: string, endpoint: string, pathStyle: string): string {
+  const server = endpoint.replace(/\/$/, "").toLowerCase() || `https://s3.${region}.amazonaws.com`;
+  // Certificates do not cover a bucket with dots as a subdomain, and other servers rarely have subdomains.
+  const isInPath = /^true$/i.test(pathStyle || String(endpoint !== "" || bucket.includes(".")));
+  return isInPath ? `${server}/${bucket}` : server.replace("://", `://${bucket}.`);
 }
 
 /** Returns the full name and the value of one of the store's properties. The value is "" if unset. */

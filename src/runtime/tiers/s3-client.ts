@@ -24,7 +24,9 @@ export class S3Error extends Error {
   }
 }
 
-type BucketAccess = Pick<S3Settings, "bucketUrl" | "region" | "accessKeyId" | "secretAccessKey">;
+export interface BucketAccess extends Pick<S3Settings, "bucketUrl" | "region" | "accessKeyId" | "secretAccessKey"> {
+  readonly sessionToken?: string;
+}
 
 /** A request whose body the caller writes. */
 export interface S3Request {
@@ -54,9 +56,9 @@ export class S3Client {
 
   /** Starts a request. `target` is an object's key, or a query that begins with "?". */
   async begin(method: string, target: string, headers: Record<string, string> = {}): Promise<S3Request> {
-    const { bucketUrl, region, accessKeyId, secretAccessKey } = this.settings;
+    const { bucketUrl, region, accessKeyId, secretAccessKey, sessionToken } = this.settings;
     const url = `${bucketUrl}/${target}`;
-    const credentials = { region, accessKeyId, secretAccessKey, service: "s3", cache: this.signingKeys };
+    const credentials = { region, accessKeyId, secretAccessKey, sessionToken, service: "s3", cache: this.signingKeys };
     const signed = await new AwsV4Signer({ method, url, headers, ...credentials }).sign();
     const { agent } = this;
     const body = request(url, { method, headers: Object.fromEntries(signed.headers), agent, timeout: SILENCE_MS });
@@ -133,6 +135,12 @@ export class S3Client {
 
 function textOf(xml: string, element: string): string {
   return new RegExp(`<${element}>([^<]*)<`).exec(xml)?.[1].replaceAll("&amp;", "&") ?? "";
+}
+
+/** Returns whether a request may succeed if it is sent again. */
+export function isTransient(error: unknown): boolean {
+  if (!(error instanceof S3Error)) return true;
+  return error.status >= 500 || [408, 429].includes(error.status) || error.code === "RequestTimeout";
 }
 
 export function ignoreMissing(error: unknown): null {

@@ -12,7 +12,7 @@ import type {
 } from "../../core/ports/remote-store.js";
 import { offsetName } from "../../core/storage/files/file-names.js";
 import { complete, ObjectDamage } from "./completion.js";
-import { ignoreMissing, MAX_BODY_BYTES, readAll, S3Client, S3Error, type S3Request } from "./s3-client.js";
+import { ignoreMissing, isTransient, MAX_BODY_BYTES, readAll, S3Client, S3Error, type S3Request } from "./s3-client.js";
 import { decodeManifest, encodeManifest, type IndexRanges, JOINED_INDEXES } from "./segment-manifest.js";
 
 const SUFFIXES = { manifest: ".rsm-manifest", records: ".log", indexes: ".indexes", windows: ".producers" } as const;
@@ -46,7 +46,7 @@ export class S3Store implements RemoteStore {
   check(done: StoreCompletion<string | null>): void {
     const { names, bucket, keyPrefix } = this.settings;
     const explain = (error: unknown): string => {
-      if (!(error instanceof S3Error) || error.status >= 500 || [408, 429].includes(error.status)) throw error;
+      if (!(error instanceof S3Error) || isTransient(error)) throw error;
       if (error.status === 404) return `${names.bucket}: the bucket ${bucket} does not exist (${error.message}).`;
       if (error.status === 403)
         return `${names.accessKeyId}: these credentials are wrong, or may not list the bucket ${bucket} (${error.message}).`;
