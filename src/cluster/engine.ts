@@ -7,8 +7,8 @@ export type EngineName = "holdfast" | "kafka";
 export interface BrokerCommand {
   readonly file: string;
   readonly args: readonly string[];
-  /** Returns options that precede `args`, and may differ from one start to the next. */
-  readonly options?: () => readonly string[];
+  /** Returns options that precede `args`, and may differ from one start and its variables to the next. */
+  readonly options?: (environment: Readonly<Record<string, string>>) => readonly string[];
   readonly env: Readonly<Record<string, string>>;
   /** Whether the program accepts `SupervisorMessage`s, which replace signals on Windows. */
   readonly acceptsMessages?: boolean;

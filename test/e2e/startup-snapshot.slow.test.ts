@@ -50,6 +50,7 @@ test("a snapshot is used only while it is intact and current", { skip }, async (
   const args = [...options, join(folder, "main.cjs"), "--set", "process.roles=broker"];
   const { stderr } = spawnSync(process.execPath, args, { encoding: "utf8", env: { KAFKA_NODE_ID: "later" } });
   assert.match(stderr, /node\.id.*later/, "the program reads the environment of its own process");
+  assert.deepEqual(snapshot.nodeOptions({ NODE_OPTIONS: "--require ./tracer.js" }), []);
 
   const [, file] = options;
   const intact = readFileSync(file);

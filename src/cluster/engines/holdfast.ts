@@ -57,7 +57,7 @@ export class HoldfastEngine implements Engine {
     return {
       file: process.execPath,
       args: [brokerProgram(), "--config", broker.configFile, "--cluster-id", this.clusterId],
-      options: () => this.snapshot?.nodeOptions() ?? [],
+      options: (environment) => this.snapshot?.nodeOptions(environment) ?? [],
       env: {
         // Each fsync blocks a thread until the disk has finished, so reads and writes need
         // additional threads.

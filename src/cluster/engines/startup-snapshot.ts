@@ -20,8 +20,8 @@ const MAX_SNAPSHOTS = 3;
  * which leaves no gain. Options could change V8's flags or the modules that the snapshot has already
  * loaded, and a single executable takes no options at all.
  */
-export function supportsSnapshots(): boolean {
-  if (!process.version.startsWith("v20.") || process.env.NODE_OPTIONS || process.env.NODE_V8_COVERAGE) return false;
+export function supportsSnapshots(environment: NodeJS.ProcessEnv = process.env): boolean {
+  if (!process.version.startsWith("v20.") || environment.NODE_OPTIONS || environment.NODE_V8_COVERAGE) return false;
   return !process.getBuiltinModule("node:sea").isSea();
 }
 
@@ -41,7 +41,8 @@ export class StartupSnapshot {
   }
 
   /** Returns the options that make Node start from the snapshot; none unless it is intact and current. */
-  nodeOptions(): string[] {
+  nodeOptions(environment: NodeJS.ProcessEnv = {}): string[] {
+    if (!supportsSnapshots(environment)) return [];
     try {
       const { path, origin } = this.locate();
       const identity = fileIdentity(path);
