@@ -191,6 +191,20 @@ test("an idle partition is uploaded after segment.ms", () => {
   assert.ok(elapsedMs > 4900);
 });
 
+test("a leader whose clock is days ahead goes on uploading, and deletes nothing by age", () => {
+  const cluster = new TieredCluster({ nodes: 3 });
+  cluster.createTopic(TIERED, [1], "first");
+  cluster.run(1000);
+  const { leader } = cluster.partition("__remote_log_metadata");
+  const ahead = (leader % 3) + 1;
+  cluster.createTopic(TIERED, [ahead, leader]);
+  cluster.disk(ahead).machine.wallOffsetMs += 8 * 86_400_000;
+  cluster.produce(2 * PER_SEGMENT + 1);
+  cluster.untilOffloaded(20);
+  cluster.run(5000);
+  cluster.assertReadable();
+});
+
 test("disabling tiered storage and enabling it again loses no record that was still local", () => {
   const cluster = offloaded({ "local.retention.bytes": "3000" });
   assert.equal(cluster.alter({ "local.retention.bytes": "-2" }), null);

@@ -10,6 +10,7 @@ import {
   crc,
   isControl,
   lastOffset,
+  NO_TIMESTAMP,
   partitionLeaderEpoch,
 } from "../protocol/records/batch.js";
 import { buildBatch } from "../protocol/records/builder.js";
@@ -174,7 +175,8 @@ export class MetadataTopic {
     const common = { state, brokerId, eventTimestamp: timestamp, metadataOffset, added: null, checksums: [], ...more };
     const events = segments.map((segment) => encodeSegmentEvent({ ...segment, ...common }));
     const { topicId, leader } = this.leaderOf(index);
-    const partitionData = [{ index, records: buildBatch({ timestamp }, events, context.ports) }];
+    // The partition's leader would reject a timestamp from a clock that is ahead of its own.
+    const partitionData = [{ index, records: buildBatch({ timestamp: NO_TIMESTAMP }, events, context.ports) }];
     const { responses } = yield* context.call(leader, Apis.Produce, Apis.Produce.minVersion, {
       acks: -1,
       timeoutMs: REQUEST_TIMEOUT_MS - 1000,
