@@ -38,7 +38,9 @@ export function experimentOf(scenario: Scenario, seed: number): Experiment {
     name,
     isControl,
     // Small segments roll within seconds. But a roll syncs, which could leave the control nothing to lose.
-    topicConfigs: isControl ? {} : { "internal.segment.bytes": "4096" },
+    topicConfigs: isControl
+      ? {}
+      : Object.assign({ "internal.segment.bytes": "4096" }, ...faults.map((fault) => fault.topicConfigs)),
     async prepare(bed) {
       for (const [index, fault] of faults.entries()) await fault.prepare?.(bed, victims[index]);
     },

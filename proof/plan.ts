@@ -41,7 +41,10 @@ export async function makePlan(options: ProofArguments): Promise<Plan> {
   };
 
   if (options.minutes !== null)
-    skip((each) => !suitsSoak(each), `a soak never restarts broker ${SPARED}, and outgrows a small disk`);
+    skip(
+      (each) => !suitsSoak(each),
+      `a soak never restarts broker ${SPARED}, has plain logs, and outgrows a small disk`,
+    );
   if (engine === "kafka") {
     skip(needs("holdfast"), "the fault can only be injected into Holdfast's brokers");
     await (await loadEngine(engine)).prepare(null);

@@ -7,6 +7,7 @@ import { NETWORK_FAULTS } from "./faults/network.js";
 import { OPERATIONS } from "./faults/operations.js";
 import { POWER_LOSS, PROCESS_FAULTS } from "./faults/processes.js";
 import { SATURATION } from "./faults/saturation.js";
+import { STORAGE_FAULTS } from "./faults/storage.js";
 
 /** A row of the report: one fault, or two that overlap. */
 export interface Scenario {
@@ -21,6 +22,7 @@ export const FAULTS: readonly Fault[] = [
   SATURATION,
   CLIENT_FAULTS,
   CLOCK_FAULTS,
+  STORAGE_FAULTS,
   OPERATIONS,
   DISK_FAULTS,
   NETWORK_FAULTS,
@@ -39,6 +41,7 @@ function scenarioOf(faults: readonly Fault[]): Scenario {
 /** Returns why two faults, in the order of injection, cannot overlap; null if they can. */
 function conflictOf(first: Fault, second: Fault): string | null {
   if (first === second) return "a pair needs two different faults";
+  if (first.excludes?.includes(second.name)) return `${second.name} needs a cluster with plain logs`;
   if (first.losesData && second.losesData) return "the fault model lets only one broker lose data";
   if (first.reach === "majority") return "each takes down a majority of the brokers";
   if (first.reach === "rolling" || (second.reach === "rolling" && first.reach !== "none"))

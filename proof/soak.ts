@@ -11,9 +11,12 @@ export const SPARED = 1;
 const DAMAGED = 3;
 const INTACT = 2;
 
-/** Returns whether a scenario leaves the spared broker running, and works on logs of any size. */
+/** Returns whether a scenario leaves the spared broker running, and works on plain logs of any size. */
 export function suitsSoak({ faults }: Scenario): boolean {
-  return faults.every(({ reach, needs }) => (reach === "none" || reach === "victim") && !needs?.includes("mount"));
+  return faults.every(
+    ({ reach, needs, excludes }) =>
+      (reach === "none" || reach === "victim") && !needs?.includes("mount") && excludes === undefined,
+  );
 }
 
 /** Runs randomly ordered scenarios on one cluster until the time is up. */

@@ -23,6 +23,10 @@ export interface Fault {
   readonly needs?: readonly Need[];
   /** Whether the victim loses data. The fault model allows that for one broker. */
   readonly losesData?: boolean;
+  /** Names of the faults that cannot work on the cluster that this one prepares. */
+  readonly excludes?: readonly string[];
+  /** Configs for the clients' topics. */
+  readonly topicConfigs?: Readonly<Record<string, string>>;
   /** Runs before the brokers first start. */
   prepare?(bed: Testbed, victim: number): unknown;
   /** Causes the fault. Throws if it does not take effect. */
