@@ -179,6 +179,7 @@ const REPLACEMENTS = {
   "core/config/tiered-storage": `export const REMOTE_METADATA_TOPIC = null, remoteMetadataSpec = undefined,
     checkTieredStorage = () => {},
     validateTieredTopic = (values) => (values.boolean("remote.storage.enable") ? "Tiered storage is not enabled." : null);`,
+  "admin/topics/tiers": "export const withTiers = (admin, topics) => topics;",
   "sim/tiers/tier-plan": "export const withTiers = undefined;",
   "sim/tiers/tiered-run": "export const TieredRun = undefined;",
   "core/server/broker/tiered-topics":

@@ -217,6 +217,17 @@ export interface PartitionReport {
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
   readonly offlineReplicas: readonly number[];
+  /** Location of the records; null if the leader did not report it, and absent unless the topic is tiered. */
+  readonly tiers?: PartitionTiers | null;
+}
+
+/** The offsets of a tiered partition up to its high watermark, by where they are stored. */
+export interface PartitionTiers {
+  readonly remoteOnly: OffsetRange;
+  /** Offsets that are uploaded, and still on the leader's disk. */
+  readonly both: OffsetRange;
+  /** Offsets that are not uploaded yet. */
+  readonly localOnly: OffsetRange;
 }
 
 export type ElectionKind = "preferred" | "unclean";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import { Hono } from "hono";
 import type { Admin } from "../../src/admin/admin.js";
-import type { SimulatedCluster } from "../../src/cluster/simulated/simulated-cluster.js";
+import type { BrokerExtension, SimulatedCluster } from "../../src/cluster/simulated/simulated-cluster.js";
 import { ConsoleFeed } from "../../src/console/server/feed/feed.js";
 import { ProcessHistory } from "../../src/console/server/feed/process-history.js";
 import { HistoryRecorder } from "../../src/console/server/history-recorder.js";
@@ -17,20 +17,22 @@ const LIMIT_US = 120_000_000;
  * and every run is the same.
  */
 export class SimulatedConsole {
-  private readonly world = new ClientWorld(1, () => setImmediate());
+  private readonly world: ClientWorld;
   private readonly app = new Hono();
   /** The history of throughput and lag. It samples in the background only after `start`. */
-  readonly recorder = new HistoryRecorder(this.world.target);
+  readonly recorder: HistoryRecorder;
 
-  private constructor() {
+  private constructor(extend?: BrokerExtension) {
+    this.world = new ClientWorld(1, () => setImmediate(), undefined, extend);
     const { target } = this.world;
+    this.recorder = new HistoryRecorder(target);
     const feed = new ConsoleFeed(target, true);
     const history = new ProcessHistory(target);
     addRoutes(this.app, { target, feed, registry: null, connect: null, history, recorder: this.recorder });
   }
 
-  static async start(): Promise<SimulatedConsole> {
-    const started = new SimulatedConsole();
+  static async start(extend?: BrokerExtension): Promise<SimulatedConsole> {
+    const started = new SimulatedConsole(extend);
     started.cluster.startAll();
     await started.pass(2000);
     return started;

@@ -11,6 +11,8 @@ import { type Isolation, isolationLevel } from "./isolation.js";
 /** Special timestamps in ListOffsets requests. */
 export const EARLIEST = -2;
 export const LATEST = -1;
+export const EARLIEST_LOCAL = -4;
+export const LATEST_TIERED = -5;
 
 const RETRY_PAUSE_MS = 50;
 /**
@@ -95,11 +97,15 @@ export interface PartitionWithLeader extends TopicPartition {
   readonly leader: number | null;
 }
 
-/** Like `offsetsAt`, but sends only one request per leader. Omits partitions without a result. */
+/**
+ * Like `offsetsAt`, but sends only one request per leader. Omits partitions without a result, and those
+ * whose leader does not support `minVersion` of ListOffsets.
+ */
 export async function listOffsetsByLeader(
   admin: Admin,
   partitions: readonly PartitionWithLeader[],
   timestamp: number,
+  options: { readonly minVersion?: number; readonly timeoutMs?: number } = {},
 ): Promise<Map<string, ListedOffset>> {
   const byLeader = new Map<number, TopicPartition[]>();
   for (const each of partitions) {
@@ -112,7 +118,9 @@ export async function listOffsetsByLeader(
   await Promise.all(
     [...byLeader].map(async ([leader, wanted]) => {
       try {
-        const listed = await listOffsets(await admin.broker(leader), wanted, timestamp);
+        const link = await admin.broker(leader);
+        if (link.requireVersion(Apis.ListOffsets) < (options.minVersion ?? 0)) return;
+        const listed = await listOffsets(link, wanted, timestamp, options);
         for (const [name, each] of listed) if (each.errorCode === ErrorCode.NONE) found.set(name, each);
       } catch (error) {
         if (!(error instanceof Failure)) throw error;

@@ -1,4 +1,4 @@
-import { Apis } from "../../core/protocol/apis.js";
+import { Apis, type ResponseOf } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { onTopic } from "../access/rights.js";
 import { type Admin, throwIfError } from "../admin.js";
@@ -20,7 +20,11 @@ const RESPONSE_TIMEOUT_MS = CONTROLLER_TIMEOUT_MS + 5_000;
  * not exist.
  */
 export async function describeTopics(admin: Admin, names: readonly string[] | null): Promise<TopicReport[]> {
-  const { topics } = await admin.metadata(names);
+  return reportTopics((await admin.metadata(names)).topics);
+}
+
+/** Converts the topics of a Metadata response. Throws a `Failure` if one of them has an error. */
+export function reportTopics(topics: ResponseOf<typeof Apis.Metadata>["topics"]): TopicReport[] {
   return topics
     .map((topic) => {
       if (topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {

@@ -1,5 +1,6 @@
 import { Command } from "commander";
 import { ExitCode, Failure } from "../../admin/failure.js";
+import type { PartitionReport } from "../../admin/reports.js";
 import { ZERO_UUID } from "../../core/base/uuid.js";
 import { withCommandPrefix } from "../invocation.js";
 import { addReassignCommand } from "../moves/topic-reassign.js";
@@ -21,7 +22,7 @@ export function define(): Command {
   addCommonOptions(
     topic
       .command("describe")
-      .description("show partitions, leaders and replicas")
+      .description("show partitions, leaders, replicas and storage tiers")
       .argument("[topic...]", "names of topics (default: all)", each(topicName)),
   ).action(describe);
   addCommonOptions(
@@ -102,9 +103,9 @@ async function list(options: TopicOptions): Promise<void> {
 
 async function describe(names: readonly string[], options: TopicOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const { describeTopics } = await import("../../admin/topics/topics.js");
+    const { describeTopicsWithTiers } = await import("../../admin/topics/tiers.js");
     const { print, printJson, table } = await import("../output/output.js");
-    const topics = await describeTopics(admin, names.length === 0 ? null : names);
+    const topics = await describeTopicsWithTiers(admin, names.length === 0 ? null : names);
     if (options.json) return printJson(topics);
     for (const topic of topics) {
       print(topic.topicId === ZERO_UUID ? topic.name : `${topic.name}, id ${topic.topicId}`);
@@ -114,8 +115,11 @@ async function describe(names: readonly string[], options: TopicOptions): Promis
         each.leaderEpoch,
         each.replicas.join(","),
         each.isr.join(","),
+        ...tierCells(each.tiers),
       ]);
-      print(`${table(["partition", "leader", "epoch", "replicas", "isr"], rows)}\n`);
+      const isTiered = topic.partitions.some(({ tiers }) => tiers !== undefined);
+      const tierTitles = isTiered ? ["only remote", "both tiers", "only local"] : [];
+      print(`${table(["partition", "leader", "epoch", "replicas", "isr", ...tierTitles], rows)}\n`);
     }
     const { findController } = await import("../../admin/admin.js");
     if (topics.length > 0 && !(await findController(admin)).exists)
@@ -125,6 +129,14 @@ async function describe(names: readonly string[], options: TopicOptions): Promis
         ),
       );
   });
+}
+
+function tierCells(tiers: PartitionReport["tiers"]): string[] {
+  if (tiers === undefined) return [];
+  if (tiers === null) return ["unknown", "unknown", "unknown"];
+  return [tiers.remoteOnly, tiers.both, tiers.localOnly].map(({ from, to }) =>
+    from === to ? "none" : from + 1 === to ? String(from) : `${from}-${to - 1}`,
+  );
 }
 
 async function create(name: string, options: TopicOptions): Promise<void> {

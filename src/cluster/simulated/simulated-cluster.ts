@@ -1,7 +1,7 @@
 import { Failure } from "../../admin/failure.js";
 import { type BrokerEvent, EventFeed } from "../../core/base/events.js";
 import type { FaultState } from "../../runtime/faults/fault-state.js";
-import { BROKER_PORT, BrokerProgram, CLUSTER_ID } from "../../sim/broker-program.js";
+import { BROKER_PORT, type BrokerOptions, BrokerProgram, CLUSTER_ID } from "../../sim/broker-program.js";
 import { SimCluster } from "../../sim/cluster.js";
 import type { SimProcess } from "../../sim/kernel/process.js";
 import type { SimNode } from "../../sim/sim-node.js";
@@ -35,6 +35,8 @@ const PROPERTIES = {
   ...clusterDefaults(BROKER_COUNT),
 };
 
+export type BrokerExtension = (cluster: SimCluster, properties: BrokerOptions["properties"]) => Partial<BrokerOptions>;
+
 /** Three simulated brokers, which the console can observe and break like real ones. */
 export class SimulatedCluster extends SimCluster implements RunningCluster {
   readonly program: BrokerProgram;
@@ -46,12 +48,14 @@ export class SimulatedCluster extends SimCluster implements RunningCluster {
   onNews: () => void;
   private diskUs: number = DISK.writeUs;
 
-  constructor(seed: number) {
+  /** `extend` returns further options of the brokers, such as tiered storage. */
+  constructor(seed: number, extend?: BrokerExtension) {
     super({ seed, nodeCount: BROKER_COUNT, clientCount: 1, network: { ...NETWORK }, disk: DISK }, false);
     this.brokers = this.nodes.map((node) => new SimulatedBroker(this, node));
     this.program = new BrokerProgram(this, {
       properties: PROPERTIES,
       feedOf: (node) => this.brokers[node.index].events,
+      ...extend?.(this, PROPERTIES),
     });
     // All brokers use the same port, because each one has its own machine. Network faults identify
     // a broker by its port, so use the broker's id as its port here.

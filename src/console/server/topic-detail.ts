@@ -3,6 +3,7 @@ import { configsWithFallbacks } from "../../admin/config-fallbacks.js";
 import { Failure } from "../../admin/failure.js";
 import { logOffsets } from "../../admin/records/partition-offsets.js";
 import { fetchAllEligibleReplicas } from "../../admin/topics/replica-state.js";
+import { withTiers } from "../../admin/topics/tiers.js";
 import { fetchLeaderSizes, sumTopic } from "../../admin/topics/topic-figures.js";
 import { describeTopics } from "../../admin/topics/topics.js";
 import { nameOf } from "../../core/base/topic-partition.js";
@@ -22,7 +23,11 @@ export async function fetchTopicDetail(admin: Admin, name: string): Promise<Topi
       throw error;
     }),
   ]);
-  const partitions = topic.partitions.map((each) => {
+  // A leader may be slow to report its tiers, which would delay the requests above on the same connection.
+  const [tiered] = await withTiers(admin, [topic], (_, config) =>
+    configs instanceof Failure ? undefined : (configs.find((each) => each.name === config)?.value ?? null),
+  );
+  const partitions = tiered.partitions.map((each) => {
     const key = nameOf({ topic: name, partition: each.partition });
     const { start, end } = offsets.get(key) ?? { start: -1, end: -1 };
     return { ...each, start, end, bytes: sizes.get(key) ?? -1, elr: elrs.get(each.partition) ?? [] };

@@ -1,5 +1,5 @@
 import { createClientRuntime } from "../../cluster/simulated/client-runtime.js";
-import { SimulatedCluster } from "../../cluster/simulated/simulated-cluster.js";
+import { type BrokerExtension, SimulatedCluster } from "../../cluster/simulated/simulated-cluster.js";
 import { brokerAddresses, Target } from "../../console/server/target.js";
 import type { SimEvent } from "../../sim/kernel/event-queue.js";
 import type { SimProcess } from "../../sim/kernel/process.js";
@@ -23,9 +23,14 @@ export class ClientWorld {
    * Creates the cluster and the client. `turn` must resolve in a later iteration of the real event
    * loop. `onEvent` is called after each event of the simulation.
    */
-  constructor(seed: number, turn: () => Promise<void>, onEvent: () => void = () => undefined) {
+  constructor(
+    seed: number,
+    turn: () => Promise<void>,
+    onEvent: () => void = () => undefined,
+    extend?: BrokerExtension,
+  ) {
     this.turn = turn;
-    const cluster = new SimulatedCluster(seed);
+    const cluster = new SimulatedCluster(seed, extend);
     this.cluster = cluster;
     const [machine] = cluster.clientMachines;
     const client = cluster.simulation.startProcess(machine, "console");

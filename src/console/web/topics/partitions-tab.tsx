@@ -9,6 +9,7 @@ import { availableElections, ElectButton, ElectDialog } from "./elect-dialog";
 import { MoveDialog, MoveProgress } from "./move-dialog";
 import { PartitionsDialog } from "./partitions-dialog";
 import { TopicSchemas } from "./topic-schemas";
+import { TopicTiers } from "./topic-tiers";
 
 type PartitionRow = TopicDetail["partitions"][number];
 
@@ -92,6 +93,7 @@ export function PartitionsTab({ topic, readOnly }: { topic: TopicDetail; readOnl
           Topic id: <code>{topicId}</code>
         </p>
       </section>
+      <TopicTiers topic={topic} />
       <TopicSchemas topic={name} />
       <TopicConnectors topic={name} />
       {open === "preferred" || open === "unclean" ? <ElectDialog topic={name} kind={open} onClose={close} /> : null}

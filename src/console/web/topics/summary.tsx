@@ -12,6 +12,7 @@ export function TopicSummary({ topic }: { topic: TopicDetail }) {
   const retention =
     policy === null ? "unknown" : policy === "compact" ? "latest per key" : limits.join(" or ") || "unlimited";
   const atLeast = (isPart: boolean, text: string): string => (isPart ? `≥ ${text}` : text);
+  const isTiered = partitions.some(({ tiers }) => tiers !== undefined);
   const figures = {
     Records:
       records < 0
@@ -20,7 +21,10 @@ export function TopicSummary({ topic }: { topic: TopicDetail }) {
             partitions.some(({ end }) => end < 0),
             count(records),
           ),
-    Size: atLeast(bytes >= 0 && partitions.some((each) => each.bytes < 0), formatBytes(bytes)),
+    [isTiered ? "Local size" : "Size"]: atLeast(
+      bytes >= 0 && partitions.some((each) => each.bytes < 0),
+      formatBytes(bytes),
+    ),
     Partitions: count(partitions.length),
     Replicas: count(partitions[0]?.replicas.length ?? 0),
     Retention: retention,
