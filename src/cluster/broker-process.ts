@@ -40,7 +40,8 @@ export class BrokerProcess implements RunningBroker {
   readonly environment: Record<string, string> = {};
   onDied: ((broker: BrokerProcess) => void) | null = null;
   readonly stateListeners: RunningBroker["stateListeners"] = new Set();
-  private readonly command: BrokerCommand;
+  /** Command that starts the next process. */
+  command: BrokerCommand;
   private readonly guardian: Guardian;
   private child: ChildProcess | null = null;
   private exited: Promise<void> = Promise.resolve();

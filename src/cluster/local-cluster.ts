@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
+import { rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import { ExitCode, Failure, messageOf } from "../admin/failure.js";
 import type { Loss } from "../admin/reports.js";
@@ -34,7 +35,7 @@ const RETRY_MS = 20;
 
 /** A cluster of broker processes on this machine, supervised by this process. */
 export class LocalCluster implements RunningCluster {
-  readonly plan: ClusterPlan;
+  plan: ClusterPlan;
   readonly engine: Engine;
   readonly brokers: readonly BrokerProcess[];
   readonly faults: ClusterFaults;
@@ -44,7 +45,7 @@ export class LocalCluster implements RunningCluster {
   runtime: ClientRuntime | undefined;
   /** Guardian that cleans up if this process is killed. */
   readonly guardian: Guardian;
-  private readonly directories: BrokerDirectories;
+  private directories: BrokerDirectories;
   private readonly faultToken: string;
   private readonly powerLosses: PowerLosses;
   private readonly observer: ClusterObserver;
@@ -276,6 +277,26 @@ export class LocalCluster implements RunningCluster {
     const broker = this.broker(id);
     await broker.kill();
     await this.directories.deleteData(broker.plan);
+  }
+
+  /**
+   * Replaces the data of a temporary cluster with that of cluster `clusterId`, which was restored into `directory` on
+   * the same file system. Kills the brokers, moves their folders, and starts them on the same ports.
+   */
+  async startFrom(directory: string, clusterId: string): Promise<void> {
+    if (!this.plan.ephemeral) throw new Failure("The data of a cluster with a data directory cannot be replaced.");
+    for (const broker of this.brokers) {
+      const { dataDir } = broker.plan;
+      await broker.kill();
+      await rm(dataDir, { recursive: true, force: true, maxRetries: 5 });
+      await rename(join(directory, basename(dataDir)), dataDir);
+    }
+    this.plan = { ...this.plan, clusterId };
+    this.directories = new BrokerDirectories(this.plan, this.engine);
+    await this.directories.format();
+    if (this.stopping !== null) throw new Failure("The cluster was stopped during startup.");
+    for (const broker of this.brokers) broker.command = this.engine.command(broker.plan);
+    await Promise.all(this.brokers.map((broker) => broker.start()));
   }
 
   async corrupt(id: number, spec: CorruptionSpec): Promise<Corruption> {

@@ -36,7 +36,7 @@ export interface Hello {
  * program handled a record), `gap` (events were missed), `action` (a person changed something),
  * `fault` (a fault took effect), `violation` (a simulated run violated an invariant), `clock` (a
  * reading of a broker's clock, with the console's own time before and after it; only if brokers
- * read several clocks).
+ * read several clocks), `store` (what a chapter's remote store has, after an upload or a recovery).
  */
 export type ConsoleEventKind =
   | BrokerEventKind
@@ -50,7 +50,8 @@ export type ConsoleEventKind =
   | "action"
   | "fault"
   | "violation"
-  | "clock";
+  | "clock"
+  | "store";
 
 /**
  * Kinds of events that occur for each record. A page receives them only for the topic it watches.

@@ -9,11 +9,11 @@ import { after, before, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import type { Browser, Page } from "playwright-core";
 import { movesUpTo } from "../../src/learn/chapters/chapter.js";
-import { CHAPTERS, EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
+import { CHAPTERS } from "../../src/learn/chapters/chapters.js";
 import { late } from "../../src/learn/chapters/machines.js";
 import { readLink } from "../../src/learn/tab/link.js";
 import { TabWorld } from "../../src/learn/tab/tab-world.js";
-import { ChapterPlayer } from "../support/chapter-player.js";
+import { ChapterPlayer, SIMULATED_CHAPTERS } from "../support/chapter-player.js";
 import { repositoryRoot } from "../support/repository.js";
 import { sample, unlessAllVariants } from "../support/variants.js";
 import { axe, launch } from "./browser.js";
@@ -146,7 +146,7 @@ test("a link to a run replays the run exactly, both in a new browser session and
 /** Plays the chapters in Node, one after the other on the same cluster. */
 async function playCourse(): ReturnType<ChapterPlayer["linkTo"]> {
   const player = new ChapterPlayer(1);
-  for (const chapter of sample(EVERY_CHAPTER, 3)) {
+  for (const chapter of sample(SIMULATED_CHAPTERS, 3)) {
     const run = await player.begin(chapter);
     for (const move of movesUpTo(chapter)) await player.take(run, move);
   }

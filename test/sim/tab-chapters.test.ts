@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
 import { readLink, writeLink } from "../../src/learn/tab/link.js";
-import { ChapterPlayer, moveSequencesOf } from "../support/chapter-player.js";
+import { ChapterPlayer, moveSequencesOf, SIMULATED_CHAPTERS } from "../support/chapter-player.js";
 import { sample } from "../support/variants.js";
 
 // Plays every move of each chapter on simulated brokers, as the page does.
@@ -14,7 +13,7 @@ const SEEDS = [2, 3, 4, 18];
 for (const seed of sample(SEEDS)) {
   test(`each chapter can be played to the end, whichever moves are chosen (seed ${seed})`, async () => {
     const player = new ChapterPlayer(seed);
-    for (const chapter of EVERY_CHAPTER) {
+    for (const chapter of SIMULATED_CHAPTERS) {
       for (const moves of moveSequencesOf(chapter)) {
         const run = await player.begin(chapter);
         for (const move of moves) {

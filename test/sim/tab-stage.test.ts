@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
 import { type ChapterRun, lessonTopicName } from "../../src/learn/chapters/chapter.js";
-import { EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
 import { queue } from "../../src/learn/chapters/programs.js";
 import { chapterTexts } from "../../src/learn/story/chapter-telling.js";
 import {
@@ -14,7 +13,7 @@ import {
 } from "../../src/learn/story/log-cells.js";
 import type { Story } from "../../src/learn/story/story.js";
 import { answerQuestions } from "../../src/learn/story/telling.js";
-import { ChapterPlayer, moveSequencesOf } from "../support/chapter-player.js";
+import { ChapterPlayer, moveSequencesOf, SIMULATED_CHAPTERS } from "../support/chapter-player.js";
 import { logOn } from "../support/simulated-logs.js";
 
 // Plays every move of every chapter. After each move, compares the scene with the files on the
@@ -237,7 +236,7 @@ function checkHeading(scene: Scene): void {
   }
 }
 
-for (const chapter of EVERY_CHAPTER) {
+for (const chapter of SIMULATED_CHAPTERS) {
   test(`each scene of “${chapter.title}” is consistent with the brokers' logs`, async () => {
     const topic = lessonTopicName(chapter.id);
     for (const moves of moveSequencesOf(chapter)) {

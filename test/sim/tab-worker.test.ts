@@ -7,12 +7,11 @@ import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
 import { gzipSync } from "node:zlib";
 import { movesUpTo } from "../../src/learn/chapters/chapter.js";
-import { EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
 import { queue } from "../../src/learn/chapters/programs.js";
 import { readLink } from "../../src/learn/tab/link.js";
 import type { FromWorker } from "../../src/learn/tab/protocol.js";
 import { root } from "../house/source.js";
-import { ChapterPlayer } from "../support/chapter-player.js";
+import { ChapterPlayer, SIMULATED_CHAPTERS } from "../support/chapter-player.js";
 import { sample } from "../support/variants.js";
 
 /**
@@ -32,7 +31,7 @@ const BROWSER_GLOBALS_SCRIPT = `
 /** Plays chapters on the complete brokers, and returns the run. */
 async function playChapters() {
   const player = new ChapterPlayer(1);
-  for (const chapter of sample([...new Set([queue, ...EVERY_CHAPTER])])) {
+  for (const chapter of sample([...new Set([queue, ...SIMULATED_CHAPTERS])])) {
     const run = await player.begin(chapter);
     for (const move of movesUpTo(chapter)) await player.take(run, move);
   }

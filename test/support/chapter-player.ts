@@ -9,6 +9,7 @@ import {
   type Move,
   movesOf,
 } from "../../src/learn/chapters/chapter.js";
+import { EVERY_CHAPTER, isPlayable } from "../../src/learn/chapters/chapters.js";
 import { type ChapterHost, makeMove } from "../../src/learn/chapters/moves.js";
 import { Play } from "../../src/learn/story/play.js";
 import { Story } from "../../src/learn/story/story.js";
@@ -16,6 +17,9 @@ import { writeLink } from "../../src/learn/tab/link.js";
 import { type Command, type Script, SERVING_US } from "../../src/learn/tab/protocol.js";
 import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.js";
 import { RELEASE } from "../../src/runtime/release.js";
+
+/** The chapters that simulated brokers can play. */
+export const SIMULATED_CHAPTERS: readonly Chapter[] = EVERY_CHAPTER.filter((chapter) => isPlayable(chapter, true));
 
 const STEP_US = 50_000;
 /** Maximum simulated time for a move, in µs. */

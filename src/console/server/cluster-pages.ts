@@ -88,6 +88,7 @@ export class ClusterPages {
       addConnectRoutes(app, cluster);
       addAccessRoutes(app, cluster);
       addClientRoutes(app, cluster);
+      scratch.addStoreRoute(app);
       courseRoutes(scratch)(app, cluster);
     });
     app.mount("/scratch", (request) => scratch.fetch(request));

@@ -63,6 +63,10 @@ export type ChapterAction =
    * `saves` determines when it commits each offset: after processing, before processing, or never.
    */
   | { readonly do: "cook"; readonly group: string; readonly saves: "after" | "before" | "never" }
+  /** Waits until the remote store has the messages before offset `end`, and the group's committed offset. */
+  | { readonly do: "upload"; readonly end: number; readonly group: string }
+  /** Recovers the cluster from the remote store, and starts it. The result includes the group's committed offset. */
+  | { readonly do: "recover"; readonly group: string }
   | { readonly do: GroupStep; readonly member: string };
 
 /** An event that a move waits for. Fields that are absent match any value. */
@@ -138,6 +142,8 @@ export interface Chapter {
   readonly hidesLoss?: true;
   /** Whether the chapter destroys the whole cluster, so that it must run on the scratch cluster. */
   readonly needsScratch?: true;
+  /** Whether the chapter needs a scratch cluster with a remote store, which simulated brokers do not have. */
+  readonly needsStore?: true;
   readonly steps: readonly ChapterStep[];
   readonly end: string;
   /** Ids of the chapters that are offered after this chapter. */
@@ -181,6 +187,8 @@ export const cook = (group: string, saves: "after" | "before" | "never" = "after
   group,
   saves,
 });
+export const awaitUpload = (end: number, group: string): ChapterAction => ({ do: "upload", end, group });
+export const recover = (group: string): ChapterAction => ({ do: "recover", group });
 
 /** Returns the first step of most chapters, which sends a message and waits for its acknowledgement. */
 export function firstMessage(value: string, say = "All three replicas have it."): ChapterStep {

@@ -1,5 +1,5 @@
 import type { Chapter } from "./chapter.js";
-import { empty, wiped } from "./disks.js";
+import { bucket, empty, wiped } from "./disks.js";
 import { learn } from "./learn.js";
 import { line } from "./line.js";
 import { all, alone, early, force, late, quorum, refused, sleep, slow, twice } from "./machines.js";
@@ -21,6 +21,7 @@ export const CHAPTERS: readonly Chapter[] = [
   force,
   empty,
   wiped,
+  bucket,
   mistake,
   poison,
   group,
@@ -34,6 +35,11 @@ export const CHALLENGES: readonly Chapter[] = [failingDisk, blocked, leaderless,
 
 /** All chapters, including those that are reachable only from other chapters or lessons. */
 export const EVERY_CHAPTER: readonly Chapter[] = [...CHAPTERS, learn, line, ...CHALLENGES, forgetful, hasty, apart];
+
+/** Returns whether a chapter can be played, on brokers that are simulated or not. */
+export function isPlayable({ needsStore }: Chapter, isSimulated: boolean): boolean {
+  return needsStore !== true || !isSimulated;
+}
 
 export function findChapter(id: string): Chapter | null {
   return EVERY_CHAPTER.find((chapter) => chapter.id === id) ?? null;

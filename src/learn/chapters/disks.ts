@@ -1,4 +1,17 @@
-import { type Chapter, erase, firstMessage, kill, read, start, wipe } from "./chapter.js";
+import {
+  awaitUpload,
+  type Chapter,
+  cook,
+  erase,
+  firstMessage,
+  kill,
+  read,
+  recover,
+  send,
+  setting,
+  start,
+  wipe,
+} from "./chapter.js";
 
 export const empty: Chapter = {
   id: "empty",
@@ -82,5 +95,90 @@ export const wiped: Chapter = {
     },
   ],
   end: "Replicas help only if one of their disks survives. Keep them in different places.",
-  next: ["destroy", "mistake"],
+  next: ["bucket", "destroy", "mistake"],
+};
+
+const KITCHEN = "kitchen";
+const WIPED = { kind: "fault", cause: "wipe" } as const;
+
+export const bucket: Chapter = {
+  id: "bucket",
+  title: "Even if every broker is gone",
+  copies: 3,
+  configs: { "remote.storage.enable": "true", "segment.ms": "1000" },
+  scene:
+    "What happens if all brokers fail at the same time? This temporary cluster uploads its messages to a remote store.",
+  needsStore: true,
+  steps: [
+    {
+      button: "Send an order",
+      do: [send("Soup"), awaitUpload(1, KITCHEN)],
+      expect: [
+        { kind: "acknowledged", offset: 0 },
+        { kind: "store", offset: 1 },
+      ],
+      say: "All three replicas have it. After a short delay, so does the store.",
+    },
+    {
+      text: "A kitchen cooks each order, and then commits its position.",
+      button: "Cook it, then send another",
+      do: [cook(KITCHEN), send("Rice"), awaitUpload(2, KITCHEN)],
+      expect: [
+        { kind: "program", offset: 0, state: "done" },
+        { kind: "acknowledged", offset: 1 },
+        { kind: "store", offset: 2 },
+      ],
+      say: "The store has both orders, and the kitchen's position.",
+    },
+    {
+      text: "Each upload costs money, so real clusters collect messages for longer.",
+      button: "Upload hourly, and send two more",
+      do: [setting("segment.ms", "3600000"), send("Pie"), send("Jam"), awaitUpload(2, KITCHEN)],
+      expect: [
+        { kind: "acknowledged", offset: 3 },
+        { kind: "store", offset: 2 },
+      ],
+      say: "Pie and Jam are acknowledged. Their upload is due in an hour.",
+    },
+    {
+      ask: "All three brokers fail, and lose their disks. Which orders survive?",
+      answers: [
+        { say: "All four", reply: "If the disks survived, you would be right.", see: "all" },
+        { say: "Soup and Rice", right: true, reply: "An acknowledgement waits for the replicas, not for the store." },
+        { say: "None", reply: "Without a remote store, you would be right.", see: "wiped" },
+      ],
+      button: "Kill all three and wipe their disks",
+      do: [wipe("all")],
+      expect: [WIPED, WIPED, WIPED],
+      say: "Every disk is empty. Only the store is left, with Soup and Rice.",
+      danger: true,
+    },
+    {
+      text: "“holdfast recover --from-bucket” builds a new cluster from the store.",
+      button: "Recover from the store",
+      do: [recover(KITCHEN), read(0)],
+      expect: [
+        { kind: "store", cause: "recovered", offset: 2 },
+        { kind: "read", equal: true },
+      ],
+      say: "Soup and Rice can be read again. Pie and Jam were never uploaded.",
+    },
+    {
+      ask: "The kitchen starts again. Which order does it cook first?",
+      answers: [
+        { say: "Soup, once more", reply: "If it never committed, you would be right.", see: "forgetful" },
+        { say: "Rice", right: true, reply: "Its position was in the store too." },
+      ],
+      button: "Run the kitchen",
+      do: [cook(KITCHEN), awaitUpload(2, KITCHEN)],
+      expect: [
+        { kind: "program", offset: 1, state: "done" },
+        { kind: "store", offset: 2 },
+      ],
+      never: [{ kind: "program", offset: 0 }],
+      say: "The kitchen continued with Rice, which the brokers read from the store.",
+    },
+  ],
+  end: "A remote store outlives every broker, but lacks the newest messages. Set the upload delay to the loss that you can accept.",
+  next: ["mistake", "destroy"],
 };

@@ -60,6 +60,10 @@ export function requestFor(
     }
     case "cook":
       return { path: "/api/kitchen", body: { topic, group: action.group, saves: action.saves } };
+    case "upload":
+      return { path: "/api/store/upload", body: { topic, group: action.group, end: action.end } };
+    case "recover":
+      return { path: "/api/store/recover", body: { topic, group: action.group } };
     default:
       return {
         path: "/api/fault",

@@ -1,5 +1,5 @@
 import { type ChapterRun, type Move, type WhatIf, withBrokerIds } from "../chapters/chapter.js";
-import { findChapter } from "../chapters/chapters.js";
+import { findChapter, isPlayable } from "../chapters/chapters.js";
 import type { Play } from "./play.js";
 import {
   type AskedQuestion,
@@ -11,7 +11,7 @@ import {
 } from "./telling.js";
 
 /** Returns the texts and buttons for a chapter, in the same format as for the page's own story. */
-export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
+export function chapterTexts(run: ChapterRun, play: Play, isSimulated = false): PageTexts {
   const { chapter, cast, step, move, explanation, settledGuess, whatIf } = run;
   const say = (text: string): string => withBrokerIds(text, cast);
   const isBegun = explanation !== "";
@@ -40,7 +40,7 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
     });
   }
   if (step === null) {
-    const [next] = chapter.next.flatMap((id) => findChapter(id) ?? []);
+    const [next] = chapter.next.flatMap((id) => findChapter(id) ?? []).filter((each) => isPlayable(each, isSimulated));
     const onwards: PageAction | null =
       next === undefined ? null : { do: "chapter", id: next.id, label: `Next: ${next.title}` };
     return withDefaultTexts({
@@ -83,7 +83,8 @@ const LEAVE_BUTTON: PageAction = { do: "leave", label: "Back to the story" };
 
 /** Returns the number of acknowledged messages that were lost, or null if there are none. */
 function lossHighlight({ lostCount }: Play): Highlight | null {
-  return lostCount === 0 ? null : { ns: 0, lost: lostCount, says: "although it was acknowledged" };
+  const says = `although ${lostCount === 1 ? "it was" : "they were"} acknowledged`;
+  return lostCount === 0 ? null : { ns: 0, lost: lostCount, says };
 }
 
 function ackDurationHighlight(play: Play): Highlight | null {

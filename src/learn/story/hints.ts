@@ -34,6 +34,7 @@ export function hintForAction(act: PageAction): string {
 export const ELEMENT_HINTS = {
   leader: "This broker is the leader: it takes every write, and the followers fetch from it.",
   broker: "A broker is a program with its own disk. It stores replicas of partitions.",
+  store: "The remote store is apart from the brokers' disks. Here it is a directory; often it is an S3 bucket.",
   message: "This is the message at its offset in that broker's log, on its disk.",
   topic: "A topic is a named list of messages. It consists of partitions. This topic has just one.",
   watermark: "Consumers read up to this offset. All in-sync replicas have every message before it.",

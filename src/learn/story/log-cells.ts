@@ -7,9 +7,9 @@ import type { Story } from "./story.js";
 /**
  * State of a message in a broker's log: `here` if the broker has it, `arriving` if the broker is
  * appending it, `lost` if the broker once had it, `next` if the broker will fetch it, `missing` if
- * the broker cannot fetch it, and `free` if it has no offset yet.
+ * the broker cannot fetch it, `remote` if the remote store has it instead, and `free` if it has no offset yet.
  */
-export type CellState = "here" | "arriving" | "lost" | "compacted" | "deleted" | "next" | "missing" | "free";
+export type CellState = "here" | "arriving" | "lost" | "compacted" | "deleted" | "next" | "missing" | "remote" | "free";
 
 /**
  * An offset in a broker's log, with the message stored there. If the broker has no message at this
@@ -127,6 +127,7 @@ function cellState(play: Play, story: Story, lane: Lane, message: SentMessage): 
   if (message.offset === null) return "free";
   if (story.isDeleted) return "deleted";
   if (play.isOn(lane, message)) return "here";
+  if (message.offset < (story.store?.end ?? 0)) return "remote";
   if (play.isCompacted(lane, message)) return "compacted";
   if (message === play.last && story.isUp(lane) && play.copying.has(lane.id)) return "arriving";
   if (play.hasEverHad(lane, message)) return "lost";

@@ -175,7 +175,10 @@ export class Play {
     else if (event.kind === "fenced" && this.period !== null && event.peer === this.period.broker)
       this.mark("noticed", event, event.peer);
     else if (isOwn) this.onPartitionEvent(event, story);
-    if (story.loss !== null && this.last !== null) this.last.isLost = true;
+    const { loss, store } = story;
+    if (loss === null || this.last === null) return;
+    if (store === null || !story.isClusterWiped) this.last.isLost = true;
+    else for (const message of this.messages) message.isLost ||= (message.offset ?? -1) >= store.end;
   }
 
   private onPartitionEvent(event: ConsoleEvent, story: Story): void {
@@ -237,6 +240,9 @@ export class Play {
       case "compacted":
         this.onCompacted(broker, event.offset ?? 0);
         break;
+      case "store":
+        if (event.cause === "recovered") this.onRecovered(event, story);
+        break;
       case "leader":
         this.onLeader(event);
         break;
@@ -277,6 +283,13 @@ export class Play {
    */
   isCompacted({ id }: Lane, { offset }: SentMessage): boolean {
     return this.runsByOffset.get(`${id} ${offset}`) === COMPACTED;
+  }
+
+  /** Records that the disks of a recovered cluster have none of the messages, which stay in the remote store. */
+  private onRecovered(event: ConsoleEvent, story: Story): void {
+    for (const key of this.runsByOffset.keys()) this.runsByOffset.set(key, ONLY_REMOTE);
+    this.onLeader(event);
+    this.onInSync(event, story);
   }
 
   private onProgram({ offset, detail = {} }: ConsoleEvent): void {
@@ -413,6 +426,8 @@ export class Play {
 
 /** Value in `runsByOffset` for a message that was compacted. No producer run has this name. */
 const COMPACTED = "";
+/** Value in `runsByOffset` for a message that a recovery has left in the remote store. */
+const ONLY_REMOTE = " ";
 
 /**
  * Maximum time between the election of a new leader and the report of the old leader's death, in

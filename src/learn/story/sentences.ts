@@ -1,5 +1,6 @@
 import type { ConsoleEvent } from "../../console/event.js";
 import { clientText, counted } from "../../core/base/text.js";
+import { describeStoreEvent } from "./remote-store.js";
 import type { Story } from "./story.js";
 
 const PROGRAM_VERBS: Readonly<Record<string, string>> = { working: "has locked", done: "is done with" };
@@ -76,6 +77,8 @@ export function describeEvent(event: ConsoleEvent, story: Story, isOwn: boolean)
       return `Broker ${broker} set its records from offset ${offset} aside, instead of deleting them${causeSuffix(cause)}.`;
     case "fault":
       return cause === "remove-folder" ? `Broker ${broker}'s files of this partition were removed.` : null;
+    case "store":
+      return describeStoreEvent(event);
     case "compacted":
       return `Broker ${broker} compacted its log up to offset ${offset}. The last record of each key remains.`;
     case "answer":

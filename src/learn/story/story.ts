@@ -13,6 +13,7 @@ import {
 } from "./parts.js";
 import { Progress } from "./progress.js";
 import { ReadTracker } from "./reading.js";
+import { type StoreState, storeAfter } from "./remote-store.js";
 import { ReturnTracker } from "./returns.js";
 import { describeEvent } from "./sentences.js";
 
@@ -45,6 +46,8 @@ export class Story {
   run: Run | null = null;
   /** Explanation of how the record was lost; null if it was not lost. */
   loss: string | null = null;
+  /** Contents of the remote store; null if there is none, or until the first upload. */
+  store: StoreState | null = null;
   /** Whether the topic was deleted. */
   isDeleted = false;
   /** Invariant that was violated in a simulator run; null if there is none. */
@@ -245,6 +248,10 @@ export class Story {
         break;
       case "fault":
         if (event.cause === "remove-folder") this.onLogRemoved(event);
+        break;
+      case "store":
+        this.store = storeAfter(this.store, event);
+        if (event.cause === "recovered") this.onRecovered(event);
         break;
       case "violation":
         this.violation = { promise: String(detail.promise ?? ""), found: String(detail.found ?? event.cause ?? "") };
@@ -475,6 +482,13 @@ export class Story {
     // When the last disk is wiped, the cluster's metadata is lost, and with it the topic.
     if (this.isClusterWiped)
       Object.assign(this, { leader: -1, epoch: -1, isr: [], elr: [], hw: -1, partitionEpoch: -1 });
+  }
+
+  /** Continues with a recovered cluster, whose logs end where the remote store does. */
+  private onRecovered({ offset = 0, leader = -1, epoch = -1, isr = [], hw = -1 }: ConsoleEvent): void {
+    this.wiped.clear();
+    for (const lane of this.lanes.values()) Object.assign(lane, { end: offset, fenced: false });
+    Object.assign(this, { leader, epoch, isr, hw });
   }
 
   private onLogRemoved(event: ConsoleEvent): void {

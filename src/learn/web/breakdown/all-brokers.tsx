@@ -1,5 +1,7 @@
+import { backend } from "../../../console/web/ui/backend";
 import { ErrorNote } from "../../../console/web/ui/parts";
-import { wiped } from "../../chapters/disks";
+import { isPlayable } from "../../chapters/chapters";
+import { bucket, wiped } from "../../chapters/disks";
 import { all, late } from "../../chapters/machines";
 import { Card } from "./card";
 import type { LoadedControls } from "./controls";
@@ -32,11 +34,13 @@ export function AllBrokers({ store, story, base, errors, onFault, onLocationChan
       <ErrorNote error={errors.all} />
       <h3>Play a chapter, and predict the result</h3>
       <div className="buttons">
-        {[all, wiped, late].map(({ id, title }) => (
-          <button key={id} type="button" onClick={() => onChapter(id)}>
-            {title}
-          </button>
-        ))}
+        {[all, wiped, bucket, late]
+          .filter((each) => isPlayable(each, backend.isInPage))
+          .map(({ id, title }) => (
+            <button key={id} type="button" onClick={() => onChapter(id)}>
+              {title}
+            </button>
+          ))}
       </div>
     </Card>
   );

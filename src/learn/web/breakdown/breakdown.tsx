@@ -12,11 +12,12 @@ import {
   useSyncExternalStore,
 } from "react";
 import { describeError } from "../../../console/web/ui/api";
+import { backend } from "../../../console/web/ui/backend";
 import { loadPreference, savePreference } from "../../../console/web/ui/keep";
 import { Dialog, ErrorNote, Loading } from "../../../console/web/ui/parts";
 import { type Tools, ToolsContext } from "../../../console/web/ui/tools";
 import { lessonTopicName, movesOf } from "../../chapters/chapter";
-import { findChapter } from "../../chapters/chapters";
+import { findChapter, isPlayable } from "../../chapters/chapters";
 import type { PageAction } from "../../story/telling";
 import { type Acks, injectFault, REPLICATED_TOPIC, read, send } from "../engine/actions";
 import { demonstrateAnswer, enterChapter, openChapter, playMove, returnToChapter } from "../engine/chapter-play";
@@ -68,7 +69,8 @@ export function Breakdown() {
   const [isReading, setReading] = useState(false);
   const { panel, part, openPanel, openPart } = usePanel(needsLab(search));
 
-  const chapter = search.chapter === undefined ? null : findChapter(search.chapter);
+  const named = search.chapter === undefined ? null : findChapter(search.chapter);
+  const chapter = named !== null && isPlayable(named, backend.isInPage) ? named : null;
   useEffect(() => {
     if (chapter !== null) {
       setErrors(NO_ERRORS);
@@ -217,7 +219,14 @@ export function Breakdown() {
           automatically.{store.problem instanceof Error ? ` ${store.problem.message}` : ""}
         </div>
       ) : null}
-      {search.chapter !== undefined && chapter === null ? (
+      {named !== null && chapter === null ? (
+        <div className="note is-amber" role="alert">
+          <strong>“{named.title}” cannot run in this page,</strong> because these brokers have no remote store. Run{" "}
+          <code>holdfast up</code> on your computer, and choose the chapter in its console.{" "}
+          <Link to="/learn">Show all chapters</Link>
+        </div>
+      ) : null}
+      {search.chapter !== undefined && named === null ? (
         <div className="note is-amber" role="alert">
           There is no chapter called “{search.chapter}”. <Link to="/learn">Show all chapters</Link>
         </div>

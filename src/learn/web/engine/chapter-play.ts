@@ -11,7 +11,7 @@ import { beginLesson } from "./visit";
 /**
  * Recreates a chapter's topic and shows it. The chapter runs on the scratch cluster if the main
  * cluster's data is persistent, or if `isAside` or `needsScratch` is set and one can be started.
- * Returns null if the page is read-only or the topic could not be loaded.
+ * With `needsStore`, it gets a new scratch cluster. Returns null if the page is read-only or the topic could not be loaded.
  */
 export async function openChapter(store: StoryStore, chapter: Chapter, isAside = false): Promise<ChapterRun | null> {
   const topic = lessonTopicName(chapter.id);
@@ -24,8 +24,12 @@ export async function openChapter(store: StoryStore, chapter: Chapter, isAside =
   }
   // Simulated brokers are their own scratch cluster.
   const hasSecondCluster = here.scratch !== null && here.scratch !== "here";
-  const isScratch = !here.ephemeral || (hasSecondCluster && (isAside || chapter.needsScratch === true));
-  if (isScratch) await command("/api/scratch", { on: true });
+  const { needsStore = false, needsScratch = false } = chapter;
+  const isScratch = needsStore || !here.ephemeral || (hasSecondCluster && (isAside || needsScratch));
+  // A cluster with a store ends with its lesson, even if the learner leaves while it starts.
+  if (needsStore && lesson !== null) lesson.usesScratch = true;
+  if (needsStore) await command("/api/scratch/store", { lesson: lesson?.id });
+  else if (isScratch) await command("/api/scratch", { on: true });
   if (isScratch && lesson !== null) lesson.usesScratch = true;
   const prefix = isScratch ? "/scratch" : "";
   const { processes } = isScratch ? await ask<StoryBase>(`${prefix}/api/story?topic=${topic}&partition=0`) : here;

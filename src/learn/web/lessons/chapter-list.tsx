@@ -1,5 +1,6 @@
 import { Link } from "@tanstack/react-router";
-import { CHAPTERS } from "../../chapters/chapters";
+import { backend } from "../../../console/web/ui/backend";
+import { CHAPTERS, isPlayable } from "../../chapters/chapters";
 import { LearningPathList } from "./way-list";
 import { PROTOCOLS_WAY } from "./ways";
 
@@ -17,6 +18,7 @@ const TERMS: Readonly<Record<string, string>> = {
   force: "unclean leader election",
   empty: "damaged replica",
   wiped: "total disk loss",
+  bucket: "tiered storage",
   mistake: "deleted topic",
   poison: "committed offset",
   group: "rebalance",
@@ -45,10 +47,13 @@ export function Contents({ ways, chapters }: { ways: string; chapters: string })
 function ChapterList() {
   return (
     <ul>
-      {CHAPTERS.map(({ id, title }) => (
-        <li key={id}>
-          <Link to="/" search={{ chapter: id }}>
-            <b>{title}</b> <span className="minutes muted">{TERMS[id]}</span>
+      {CHAPTERS.map((chapter) => (
+        <li key={chapter.id}>
+          <Link to="/" search={{ chapter: chapter.id }}>
+            <b>{chapter.title}</b>{" "}
+            <span className="minutes muted">
+              {isPlayable(chapter, backend.isInPage) ? TERMS[chapter.id] : "needs holdfast up"}
+            </span>
           </Link>
         </li>
       ))}

@@ -19,17 +19,18 @@ import type { Story } from "../../story/story";
 import type { PageAction, PageTexts } from "../../story/telling";
 import { timeText } from "../../story/time-bar";
 import { brokerShape, Icon } from "../parts/icons";
+import { StoreLane, StoreTableRow } from "./remote-store";
 
 /**
  * Maximum number of messages that a log shows on the stage. One more fits if the messages are
- * short.
+ * short, and two more in a chapter with a remote store.
  */
 const MAX_MESSAGES = 2;
 const SHORT_LENGTH = 15;
 
-function messagesIn(play: Play): readonly SentMessage[] {
+function messagesIn(play: Play, hasStore: boolean): readonly SentMessage[] {
   const messages = newestPerOffset(play);
-  const more = messages.slice(-MAX_MESSAGES - 1);
+  const more = messages.slice(-MAX_MESSAGES - (hasStore ? 2 : 1));
   const length = more.reduce((sum, { value }) => sum + value.length, 0);
   return length <= SHORT_LENGTH ? more : messages.slice(-MAX_MESSAGES);
 }
@@ -56,7 +57,8 @@ interface CastProps {
 export function Cast({ play, story, telling, frame, chapter, isMotionReduced, onAction }: CastProps) {
   const lanes = story.allBrokers;
   const isWriting = telling.scene === "write";
-  const messages = isWriting ? [] : messagesIn(play);
+  const hasStore = chapter?.chapter.needsStore === true && story.base.scratch === "here";
+  const messages = isWriting ? [] : messagesIn(play, hasStore);
   const { last } = play;
   const isLossHidden = chapter?.isLossHidden === true;
   const views = lanes
@@ -100,13 +102,19 @@ export function Cast({ play, story, telling, frame, chapter, isMotionReduced, on
                 {index in copyViews ? <td>{describeLog(copyViews[index])}</td> : null}
               </tr>
             ))}
+            {hasStore ? <StoreTableRow story={story} messages={messages} /> : null}
           </tbody>
         </table>
       </div>
       <div
-        className={`cast ${frame === "" ? "" : "is-aside"} ${mayKill ? "has-kill" : ""} ${isWriting ? "is-low" : ""}`}
+        className={`cast ${frame === "" ? "" : "is-aside"} ${mayKill ? "has-kill" : ""} ${isWriting || hasStore ? "is-low" : ""}`}
+        data-columns={columns}
         style={
-          { "--brokers": lanes.length, "--columns": columns, "--hw": watermark?.after ?? 0 } as React.CSSProperties
+          {
+            "--brokers": lanes.length + (hasStore ? 1 : 0),
+            "--columns": columns,
+            "--hw": watermark?.after ?? 0,
+          } as React.CSSProperties
         }
       >
         {frame === "" ? null : <p className="frame-tag">{frame}</p>}
@@ -168,6 +176,7 @@ export function Cast({ play, story, telling, frame, chapter, isMotionReduced, on
             onAction={onAction}
           />
         ))}
+        {hasStore ? <StoreLane story={story} messages={messages} place={lanes.length + 1} /> : null}
         <FetchLines play={play} story={story} lanes={lanes} />
         <Consumer play={play} chapter={chapter} line={alignedRow} />
       </div>
@@ -362,6 +371,7 @@ const STATE_TEXTS = {
   deleted: "deleted",
   next: "not here yet",
   missing: "missing",
+  remote: "remote",
   free: "empty",
 } as const;
 

@@ -16,6 +16,7 @@ import { Cast } from "./cast";
 import { Clock, TimeBar } from "./clock";
 import { Ending } from "./ending";
 import { Hint } from "./hint";
+import { StoreFacts } from "./remote-store";
 import { Indicators } from "./witnesses";
 
 interface StageProps {
@@ -40,7 +41,7 @@ export function Stage(props: StageProps) {
   const { play } = store;
   const isMotionReduced = useMedia("(prefers-reduced-motion: reduce)");
   const { chapter } = store;
-  const telling = chapter === null ? buildPageTexts(play, story, base) : chapterTexts(chapter, play);
+  const telling = chapter === null ? buildPageTexts(play, story, base) : chapterTexts(chapter, play, backend.isInPage);
   const { scene, heading, why, next, alternatives, highlight, question, settledGuess = null } = telling;
   const [isWritingMore, setWritingMore] = useState(false);
   const isWriting = scene === "write" || isWritingMore;
@@ -198,7 +199,9 @@ export function Stage(props: StageProps) {
           ) : (
             <>
               {scene === "kept" ? <LetterComparison play={play} /> : <TimeBar store={store} isRunning={isRunning} />}
-              {isMoved ? null : (
+              {story.store !== null ? (
+                <StoreFacts store={story.store} />
+              ) : isMoved ? null : (
                 <dl className="three">
                   {answerQuestions(story, chapter?.firstAcks).map(({ question, brokers, joined, says }) => (
                     <div key={question}>
