@@ -4,7 +4,7 @@ import { BrokerLink } from "../../src/admin/client/broker-link.js";
 import type { TopicReport } from "../../src/admin/reports.js";
 import { describeTopicsWithTiers, withTiers } from "../../src/admin/topics/tiers.js";
 import { createTopic, describeTopics } from "../../src/admin/topics/topics.js";
-import type { TopicDetail } from "../../src/console/shapes.js";
+import type { Message, TopicDetail } from "../../src/console/shapes.js";
 import { SeededRandom } from "../../src/core/base/random.js";
 import { REMOTE_METADATA_TOPIC } from "../../src/core/config/tiered-storage.js";
 import { SimStore } from "../../src/sim/tiers/sim-store.js";
@@ -89,6 +89,18 @@ test("offsets move from the local tier through both tiers to the remote one", as
   assert.deepEqual(
     all.filter(({ partitions }) => "tiers" in partitions[0]).map(({ name }) => name),
     ["archive"],
+  );
+});
+
+test("the first request for a topic's oldest records gets those that are only remote", async () => {
+  const { records } = await simulated.route<{ records: Message[] }>("/api/messages/merged", {
+    topic: "archive",
+    from: "oldest",
+    limit: 35,
+  });
+  assert.deepEqual(
+    records.map(({ offset }) => offset),
+    Array.from({ length: 35 }, (_, offset) => offset),
   );
 });
 

@@ -92,7 +92,8 @@ export async function fetchFrom(
   const request = {
     replicaId: -1,
     maxWaitMs: waitMs,
-    minBytes: waitMs === 0 ? 0 : 1,
+    // With a minimum of 0, a broker may respond before it has loaded the remote records.
+    minBytes: 1,
     maxBytes: bytes,
     isolationLevel: isolationLevel(isolation),
     sessionEpoch: -1,

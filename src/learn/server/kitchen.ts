@@ -2,6 +2,7 @@ import { commitOffsets, committedOffsets } from "../../admin/groups/groups.js";
 import type { ConsoleFeed } from "../../console/server/feed/feed.js";
 import { fetchSlice, findLeader } from "../../console/server/records/records.js";
 import type { Target } from "../../console/server/target.js";
+import type { Slice } from "../../console/shapes.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 
 /**
@@ -32,8 +33,11 @@ export async function runKitchen(target: Target, feed: ConsoleFeed, request: Kit
       feed.add({ broker: -1, kind: "program", ...place, offset, cause, detail: { group, state } });
     const leader = await findLeader(admin, topic, 0);
     for (let offset = committed ?? 0; ; offset++) {
-      const { records } = await fetchSlice(admin, leader, { ...place, offset }, LIMITS, ports);
-      const order = records[0]?.value?.text;
+      let slice: Slice;
+      // The response is empty while the remote store is still delivering the order.
+      do slice = await fetchSlice(admin, leader, { ...place, offset }, LIMITS, ports);
+      while (slice.next === offset && offset < slice.highWatermark && slice.batchError === null);
+      const order = slice.records[0]?.value?.text;
       if (order === undefined || order === null) return { offset };
       const commit = (): Promise<void> => commitOffsets(admin, group, [{ ...place, before: null, after: offset + 1 }]);
       if (saves === "before") await commit();
