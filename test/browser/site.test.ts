@@ -354,6 +354,13 @@ test("simulated brokers demonstrate a wrong guess, and return to its chapter", a
   await page.context().close();
 });
 
+test("the chapter that needs a remote store says where it runs", async () => {
+  const page = await openPage();
+  await page.goto(`${site}#/?chapter=bucket`);
+  await expect(page.getByRole("alert")).toContainText(/cannot run in this page.*Run holdfast up/);
+  await page.context().close();
+});
+
 function release(): string {
   return (JSON.parse(readFileSync(join(repository, "package.json"), "utf8")) as { version: string }).version;
 }

@@ -161,7 +161,7 @@ export const bucket: Chapter = {
         { kind: "store", cause: "recovered", offset: 2 },
         { kind: "read", equal: true },
       ],
-      say: "Soup and Rice can be read again. Pie and Jam were never uploaded.",
+      say: "Soup and Rice are back. Pie and Jam were still waiting for their upload.",
     },
     {
       ask: "The kitchen starts again. Which order does it cook first?",
@@ -179,6 +179,6 @@ export const bucket: Chapter = {
       say: "The kitchen continued with Rice, which the brokers read from the store.",
     },
   ],
-  end: "A remote store outlives every broker, but lacks the newest messages. Set the upload delay to the loss that you can accept.",
+  end: "A remote store outlives every broker, but lacks the newest messages. The shorter the upload delay, the less you lose.",
   next: ["mistake", "destroy"],
 };

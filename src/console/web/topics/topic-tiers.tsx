@@ -17,7 +17,11 @@ const COLUMNS: readonly Column<PartitionRow>[] = [
     title,
     cell: ({ tiers }: PartitionRow) => (tiers == null ? "unknown" : <Range tiers={tiers} tier={key} />),
   })),
-  { title: "Share of the log", isWideOnly: true, cell: ({ tiers }) => (tiers == null ? null : <Bar tiers={tiers} />) },
+  {
+    title: "Share of the offsets",
+    isWideOnly: true,
+    cell: ({ tiers }) => (tiers == null ? null : <Bar tiers={tiers} />),
+  },
 ];
 
 /** Shows which offsets of a tiered topic are remote, and which are local. Renders nothing for other topics. */

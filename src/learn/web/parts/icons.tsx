@@ -4,7 +4,7 @@ const PATHS = {
   square: <rect x="2" y="2" width="20" height="20" rx="2" />,
   circle: <circle cx="12" cy="12" r="11" />,
   triangle: <path d="M12 2.5 22.5 21.5H1.5Z" stroke="currentColor" strokeWidth="2" strokeLinejoin="round" />,
-  bucket: <path d="M2 3h20l-3.5 19h-13Z" />,
+  cloud: <path d="M6 20a5.5 5.5 0 0 1-.9-10.9 7 7 0 0 1 13.5 1A5 5 0 0 1 18.5 20Z" />,
   check: <path d="m4 13 5.5 5.5L20 6.5" fill="none" stroke="currentColor" strokeWidth="4" />,
   cross: <path d="m4.5 4.5 15 15m0-15-15 15" fill="none" stroke="currentColor" strokeWidth="4" />,
   dot: <circle cx="12" cy="12" r="7" />,

@@ -27,13 +27,14 @@ export function StoreLane({ story, messages, place }: StoreProps & { readonly pl
       data-thing="store"
       aria-hidden="true"
     >
-      <Icon name="bucket" />
+      <Icon name="cloud" />
       <div className="id">
         <div className="who">Remote store</div>
         <div className="job">{positionText(story)}</div>
       </div>
       <div className="broker-logs">
-        <div className="log">
+        <div className={messages.length === 0 ? "log is-none" : "log"}>
+          {messages.length === 0 ? "nothing uploaded yet" : null}
           {messages.map((message, index) => {
             const absence = absenceOf(message, story);
             return (

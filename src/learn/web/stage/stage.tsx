@@ -99,6 +99,8 @@ export function Stage(props: StageProps) {
   const isEmpty = message.trim() === "";
   const demonstrationPlace = store.place.isScratch ? "shown on a second, temporary cluster" : "shown in another topic";
   const frame = chapter === null || chapter.whatIf === null ? "" : `What if: ${demonstrationPlace}`;
+  // After the loss of all disks, the time bar would follow just one of the brokers.
+  const hasTimeBar = story.store === null || (play.period?.kind ?? "send") === "send";
   const isMoved = chapter?.isMoved === true;
   const pid = next?.do === "kill" ? (story.lanes.get(next.broker)?.pid ?? null) : null;
   return (
@@ -198,7 +200,11 @@ export function Stage(props: StageProps) {
             </nav>
           ) : (
             <>
-              {scene === "kept" ? <LetterComparison play={play} /> : <TimeBar store={store} isRunning={isRunning} />}
+              {scene === "kept" ? (
+                <LetterComparison play={play} />
+              ) : hasTimeBar ? (
+                <TimeBar store={store} isRunning={isRunning} />
+              ) : null}
               {story.store !== null ? (
                 <StoreFacts store={story.store} />
               ) : isMoved ? null : (
