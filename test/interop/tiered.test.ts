@@ -3,6 +3,7 @@ import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { reassign } from "../../src/admin/topics/reassignments.js";
+import { describeTopicsWithTiers } from "../../src/admin/topics/tiers.js";
 import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
 import { clusterDefaults } from "../../src/cluster/cluster-defaults.js";
 import { leaderOf, makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
@@ -57,6 +58,9 @@ test("a tiered topic travels between Apache Kafka and Holdfast, in a directory a
     // Apache Kafka fails reads of remote records until it has loaded their metadata, which it has once it offloads.
     await archive.untilOffloaded(nodes.node(id).plan.dataDir);
     await archive.verify();
+    const [{ partitions }] = await withAdmin(first, (admin) => describeTopicsWithTiers(admin, ["archive"]));
+    const { remoteOnly, localOnly } = partitions[0].tiers ?? assert.fail("no tiers are reported");
+    assert.ok(remoteOnly.from === 0 && remoteOnly.to > archive.end - 16 && localOnly.from < localOnly.to);
   };
   const moveTo = async (id: number): Promise<void> => {
     await withAdmin(first, (admin) => reassign(admin, "archive", [{ partition: 0, replicas: [id] }]));
