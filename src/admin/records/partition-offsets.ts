@@ -119,7 +119,7 @@ export async function listOffsetsByLeader(
     [...byLeader].map(async ([leader, wanted]) => {
       try {
         const link = await admin.broker(leader);
-        if (link.requireVersion(Apis.ListOffsets) < (options.minVersion ?? 0)) return;
+        if (options.minVersion !== undefined && link.requireVersion(Apis.ListOffsets) < options.minVersion) return;
         const listed = await listOffsets(link, wanted, timestamp, options);
         for (const [name, each] of listed) if (each.errorCode === ErrorCode.NONE) found.set(name, each);
       } catch (error) {
