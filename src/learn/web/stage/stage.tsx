@@ -16,6 +16,7 @@ import { Cast } from "./cast";
 import { Clock, TimeBar } from "./clock";
 import { Ending } from "./ending";
 import { Hint } from "./hint";
+import { StoreFacts } from "./remote-store";
 import { Indicators } from "./witnesses";
 
 interface StageProps {
@@ -40,7 +41,7 @@ export function Stage(props: StageProps) {
   const { play } = store;
   const isMotionReduced = useMedia("(prefers-reduced-motion: reduce)");
   const { chapter } = store;
-  const telling = chapter === null ? buildPageTexts(play, story, base) : chapterTexts(chapter, play);
+  const telling = chapter === null ? buildPageTexts(play, story, base) : chapterTexts(chapter, play, backend.isInPage);
   const { scene, heading, why, next, alternatives, highlight, question, settledGuess = null } = telling;
   const [isWritingMore, setWritingMore] = useState(false);
   const isWriting = scene === "write" || isWritingMore;
@@ -98,6 +99,8 @@ export function Stage(props: StageProps) {
   const isEmpty = message.trim() === "";
   const demonstrationPlace = store.place.isScratch ? "shown on a second, temporary cluster" : "shown in another topic";
   const frame = chapter === null || chapter.whatIf === null ? "" : `What if: ${demonstrationPlace}`;
+  // After the loss of all disks, the time bar would follow just one of the brokers.
+  const hasTimeBar = story.store === null || (play.period?.kind ?? "send") === "send";
   const isMoved = chapter?.isMoved === true;
   const pid = next?.do === "kill" ? (story.lanes.get(next.broker)?.pid ?? null) : null;
   return (
@@ -197,8 +200,14 @@ export function Stage(props: StageProps) {
             </nav>
           ) : (
             <>
-              {scene === "kept" ? <LetterComparison play={play} /> : <TimeBar store={store} isRunning={isRunning} />}
-              {isMoved ? null : (
+              {scene === "kept" ? (
+                <LetterComparison play={play} />
+              ) : hasTimeBar ? (
+                <TimeBar store={store} isRunning={isRunning} />
+              ) : null}
+              {story.store !== null ? (
+                <StoreFacts store={story.store} />
+              ) : isMoved ? null : (
                 <dl className="three">
                   {answerQuestions(story, chapter?.firstAcks).map(({ question, brokers, joined, says }) => (
                     <div key={question}>
