@@ -4,8 +4,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "./build.mjs";
 
-/** Captures the folder whose files share a process. */
 const FOLDER = /^(?:src|test)\/[^/]+\//;
+/** Folders with a process of their own, so that several cores have work. All other folders share one. */
+const OWN_PROCESS = ["src/core/", "src/runtime/", "test/e2e/", "test/embedded/", "test/house/"];
 
 /**
  * Matches code that would affect the tests of other files in the same process, or be affected by
@@ -18,14 +19,18 @@ const PROCESS_WIDE = [
   /getActiveResourcesInfo|\/proc\/self\//,
 ];
 
-/** Returns the test files of each process, by the folder's or the single file's name. */
+/** Returns for each process its name, its test files, and the paths that select them. */
 export function joinTestFiles(files) {
   const groups = new Map();
   for (const file of files) {
     const source = readFileSync(join(root, file), "utf8");
     const folder = PROCESS_WIDE.some((pattern) => pattern.test(source)) ? undefined : FOLDER.exec(file)?.[0];
-    const name = folder ?? file;
-    groups.set(name, [...(groups.get(name) ?? []), file]);
+    const path = folder ?? file;
+    const name = folder === undefined || OWN_PROCESS.includes(folder) ? path : "other unit tests";
+    const group = groups.get(name) ?? { name, members: [], paths: new Set() };
+    group.members.push(file);
+    group.paths.add(path);
+    groups.set(name, group);
   }
-  return groups;
+  return [...groups.values()];
 }

@@ -86,12 +86,13 @@ function usageProblem(flags, names, paths, files) {
 function jobsOf(suite, files, commands, options) {
   const { environment, isBackground, lane, stage } = suite;
   const timeoutMs = suite.timeoutMs ?? (stage === "quick" ? QUICK_TIMEOUT_MS : TIMEOUT_MS);
-  const common = { suite: suite.name, environment, isBackground, lane, timeoutMs };
-  const groups = stage === "quick" ? [...joinTestFiles(files)] : files.map((file) => [file, [file]]);
-  const fileJobs = groups.map(([name, members]) => ({
+  const isQuick = stage === "quick";
+  const common = { suite: suite.name, environment, isBackground, isQuick, lane, timeoutMs };
+  const groups = isQuick ? joinTestFiles(files) : files.map((file) => ({ name: file, members: [file], paths: [file] }));
+  const fileJobs = groups.map(({ name, members, paths }) => ({
     name,
     files: members.map((file) => join(root, "dist", file.replace(/\.ts$/, ".js"))),
-    repeat: ["npm test --", suite.name, name, ...options].join(" "),
+    repeat: ["npm test --", suite.name, ...paths, ...options].join(" "),
   }));
   return [...fileJobs, ...commands].map((job) => ({ ...common, ...job }));
 }

@@ -14,7 +14,15 @@ const BACKGROUND_NICENESS = 5;
  * end before optimized code has paid for its compilation, so optimizing later saves a seventh of
  * their processor time. Newer versions of Node do not have that flag.
  */
-const V8_FLAGS = process.versions.node.startsWith("20.") ? ["--interrupt-budget=400000", "--single-threaded-gc"] : [];
+const V8_FLAGS = ["--interrupt-budget=400000", "--single-threaded-gc"];
+/** Quick tests also gain from cheaper optimization and fewer garbage collections. Sizes are in MB. */
+const QUICK_V8_FLAGS = [
+  "--no-turbo-inlining",
+  "--no-flush-bytecode",
+  "--min-semi-space-size=32",
+  "--max-semi-space-size=32",
+  "--initial-old-space-size=512",
+];
 /** Unit of the times in /proc, which is the same on every Linux. */
 const MS_PER_TICK = 10;
 
@@ -24,14 +32,14 @@ const MS_PER_TICK = 10;
  * past `timeoutMs`, it is terminated along with the processes that it started, and the job fails.
  */
 export async function runJob(job) {
-  const { files, args, environment, timeoutMs, isBackground } = job;
+  const { args, environment, timeoutMs, isBackground } = job;
   const scratch = mkdtempSync(join(tmpdir(), "holdfast-tests-"));
   // The report and the output are outside the temporary folder, which belongs to the tests.
   const results = mkdtempSync(join(tmpdir(), "holdfast-results-"));
   const [report, log] = [join(results, "report.jsonl"), join(results, "output")];
   const begin = Date.now();
   const descriptor = openSync(log, "a");
-  const child = spawn(process.execPath, args ?? testArguments(files, report), {
+  const child = spawn(process.execPath, args ?? testArguments(job, report), {
     cwd: root,
     stdio: ["ignore", descriptor, descriptor],
     env: { ...inheritedEnvironment(), ...environment, TMPDIR: scratch, TEMP: scratch, TMP: scratch },
@@ -65,12 +73,13 @@ export async function runJob(job) {
  * Returns Node's arguments for running test files. Source maps stay off, because reading them takes
  * longer than most unit tests. The summary maps the stack traces of failures instead.
  */
-function testArguments(files, report) {
+function testArguments({ files, isQuick }, report) {
   // Node mistakes the drive letter of a Windows path for a URL scheme.
   const reporter = new URL("reporter.mjs", import.meta.url);
   reporter.searchParams.set("report", report);
   const program = files.length === 1 ? [] : [join(root, "scripts", "import-all.mjs")];
-  return [...V8_FLAGS, `--test-reporter=${reporter}`, ...program, ...files];
+  const flags = process.versions.node.startsWith("20.") ? [...V8_FLAGS, ...(isQuick ? QUICK_V8_FLAGS : [])] : [];
+  return [...flags, `--test-reporter=${reporter}`, ...program, ...files];
 }
 
 function inheritedEnvironment() {
