@@ -31,7 +31,7 @@ const inFolder = (folder, names, kind = "") => names.split(" ").map((name) => `t
 export const BEYOND_THE_SAMPLE = [
   ...inFolder("browser", "breakdown experiments lessons operations services stage states"),
   ...inFolder("conformance", "java-files"),
-  ...inFolder("e2e", "backup-nodes broker-moves command-line-data controllers figures open-files", ".slow"),
+  ...inFolder("e2e", "backup-nodes backup-s3 broker-moves command-line-data controllers figures open-files", ".slow"),
   ...inFolder("e2e", "recover-quorum securing separate-nodes storage tiered-s3", ".slow"),
   ...inFolder("embedded", "data-faults delegation-tokens leaks pytest", ".slow"),
   ...inFolder("interop", "compacted-log connect consumer-groups-tool dump-log dynamic-quorum group-kinds"),

@@ -4,14 +4,13 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Admin } from "../../src/admin/admin.js";
 import { Failure } from "../../src/admin/failure.js";
 import { planDirectoryMoves, startDirectoryMoves } from "../../src/admin/moves/directory-moves.js";
-import { offsetsAt } from "../../src/admin/records/partition-offsets.js";
+import { EARLIEST_LOCAL, offsetsAt } from "../../src/admin/records/partition-offsets.js";
 import { EAGER_TIERS } from "../../test/support/tiered-storage.js";
 import { acknowledgedSends } from "../clients/progress.js";
 import { describePartitions } from "../replicas.js";
 import { BROKER_IDS, type Testbed } from "../testbed.js";
 import type { Fault } from "./fault.js";
 
-const EARLIEST_LOCAL = -4;
 /** Number of records that must be acknowledged while the store is away for the first time. */
 const RECORDS_WITHOUT_STORE = 100;
 const STORE_FLAP_MS = 1_500;

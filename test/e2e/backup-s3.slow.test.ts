@@ -28,22 +28,6 @@ function run(endpoint: string, args: string[], changes: Record<string, string> =
   return cli.run(["backup", ...args], "", { ...variables(endpoint), ...changes });
 }
 
-test("an invalid address or variable is named before any request is sent", async () => {
-  const cases: [string, Record<string, string>, RegExp][] = [
-    ["gs://bucket/a", {}, /cannot be kept at gs:\/\/bucket\/a.*s3:\/\/BUCKET\/PREFIX/s],
-    ["s3://", {}, /The bucket "" in s3:\/\/ is invalid/],
-    ["s3://bucket/../other", {}, /The prefix "\.\.\/other" .* letters, digits/],
-    ["s3://bucket/a", { AWS_SECRET_ACCESS_KEY: "" }, /AWS_SECRET_ACCESS_KEY is not set/],
-    ["s3://bucket/a", { AWS_REGION: "us east" }, /AWS_REGION=us east is invalid: it must be a region/],
-    ["s3://bucket/a", { AWS_ENDPOINT_URL_S3: "127.0.0.1:1" }, /AWS_ENDPOINT_URL_S3=127.0.0.1:1 .* http\[s]/],
-  ];
-  for (const [place, changes, expected] of cases) {
-    const { code, stderr } = await run("http://127.0.0.1:1", ["list", place], changes);
-    assert.match(stderr, expected);
-    assert.equal(code, 2);
-  }
-});
-
 describe("backups on an S3 server", { skip: toolSkipReason("micromamba", "--version") }, () => {
   let server: S3Server;
   let cluster: Holdfast;

@@ -190,6 +190,27 @@ test("a directory with other files, or with a running backup, is rejected", asyn
   await assertFails(create(cli.scratch), /is not a backup directory/);
 });
 
+test("an invalid address or variable for S3 is named before any request is sent", async () => {
+  const cases: [string, Record<string, string>, RegExp][] = [
+    ["gs://bucket/a", {}, /cannot be kept at gs:\/\/bucket\/a.*s3:\/\/BUCKET\/PREFIX/s],
+    ["s3://", {}, /The bucket "" in s3:\/\/ is invalid/],
+    ["s3://bucket/../other", {}, /The prefix "\.\.\/other" .* letters, digits/],
+    ["s3://bucket/a", { AWS_SECRET_ACCESS_KEY: "" }, /AWS_SECRET_ACCESS_KEY is not set/],
+    ["s3://bucket/a", { AWS_REGION: "us east" }, /AWS_REGION=us east is invalid: it must be a region/],
+    ["s3://bucket/a", { AWS_ENDPOINT_URL_S3: "127.0.0.1:1" }, /AWS_ENDPOINT_URL_S3=127.0.0.1:1 .* http\[s]/],
+  ];
+  const valid = {
+    AWS_ENDPOINT_URL_S3: "http://127.0.0.1:1",
+    AWS_ACCESS_KEY_ID: "key",
+    AWS_SECRET_ACCESS_KEY: "secret",
+  };
+  for (const [place, changes, expected] of cases) {
+    const { code, stderr } = await cli.run(["backup", "list", place], "", { ...valid, ...changes });
+    assert.match(stderr, expected);
+    assert.equal(code, 2);
+  }
+});
+
 test("a cluster without ACLs does not hand its users' credentials to everyone", async (context) => {
   const { cluster, create } = await start(context, {});
   await cli.out("user", "create", "alice", "--password", "secret", "--bootstrap-server", cluster.bootstrapServers);
