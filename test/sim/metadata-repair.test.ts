@@ -2,10 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../src/core/base/random.js";
 import { Apis } from "../../src/core/protocol/apis.js";
+import { batchBytes } from "../../src/core/protocol/records/batch.js";
 import { DiskDamage } from "../../src/sim/disk/damage.js";
 import { SimulatedCluster } from "./simulated-cluster.js";
 
 const FOLDER = "/data/__cluster_metadata-0";
+const EPOCH_LOW_BYTE = 15;
 
 function startWithTopic(): SimulatedCluster {
   const cluster = new SimulatedCluster({ properties: { "holdfast.scrub.interval.ms": "2000" } });
@@ -83,3 +85,44 @@ test("a voter that is killed right after its start still knows how far its log w
     cluster.run(1);
   }
 });
+
+for (const kind of ["a record", "a leader change"]) {
+  test(`a raised epoch in ${kind} that a voter never acknowledged does not make its old log win`, () => {
+    const cluster = startWithTopic();
+    const leaderId = cluster.node(1).raft?.leaderId as number;
+    const [other, victim] = cluster.ids.filter((id) => id !== leaderId);
+    const create = (name: string) =>
+      cluster.tryRequest(
+        other,
+        Apis.CreateTopics,
+        7,
+        { topics: [{ name, numPartitions: 1, replicationFactor: 1 }] },
+        0,
+      );
+    const path = `${FOLDER}/${cluster.files(victim, FOLDER).findLast((name) => name.endsWith(".log"))}`;
+    cluster.run(1000);
+    const file = cluster.disk(victim).requireFile(path);
+    const position = file.size;
+    if (kind === "a record") cluster.disk(victim).behaviour.syncUs = 1_000_000;
+    if (kind === "a record") create("unacknowledged");
+    else cluster.kill(leaderId);
+    while (file.size === position) cluster.simulation.step();
+    cluster.kill(victim);
+    cluster.disk(victim).behaviour.syncUs = 0;
+    const bytes = file.contents();
+    bytes[position + EPOCH_LOW_BYTE] ^= 128;
+    file.overwrite(bytes.subarray(0, position + batchBytes(bytes, position)));
+    // Without this file, only the kind of batch shows that it cannot begin an epoch.
+    if (kind === "a record") cluster.disk(victim).requireFile(`${FOLDER}/quorum-state`).overwrite(new Uint8Array(0));
+    else cluster.start(leaderId);
+    const hasTopic = (id: number) => cluster.node(id).image?.topics.byName.has("committed") === true;
+    cluster.run(5000);
+    create("committed");
+    cluster.until(() => hasTopic(other), 5000, "the topic is committed");
+    cluster.kill(leaderId);
+    cluster.kill(other);
+    cluster.start(victim);
+    cluster.start(other);
+    cluster.until(() => hasTopic(victim) && hasTopic(other), 20_000, "both nodes have the topic");
+  });
+}

@@ -23,6 +23,11 @@ export interface ElectionStoreOwner {
   onElectionStoreFailed(error: DiskError): void;
 }
 
+/** Reads the file `quorum-state` at `path`. Returns null if it is damaged. Throws DiskError. */
+export function readElectionState(disk: Disk, path: string): ElectionState | null {
+  return disk.exists(path) ? decodeQuorumState(disk.readFile(path)) : INITIAL_ELECTION_STATE;
+}
+
 /**
  * Stores the epoch, vote and leader of this replica in the file `quorum-state`. Kafka blocks until
  * the file is written, but this class only delays the callbacks that depend on the new state. One
@@ -70,7 +75,7 @@ export class ElectionStore {
 
   /** Reads the stored state. Returns null if the file is damaged. Throws DiskError. */
   read(): ElectionState | null {
-    return this.disk.exists(this.path) ? decodeQuorumState(this.disk.readFile(this.path)) : INITIAL_ELECTION_STATE;
+    return readElectionState(this.disk, this.path);
   }
 
   /** Sets the state to resume from. If the file has another, it is written with the next update. */

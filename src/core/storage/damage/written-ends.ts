@@ -20,6 +20,8 @@ export interface WrittenEnd {
   readonly offset: number;
   /** Upper bound for the leader epochs of the log's batches. */
   readonly epoch: number;
+  /** For the metadata log, the upper bound for the epochs of the batches beyond `offset`. */
+  readonly electionEpoch?: number;
   /** See `Log.gapsEnd`. */
   readonly gapsEnd?: number;
   /** The batch with which the active segment began, which the inventory may not list yet. */

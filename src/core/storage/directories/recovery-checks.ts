@@ -4,6 +4,7 @@ import {
   batchBytes,
   computeCrc,
   crc,
+  isControl,
   lastOffset,
   MAGIC_AT,
   partitionLeaderEpoch,
@@ -67,7 +68,13 @@ export function flawOf(
     ? epoch !== log.epochs.epochForOffset(first)
     : knownEnd !== undefined && first < knownEnd.offset && epoch > knownEnd.epoch;
   const isSpike = !isListed && epoch > log.epochs.epochForOffset(first) && fallsBack(log, segment, bytes, at);
-  return (isWrong || isSpike) && epoch !== -1 ? `a batch has the wrong leader epoch ${epoch}` : null;
+  // Only a control batch begins an epoch of the quorum, and only after the voter has stored that epoch.
+  const isUnelected =
+    knownEnd?.electionEpoch !== undefined &&
+    first >= knownEnd.offset &&
+    epoch > Math.max(lastEpoch, knownEnd.epoch) &&
+    (isControl(bytes, at) ? epoch > knownEnd.electionEpoch : lastEpoch >= 0);
+  return (isWrong || isSpike || isUnelected) && epoch !== -1 ? `a batch has the wrong leader epoch ${epoch}` : null;
 }
 
 /** Returns whether the next batch continues this one with a lower epoch, as if a bit had raised this one's. */
