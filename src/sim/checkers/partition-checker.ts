@@ -24,6 +24,8 @@ export class PartitionChecker {
   truth = new ShadowLog(0);
   /** Offset after the last record that a legitimate leader committed. */
   trueHighWatermark = 0;
+  /** Highest end that any replica has had, including records that were truncated later. */
+  highestEnd = 0;
   /**
    * Whether the partition may lose records, because there were more faults than its replication can
    * tolerate.
@@ -83,6 +85,7 @@ export class PartitionChecker {
     if (asLeader) this.checkSingleLeader(node, batch);
     if (!this.hasGivenUpRecords) this.checkAgainstSeenBatch(node, batch, previous);
     shadow.append(batch);
+    this.highestEnd = Math.max(this.highestEnd, shadow.end);
   }
 
   /** Returns whether a replica has ever appended exactly this batch. */

@@ -37,7 +37,6 @@ export class TieredRun {
   private readonly random: SeededRandom;
   /** Number of changes to the store after which their broker is killed; 0 if none is. */
   private killCountdown = 0;
-  private boundedEnd = 0;
   /** Each batch has a producer of its own, so a replica can learn it only from that batch or a snapshot. */
   private nextProducerId = 1_000_000;
 
@@ -155,10 +154,9 @@ export class TieredRun {
   private check(): void {
     this.checker.check();
     const logs = this.checker.logs().filter(({ log }) => log.topic === BOUNDED);
-    // A leader counts its uncommitted records too, and may have lost them since the last check.
-    for (const { log } of logs) this.boundedEnd = Math.max(this.boundedEnd, log.appendEndOffset + 3);
     for (const { nodeId, log, truth } of logs) {
-      const bytes = (this.boundedEnd - log.logStartOffset) * BATCH_BYTES;
+      // A leader counts its uncommitted records too, and may have lost them since.
+      const bytes = (truth.highestEnd - log.logStartOffset) * BATCH_BYTES;
       if (log.logStartOffset > 0 && bytes < RETENTION_BYTES)
         truth.fail(44, `node ${nodeId} keeps at most ${bytes} bytes, but retention.bytes is ${RETENTION_BYTES}`);
     }
