@@ -61,8 +61,11 @@ export interface WaitingFetch {
   isWoken: boolean;
   /** Called at the end of a turn in which one of the partitions changed. */
   resume(): void;
-  /** Responds at the end of this turn, even without new data. */
-  forceComplete(): void;
+}
+
+export interface FollowerFetch extends WaitingFetch {
+  /** Responds within `ms`, even without new data; with 0, at the end of this turn. */
+  completeWithin(ms: number): void;
 }
 
 /** A partition's entry in a fetch session. */
@@ -74,6 +77,7 @@ export interface SessionPart {
 
 /** A partition's entry in a follower's fetch session. */
 export interface FollowerPart extends SessionPart {
+  readonly watched: { readonly operation: FollowerFetch | null } | null;
   readonly replica: RemoteReplica | null;
   /** Called when records have been appended at `offset`. */
   onAppended(offset: number): void;

@@ -6,10 +6,12 @@ import type { Log } from "../storage/log.js";
 import type { LogDamage, LogListener } from "../storage/log-listener.js";
 import { expandIsr, isAboutToJoin } from "./isr-changes.js";
 import { IsrProposal } from "./isr-proposal.js";
+import { AppendStreak } from "./operations/append-streak.js";
 import {
   AppendWaits,
   type DeleteWait,
   type FetcherPart,
+  type FollowerFetch,
   type FollowerPart,
   type SessionPart,
   type WaitingFetch,
@@ -23,6 +25,8 @@ export interface PartitionOwner extends ReplicaContext {
   readonly topicStats: TopicStatsTable;
   /** Value of `replica.lag.time.max.ms`. */
   readonly maxLagMs: number;
+  /** Whether `replica.selector.class` is set, so that consumers may be sent to followers. */
+  readonly hasReplicaSelector: boolean;
   readonly followersLowOnSpace: ReadonlySet<number>;
   readonly followers: {
     readonly isIsolated: boolean;
@@ -96,8 +100,9 @@ export class Partition implements LogListener {
   /** Batches with acks=1 that the leader has yet to write (or sync, if `ack.after=fsync`). */
   readonly writeWaits = new AppendWaits();
   readonly deleteWaits: DeleteWait[] = [];
+  readonly streak = new AppendStreak();
   /** Waiting fetches without a fetch session. */
-  readonly followerFetches: WaitingFetch[] = [];
+  readonly followerFetches: FollowerFetch[] = [];
   readonly consumerFetches: WaitingFetch[] = [];
   /** Entries in fetch sessions, updated even while no fetch is waiting. */
   readonly followerParts: FollowerPart[] = [];
@@ -355,7 +360,7 @@ export class Partition implements LogListener {
     const isUnderMinIsr = this.isr.length < this.effectiveMinIsr;
     this.commitWaits.completeTo(offset, isUnderMinIsr ? ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND : ErrorCode.NONE);
     this.wakeConsumers();
-    this.completeFollowerFetches();
+    this.completeFollowerFetches(this.streak.highWatermarkWaitMs);
     this.manager.coordinators.onHighWatermark(this);
   }
 
@@ -368,13 +373,13 @@ export class Partition implements LogListener {
 
   /**
    * Completes waiting follower fetches even without data, so that the followers learn the new high
-   * watermark or log start offset in this turn.
+   * watermark or log start offset within `ms`, or by default in this turn.
    */
-  completeFollowerFetches(): void {
-    for (const fetch of this.followerFetches) fetch.forceComplete();
+  completeFollowerFetches(ms = 0): void {
+    for (const fetch of this.followerFetches) fetch.completeWithin(ms);
     for (const part of this.followerParts) {
       part.markStale();
-      part.watched?.operation?.forceComplete();
+      part.watched?.operation?.completeWithin(ms);
     }
   }
 
@@ -403,6 +408,7 @@ export class Partition implements LogListener {
     const { manager, stats } = this;
     stats.recordsIn += records;
     stats.bytesIn += bytes;
+    if (!manager.hasReplicaSelector) this.streak.onAppended(manager.ports.clock.monotonicMs());
     if (manager.events.active) {
       const { topic, index: partition, leaderEpoch: epoch } = this;
       manager.events.emit({ kind: "appended", topic, partition, epoch, offset, detail: { records, bytes } });

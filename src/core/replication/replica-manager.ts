@@ -60,6 +60,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   readonly nodeId: number;
   readonly rack: string | null;
   readonly interBrokerListener: string;
+  readonly hasReplicaSelector: boolean;
   readonly isRackAware: boolean;
   readonly sessions: FetchSessions;
   readonly followers: FollowerContacts;
@@ -103,7 +104,9 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.nodeId = config.nodeId;
     this.rack = config.rack;
     this.interBrokerListener = config.interBrokerListenerName;
-    this.isRackAware = isRackAwareSelector(config.optionalText("replica.selector.class"));
+    const selector = config.optionalText("replica.selector.class");
+    this.hasReplicaSelector = Boolean(selector);
+    this.isRackAware = isRackAwareSelector(selector);
     this.sessions = new FetchSessions(ports, config.number("max.incremental.fetch.session.cache.slots"));
     this.followers = new FollowerContacts(this);
     this.throttles = new ReplicationThrottles(ports.clock, config);

@@ -3,7 +3,7 @@ import type { Timer, TimerTask } from "../../ports/index.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { type AbortedTransaction, LogRead } from "../../storage/log-read.js";
 import type { Partition } from "../partition.js";
-import type { SessionPart, WaitingFetch } from "../partition-waits.js";
+import type { FollowerFetch, SessionPart, WaitingFetch } from "../partition-waits.js";
 import type { RemoteReplica } from "../remote-replica.js";
 import { LeaderThrottle } from "../throttles/leader-throttle.js";
 import { type FetchReplicaContext, preparePart } from "./partition-read.js";
@@ -193,7 +193,7 @@ const FIRST_WAIT_MS = 20;
  * `minBytes`. Pass it to `ReplicaManager.fetch`. `onFetched` is called once, during that call or in
  * a later turn. Longer than 500 lines because a fetch and its parts share their state.
  */
-export abstract class FetchOperation implements TimerTask, WaitingFetch {
+export abstract class FetchOperation implements TimerTask, FollowerFetch {
   readonly version: number;
   /** Broker id of the follower; −1 for a consumer. */
   readonly replicaId: number;
@@ -313,13 +313,22 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
 
   /**
    * Completes a follower's fetch without data, so that the follower learns the new high watermark
-   * or log start offset in this turn. As a result, every replica can serve the records that clients
-   * know to be committed, even if the leader fails immediately.
+   * or log start offset. If `ms` is 0, it does so in this turn. Every replica can then serve the
+   * records that clients know to be committed, even if the leader fails immediately.
    */
-  forceComplete(): void {
+  completeWithin(ms: number): void {
     if (!this.isWaiting) return;
-    this.isOverdue = true;
-    (this.manager as FetchReplicaContext).operations.wake(this);
+    const { ports, operations } = this.manager as FetchReplicaContext;
+    if (ms === 0) {
+      this.isOverdue = true;
+      operations.wake(this);
+      return;
+    }
+    const nowMs = ports.clock.monotonicMs();
+    if (this.timer !== null && this.deadlineMs <= nowMs + ms) return;
+    this.deadlineMs = Math.min(this.deadlineMs, nowMs + ms);
+    this.timer?.cancel();
+    this.timer = ports.timers.schedule(Math.max(1, this.deadlineMs - nowMs), this);
   }
 
   onTimer(): void {
@@ -438,7 +447,8 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   private completeOrWait(): void {
     const isEnough =
       this.bytesReadable >= Math.min(this.minBytes, this.maxReadBytes) || (this.bytes > 0 && !this.canGrow);
-    if (this.isOverdue || this.mustRespondNow || isEnough || this.hasNewHighWatermark) {
+    let waitMs = this.highWatermarkWaitMs;
+    if (this.isOverdue || this.mustRespondNow || isEnough || waitMs === 0) {
       this.isDone = true;
       this.onMemoryUsed(0);
       this.stopWaiting();
@@ -457,11 +467,9 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
       if (partition === null || part.watched !== null) continue;
       (this.isFromFollower ? partition.followerFetches : partition.consumerFetches).push(this);
     }
-    const manager = this.manager as FetchReplicaContext;
-    let left = Math.max(1, this.deadlineMs - manager.ports.clock.monotonicMs());
-    if (this.isFromFollower && this.parts.some(isFirstFetch)) left = Math.min(left, FIRST_WAIT_MS);
-    if (this.throttle !== null) left = Math.min(left, this.throttle.waitMs());
-    this.timer = manager.ports.timers.schedule(left, this);
+    if (this.isFromFollower && this.parts.some(isFirstFetch)) waitMs = Math.min(waitMs, FIRST_WAIT_MS);
+    if (this.throttle !== null) waitMs = Math.min(waitMs, Math.max(1, this.throttle.waitMs()));
+    this.completeWithin(waitMs);
   }
 
   private updateStats(): void {
@@ -476,13 +484,14 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     }
   }
 
-  /** Whether any partition's high watermark is higher than the follower last saw. */
-  private get hasNewHighWatermark(): boolean {
-    if (!this.isFromFollower) return false;
-    for (const part of this.parts) {
-      if (part.sentHighWatermark >= 0 && part.highWatermark > part.sentHighWatermark) return true;
+  /** How long the high watermarks that a follower has not seen may wait, in ms; infinite if there are none. */
+  private get highWatermarkWaitMs(): number {
+    let ms = Number.POSITIVE_INFINITY;
+    if (!this.isFromFollower) return ms;
+    for (const { partition, highWatermark, sentHighWatermark: sent } of this.parts) {
+      if (sent >= 0 && highWatermark > sent) ms = Math.min(ms, partition?.streak.highWatermarkWaitMs ?? 0);
     }
-    return false;
+    return ms;
   }
 
   private stopWaiting(): void {
