@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CACHE } from "../test/support/tools.js";
 import type { BenchArguments } from "./arguments.js";
+import type { Contender } from "./measure.js";
 
 /**
  * A build of Holdfast that runs its own benchmark. A commit's build is compared with the working
@@ -38,6 +39,30 @@ export async function buildCommit(commit: string, option = "--against"): Promise
   await run("git", ["checkout", "--quiet", "--force", sha], root);
   await run(process.execPath, [join("scripts", "run.mjs"), "build"], root);
   return { name: sha.slice(0, 10), root };
+}
+
+type Figures = Record<string, number>;
+
+/**
+ * Returns a contender for each build. A row with `measureBuilds` runs once per round for all of
+ * them. For any other row, each build runs its own benchmark through `measureAlone`.
+ */
+export function buildContenders(
+  builds: readonly Build[],
+  rows: Readonly<Record<string, { measureBuilds?(roots: readonly string[]): Promise<Figures[]> }>>,
+  measureAlone: (build: Build, row: string) => Promise<Figures>,
+): Contender[] {
+  let shared: Promise<Figures[]>;
+  let turns = 0;
+  return builds.map((build, at) => ({
+    name: build.name,
+    async measure(row) {
+      const { measureBuilds } = rows[row];
+      if (measureBuilds === undefined) return measureAlone(build, row);
+      if (turns++ % builds.length === 0) shared = measureBuilds(builds.map(({ root }) => root));
+      return (await shared)[at];
+    },
+  }));
 }
 
 /**

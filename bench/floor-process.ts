@@ -16,8 +16,8 @@ export interface FloorTask {
    * it.
    */
   readonly followers: number;
-  /** Size of a batch, in bytes. A frame consists of `batches` batches. */
-  readonly batchBytes: number;
+  readonly frameBytes: number;
+  /** Number of equal parts of a frame. Each is written to another file. */
   readonly batches: number;
   readonly responseBytes: number;
 }
@@ -53,15 +53,15 @@ function receiveFrames(port: number, frameBytes: number, onFrame: (frame: Uint8A
   });
 }
 
-function run({ directory, sourcePort, followers, batchBytes, batches, responseBytes }: FloorTask): void {
+function run({ directory, sourcePort, followers, frameBytes, batches, responseBytes }: FloorTask): void {
   const { crc32c } = loadDigest();
-  const frameBytes = batches * batchBytes;
+  const batchBytes = Math.floor(frameBytes / batches);
   const response = Buffer.alloc(responseBytes);
   mkdirSync(directory, { recursive: true });
   const logs = Array.from({ length: LOGS }, (_, at) => ({ fd: openSync(join(directory, `${at}.log`), "w"), end: 0 }));
   let next = 0;
   const append = (frame: Uint8Array): void => {
-    for (let at = 0; at < frameBytes; at += batchBytes) {
+    for (let at = 0; at + batchBytes <= frameBytes; at += batchBytes) {
       crc32c(frame, at, at + batchBytes);
       const log = logs[next];
       next = (next + 1) % LOGS;

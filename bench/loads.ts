@@ -37,11 +37,34 @@ export async function rateBySize(cluster: LocalCluster): Promise<Record<string, 
   return rates;
 }
 
-/** Measures an engine that is configured to sync each batch before acknowledging it. */
-export function syncedFigures(engine: EngineName, records: number): Promise<Record<string, number>> {
+/** Runs `work` with a cluster that syncs each batch before acknowledging it. */
+function onSyncedCluster<R>(engine: EngineName, work: (cluster: LocalCluster) => Promise<R>): Promise<R> {
   const properties: Record<string, string> =
     engine === "kafka" ? { "log.flush.interval.messages": "1" } : { "holdfast.ack.after": "fsync" };
-  return onCluster(engine, { properties }, async (cluster) => {
+  return onCluster(engine, { properties }, work);
+}
+
+/** Alternates between a topic with few partitions and one with many. */
+export function syncedSpreadFigures(engine: EngineName, records: number): Promise<Record<string, number>> {
+  return onSyncedCluster(engine, async (cluster) => {
+    const seconds = { few: 0, many: 0 };
+    for (const topic of ["few", "many"]) {
+      await makeTopic(cluster, topic, topic === "few" ? PARTITIONS : MANY_PARTITIONS);
+      // This also creates the partitions' files.
+      await runPerformanceTest(cluster, topic, records);
+    }
+    for (const topic of ["few", "many", "many", "few"] as const) {
+      seconds[topic] += records / (await runPerformanceTest(cluster, topic, records)).rate;
+    }
+    return {
+      "1 KB over 12 partitions, synced": (2 * records) / seconds.few,
+      "over 1,000 partitions, synced": (100 * seconds.few) / seconds.many,
+    };
+  });
+}
+
+export function syncedFigures(engine: EngineName, records: number): Promise<Record<string, number>> {
+  return onSyncedCluster(engine, async (cluster) => {
     const topic = "synced";
     await makeTopic(cluster, topic, PARTITIONS);
     await runPerformanceTest(cluster, topic, Math.ceil(records / 4));

@@ -1,5 +1,6 @@
 import { messageOf } from "../src/admin/failure.js";
 import type { EngineName } from "../src/cluster/engine.js";
+import { buildCommit, buildContenders, measureBuild, THIS_TREE } from "./against.js";
 import { type BenchArguments, parseArguments, USAGE } from "./arguments.js";
 import { takeLongestTurn } from "./longest-turns.js";
 import { type Contender, measureRows, turnFigures } from "./measure.js";
@@ -45,13 +46,8 @@ async function contendersOf(parsed: BenchArguments): Promise<readonly Contender[
       measure: (row) => measureRow(row, engine, parsed),
     }));
   }
-  const { buildCommit, measureBuild, THIS_TREE } = await import("./against.js");
-  // The working tree's build also runs in a separate process, so that both builds are measured in
-  // the same way.
-  return [THIS_TREE, await buildCommit(parsed.against)].map((build) => ({
-    name: build.name,
-    measure: (row) => measureBuild(build, row, parsed),
-  }));
+  const builds = [THIS_TREE, await buildCommit(parsed.against)];
+  return buildContenders(builds, ROWS, (build, row) => measureBuild(build, row, parsed));
 }
 
 /** Returns the figures of a row, and the longest event loop turn of its brokers. */

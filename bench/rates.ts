@@ -22,27 +22,6 @@ export async function producerRate(
   return { rate, cpuSecondsPerGigabyte: (cpuSeconds(cluster) - before) / ((records * recordBytes) / 1e9) };
 }
 
-const DATA_REQUESTS = /^kafka_network_requestmetrics_requests_total\{request="(?:Produce|Fetch)"\} (\d+)$/gm;
-
-/**
- * Returns the number of Produce and Fetch requests that a new cluster receives per GB. This is not
- * part of `producerRate`, because reading the metrics would affect the brokers' other figures.
- */
-export async function requestsPerGigabyte(
-  cluster: LocalCluster,
-  records: number,
-  recordBytes: number,
-): Promise<number> {
-  await makeTopic(cluster, "requests", PARTITIONS);
-  await runPerformanceTest(cluster, "requests", records, { recordBytes });
-  let requests = 0;
-  for (const { plan } of cluster.brokers) {
-    const metrics = await (await fetch(`http://${cluster.plan.host}:${plan.httpPort}/metrics`)).text();
-    for (const [, count] of metrics.matchAll(DATA_REQUESTS)) requests += Number(count);
-  }
-  return requests / ((records * recordBytes) / 1e9);
-}
-
 /**
  * Measures one consumer that reads all partitions from the beginning. The data is in the page cache
  * and in the brokers' memory.

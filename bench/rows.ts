@@ -1,10 +1,11 @@
 import { pause } from "../src/admin/readiness.js";
 import type { EngineName } from "../src/cluster/engine.js";
 import type { LocalCluster } from "../src/cluster/local-cluster.js";
+import { THIS_TREE } from "./against.js";
 import type { BenchArguments } from "./arguments.js";
 import { failoverFigures, restartSeconds, silenceFigures } from "./failover.js";
 import { ackLatency, makeTopic, onCluster, PARTITIONS, RECORD_BYTES, residentMegabytes } from "./instruments.js";
-import { consumerRate, producerRate, requestsPerGigabyte } from "./rates.js";
+import { consumerRate, producerRate } from "./rates.js";
 import { registryStartCost, startupFigures } from "./startup.js";
 import { median } from "./statistics.js";
 import { throttleErrorPercent } from "./throttled-move.js";
@@ -18,6 +19,8 @@ export interface Row {
   /** Whether the row is measured only when it is requested by name. */
   readonly isOnDemand?: boolean;
   measure(engine: EngineName, settings: BenchArguments): Promise<Record<string, number>>;
+  /** For `--against`: measures the builds in these folders side by side, and returns the figures of each. */
+  measureBuilds?(roots: readonly string[]): Promise<Record<string, number>[]>;
 }
 
 const SMALL_RECORD_BYTES = 100;
@@ -256,24 +259,22 @@ export const ROWS: Readonly<Record<string, Row>> = {
     },
     measure: async (engine) => (await import("./cliffs.js")).idleFetchFigures(engine),
   },
-  floor: {
+  replay: {
     isOnDemand: true,
     figures: {
-      "CPU of three bare processes that pass on and write as much, per GB": {
-        unit: "s",
-        better: "lower",
-        bound: "",
-      },
-      "the same, per GB of 100 B records": { unit: "s", better: "lower", bound: "" },
+      "full requests: CPU per GB of 1 KB records": { unit: "s", better: "lower", bound: "" },
+      "full requests: as a multiple of three bare processes": { unit: "×", better: "lower", bound: "≤ 1.6" },
+      "full requests: follower fetches per Produce": { unit: "", better: "lower", bound: "≤ 2.2" },
+      "full requests: reads and writes per Produce": { unit: "", better: "lower", bound: "" },
+      "full requests: CPU of a second copy of the build": { unit: "×", better: "lower", bound: "" },
+      "single records: CPU per Produce": { unit: "µs", better: "lower", bound: "" },
+      "single records: as a multiple of three bare processes": { unit: "×", better: "lower", bound: "≤ 4" },
+      "single records: follower fetches per Produce": { unit: "", better: "lower", bound: "≤ 2.2" },
+      "single records: reads and writes per Produce": { unit: "", better: "lower", bound: "" },
+      "single records: CPU of a second copy of the build": { unit: "×", better: "lower", bound: "" },
     },
-    measure: async (engine, { records }): Promise<Record<string, number>> => {
-      if (engine === "kafka") return {};
-      const { floorSeconds } = await import("./floor.js");
-      return {
-        "CPU of three bare processes that pass on and write as much, per GB": await floorSeconds(records, RECORD_BYTES),
-        "the same, per GB of 100 B records": await floorSeconds(records * SMALL_RECORDS_FACTOR, SMALL_RECORD_BYTES),
-      };
-    },
+    measure: async (engine) => (await (await import("./replay/figures.js")).replayFigures(engine, [THIS_TREE.root]))[0],
+    measureBuilds: async (roots) => (await import("./replay/figures.js")).replayFigures("holdfast", roots),
   },
   "small-records": {
     figures: {
@@ -290,25 +291,6 @@ export const ROWS: Readonly<Record<string, Row>> = {
           "CPU of all brokers per GB of 100 B records": cpuSecondsPerGigabyte,
         };
       }),
-  },
-  requests: {
-    isOnDemand: true,
-    figures: {
-      "Produce and Fetch requests per GB of 1 KB records": { unit: "", better: "lower", bound: "" },
-      "Produce and Fetch requests per GB of 100 B records": { unit: "", better: "lower", bound: "" },
-    },
-    measure: async (engine, { records }): Promise<Record<string, number>> => {
-      if (engine === "kafka") return {};
-      const count = (howMany: number, bytes: number) =>
-        onCluster(engine, {}, (cluster) => requestsPerGigabyte(cluster, howMany, bytes));
-      return {
-        "Produce and Fetch requests per GB of 1 KB records": await count(records, RECORD_BYTES),
-        "Produce and Fetch requests per GB of 100 B records": await count(
-          records * SMALL_RECORDS_FACTOR,
-          SMALL_RECORD_BYTES,
-        ),
-      };
-    },
   },
   tls: {
     isOnDemand: true,
@@ -403,6 +385,14 @@ export const ROWS: Readonly<Record<string, Row>> = {
     },
     measure: (engine, settings) =>
       onCluster(engine, {}, async (cluster) => (await import("./loads.js")).spreadFigures(cluster, settings.records)),
+  },
+  "fsync-spread": {
+    isOnDemand: true,
+    figures: {
+      "1 KB over 12 partitions, synced": { unit: "records/s", better: "higher", bound: "" },
+      "over 1,000 partitions, synced": { unit: "% of that", better: "higher", bound: "" },
+    },
+    measure: async (engine, settings) => (await import("./loads.js")).syncedSpreadFigures(engine, settings.records),
   },
   unread: {
     isOnDemand: true,

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { buildContenders } from "../../bench/against.js";
 import { parseArguments } from "../../bench/arguments.js";
 import { noteTurn, takeLongestTurn, turnIn } from "../../bench/longest-turns.js";
 import { type Contender, measureRows, turnFigures } from "../../bench/measure.js";
@@ -44,6 +45,21 @@ test("a failed benchmark row is reported with exit code 1 without discarding the
   const { lines, failures } = JSON.parse(output[1]);
   assert.deepEqual(lines[0].samples, [[17, 17]]);
   assert.equal(failures[0].row, "second");
+});
+
+test("a row that measures builds side by side runs once per round, and each build gets its own figures", async () => {
+  let runs = 0;
+  const measureBuilds = (roots: readonly string[]) => {
+    runs++;
+    return Promise.resolve(roots.map((root) => ({ one: Number(root) + runs })));
+  };
+  const builds = ["10", "20"].map((root) => ({ name: root, root }));
+  const contenders = buildContenders(builds, { first: { measureBuilds } }, () => assert.fail());
+  const { lines } = await measureRows(contenders, ["first"], 2, ROWS, () => {});
+  assert.deepEqual(lines[0].samples, [
+    [11, 12],
+    [21, 22],
+  ]);
 });
 
 test("comparing a commit with itself shows no difference, even if the first run of each round is slower", async () => {

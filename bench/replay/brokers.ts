@@ -1,0 +1,72 @@
+import { connect } from "node:net";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { BrokerLink } from "../../src/admin/client/broker-link.js";
+import type { EngineName } from "../../src/cluster/engine.js";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { ErrorCode, errorName } from "../../src/core/protocol/errors.js";
+import { decodeResponse, FrameReader } from "../../src/core/protocol/frames.js";
+import { untilInSync } from "../../test/support/cluster.js";
+import { PARTITIONS } from "../instruments.js";
+import { Feed } from "./feed.js";
+import { framesOf, type Load, PRODUCE_VERSION, type Target, TOPIC } from "./load.js";
+
+const TIMEOUT_MS = 30_000;
+const MAX_RESPONSE_BYTES = 65_536;
+const FETCHES = /^kafka_network_requestmetrics_requests_total\{request="Fetch"\} (\d+)$/m;
+
+/**
+ * Starts three brokers with the build in `root`. Broker 1 leads all partitions, like the first of
+ * the bare processes.
+ */
+export async function startBrokers(root: string, engine: EngineName, load: Load): Promise<Target> {
+  const { DEFAULT_OPTIONS, LocalCluster }: typeof import("../../src/cluster/local-cluster.js") = await import(
+    pathToFileURL(join(root, "dist", "src", "cluster", "local-cluster.js")).href
+  );
+  const cluster = await LocalCluster.start({ ...DEFAULT_OPTIONS, engine, anyPort: true, consolePort: null });
+  try {
+    const { host } = cluster.plan;
+    const { port, httpPort } = cluster.broker(1).plan;
+    await createTopic(host, port);
+    await untilInSync(cluster, TOPIC);
+    const feed = produceFeed(host, port, load);
+    const fetches = async (): Promise<number> =>
+      Number(FETCHES.exec(await (await fetch(`http://${host}:${httpPort}/metrics`)).text())?.[1]);
+    return {
+      pids: cluster.brokers.map(({ pid }) => pid as number),
+      send: (requests) => feed.send(requests),
+      ...(httpPort === null ? {} : { fetches }),
+      stop: () => cluster.stopNow(),
+    };
+  } catch (error) {
+    await cluster.stopNow();
+    throw error;
+  }
+}
+
+async function createTopic(host: string, port: number): Promise<void> {
+  const link = await BrokerLink.open({ host, port }, TIMEOUT_MS);
+  try {
+    const assignments = Array.from({ length: PARTITIONS }, (_, at) => ({ partitionIndex: at, brokerIds: [1, 2, 3] }));
+    const topics = [{ name: TOPIC, numPartitions: -1, replicationFactor: -1, assignments }];
+    const [{ errorCode }] = (await link.call(Apis.CreateTopics, { topics, timeoutMs: TIMEOUT_MS }, TIMEOUT_MS)).topics;
+    if (errorCode !== ErrorCode.NONE) throw new Error(`Creating ${TOPIC} failed: ${errorName(errorCode)}`);
+  } finally {
+    link.close();
+  }
+}
+
+/** Connects to the leader of the topic's partitions. The feed fails if a batch is rejected. */
+export function produceFeed(host: string, port: number, load: Load): Feed {
+  const reader = new FrameReader(MAX_RESPONSE_BYTES);
+  return new Feed(connect({ host, port, noDelay: true }), framesOf(load), load.inFlight, (bytes) => {
+    reader.push(bytes);
+    let count = 0;
+    for (let frame = reader.next(); frame !== null; frame = reader.next(), count++) {
+      const [{ partitionResponses }] = decodeResponse(Apis.Produce, PRODUCE_VERSION, frame).body.responses;
+      const failed = partitionResponses.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
+      if (failed !== undefined) throw new Error(`${TOPIC}-${failed.index}: ${errorName(failed.errorCode)}`);
+    }
+    return count;
+  });
+}

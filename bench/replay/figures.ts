@@ -1,0 +1,33 @@
+import type { EngineName } from "../../src/cluster/engine.js";
+import { startFloor } from "../floor.js";
+import { startBrokers } from "./brokers.js";
+import { type Cost, costsOf } from "./bursts.js";
+import { FULL, type Load, SMALL } from "./load.js";
+
+const FULL_GIGABYTES = (FULL.batches * FULL.recordsPerBatch * FULL.recordBytes) / 1e9;
+
+/**
+ * Measures the builds in `roots` side by side, and returns the figures of each. If there are
+ * several, the last runs twice, which shows how much two copies of one build differ.
+ */
+export async function replayFigures(engine: EngineName, roots: readonly string[]): Promise<Record<string, number>[]> {
+  const copies = roots.length > 1 ? [...roots, roots[roots.length - 1]] : roots;
+  const measure = (load: Load): Promise<Cost[]> =>
+    costsOf(load, [() => startFloor(load), ...copies.map((root) => () => startBrokers(root, engine, load))]);
+  const [bareFull, ...full] = await measure(FULL);
+  const [bareSmall, ...small] = await measure(SMALL);
+  return roots.map((_, at) => ({
+    "full requests: CPU per GB of 1 KB records": full[at].seconds / FULL_GIGABYTES,
+    "full requests: as a multiple of three bare processes": full[at].seconds / bareFull.seconds,
+    "full requests: follower fetches per Produce": full[at].fetches,
+    "full requests: reads and writes per Produce": full[at].systemCalls,
+    "single records: CPU per Produce": small[at].seconds * 1e6,
+    "single records: as a multiple of three bare processes": small[at].seconds / bareSmall.seconds,
+    "single records: follower fetches per Produce": small[at].fetches,
+    "single records: reads and writes per Produce": small[at].systemCalls,
+    ...(at === copies.length - 2 && {
+      "full requests: CPU of a second copy of the build": full[at + 1].seconds / full[at].seconds,
+      "single records: CPU of a second copy of the build": small[at + 1].seconds / small[at].seconds,
+    }),
+  }));
+}
