@@ -302,7 +302,7 @@ class WriteOperation {
 }
 
 /** Returns the chunks without their first `count` bytes. */
-function remainingChunks(chunks: readonly Uint8Array[], count: number): readonly Uint8Array[] {
+export function remainingChunks(chunks: readonly Uint8Array[], count: number): readonly Uint8Array[] {
   let left = count;
   for (let i = 0; i < chunks.length; i++) {
     const { length } = chunks[i];

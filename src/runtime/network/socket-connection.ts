@@ -10,7 +10,9 @@ import {
   type TimerTask,
   type TurnTask,
 } from "../../core/ports/index.js";
+import { remainingChunks } from "../disk/disk-file.js";
 import type { NodeLoop } from "../time/loop.js";
+import { writeDirectly } from "./direct-write.js";
 import { freeMemory } from "./free-memory.js";
 import { allocate, type ReceiveBuffers, type SocketReader } from "./receive-buffers.js";
 
@@ -243,22 +245,25 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   }
 
   private flush(socket: Socket): void {
-    const chunks = this.outbox;
     const bytes = this.outboxBytes;
+    const isJoined = this.outbox.length > 1 && bytes <= MAX_JOIN_BYTES;
+    const chunks = isJoined ? [joinChunks(this.outbox, bytes)] : this.outbox;
     this.outbox = [];
     this.outboxBytes = 0;
-    if (chunks.length === 1) socket.write(chunks[0], this.onWritten);
-    else if (bytes <= MAX_JOIN_BYTES) socket.write(joinChunks(chunks, bytes), this.onWritten);
-    else {
-      socket.cork();
-      const last = chunks.length - 1;
-      for (let i = 0; i < last; i++) socket.write(chunks[i]);
-      socket.write(chunks[last], this.onWritten);
-      socket.uncork();
-    }
+    const written = writeDirectly(socket, chunks);
+    if (written < bytes) this.writeToStream(socket, written === 0 ? chunks : remainingChunks(chunks, written));
+    else if (this.hasPassedDrainMark || bytes > DRAIN_MARK_BYTES) process.nextTick(this.onWritten);
     // Set the flag even if the kernel accepted everything immediately, because a caller that saw
     // the data queued expects `onDrain`.
     if (bytes > DRAIN_MARK_BYTES || socket.writableLength > DRAIN_MARK_BYTES) this.hasPassedDrainMark = true;
+  }
+
+  private writeToStream(socket: Socket, chunks: readonly Uint8Array[]): void {
+    const last = chunks.length - 1;
+    if (last > 0) socket.cork();
+    for (let i = 0; i < last; i++) socket.write(chunks[i]);
+    socket.write(chunks[last], this.onWritten);
+    if (last > 0) socket.uncork();
   }
 
   private onChunksWritten(): void {
