@@ -211,6 +211,22 @@ test("the memory of recycled messages is reused, but never while a message is in
   assert.ok(buffers.size < messages / 6, `${buffers.size} buffers for ${messages} messages`);
 });
 
+test("a socket that recycles large messages receives each of them in one buffer", async () => {
+  const { client, server } = await pair();
+  const message = new Uint8Array(500_000);
+  for (let count = 1; count <= 3; count++) {
+    server.pieces.length = 0;
+    server.onBytes = () => {
+      if (server.bytes === count * message.length) server.connection?.recycle?.(true);
+    };
+    client.connection?.send([message]);
+    await server.waitUntil(() => server.bytes === count * message.length);
+  }
+  assert.equal(new Set(server.pieces.map(({ buffer }) => buffer)).size, 1);
+  client.connection?.destroy();
+  await server.waitUntil(() => server.closed);
+});
+
 test("connecting to a closed port fails with an error code, whether by address or by host name", async () => {
   const testListener = new TestListener();
   const port = await testListener.port;
@@ -345,6 +361,26 @@ test("data queued for a slow reader counts as unsent until onDrain is called", a
   await server.waitUntil(() => server.bytes === 64_000_000);
   near.destroy();
   await server.waitUntil(() => server.closed);
+});
+
+test("data stays in order if the kernel takes only part of it, and each large send is followed by onDrain", async () => {
+  const { client, server } = await pair();
+  const near = client.connection as Connection;
+  const sent: Buffer[] = [];
+  const sendInOwnTurn = (bytes: number): Promise<void> => {
+    const chunks = [0, 1].map((half) => Buffer.alloc(bytes / 2, sent.length + half));
+    sent.push(...chunks);
+    near.send(chunks);
+    return new Promise((resolve) => loop.atTurnEnd({ onTurnEnd: resolve }));
+  };
+  await sendInOwnTurn(300_000);
+  await client.waitUntil(() => client.drained === 1);
+  await sendInOwnTurn(12_000_000);
+  while (near.bufferedBytes > 0 && sent.length < 200) await sendInOwnTurn(10);
+  await client.waitUntil(() => client.drained === 2);
+  near.end();
+  await server.waitUntil(() => server.closed);
+  assert.ok(server.received.equals(Buffer.concat(sent)));
 });
 
 test("a closed listener accepts no more connections, but existing connections stay open", async () => {

@@ -4,6 +4,11 @@ const READ_BYTES = 64 * 1024;
 const BUSY_READ_BYTES = 16 * 1024;
 const OWN_BUFFER_BYTES = 256 * 1024;
 /**
+ * Size of the own buffers of a socket that fills them before it recycles them. A message that spans
+ * two buffers must be copied.
+ */
+const LARGE_BUFFER_BYTES = 1024 * 1024;
+/**
  * Minimum free space in a socket's own buffer. Below this, the buffer is replaced, because small
  * reads cost as much as large ones.
  */
@@ -131,12 +136,14 @@ export class SocketReader {
       return;
     }
     if (this.bytesSinceRecycled >= BUSY_READ_BYTES) this.ownBufferReads = 0;
+    const size =
+      this.bytesSinceRecycled > OWN_BUFFER_BYTES - MIN_REMAINING_BYTES ? LARGE_BUFFER_BYTES : OWN_BUFFER_BYTES;
     this.bytesSinceRecycled = 0;
     if (this.ownBufferReads > MAX_OWN_READS) {
       this.release();
       return;
     }
-    this.readInto(previousBuffer ?? allocate(OWN_BUFFER_BYTES));
+    this.readInto(previousBuffer !== null && previousBuffer.length >= size ? previousBuffer : allocate(size));
     if (!isOwnBufferRetained) this.previousBuffer = ownBuffer;
   }
 
