@@ -121,6 +121,8 @@ const REPLACEMENTS = {
   "core/server/metadata-delay": `export class MetadataDelay {
     constructor(ports, apply) { this.onCommit = apply; } flush() {} abandon() {} stop() {}
   }`,
+  // The page's brokers have no replica selector.
+  "core/replication/replica-selector": "export const preferredReplica = () => -1, isRackAwareSelector = () => false;",
   // The simulated brokers have no environment variables.
   "core/config/environment": "export const environmentProperties = () => [];",
   "core/config/security/image-variables":
@@ -139,6 +141,7 @@ const REPLACEMENTS = {
   ...advertisedOnly("alter-replica-log-dirs", { AlterReplicaLogDirs: BROKER }),
   "core/replication/moves/directory-moves": "export const openMoves = () => null;",
   "core/metadata/controller/client-quotas": "export const alterClientQuotas = undefined;",
+  "core/server/front/mute-timer": "export class MuteTimer { cancel() {} }",
   "core/metadata/controller/features": "export const updateFeatures = undefined;",
   "core/raft/voters/auto-join": "export class AutoJoin { poll() { return Infinity; } }",
   "core/server/quotas/client-quotas": `export class ClientQuotas {

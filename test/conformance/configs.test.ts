@@ -69,6 +69,7 @@ const HOLDFAST_ONLY = [
   "holdfast.scrub.interval.ms",
   "holdfast.set.aside.retention.bytes",
   "holdfast.set.aside.retention.ms",
+  "holdfast.silence.timeout.ms",
   "holdfast.strict",
   "holdfast.telemetry.max.series",
   "holdfast.sync",

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Apis } from "../../src/core/protocol/apis.js";
 import {
   BOUND_MS,
   completesWhenFollowerDies,
@@ -101,4 +102,25 @@ test("a silent broker is fenced at the configured broker.session.timeout.ms, and
   cluster.run(6900);
   assert.ok(!isFenced(), cluster.transcript());
   cluster.until(isFenced, 2200, "the broker is fenced at its session timeout");
+});
+
+const SHORTEST = { properties: { "holdfast.silence.timeout.ms": "600" } };
+
+test("with the shortest holdfast.silence.timeout.ms, records flow again within 1 s when a broker is paused", () => {
+  for (const isController of [false, true]) recordsResume("is paused", { ...SHORTEST, isController, boundMs: 1000 });
+});
+
+test("with the shortest holdfast.silence.timeout.ms, an isolated leader steps down before it is replaced", () => {
+  const cluster = startCluster(SHORTEST);
+  const controller = cluster.node(1).raft?.leaderId as number;
+  const [silent, other] = cluster.ids.filter((id) => id !== controller);
+  const isFenced = () => cluster.node(controller).image?.cluster.brokers.get(silent)?.fenced === true;
+  cluster.run(1000);
+  for (const peer of [controller, other]) {
+    cluster.cut(silent, peer);
+    cluster.cut(peer, silent);
+  }
+  cluster.until(isFenced, BOUND_MS, "the broker is fenced");
+  const [{ partitions }] = cluster.request(silent, Apis.Metadata, 9, { topics: [{ name: "orders" }] }).topics;
+  assert.ok(partitions.every(({ leaderId }) => leaderId !== silent));
 });

@@ -181,7 +181,7 @@ export class FollowerFetch {
       replicaState: { replicaId: node.localVoter.id, replicaEpoch: -1 },
       // The leader must respond to the first fetch immediately, so that the response confirms
       // contact.
-      maxWaitMs: isToLeader && state.hasFetched ? FETCH_WAIT_MS : 0,
+      maxWaitMs: isToLeader && state.hasFetched ? node.quorum.times.fetchWaitMs : 0,
       minBytes: 0,
       maxBytes: isToLeader && checked === null ? this.maxFetchBytes : Math.min(SEARCH_BYTES, this.maxFetchBytes),
       topics: [{ topicId: METADATA_TOPIC_ID, topic: METADATA_TOPIC, partitions: [partition] }],

@@ -6,11 +6,6 @@ import type { RaftListener } from "./raft-listener.js";
 import type { Leader } from "./states/leader.js";
 
 /**
- * Shortest silence that counts as lost contact, in ms. It exceeds the duration of two consecutive
- * fetches, including their wait at the leader.
- */
-const SILENCE_MS = 1250;
-/**
  * How long a voter counts as down after refusing a connection, in ms. The connection is retried at
  * shorter intervals.
  */
@@ -26,15 +21,18 @@ export class QuorumContact {
   private readonly quorum: Quorum;
   private readonly fetchContacts: FetchContacts;
   private readonly listener: RaftListener;
+  /** Shortest silence that counts as lost contact, in ms. */
+  private readonly isolatedMs: number;
   private contactAt: Moment;
   /** Voters whose processes are down, with the time when each was last found to be down. */
   private readonly downVoters = new Map<number, Moment>();
 
-  constructor(clock: Clock, quorum: Quorum, fetchContacts: FetchContacts, listener: RaftListener) {
+  constructor(clock: Clock, quorum: Quorum, fetchContacts: FetchContacts, listener: RaftListener, isolatedMs: number) {
     this.clock = clock;
     this.quorum = quorum;
     this.fetchContacts = fetchContacts;
     this.listener = listener;
+    this.isolatedMs = isolatedMs;
     this.contactAt = currentMoment(clock);
   }
 
@@ -66,9 +64,9 @@ export class QuorumContact {
   /** Called when the leader has responded to a fetch that was sent at `sentAt`. */
   onFetched(sentAt: Moment): void {
     if (sentAt.monotonicMs <= this.contactAt.monotonicMs) return;
-    const wasSilent = this.silentMs >= SILENCE_MS;
+    const wasSilent = this.silentMs >= this.isolatedMs;
     this.contactAt = sentAt;
-    if (wasSilent && this.silentMs < SILENCE_MS) this.listener.onContactRestored?.();
+    if (wasSilent && this.silentMs < this.isolatedMs) this.listener.onContactRestored?.();
   }
 
   /**

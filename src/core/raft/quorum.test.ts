@@ -6,7 +6,13 @@ import type { ElectionState } from "./election/election-state.js";
 import { Quorum, type QuorumTimeouts } from "./quorum.js";
 import { VoterSet } from "./voters/voter-set.js";
 
-const TIMES = { electionTimeoutMs: 1000, fetchTimeoutMs: 2000, responseTimeoutMs: null, electionBackoffMaxMs: 1000 };
+const TIMES = {
+  electionTimeoutMs: 1000,
+  fetchTimeoutMs: 2000,
+  responseTimeoutMs: null,
+  fetchWaitMs: 250,
+  electionBackoffMaxMs: 1000,
+};
 const WITH_RESPONSE_TIMEOUT = { ...TIMES, responseTimeoutMs: 1000 };
 
 /** Runs scripts with one event per line. The expected state after the event follows the arrow. */

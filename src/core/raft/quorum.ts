@@ -3,7 +3,6 @@ import { SlowestResponse } from "../client/slowest-response.js";
 import type { Random } from "../ports/index.js";
 import { ElectionDelays } from "./election/election-delays.js";
 import type { ElectionState } from "./election/election-state.js";
-import { FETCH_WAIT_MS } from "./liveness-times.js";
 import { Candidate } from "./states/candidate.js";
 import { Follower } from "./states/follower.js";
 import { Leader } from "./states/leader.js";
@@ -32,6 +31,8 @@ export interface QuorumTimeouts {
    * configured explicitly.
    */
   readonly responseTimeoutMs: number | null;
+  /** Maximum time that a fetch waits at the leader. */
+  readonly fetchWaitMs: number;
   /**
    * Maximum delay before a successor's election after the leader has resigned
    * (`controller.quorum.election.backoff.max.ms`).
@@ -56,11 +57,6 @@ const VOTE_RESERVATION_MS = 1000;
  * because the former leader would need a later epoch, which all voters would have to store first.
  */
 const FORMER_LEADER_MS = 250;
-/**
- * How long before its own response timeout a voter starts to grant pre-votes to other candidates,
- * in ms.
- */
-const EARLY_PRE_VOTE_MS = 250;
 
 /**
  * One replica's election state machine (Kafka: QuorumState). It has six states and does no I/O. The
@@ -73,7 +69,7 @@ export class Quorum {
   state: QuorumRole = new Unattached(0, null, null, Number.POSITIVE_INFINITY);
   /** Returns whether this voter may stand for election. If not, it behaves like an observer. */
   mayStand: () => boolean;
-  private readonly times: QuorumTimeouts;
+  readonly times: QuorumTimeouts;
   private readonly delays: ElectionDelays;
   private readonly voterSet: () => VoterSet;
   private readonly endpointsOf: (id: number) => readonly RaftEndpoint[];
@@ -347,7 +343,8 @@ export class Quorum {
     const { responseTimeoutMs } = this.times;
     if (!isUpToDate) this.scheduleOwnElection(nowMs);
     if (state.name === "follower" && state.waitingSinceMs !== null && responseTimeoutMs !== null) {
-      if (nowMs - state.waitingSinceMs >= responseTimeoutMs - EARLY_PRE_VOTE_MS) {
+      // Another voter's fetch may have been sent up to one wait earlier.
+      if (nowMs - state.waitingSinceMs >= responseTimeoutMs - this.times.fetchWaitMs) {
         state.hasFetched = false;
         // The leader may have fallen silent soon after this replica elected it.
         this.releasePreVotes(state.leaderId);
@@ -554,7 +551,7 @@ export class Quorum {
    * been down.
    */
   private recordResponseTime(elapsedMs: number, nowMs: number): void {
-    if (elapsedMs < this.times.fetchTimeoutMs) this.slowestResponse.add(elapsedMs - FETCH_WAIT_MS, nowMs);
+    if (elapsedMs < this.times.fetchTimeoutMs) this.slowestResponse.add(elapsedMs - this.times.fetchWaitMs, nowMs);
   }
 
   /**

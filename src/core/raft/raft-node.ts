@@ -13,6 +13,7 @@ import { Elections } from "./election/elections.js";
 import { FetchContacts } from "./fetch-contacts.js";
 import { FetchService } from "./fetch-service.js";
 import { FollowerFetch } from "./follower-fetch.js";
+import { livenessTimes } from "./liveness-times.js";
 import { MajorityGate } from "./majority-gate.js";
 import { type Peer, Peers, type PeersListener } from "./peers.js";
 import { Quorum } from "./quorum.js";
@@ -124,7 +125,13 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.elections = new Elections(this);
     this.follower = new FollowerFetch(this, times.fetchTimeoutMs);
     const fetchContacts = new FetchContacts(ports.clock);
-    this.contact = new QuorumContact(ports.clock, this.quorum, fetchContacts, listener);
+    this.contact = new QuorumContact(
+      ports.clock,
+      this.quorum,
+      fetchContacts,
+      listener,
+      livenessTimes(options.config).isolatedMs,
+    );
     this.gate = new MajorityGate(this.quorum, this.clock, times.responseTimeoutMs ?? times.fetchTimeoutMs);
     this.fetches = new FetchService(this, fetchContacts);
     this.reporter = new QuorumReporter(this, listener);

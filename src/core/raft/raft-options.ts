@@ -1,6 +1,6 @@
 import { ZERO_UUID } from "../base/uuid.js";
 import type { NodeConfig } from "../config/node-config.js";
-import { LEADER_RESPONSE_MS } from "./liveness-times.js";
+import { livenessTimes } from "./liveness-times.js";
 import type { QuorumTimeouts } from "./quorum.js";
 import type { VoterRecord } from "./voters/voter-file.js";
 import { type RaftEndpoint, VoterSet } from "./voters/voter-set.js";
@@ -28,10 +28,12 @@ export interface VoterMemory {
 const FETCH_TIMEOUT = "controller.quorum.fetch.timeout.ms";
 
 export function quorumTimeouts(config: NodeConfig): QuorumTimeouts {
+  const { leaderResponseMs, fetchWaitMs } = livenessTimes(config);
   return {
     electionTimeoutMs: config.number("controller.quorum.election.timeout.ms"),
     fetchTimeoutMs: config.number(FETCH_TIMEOUT),
-    responseTimeoutMs: config.properties.has(FETCH_TIMEOUT) ? null : LEADER_RESPONSE_MS,
+    responseTimeoutMs: config.properties.has(FETCH_TIMEOUT) ? null : leaderResponseMs,
+    fetchWaitMs,
     electionBackoffMaxMs: config.number("controller.quorum.election.backoff.max.ms"),
   };
 }

@@ -3,7 +3,7 @@ import { LivenessProbe, StallDetector } from "../client/liveness-probe.js";
 import type { Endpoint } from "../metadata/image.js";
 import type { Timer, TimerTask, TurnTask } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
-import { ISOLATED_MS } from "../raft/liveness-times.js";
+import { livenessTimes } from "../raft/liveness-times.js";
 import { removeSilentFollowers } from "./isr-changes.js";
 import type { Partition } from "./partition.js";
 import type { ReplicaContext } from "./replica-context.js";
@@ -45,6 +45,7 @@ const MIN_OVERDUE_FOLLOWERS = 2;
 export class FollowerContacts implements TimerTask, TurnTask {
   private readonly manager: FollowerContactsOwner;
   private readonly isProbingDisabled: boolean;
+  private readonly isolatedMs: number;
   private readonly followers = new Map<number, Follower>();
   private readonly stalls: StallDetector;
   /** Result of `silentBrokers` at the last `onSilentBrokers` call, as comma-separated ids. */
@@ -55,6 +56,7 @@ export class FollowerContacts implements TimerTask, TurnTask {
   constructor(manager: FollowerContactsOwner) {
     this.manager = manager;
     this.isProbingDisabled = manager.options.config.properties.has("replica.lag.time.max.ms");
+    this.isolatedMs = livenessTimes(manager.options.config).isolatedMs;
     this.stalls = new StallDetector(manager.ports.loop);
   }
 
@@ -92,10 +94,10 @@ export class FollowerContacts implements TimerTask, TurnTask {
 
   /**
    * Whether the controller may have elected other leaders, because no controller has responded for
-   * `ISOLATED_MS`.
+   * `isolatedMs`.
    */
   get isIsolated(): boolean {
-    return this.manager.options.controllerSilentMs() >= ISOLATED_MS;
+    return this.manager.options.controllerSilentMs() >= this.isolatedMs;
   }
 
   /**
@@ -108,7 +110,7 @@ export class FollowerContacts implements TimerTask, TurnTask {
     let reachable = 1;
     for (const { brokerId } of partition.replicas) {
       const follower = this.followers.get(brokerId);
-      if (follower !== undefined && elapsedMs(clock, follower.contact.confirmedAt) < ISOLATED_MS) reachable++;
+      if (follower !== undefined && elapsedMs(clock, follower.contact.confirmedAt) < this.isolatedMs) reachable++;
     }
     return reachable < partition.effectiveMinIsr;
   }

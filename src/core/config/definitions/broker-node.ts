@@ -14,7 +14,7 @@ export const brokerNode = [
     "broker.session.timeout.ms",
     9000,
     "medium",
-    "Time without heartbeats after which a broker is fenced. Used by controllers. If it is not set, silent brokers are probed, and fenced if they do not respond within 1.2 s.",
+    "Time without heartbeats after which a broker is fenced. Used by controllers. If it is not set, silent brokers are probed, and fenced if they do not respond within `holdfast.silence.timeout.ms`.",
   ),
   int(
     "initial.broker.registration.timeout.ms",
@@ -188,6 +188,13 @@ export const brokerNode = [
     "medium",
     "Free space below which a log directory takes no records from producers, so that the broker keeps running. -1 means 256 MiB, or a tenth of the disk if that is less. 0 turns this off.",
     { min: -1, updateMode: "cluster-wide" },
+  ),
+  int(
+    "holdfast.silence.timeout.ms",
+    1200,
+    "low",
+    "Time that a silent broker has to respond before it is fenced. The quorum's times shrink with it, so it must be the same on all nodes. A busy broker may need half a second.",
+    { min: 600, max: 1200 },
   ),
   boolean(
     "holdfast.strict",

@@ -3,7 +3,7 @@ import type { NodeConfig } from "../../config/node-config.js";
 import type { Controller } from "../../metadata/controller.js";
 import type { BrokerRegistration, Endpoint, MetadataImage } from "../../metadata/image.js";
 import type { Ports, Timer, TimerTask, TurnTask } from "../../ports/index.js";
-import { NEXT_FETCH_MS, RESPONSE_MS } from "../../raft/liveness-times.js";
+import { type LivenessTimes, livenessTimes } from "../../raft/liveness-times.js";
 import type { RaftNode } from "../../raft/raft-node.js";
 
 /**
@@ -49,6 +49,7 @@ export class SilenceDetector implements TimerTask, TurnTask {
   private readonly nodeId: number;
   private readonly listenerName: string;
   private readonly sessionMs: number;
+  private readonly times: LivenessTimes;
   private readonly isDisabled: boolean;
   private readonly brokers = new Map<number, ProbedBroker>();
   /**
@@ -69,6 +70,7 @@ export class SilenceDetector implements TimerTask, TurnTask {
     this.nodeId = config.nodeId;
     this.listenerName = config.interBrokerListenerName;
     this.sessionMs = config.number("broker.session.timeout.ms");
+    this.times = livenessTimes(config);
     this.isDisabled = config.properties.has("broker.session.timeout.ms");
     this.stalls = new StallDetector(ports.loop);
   }
@@ -102,7 +104,7 @@ export class SilenceDetector implements TimerTask, TurnTask {
     if (known !== undefined) {
       // The broker was slow, not silent.
       if (fencing !== undefined && now - fencing.atMs < this.sessionMs) {
-        known.probe.slowestResponse.add(known.responseTimeoutMs(now), now);
+        known.probe.slowestResponse.add(this.responseTimeoutMs(known, now), now);
       }
       known.isServing = true;
       return;
@@ -139,7 +141,7 @@ export class SilenceDetector implements TimerTask, TurnTask {
       // The previous quorum leader did not respond to this node's fetch, which counts as a probe.
       const { silentLeaderId, silentSinceMs } = this.raft.quorum;
       if (broker.id === silentLeaderId)
-        broker.probe.sentMs = Math.max(silentSinceMs, now - RESPONSE_MS + LAST_RESPONSE_MS);
+        broker.probe.sentMs = Math.max(silentSinceMs, now - this.times.responseMs + LAST_RESPONSE_MS);
     }
     this.scheduleCheck();
   }
@@ -199,15 +201,21 @@ export class SilenceDetector implements TimerTask, TurnTask {
     if (probe.sentMs === null) {
       const idleMs = probe.respondedMs + PROBE_INTERVAL_MS;
       // A broker that responds but does not fetch is busy, so it is probed again after a while.
-      const suspectMs = active ? Math.max(Math.min(fetchDueMs, now), probe.respondedMs) + NEXT_FETCH_MS : idleMs;
+      const suspectMs = active
+        ? Math.max(Math.min(fetchDueMs, now), probe.respondedMs) + this.times.nextFetchMs
+        : idleMs;
       const dueMs = Math.min(idleMs, suspectMs);
       if (dueMs > now) return dueMs;
       probe.start(now);
     }
     const repeatMs = probe.repeatIfDue(now);
     if (repeatMs !== Number.POSITIVE_INFINITY) return repeatMs;
-    const endMs = (probe.sentMs ?? now) + Math.min(this.sessionMs, broker.responseTimeoutMs(now));
+    const endMs = (probe.sentMs ?? now) + Math.min(this.sessionMs, this.responseTimeoutMs(broker, now));
     return endMs > now || (active && broker.stepsDown) ? endMs : now + FETCH_TIMEOUT_MS;
+  }
+
+  private responseTimeoutMs({ probe }: ProbedBroker, nowMs: number): number {
+    return probe.slowestResponse.timeoutMs(this.times.responseMs, nowMs);
   }
 
   private fence(silent: readonly number[], now: number): void {
@@ -257,10 +265,6 @@ class ProbedBroker {
    */
   get stepsDown(): boolean {
     return this.probe.features.some((name) => STEPS_DOWN_FEATURES.includes(name));
-  }
-
-  responseTimeoutMs(nowMs: number): number {
-    return this.probe.slowestResponse.timeoutMs(RESPONSE_MS, nowMs);
   }
 
   /** Stops probing a fenced broker until it is back in service. */
