@@ -87,7 +87,7 @@ export async function measureBuild(
   return Object.fromEntries(lines.map(({ figure, medians }) => [figure, medians[0]]));
 }
 
-async function run(command: string, args: readonly string[], cwd: string): Promise<void> {
+export async function run(command: string, args: readonly string[], cwd: string): Promise<void> {
   const child = spawn(command, args, { cwd, stdio: ["ignore", 2, 2] });
   const code = await new Promise<number | null>((resolve, reject) =>
     child.once("error", reject).once("close", resolve),

@@ -276,6 +276,16 @@ export const ROWS: Readonly<Record<string, Row>> = {
     measure: async (engine) => (await (await import("./replay/figures.js")).replayFigures(engine, [THIS_TREE.root]))[0],
     measureBuilds: async (roots) => (await import("./replay/figures.js")).replayFigures("holdfast", roots),
   },
+  peers: {
+    isOnDemand: true,
+    figures: {
+      "CPU of three brokers per single record": { unit: "µs", better: "lower", bound: "" },
+      "the same for NATS JetStream with three replicas": { unit: "µs", better: "lower", bound: "" },
+      "CPU of one broker per single record": { unit: "µs", better: "lower", bound: "" },
+      "the same for kfake": { unit: "µs", better: "lower", bound: "" },
+    },
+    measure: async (engine) => (await import("./replay/figures.js")).peerFigures(engine),
+  },
   "small-records": {
     figures: {
       "producer-perf-test, 100 B, acks=all": { unit: "records/s", better: "higher", bound: "≥ 1.5 × kafka" },

@@ -16,18 +16,22 @@ const MAX_RESPONSE_BYTES = 65_536;
 const FETCHES = /^kafka_network_requestmetrics_requests_total\{request="Fetch"\} (\d+)$/m;
 
 /**
- * Starts three brokers with the build in `root`. Broker 1 leads all partitions, like the first of
+ * Starts brokers with the build in `root`. Broker 1 leads all partitions, like the first of
  * the bare processes.
  */
-export async function startBrokers(root: string, engine: EngineName, load: Load): Promise<Target> {
+export async function startBrokers(root: string, engine: EngineName, load: Load, brokers = 3): Promise<Target> {
   const { DEFAULT_OPTIONS, LocalCluster }: typeof import("../../src/cluster/local-cluster.js") = await import(
     pathToFileURL(join(root, "dist", "src", "cluster", "local-cluster.js")).href
   );
-  const cluster = await LocalCluster.start({ ...DEFAULT_OPTIONS, engine, anyPort: true, consolePort: null });
+  const cluster = await LocalCluster.start({ ...DEFAULT_OPTIONS, engine, brokers, anyPort: true, consolePort: null });
   try {
     const { host } = cluster.plan;
     const { port, httpPort } = cluster.broker(1).plan;
-    await createTopic(host, port);
+    await createTopic(
+      host,
+      port,
+      cluster.brokers.map(({ plan }) => plan.id),
+    );
     await untilInSync(cluster, TOPIC);
     const feed = produceFeed(host, port, load);
     const fetches = async (): Promise<number> =>
@@ -44,10 +48,10 @@ export async function startBrokers(root: string, engine: EngineName, load: Load)
   }
 }
 
-async function createTopic(host: string, port: number): Promise<void> {
+async function createTopic(host: string, port: number, brokerIds: readonly number[]): Promise<void> {
   const link = await BrokerLink.open({ host, port }, TIMEOUT_MS);
   try {
-    const assignments = Array.from({ length: PARTITIONS }, (_, at) => ({ partitionIndex: at, brokerIds: [1, 2, 3] }));
+    const assignments = Array.from({ length: PARTITIONS }, (_, at) => ({ partitionIndex: at, brokerIds }));
     const topics = [{ name: TOPIC, numPartitions: -1, replicationFactor: -1, assignments }];
     const [{ errorCode }] = (await link.call(Apis.CreateTopics, { topics, timeoutMs: TIMEOUT_MS }, TIMEOUT_MS)).topics;
     if (errorCode !== ErrorCode.NONE) throw new Error(`Creating ${TOPIC} failed: ${errorName(errorCode)}`);

@@ -1,8 +1,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import type { Load, Target } from "./load.js";
 
-/** A cluster needs more than 7,000 requests until its code is compiled. */
-const WARM_UP_REQUESTS = 8000;
+/** After half as many requests, V8's compiler still takes 8 % of the brokers' time. */
+const WARM_UP_REQUESTS = 16_000;
+const WARM_UP_BURST_REQUESTS = 1000;
 const BURSTS = 12;
 /** Requests before each burst, after which the target is under load again. */
 const LEAD_IN_REQUESTS = 100;
@@ -23,7 +24,10 @@ export async function costsOf(load: Load, starts: readonly (() => Promise<Target
   const targets: Target[] = [];
   try {
     for (const start of starts) targets.push(await start());
-    for (const target of targets) await target.send(WARM_UP_REQUESTS);
+    // The warm-up alternates too, so that no target sits idle for long before it is measured.
+    for (let sent = 0; sent < WARM_UP_REQUESTS; sent += WARM_UP_BURST_REQUESTS) {
+      for (const target of targets) await target.send(WARM_UP_BURST_REQUESTS);
+    }
     const sums = targets.map(() => ({ seconds: 0, systemCalls: 0, fetches: 0 }));
     const requests = BURSTS * load.requestsPerBurst;
     for (let turn = 0; turn < BURSTS * targets.length; turn++) {

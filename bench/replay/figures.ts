@@ -1,8 +1,10 @@
 import type { EngineName } from "../../src/cluster/engine.js";
+import { THIS_TREE } from "../against.js";
 import { startFloor } from "../floor.js";
 import { startBrokers } from "./brokers.js";
 import { type Cost, costsOf } from "./bursts.js";
 import { FULL, type Load, SMALL } from "./load.js";
+import { startKfake, startNats } from "./peers.js";
 
 const FULL_GIGABYTES = (FULL.batches * FULL.recordsPerBatch * FULL.recordBytes) / 1e9;
 
@@ -30,4 +32,15 @@ export async function replayFigures(engine: EngineName, roots: readonly string[]
       "single records: CPU of a second copy of the build": small[at + 1].seconds / small[at].seconds,
     }),
   }));
+}
+
+export async function peerFigures(engine: EngineName): Promise<Record<string, number>> {
+  const brokers = (count: number) => () => startBrokers(THIS_TREE.root, engine, SMALL, count);
+  const [three, nats, one, kfake] = await costsOf(SMALL, [brokers(3), startNats, brokers(1), startKfake]);
+  return {
+    "CPU of three brokers per single record": three.seconds * 1e6,
+    "the same for NATS JetStream with three replicas": nats.seconds * 1e6,
+    "CPU of one broker per single record": one.seconds * 1e6,
+    "the same for kfake": kfake.seconds * 1e6,
+  };
 }
