@@ -40,7 +40,8 @@ export class BrokerProcess implements RunningBroker {
   readonly environment: Record<string, string> = {};
   onDied: ((broker: BrokerProcess) => void) | null = null;
   readonly stateListeners: RunningBroker["stateListeners"] = new Set();
-  private readonly command: BrokerCommand;
+  /** Command that starts the next process. */
+  command: BrokerCommand;
   private readonly guardian: Guardian;
   private child: ChildProcess | null = null;
   private exited: Promise<void> = Promise.resolve();
@@ -70,7 +71,7 @@ export class BrokerProcess implements RunningBroker {
    */
   async start(): Promise<void> {
     if (this.child !== null) return;
-    const words = [...(this.command.options?.() ?? []), ...this.command.args];
+    const words = [...(this.command.options?.(this.environment) ?? []), ...this.command.args];
     const { file, args, pipe } = this.guardian.guard(this.command.file, words);
     const log = this.openLog();
     let child: ChildProcess;
