@@ -121,6 +121,8 @@ const REPLACEMENTS = {
   "core/server/metadata-delay": `export class MetadataDelay {
     constructor(ports, apply) { this.onCommit = apply; } flush() {} abandon() {} stop() {}
   }`,
+  // The page never shows log messages.
+  "core/server/front/rate-limited-logger": "export class RateLimitedLogger { warn() {} info() {} }",
   // The page's brokers have no replica selector.
   "core/replication/replica-selector": "export const preferredReplica = () => -1, isRackAwareSelector = () => false;",
   // The simulated brokers have no environment variables.
