@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CACHE } from "../test/support/tools.js";
 import type { BenchArguments } from "./arguments.js";
+import type { Contender } from "./measure.js";
 
 /**
  * A build of Holdfast that runs its own benchmark. A commit's build is compared with the working
@@ -40,6 +41,30 @@ export async function buildCommit(commit: string, option = "--against"): Promise
   return { name: sha.slice(0, 10), root };
 }
 
+type Figures = Record<string, number>;
+
+/**
+ * Returns a contender for each build. A row with `measureBuilds` runs once per round for all of
+ * them. For any other row, each build runs its own benchmark through `measureAlone`.
+ */
+export function buildContenders(
+  builds: readonly Build[],
+  rows: Readonly<Record<string, { measureBuilds?(roots: readonly string[]): Promise<Figures[]> }>>,
+  measureAlone: (build: Build, row: string) => Promise<Figures>,
+): Contender[] {
+  let shared: Promise<Figures[]>;
+  let turns = 0;
+  return builds.map((build, at) => ({
+    name: build.name,
+    async measure(row) {
+      const { measureBuilds } = rows[row];
+      if (measureBuilds === undefined) return measureAlone(build, row);
+      if (turns++ % builds.length === 0) shared = measureBuilds(builds.map(({ root }) => root));
+      return (await shared)[at];
+    },
+  }));
+}
+
 /**
  * Runs one round of a report row with the build's own benchmark. Returns no figures if the commit
  * does not have this row yet.
@@ -62,7 +87,7 @@ export async function measureBuild(
   return Object.fromEntries(lines.map(({ figure, medians }) => [figure, medians[0]]));
 }
 
-async function run(command: string, args: readonly string[], cwd: string): Promise<void> {
+export async function run(command: string, args: readonly string[], cwd: string): Promise<void> {
   const child = spawn(command, args, { cwd, stdio: ["ignore", 2, 2] });
   const code = await new Promise<number | null>((resolve, reject) =>
     child.once("error", reject).once("close", resolve),
