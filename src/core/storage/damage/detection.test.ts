@@ -142,6 +142,25 @@ test("a log that was empty at a kill does not adopt another log's records", () =
   assert.deepEqual([opened.log.damage?.offset, opened.log.logEndOffset], [0, 0]);
 });
 
+test("once the ends are lost, a start that is killed at any step neither drops nor trusts a log's last records", () => {
+  for (let steps = 0, hasMore = true; hasMore; steps++) {
+    const first = openLog();
+    first.log.activeSegment.file.open(true);
+    first.ports.settle();
+    first.manager.checkpointNow();
+    first.ports.settle();
+    appendTexts(first.log, "a");
+    first.ports.settle();
+    const ports = first.ports.afterCrash();
+    ports.disk.remove("/data/holdfast.ends");
+    const config = { ...DEFAULT_STORAGE_CONFIG, clusterId: "cluster-1", nodeId: 1 };
+    LogManager.open(ports, config, ["/data"], { onDirectoryFailed: () => {} }).load({ onLogsLoaded: () => {} });
+    for (let step = 0; step < steps; step++) hasMore = ports.disk.runOne();
+    const { log } = openLog({}, {}, ports.afterCrash());
+    assert.deepEqual([log.logEndOffset, log.damage, log.isUnverified], [1, null, true], `after ${steps} steps`);
+  }
+});
+
 test("a copy of the ends file is not believed, because it may be outdated", () => {
   const withIdentity = (ports: TestPorts, identity: string) => {
     const open = ports.disk.open.bind(ports.disk);

@@ -68,7 +68,11 @@ export class WrittenEnds {
   open(): void {
     if (!this.isCurrent) this.disk.remove(this.path);
     this.file = this.disk.open(this.path, true);
-    this.file.writeSync(newSlot(this.headName(this.file.identity?.() ?? "")), 0);
+  }
+
+  /** Lets the next start believe the file. The inventory must already say which logs an earlier file had lost. */
+  activate(): void {
+    this.write(newSlot(this.headName(this.file?.identity?.() ?? "")), 0);
   }
 
   private headName(identity: string): string {

@@ -81,7 +81,9 @@ export class LoadTask implements TimerTask, DiskCompletion {
         },
       );
     }
-    if (--this.pendingSyncs === 0) this.context.ports.timers.schedule(0, this);
+    if (--this.pendingSyncs > 0) return;
+    for (const directory of this.manager.openDirectories) if (directory.online) directory.ends.activate();
+    this.context.ports.timers.schedule(0, this);
   }
 
   private collect(directory: LogDirectory): void {

@@ -282,7 +282,10 @@ export class LogDirectory {
       };
     }
     const writtenPoint = this.isSameBoot && !isClean ? listed.writtenPoint : -1;
-    const isEmpty = Math.max(listed.recoveryPoint, writtenPoint) <= 0 && this.ends.isUnwritten(topicId, partition);
+    const isEmpty =
+      !listed.isUnverified &&
+      Math.max(listed.recoveryPoint, writtenPoint) <= 0 &&
+      this.ends.isUnwritten(topicId, partition);
     return { ...listed, clean: isClean, mustRewrite, knownEnd, writtenPoint, listed, isEmpty };
   }
 
