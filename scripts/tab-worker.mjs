@@ -125,6 +125,8 @@ const REPLACEMENTS = {
   "core/server/front/rate-limited-logger": "export class RateLimitedLogger { warn() {} info() {} }",
   // The page's brokers have no replica selector.
   "core/replication/replica-selector": "export const preferredReplica = () => -1, isRackAwareSelector = () => false;",
+  // Nobody edits the simulated brokers' files.
+  "core/config/file-text": "export const decodeTextFile = (bytes) => new TextDecoder().decode(bytes);",
   // The simulated brokers have no environment variables.
   "core/config/environment": "export const environmentProperties = () => [];",
   "core/config/security/image-variables":

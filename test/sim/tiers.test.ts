@@ -87,6 +87,12 @@ test("a store that is down or slow delays neither writes nor local reads, and lo
   cluster.assertReadable();
 });
 
+test("a fetch that waits for no bytes still gets its remote records", () => {
+  const topics = [{ topic: "t", partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 4000 }] }];
+  const { responses } = offloaded().request(1, Apis.Fetch, 12, { topics, minBytes: 0 });
+  assert.ok(responses[0].partitions[0].records?.length);
+});
+
 test("a flipped bit in any remote object never changes what a consumer gets", () => {
   const cluster = offloaded();
   const random = new SeededRandom(1);

@@ -200,7 +200,7 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
   /** The follower's broker epoch; −1 if it sent none. */
   readonly replicaEpoch: number;
   readonly maxWaitMs: number;
-  readonly minBytes: number;
+  minBytes: number;
   readonly maxBytes: number;
   readonly readCommitted: boolean;
   readonly rackId: string;
@@ -427,11 +427,12 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
     if (part.mustRespondNow) this.mustRespondNow = true;
   }
 
-  /** Records that are being loaded get their time, however short the client's own wait is. */
+  /** Records that are being loaded get their time, however low the client's own wait and minimum are. */
   private onRemoteResult(bytes: number, waitMs: number): void {
     if (bytes > 0) this.mustRespondNow = true;
     if (waitMs === 0 || this.isWaiting) return;
     this.isOverdue = false;
+    this.minBytes = Math.max(1, this.minBytes);
     this.deadlineMs = Math.max(
       this.deadlineMs,
       (this.manager as FetchReplicaContext).ports.clock.monotonicMs() + waitMs,
