@@ -53,6 +53,7 @@ test("a topic in a directory store moves to a new broker, is read completely and
     cluster.bootstrapServers,
   ]);
   assert.match(backup.stderr, /Backups of clusters with tiered topics are not supported: archive\./);
+  assert.ok(!(await readdir(join(scratch, "backup"))).includes("holdfast-backup.json"));
   if (process.platform !== "win32")
     await assert.rejects(cluster.snapshot(), /Snapshots of clusters with tiered topics/);
 

@@ -41,6 +41,8 @@ export async function createBackup(
   const unlock = await store.lock();
   try {
     const cut = await takeCut(admin);
+    // A backup that is refused must not claim the store for its cluster.
+    requireSupported(cut);
     const repository = await Repository.openFor(store, cut.clusterId);
     // A killed backup may have left objects behind, whose space this one needs.
     await repository.sweep();
@@ -109,8 +111,6 @@ async function copyLogs(
 ): Promise<{ cut: Cut; logs: SavedLog[] }> {
   const copies = new Map<string, LogCopy>();
   for (let cut = firstCut, pass = 1; ; pass++) {
-    requireUntiered(cut.image, "Backups");
-    requireRestorable(cut.image);
     const logs: SavedLog[] = [];
     let problem: string | null = null;
     const silent = new Set<number>();
@@ -138,5 +138,11 @@ async function copyLogs(
     await context.admin.runtime.pause((pass - 1) * PASS_PAUSE_MS);
     cut = await takeCut(context.admin);
     if (cut.clusterId !== firstCut.clusterId) throw new Failure("The cluster was replaced during the backup.");
+    requireSupported(cut);
   }
+}
+
+function requireSupported({ image }: Cut): void {
+  requireUntiered(image, "Backups");
+  requireRestorable(image);
 }
