@@ -169,8 +169,15 @@ test("topic reassign starts, throttles, cancels and completes moves between log 
   assert.equal((await broker.logs()).length, 1);
   await json(...move, "--throttle", "1kB", "--no-wait");
   assert.equal((await broker.logs()).length, 2);
+  const rate = async (): Promise<string | undefined> => {
+    const args = ["config", "describe", "broker/1", "--bootstrap-server", broker.cluster.bootstrapServers];
+    return /replica\.alter\.log\.dirs\S+\s+(\d+)/.exec(await cli.out(...args))?.[1];
+  };
+  await json("--throttle", "2kB");
+  await until("the rate has changed", LIMIT_MS, async () => (await rate()) === "2048");
   assert.equal((await json("--cancel")).cancelled, 1);
   await broker.untilOnlyIn(before);
+  await until("the throttle is gone", LIMIT_MS, async () => (await rate()) === undefined);
   const { stdout, stderr } = await cli.run(words(...move, "--throttle", "100MB"));
   assert.match(stdout + stderr, /^Moved orders.*Removed the throttle of broker 1/s);
   await broker.untilOnlyIn(after);

@@ -4,7 +4,7 @@ import { ErrorCode } from "../../core/protocol/errors.js";
 import { MOVE_RATE_CONFIG } from "../../core/replication/throttles/replication-throttles.js";
 import { DeniedFailure, onCluster } from "../access/rights.js";
 import { type Admin, throwIfError } from "../admin.js";
-import { alterConfigs } from "../configs.js";
+import { alterConfigs, describeConfigs } from "../configs.js";
 import { Failure } from "../failure.js";
 import { describeLogDirectories, type LogDirectory } from "../log-directories.js";
 import { ClusterLogs, OUTAGE_LIMIT_MS, POLL_MS, REPORT_MS } from "./progress.js";
@@ -163,6 +163,12 @@ async function findOpenMoves(admin: Admin, moves: readonly DirectoryMove[]): Pro
 export function setDirectoryMoveRate(admin: Admin, broker: number, rate: number | null): Promise<void> {
   const changes = [{ name: MOVE_RATE_CONFIG, value: rate === null ? null : String(rate) }];
   return alterConfigs(admin, { type: "broker", name: String(broker) }, changes);
+}
+
+/** Returns whether a broker has a limit of its own. */
+export async function hasDirectoryMoveRate(admin: Admin, broker: number): Promise<boolean> {
+  const configs = await describeConfigs(admin, { type: "broker", name: String(broker) });
+  return configs.some(({ name, source }) => name === MOVE_RATE_CONFIG && source === "broker");
 }
 
 /** Removes a broker's limit, unless it is still moving a replica. Returns whether it did. */

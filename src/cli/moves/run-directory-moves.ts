@@ -1,6 +1,9 @@
+import { DeniedFailure } from "../../admin/access/rights.js";
 import type { Admin } from "../../admin/admin.js";
 import {
   type DirectoryMove,
+  hasDirectoryMoveRate,
+  planDirectoryCancels,
   planDirectoryMoves,
   releaseDirectoryMoveRate,
   setDirectoryMoveRate,
@@ -40,10 +43,7 @@ async function move(admin: Admin, moves: readonly DirectoryMove[], options: Dire
   const { logDir, throttle, wait } = options;
   const brokers = throttle === undefined ? [] : logDir.map(({ broker }) => broker);
   const rate = typeof throttle === "number" ? throttle : null;
-  const release = async (): Promise<void> => {
-    for (const broker of rate === null ? [] : brokers)
-      if (await releaseDirectoryMoveRate(admin, broker)) note(`Removed the throttle of broker ${broker}.`);
-  };
+  const release = (): Promise<void> => releaseRates(admin, rate === null ? [] : brokers);
   for (const broker of brokers) await setDirectoryMoveRate(admin, broker, rate);
   try {
     await startDirectoryMoves(admin, moves);
@@ -60,4 +60,36 @@ async function move(admin: Admin, moves: readonly DirectoryMove[], options: Dire
       note(`${moves.length - open} of ${moves.length} replicas moved; ${formatBytes(bytes)} left.`),
     );
   if (wait || moves.length === 0) await release();
+}
+
+/** Cancels the moves that `planDirectoryCancels` has found, and removes their throttles. */
+export async function cancelDirectoryMoves(admin: Admin, moves: readonly DirectoryMove[]): Promise<void> {
+  await startDirectoryMoves(admin, moves);
+  try {
+    for (const broker of brokersOf(moves))
+      if (await hasDirectoryMoveRate(admin, broker)) await releaseRates(admin, [broker]);
+  } catch (error) {
+    if (!(error instanceof DeniedFailure)) throw error;
+    note(`A throttle may remain. ${error.message}`);
+  }
+}
+
+/** Changes the rate of the brokers that move a topic between their log directories. Returns whether there are any. */
+export async function throttleDirectoryMoves(admin: Admin, topic: string, throttle: Throttle): Promise<boolean> {
+  const brokers = brokersOf(await planDirectoryCancels(admin, topic));
+  for (const broker of brokers) {
+    await setDirectoryMoveRate(admin, broker, throttle === "off" ? null : throttle);
+    const change = throttle === "off" ? "no longer throttled" : `throttled to ${formatBytes(throttle)}/s`;
+    note(`Moves between the log directories of broker ${broker} are ${change}.`);
+  }
+  return brokers.length > 0;
+}
+
+async function releaseRates(admin: Admin, brokers: readonly number[]): Promise<void> {
+  for (const broker of brokers)
+    if (await releaseDirectoryMoveRate(admin, broker)) note(`Removed the throttle of broker ${broker}.`);
+}
+
+function brokersOf(moves: readonly DirectoryMove[]): number[] {
+  return [...new Set(moves.map(({ broker }) => broker))];
 }

@@ -96,23 +96,25 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
       const [
         { settledReplicas },
         { changeThrottle, runCancel, runMoves },
+        { cancelDirectoryMoves, runDirectoryMoves, throttleDirectoryMoves },
         { fetchReassignments, spreadReplicas },
         { describeTopics },
         { counted, note, print, printJson },
       ] = await Promise.all([
         import("../../admin/moves/moves.js"),
         import("./run-moves.js"),
+        import("./run-directory-moves.js"),
         import("../../admin/topics/reassignments.js"),
         import("../../admin/topics/topics.js"),
         import("../output/output.js"),
       ]);
       if (options.cancel === true) {
         const open = await fetchReassignments(admin, topic);
-        const { planDirectoryCancels, startDirectoryMoves } = await import("../../admin/moves/directory-moves.js");
+        const { planDirectoryCancels } = await import("../../admin/moves/directory-moves.js");
         const copying = await planDirectoryCancels(admin, topic);
         const cancelled = new Set([...open, ...copying].map(({ partition }) => partition)).size;
         if (options.dryRun !== true) {
-          await startDirectoryMoves(admin, copying);
+          await cancelDirectoryMoves(admin, copying);
           await runCancel(admin, open);
         }
         if (options.json) printJson({ topic, dryRun: options.dryRun === true, cancelled });
@@ -126,11 +128,13 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
       }
       const [{ partitions }] = await describeTopics(admin, [topic]);
       if (logDir.length > 0) {
-        await (await import("./run-directory-moves.js")).runDirectoryMoves(admin, topic, options);
+        await runDirectoryMoves(admin, topic, options);
         return;
       }
       if (isRateChange) {
-        await changeThrottle(admin, topic, throttle);
+        const isCopying = await throttleDirectoryMoves(admin, topic, throttle);
+        if (!isCopying || (await fetchReassignments(admin, topic)).length > 0)
+          await changeThrottle(admin, topic, throttle);
         if (options.json) printJson({ topic, throttle: throttle === "off" ? null : throttle });
         return;
       }
