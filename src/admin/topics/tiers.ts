@@ -1,5 +1,6 @@
 import { nameOf } from "../../core/base/topic-partition.js";
 import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
+import { isInternalTopic } from "../../core/metadata/coordinator-types.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import type { Admin } from "../admin.js";
 import { EARLIEST_LOCAL, LATEST_TIERED, listOffsetsByLeader, logOffsets } from "../records/partition-offsets.js";
@@ -40,6 +41,8 @@ export async function withTiers(
 ): Promise<TopicReport[]> {
   const isEnabled = (topic: string): boolean => configOf(topic, TIERED_CONFIG)?.toLowerCase() === "true";
   const candidates = topics
+    // Brokers accept the config for their own topics, but ignore it.
+    .filter(({ name }) => !isInternalTopic(name) && name !== REMOTE_METADATA_TOPIC)
     .filter(({ name }) => isEnabled(name) || configOf(name, TIERED_CONFIG) === undefined)
     .flatMap(({ name, partitions }) => partitions.map((each) => ({ ...each, topic: name })));
   const options = { minVersion: MIN_VERSION, timeoutMs: RESPONSE_TIMEOUT_MS };
