@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync 
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
+import { alterConfigs } from "../../src/admin/configs.js";
 import { commitOffsets, committedOffsets } from "../../src/admin/groups/groups.js";
 import { setCordoned, surveyBrokers } from "../../src/admin/moves/brokers.js";
 import { startMoves } from "../../src/admin/moves/moves.js";
@@ -108,6 +109,21 @@ test("a key stays deleted if its tombstone came and went between two backups", a
   await restored.cluster.stop();
   const again = await start(context, { dataDir: restored.dataDir, brokers: 3 });
   assert.deepEqual(await contents(again.cluster, "users"), ["0@1 stays=0", "0@3 new=2"]);
+});
+
+test("a restored topic is readable across the gaps of compaction, although it is no longer compacted", async (context) => {
+  const { cluster, admin } = await start(context, { topics: [{ name: "users", configs: COMPACTED }] });
+  for (const key of ["twice", "once", "twice", "thrice", "thrice", "thrice"])
+    await cluster.produce("users", [{ key, value: key }]);
+  await cluster.advance({ days: 1 });
+  await alterConfigs(admin, { type: "topic", name: "users" }, [{ name: "cleanup.policy", value: "delete" }]);
+  const store = new MemoryStore();
+  await createBackup(admin, store);
+  const expected = ["0@1 once=once", "0@2 twice=twice", "0@5 thrice=thrice"];
+  const restored = await restore(context, store);
+  assert.deepEqual(await contents(restored.cluster, "users"), expected);
+  await restored.cluster.stop();
+  assert.deepEqual(await contents((await start(context, { dataDir: restored.dataDir })).cluster, "users"), expected);
 });
 
 test("a key survives if compaction replaces it with a record beyond the cut", async (context) => {

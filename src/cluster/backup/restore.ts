@@ -11,6 +11,7 @@ import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 import { INDEX_CACHE } from "../../core/server/broker/tiered-topics.js";
 import { formatNode, type InitialVoters } from "../../core/server/format.js";
 import {
+  CLEANED_OFFSETS,
   HIGH_WATERMARKS,
   LogDirectory,
   RECOVERY_POINTS,
@@ -167,17 +168,26 @@ async function writeNode(backup: SavedCluster, restored: readonly MetadataRecord
   const ports = createNodePorts({ logLevel: "error", logFormat: "text", logDescriptor: 2 });
   const { restoredClusterId: clusterId, takenAt: timestamp, logs } = backup.manifest;
   formatNode({ ...layout, clusterId, timestamp, restored, release: RELEASE, ignoreFormatted: false }, ports);
-  const targets = layout.directories.map((path) => ({ path, bytes: 0, starts: [] as string[], ends: [] as string[] }));
+  const targets = layout.directories.map((path) => ({
+    path,
+    bytes: 0,
+    starts: [] as string[],
+    ends: [] as string[],
+    cleaned: [] as string[],
+  }));
   for (const log of logs.filter((each) => own.has(keyOf(each)))) {
     const target = targets.reduce((emptiest, each) => (each.bytes < emptiest.bytes ? each : emptiest));
-    const end = await writeLog(backup, log, join(target.path, nameOf(log)));
+    const { end, hasGaps } = await writeLog(backup, log, join(target.path, nameOf(log)));
     // Without this folder, a broker that lacks tiered storage would drop the remote records.
     if (backup.remotePartOf(log) !== null) await mkdir(join(target.path, INDEX_CACHE), { recursive: true });
     target.bytes += sizeOf(log.chunks) + 1;
     target.starts.push(`${log.topic} ${log.partition} ${log.start}`);
     target.ends.push(`${log.topic} ${log.partition} ${end}`);
+    // Brokers accept gaps only in a log that was compacted. A low offset lets compaction go over all of it again.
+    if (hasGaps) target.cleaned.push(`${log.topic} ${log.partition} ${Math.max(1, log.start)}`);
   }
-  for (const { path, starts, ends } of targets) {
+  for (const { path, starts, ends, cleaned } of targets) {
+    await replaceFileDurably(join(path, CLEANED_OFFSETS), formatCheckpoint(cleaned));
     await replaceFileDurably(join(path, START_OFFSETS), formatCheckpoint(starts));
     await replaceFileDurably(join(path, RECOVERY_POINTS), formatCheckpoint(ends));
     await replaceFileDurably(join(path, HIGH_WATERMARKS), formatCheckpoint(ends));
@@ -185,8 +195,8 @@ async function writeNode(backup: SavedCluster, restored: readonly MetadataRecord
   }
 }
 
-/** Writes one replica, and returns its end offset. */
-async function writeLog(backup: SavedCluster, log: SavedLog, directory: string): Promise<number> {
+/** Writes one replica. */
+async function writeLog(backup: SavedCluster, log: SavedLog, directory: string): Promise<SegmentWriter> {
   await mkdir(directory);
   const configured = backup.image.configs.byResource
     .get(configKey(ConfigResource.topic, log.topic))
@@ -209,5 +219,5 @@ async function writeLog(backup: SavedCluster, log: SavedLog, directory: string):
   }
   // This also syncs the names of the segments.
   await replaceFileDurably(join(directory, PARTITION_METADATA), encodePartitionMetadata(log.topicId));
-  return writer.end;
+  return writer;
 }

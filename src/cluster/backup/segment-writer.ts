@@ -10,6 +10,8 @@ const BUFFER_BYTES = 64 * 1024;
 export class SegmentWriter {
   /** Offset after the last batch. */
   end: number;
+  /** Whether compaction has removed batches. */
+  hasGaps = false;
   private readonly directory: string;
   private readonly segmentBytes: number;
   private readonly buffer = Buffer.allocUnsafe(BUFFER_BYTES);
@@ -39,6 +41,7 @@ export class SegmentWriter {
       this.buffered += batch.length;
     }
     segment.bytes += batch.length;
+    if (first > this.end) this.hasGaps = true;
     this.end = last + 1;
   }
 

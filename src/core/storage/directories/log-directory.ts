@@ -21,7 +21,7 @@ import type { LoadOptions } from "./recovery-plan.js";
 
 export const RECOVERY_POINTS = "recovery-point-offset-checkpoint";
 export const START_OFFSETS = "log-start-offset-checkpoint";
-const CLEANED_OFFSETS = "cleaner-offset-checkpoint";
+export const CLEANED_OFFSETS = "cleaner-offset-checkpoint";
 export const HIGH_WATERMARKS = "replication-offset-checkpoint";
 /**
  * File in which earlier releases kept each log's written point, after the boot id of the operating
