@@ -258,6 +258,31 @@ test("a topic that was compacted before it became tiered is read across its gaps
   for (let from = 0; from < 55; from++) assert.deepEqual(cluster.read(from).values.slice(from), values.slice(from));
 });
 
+test("a replica that copied a compacted log uploads it, although the log starts in a gap", () => {
+  const cluster = new TieredCluster({ nodes: 3, properties: { "log.cleaner.backoff.ms": "100" } });
+  const compacted = { "cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0", "min.insync.replicas": "1" };
+  cluster.createTopic({ ...compacted, "internal.segment.bytes": "10000" });
+  cluster.produce(2 * PER_SEGMENT + 1, { key: "same" });
+  cluster.run(10_000);
+  const moveTo = (id: number): void => {
+    const topics = [{ name: "t", partitions: [{ partitionIndex: 0, replicas: [id] }] }];
+    cluster.request(1, Apis.AlterPartitionReassignments, 0, { timeoutMs: 5000, topics });
+    cluster.until(() => cluster.partition().leader === id, 20_000, "the partition has moved");
+    cluster.run(100);
+  };
+  moveTo(2);
+  cluster.produce(2 * PER_SEGMENT, { key: "last" });
+  assert.equal(cluster.alter({ ...TIERED, "cleanup.policy": "delete" }), null);
+  const { values } = cluster.read(0);
+  assert.equal(values[0], undefined);
+  cluster.untilOffloaded(30);
+  cluster.kill(2);
+  cluster.restart(2);
+  assert.deepEqual(cluster.read(0).values, values);
+  moveTo(3);
+  assert.deepEqual(cluster.read(0).values, values);
+});
+
 test("a broker keeps its segments if their copies are not in its own store", () => {
   const cluster = new TieredCluster();
   cluster.createTopic({ ...TIERED, "local.retention.bytes": "-2" });

@@ -18,6 +18,22 @@ export function requireHistory(log: Log): void {
   log.markDamaged({ offset, reason: "missing bytes", expectedEnd: 0, detail });
 }
 
+/**
+ * Gives an epoch to the gap at the start of a log that was compacted before this replica copied it. Remote
+ * segments are found by epoch, and the lowest one stands for any that the gap may have had.
+ */
+export function* coverLeadingGap(log: Log): Task {
+  const { epochs, logStartOffset: startOffset } = log;
+  const { version } = epochs;
+  const [first] = epochs.entries;
+  if (first === undefined || first.startOffset <= startOffset || log.localLogStartOffset > startOffset) return;
+  const read = yield* readLocal(log, startOffset, first.startOffset);
+  const isGap = read.bytes === 0 || baseOffset(read.chunks[0], 0) >= first.startOffset;
+  release(read);
+  if (isGap && epochs.version === version && log.logStartOffset === startOffset)
+    epochs.replace([{ epoch: 0, startOffset }, ...epochs.entries.filter(({ epoch }) => epoch > 0)]);
+}
+
 /** Returns the producer state at offset `end`. If its snapshot is missing, an earlier one is brought up to date. */
 export function* producersAt(log: Log, end: number): Task<ProducerState> {
   const { truncations } = log;

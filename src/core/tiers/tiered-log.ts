@@ -7,7 +7,7 @@ import type { LogRead, OffsetLookup } from "../storage/log-read.js";
 import type { RemoteLog } from "../storage/remote-log.js";
 import { exceedsRetention } from "../storage/segment-lifecycle.js";
 import { FollowerRestart } from "./follower-restart.js";
-import { producersAt, requireHistory, saveProducers } from "./local-history.js";
+import { coverLeadingGap, producersAt, requireHistory, saveProducers } from "./local-history.js";
 import type { MetadataTopic } from "./metadata-topic.js";
 import { OffsetSearch } from "./offset-search.js";
 import type { ReadCache } from "./read-cache.js";
@@ -140,6 +140,7 @@ export class TieredLog implements RemoteLog {
     const { log, partition } = this;
     const { metadata } = this.parts;
     if (log.remote === this) requireHistory(log);
+    if (log.remote === this && log.damage === null && !log.isTruncating) yield* coverLeadingGap(log);
     yield* metadata.catchUp(metadata.indexOf(log), sinceMs);
     if (!partition.isUsable || log.isTruncating) return false;
     const retention = (): RemoteRetention => new RemoteRetention(partition, log, metadata.segmentsOf(log));
