@@ -157,7 +157,8 @@ function runMany(args: Arguments, count: number): number {
   if (summary.isTooQuiet) print("more than a quarter of the seeds were not counted");
   for (const name of summary.neverMet()) print(`never happened, but must happen in a batch: ${name}`);
   if (summary.failures.length > 0) {
-    print(`run one with: npm run sim -- --seed ${summary.failures[0].scenario.seed} --transcript`);
+    const features = `${args.tiered ? " --tiered" : ""}${args.directoryMoves ? " --directory-moves" : ""}`;
+    print(`run one with: npm run sim -- --seed ${summary.failures[0].scenario.seed}${features} --transcript`);
   }
   return summary.clean ? 0 : 1;
 }
@@ -195,7 +196,7 @@ exitOnClosedPipe();
 const args = parseArguments(process.argv.slice(2));
 if (typeof args === "string") {
   process.stderr.write(
-    `${args}\nusage: npm run sim -- --seed N [--transcript] [--shrink] [--open] | --seeds COUNT [--from N] | --planted NAME|list [--open]\n`,
+    `${args}\nusage: npm run sim -- --seed N [--transcript] [--shrink] [--open] | --seeds COUNT [--from N] | --planted NAME|list [--open]\n--tiered and --directory-moves add these features to seeds.\n`,
   );
   process.exitCode = 2;
 } else if (args.planted !== null) process.exitCode = runPlanted(args, args.planted);
