@@ -366,8 +366,6 @@ export class ClusterChecker {
       checker.fail(13, `node ${id} has fsynced ${shadow.flushed}, beyond the written end ${shadow.written}`);
     }
     shadow.start = log.localLogStartOffset;
-    if (log.logStartOffset >= shadow.restartedAt)
-      checker.forgottenBelow = Math.max(checker.forgottenBelow, shadow.restartedAt);
     if (partition.isLeader && (!tracked.wasLeader || tracked.leaderEpoch !== partition.leaderEpoch)) {
       this.onBecameLeader(state, tracked);
     }

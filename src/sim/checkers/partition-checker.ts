@@ -27,11 +27,6 @@ export class PartitionChecker {
   /** Highest end that any replica has had, including records that were truncated later. */
   highestEnd = 0;
   /**
-   * Offset below which the records were deleted before one replica could copy them. As in Apache Kafka, that
-   * replica cannot recognize a retry of them.
-   */
-  forgottenBelow = 0;
-  /**
    * Whether the partition may lose records, because there were more faults than its replication can
    * tolerate.
    */

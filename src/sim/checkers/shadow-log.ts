@@ -28,8 +28,6 @@ export class ShadowLog {
   highWatermark = 0;
   /** Number of times that the log was truncated or emptied. */
   truncationCount = 0;
-  /** Offset at which the log was last emptied. */
-  restartedAt = 0;
   /** How often the node may still start over with an empty log, because its replica was moved away. */
   allowedDeletions = 0;
 
@@ -69,7 +67,6 @@ export class ShadowLog {
   restartAt(offset: number): void {
     this.truncationCount++;
     this.batches.length = 0;
-    this.restartedAt = offset;
     this.start = offset;
     this.end = offset;
     this.written = offset;

@@ -46,11 +46,8 @@ export class StreamsChecker {
     }
   }
 
-  /** Called when a broker tells a member that it has not been fenced. */
-  onConfirmed(membership: Membership, sentUs: number, brokerId: number): void {
-    // As in Apache Kafka, a coordinator that is cut off answers heartbeats until it learns of its successor.
-    const partitions = this.world.checker.committed?.topics.byName.get(GROUP_COORDINATOR.topic)?.partitions ?? [];
-    if (partitions[GROUP_COORDINATOR.partitionOf(this.groupId, partitions.length)]?.leader !== brokerId) return;
+  /** Called when a member knows that it has not been fenced. */
+  onConfirmed(membership: Membership, sentUs: number): void {
     membership.confirmedUs = sentUs;
     if (this.isLogTainted) return;
     const overlap = this.overlaps.find(({ both, atUs }) => both.every(({ confirmedUs }) => confirmedUs > atUs));

@@ -97,8 +97,8 @@ export class History {
       if (!history.sent.has(value)) throw partitionViolation(history, 30, `${value} was acknowledged but never sent`);
       const valueOffset = offset < 0 ? -1 : offset + i;
       history.acknowledged.set(value, valueOffset);
-      const seenAt = history.offsetByValue.get(value) ?? -1;
-      if (!tainted && valueOffset >= 0 && seenAt >= (truth?.forgottenBelow ?? 0) && seenAt !== valueOffset) {
+      const seenAt = history.offsetByValue.get(value);
+      if (!tainted && valueOffset >= 0 && seenAt !== undefined && seenAt !== valueOffset) {
         throw partitionViolation(history, 16, `${value} was acknowledged at ${valueOffset} but is at ${seenAt}`);
       }
     });
@@ -120,7 +120,7 @@ export class History {
     if (!history.sent.has(value))
       throw partitionViolation(history, 30, `broker ${broker} serves ${value}, which was never sent`);
     const valueOffset = history.offsetByValue.get(value);
-    if (valueOffset !== undefined && valueOffset >= (truth?.forgottenBelow ?? 0)) {
+    if (valueOffset !== undefined) {
       throw partitionViolation(
         history,
         16,

@@ -32,7 +32,6 @@ export class StreamsMember {
   private readonly processId: string;
   private readonly unanswered: RunningTasks[] = [];
   private coordinator: BrokerLink | null = null;
-  private coordinatorId = -1;
   private membership: Membership;
   private epoch = 0;
   private assigned = NOTHING;
@@ -74,7 +73,6 @@ export class StreamsMember {
     if (this.coordinator === null) {
       const onFound = ({ nodeId }: { nodeId: number }) => {
         this.coordinator = client.link(nodeId);
-        this.coordinatorId = nodeId;
         this.onTimer();
       };
       client.findCoordinator(0, groupId, onFound, () => this.retry());
@@ -111,7 +109,7 @@ export class StreamsMember {
       this.retry();
       return;
     }
-    checker.onConfirmed(this.membership, sentUs, this.coordinatorId);
+    checker.onConfirmed(this.membership, sentUs);
     this.epoch = response.memberEpoch;
     this.reported = this.membership.tasks;
     if (activeTasks !== null)
