@@ -81,6 +81,7 @@ export interface OffsetDeleteResult {
 export class GroupCoordinator implements Coordinator {
   private readonly settings: GroupSettings;
   private readonly random: Random;
+  private readonly logs: CoordinatorPort;
   private readonly runtime: CoordinatorRuntime<GroupShard>;
 
   /** Creates the coordinator. It publishes each new state or generation of a group to `events`. */
@@ -95,6 +96,7 @@ export class GroupCoordinator implements Coordinator {
     const configs = new GroupConfigs(config);
     this.settings = settings;
     this.random = ports.random;
+    this.logs = logs;
     this.runtime = new CoordinatorRuntime(ports, logs, {
       topic: GROUP_COORDINATOR.topic,
       newShard: (context) => new GroupShard(context, settings, configs, events, types),
@@ -165,7 +167,7 @@ export class GroupCoordinator implements Coordinator {
       return;
     }
     let errorCode: number = ErrorCode.NONE;
-    this.write(
+    this.writeHeartbeat(
       request.groupId,
       (shard) => {
         errorCode = shard.heartbeat(request);
@@ -332,7 +334,7 @@ export class GroupCoordinator implements Coordinator {
       return;
     }
     let response: ConsumerHeartbeatResponse = {};
-    this.write(
+    this.writeHeartbeat(
       request.groupId,
       (shard) =>
         shard.manager(ConsumerGroups).heartbeat(client, identified, (result) => {
@@ -412,6 +414,23 @@ export class GroupCoordinator implements Coordinator {
   ): void {
     const operation: ShardOperation<GroupShard> = { decide, onCommitted, onFailed };
     this.runtime.write(this.partitionFor(groupId), operation);
+  }
+
+  /**
+   * Like `write`, but fails with NOT_COORDINATOR while this broker is isolated. Most heartbeats write
+   * nothing, so they would keep a member here while a new coordinator reassigns its partitions.
+   */
+  writeHeartbeat(
+    groupId: string,
+    decide: (shard: GroupShard) => CoordinatorResult,
+    onCommitted: () => void,
+    onFailed: (error: number) => void,
+  ): void {
+    const confirm = (): void => {
+      if (this.logs.isActiveLeader(GROUP_COORDINATOR.topic, this.partitionFor(groupId))) onCommitted();
+      else onFailed(ErrorCode.NOT_COORDINATOR);
+    };
+    this.write(groupId, decide, confirm, onFailed);
   }
 }
 

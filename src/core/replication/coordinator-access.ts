@@ -109,6 +109,10 @@ export class CoordinatorAccess implements CoordinatorPort {
     return partition.isr.length < partition.effectiveMinIsr ? ErrorCode.NOT_ENOUGH_REPLICAS : ErrorCode.NONE;
   }
 
+  isActiveLeader(topic: string, index: number): boolean {
+    return this.manager.partition(topic, index)?.isActiveLeader === true;
+  }
+
   maxBatchBytes(topic: string, index: number): number {
     const log = this.manager.partition(topic, index)?.log;
     return log === undefined || log === null ? 0 : Math.min(log.config.maxMessageBytes, log.config.segmentBytes);

@@ -6,7 +6,12 @@ import { Rejection } from "../groups/modern/rejection.js";
 import { ShareGroup } from "../groups/share/group.js";
 import { heartbeatRejection } from "../groups/share/heartbeat.js";
 import { groupEpochRecord, stateTopicsRecord } from "../groups/share/records.js";
-import { type Initialization, ShareGroups, type ShareHeartbeatResponse } from "../groups/share/share-groups.js";
+import {
+  type HeartbeatOutcome,
+  type Initialization,
+  ShareGroups,
+  type ShareHeartbeatResponse,
+} from "../groups/share/share-groups.js";
 import {
   listedTopicIds,
   otherPartitions,
@@ -68,15 +73,20 @@ export class ShareGroupService {
       reply(rejection);
       return;
     }
-    this.decide(
+    let outcome: HeartbeatOutcome;
+    this.groups.writeHeartbeat(
       groupId,
-      (manager) => manager.heartbeat(client, request),
-      ({ response, initialization }) => {
+      (shard) => {
+        outcome = shard.manager(ShareGroups).heartbeat(client, request);
+        return outcome.result;
+      },
+      () => {
+        const { response, initialization } = outcome;
         reply(response);
         // Each heartbeat asks for the missing partitions, so a failed initialization is retried.
         if (initialization !== null && !this.initializing.has(groupId)) this.initialize(groupId, initialization, false);
       },
-      reply,
+      (error) => reply(rejectionOf(error)),
     );
   }
 
@@ -225,21 +235,15 @@ export class ShareGroupService {
     onCommitted: (plan: Plan) => void,
     onRejected: (rejection: Rejection) => void,
   ): void {
-    const decide = (manager: ShareGroups) => {
+    if (groupId === "") {
+      onRejected(rejectionOf(ErrorCode.INVALID_GROUP_ID));
+      return;
+    }
+    const decide = (manager: ShareGroups): Plan | Rejection => {
       const group = manager.find(groupId, creates);
       if (group instanceof Rejection) return group;
       return group.isEmpty ? plan(group) : new Rejection(ErrorCode.NON_EMPTY_GROUP, "The group is not empty.");
     };
-    if (groupId === "") onRejected(rejectionOf(ErrorCode.INVALID_GROUP_ID));
-    else this.decide(groupId, decide, onCommitted, onRejected);
-  }
-
-  private decide<Plan extends { readonly result: CoordinatorResult }>(
-    groupId: string,
-    decide: (manager: ShareGroups) => Plan | Rejection,
-    onCommitted: (plan: Plan) => void,
-    onRejected: (rejection: Rejection) => void,
-  ): void {
     let decided: Plan | Rejection;
     this.groups.write(
       groupId,

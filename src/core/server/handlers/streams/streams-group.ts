@@ -39,7 +39,7 @@ export const streamsGroupHeartbeat: Handler = handler({
       return;
     }
     let outcome: HeartbeatOutcome;
-    scope.groups.write(
+    scope.groups.writeHeartbeat(
       body.groupId,
       (shard) => {
         outcome = shard.manager(StreamsGroups).heartbeat(groupClient(request), body);

@@ -1,0 +1,91 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { ErrorCode, errorName } from "../../src/core/protocol/errors.js";
+import { startCluster } from "./silence-stories.js";
+import type { SimulatedCluster } from "./simulated-cluster.js";
+
+const groupId = "shop";
+const memberId = "bWVtYmVyLW9mLXRoZS1zaG9w";
+
+/** Joins the group on a broker, and returns a function that sends the member's next heartbeat there. */
+type Join = (cluster: SimulatedCluster, broker: number) => () => number;
+
+function modernMember(send: (memberEpoch: number) => { errorCode: number; memberEpoch: number }): () => number {
+  let epoch = 0;
+  return () => {
+    const { errorCode, memberEpoch } = send(epoch);
+    if (errorCode === ErrorCode.NONE) epoch = memberEpoch;
+    return errorCode;
+  };
+}
+
+const MEMBERS: Record<string, Join> = {
+  classic(cluster, broker) {
+    const protocols = [{ name: "range", metadata: new Uint8Array(0) }];
+    const request = { groupId, sessionTimeoutMs: 45_000, rebalanceTimeoutMs: 45_000, protocolType: "test", protocols };
+    const { memberId, generationId } = cluster.request(broker, Apis.JoinGroup, 3, request);
+    const member = { groupId, memberId, generationId };
+    cluster.request(broker, Apis.SyncGroup, 3, member);
+    return () => cluster.request(broker, Apis.Heartbeat, 4, member).errorCode;
+  },
+  consumer: (cluster, broker) =>
+    modernMember((memberEpoch) => {
+      const joining = { rebalanceTimeoutMs: 45_000, subscribedTopicNames: ["orders"], topicPartitions: [] };
+      const request = { groupId, memberId, memberEpoch, ...(memberEpoch === 0 ? joining : {}) };
+      return cluster.request(broker, Apis.ConsumerGroupHeartbeat, 1, request);
+    }),
+  share: (cluster, broker) =>
+    modernMember((memberEpoch) => {
+      const request = { groupId, memberId, memberEpoch, subscribedTopicNames: ["orders"] };
+      return cluster.request(broker, Apis.ShareGroupHeartbeat, 1, request);
+    }),
+  streams: (cluster, broker) =>
+    modernMember((memberEpoch) => {
+      const topology = { subtopologies: [{ subtopologyId: "0", sourceTopics: ["orders"] }] };
+      const tasks = { activeTasks: [], standbyTasks: [], warmupTasks: [] };
+      const joining = { rebalanceTimeoutMs: 45_000, processId: "process", topology, ...tasks };
+      const request = { groupId, memberId, memberEpoch, ...(memberEpoch === 0 ? joining : {}) };
+      return cluster.request(broker, Apis.StreamsGroupHeartbeat, 0, request);
+    }),
+};
+
+function coordinatorSeenBy(cluster: SimulatedCluster, broker: number): number {
+  return cluster.request(broker, Apis.FindCoordinator, 4, { coordinatorKeys: [groupId] }).coordinators[0].nodeId;
+}
+
+/** Starts a cluster with a member whose heartbeats no longer change the group. */
+function startMember(join: Join, options = {}) {
+  const cluster = startCluster(options);
+  const [first] = cluster.brokerIds;
+  cluster.until(() => coordinatorSeenBy(cluster, first) >= 0, 5000, "there is a coordinator");
+  cluster.run(1000);
+  const coordinator = coordinatorSeenBy(cluster, first);
+  const heartbeat = join(cluster, coordinator);
+  for (let i = 0; i < 6; i++) {
+    assert.equal(errorName(heartbeat()), "NONE");
+    cluster.run(1000);
+  }
+  return { cluster, coordinator, heartbeat };
+}
+
+for (const [type, join] of Object.entries(MEMBERS)) {
+  test(`a coordinator that was replaced while isolated redirects a member of a ${type} group`, () => {
+    const { cluster, coordinator, heartbeat } = startMember(join);
+    const others = cluster.ids.filter((id) => id !== coordinator);
+    for (const other of others) {
+      cluster.cut(coordinator, other);
+      cluster.cut(other, coordinator);
+    }
+    const isReplaced = () => others.includes(coordinatorSeenBy(cluster, others[0]));
+    cluster.until(isReplaced, 5000, "another broker coordinates");
+    assert.equal(errorName(heartbeat()), "NOT_COORDINATOR");
+  });
+}
+
+test("a coordinator that reaches its followers answers heartbeats while all controllers are down", () => {
+  const { cluster, heartbeat } = startMember(MEMBERS.consumer, { nodes: 6, controllers: 3 });
+  for (const id of [1, 2, 3]) cluster.kill(id);
+  cluster.run(5000);
+  assert.equal(errorName(heartbeat()), "NONE");
+});
