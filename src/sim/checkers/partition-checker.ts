@@ -27,6 +27,11 @@ export class PartitionChecker {
   /** Highest end that any replica has had, including records that were truncated later. */
   highestEnd = 0;
   /**
+   * Offset below which records were deleted before a later leader had copied them. As in Apache Kafka, that
+   * leader cannot recognize a retry of them (test/interop/deleted-batches.test.ts).
+   */
+  forgottenBelow = 0;
+  /**
    * Whether the partition may lose records, because there were more faults than its replication can
    * tolerate.
    */

@@ -98,7 +98,7 @@ export class History {
       const valueOffset = offset < 0 ? -1 : offset + i;
       history.acknowledged.set(value, valueOffset);
       const seenAt = history.offsetByValue.get(value);
-      if (!tainted && valueOffset >= 0 && seenAt !== undefined && seenAt !== valueOffset) {
+      if (!tainted && valueOffset >= 0 && isDuplicate(truth, seenAt, valueOffset)) {
         throw partitionViolation(history, 16, `${value} was acknowledged at ${valueOffset} but is at ${seenAt}`);
       }
     });
@@ -120,7 +120,7 @@ export class History {
     if (!history.sent.has(value))
       throw partitionViolation(history, 30, `broker ${broker} serves ${value}, which was never sent`);
     const valueOffset = history.offsetByValue.get(value);
-    if (valueOffset !== undefined) {
+    if (isDuplicate(truth, valueOffset, offset)) {
       throw partitionViolation(
         history,
         16,
@@ -225,6 +225,11 @@ export class History {
       last.set(lane, number);
     }
   }
+}
+
+/** Returns whether a value has two offsets although every leader could have recognized its retry. */
+function isDuplicate(truth: PartitionChecker | null, seenAt: number | undefined, offset: number): boolean {
+  return seenAt !== undefined && seenAt !== offset && Math.min(seenAt, offset) >= (truth?.forgottenBelow ?? 0);
 }
 
 function partitionViolation(history: PartitionHistory, invariant: number, what: string): Violation {
