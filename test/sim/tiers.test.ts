@@ -197,6 +197,25 @@ test("an idle partition is uploaded after segment.ms", () => {
   assert.ok(elapsedMs > 4900);
 });
 
+test("a new leader repeats an interrupted upload, even if its own segment is not due", () => {
+  const cluster = new TieredCluster({ nodes: 3 });
+  cluster.createTopic({ ...TIERED, "segment.ms": "2000" }, [1, 2]);
+  cluster.produce(3);
+  cluster.store.isDown = true;
+  cluster.until(() => cluster.log().activeSegment.baseOffset === 3, 20_000, "the leader has closed its segment");
+  cluster.alter({ "segment.ms": "86400000" });
+  cluster.store.isDown = false;
+  cluster.store.onChange = (nodeId, uploaded) => {
+    if (nodeId === 1 && uploaded !== null) for (const other of [2, 3]) cluster.cut(1, other);
+  };
+  cluster.until(() => cluster.stored.length > 0, 20_000, "the store has objects that no broker can report");
+  const interrupted = cluster.stored[0].info.id;
+  cluster.kill(1);
+  cluster.run(10_000);
+  assert.equal(cluster.offsetFor(LATEST_TIERED), 2);
+  assert.deepEqual([startsInStore(cluster), cluster.store.segments.has(interrupted)], [[0], false]);
+});
+
 test("a leader whose clock is days ahead goes on uploading, and deletes nothing by age", () => {
   const cluster = new TieredCluster({ nodes: 3 });
   cluster.createTopic(TIERED, [1], "first");
@@ -295,6 +314,47 @@ test("a broker keeps its segments if their copies are not in its own store", () 
   cluster.run(10_000);
   cluster.assertReadable();
   assert.match(cluster.transcript(), /will be retried.*no such object/);
+});
+
+test("a leader uploads nothing to a store that lacks its remote records, and says so", () => {
+  const remedies: Record<string, (cluster: TieredCluster, restore: () => void) => number> = {
+    "the store is corrected": (_, restore) => {
+      restore();
+      return 0;
+    },
+    "the records are given up": (cluster) => {
+      cluster.deleteRecords(30);
+      return 30;
+    },
+  };
+  for (const [name, remedy] of Object.entries(remedies)) {
+    const cluster = offloaded();
+    cluster.shutdown(1);
+    const { segments, objects } = cluster.store;
+    const kept = [...segments];
+    segments.clear();
+    objects.clear();
+    cluster.restart(1);
+    cluster.produce(PER_SEGMENT);
+    cluster.run(5000);
+    assert.deepEqual(startsInStore(cluster), [], name);
+    assert.match(cluster.transcript(), /topic=t .*\/remote lacks the first and the last .* 0 to 29.*key\.prefix/);
+    const start = remedy(cluster, () => {
+      for (const [id, segment] of kept) segments.set(id, segment);
+    });
+    cluster.untilOffloaded(40);
+    cluster.assertReadable(start);
+  }
+});
+
+test("uploads continue after a restart if only the oldest remote segment is missing", () => {
+  const cluster = offloaded();
+  cluster.shutdown(1);
+  cluster.store.segments.delete(cluster.stored[0].info.id);
+  cluster.restart(1);
+  cluster.produce(PER_SEGMENT);
+  cluster.untilOffloaded(40);
+  assert.deepEqual(startsInStore(cluster), [10, 20, 30]);
 });
 
 test("a broker without tiered storage refuses its tiered topics, and serves them again with it", () => {

@@ -17,7 +17,8 @@ import { countedSizes, RemoteRetention } from "./remote-retention.js";
 import { batchesOf, logFolder } from "./saved/format.js";
 import type { StateWriter } from "./saved/state-writer.js";
 import { SegmentCopier } from "./segment-copier.js";
-import { eventsOf } from "./segment-events.js";
+import { eventsOf, SegmentState } from "./segment-events.js";
+import { requireOwnSegments } from "./store-check.js";
 import { attempt, inStore, type Task, TierError } from "./tasks.js";
 import type { TierContext } from "./tier-context.js";
 
@@ -55,6 +56,8 @@ export class TieredLog implements RemoteLog {
   private problem: string | null = null;
   /** Identifies the last state that this broker saved for a recovery. */
   private saved = "";
+  /** Whether the store is known to be the one that has this log's remote records. */
+  private isStoreChecked = false;
 
   constructor(parts: TierParts, partition: Partition, log: Log, values: TopicSettings) {
     this.parts = parts;
@@ -157,8 +160,13 @@ export class TieredLog implements RemoteLog {
 
   /** Returns the number of segments that were copied. */
   private *copy(): Task<number> {
-    const { partition } = this;
+    const { log, partition } = this;
+    const { context, metadata } = this.parts;
     let copies = 0;
+    if (partition.isActiveLeader && !this.isStoreChecked) {
+      yield* requireOwnSegments(context.store, log, metadata.segmentsOf(log));
+      this.isStoreChecked = true;
+    }
     if (partition.isActiveLeader && this.isCopying) this.rollIfDue();
     while (copies < COPIES_PER_TURN && partition.isActiveLeader && this.isCopying) {
       if (!(yield* this.copier.copyFrom(this.copiedEnd))) break;
@@ -195,8 +203,20 @@ export class TieredLog implements RemoteLog {
     if (active.size === 0 || log.isTruncating) return;
     log.guard(() => {
       const ageMs = (): number => clock.wallMs() - clock.clusterTimeOf(active.retentionTimestamp());
-      if (clock.wallMs() >= active.rollTimeMs(log.config, clock) || this.exceedsLocalRetention(ageMs, 0)) log.roll();
+      const isOld = clock.wallMs() >= active.rollTimeMs(log.config, clock) || this.exceedsLocalRetention(ageMs, 0);
+      if (isOld || this.hasInterruptedCopy) log.roll();
     });
+  }
+
+  /** Whether a former leader's unfinished copy ends in the active segment. Its objects stay until a copy replaces it. */
+  private get hasInterruptedCopy(): boolean {
+    const { log } = this;
+    return [...this.parts.metadata.segmentsOf(log).byId.values()].some(
+      ({ state, endOffset }) =>
+        state === SegmentState.COPY_STARTED &&
+        endOffset >= log.activeSegment.baseOffset &&
+        endOffset < log.appendEndOffset,
+    );
   }
 
   /**
