@@ -21,6 +21,11 @@ export async function confirmLoss(): Promise<boolean> {
   }
 }
 
+/** Returns whether `confirmPlan` can succeed. */
+export function canConfirm({ yes }: { yes?: boolean }): boolean {
+  return yes === true || process.stdin.isTTY === true;
+}
+
 /**
  * Asks for confirmation of a plan that the caller has printed to standard output, unless --yes is
  * given. Throws a `Failure` if the user does not agree.

@@ -60,6 +60,7 @@ test("options that need separate processes are rejected with --in-process", asyn
   for (const option of [
     ["--data-dir", cli.scratch],
     ["--secure"],
+    ["--set", "remote.log.storage.system.enable=true", "--set", `rsm.config.dir=${cli.scratch}`],
     ["--advertise", "host.example", "--allow-plaintext"],
   ]) {
     const { code, stderr } = await cli.run(["exec", "--in-process", ...option, "--", "true"]);

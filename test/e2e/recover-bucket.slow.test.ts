@@ -82,6 +82,7 @@ test("a cluster of `up` is recovered despite a missing segment and a killed atte
   cpSync(join(folder, second), join(cli.scratch, second));
   rmSync(join(folder, second));
   await assertFails([...fromStore, "--data-dir", lostDir, "--yes"], 1, /is not empty/);
+  await assertFails([...fromStore, "--data-dir", dataDir], 2, /^(?!.*Watching).*there is no terminal/s);
   mkdirSync(dataDir);
   const killed = cli.start(["recover", ...fromStore, "--data-dir", dataDir, "--yes"]);
   // The command is stopped once it writes, unless it is too fast for that.

@@ -8,6 +8,7 @@ import { wallMs } from "../../runtime/time/real-time.js";
 import { note } from "../output/output.js";
 import type { StopSignals } from "./stop-signals.js";
 
+const TIERED_STORAGE = "remote.log.storage.system.enable";
 /** Default timeout for starting in-process brokers, in ms. */
 const READY_TIMEOUT_MS = 30_000;
 
@@ -25,6 +26,7 @@ export async function startInProcess(
     shape.dataDir !== null && "--data-dir",
     shape.engine !== "holdfast" && `--engine ${shape.engine}`,
     shape.secure && "--secure",
+    properties[TIERED_STORAGE]?.trim().toLowerCase() === "true" && `--set ${TIERED_STORAGE}=true`,
     shape.respawn && "--restart",
     shape.advertise.length > 0 && "--listen, --advertise or --docker",
   ].find((each) => typeof each === "string");

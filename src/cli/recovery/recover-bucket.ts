@@ -8,7 +8,7 @@ import { nameOf } from "../../core/base/topic-partition.js";
 import { storeOf } from "../../runtime/tiers/store.js";
 import { setTimeout, wallMs } from "../../runtime/time/real-time.js";
 import { chooseTarget } from "../backup/target.js";
-import { confirmPlan } from "../confirm.js";
+import { canConfirm, confirmPlan } from "../confirm.js";
 import { withCommandPrefix } from "../invocation.js";
 import { printable } from "../output/damage-text.js";
 import { counted, note, print, printJson, table } from "../output/output.js";
@@ -32,7 +32,7 @@ export async function recoverFromBucket(options: BucketOptions): Promise<void> {
   let reportedMs = wallMs();
   const recovery = await prepareRecovery(store, {
     nodeId: target?.node?.nodeId ?? null,
-    isDryRun: target === null,
+    isDryRun: target === null || !canConfirm(options),
     pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
     onWatch: (ms) => note(`The store was written recently. Watching it for ${Math.round(ms / 1000)} s.`),
     onProgress(done, total) {
