@@ -13,6 +13,9 @@ import type { Program, SimNode } from "./sim-node.js";
 import type { History } from "./workload/history.js";
 import type { EarlierClients, Workload } from "./workload/workload.js";
 
+/** Longest time by which a run is extended for the producers' backlog, in ms. */
+const MAX_DRAIN_MS = 10_000;
+
 /**
  * The replaceable components of a `World`. `productionParts` returns the ones for the production
  * broker.
@@ -70,6 +73,8 @@ export class World extends ScenarioCluster implements SimulationObserver {
       }
       this.checker.start();
       simulation.runUntil(scenario.endMs * 1000);
+      for (let ms = 1; ms <= MAX_DRAIN_MS && this.workload.isDraining; ms++)
+        simulation.runUntil((scenario.endMs + ms) * 1000);
       this.workload.finish();
       this.checker.finish();
     } catch (error) {

@@ -436,6 +436,7 @@ export class ClusterChecker {
     for (const member of counted) if (this.world.nodes[member - 1].damaged) counted.delete(member);
     counted.add(id);
     checker.onLeaderHighWatermark(id, to, partition.leaderEpoch, counted, this.world.scenario.ackAfter === "fsync");
+    checker.committedAtUs = this.world.simulation.nowUs;
     this.world.count("high watermark advanced");
     this.pendingMemberChecks.push(tracked);
   }

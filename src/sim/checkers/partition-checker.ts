@@ -43,6 +43,8 @@ export class PartitionChecker {
   truncations = 0;
   /** Virtual time at which a deposed leader last acted as leader, in µs; −1 if none ever did. */
   deposedAtUs = -1;
+  /** Virtual time at which the true high watermark last advanced, in µs. */
+  committedAtUs = 0;
   private checkedTruncationCount = -1;
 
   constructor(name: string) {

@@ -27,6 +27,8 @@ const TARGET_BATCHES = 545;
 const FIRST_BATCH_US = 1_000_000;
 /** Time between the last batch and the end of the run, in µs. */
 const LAST_BATCH_US = 7_500_000;
+/** Time that the consumers get to read the last commit and to commit their positions, in µs. */
+const READ_US = 4_000_000;
 
 /** The client state that is carried over to a restored cluster. */
 export interface EarlierClients {
@@ -350,6 +352,15 @@ export class Workload {
     this.run(() => {
       for (const reader of this.verifiers) reader.poll();
     });
+  }
+
+  /** Whether the producers had a backlog until recently, so that the consumers need more time. */
+  get isDraining(): boolean {
+    const { checker, simulation } = this.world;
+    return this.verifiers.some(
+      ({ topic, partition }) =>
+        simulation.nowUs - (checker.checkerNamed(topic, partition)?.committedAtUs ?? 0) < READ_US,
+    );
   }
 
   /**
