@@ -3,6 +3,8 @@ import { test } from "node:test";
 import { SeededRandom } from "../../src/core/base/random.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { ErrorCode } from "../../src/core/protocol/errors.js";
+import type { Partition } from "../../src/core/replication/partition.js";
+import type { ReplicaManager } from "../../src/core/replication/replica-manager.js";
 import { RemoteSegments, type Span } from "../../src/core/tiers/remote-segments.js";
 import { START_WALL_MS } from "../../src/sim/kernel/simulation.js";
 import { replaceMethod } from "../../src/sim/planted/plant.js";
@@ -402,6 +404,29 @@ function afterUncleanElection(): TieredCluster {
   cluster.untilOffloaded(20);
   return cluster;
 }
+
+test("a damaged follower of an idle partition stays damaged and out of the ISR until it has all records", () => {
+  for (const configs of [TIERED, {}]) {
+    const cluster = new TieredCluster({ nodes: 3 });
+    cluster.createTopic(configs, [1, 2, 3]);
+    cluster.produce(3.5 * PER_SEGMENT);
+    cluster.run(5000);
+    cluster.store.latencyMs = 300;
+    const damage = { offset: 5, reason: "bad bytes", expectedEnd: 35, detail: "a test" } as const;
+    cluster.runOn(3, () => cluster.log(3).markDamaged(damage));
+    const isInSync = () => cluster.partition().isr.includes(3);
+    const isRepaired = () => {
+      // The follower checks its damage after each change in the metadata and each repair, at any time.
+      const replicas = cluster.node(3).replicas as ReplicaManager;
+      cluster.runOn(3, () => replicas.onChanged(replicas.partition("t", 0) as Partition));
+      return cluster.log(3).damage === null;
+    };
+    cluster.until(() => !isInSync(), 5000, "the follower has left the ISR");
+    cluster.until(() => isInSync() || isRepaired(), 5000, "the follower is repaired");
+    assert.deepEqual([isRepaired(), cluster.log(3).appendEndOffset], [true, 35]);
+    cluster.until(isInSync, 5000, "the follower is back in the ISR");
+  }
+});
 
 test("after an unclean election, no replica serves the former leader's remote records", () => {
   const cluster = afterUncleanElection();

@@ -1,4 +1,6 @@
+import { DIRECTORY_LOST } from "../base/uuid.js";
 import { RECOVERING } from "../metadata/image.js";
+import { directoryOf } from "../metadata/partition.js";
 import type { Log } from "../storage/log.js";
 import type { Partition } from "./partition.js";
 import type { RemoteReplica } from "./remote-replica.js";
@@ -7,10 +9,12 @@ import type { RemoteReplica } from "./remote-replica.js";
  * Returns whether a follower may join the ISR. Its broker must be unfenced, responsive and not
  * shutting down, and must not have restarted since the follower's last fetch.
  */
-function canJoin({ manager }: Partition, { brokerId, brokerEpoch }: RemoteReplica): boolean {
+function canJoin({ manager, image }: Partition, { brokerId, brokerEpoch }: RemoteReplica): boolean {
   const broker = manager.image.cluster.brokers.get(brokerId);
   if (broker === undefined || broker.fenced || broker.inControlledShutdown) return false;
   if (manager.followers.isSilent(brokerId)) return false;
+  // The last fetch of a damaged replica may be from before it found the damage.
+  if (directoryOf(image, brokerId) === DIRECTORY_LOST) return false;
   return brokerEpoch === -1 || brokerEpoch === broker.epoch;
 }
 

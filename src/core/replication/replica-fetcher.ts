@@ -568,6 +568,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     };
     fetchState.witnessOffset = -1;
     fetchState.isResetting = true;
+    fetchState.isCaughtUp = false;
     if (remote !== null) remote.restartFollower(done);
     else {
       const fields = { topic, partition };
@@ -607,7 +608,10 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
 
   private applyData(fetchState: PartitionFetchState, log: Log, data: FetchedPartition): void {
     const { partition } = fetchState;
-    if (log.damage !== null) truncateDamage(partition, log);
+    if (log.damage !== null && log.damage !== partition.truncatedDamage) {
+      fetchState.isCaughtUp = false;
+      truncateDamage(partition, log);
+    }
     if (data.records !== null && data.records.length > 0 && this.admit(fetchState, log, data.records.length)) {
       if (fetchState.isCaughtUp) this.isBusy = true;
       const before = log.appendEndOffset;
