@@ -454,7 +454,6 @@ export class ClusterChecker {
   }
 
   private sweep(): void {
-    for (const checker of this.partitions.values()) checker.checkExistence();
     this.metadata.sweep();
     this.compareProducers();
     for (const { node, probe } of this.states) {
@@ -469,7 +468,9 @@ export class ClusterChecker {
     if (image === null) return;
     for (const topic of image.topics.byId.values()) {
       for (const partition of topic.partitions) {
-        this.images.checkMembers(this.checkerOf(topic.id, topic.name, partition.index), partition);
+        const checker = this.checkerOf(topic.id, topic.name, partition.index);
+        checker.checkExistence();
+        this.images.checkMembers(checker, partition);
       }
     }
   }
