@@ -611,6 +611,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     if (log.damage !== null && log.damage !== partition.truncatedDamage) {
       fetchState.isCaughtUp = false;
       truncateDamage(partition, log);
+      // Damaged bytes can move the end below the fetch offset. The response would then leave a gap.
+      if (log.appendEndOffset < fetchState.sentOffset) return;
     }
     if (data.records !== null && data.records.length > 0 && this.admit(fetchState, log, data.records.length)) {
       if (fetchState.isCaughtUp) this.isBusy = true;

@@ -236,7 +236,9 @@ function findTruncationPoint(log: Log, segment: Segment, offset: number): { posi
   );
   while (scan.next()) {
     if (lastOffset(scan.bytes, scan.at) >= offset) {
-      return { position: scan.position, endOffset: Math.min(offset, baseOffset(scan.bytes, scan.at)) };
+      const first = baseOffset(scan.bytes, scan.at);
+      // A batch that starts below its segment is damage, and says nothing about this log's offsets.
+      return { position: scan.position, endOffset: first < segment.baseOffset ? offset : Math.min(offset, first) };
     }
   }
   return { position: scan.nextPosition, endOffset: offset };

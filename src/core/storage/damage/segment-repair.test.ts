@@ -71,6 +71,29 @@ for (const others of [[], ["/data/holdfast.inventory"]]) {
   });
 }
 
+test("a truncation within a hole does not take its end from the batches of another log", () => {
+  const other = openLog();
+  appendTexts(other.log, ...Array.from({ length: 40 }, String));
+  other.ports.settle();
+  const opened = restartedLog(({ ports, log }) =>
+    ports.disk.writeFileAtomicallySync(
+      log.segments.all[1].path,
+      other.ports.disk.readFile(other.log.activeSegment.path),
+    ),
+  );
+  const { ports, log } = opened;
+  const { baseOffset } = log.segments.all[1];
+  assert.equal(readNow(ports, log, baseOffset).error, ErrorCode.CORRUPT_MESSAGE);
+  log.truncateTo(baseOffset + 2);
+  ports.settle();
+  assert.equal(log.appendEndOffset, baseOffset + 2);
+  assert.equal(repair(opened, intactSource([])), true);
+  assert.deepEqual(
+    offsetsOf(readNow(ports, log, baseOffset)).flat(),
+    [0, 0, 1, 1].map((delta) => baseOffset + delta),
+  );
+});
+
 test("a hole that nobody can fill changes nothing until its records are given up", () => {
   const opened = restartedLog((closed) => flipInThirdBatch(closed, 70));
   const { ports, log } = opened;
