@@ -83,6 +83,43 @@ for (const [type, join] of Object.entries(MEMBERS)) {
   });
 }
 
+/** Pauses the coordinator until it is replaced. Returns the other brokers. */
+function pauseUntilReplaced(cluster: SimulatedCluster, coordinator: number): number[] {
+  const others = cluster.ids.filter((id) => id !== coordinator);
+  cluster.pause(coordinator);
+  cluster.run(3000);
+  assert.ok(others.includes(coordinatorSeenBy(cluster, others[0])));
+  return others;
+}
+
+test("a coordinator that resumes after a pause confirms no member before it has learned of its successor", () => {
+  const { cluster, coordinator, heartbeat } = startMember(MEMBERS.consumer);
+  pauseUntilReplaced(cluster, coordinator);
+  cluster.resume(coordinator);
+  for (const endMs = cluster.nowMs + 2000; cluster.nowMs < endMs; )
+    assert.equal(errorName(heartbeat()), "NOT_COORDINATOR");
+});
+
+test("a coordinator that was replaced during a pause does not take a voter's later death as reassurance", () => {
+  const { cluster, coordinator, heartbeat } = startMember(MEMBERS.consumer);
+  const [dead, unreachable] = pauseUntilReplaced(cluster, coordinator);
+  cluster.kill(dead);
+  cluster.cut(coordinator, unreachable);
+  cluster.cut(unreachable, coordinator);
+  cluster.resume(coordinator);
+  cluster.run(3000);
+  assert.equal(errorName(heartbeat()), "NOT_COORDINATOR");
+});
+
+test("a coordinator answers heartbeats after all other brokers have died", () => {
+  const { cluster, coordinator, heartbeat } = startMember(MEMBERS.consumer);
+  for (const id of cluster.ids) if (id !== coordinator) cluster.kill(id);
+  for (let i = 0; i < 20; i++) {
+    cluster.run(1000);
+    assert.equal(errorName(heartbeat()), "NONE");
+  }
+});
+
 test("a coordinator that reaches its followers answers heartbeats while all controllers are down", () => {
   const { cluster, heartbeat } = startMember(MEMBERS.consumer, { nodes: 6, controllers: 3 });
   for (const id of [1, 2, 3]) cluster.kill(id);

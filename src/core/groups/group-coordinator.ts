@@ -427,8 +427,9 @@ export class GroupCoordinator implements Coordinator {
     onFailed: (error: number) => void,
   ): void {
     const confirm = (): void => {
-      if (this.logs.isActiveLeader(GROUP_COORDINATOR.topic, this.partitionFor(groupId))) onCommitted();
-      else onFailed(ErrorCode.NOT_COORDINATOR);
+      if (this.logs.mayBeReplaced(GROUP_COORDINATOR.topic, this.partitionFor(groupId)))
+        onFailed(ErrorCode.NOT_COORDINATOR);
+      else onCommitted();
     };
     this.write(groupId, decide, confirm, onFailed);
   }

@@ -24,6 +24,8 @@ export class QuorumContact {
   /** Shortest silence that counts as lost contact, in ms. */
   private readonly isolatedMs: number;
   private contactAt: Moment;
+  /** Time at which the last long silence ended, in monotonic ms. */
+  private restoredMs: number = Number.NEGATIVE_INFINITY;
   /** Voters whose processes are down, with the time when each was last found to be down. */
   private readonly downVoters = new Map<number, Moment>();
 
@@ -41,31 +43,48 @@ export class QuorumContact {
     // Lost contact does not matter if no other node can become the leader, which is the case when
     // the other running voters are not a majority.
     if (state.name === "leader" && state.followers.size === 0) return 0;
-    if (this.isMajorityDown) return 0;
+    if (this.downVoters.size > 0 && this.otherVoters < this.quorum.voters.majority) return 0;
     return elapsedMs(this.clock, this.contactAt);
+  }
+
+  /**
+   * Whether other nodes may act on metadata that this node lacks. That is so during a silence, even if a
+   * voter has died since, and while the node catches up after it.
+   */
+  get mayBeOutdated(): boolean {
+    const isRecovering = this.clock.monotonicMs() - this.restoredMs < this.isolatedMs;
+    return (isRecovering || this.isSilent) && this.otherVoters > 0;
+  }
+
+  private get isSilent(): boolean {
+    return elapsedMs(this.clock, this.contactAt) >= this.isolatedMs;
+  }
+
+  private setContact(at: Moment): void {
+    if (this.isSilent) this.restoredMs = this.clock.monotonicMs();
+    this.contactAt = at;
   }
 
   onVoterDown(voterId: number): void {
     this.downVoters.set(voterId, currentMoment(this.clock));
   }
 
-  private get isMajorityDown(): boolean {
-    if (this.downVoters.size === 0) return false;
-    const { voters } = this.quorum;
+  /** Number of other voters that may be running. */
+  private get otherVoters(): number {
     let left = 0;
-    for (const id of voters.ids) {
+    for (const id of this.quorum.voters.ids) {
       const downAt = this.downVoters.get(id);
       const isDown = downAt !== undefined && elapsedMs(this.clock, downAt) < VOTER_DOWN_MS;
       if (id !== this.quorum.local.id && !isDown) left++;
     }
-    return left < voters.majority;
+    return left;
   }
 
   /** Called when the leader has responded to a fetch that was sent at `sentAt`. */
   onFetched(sentAt: Moment): void {
     if (sentAt.monotonicMs <= this.contactAt.monotonicMs) return;
     const wasSilent = this.silentMs >= this.isolatedMs;
-    this.contactAt = sentAt;
+    this.setContact(sentAt);
     if (wasSilent && this.silentMs < this.isolatedMs) this.listener.onContactRestored?.();
   }
 
@@ -74,7 +93,7 @@ export class QuorumContact {
    * follower.
    */
   onLeading(): void {
-    this.contactAt = currentMoment(this.clock);
+    this.setContact(currentMoment(this.clock));
   }
 
   /** Called on the leader when a voter has fetched from it. */

@@ -23,6 +23,8 @@ const APPEND_OPTIONS: AppendOptions = {
 };
 
 interface CoordinatorAccessOwner {
+  readonly options: { mayBeOutdated?(): boolean };
+  readonly followers: { lacksFollowers(partition: Partition): boolean };
   partition(topic: string, index: number): Partition | null;
   partitionsOf(topic: string): readonly (Partition | undefined)[];
   /** Calls `deliver` at the end of this event loop turn. */
@@ -109,8 +111,11 @@ export class CoordinatorAccess implements CoordinatorPort {
     return partition.isr.length < partition.effectiveMinIsr ? ErrorCode.NOT_ENOUGH_REPLICAS : ErrorCode.NONE;
   }
 
-  isActiveLeader(topic: string, index: number): boolean {
-    return this.manager.partition(topic, index)?.isActiveLeader === true;
+  mayBeReplaced(topic: string, index: number): boolean {
+    const { manager } = this;
+    const partition = manager.partition(topic, index);
+    if (partition?.isLeader !== true) return true;
+    return manager.options.mayBeOutdated?.() === true && manager.followers.lacksFollowers(partition);
   }
 
   maxBatchBytes(topic: string, index: number): number {

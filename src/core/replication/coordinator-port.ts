@@ -73,8 +73,8 @@ export interface CoordinatorPort {
    * their state, because they append the records of a turn later, as one batch.
    */
   appendError(topic: string, partition: number, leaderEpoch: number): number;
-  /** Returns whether this broker leads the partition, and has not lost contact with the cluster. */
-  isActiveLeader(topic: string, partition: number): boolean;
+  /** Returns whether another broker may lead the partition by now, because this one has lost contact. */
+  mayBeReplaced(topic: string, partition: number): boolean;
   /** Returns the maximum size of a batch in bytes, or 0 if this broker has no replica. */
   maxBatchBytes(topic: string, partition: number): number;
   /**

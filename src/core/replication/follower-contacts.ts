@@ -105,7 +105,11 @@ export class FollowerContacts implements TimerTask, TurnTask {
    * neither a controller nor enough followers.
    */
   mustStepDown(partition: Partition): boolean {
-    if (!this.isIsolated) return false;
+    return this.isIsolated && this.lacksFollowers(partition);
+  }
+
+  /** Returns whether too few followers have fetched recently for `min.insync.replicas`. */
+  lacksFollowers(partition: Partition): boolean {
     const { clock } = this.manager.ports;
     let reachable = 1;
     for (const { brokerId } of partition.replicas) {

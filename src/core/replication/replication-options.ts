@@ -65,4 +65,6 @@ export interface ReplicationOptions {
    * ms.
    */
   controllerSilentMs(): number;
+  /** Returns whether this broker's metadata may be outdated because of a silence. By default, it is not. */
+  mayBeOutdated?(): boolean;
 }

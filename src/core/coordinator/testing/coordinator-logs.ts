@@ -119,8 +119,8 @@ export class TestCoordinatorLogs implements CoordinatorPort {
     return this.ledPartitions.get(partition) === leaderEpoch ? this.appendErrorCode : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
-  isActiveLeader(_topic: string, partition: number): boolean {
-    return this.ledPartitions.has(partition);
+  mayBeReplaced(_topic: string, partition: number): boolean {
+    return !this.ledPartitions.has(partition);
   }
 
   maxBatchBytes(): number {
