@@ -89,6 +89,7 @@ const REPLACEMENTS = {
   ...advertisedOnly("sasl", { SaslHandshake: BOTH, SaslAuthenticate: BOTH }),
   ...advertisedOnly("describe-user-scram-credentials", { DescribeUserScramCredentials: BOTH }),
   "core/metadata/controller/scram": "export const alterUserScramCredentials = undefined;",
+  "core/security/plain-secrets": "export class PlainSecrets {}",
   "core/security/authenticators": `import { FixedAuthentication } from "./fixed-authentication.js";
     import { ANONYMOUS } from "./principal.js";
     export const createAuthenticator = () => ({ accept: () => new FixedAuthentication(ANONYMOUS) });`,
