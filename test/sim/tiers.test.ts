@@ -191,6 +191,35 @@ test("a replica restores a producer snapshot before it offloads, and is fetched 
   cluster.assertReadable(0, 2);
 });
 
+test("a replica that has lost its producer snapshots still knows that after another restart", () => {
+  for (const hasQuorum of [true, false]) {
+    const cluster = new TieredCluster({ nodes: 3 });
+    cluster.createTopic(TIERED, [1, 2]);
+    cluster.produce(35);
+    cluster.untilOffloaded(30, 2);
+    cluster.run(5000);
+    const snapshots = (): string[] => cluster.files(2, "/data/t-0").filter((name) => name.endsWith(".snapshot"));
+    for (const name of snapshots()) cluster.log(2).snapshots.remove(Number.parseInt(name, 10));
+    cluster.kill(2);
+    cluster.store.isDown = true;
+    const heals = hasQuorum ? [] : [1, 3].map((other) => cluster.cut(2, other));
+    cluster.start(2);
+    cluster.run(8000);
+    assert.deepEqual(snapshots(), [], "no snapshot is taken of the incomplete state");
+    cluster.kill(2);
+    for (const heal of heals) heal();
+    cluster.store.isDown = false;
+    cluster.restart(2);
+    cluster.until(
+      () => /A follower continues after/.test(cluster.transcript(200)),
+      20_000,
+      "the replica is fetched again",
+    );
+    cluster.until(() => cluster.partition().isr.includes(2), 20_000, "the replica is in sync");
+    assert.ok(snapshots().includes(`${"30".padStart(20, "0")}.snapshot`));
+  }
+});
+
 test("an idle partition is uploaded after segment.ms", () => {
   const cluster = new TieredCluster();
   cluster.createTopic({ ...TIERED, "segment.ms": "5000" });

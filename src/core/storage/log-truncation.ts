@@ -72,6 +72,7 @@ export function truncateFully(log: Log, offset: number): void {
     log.producers.clear(offset);
     log.snapshots.removeAbove(-1);
     log.snapshots.isSuspended = false;
+    log.snapshots.missingAt = -1;
     log.pendingFlushes.lowerTargets(offset);
     log.offsets.forgetGapsFrom(0);
     log.checkpoint.lowerTo(0);

@@ -435,6 +435,7 @@ export class Log implements LocalLog {
   clearDamage(): void {
     if (this.damage === null) return;
     this.damage = null;
+    this.snapshots.isSuspended &&= this.holes.needsReplay;
     // A truncation removes the file when the damaged bytes are gone.
     if (this.isTruncating) return;
     this.guard(() => removeDamageFile(this));

@@ -134,7 +134,6 @@ export class FollowerRestart {
   restoreProducers(entries: readonly ProducerEntry[], end: number): void {
     const { log } = this;
     log.producers.restore(entries, end, log.context.ports.clock, Number.POSITIVE_INFINITY);
-    log.snapshots.missingAt = -1;
     saveProducers(log, log.producers);
   }
 

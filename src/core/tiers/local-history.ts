@@ -13,6 +13,7 @@ export function requireHistory(log: Log): void {
   const lacksProducers = snapshots.missingAt === log.localLogStartOffset;
   snapshots.missingAt = -1;
   if (offset >= log.localLogStartOffset || (log.epochs.epochForOffset(offset) >= 0 && !lacksProducers)) return;
+  if (lacksProducers) snapshots.isSuspended = true;
   if (log.damage !== null && log.damage.reason !== "holes" && log.damage.offset <= offset) return;
   const detail = `the ${lacksProducers ? "producers" : "leader epochs"} of the records in remote storage are unknown`;
   log.markDamaged({ offset, reason: "missing bytes", expectedEnd: 0, detail });

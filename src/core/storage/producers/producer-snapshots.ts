@@ -12,6 +12,10 @@ import {
 } from "./producer-snapshot.js";
 import type { ProducerState } from "./producer-state.js";
 
+interface SnapshotsOwner extends LogIdentity {
+  readonly logStartOffset: number;
+}
+
 /**
  * The `.snapshot` files of a log. There is one at the base offset of each segment, plus a more
  * recent one that is replaced every few seconds. Each snapshot has a companion file with the
@@ -23,14 +27,14 @@ export class ProducerSnapshots {
   /** Offset at which the last `load` had to start without a snapshot; −1 if it found one. */
   missingAt = -1;
   private readonly ports: Ports;
-  private readonly log: LogIdentity;
+  private readonly log: SnapshotsOwner;
   private readonly context: LogContext;
   /** Checksum of the log's name. */
   readonly owner: number;
   /** End offsets of the existing snapshots, in increasing order. */
   private offsets: number[] = [];
 
-  constructor(context: LogContext, log: LogIdentity) {
+  constructor(context: LogContext, log: SnapshotsOwner) {
     this.ports = context.ports;
     this.log = log;
     this.context = context;
@@ -73,7 +77,8 @@ export class ProducerSnapshots {
 
   /** Writes a snapshot of the state, without syncing it. Throws DiskError. */
   take(state: ProducerState): void {
-    if (this.isSuspended) return;
+    // A snapshot would hide that the producers of the remote records are unknown.
+    if (this.isSuspended || this.missingAt > this.log.logStartOffset) return;
     const offset = state.endOffset;
     const bytes = encodeProducerSnapshot(this.ports.digest, state);
     writeFileWithoutSync(
