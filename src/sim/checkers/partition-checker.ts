@@ -27,8 +27,9 @@ export class PartitionChecker {
   /** Highest end that any replica has had, including records that were truncated later. */
   highestEnd = 0;
   /**
-   * Offset below which records were deleted before a later leader had copied them. As in Apache Kafka, that
-   * leader cannot recognize a retry of them (test/interop/deleted-batches.test.ts).
+   * Offset below which records were deleted before a later leader had copied them, or had lost its producer
+   * snapshots. As in Apache Kafka, that leader cannot recognize a retry of them
+   * (test/interop/deleted-batches.test.ts).
    */
   forgottenBelow = 0;
   /**
