@@ -161,6 +161,21 @@ test("once the ends are lost, a start that is killed at any step neither drops n
   }
 });
 
+test("a log that was listed as empty keeps its first records if the ends file is cut or has flipped bits", () => {
+  for (const damage of [
+    (bytes: Uint8Array) => bytes.subarray(0, 45),
+    (bytes: Uint8Array) => bytes.map((byte, at) => (at % 32 === 20 && at > 32 ? byte ^ 1 : byte)),
+  ]) {
+    const first = openLog({}, {}, closedLog().ports);
+    appendTexts(first.log, "a");
+    first.ports.settle();
+    const ports = first.ports.afterCrash();
+    ports.disk.writeFileAtomicallySync("/data/holdfast.ends", damage(ports.disk.readFile("/data/holdfast.ends")));
+    const { log } = openLog({}, {}, ports);
+    assert.deepEqual([log.logEndOffset, log.damage, log.isUnverified], [1, null, true]);
+  }
+});
+
 test("a copy of the ends file is not believed, because it may be outdated", () => {
   const withIdentity = (ports: TestPorts, identity: string) => {
     const open = ports.disk.open.bind(ports.disk);

@@ -36,6 +36,8 @@ export interface WrittenEnd {
 export class WrittenEnds {
   /** Whether the file was written during this boot. */
   isCurrent = false;
+  /** Whether the file was cut or had a bad slot, so that a missing slot means nothing. */
+  private isFlawed = false;
   private readonly disk: Disk;
   private readonly path: string;
   private readonly slots = new Map<string, EndSlot>();
@@ -57,10 +59,13 @@ export class WrittenEnds {
     if (!names.some((name) => keyAt(bytes, 0) === keyOf(name))) return;
     this.isCurrent = true;
     this.size = bytes.length - (bytes.length % SLOT_BYTES);
+    this.isFlawed = this.size < bytes.length;
     for (let at = SLOT_BYTES; at < this.size; at += SLOT_BYTES) {
       const key = keyAt(bytes, at);
+      const slot = bytes.subarray(at, at + SLOT_BYTES);
+      this.isFlawed ||= key === null && slot.some((byte) => byte !== 0);
       if (key === null) this.freePositions.push(at);
-      else this.slots.set(key, new EndSlot(this, at, Uint8Array.from(bytes.subarray(at, at + SLOT_BYTES))));
+      else this.slots.set(key, new EndSlot(this, at, Uint8Array.from(slot)));
     }
   }
 
@@ -88,7 +93,7 @@ export class WrittenEnds {
 
   /** Returns whether the file shows that nothing was written to a log. */
   isUnwritten(topicId: Uuid, partition: number): boolean {
-    return this.isCurrent && !namesOf(topicId, partition).some((name) => this.slots.has(keyOf(name)));
+    return this.isCurrent && !this.isFlawed && !namesOf(topicId, partition).some((name) => this.slots.has(keyOf(name)));
   }
 
   /** Returns the slots in which a log notes its end. */
