@@ -95,6 +95,8 @@ function pauseUntilReplaced(cluster: SimulatedCluster, coordinator: number): num
 test("a coordinator that resumes after a pause confirms no member before it has learned of its successor", () => {
   const { cluster, coordinator, heartbeat } = startMember(MEMBERS.consumer);
   pauseUntilReplaced(cluster, coordinator);
+  // It soon reaches the new controller, but is slow to store the metadata that it gets.
+  Object.assign(cluster.disk(coordinator).behaviour, { writeUs: 50_000, syncUs: 50_000 });
   cluster.resume(coordinator);
   for (const endMs = cluster.nowMs + 2000; cluster.nowMs < endMs; )
     assert.equal(errorName(heartbeat()), "NOT_COORDINATOR");
@@ -108,6 +110,18 @@ test("a coordinator that was replaced during a pause does not take a voter's lat
   cluster.cut(unreachable, coordinator);
   cluster.resume(coordinator);
   cluster.run(3000);
+  assert.equal(errorName(heartbeat()), "NOT_COORDINATOR");
+});
+
+test("fetches that queued up on several connections during a pause do not count as contact", () => {
+  const { cluster, coordinator, heartbeat } = startMember(MEMBERS.consumer);
+  const others = pauseUntilReplaced(cluster, coordinator);
+  for (const other of others) cluster.cut(other, coordinator);
+  for (const clientId of ["first attempt", "second attempt"])
+    cluster.call(coordinator, Apis.Fetch, 12, { replicaId: others[0], topics: [] }, () => {}, clientId);
+  cluster.run(100);
+  cluster.resume(coordinator);
+  cluster.run(100);
   assert.equal(errorName(heartbeat()), "NOT_COORDINATOR");
 });
 

@@ -1,4 +1,4 @@
-import { Contact, elapsedMs } from "../client/contact.js";
+import { currentMoment, elapsedMs, type Moment } from "../client/contact.js";
 import { LivenessProbe, StallDetector } from "../client/liveness-probe.js";
 import type { Endpoint } from "../metadata/image.js";
 import type { Timer, TimerTask, TurnTask } from "../ports/index.js";
@@ -71,16 +71,18 @@ export class FollowerContacts implements TimerTask, TurnTask {
     this.scheduleCheck(OVERDUE_MS);
   }
 
-  onFetch(brokerId: number): void {
+  onFetch(brokerId: number, connection: object): void {
     const follower = this.followers.get(brokerId);
     if (follower === undefined) return;
-    follower.contact.onRequest();
+    const respondedAt = follower.responses.get(connection);
+    if (respondedAt !== undefined && respondedAt.monotonicMs > follower.confirmedAt.monotonicMs)
+      follower.confirmedAt = respondedAt;
     follower.contactMs = this.manager.activeMs();
     follower.isSilent = false;
   }
 
-  onResponse(brokerId: number): void {
-    this.followers.get(brokerId)?.contact.onResponse(this.manager.ports.clock, 0);
+  onResponse(brokerId: number, connection: object): void {
+    this.followers.get(brokerId)?.responses.set(connection, currentMoment(this.manager.ports.clock));
   }
 
   isSilent(brokerId: number): boolean {
@@ -114,7 +116,7 @@ export class FollowerContacts implements TimerTask, TurnTask {
     let reachable = 1;
     for (const { brokerId } of partition.replicas) {
       const follower = this.followers.get(brokerId);
-      if (follower !== undefined && elapsedMs(clock, follower.contact.confirmedAt) < this.isolatedMs) reachable++;
+      if (follower !== undefined && elapsedMs(clock, follower.confirmedAt) < this.isolatedMs) reachable++;
     }
     return reachable < partition.effectiveMinIsr;
   }
@@ -246,7 +248,13 @@ export class FollowerContacts implements TimerTask, TurnTask {
 }
 
 class Follower {
-  readonly contact: Contact;
+  /**
+   * Time of the last response on each connection. The next fetch on that connection proves that it arrived.
+   * A fetch on another one may have waited in its socket during a pause.
+   */
+  readonly responses = new WeakMap<object, Moment>();
+  /** Time of the last response that the follower is known to have received. */
+  confirmedAt: Moment;
   /** Time of the last fetch, measured with `ReplicaManager.activeMs`. */
   contactMs: number;
   probe: LivenessProbe | null = null;
@@ -256,7 +264,7 @@ class Follower {
   silentMs = 0;
 
   constructor(manager: FollowerContactsOwner) {
-    this.contact = new Contact(manager.ports.clock);
+    this.confirmedAt = currentMoment(manager.ports.clock);
     this.contactMs = manager.activeMs();
   }
 

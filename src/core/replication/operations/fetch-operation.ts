@@ -206,6 +206,8 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
   readonly rackId: string;
   /** Whether another replica wants batches for a hole in its log. Any replica may serve them. */
   isRepair = false;
+  /** Identifies the connection on which the request arrived. */
+  protected connection: object = this;
   /** Partitions to check, in the order in which they are read. */
   parts: readonly FetchPart[] = NO_PARTS;
   /** All partitions of the session; null for a fetch without a session. */
@@ -289,7 +291,7 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
   /** Starts the fetch. Called once by the replica manager. */
   begin(manager: FetchReplicaContext): void {
     this.manager = manager;
-    if (this.isFromFollower && !this.isRepair) manager.followers.onFetch(this.replicaId);
+    if (this.isFromFollower && !this.isRepair) manager.followers.onFetch(this.replicaId, this.connection);
     this.deadlineMs = manager.ports.clock.monotonicMs() + this.maxWaitMs;
     this.watched?.begin(this, manager.activeMs());
     if (this.maxWaitMs <= 0 || this.allowedCount === 0) this.isOverdue = true;
@@ -456,7 +458,7 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
       this.watched?.updateDue();
       this.throttle?.onResponse();
       if (!this.isFromFollower) this.updateStats();
-      else if (!this.isRepair) this.manager?.followers.onResponse(this.replicaId);
+      else if (!this.isRepair) this.manager?.followers.onResponse(this.replicaId, this.connection);
       this.onFetched();
       return;
     }

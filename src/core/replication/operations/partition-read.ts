@@ -9,7 +9,10 @@ import type { FetchOperation, FetchPart } from "./fetch-operation.js";
 
 /** The part of `ReplicaManager` that fetches use. */
 export interface FetchReplicaContext extends ReplicaContext, RackSelection {
-  readonly followers: { onFetch(brokerId: number): void; onResponse(brokerId: number): void };
+  readonly followers: {
+    onFetch(brokerId: number, connection: object): void;
+    onResponse(brokerId: number, connection: object): void;
+  };
   readonly operations: { wake(fetch: WaitingFetch): void };
   partitionOf(part: Pick<FetchPart, "topic" | "topicId" | "index">): Partition | null;
   /** Returns the error for a partition without a replica on this broker. */

@@ -99,6 +99,7 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
       body.rackId,
     );
     this.isRepair = replicaId >= 0 && body.isRepair;
+    this.connection = request.connection;
     this.request = request;
     this.scope = scope;
     this.session = context.session;
