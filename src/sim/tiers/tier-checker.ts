@@ -24,6 +24,8 @@ export class TierChecker {
 
   /** Virtual time of each partition's last upload, in ms. */
   private readonly uploadedMs = new Map<PartitionChecker, number>();
+  /** Base offset of each log's active segment at the last check. */
+  private readonly activeBases = new WeakMap<Log, number>();
 
   constructor(world: CheckedCluster, store: SimStore) {
     this.world = world;
@@ -83,7 +85,10 @@ export class TierChecker {
 
   check(): void {
     const logs = this.logs();
-    for (const { log, truth } of logs) this.noteStart(truth, log);
+    for (const { log, truth } of logs) {
+      this.noteStart(truth, log);
+      this.activeBases.set(log, log.activeSegment.baseOffset);
+    }
     for (const { nodeId, log, truth } of logs) {
       if (log.damage !== null || log.localLogStartOffset <= log.logStartOffset) continue;
       let offset = this.starts.get(truth) as number;
@@ -120,7 +125,9 @@ export class TierChecker {
     for (const { nodeId, log, truth, isLeader } of this.logs()) {
       const segments = (this.tiersOf(nodeId) as Tiers).parts.metadata.segmentsOf(log);
       const copiedEnd = segments.coveredEnd(log, log.logStartOffset);
-      if (isLeader && copiedEnd < log.activeSegment.baseOffset && !this.isRecent(truth))
+      // A segment that was closed since the last check may be on its way.
+      const closedEnd = this.activeBases.get(log) ?? log.activeSegment.baseOffset;
+      if (isLeader && copiedEnd < closedEnd && !this.isRecent(truth))
         truth.fail(45, `after healing, node ${nodeId} has copied only the offsets below ${copiedEnd}`);
       if (isLeader && !this.isRecent(truth) && this.savedEnd(nodeId, log) !== copiedEnd)
         truth.fail(47, `after healing, the saved state ends at ${this.savedEnd(nodeId, log)} instead of ${copiedEnd}`);
