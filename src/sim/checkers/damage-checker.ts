@@ -18,11 +18,11 @@ interface Removal {
  * committed batch (invariant 33), repairs its files (34), and finds no damage without a cause (35).
  */
 export class DamageChecker {
+  wasEverHit = false;
   private readonly node: SimNode;
   /** Names of the folders in which a fault has changed files. */
   private readonly hitFolders = new Set<string>();
   private isEverythingHit = false;
-  private wasEverHit = false;
   private removals: Removal[] = [];
 
   constructor(node: SimNode) {

@@ -1,5 +1,5 @@
 import type { ScenarioCluster } from "../scenario-cluster.js";
-import { readLogDirectory } from "./disk-log.js";
+import { readIntactBatches, readLogDirectory } from "./disk-log.js";
 import type { NodeState } from "./node-state.js";
 import type { PartitionChecker } from "./partition-checker.js";
 import type { LogProbe } from "./probes.js";
@@ -42,7 +42,10 @@ export function reconcileLoadedLog(
 function reconcileIntactLog(state: NodeState, log: LogProbe, checker: PartitionChecker): void {
   const { node } = state;
   const shadow = checker.shadow(node.id);
-  const found = readLogDirectory(node.disk, log.directory, log.logEndOffset);
+  // Damage below the log start offset is never repaired, so the reader must skip it.
+  const found = state.damage.wasEverHit
+    ? readIntactBatches(node.disk, log.directory).filter(({ last }) => last < log.logEndOffset)
+    : readLogDirectory(node.disk, log.directory, log.logEndOffset);
   const lossy = state.lostPower || node.damaged;
   let required = lossy ? shadow.flushed : shadow.written;
   // A log that was emptied to restart at a higher offset has nothing to lose until its next write.
