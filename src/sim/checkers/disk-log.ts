@@ -36,11 +36,17 @@ export function readLogDirectory(disk: SimDisk, path: string, endOffset: number)
   return batches;
 }
 
-/** Returns the batches with a correct CRC in a folder's segment files, skipping any other bytes. */
-export function readIntactBatches(disk: SimDisk, path: string): ShadowBatch[] {
+/**
+ * Returns the batches with a correct CRC in a folder's segment files, skipping any other bytes, and the
+ * segments that end below `startOffset`.
+ */
+export function readIntactBatches(disk: SimDisk, path: string, startOffset = 0): ShadowBatch[] {
   const batches: ShadowBatch[] = [];
-  for (const [name, inode] of disk.filesBelow(path)) {
-    if (!name.endsWith(".log")) continue;
+  const files = [...disk.filesBelow(path)].filter(([name]) => name.endsWith(".log"));
+  const baseOf = (name: string): number => Number(/(\d+)\.log$/.exec(name)?.[1] ?? 0);
+  const first = Math.max(0, ...files.map(([name]) => baseOf(name)).filter((base) => base <= startOffset));
+  for (const [name, inode] of files) {
+    if (baseOf(name) < first) continue;
     const bytes = inode.contents();
     for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
       const end = at + 12 + readInt32(bytes, at + 8);

@@ -44,7 +44,7 @@ function reconcileIntactLog(state: NodeState, log: LogProbe, checker: PartitionC
   const shadow = checker.shadow(node.id);
   // Damage below the log start offset is never repaired, so the reader must skip it.
   const found = state.damage.wasEverHit
-    ? readIntactBatches(node.disk, log.directory).filter(({ last }) => last < log.logEndOffset)
+    ? readIntactBatches(node.disk, log.directory, log.localLogStartOffset).filter(({ last }) => last < log.logEndOffset)
     : readLogDirectory(node.disk, log.directory, log.logEndOffset);
   const lossy = state.lostPower || node.damaged;
   let required = lossy ? shadow.flushed : shadow.written;
