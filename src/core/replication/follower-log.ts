@@ -26,12 +26,16 @@ export function divergingOffset(log: Log, epoch: number, endOffset: number): num
   return Math.max(end, 0);
 }
 
-/** Removes what follows the damage of a log. It was kept only until a leader had responded. */
-export function truncateDamage(partition: Partition, log: Log): void {
-  if (log.damage === null || log.damage === partition.truncatedDamage) return;
+/**
+ * Removes what follows the damage of a log. It was kept only until a leader had responded. Returns
+ * false if there is no damage, or if that was done before.
+ */
+export function truncateDamage(partition: Partition, log: Log): boolean {
+  if (log.damage === null || log.damage === partition.truncatedDamage) return false;
   const { damage } = log;
   log.truncateTo(nextFetchOffset(partition, log));
   partition.truncatedDamage = damage;
+  return true;
 }
 
 /** Appends the records that the leader sent for `nextFetchOffset`. Returns an ErrorCode. */

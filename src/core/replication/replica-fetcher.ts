@@ -608,9 +608,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
 
   private applyData(fetchState: PartitionFetchState, log: Log, data: FetchedPartition): void {
     const { partition } = fetchState;
-    if (log.damage !== null && log.damage !== partition.truncatedDamage) {
+    if (truncateDamage(partition, log)) {
       fetchState.isCaughtUp = false;
-      truncateDamage(partition, log);
       // Damaged bytes can move the end below the fetch offset. The response would then leave a gap.
       if (log.appendEndOffset < fetchState.sentOffset) return;
     }
