@@ -13,6 +13,8 @@ import { framesOf, type Load, PRODUCE_VERSION, type Target, TOPIC } from "./load
 
 const TIMEOUT_MS = 30_000;
 const MAX_RESPONSE_BYTES = 65_536;
+/** With this timeout set, a broker that stalls is not probed, and remains the leader. */
+const PROPERTIES = { "broker.session.timeout.ms": "60000" };
 const FETCHES = /^kafka_network_requestmetrics_requests_total\{request="Fetch"\} (\d+)$/m;
 
 /**
@@ -23,7 +25,8 @@ export async function startBrokers(root: string, engine: EngineName, load: Load,
   const { DEFAULT_OPTIONS, LocalCluster }: typeof import("../../src/cluster/local-cluster.js") = await import(
     pathToFileURL(join(root, "dist", "src", "cluster", "local-cluster.js")).href
   );
-  const cluster = await LocalCluster.start({ ...DEFAULT_OPTIONS, engine, brokers, anyPort: true, consolePort: null });
+  const options = { engine, brokers, anyPort: true, consolePort: null, properties: PROPERTIES };
+  const cluster = await LocalCluster.start({ ...DEFAULT_OPTIONS, ...options });
   try {
     const { host } = cluster.plan;
     const { port, httpPort } = cluster.broker(1).plan;
@@ -33,12 +36,14 @@ export async function startBrokers(root: string, engine: EngineName, load: Load,
       cluster.brokers.map(({ plan }) => plan.id),
     );
     await untilInSync(cluster, TOPIC);
-    const feed = produceFeed(host, port, load);
+    let redirects = 0;
+    const feed = produceFeed(host, port, load, () => redirects++);
     const fetches = async (): Promise<number> =>
       Number(FETCHES.exec(await (await fetch(`http://${host}:${httpPort}/metrics`)).text())?.[1]);
     return {
       pids: cluster.brokers.map(({ pid }) => pid as number),
       send: (requests) => feed.send(requests),
+      redirects: () => redirects,
       ...(httpPort === null ? {} : { fetches }),
       stop: () => cluster.stopNow(),
     };
@@ -60,16 +65,21 @@ async function createTopic(host: string, port: number, brokerIds: readonly numbe
   }
 }
 
-/** Connects to the leader of the topic's partitions. The feed fails if a batch is rejected. */
-export function produceFeed(host: string, port: number, load: Load): Feed {
+/**
+ * Connects to the leader of the topic's partitions. The feed fails if a batch is rejected, except
+ * with NOT_LEADER_OR_FOLLOWER if there is an `onRedirect` to call.
+ */
+export function produceFeed(host: string, port: number, load: Load, onRedirect?: () => void): Feed {
   const reader = new FrameReader(MAX_RESPONSE_BYTES);
   return new Feed(connect({ host, port, noDelay: true }), framesOf(load), load.inFlight, (bytes) => {
     reader.push(bytes);
     let count = 0;
     for (let frame = reader.next(); frame !== null; frame = reader.next(), count++) {
       const [{ partitionResponses }] = decodeResponse(Apis.Produce, PRODUCE_VERSION, frame).body.responses;
-      const failed = partitionResponses.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-      if (failed !== undefined) throw new Error(`${TOPIC}-${failed.index}: ${errorName(failed.errorCode)}`);
+      for (const { index, errorCode } of partitionResponses) {
+        if (errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER && onRedirect !== undefined) onRedirect();
+        else if (errorCode !== ErrorCode.NONE) throw new Error(`${TOPIC}-${index}: ${errorName(errorCode)}`);
+      }
     }
     return count;
   });

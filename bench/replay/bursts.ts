@@ -7,6 +7,8 @@ const WARM_UP_BURST_REQUESTS = 1000;
 const BURSTS = 12;
 /** Requests before each burst, after which the target is under load again. */
 const LEAD_IN_REQUESTS = 100;
+/** Time for which a target may redirect requests before the measurement fails, in ms. */
+const MAX_REDIRECTING_MS = 30_000;
 
 /** What one request costs all processes of a target. */
 export interface Cost {
@@ -33,13 +35,24 @@ export async function costsOf(load: Load, starts: readonly (() => Promise<Target
     for (let turn = 0; turn < BURSTS * targets.length; turn++) {
       // Each round begins with another target.
       const at = (turn + Math.floor(turn / targets.length)) % targets.length;
-      const cost = await costOfBurst(targets[at], load.requestsPerBurst);
+      const cost = await costOfAcknowledgedBurst(targets[at], load.requestsPerBurst);
       for (const key of ["seconds", "systemCalls", "fetches"] as const) sums[at][key] += cost[key] / requests;
     }
     return sums;
   } finally {
     await Promise.all(targets.map((target) => target.stop()));
   }
+}
+
+/** Discards bursts with rejected requests, which cost less than acknowledged ones. */
+async function costOfAcknowledgedBurst(target: Target, requests: number): Promise<Cost> {
+  const deadline = performance.now() + MAX_REDIRECTING_MS;
+  while (performance.now() < deadline) {
+    const redirectsBefore = target.redirects?.();
+    const cost = await costOfBurst(target, requests);
+    if (target.redirects?.() === redirectsBefore) return cost;
+  }
+  throw new Error(`The leader responded with NOT_LEADER_OR_FOLLOWER for ${MAX_REDIRECTING_MS / 1000} s.`);
 }
 
 async function costOfBurst(target: Target, requests: number): Promise<Cost> {

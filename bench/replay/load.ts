@@ -31,10 +31,15 @@ export const PRODUCE_VERSION = 12;
 /** Running processes that take a load. */
 export interface Target {
   readonly pids: readonly number[];
-  /** Resolves when that many requests have been acknowledged. */
+  /** Resolves when that many requests have been answered. */
   send(requests: number): Promise<void>;
   /** Returns how many Fetch requests the leader has received; absent if it does not count them. */
   fetches?(): Promise<number>;
+  /**
+   * Returns how many batches got NOT_LEADER_OR_FOLLOWER. A leader that was paused responds with it
+   * until it has heard from a controller or a follower.
+   */
+  redirects?(): number;
   stop(): Promise<void>;
 }
 
