@@ -378,6 +378,65 @@ test("a leader uploads nothing to a store that lacks its remote records, and say
   }
 });
 
+/** Restarts the broker with an empty store, as after a typo. Returns a function that corrects the typo. */
+function switchStore(cluster: TieredCluster): () => void {
+  const { segments, objects } = cluster.store;
+  const [keptSegments, keptObjects] = [[...segments], [...objects]];
+  const restartWith = (fill: () => void): void => {
+    cluster.shutdown(1);
+    segments.clear();
+    objects.clear();
+    fill();
+    cluster.restart(1);
+  };
+  restartWith(() => {});
+  return () =>
+    restartWith(() => {
+      for (const [id, segment] of keptSegments) segments.set(id, segment);
+      for (const [name, object] of keptObjects) objects.set(name, object);
+    });
+}
+
+test("no partition is uploaded to a store that has none of the cluster's segments", () => {
+  const cluster = new TieredCluster();
+  cluster.createTopic({ ...TIERED, "local.retention.bytes": "-2" });
+  cluster.produce(1.5 * PER_SEGMENT);
+  cluster.until(() => cluster.offsetFor(LATEST_TIERED) === 9, 10_000, "the first upload");
+  const correct = switchStore(cluster);
+  cluster.produce(PER_SEGMENT);
+  cluster.createTopic(TIERED, [1], "new");
+  cluster.produce(2 * PER_SEGMENT, { topic: "new" });
+  cluster.run(5000);
+  assert.deepEqual(startsInStore(cluster), []);
+  assert.match(cluster.transcript(), /\/remote is not the store that this cluster has used.*key\.prefix.*replacement/);
+  correct();
+  cluster.alter({ "local.retention.bytes": "1" });
+  cluster.untilOffloaded(20);
+  cluster.assertReadable();
+  cluster.until(() => cluster.stored.some(({ info }) => info.topic === "new"), 10_000, "the new topic's upload");
+});
+
+test("a store that turns empty under a running broker, like an unmounted directory, is not used", () => {
+  const cluster = offloaded();
+  cluster.store.segments.clear();
+  cluster.store.objects.clear();
+  cluster.run(1000);
+  cluster.produce(PER_SEGMENT);
+  cluster.run(5000);
+  assert.deepEqual([startsInStore(cluster), cluster.log().localLogStartOffset], [[], 30]);
+});
+
+test("a store that is marked as the replacement of a lost one is used", () => {
+  const cluster = offloaded();
+  switchStore(cluster);
+  cluster.createTopic(TIERED, [1], "new");
+  cluster.produce(2 * PER_SEGMENT, { topic: "new" });
+  cluster.run(5000);
+  assert.deepEqual(startsInStore(cluster), []);
+  cluster.store.objects.set("holdfast/replacement", new Uint8Array(0));
+  cluster.until(() => cluster.stored.some(({ info }) => info.topic === "new"), 10_000, "the new topic's upload");
+});
+
 test("uploads continue after a restart if only the oldest remote segment is missing", () => {
   const cluster = offloaded();
   cluster.shutdown(1);

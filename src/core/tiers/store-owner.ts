@@ -3,7 +3,7 @@ import type { Ports } from "../ports/index.js";
 import type { RemoteStore } from "../ports/remote-store.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
 import { type Claim, clusterFolder, decodeClaim, encodeClaim, newestClaim, nextClaim, OWNERS } from "./saved/format.js";
-import { inStore, sleep, type Task, TierError } from "./tasks.js";
+import { attempt, inStore, sleep, type Task, TierError } from "./tasks.js";
 
 /** Time for which a confirmation allows changes, in ms. */
 const VALID_MS = 1000;
@@ -19,6 +19,10 @@ const POLL_MS = 100;
 export class StoreOwner {
   /** Called if the store is another cluster's, unless this broker has changed it since it started. */
   onRefused: (problem: string) => void = () => {};
+  /** Throws TierError if the cluster has used another store. Called before the instance is recorded in this one. */
+  checkUnrecordedStore: () => Task = function* () {};
+  /** Whether this broker has seen the cluster without `__remote_log_metadata`, when it cannot have used a store. */
+  isClusterNew = false;
   /** Identifies the last confirmed ownership; null if there was none. It changes if the store was emptied. */
   term: string | null = null;
   private readonly store: RemoteStore;
@@ -27,6 +31,8 @@ export class StoreOwner {
   private readonly clusterId: string;
   private readonly instanceName: string;
   private confirmedMs: number = Number.NEGATIVE_INFINITY;
+  /** The last failure of `checkUnrecordedStore`, which is too expensive to repeat for each partition. */
+  private failedCheck: { readonly error: TierError; readonly atMs: number } | null = null;
 
   constructor(store: RemoteStore, ports: Ports, replicas: ReplicaManager) {
     this.store = store;
@@ -44,7 +50,7 @@ export class StoreOwner {
   *claim(): Task<Claim> {
     const listed = yield* inStore<readonly string[]>((done) => this.store.objects.list(OWNERS, done));
     const name = newestClaim(listed) ?? nextClaim(null);
-    const claim = yield* this.readOrCreate(name, this.clusterId);
+    const claim = (yield* this.read(name)) ?? (yield* this.create(name, this.clusterId));
     if (claim.id === this.clusterId) return claim;
     return this.refuse(
       `cluster ${claim.id}${name === nextClaim(null) ? "" : ", which was recovered from it"}, ` +
@@ -70,10 +76,24 @@ export class StoreOwner {
     const { instanceId } = this;
     if (instanceId === undefined) throw new TierError(`${REMOTE_METADATA_TOPIC} does not exist`);
     const claim = yield* this.claim();
-    const instance = yield* this.readOrCreate(this.instanceName, instanceId);
+    const instance = (yield* this.read(this.instanceName)) ?? (yield* this.recordInstance(instanceId));
     this.requireInstance(instance);
     this.term = `${claim.timeMs} ${instance.timeMs}`;
     this.confirmedMs = startedMs;
+  }
+
+  private *recordInstance(id: string): Task<Claim> {
+    const { clock } = this.ports;
+    if (this.failedCheck !== null && clock.monotonicMs() - this.failedCheck.atMs < VALID_MS)
+      throw this.failedCheck.error;
+    if (!this.isClusterNew || this.term !== null) {
+      const error = yield* attempt(this.checkUnrecordedStore());
+      if (error instanceof TierError) {
+        this.failedCheck = { error, atMs: clock.monotonicMs() };
+        throw error;
+      }
+    }
+    return yield* this.create(this.instanceName, id);
   }
 
   private requireInstance({ id }: Claim): void {
@@ -92,10 +112,8 @@ export class StoreOwner {
     return claim;
   }
 
-  /** Returns the claim `name`. If there is none, tries to make it for `id`, in a race with other brokers. */
-  private *readOrCreate(name: string, id: string): Task<Claim> {
-    const existing = yield* this.read(name);
-    if (existing !== null) return existing;
+  /** Tries to make the claim `name` for `id`, in a race with other brokers. Returns the claim that won. */
+  private *create(name: string, id: string): Task<Claim> {
     const object = encodeClaim({ id, timeMs: this.ports.clock.wallMs() });
     yield* inStore((done) => this.store.objects.create(name, object, done));
     const created = yield* this.read(name);

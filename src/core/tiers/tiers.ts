@@ -11,6 +11,7 @@ import { ReadCache } from "./read-cache.js";
 import { RemoteReader } from "./remote-reader.js";
 import { StateSaver } from "./saved/state-saver.js";
 import { StateWriter } from "./saved/state-writer.js";
+import { requireClusterSegments } from "./store-check.js";
 import { type Task, TierError } from "./tasks.js";
 import { TierContext, type TierHost } from "./tier-context.js";
 import { TieredLog, type TierParts } from "./tiered-log.js";
@@ -37,6 +38,7 @@ export class Tiers implements TierManager, TimerTask {
   constructor(host: TierHost, store: RemoteStore) {
     const context = new TierContext(host, store);
     const metadata = new MetadataTopic(context);
+    context.owner.checkUnrecordedStore = () => requireClusterSegments(context, metadata);
     const reader = new RemoteReader(context, metadata);
     const states = new StateWriter(context);
     this.parts = { context, metadata, reader, states, cache: new ReadCache(context, reader) };
@@ -89,9 +91,10 @@ export class Tiers implements TierManager, TimerTask {
   }
 
   configure(partition: Partition): void {
-    const { host } = this.parts.context;
+    const { host, owner } = this.parts.context;
     const { log, topic } = partition;
     if (log === null) return;
+    owner.isClusterNew ||= this.parts.metadata.topic === undefined;
     const values = host.configs.valuesOf(topic, host.replicas.image);
     const mayBeTiered = !isInternalTopic(topic) && topic !== REMOTE_METADATA_TOPIC;
     const isTiered = mayBeTiered && values.boolean("remote.storage.enable");

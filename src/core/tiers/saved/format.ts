@@ -9,6 +9,7 @@ import { asciiBytes, asciiText } from "../../storage/files/checkpoint-file.js";
 // The objects that brokers keep next to the remote segments, so that a lost cluster can be recovered:
 //
 //   holdfast/owners/NUMBER                            `Claim` of a cluster
+//   holdfast/replacement                              empty; made by an operator whose previous store is lost
 //   holdfast/CLUSTER/instance                         `Claim` of its instance
 //   holdfast/CLUSTER/brokers/ID                       `BrokerReport`
 //   holdfast/CLUSTER/metadata/VERSION                 `SavedState`
@@ -16,6 +17,7 @@ import { asciiBytes, asciiText } from "../../storage/files/checkpoint-file.js";
 //   holdfast/CLUSTER/recovery                         the state from which the cluster began
 
 export const OWNERS = "holdfast/owners";
+export const REPLACEMENT = "holdfast/replacement";
 const CLAIM = /^\d{10}$/;
 /** A leader epoch, a sequence number, and the offset of the writer's metadata image. */
 const VERSION = /^\d{10}-(\d{10})-(\d+)$/;
