@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import { BrokerLink } from "../../src/admin/client/broker-link.js";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
+import { RecordReader } from "../../src/admin/records/record-reader.js";
 import type { TopicReport } from "../../src/admin/reports.js";
 import { describeTopicsWithTiers, withTiers } from "../../src/admin/topics/tiers.js";
 import { createTopic, describeTopics } from "../../src/admin/topics/topics.js";
@@ -119,6 +121,20 @@ test("while the store is down, the tiers are reported and new offsets stay local
   await send(10);
   await assertTiers("archive", ["0-30 30-30 30-45", "0-0 0-0 0-0", "0-0 0-0 0-0"]);
   store.isDown = false;
+});
+
+test("a reader of a missing remote segment gives up, and names the offset", async () => {
+  await send(10);
+  const [id] = [...store.segments].find(([, { info }]) => info.startOffset === 30) ?? assert.fail("not uploaded");
+  store.segments.delete(id);
+  const ports = await recordPorts();
+  const endUs = simulated.cluster.simulation.nowUs + 90_000_000;
+  const stop = () => simulated.cluster.simulation.nowUs > endUs;
+  const options = { partitions: [0], fromBeginning: true, follow: false, stop };
+  await assert.rejects(
+    simulated.admin((admin) => new RecordReader(admin, "archive", ports, options).read(() => true)),
+    /archive-0 cannot be read at offset 30: .*KAFKA_STORAGE_ERROR/,
+  );
 });
 
 test("a leader that waits for its remote log metadata delays the topic's page only briefly", async () => {

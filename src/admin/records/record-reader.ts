@@ -35,6 +35,8 @@ interface ReadPosition {
   /** Offset at which to stop; ignored if `follow` is set. */
   end: number;
   leader: number;
+  /** The latest series of KAFKA_STORAGE_ERROR at one offset. */
+  storageErrors?: { readonly offset: number; readonly firstMs: number; lastMs: number };
 }
 
 export interface ReadOptions {
@@ -84,6 +86,8 @@ const PARTITION_BYTES = 1024 * 1024;
 const MAX_WAIT_MS = 500;
 const RETRY_PAUSE_MS = 50;
 const RETRY_LIMIT_MS = 60_000;
+/** Longest time between two storage errors of one series, in ms. */
+const ERROR_SERIES_GAP_MS = 30_000;
 
 /** Returns the metadata of a topic. Throws a `Failure` if it does not exist. */
 export async function requireTopic(admin: Admin, name: string) {
@@ -274,6 +278,7 @@ export class RecordReader {
         throw this.partitionFailure(position, each.errorCode);
       } else if (each.errorCode !== ErrorCode.NONE) {
         this.lastError = { ...position, errorCode: each.errorCode };
+        if (each.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) this.limitStorageErrors(position);
         return null;
       } else found.push({ position, records: each.records ?? new Uint8Array(0), aborted: each.aborted });
     }
@@ -331,14 +336,34 @@ export class RecordReader {
     await this.refresh();
   }
 
+  /**
+   * Throws a `Failure` after a minute of storage errors at one offset. They need a limit of their
+   * own, because a broker sends empty responses while it tries its store again.
+   */
+  private limitStorageErrors(position: ReadPosition): void {
+    const { partition, offset, storageErrors: series } = position;
+    const nowMs = this.admin.runtime.wallMs();
+    if (series?.offset !== offset || nowMs - series.lastMs > ERROR_SERIES_GAP_MS)
+      position.storageErrors = { offset, firstMs: nowMs, lastMs: nowMs };
+    else if (nowMs - series.firstMs <= RETRY_LIMIT_MS) series.lastMs = nowMs;
+    else {
+      const advice = `The log of broker ${position.leader} names the disk or the remote segment.`;
+      throw new Failure(this.unreadableText(partition, offset, ErrorCode.KAFKA_STORAGE_ERROR), advice);
+    }
+  }
+
+  private unreadableText(partition: number, offset: number, errorCode: number): string {
+    const why = `${errorMessage(errorCode)} (${errorName(errorCode)})`;
+    return `${this.topic}-${partition} cannot be read at offset ${offset}: ${why}`;
+  }
+
   private stalledFailure(): Failure {
     const advice = "`holdfast recover` shows what each replica has.";
     const leaderless = this.positions.find(({ leader }) => leader < 0);
     if (leaderless !== undefined) return new Failure(`${this.topic}-${leaderless.partition} has no leader.`, advice);
     if (this.lastError === null) return new Failure(`Topic ${this.topic}: no leader is responding.`, advice);
     const { partition, offset, errorCode } = this.lastError;
-    const why = `${errorMessage(errorCode)} (${errorName(errorCode)})`;
-    return new Failure(`${this.topic}-${partition} cannot be read at offset ${offset}: ${why}`, advice);
+    return new Failure(this.unreadableText(partition, offset, errorCode), advice);
   }
 
   /**
