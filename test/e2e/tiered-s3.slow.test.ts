@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { reassign } from "../../src/admin/topics/reassignments.js";
 import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
@@ -85,6 +87,37 @@ describe("tiered storage on an S3 server", { skip }, () => {
       startCluster({ brokers: 1, properties: properties() }),
       new RegExp(`s3://${BUCKET}/cluster-1/ belongs to cluster ${cluster.plan.clusterId}, but this broker belongs to`),
     );
+  });
+
+  test("a cluster uploads to another key.prefix only once that is marked as a replacement", async (t) => {
+    const startWith = async (prefix: string) => {
+      const dataDir = join(cli.scratch, "moved");
+      const changes = { "rsm.config.key.prefix": prefix };
+      const cluster = await startCluster({ brokers: 1, dataDir, properties: properties(changes) });
+      t.after(() => cluster.stopNow());
+      return cluster;
+    };
+    const first = await startWith("production/");
+    const old = new Archive(first, await makeTopic(first, "old:1:1", TIERED_TOPIC));
+    await old.write();
+    await old.untilOffloaded(first.brokers[0].plan.dataDir);
+    await first.stopNow();
+
+    const second = await startWith("prodution/");
+    const { logFile, dataDir } = second.brokers[0].plan;
+    const archive = new Archive(second, await makeTopic(second, "new:1:1", TIERED_TOPIC));
+    await archive.write();
+    await until("the broker warns", LIMIT_MS, async () =>
+      /"topic":"new".*prodution\/ is not the store that this cluster has used/.test(readFileSync(logFile, "utf8")),
+    );
+    assert.deepEqual(
+      (await server.keys()).filter((key) => key.startsWith("prodution/")),
+      ["prodution/holdfast/owners/0000000001"],
+    );
+    const { objects } = storeWith({ "rsm.config.key.prefix": "prodution/" });
+    await call<void>((done) => objects.put("holdfast/replacement", new Uint8Array(0), done));
+    await archive.untilOffloaded(dataDir);
+    await archive.verify();
   });
 
   test("wrong credentials and a missing bucket stop the first start, and name the config", async () => {
