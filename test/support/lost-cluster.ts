@@ -194,6 +194,11 @@ export async function loseAndRecover(
 
   await group.start();
   await untilHealthy();
+  // If the leader changes while kafkajs starts, each of its fetchers rejoins the group, which can repeat a record.
+  await until("the preferred leader has taken over", LIMIT_MS, async () => {
+    const [{ leader, replicas }] = JSON.parse(await run("topic describe orders --json"))[0].partitions;
+    return leader === replicas[0];
+  });
   assert.match(await run("group describe ahead"), /orders +0 +11 /);
   await transact(true, "d");
   assert.deepEqual(await consume("fresh", "d"), ["a", "b", "c", "d"]);
