@@ -533,6 +533,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
       knownEnd,
       isMetadata: true,
     });
+    if (log.damage === null && log.holes.all.length === 0) log.offsets.onEpochsRebuilt();
     log.setFlushAfterWrite(true);
     this.metadataLogs.push(log);
     this.scrubber.start();

@@ -21,6 +21,8 @@ export class LogOffsets {
    * Kafka or an earlier release, so their gaps and leader epochs are less certain.
    */
   checkedFrom = 0;
+  /** Whether all leader epochs were rebuilt from intact batches, so that they are certain below `checkedFrom` too. */
+  hasRebuiltEpochs = false;
 
   /** Offset below which the records have left this disk for remote storage; 0 if none have. */
   private offloadedEnd = 0;
@@ -45,6 +47,10 @@ export class LogOffsets {
     this.logStartOffset = logStartOffset;
     this.gapsEnd = gapsEnd;
     this.checkedFrom = checkedFrom;
+  }
+
+  onEpochsRebuilt(): void {
+    this.hasRebuiltEpochs = true;
   }
 
   onLoaded(end: number, flushedOffset: number): void {

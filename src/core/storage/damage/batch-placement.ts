@@ -86,7 +86,7 @@ export class BatchPlacement {
   private isEpochValid(epoch: number, first: number, isChecked: boolean, isCompacted: boolean): boolean {
     const { log } = this;
     if (epoch < -1) return false;
-    if (!isChecked || first < log.offsets.localLogStartOffset)
+    if (!(isChecked || log.offsets.hasRebuiltEpochs) || first < log.offsets.localLogStartOffset)
       return epoch <= log.epochs.latestEpoch || log.epochs.latestEpoch < 0;
     if (first < this.epochFrom || first >= this.epochTo) this.findEpoch(first);
     if (epoch === this.epoch || epoch < 0) return true;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DAMAGE_FILE, QUORUM_STATE } from "../files/file-names.js";
-import { DEFAULT_STORAGE_CONFIG } from "../log-config.js";
+import { DEFAULT_LOG_CONFIG, DEFAULT_STORAGE_CONFIG } from "../log-config.js";
 import { LogManager } from "../log-manager.js";
 import { batchOf, readNow } from "../testing/batches.js";
 import {
@@ -247,6 +247,23 @@ test("without an inventory, a raised leader epoch costs only its own batch", () 
     [[1, 2]],
   );
   assert.equal(reopened.logEndOffset, 5);
+});
+
+test("the scrubber finds a changed leader epoch in metadata from before the last restart", () => {
+  const opened = openLog();
+  const { ports } = opened;
+  const written = opened.manager.openMetadataLog("/data", DEFAULT_LOG_CONFIG);
+  for (const epoch of [3, 3, 4, 4, 6]) written.appendAsLeader(batchOf(["x"]), epoch, "raft");
+  ports.settle();
+  closeCleanly(opened);
+  const log = openLog({}, { scrubIntervalMs: 1000 }, ports).manager.openMetadataLog("/data", DEFAULT_LOG_CONFIG);
+  const holeStartsAfterScrub = (): number[] => {
+    for (let i = 0; i < 3; i++) ports.advance(1000);
+    return log.holes.all.map(({ from }) => from);
+  };
+  assert.deepEqual(holeStartsAfterScrub(), []);
+  ports.disk.flip(log.activeSegment.path, (2 * log.activeSegment.size) / 5 + 15, 4);
+  assert.deepEqual(holeStartsAfterScrub(), [2]);
 });
 
 test("the scrubber checks the file even if the records are still in memory", () => {
