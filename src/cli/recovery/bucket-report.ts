@@ -54,7 +54,8 @@ export function planText({
     `Cluster ${printable(clusterId)} last wrote to ${store} at ${time}. Everything after that is lost.\n` +
       `The store has ${counts}, and the brokers ${brokers.join(", ")}.`,
     rows.length === 0 ? "" : table(["PARTITION", "RECOVERED", "MISSING", "WHY"], rows),
-    totalsText(partitions) + (complete > MAX_LISTED ? ` --json also lists the ${complete} complete ones.` : ""),
+    totalsText(incomplete, partitions.length) +
+      (complete > MAX_LISTED ? ` --json also lists the ${complete} complete ones.` : ""),
     aborted.length === 0 ? "" : `Transactions whose end was not uploaded are aborted in ${aborted.join(", ")}.`,
     problems.slice(0, MAX_LISTED).map(printable).join("\n"),
     unlisted > 0 ? `--json lists ${counted(unlisted, "more problem")}.` : "",
@@ -63,12 +64,10 @@ export function planText({
   return paragraphs.filter((paragraph) => paragraph !== "").join("\n\n");
 }
 
-function totalsText(partitions: readonly RecoveredPartition[]): string {
-  const ranges = partitions.flatMap(({ missing }) => missing);
-  if (ranges.length === 0) return "No partition has missing offsets.";
-  const offsets = ranges.reduce((sum, { from, to }) => sum + to - from, 0);
-  const incomplete = partitions.filter(({ missing }) => missing.length > 0).length;
-  return `Missing: ${counted(offsets, "offset")} in ${incomplete} of ${counted(partitions.length, "partition")}.`;
+function totalsText(incomplete: readonly RecoveredPartition[], total: number): string {
+  if (incomplete.length === 0) return "No partition has missing offsets.";
+  const offsets = incomplete.flatMap(({ missing }) => missing).reduce((sum, { from, to }) => sum + to - from, 0);
+  return `Missing: ${counted(offsets, "offset")} in ${incomplete.length} of ${counted(total, "partition")}.`;
 }
 
 function rowsOf(partition: RecoveredPartition): string[][] {
