@@ -1,3 +1,4 @@
+import { countOffsets } from "../../admin/records/offset-ranges.js";
 import type { RecoveredPartition } from "../../cluster/backup/bucket/plan.js";
 import type { Recovery } from "../../cluster/backup/bucket/recovery.js";
 import type { MissingRange } from "../../cluster/backup/bucket/remote-log.js";
@@ -66,7 +67,7 @@ export function planText({
 
 function totalsText(incomplete: readonly RecoveredPartition[], total: number): string {
   if (incomplete.length === 0) return "No partition has missing offsets.";
-  const offsets = incomplete.flatMap(({ missing }) => missing).reduce((sum, { from, to }) => sum + to - from, 0);
+  const offsets = countOffsets(incomplete.flatMap(({ missing }) => missing));
   return `Missing: ${counted(offsets, "offset")} in ${incomplete.length} of ${counted(total, "partition")}.`;
 }
 
