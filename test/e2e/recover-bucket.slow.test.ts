@@ -81,6 +81,7 @@ test("a cluster of `up` is recovered despite a missing segment and a killed atte
     .sort()[1];
   cpSync(join(folder, second), join(cli.scratch, second));
   rmSync(join(folder, second));
+  await assertFails([...fromStore, "--dry-run"], 1, /can be recovered, but some of its segments cannot be read/);
   await assertFails([...fromStore, "--data-dir", lostDir, "--yes"], 1, /is not empty/);
   await assertFails([...fromStore, "--data-dir", dataDir], 2, /^(?!.*Watching).*there is no terminal/s);
   mkdirSync(dataDir);

@@ -39,13 +39,14 @@ export async function recoverFromBucket(options: BucketOptions): Promise<void> {
     directories: [] as readonly string[],
   };
   try {
-    if (target === null) return;
-    await confirmPlan(text, options);
-    written = { recoveredClusterId: recovery.plan.recoveredClusterId, ...(await target.write(recovery)) };
+    if (target !== null) {
+      await confirmPlan(text, options);
+      written = { recoveredClusterId: recovery.plan.recoveredClusterId, ...(await target.write(recovery)) };
+    }
   } finally {
     if (options.json) printJson({ ...summary, ...written });
   }
-  if (!options.json) {
+  if (target !== null && !options.json) {
     const secure = summary.users + summary.acls > 0 ? " --secure" : "";
     const next =
       dataDir === undefined
@@ -55,8 +56,10 @@ export async function recoverFromBucket(options: BucketOptions): Promise<void> {
     print(withCommandPrefix(`\nRecovered cluster ${written.recoveredClusterId} into ${where}.\n${next}`));
   }
   if (summary.partitions.some(({ missing }) => missing.some(({ reason }) => reason === "unreadable"))) {
-    const advice = "Restore their objects, or give up the records with `holdfast topic delete-records`.";
-    throw new Failure("The cluster is recovered, but some of its segments cannot be read.", advice);
+    throw new Failure(
+      `The cluster ${target === null ? "can be" : "is"} recovered, but some of its segments cannot be read.`,
+      "Restore their objects, or give up the records with `holdfast topic delete-records`.",
+    );
   }
 }
 
