@@ -9,6 +9,7 @@ import { createTopic } from "../admin/topics/topics.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
 import { defaultTimeoutMs, WAIT_TIMEOUT_MS } from "./default-timeout.js";
 import { withHoldfastErrors } from "./error.js";
+import { RestoredFailure } from "./lifecycle/restore-queue.js";
 import { checkOptionNames, checkStrings, invalidValue, type ResolvedTopic, resolveTopic } from "./options.js";
 import { waitForCaughtUp, waitForRecord } from "./record-waits.js";
 import {
@@ -22,7 +23,6 @@ import {
   readRecords,
   type TopicRecord,
 } from "./records.js";
-import { RestoredFailure } from "./restore-queue.js";
 import {
   checkField,
   checkMatch,

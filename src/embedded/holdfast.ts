@@ -1,21 +1,15 @@
-import { Admin } from "../admin/admin.js";
 import { BrokerViews } from "../admin/broker-views.js";
 import type { ClientRuntime } from "../admin/client/client-runtime.js";
-import { Failure } from "../admin/failure.js";
-import { pause } from "../admin/readiness.js";
-import { consoleRegistry, ownRegistry } from "../admin/registry/own-registry.js";
+import { ownRegistry } from "../admin/registry/own-registry.js";
 import type { Explanation } from "../admin/reports.js";
-import { awakeRuntime, closableRuntime } from "../cluster/awake-runtime.js";
+import { awakeRuntime } from "../cluster/awake-runtime.js";
 import type { Corruption, CorruptionSpec } from "../cluster/faults/corruption.js";
 import type { PowerLoss } from "../cluster/faults/power-losses.js";
-import type { InProcessCluster } from "../cluster/in-process/in-process-cluster.js";
-import type { LocalCluster } from "../cluster/local-cluster.js";
 import { openRegistryPort, type RegistryPort } from "../cluster/registry/registry-port.js";
-import type { RunningBroker, RunningCluster } from "../cluster/running-cluster.js";
+import type { RunningBroker } from "../cluster/running-cluster.js";
 import { type ClientSettings, clientSettings } from "../cluster/security/cluster-security.js";
 import { nodeVersionProblem } from "../runtime/node-version.js";
 import { saveCode } from "../runtime/process/save-code.js";
-import { awakeMs } from "../runtime/time/awake-time.js";
 import type { AccessControl } from "./access-control.js";
 import type { BrokerHandle } from "./broker-handle.js";
 import type { ChaosOptions } from "./chaos/options.js";
@@ -28,6 +22,16 @@ import { asHoldfastError, formatValue, HoldfastError, withHoldfastErrors } from 
 import { EventIterable, EventLog, type HoldfastEvent } from "./events.js";
 import { createFaultHandle, type Fault, type FaultSpec, resolveFault, toClusterFaults } from "./faults.js";
 import type { Hold, HoldSpec } from "./holds.js";
+import { ClusterWaits } from "./lifecycle/cluster-waits.js";
+import { LazyAdmin } from "./lifecycle/lazy-admin.js";
+import { RestoreQueue } from "./lifecycle/restore-queue.js";
+import {
+  type ConsoleHandle,
+  type LocalOrInProcessCluster,
+  loadSeed,
+  startCluster,
+  startConsole,
+} from "./lifecycle/start-cluster.js";
 import { type Login, type LoginOptions, Logins, requireIssuer, type TokenOptions } from "./logins.js";
 import { Namespace } from "./namespace.js";
 import type { TopicSpec } from "./options.js";
@@ -40,9 +44,7 @@ import {
   withSnapshot,
 } from "./options.js";
 import type { NewRecord, ProducedRecord, ProduceOptions, RecordsOptions, TopicRecord } from "./records.js";
-import { RestoredFailure, RestoreQueue } from "./restore-queue.js";
 import { type AclSpec, type ResolvedSecureOptions, resolveAcl, resolveSecureOptions } from "./secure-options.js";
-import type { ClusterSeed } from "./seed/cluster-seed.js";
 import { readSnapshot, type Snapshot, unwrapSnapshot, usersOf, wrapSnapshot } from "./snapshot.js";
 import { type AdvanceSpec, requireInProcess, resolveAdvance } from "./time.js";
 import type { WaitMatches, WaitName, WaitResults } from "./wait.js";
@@ -50,15 +52,6 @@ import { checkField } from "./wait.js";
 
 /** Time that brokers may need to learn about a new topic, in ms. */
 const NEW_TOPIC_TIMEOUT_MS = 2_000;
-const POLL_MS = 5;
-
-type LocalOrInProcessCluster = LocalCluster | InProcessCluster;
-
-/** A running console. */
-export interface ConsoleHandle {
-  readonly url: string;
-  close(): Promise<void>;
-}
 
 /** A running cluster, created by `Holdfast.start`. */
 export class Holdfast implements AsyncDisposable {
@@ -90,9 +83,8 @@ export class Holdfast implements AsyncDisposable {
   readonly #registry: RegistryPort | null;
   readonly #restores = new RestoreQueue();
   readonly #holds = new Set<Hold>();
-  #admin: Promise<Admin> | null = null;
-  /** The value of `#admin`; null while it is connecting. */
-  #currentAdmin: Admin | null = null;
+  readonly #admin: LazyAdmin;
+  readonly #waits: ClusterWaits;
   #stopping: Promise<void> | null = null;
 
   /**
@@ -178,6 +170,10 @@ export class Holdfast implements AsyncDisposable {
     const isUp = (id: number): boolean => cluster.broker(id).state === "running";
     this.#runtime = awakeRuntime(cluster.runtime);
     this.#views = new BrokerViews({ host, brokers, isUp, runtime: this.#runtime });
+    const isMajorityRunning = (): boolean =>
+      this.#stopping === null && 2 * this.#views.runningBrokers().length > brokers.length;
+    this.#admin = new LazyAdmin(this.bootstrapServers, this.#runtime, isMajorityRunning);
+    this.#waits = new ClusterWaits(this.#views, this.#restores, isMajorityRunning);
     this.#client = new ClusterClient({
       size: brokers.length,
       views: this.#views,
@@ -187,12 +183,12 @@ export class Holdfast implements AsyncDisposable {
       admin: () =>
         this.#restores.repeating(() => {
           this.#requireRunning();
-          return this.#connectedAdmin();
+          return this.#admin.connect();
         }),
-      isCurrent: (admin) => admin === this.#currentAdmin,
-      isKnownToRun: () => this.#isMajorityRunning(),
+      isCurrent: (admin) => admin === this.#admin.current,
+      isKnownToRun: isMajorityRunning,
       requireOpen: () => this.#requireRunning(),
-      waitUntilInSync: (topic, timeoutMs) => this.#waitUntilInSync(topic, timeoutMs),
+      waitUntilInSync: (topic, timeoutMs) => this.#waits.waitUntilInSync(topic, timeoutMs),
     });
     this.#console = console;
     this.#handles = new Map(cluster.brokers.map((each) => [each.plan.id, new Holdfast.#Handle(this, each)]));
@@ -232,7 +228,7 @@ export class Holdfast implements AsyncDisposable {
         if (secure !== null) await cluster.#createUsersAndAcls(secure);
       } catch (error) {
         cluster.#views.close();
-        await cluster.#closeAdmin();
+        await cluster.#admin.close();
         throw error;
       }
       saveCode(`start ${resolved.mode}`);
@@ -281,7 +277,7 @@ export class Holdfast implements AsyncDisposable {
     const match = { topic, partition };
     const { leader } = await this.waitFor("leader", match, NEW_TOPIC_TIMEOUT_MS).catch(async (error: unknown) => {
       if (!(error instanceof HoldfastError) || error.code !== "TIMEOUT") throw error;
-      await this.#requireTopic(topic);
+      await this.#waits.requireTopic(topic);
       return this.waitFor("leader", match, WAIT_TIMEOUT_MS);
     });
     return this.broker(leader);
@@ -485,13 +481,14 @@ export class Holdfast implements AsyncDisposable {
     const heal = async (): Promise<void> => {
       this.#requireRunning();
       const { brokers, faults } = this.#cluster;
+      const { readyTimeoutMs } = this.#options;
       await this.#endHolds();
       this.#cluster.plan.issuer?.heal();
       await faults.heal(null);
       await Promise.all(brokers.map(async (broker) => (broker.isUp ? broker.resume() : broker.start())));
-      await Promise.all(brokers.map((broker) => this.#waitUntilServing(broker, "after healing")));
+      await Promise.all(brokers.map((broker) => this.#waits.waitUntilServing(broker, "after healing", readyTimeoutMs)));
       const { topics } = await this.#client.retry((admin) => admin.metadata(null));
-      for (const { name } of topics) await this.#waitUntilInSync(name ?? "", this.#options.readyTimeoutMs);
+      for (const { name } of topics) await this.#waits.waitUntilInSync(name ?? "", readyTimeoutMs);
     };
     await withHoldfastErrors(() => this.#restores.repeating(heal));
   }
@@ -533,7 +530,7 @@ export class Holdfast implements AsyncDisposable {
         throw invalidValue("The snapshot", snapshot, "one that `snapshot()` returned, or its file", "INVALID_ARGUMENT");
       }
       const cluster = requireInProcess(this.#cluster, "restore");
-      await this.#closeAdmin();
+      await this.#admin.close();
       await cluster.restore(state);
     };
     this.#requireRunning();
@@ -596,7 +593,7 @@ export class Holdfast implements AsyncDisposable {
     await this.#endHolds();
     await this.#log.close();
     this.#views.close();
-    await this.#closeAdmin();
+    await this.#admin.close();
     await this.#logins?.close();
     await this.#console?.close();
     await this.#registry?.close();
@@ -619,33 +616,8 @@ export class Holdfast implements AsyncDisposable {
 
   async #restart(broker: RunningBroker): Promise<void> {
     await this.#cluster.restart(broker.plan.id);
-    await this.#restores.repeating(() => this.#waitUntilServing(broker, "after its restart"));
-  }
-
-  async #waitUntilServing(broker: RunningBroker, when: string): Promise<void> {
-    const { id } = broker.plan;
-    const deadline = awakeMs() + this.#options.readyTimeoutMs;
-    for (;;) {
-      const reason = await this.#whyNotServing(id);
-      if (reason === null) return;
-      if (awakeMs() > deadline || broker.state !== "running") {
-        throw new HoldfastError("NOT_READY", `Broker ${id} is not ready ${when}: ${reason}.`);
-      }
-      await pause(POLL_MS);
-    }
-  }
-
-  /**
-   * Returns why broker `id` is not serving clients yet, or null if it is. A broker is unfenced once
-   * it lists itself in its metadata responses.
-   */
-  async #whyNotServing(id: number): Promise<string | null> {
-    try {
-      return (await this.#views.isServing(id)) ? null : "it is fenced";
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      return error.message.replace(/\.$/, "");
-    }
+    const { readyTimeoutMs } = this.#options;
+    await this.#restores.repeating(() => this.#waits.waitUntilServing(broker, "after its restart", readyTimeoutMs));
   }
 
   async #createUsersAndAcls({ users, acls }: ResolvedSecureOptions): Promise<void> {
@@ -657,79 +629,12 @@ export class Holdfast implements AsyncDisposable {
 
   async #accessControl(timeoutMs: number): Promise<AccessControl> {
     const { AccessControl } = await import("./access-control.js");
-    return new AccessControl(this.#cluster.plan, await this.#connectedAdmin(), this.#views, timeoutMs);
+    return new AccessControl(this.#cluster.plan, await this.#admin.connect(), this.#views, timeoutMs);
   }
 
   #requireSecured(method: string): Logins {
     if (this.#logins !== null) return this.#logins;
     throw new HoldfastError("UNSUPPORTED", `\`${method}()\` requires a secured cluster. Pass \`secure\` to \`start\`.`);
-  }
-
-  async #waitUntilInSync(topic: string, timeoutMs: number): Promise<void> {
-    const deadline = awakeMs() + timeoutMs;
-    const { begun } = this.#restores;
-    for (;;) {
-      const reason = await this.#views.whyNotInSync(topic).catch((error: unknown) => {
-        if (this.#restores.begun !== begun) throw new RestoredFailure();
-        // Running brokers may be silent because the machine is busy.
-        if (error instanceof Failure && this.#isMajorityRunning()) return error.message.replace(/\.$/, "");
-        throw asHoldfastError(error);
-      });
-      if (reason === null) return;
-      if (this.#restores.begun !== begun) throw new RestoredFailure();
-      if (awakeMs() > deadline) {
-        throw new HoldfastError("NOT_READY", `The topic ${topic} was not in sync within ${timeoutMs} ms: ${reason}.`);
-      }
-      await pause(POLL_MS);
-    }
-  }
-
-  /** Throws a `HoldfastError` if every responding broker reports that the topic does not exist. */
-  async #requireTopic(topic: string): Promise<void> {
-    let names: readonly string[];
-    try {
-      if (!(await this.#views.isUnknown(topic))) return;
-      names = await this.#views.topicNames();
-    } catch (error) {
-      if (error instanceof Failure) return;
-      throw error;
-    }
-    const existing = names.length === 0 ? "There are no topics." : `The topics are ${names.join(", ")}.`;
-    throw new HoldfastError("TIMEOUT", `Topic ${topic} does not exist. ${existing}`);
-  }
-
-  #connectedAdmin(): Promise<Admin> {
-    if (this.#admin !== null) return this.#admin;
-    const isRunning = (): boolean => this.#isMajorityRunning();
-    const connecting: Promise<Admin> = Admin.connect(
-      this.bootstrapServers,
-      undefined,
-      undefined,
-      closableRuntime(this.#runtime, () => this.#admin === connecting),
-      isRunning,
-    ).then(
-      (admin) => {
-        if (this.#admin === connecting) this.#currentAdmin = admin;
-        return admin;
-      },
-      (error: unknown) => {
-        if (this.#admin === connecting) this.#admin = null;
-        throw error;
-      },
-    );
-    this.#admin = connecting;
-    return connecting;
-  }
-
-  #isMajorityRunning(): boolean {
-    return this.#stopping === null && 2 * this.#views.runningBrokers().length > this.#handles.size;
-  }
-
-  async #closeAdmin(): Promise<void> {
-    const admin = this.#admin;
-    this.#admin = null;
-    this.#currentAdmin = null;
-    if (admin !== null) (await admin.catch(() => null))?.close();
   }
 
   #run<T>(work: () => Promise<T>, usage?: "UNSUPPORTED" | "INVALID_ARGUMENT"): Promise<T> {
@@ -744,44 +649,4 @@ export class Holdfast implements AsyncDisposable {
   #requireRunning(): void {
     if (this.#stopping !== null) throw new HoldfastError("STOPPED", "The cluster was stopped.");
   }
-}
-
-async function loadSeed(path: unknown, options: ResolvedOptions): Promise<ClusterSeed> {
-  if (typeof path !== "string" || path === "") throw invalidValue("The option `seedFile`", path, "the path of a file");
-  const { ClusterSeed } = await import("./seed/cluster-seed.js");
-  return withHoldfastErrors(() => ClusterSeed.load("Seed file", path, options));
-}
-
-async function startCluster(options: ResolvedOptions, secure: boolean | "oauth"): Promise<LocalOrInProcessCluster> {
-  const { brokers, dataDir, from, ports, properties, readyTimeoutMs } = options;
-  if (options.mode === "in-process") {
-    const { InProcessCluster } = await import("../cluster/in-process/in-process-cluster.js");
-    return InProcessCluster.start({ brokers, dataDir, from, ports, properties, readyTimeoutMs, secure });
-  }
-  const { DEFAULT_OPTIONS, LocalCluster } = await import("../cluster/local-cluster.js");
-  return LocalCluster.start({
-    ...DEFAULT_OPTIONS,
-    brokers: brokers ?? DEFAULT_OPTIONS.brokers,
-    isBrokerCountExplicit: brokers !== null,
-    engine: options.engine,
-    dataDir,
-    anyPort: true,
-    brokerPorts: ports,
-    consolePort: null,
-    properties,
-    readyTimeoutMs,
-    secure,
-    from,
-  });
-}
-
-async function startConsole(
-  cluster: RunningCluster,
-  port: number,
-  registry: RegistryPort | null,
-): Promise<ConsoleHandle> {
-  const { serveConsole } = await import("../console/server/serve.js");
-  return serveConsole(cluster, cluster.plan.host, port, {
-    schemaRegistry: consoleRegistry([registry?.url ?? ""], cluster.runtime),
-  });
 }
