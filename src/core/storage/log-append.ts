@@ -163,7 +163,7 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
   let segment = log.activeSegment;
   const end = lastOffsetOf(records) + 1;
   const { clock, observer, smallSizes } = context.ports;
-  const isFull = smallSizes !== undefined && segment.size > Math.max(0, smallSizes.segmentBytes - records.length);
+  const isFull = smallSizes !== undefined && segment.size > smallSizes.segmentBytes - records.length;
   if (isFull || segment.shouldRoll(config, records.length, end - 1, newestTimestamp, clock))
     segment = rollLog(log, nowMs, first);
   const entry = new TailEntry(log.tail, segment, segment.size, records, first, end, context.tail.age);

@@ -52,6 +52,19 @@ test("a follower's log evicts written records from memory unless a client is rea
   assert.deepEqual(offsetsOf(readNow(ports, log, 0))[0], [0, 0], "the released record is read from the disk");
 });
 
+test("records that an empty segment has no room for survive retention and a restart", () => {
+  // The first is a fetch that exceeds segment.bytes, and the second an index without room for an entry.
+  for (const config of [{ segmentBytes: 1000 }, { segmentIndexBytes: 12 }]) {
+    const opened = openLog(config, { flushAfterWrite: true });
+    assert.equal(opened.log.appendAsFollower(batchOf(["x".repeat(2000)], { leaderEpoch: 0 })).error, 0);
+    opened.ports.settle();
+    opened.log.removeOldSegments();
+    opened.ports.settle();
+    const again = reopenAfterCrash(opened, config, { flushAfterWrite: true });
+    assert.deepEqual(offsetsOf(readNow(again.ports, again.log, 0)), [[0, 0]]);
+  }
+});
+
 test("the listener is notified of writes and flushes", () => {
   const { ports, log } = openLog({}, { flushAfterWrite: true });
   const calls: string[] = [];

@@ -11,6 +11,8 @@ import type { Segment } from "./segment.js";
  */
 export function rollLog(log: Log, nowMs: number, baseOffset: number): Segment {
   const old = log.activeSegment;
+  // A second segment with this offset would share the empty one's file, and lose it when that is removed.
+  if (old.baseOffset === baseOffset) return old;
   log.guard(() => {
     restoreLostDirectory(log);
     old.completeTimeIndex();
