@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Apis } from "../../src/core/protocol/apis.js";
 import { productionParts, runSeed } from "../../src/sim/index.js";
 import { sampleSize } from "../support/variants.js";
 import { PER_SEGMENT, TIERED, TieredCluster } from "./tiered-cluster.js";
@@ -76,5 +77,47 @@ test("tiered topics keep all invariants under random faults of brokers and store
     assert.equal(result.violation?.message, undefined, `npm run sim -- --tiered --seed ${seed}`);
     assert.ok(result.deterministic);
     assert.ok(result.counters.has("segment uploaded") && result.counters.has("remote records read"));
+  }
+});
+
+/** Returns a cluster whose leader has one open segment for the three that were lost with its store. */
+function withReplacedStore(): TieredCluster {
+  const cluster = new TieredCluster({ nodes: 2, properties: { "holdfast.ack.after": "fsync" } });
+  cluster.createTopic({ ...TIERED, "local.retention.bytes": "-2" });
+  cluster.produce(3.5 * PER_SEGMENT);
+  cluster.run(2000);
+  cluster.alter({ "internal.segment.bytes": "100000" });
+  const topics = [{ name: "t", partitions: [{ partitionIndex: 0, replicas: [2] }] }];
+  assert.equal(cluster.request(1, Apis.AlterPartitionReassignments, 0, { timeoutMs: 5000, topics }).errorCode, 0);
+  cluster.until(() => cluster.partition().leader === 2, 20_000, "the partition has moved");
+  assert.deepEqual([cluster.stored.length, cluster.log().segments.baseOffsets()], [3, [0]]);
+  cluster.store.segments.clear();
+  cluster.store.objects.clear();
+  cluster.store.objects.set("holdfast/replacement", new Uint8Array(0));
+  cluster.until(() => cluster.log().activeSegment.baseOffset > 0, 20_000, "the leader closes its segment");
+  return cluster;
+}
+
+test("a broker that is killed at any step of filling a replacement store loses nothing and leaves no orphan", () => {
+  const undisturbed = withReplacedStore();
+  const first = undisturbed.simulation.eventCount;
+  undisturbed.run(100);
+  assert.equal(undisturbed.stored.length, 1);
+  for (let step = first; step <= undisturbed.simulation.eventCount; step += sampleSize(23, 1)) {
+    const cluster = withReplacedStore();
+    while (cluster.simulation.eventCount < step) cluster.simulation.step();
+    cluster.kill(2, step % 3 === 0);
+    cluster.restart(2);
+    cluster.run(2000);
+    cluster.produce(1);
+    cluster.alter({ "local.retention.bytes": "1" });
+    cluster.untilOffloaded(35);
+    cluster.run(3000);
+    const where = `step ${step - first}`;
+    // After a restart, the records that were never uploaded may be copied first, on their own.
+    const ranges = cluster.stored.map(({ info }) => `${info.startOffset}-${info.endOffset}`);
+    assert.match(ranges.join(" "), /^0-34( 30-34)?$/, where);
+    for (const offset of [0, 15, 25]) assert.equal(cluster.read(offset).values[offset], cluster.written[offset], where);
+    cluster.assertReadable();
   }
 });

@@ -437,6 +437,22 @@ test("a store that is marked as the replacement of a lost one is used", () => {
   cluster.until(() => cluster.stored.some(({ info }) => info.topic === "new"), 10_000, "the new topic's upload");
 });
 
+test("a replacement store gets the records that are still local, and the others can be given up", () => {
+  const cluster = offloaded();
+  cluster.alter({ "local.retention.bytes": "-2" });
+  cluster.produce(2 * PER_SEGMENT);
+  cluster.until(() => cluster.offsetFor(LATEST_TIERED) === 49, 10_000, "the uploads");
+  switchStore(cluster);
+  cluster.store.objects.set("holdfast/replacement", new Uint8Array(0));
+  cluster.run(5000);
+  assert.equal(cluster.offsetFor(-2), 0);
+  cluster.deleteRecords(30);
+  cluster.alter({ "local.retention.bytes": "1" });
+  cluster.untilOffloaded(50);
+  cluster.assertReadable(30);
+  assert.deepEqual(startsInStore(cluster), [30, 40]);
+});
+
 test("uploads continue after a restart if only the oldest remote segment is missing", () => {
   const cluster = offloaded();
   cluster.shutdown(1);

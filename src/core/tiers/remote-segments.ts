@@ -95,6 +95,14 @@ export class RemoteSegments {
     if (this.deletedIds.size > MAX_DELETED_IDS) this.deletedIds.delete(oldest);
   }
 
+  /** Returns a view for lookups by offset that lacks the segments with these ids. It does not follow later events. */
+  without(ids: ReadonlySet<string>): RemoteSegments {
+    const others = new RemoteSegments(this.name);
+    for (const segment of this.byId.values())
+      if (segment.state === SegmentState.COPY_FINISHED && !ids.has(segment.id)) others.addSpans(segment);
+    return others;
+  }
+
   /** Returns the span from `offset` on of a segment that has this offset in this epoch, or null. */
   find(epoch: number, offset: number): Span | null {
     const spans = this.spans.get(epoch) ?? [];

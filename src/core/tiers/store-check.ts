@@ -32,7 +32,7 @@ export function* requireOwnSegments(store: RemoteStore, log: Log, segments: Remo
  * any partition that is tried, and is not marked as a replacement.
  */
 export function* requireClusterSegments({ store, host, ports }: TierContext, metadata: MetadataTopic): Task {
-  if ((yield* inStore<Uint8Array | null>((done) => store.objects.get(REPLACEMENT, done))) !== null) return;
+  if (yield* isReplacement(store)) return;
   const sinceMs = ports.clock.monotonicMs();
   const missing: RemoteSegmentInfo[] = [];
   for (let index = 0; index < (metadata.topic?.partitions.length ?? 0) && missing.length < MAX_PROBES; index++) {
@@ -53,6 +53,11 @@ export function* requireClusterSegments({ store, host, ports }: TierContext, met
     `${store.location} is not the store that this cluster has used: it lacks the segments of ${topic}-${partition}, for example. ` +
       `Nothing is uploaded or deleted. ${ADVICE}. If that store is lost, create the empty file ${REPLACEMENT} in this one`,
   );
+}
+
+/** Returns whether an operator has marked the store as the replacement of a lost one. */
+export function* isReplacement(store: RemoteStore): Task<boolean> {
+  return (yield* inStore<Uint8Array | null>((done) => store.objects.get(REPLACEMENT, done))) !== null;
 }
 
 function* isStored(store: RemoteStore, segment: RemoteSegmentInfo): Task<boolean> {

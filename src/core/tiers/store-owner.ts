@@ -25,6 +25,8 @@ export class StoreOwner {
   isClusterNew = false;
   /** Identifies the last confirmed ownership; null if there was none. It changes if the store was emptied. */
   term: string | null = null;
+  /** Time at which the cluster began to use this store, in ms since 1970; 0 while `term` is null. */
+  sinceMs = 0;
   private readonly store: RemoteStore;
   private readonly ports: Ports;
   private readonly replicas: ReplicaManager;
@@ -79,6 +81,7 @@ export class StoreOwner {
     const instance = (yield* this.read(this.instanceName)) ?? (yield* this.recordInstance(instanceId));
     this.requireInstance(instance);
     this.term = `${claim.timeMs} ${instance.timeMs}`;
+    this.sinceMs = instance.timeMs;
     this.confirmedMs = startedMs;
   }
 

@@ -8,6 +8,7 @@ import type { RemoteLog } from "../storage/remote-log.js";
 import { exceedsRetention } from "../storage/segment-lifecycle.js";
 import { FollowerRestart } from "./follower-restart.js";
 import { coverLeadingGap, producersAt, requireHistory, saveProducers } from "./local-history.js";
+import { LostSegments } from "./lost-segments.js";
 import type { MetadataTopic } from "./metadata-topic.js";
 import { OffsetSearch } from "./offset-search.js";
 import type { ReadCache } from "./read-cache.js";
@@ -50,6 +51,7 @@ export class TieredLog implements RemoteLog {
   values: TopicSettings;
   private readonly parts: TierParts;
   private readonly copier: SegmentCopier;
+  private readonly lost: LostSegments;
   /** Offset below which this broker has found the local records in the store, as of `log.truncations`. */
   private verified = { end: 0, truncations: 0 };
   /** The last reported reason why work failed; null if it succeeded since. */
@@ -65,6 +67,7 @@ export class TieredLog implements RemoteLog {
     this.log = log;
     this.values = values;
     this.copier = new SegmentCopier(parts.context, parts.metadata, partition, log);
+    this.lost = new LostSegments(parts.context, parts.metadata, partition, log);
   }
 
   private get isCopying(): boolean {
@@ -167,9 +170,10 @@ export class TieredLog implements RemoteLog {
       yield* requireOwnSegments(context.store, log, metadata.segmentsOf(log));
       this.isStoreChecked = true;
     }
+    if (partition.isActiveLeader && this.isCopying) yield* this.lost.find();
     if (partition.isActiveLeader && this.isCopying) this.rollIfDue();
     while (copies < COPIES_PER_TURN && partition.isActiveLeader && this.isCopying) {
-      if (!(yield* this.copier.copyFrom(this.copiedEnd))) break;
+      if (!(yield* this.lost.replaceNext(this.copier)) && !(yield* this.copier.copyFrom(this.copiedEnd))) break;
       copies++;
     }
     return copies;

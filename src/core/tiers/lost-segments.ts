@@ -1,0 +1,72 @@
+import type { RemoteSegmentName } from "../ports/remote-store.js";
+import type { Partition } from "../replication/partition.js";
+import type { Log } from "../storage/log.js";
+import type { MetadataTopic } from "./metadata-topic.js";
+import type { RemoteSegment } from "./remote-segments.js";
+import type { SegmentCopier } from "./segment-copier.js";
+import { SegmentState } from "./segment-events.js";
+import { isReplacement } from "./store-check.js";
+import { inStore, type Task } from "./tasks.js";
+import type { TierContext } from "./tier-context.js";
+
+/**
+ * Replaces the segments that were lost with a former store, as far as the leader still has their records.
+ * A lost segment is deleted only once others cover it, because a replica would take a gap for retention.
+ */
+export class LostSegments {
+  private readonly context: TierContext;
+  private readonly metadata: MetadataTopic;
+  private readonly partition: Partition;
+  private readonly log: Log;
+  private readonly ids = new Set<string>();
+  /** Identifies the store and the leader epoch for which `ids` were determined. */
+  private listed = "";
+
+  constructor(context: TierContext, metadata: MetadataTopic, partition: Partition, log: Log) {
+    this.context = context;
+    this.metadata = metadata;
+    this.partition = partition;
+    this.log = log;
+  }
+
+  /** Makes one more copy, and deletes the lost segments that were covered. Returns false if it did neither. */
+  *replaceNext(copier: SegmentCopier): Task<boolean> {
+    const { log, metadata } = this;
+    const segments = metadata.segmentsOf(log);
+    const lost = [...this.ids].flatMap((id) => segments.byId.get(id) ?? []);
+    if (lost.length === 0 || log.isTruncating) return false;
+    const stored = segments.without(this.ids);
+    const covered: RemoteSegment[] = [];
+    let from = Number.POSITIVE_INFINITY;
+    for (const segment of lost) {
+      const gap = stored.wholeEnd(log, Math.max(segment.startOffset, log.logStartOffset));
+      if (gap <= segment.endOffset) {
+        if (gap >= log.localLogStartOffset) from = Math.min(from, gap);
+      } else if (segment.endOffset >= log.logStartOffset) covered.push(segment);
+    }
+    const isLocal = from < log.appendEndOffset;
+    // This replica may not have closed the segment that a former leader uploaded.
+    if (isLocal && from >= log.activeSegment.baseOffset) log.guard(() => log.roll());
+    const isCopied = isLocal && (yield* copier.copyFrom(from));
+    yield* metadata.delete(covered);
+    return isCopied || covered.length > 0;
+  }
+
+  /** Lists the log's objects, if it has segments from before the cluster began to use this store. */
+  *find(): Task {
+    const { log } = this;
+    const { owner, store } = this.context;
+    const key = `${owner.term} ${this.partition.leaderEpoch}`;
+    if (owner.term === null || key === this.listed) return;
+    const older = [...this.metadata.segmentsOf(log).byId.values()].filter(
+      ({ state, eventTimestamp }) => state === SegmentState.COPY_FINISHED && eventTimestamp < owner.sinceMs,
+    );
+    this.ids.clear();
+    if (older.length > 0 && (yield* isReplacement(store))) {
+      const names = yield* inStore<readonly RemoteSegmentName[]>((done) => store.list(log, done));
+      for (const { id } of older) this.ids.add(id);
+      for (const { id } of names) this.ids.delete(id);
+    }
+    this.listed = key;
+  }
+}
