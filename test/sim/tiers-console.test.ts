@@ -123,18 +123,23 @@ test("while the store is down, the tiers are reported and new offsets stay local
   store.isDown = false;
 });
 
-test("a reader of a missing remote segment gives up, and names the offset", async () => {
+test("a reader of a missing remote segment says so, gives up, and names the offset", async () => {
   await send(10);
   const [id] = [...store.segments].find(([, { info }]) => info.startOffset === 30) ?? assert.fail("not uploaded");
   store.segments.delete(id);
   const ports = await recordPorts();
-  const endUs = simulated.cluster.simulation.nowUs + 90_000_000;
-  const stop = () => simulated.cluster.simulation.nowUs > endUs;
-  const options = { partitions: [0], fromBeginning: true, follow: false, stop };
-  await assert.rejects(
-    simulated.admin((admin) => new RecordReader(admin, "archive", ports, options).read(() => true)),
-    /archive-0 cannot be read at offset 30: .*KAFKA_STORAGE_ERROR/,
-  );
+  for (const follow of [false, true]) {
+    const endUs = simulated.cluster.simulation.nowUs + 90_000_000;
+    const stop = () => simulated.cluster.simulation.nowUs > endUs;
+    const notes: string[] = [];
+    const onStorageError = (text: string) => notes.push(text);
+    const options = { partitions: follow ? null : [0], fromBeginning: true, follow, stop, onStorageError };
+    await assert.rejects(
+      simulated.admin((admin) => new RecordReader(admin, "archive", ports, options).read(() => true)),
+      /archive-0 cannot be read at offset 30: .*KAFKA_STORAGE_ERROR/,
+    );
+    assert.match(notes.join("\n"), /^archive-0 cannot be read at offset 30: .* Trying again for up to 60 s\.$/);
+  }
 });
 
 test("a leader that waits for its remote log metadata delays the topic's page only briefly", async () => {

@@ -38,6 +38,7 @@ export interface GroupReadOptions {
    */
   onPartitions?(partitions: readonly number[]): void;
   readonly onGap?: NonNullable<ReadOptions["onGap"]>;
+  readonly onStorageError?: NonNullable<ReadOptions["onStorageError"]>;
   readonly prepare?: ReadOptions["prepare"];
 }
 

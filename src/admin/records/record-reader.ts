@@ -71,6 +71,8 @@ export interface ReadOptions {
   readonly metadataRefreshMs?: number;
   /** Called when the reader passes offsets that the log does not contain. */
   readonly onGap?: (partition: number, range: OffsetRange) => void;
+  /** Called at the first of a series of storage errors, which the reader retries for a minute. */
+  readonly onStorageError?: (text: string) => void;
   /** Called before each record. If it returns a promise, the reader waits and then fetches the record again. */
   readonly prepare?: ((record: ReadRecord) => Promise<void> | null) | undefined;
 }
@@ -343,18 +345,12 @@ export class RecordReader {
   private limitStorageErrors(position: ReadPosition): void {
     const { partition, offset, storageErrors: series } = position;
     const nowMs = this.admin.runtime.wallMs();
-    if (series?.offset !== offset || nowMs - series.lastMs > ERROR_SERIES_GAP_MS)
+    const text = `${this.topic}-${partition} cannot be read at offset ${offset}: A disk or the remote store has failed. (KAFKA_STORAGE_ERROR)`;
+    if (series?.offset !== offset || nowMs - series.lastMs > ERROR_SERIES_GAP_MS) {
       position.storageErrors = { offset, firstMs: nowMs, lastMs: nowMs };
-    else if (nowMs - series.firstMs <= RETRY_LIMIT_MS) series.lastMs = nowMs;
-    else {
-      const advice = `The log of broker ${position.leader} names the disk or the remote segment.`;
-      throw new Failure(this.unreadableText(partition, offset, ErrorCode.KAFKA_STORAGE_ERROR), advice);
-    }
-  }
-
-  private unreadableText(partition: number, offset: number, errorCode: number): string {
-    const why = `${errorMessage(errorCode)} (${errorName(errorCode)})`;
-    return `${this.topic}-${partition} cannot be read at offset ${offset}: ${why}`;
+      this.options.onStorageError?.(`${text} Trying again for up to ${RETRY_LIMIT_MS / 1000} s.`);
+    } else if (nowMs - series.firstMs <= RETRY_LIMIT_MS) series.lastMs = nowMs;
+    else throw new Failure(text, `The log of broker ${position.leader} names the disk or the remote segment.`);
   }
 
   private stalledFailure(): Failure {
@@ -363,7 +359,8 @@ export class RecordReader {
     if (leaderless !== undefined) return new Failure(`${this.topic}-${leaderless.partition} has no leader.`, advice);
     if (this.lastError === null) return new Failure(`Topic ${this.topic}: no leader is responding.`, advice);
     const { partition, offset, errorCode } = this.lastError;
-    return new Failure(this.unreadableText(partition, offset, errorCode), advice);
+    const why = `${errorMessage(errorCode)} (${errorName(errorCode)})`;
+    return new Failure(`${this.topic}-${partition} cannot be read at offset ${offset}: ${why}`, advice);
   }
 
   /**

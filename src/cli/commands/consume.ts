@@ -181,6 +181,7 @@ async function read(
     follow: follow === true || (fromBeginning !== true && offset === undefined),
     isolation,
     onGap,
+    onStorageError: note,
     prepare,
     ...(offset === undefined ? {} : { from: new Map([[partitions[0], offset]]) }),
   });
@@ -209,7 +210,7 @@ async function readNewest(
   }
   if (follow !== true) return;
   const range = { partitions, fromBeginning: false, follow: true, from: next };
-  const reader = new RecordReader(admin, topic, ports, { ...range, isolation, onGap, prepare });
+  const reader = new RecordReader(admin, topic, ports, { ...range, isolation, onGap, onStorageError: note, prepare });
   await reader.read(show);
 }
 
@@ -233,6 +234,7 @@ async function readAsGroup(
     assignors: assignor.length === 0 ? ASSIGNORS : assignor,
     isolation,
     onGap,
+    onStorageError: note,
     prepare,
   });
   // On Ctrl-C, the reader commits the offsets of printed records and leaves the group. Otherwise,
