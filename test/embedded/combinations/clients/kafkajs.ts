@@ -39,7 +39,8 @@ export class KafkaJs implements Library {
     const consumer = kafka.consumer({
       ...{ groupId: name, maxWaitTimeInMs: 100, heartbeatInterval: HEARTBEAT_INTERVAL_MS },
       ...{ sessionTimeout: SESSION_TIMEOUT_MS, rebalanceTimeout: SESSION_TIMEOUT_MS },
-      retry: { ...RETRY, restartOnFailure: async () => this.connected.has(consumer) },
+      // A consumer whose coordinator has died may look for the new one only after using up its retries.
+      retry: { ...RETRY, retries: 10, restartOnFailure: async () => this.connected.has(consumer) },
     });
     const close = this.track(consumer);
     const run = () => consumer.run({ eachMessage: async ({ message }) => onRecord(String(message.value)) });
