@@ -1,14 +1,22 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, test } from "node:test";
+import { after, before, describe, type TestContext, test } from "node:test";
 import { reassign } from "../../src/admin/topics/reassignments.js";
 import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
 import { nodeConfigOf } from "../../src/core/config/node-config-from.js";
 import { type S3Settings, s3Settings } from "../../src/core/config/tiered-storage.js";
 import type { StoreCompletion } from "../../src/core/ports/remote-store.js";
 import { S3Store } from "../../src/runtime/tiers/s3-store.js";
-import { engine, leaderOf, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
+import {
+  engine,
+  leaderOf,
+  makeTopic,
+  type RunningCluster,
+  startCluster,
+  until,
+  withAdmin,
+} from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
 import { loseAndRecover } from "../support/lost-cluster.js";
 import { holdfast } from "../support/node-group.js";
@@ -47,6 +55,16 @@ describe("tiered storage on an S3 server", { skip }, () => {
       "controller.quorum.voters": "1@127.0.0.1:2",
     };
     return new S3Store(s3Settings(nodeConfigOf({ ...node, ...addresses, ...properties(changes) })) as S3Settings);
+  };
+  const startWithPrefix = async (t: TestContext, folder: string, prefix: string) => {
+    const changes = { "rsm.config.key.prefix": prefix };
+    const cluster = await startCluster({
+      brokers: 1,
+      dataDir: join(cli.scratch, folder),
+      properties: properties(changes),
+    });
+    t.after(() => cluster.stopNow());
+    return cluster;
   };
 
   before(async () => {
@@ -90,20 +108,13 @@ describe("tiered storage on an S3 server", { skip }, () => {
   });
 
   test("a cluster uploads to another key.prefix only once that is marked as a replacement", async (t) => {
-    const startWith = async (prefix: string) => {
-      const dataDir = join(cli.scratch, "moved");
-      const changes = { "rsm.config.key.prefix": prefix };
-      const cluster = await startCluster({ brokers: 1, dataDir, properties: properties(changes) });
-      t.after(() => cluster.stopNow());
-      return cluster;
-    };
-    const first = await startWith("production/");
+    const first = await startWithPrefix(t, "moved", "production/");
     const old = new Archive(first, await makeTopic(first, "old:1:1", TIERED_TOPIC));
     await old.write();
     await old.untilOffloaded(first.brokers[0].plan.dataDir);
     await first.stopNow();
 
-    const second = await startWith("prodution/");
+    const second = await startWithPrefix(t, "moved", "prodution/");
     const { logFile, dataDir } = second.brokers[0].plan;
     const archive = new Archive(second, await makeTopic(second, "new:1:1", TIERED_TOPIC));
     await archive.write();
@@ -118,6 +129,26 @@ describe("tiered storage on an S3 server", { skip }, () => {
     await call<void>((done) => objects.put("holdfast/replacement", new Uint8Array(0), done));
     await archive.untilOffloaded(dataDir);
     await archive.verify();
+  });
+
+  test("a replacement for a lost key.prefix gets the segments that are still local", async (t) => {
+    const run = ({ bootstrapServers }: RunningCluster, line: string) =>
+      cli.out(...line.split(" "), "--bootstrap-server", bootstrapServers);
+    const untilTiers = (cluster: RunningCluster, tiers: RegExp) =>
+      until(`the tiers are ${tiers}`, LIMIT_MS, async () => tiers.test(await run(cluster, "topic describe kept")));
+    const lost = await startWithPrefix(t, "replaced", "former/");
+    const configs = { "remote.storage.enable": "true", "internal.segment.bytes": "2100" };
+    await makeTopic(lost, "kept:1:1", configs);
+    for (const value of "abcd") await run(lost, `produce kept ${value.padEnd(2000, "-")}`);
+    await untilTiers(lost, /none +0-2 +3/);
+    await lost.stop();
+
+    const { objects } = storeWith({ "rsm.config.key.prefix": "replacement/" });
+    await call<void>((done) => objects.put("holdfast/replacement", new Uint8Array(0), done));
+    const cluster = await startWithPrefix(t, "replaced", "replacement/");
+    await run(cluster, "topic alter kept --config local.retention.bytes=1");
+    await untilTiers(cluster, /0-2 +none +3/);
+    assert.equal((await run(cluster, "consume kept --from-beginning")).replace(/[-\n]/g, ""), "abcd");
   });
 
   test("wrong credentials and a missing bucket stop the first start, and name the config", async () => {
