@@ -189,6 +189,13 @@ export const brokerNode = [
     "Free space below which a log directory takes no records from producers, so that the broker keeps running. -1 means 256 MiB, or a tenth of the disk if that is less. 0 turns this off.",
     { min: -1, updateMode: "cluster-wide" },
   ),
+  boolean(
+    "holdfast.retention.hold",
+    false,
+    "medium",
+    "Whether nothing expires: no retention, no compaction, and no expiry of group offsets. Restores and recoveries set it. Requests still delete.",
+    { updateMode: "cluster-wide" },
+  ),
   int(
     "holdfast.silence.timeout.ms",
     1200,
