@@ -14,6 +14,7 @@ interface TopicOptions extends CommonOptions {
   readonly replicationFactor?: number;
   readonly config: string[];
   readonly ifNotExists?: boolean;
+  readonly internal?: boolean;
 }
 
 export function define(): Command {
@@ -76,7 +77,9 @@ Examples:
       .command("delete")
       .description("delete topics and all their records")
       .argument("<topic...>", "names of the topics", each(topicName)),
-  ).action(remove);
+  )
+    .option("--internal", "also delete topics that the cluster depends on, such as __consumer_offsets and _schemas")
+    .action(remove);
   addDeleteRecordsCommand(topic);
   addElectCommand(topic);
   addReassignCommand(topic);
@@ -201,6 +204,14 @@ async function alter(name: string, options: TopicOptions): Promise<void> {
 }
 
 async function remove(names: readonly string[], options: TopicOptions): Promise<void> {
+  const { internalContents } = await import("../../admin/topics/internal-contents.js");
+  const contents = options.internal ? [] : internalContents(names);
+  if (contents.length > 0)
+    throw new Failure(
+      `${contents.join(" ")} Nothing was deleted.`,
+      "To delete it anyway, add --internal.",
+      ExitCode.usage,
+    );
   await withAdmin(options, async (admin) => {
     const { deleteTopics } = await import("../../admin/topics/topics.js");
     const { print, printJson } = await import("../output/output.js");

@@ -172,6 +172,7 @@ export class TestCluster {
       uncleanElectionIntervalMs: 300_000,
       maxIdleIntervalMs: 500,
       isDiskCaseInsensitive: false,
+      hasTieredStorage: false,
       isFetching: () => true,
       configs: {
         validate: (type, _name, overrides) => {

@@ -6,8 +6,10 @@ import {
   type TopicSettings,
   topicSettings,
 } from "../config/settings.js";
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
 import { internalTopicSpec } from "./coordinator-types.js";
 import { ConfigResource, type MetadataImage } from "./image.js";
+import { KEEPS_EVERYTHING } from "./remote-index-guards.js";
 
 /**
  * The effective configs on this node: the overrides in an image, combined with the node's own
@@ -27,14 +29,14 @@ export class ImageConfigs {
   /**
    * Returns a topic's overrides. If a user created a coordinator's topic without a cleanup policy,
    * the topic gets the configs of an internal topic. Otherwise, retention would delete the
-   * coordinator's state.
+   * coordinator's state. The index of the remote segments never expires, however it was created.
    */
   private topicOverrides(topic: string, image: MetadataImage): ReadonlyMap<string, string> {
     const own = image.configs.of(ConfigResource.topic, topic);
-    if (own.has("cleanup.policy")) return own;
-    const spec = internalTopicSpec(topic, this.config);
-    if (spec === null) return own;
-    return new Map([...spec.configs.map(({ name, value }) => [name, value] as const), ...own]);
+    const spec = own.has("cleanup.policy") ? null : internalTopicSpec(topic, this.config);
+    const all =
+      spec === null ? own : new Map([...spec.configs.map(({ name, value }) => [name, value] as const), ...own]);
+    return topic === REMOTE_METADATA_TOPIC ? new Map([...all, ...KEEPS_EVERYTHING]) : all;
   }
 
   brokerValues(image: MetadataImage): ReturnType<typeof brokerSettings> {

@@ -9,6 +9,7 @@ import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import { partitionRecordVersion, supportsDirectories } from "../feature-levels.js";
 import { RECOVERED } from "../image.js";
 import { defaultDirectory, hasUncordonedDirectory } from "../registration.js";
+import { indexGrowthError } from "../remote-index-guards.js";
 import type { HandlerScope } from "./handler.js";
 import type { Input } from "./input.js";
 import { type MutationQuota, UNLIMITED } from "./mutation-quota.js";
@@ -169,6 +170,8 @@ function addPartitions(
     const message = `The topic ${topic.name} currently has ${existing} partition(s); ${request.count} would not be an increase.`;
     return { code: ErrorCode.INVALID_PARTITIONS, message };
   }
+  const indexError = indexGrowthError(topic.name);
+  if (indexError !== null) return indexError;
   const additional = request.count - existing;
   if (additional > MAX_ADDED_PARTITIONS) {
     const message = "Excessively large number of partitions per request.";

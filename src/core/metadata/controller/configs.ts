@@ -4,6 +4,7 @@ import type { IncrementalAlterConfigsRequest } from "../../protocol/messages/44-
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import { supportsCordonedDirectories } from "../feature-levels.js";
 import { ConfigResource, configKey, parseConfigKey } from "../image.js";
+import { indexConfigError } from "../remote-index-guards.js";
 import { topicNameError } from "../topic-names.js";
 import type { HandlerScope } from "./handler.js";
 import type { Input } from "./input.js";
@@ -161,6 +162,8 @@ export function applyOverrides(
     // Write a record for each change to a broker's own configs, even if the value stays the same,
     // because the broker then rereads files such as key stores.
     if (value === (current.get(change.name) ?? null) && type !== ConfigResource.broker) continue;
+    const indexError = type === ConfigResource.topic && !isNewTopic ? indexConfigError(name, change.name, value) : null;
+    if (indexError !== null) return indexError;
     if (value === null) overrides.delete(change.name);
     else overrides.set(change.name, value);
     changesMinIsr ||= change.name === MIN_ISR;

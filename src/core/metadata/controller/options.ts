@@ -57,6 +57,8 @@ export interface ControllerOptions {
    * Whether the file system ignores case, so that `orders-0` and `Orders-0` are the same directory.
    */
   readonly isDiskCaseInsensitive: boolean;
+  /** Value of `remote.log.storage.system.enable`. */
+  readonly hasTieredStorage: boolean;
   /**
    * Returns whether a broker is currently fetching the metadata log, and so can receive data from
    * this controller.

@@ -6,6 +6,7 @@ import type { CreateTopicsRequest, CreateTopicsResponse } from "../../protocol/m
 import type { DeleteTopicsRequest, DeleteTopicsResponse } from "../../protocol/messages/20-delete-topics.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import { ConfigResource } from "../image.js";
+import { indexDeletionError } from "../remote-index-guards.js";
 import { METADATA_TOPIC, topicNameError } from "../topic-names.js";
 import { type Assignment, assignReplicas, manualAssignment, partitionRecord } from "./assignments.js";
 import { applyOverrides, type ConfigChange, SET } from "./configs.js";
@@ -269,13 +270,22 @@ export function deleteTopics(
   const records: MetadataRecord[] = [];
   for (const [topicId, name] of targets) {
     if (duplicates.has(topicId)) continue;
-    const quotaError = mutations.take(scope.state.topics.get(topicId)?.partitions.length ?? 0);
-    if (quotaError !== null) {
-      addResult(name, topicId, quotaError.code, quotaError.message);
+    const error =
+      indexDeletionError(name, () => hasTieredStorage(scope)) ??
+      mutations.take(scope.state.topics.get(topicId)?.partitions.length ?? 0);
+    if (error !== null) {
+      addResult(name, topicId, error.code, error.message);
       continue;
     }
     records.push({ kind: "RemoveTopicRecord", version: 0, value: { topicId } });
     addResult(name, topicId, ErrorCode.NONE, null);
   }
   return { records, response: { responses } };
+}
+
+/** This controller may lack a config that the brokers have, so the topics count too. */
+function hasTieredStorage({ options, state }: HandlerScope): boolean {
+  const isTiered = (topic: string): boolean =>
+    state.configsOf(ConfigResource.topic, topic).get("remote.storage.enable")?.trim().toLowerCase() === "true";
+  return options.hasTieredStorage || [...state.topicsByName.keys()].some(isTiered);
 }

@@ -1,3 +1,4 @@
+import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.js";
 import { isInternalTopic } from "../../metadata/coordinator-types.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { Partition } from "../partition.js";
@@ -33,6 +34,7 @@ export class DeleteRecordsPart {
     if (log === null) this.error = ErrorCode.KAFKA_STORAGE_ERROR;
     // Clients must not delete records from internal topics, because the coordinators manage them.
     else if (isInternalTopic(partition.topic)) this.error = ErrorCode.INVALID_TOPIC_EXCEPTION;
+    else if (partition.topic === REMOTE_METADATA_TOPIC) this.error = ErrorCode.POLICY_VIOLATION;
     else if (log.config.compact && !log.config.delete) this.error = ErrorCode.POLICY_VIOLATION;
     else if (!partition.isLeader) this.error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
     else {

@@ -88,6 +88,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
         leaderImbalanceCheckMs: rebalances ? config.number("leader.imbalance.check.interval.seconds") * 1000 : 0,
         uncleanElectionIntervalMs: config.number("unclean.leader.election.interval.ms"),
         maxIdleIntervalMs: config.number("metadata.max.idle.interval.ms"),
+        hasTieredStorage: config.boolean("remote.log.storage.system.enable"),
         isDiskCaseInsensitive: ports.disk.exists(`${config.metadataLogDir}/${META_PROPERTIES.toUpperCase()}`),
         isFetching: (brokerId) => this.silenceDetector.isFetching(brokerId),
         configs: new ConfigRules(config, ports.patterns),

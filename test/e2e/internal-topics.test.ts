@@ -1,0 +1,15 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { makeTopic, startCluster } from "../support/cluster.js";
+import { holdfast } from "../support/node-group.js";
+
+test("topic delete removes a topic that the cluster depends on only with --internal", async (t) => {
+  const cluster = await startCluster({ brokers: 1 });
+  t.after(() => cluster.stopNow());
+  const topic = (...words: string[]) => holdfast(["topic", ...words, "--bootstrap-server", cluster.bootstrapServers]);
+  const other = await makeTopic(cluster, "other:1:1");
+  await topic("create", "_schemas", "--if-not-exists");
+  const refused = await topic("delete", other, "_schemas");
+  assert.match(refused.stderr, /_schemas has the only copy of all schemas.*Nothing was deleted.*--internal/s);
+  assert.match((await topic("delete", other, "_schemas", "--internal")).stdout, /^Deleted other.*, _schemas\./);
+});

@@ -1,0 +1,65 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { ErrorCode } from "../../src/core/protocol/errors.js";
+import { PER_SEGMENT, TIERED, TieredCluster } from "./tiered-cluster.js";
+
+const INDEX = "__remote_log_metadata";
+
+function offload(cluster: TieredCluster): TieredCluster {
+  cluster.createTopic({ ...TIERED, "retention.ms": "-1" });
+  cluster.produce(2.5 * PER_SEGMENT);
+  cluster.untilOffloaded(20);
+  return cluster;
+}
+
+function deleteIndex(cluster: TieredCluster): number {
+  const topics = [{ name: null, topicId: cluster.node(1).image?.topics.byName.get(INDEX)?.id }];
+  return cluster.request(1, Apis.DeleteTopics, 6, { timeoutMs: 5000, topics }).responses[0].errorCode;
+}
+
+function assertReadableAfterRestart(cluster: TieredCluster): void {
+  cluster.skipTime(30 * 86_400_000);
+  cluster.shutdown(1);
+  cluster.restart(1);
+  cluster.assertReadable();
+}
+
+test("no request removes or rearranges the index of the remote segments", () => {
+  const cluster = offload(new TieredCluster());
+  assert.equal(deleteIndex(cluster), ErrorCode.POLICY_VIOLATION);
+  const topics = [{ name: INDEX, partitions: [{ partitionIndex: 0, offset: -1 }] }];
+  const deletion = cluster.request(1, Apis.DeleteRecords, 2, { timeoutMs: 5000, topics });
+  assert.equal(deletion.topics[0].partitions[0].errorCode, ErrorCode.POLICY_VIOLATION);
+  const growth = { timeoutMs: 5000, topics: [{ name: INDEX, count: 7, assignments: null }] };
+  assert.match(cluster.request(1, Apis.CreatePartitions, 3, growth).results[0].errorMessage ?? "", /cannot change/);
+  for (const [key, value] of Object.entries({
+    "retention.ms": "1",
+    "retention.bytes": "1",
+    "cleanup.policy": "compact",
+  }))
+    assert.match(
+      cluster.alter({ [key]: value }, 2, INDEX) ?? "",
+      new RegExp(`${value} for configuration ${key}.*must be`),
+    );
+  const reset = { resources: [{ resourceType: 2, resourceName: INDEX, configs: [] }] };
+  assert.equal(cluster.request(1, Apis.AlterConfigs, 2, reset).responses[0].errorCode, ErrorCode.INVALID_CONFIG);
+  assert.equal(cluster.alter({ "retention.ms": "-1", "segment.ms": "60000" }, 2, INDEX), null);
+  assertReadableAfterRestart(cluster);
+});
+
+test("an index that was created by hand with a retention time does not expire", () => {
+  const cluster = new TieredCluster();
+  cluster.createTopic({ "cleanup.policy": "delete", "retention.ms": "1000" }, [1], INDEX);
+  assertReadableAfterRestart(offload(cluster));
+});
+
+test("the index can be deleted once the cluster runs without tiered storage", () => {
+  const cluster = offload(new TieredCluster());
+  cluster.deleteTopic();
+  assert.equal(deleteIndex(cluster), ErrorCode.POLICY_VIOLATION);
+  cluster.shutdown(1);
+  cluster.properties = { ...cluster.properties, "remote.log.storage.system.enable": "false" };
+  cluster.restart(1);
+  assert.equal(deleteIndex(cluster), ErrorCode.NONE);
+});
