@@ -2,7 +2,7 @@ import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
 import { isInternalTopic } from "../metadata/coordinator-types.js";
 import { RECOVERING } from "../metadata/image.js";
 import type { FetchRequest } from "../protocol/messages/01-fetch.js";
-import type { DiskWriter } from "../storage/directories/disk-reserve.js";
+import { type DiskWriter, leavesTooLittle, spaceOf } from "../storage/directories/disk-reserve.js";
 import type { Log } from "../storage/log.js";
 import { shrinkIsr } from "./isr-changes.js";
 import type { Partition } from "./partition.js";
@@ -42,6 +42,15 @@ export function admitOrHandOver(partition: Partition, log: Log, writer: DiskWrit
 export function hasRoomToFollow({ topic, reserve }: Log, bytes: number): boolean {
   const isInternal = isInternalTopic(topic) || topic === REMOTE_METADATA_TOPIC;
   return reserve.hasRoom("replica", bytes) || (isInternal && reserve.hasRoom("coordinator", bytes));
+}
+
+/**
+ * Returns whether a hole may be filled with `bytes` of fetched records. Even without a reserve, a
+ * repair must not take the room that the node has made in order to start.
+ */
+export function hasRoomToRepair(log: Log, bytes: number): boolean {
+  const space = spaceOf(log.context.ports, log.parentDirectory);
+  return hasRoomToFollow(log, bytes) && (space === null || !leavesTooLittle(space, bytes));
 }
 
 /**

@@ -7,6 +7,7 @@ import { type Filling, SegmentRepair } from "../storage/damage/segment-repair.js
 import type { Log } from "../storage/log.js";
 import { replayRepaired } from "../storage/log-replay.js";
 import type { Segment } from "../storage/segment.js";
+import { hasRoomToRepair } from "./full-disks.js";
 import type { Partition } from "./partition.js";
 import { type PeerAnswer, PeerBatches, type PeerBatchesOwner } from "./peer-batches.js";
 
@@ -94,8 +95,11 @@ export class HoleRepairs implements TimerTask {
       return;
     }
     const [partition, repair] = due;
+    const { log } = partition;
     this.isBusy = true;
-    this.repairSegments(partition, repair, [...(partition.log?.holes.segments ?? [])]);
+    // Records that have expired need no repair, and a full disk has no room for them.
+    log?.guard(() => log.removeOldSegments());
+    this.repairSegments(partition, repair, [...(log?.holes.segments ?? [])]);
   }
 
   private repairSegments(partition: Partition, repair: PendingRepair, segments: Segment[]): void {
@@ -166,7 +170,7 @@ export class HoleRepairs implements TimerTask {
     }
     this.peers.fetch(next, log, search.from, search.to, (answer) => {
       search.answers.push([next, answer]);
-      if (answer.kind === "batches") done(answer.filling);
+      if (answer.kind === "batches") done(hasRoomToRepair(log, answer.filling.batches.length) ? answer.filling : null);
       else this.ask(partition, log, search, done);
     });
   }

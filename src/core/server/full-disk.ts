@@ -1,29 +1,48 @@
 import type { NodeConfig } from "../config/node-config.js";
 import { ImageConfigs } from "../metadata/image-configs.js";
 import { DiskError, type Ports } from "../ports/index.js";
-import { freeSpace, isFull } from "../storage/directories/free-space.js";
+import { readVoterFile } from "../raft/voters/voter-file.js";
+import type { ListedLog } from "../storage/damage/inventory.js";
+import { freeSpace, isFull, type RoomRule } from "../storage/directories/free-space.js";
 import { readStoredMetadata } from "./stored-metadata.js";
 
 /**
- * Applies retention to each log directory whose disk is full. A node must write before it can run,
- * so its usual retention would never get a turn.
+ * Makes room in each log directory whose disk is full. A node must write before it can run, so its
+ * usual retention would never get a turn.
  */
 export function freeFullDisks(ports: Ports, config: NodeConfig): void {
-  const configs = new ImageConfigs(config);
   for (const directory of config.logDirs) {
     try {
       if (!isFull(ports.disk, directory)) continue;
-      const image = readStoredMetadata(ports, config.metadataLogDir)?.image;
-      const freedBytes = freeSpace(ports, directory, ({ topic, topicId }) => {
-        const values = image?.topics.byId.has(topicId) === true ? configs.valuesOf(topic, image) : null;
-        // The oldest records of a tiered topic are not on this disk.
-        return values === null || values.boolean("remote.storage.enable") ? null : values.log;
-      });
-      ports.logger.warn("A disk is full, so retention was applied before the start.", { path: directory, freedBytes });
+      const freedBytes = freeSpace(ports, directory, storedRules(ports, config));
+      ports.logger.warn("A disk is full, so room was made before the start.", { path: directory, freedBytes });
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       // Opening the directory reports why it cannot be used.
       ports.logger.debug("No space could be freed in a directory.", { path: directory, error: error.message });
     }
   }
+}
+
+/**
+ * Returns what the node's own metadata allows for each log. That metadata may be outdated, unless
+ * the node is the whole cluster, so records are otherwise removed only if another replica had them.
+ */
+function storedRules(ports: Ports, config: NodeConfig): (log: ListedLog) => RoomRule | null {
+  const stored = readStoredMetadata(ports, config.metadataLogDir);
+  if (stored === null) return () => null;
+  const { image, lastOffset } = stored;
+  const configs = new ImageConfigs(config);
+  const voter = config.isController ? readVoterFile(ports, config.metadataLogDir) : null;
+  const hasAllMetadata = voter?.voterCount === 1 && !voter.isAmnesiac && lastOffset + 1 >= voter.endOffset;
+  const isHeld = configs.brokerValues(image).boolean("holdfast.retention.hold");
+  return ({ topic, topicId, partition: index }) => {
+    const partition = image.topics.byId.get(topicId)?.partitions[index];
+    const values = configs.valuesOf(topic, image);
+    // The oldest records of a tiered topic are not on this disk.
+    if (partition === undefined || isHeld || values.boolean("remote.storage.enable")) return null;
+    const isOther = (id: number): boolean => id !== config.nodeId;
+    if ([...partition.isr, ...partition.elr].some(isOther)) return { config: values.log, isReplicated: true };
+    return hasAllMetadata && !partition.replicas.some(isOther) ? { config: values.log, isReplicated: false } : null;
+  };
 }

@@ -25,6 +25,9 @@ const RESUME_FACTOR = 1.25;
 const MEASURE_INTERVAL_MS = 1000;
 const MEASURE_INTERVAL_SHARE = 1 / 16;
 
+/** A disk with less usable space than this, and less than a twentieth of its size, is full. */
+const FULL_BYTES = 4194304;
+
 /** Keeps the last bytes of a log directory's disk free (`holdfast.disk.reserve.bytes`). */
 export class DiskReserve {
   /** Size of the reserve at the last measurement; 0 if it is off or the disk's size is unknown. */
@@ -90,6 +93,11 @@ export class DiskReserve {
     if (isLow) owner.ports.logger.error("A disk is nearly full; rejecting records until space is freed.", fields);
     else owner.ports.logger.info("A disk has room again.", fields);
   }
+}
+
+/** Returns whether a node could not run with the space that is left after `bytes` are written. */
+export function leavesTooLittle({ usableBytes, totalBytes }: DiskSpace, bytes: number): boolean {
+  return totalBytes > 0 && usableBytes - bytes < Math.min(FULL_BYTES, totalBytes / 20);
 }
 
 /** Returns the disk space of the file system that holds `directory`, or null if it is unknown. */

@@ -9,23 +9,30 @@ import {
   offsetName,
   parsePartitionDirectoryName,
 } from "../files/file-names.js";
+import { UNMATCHED_SEAL } from "../indexes/index-file.js";
 import type { LogConfig } from "../log-config.js";
 import { exceedsRetention } from "../segment-lifecycle.js";
-
-/** A disk with less usable space than this, and less than a twentieth of its size, is full. */
-const FULL_BYTES = 4194304;
+import { leavesTooLittle } from "./disk-reserve.js";
 
 export function isFull(disk: Disk, directory: string): boolean {
   const space = disk.space(directory);
-  return space !== null && space.usableBytes < Math.min(FULL_BYTES, space.totalBytes / 20);
+  return space !== null && leavesTooLittle(space, 0);
+}
+
+/** The retention of a log, as far as a node that is not running knows it. */
+export interface RoomRule {
+  readonly config: LogConfig;
+  /** Whether other replicas have the records. If not, this node is the whole cluster. */
+  readonly isReplicated: boolean;
 }
 
 /**
- * Deletes files that await deletion and closed segments that are past retention, in the directory
- * of a node that is not running. Writes nothing until there is room. `configOf` returns null for a
- * log whose configs are unknown. Returns the number of freed bytes. Throws DiskError.
+ * Deletes files that await deletion and then, until there is room, closed segments that are past
+ * retention, in the directory of a node that is not running. Writes nothing until there is room.
+ * `ruleOf` returns null for a log that must stay whole. Returns the number of freed bytes. Throws
+ * DiskError.
  */
-export function freeSpace(ports: Ports, directory: string, configOf: (log: ListedLog) => LogConfig | null): number {
+export function freeSpace(ports: Ports, directory: string, ruleOf: (log: ListedLog) => RoomRule | null): number {
   const { disk, clock } = ports;
   const lock = lockIfPossible(disk, directory);
   try {
@@ -38,22 +45,46 @@ export function freeSpace(ports: Ports, directory: string, configOf: (log: Liste
     // if nothing else helps.
     for (const nowMs of [stoppedMs, clock.wallMs()]) {
       for (const [name, log] of inventory.logs) {
-        const config = configOf(log);
-        const count = config === null ? 0 : countExpired(ports, log, config, nowMs);
-        if (count === 0) continue;
-        const segments = log.segments.slice(count);
-        const logStartOffset = Math.max(log.logStartOffset, segments[0].baseOffset);
-        inventory.logs.set(name, { ...log, logStartOffset, segments });
-        const firstKept = offsetName(segments[0].baseOffset);
-        freed += removeFiles(disk, `${directory}/${name}`, (file) => /^\d{20}\./.test(file) && file < firstKept);
+        const rule = ruleOf(log);
+        const count = rule === null ? 0 : countExpired(ports, log, rule.config, nowMs);
+        if (rule === null || count === 0 || !isFull(disk, directory)) continue;
+        inventory.logs.set(name, rule.isReplicated ? withMissingSegments(log, count) : withoutSegments(log, count));
+        freed += removeSegmentFiles(ports, `${directory}/${name}`, log, count, rule);
       }
-      if (!isFull(disk, directory)) break;
     }
     if (freed > leftoverBytes) updateInventory(disk, directory, inventory);
     return freed;
   } finally {
     lock?.release();
   }
+}
+
+function withoutSegments(log: ListedLog, count: number): ListedLog {
+  const segments = log.segments.slice(count);
+  return { ...log, logStartOffset: Math.max(log.logStartOffset, segments[0].baseOffset), segments };
+}
+
+/**
+ * The segments stay in the inventory, so the next start finds a hole. Without their transaction
+ * indexes, the replica cannot lead until it has fetched them again, or the cluster has deleted them.
+ */
+function withMissingSegments(log: ListedLog, count: number): ListedLog {
+  const segments = log.segments.map((segment, index) =>
+    index < count ? { ...segment, seal: { ...segment.seal, transactionIndex: UNMATCHED_SEAL } } : segment,
+  );
+  return { ...log, segments };
+}
+
+/** Removes the files of the first `count` segments. Returns their size. */
+function removeSegmentFiles(ports: Ports, path: string, log: ListedLog, count: number, rule: RoomRule): number {
+  const { topic, partition, segments } = log;
+  const [from, to] = [segments[0].baseOffset, segments[count].baseOffset];
+  const message = rule.isReplicated
+    ? "Removing this replica's copy of old records to make room; it fetches them again unless they have expired."
+    : "Deleting expired records to make room.";
+  ports.logger.warn(message, { topic, partition, from, to });
+  const firstKept = offsetName(to);
+  return removeFiles(ports.disk, path, (file) => /^\d{20}\./.test(file) && file < firstKept);
 }
 
 function lockIfPossible(disk: Disk, directory: string): DiskLock | null {

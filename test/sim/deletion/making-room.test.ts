@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ALL_OFFSETS, HOUR_MS, RetentionCluster } from "./retention-cluster.js";
+
+const EXPIRES_SOON_MS = HOUR_MS - 30_000;
+
+/** Stops node 3 with a full disk, and raises the retention before the records expire. */
+function withOutdatedNode(properties: Record<string, string> = {}, brokerIds?: number[]): RetentionCluster {
+  const cluster = new RetentionCluster(properties).fill(
+    { "retention.ms": String(HOUR_MS) },
+    EXPIRES_SOON_MS,
+    brokerIds,
+  );
+  cluster.shutdown(3);
+  cluster.fillDisk(3);
+  cluster.run(3000);
+  cluster.setConfig("retention.ms", -1);
+  cluster.run(30_000);
+  return cluster;
+}
+
+for (const reserve of ["-1", "0"]) {
+  test(`a node that makes room by an outdated retention leads only with the records (reserve ${reserve})`, () => {
+    const cluster = withOutdatedNode({ "holdfast.disk.reserve.bytes": reserve });
+    cluster.start(3);
+    cluster.untilReady();
+    cluster.run(20_000);
+    assert.match(cluster.transcript(2000), /make room.* topic=t partition=0 from=0 to=9/);
+    assert.equal(cluster.stopReason(3), null);
+    assert.deepEqual(cluster.partition.isr.toSorted(), [1, 2]);
+
+    cluster.disk(3).behaviour.capacityBytes *= 10;
+    cluster.leadWithNode3();
+    assert.deepEqual(cluster.offsets(), ALL_OFFSETS);
+    assert.deepEqual(cluster.starts(), [0, 0, 0]);
+  });
+}
+
+test("a node keeps the only copy of records that its outdated retention would delete", () => {
+  const cluster = withOutdatedNode({ "min.insync.replicas": "1" }, [3]);
+  try {
+    cluster.start(3);
+  } catch (error) {
+    assert.match(String(error), /is full/);
+  }
+  cluster.run(1000);
+  cluster.kill(3);
+  cluster.disk(3).behaviour.capacityBytes *= 10;
+  cluster.start(3);
+  cluster.leadWithNode3();
+  assert.deepEqual(cluster.offsets(), ALL_OFFSETS);
+});
+
+for (const ids of [[3], [1, 2, 3]]) {
+  test(`expired records make room for good after a start on full disks (nodes ${ids})`, () => {
+    const cluster = new RetentionCluster().fill({ "retention.ms": String(HOUR_MS) }, EXPIRES_SOON_MS);
+    for (const id of ids) cluster.kill(id);
+    for (const id of ids) cluster.fillDisk(id);
+    cluster.run(30_000);
+    for (const id of ids) cluster.start(id);
+    cluster.leadWithNode3();
+    assert.deepEqual(cluster.starts(), [12, 12, 12]);
+  });
+}
