@@ -4,6 +4,7 @@ import { ErrorCode } from "../protocol/errors.js";
 import { buildBatch, type RecordInput, recordBytes } from "../protocol/records/builder.js";
 import { buildEndTransactionMarker } from "../protocol/records/control.js";
 import type { CoordinatorPort, TransactionOptions } from "../replication/coordinator-port.js";
+import type { RetentionLimits } from "../storage/deletion/retention-limits.js";
 import type { Log } from "../storage/log.js";
 import type { BatchGuard } from "../storage/producers/verification-guard.js";
 import type { Completion, CoordinatorRecord, CoordinatorResult } from "./coordinator-result.js";
@@ -124,8 +125,9 @@ export class ShardHost<S extends CoordinatorShard>
     return this.state === "active";
   }
 
-  get isClockTrusted(): boolean {
-    return this.log.context.isClockTrusted;
+  get retention(): RetentionLimits | null {
+    const { context } = this.log;
+    return context.isClockTrusted ? context.retention.limitsOf(this.log) : null;
   }
 
   get image(): MetadataImage {

@@ -1,6 +1,7 @@
 import type { MetadataDelta } from "../metadata/delta.js";
 import type { MetadataImage } from "../metadata/image.js";
 import type { Ports } from "../ports/index.js";
+import type { RetentionLimits } from "../storage/deletion/retention-limits.js";
 import type { CoordinatorRecord, CoordinatorResult } from "./coordinator-result.js";
 import type { ShardTimers } from "./shard-timers.js";
 
@@ -53,8 +54,8 @@ export interface ShardContext {
   readonly leaderEpoch: number;
   /** The latest metadata of the cluster. */
   readonly image: MetadataImage;
-  /** Whether the wall clock may decide what is old enough to delete. */
-  readonly isClockTrusted: boolean;
+  /** The limits by which the shard's state expires; null while nothing may. */
+  readonly retention: RetentionLimits | null;
   readonly timers: ShardTimers;
   /**
    * Appends records that do not belong to a request. Works like `CoordinatorRuntime.write`, but

@@ -281,7 +281,9 @@ export class GroupShard implements CoordinatorShard, GroupHost {
    * same slice.
    */
   private *deleteExpired(): Generator<CoordinatorResult, void> {
-    if (!this.context.isClockTrusted) return;
+    const limits = this.context.retention;
+    if (limits === null) return;
+    const retentionMs = Math.max(this.settings.offsetsRetentionMs, limits.offsetsRetentionMs);
     let records: CoordinatorRecord[] = [];
     let groupsLeft = GROUPS_PER_SLICE;
     for (const group of this.groups.values()) {
@@ -290,8 +292,7 @@ export class GroupShard implements CoordinatorShard, GroupHost {
         records = [];
         groupsLeft = GROUPS_PER_SLICE;
       }
-      const { nowMs } = this;
-      const hasNoOffsets = expireOffsets(group, this.offsets, nowMs, this.settings.offsetsRetentionMs, records);
+      const hasNoOffsets = expireOffsets(group, this.offsets, limits.nowMs, retentionMs, records);
       if (hasNoOffsets && group.isRemovable) {
         for (const manager of this.byType.values()) manager.onDelete?.(group.groupId);
         records.push(...group.tombstones());

@@ -3,6 +3,7 @@ import {
   type BrokerOverrides,
   brokerSettings,
   groupSettings,
+  NO_OVERRIDES,
   type TopicSettings,
   topicSettings,
 } from "../config/settings.js";
@@ -31,12 +32,17 @@ export class ImageConfigs {
    * the topic gets the configs of an internal topic. Otherwise, retention would delete the
    * coordinator's state. The index of the remote segments never expires, however it was created.
    */
-  private topicOverrides(topic: string, image: MetadataImage): ReadonlyMap<string, string> {
+  topicOverrides(topic: string, image: MetadataImage): ReadonlyMap<string, string> {
     const own = image.configs.of(ConfigResource.topic, topic);
     const spec = own.has("cleanup.policy") ? null : internalTopicSpec(topic, this.config);
     const all =
       spec === null ? own : new Map([...spec.configs.map(({ name, value }) => [name, value] as const), ...own]);
     return topic === REMOTE_METADATA_TOPIC ? new Map([...all, ...KEEPS_EVERYTHING]) : all;
+  }
+
+  /** Returns the configs of a topic that has none of its own. */
+  topicDefaults(image: MetadataImage): TopicSettings {
+    return topicSettings(NO_OVERRIDES, this.overrides(image), this.config);
   }
 
   brokerValues(image: MetadataImage): ReturnType<typeof brokerSettings> {

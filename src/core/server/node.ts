@@ -684,8 +684,13 @@ function nodeScopes(
     const appends = new TransactionalAppends(server.config, replicas, transactions.verifier);
     return Object.assign(server, { replicas, groups, transactions, shares, appends });
   };
-  const controllerScope = ({ controller, failureDetector, propagation }: ControllerService): ControllerScope =>
-    Object.assign(server, { controller, failureDetector, propagation });
+  const controllerScope = ({
+    controller,
+    failureDetector,
+    propagation,
+    witnesses,
+  }: ControllerService): ControllerScope =>
+    Object.assign(server, { controller, failureDetector, propagation, witnesses });
   return { server, broker: broker && brokerScope(broker), controller: controller && controllerScope(controller) };
 }
 

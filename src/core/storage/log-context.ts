@@ -4,6 +4,7 @@ import type { DiskError, Ports } from "../ports/index.js";
 import { RecordCursor } from "../protocol/records/cursor.js";
 import { BatchValidator } from "../protocol/records/validate.js";
 import { RepairStats } from "./damage/repair-stats.js";
+import { ownRetention, type RetentionSource } from "./deletion/retention-limits.js";
 import { DiskReserve } from "./directories/disk-reserve.js";
 import { EarlySyncs } from "./early-syncs.js";
 import { FilePool } from "./files/file-pool.js";
@@ -45,6 +46,7 @@ export class LogContext {
   readonly repairStats = new RepairStats();
   /** Compares the wall clock with those of the other brokers. */
   clockCheck: { readonly isTrusted: boolean } = { isTrusted: true };
+  retention: RetentionSource;
   /** Called after records have been set aside. */
   onSetAside: (() => void) | null = null;
   /**
@@ -64,6 +66,7 @@ export class LogContext {
   constructor(ports: Ports, config: StorageConfig) {
     this.ports = ports;
     this.config = config;
+    this.retention = ownRetention(ports.clock);
     this.files = new FilePool(ports.disk, config.maxOpenFiles);
     this.earlySyncs = new EarlySyncs(ports.clock);
     this.tail = new MemoryTail(config.memoryTailBytes, ports);

@@ -676,8 +676,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
       if (log.failure !== null || !log.hasDirectory) continue;
       const name = `${log.topic} ${log.partition}`;
       recovery.push(`${name} ${Math.max(log.flushedOffset, log.damage?.expectedEnd ?? 0)}`);
-      if (log.logStartOffset > log.segments.first.baseOffset || this.context.hasTiers)
-        starts.push(`${name} ${log.logStartOffset}`);
+      if (log.logStartOffset > 0 || this.context.hasTiers) starts.push(`${name} ${log.logStartOffset}`);
       if (log.offsets.cleanedOffset > 0) cleaned.push(`${name} ${log.offsets.cleanedOffset}`);
       highWatermarks.push(`${name} ${log.highWatermark}`);
       listing += formatListedLog(listLog(log, true));

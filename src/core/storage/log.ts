@@ -190,6 +190,7 @@ export class Log implements LocalLog {
 
   updateConfig(config: LogConfig): void {
     this.config = config;
+    if (!config.compact || this.context.retention.isHeld) this.compaction?.abort();
   }
 
   setListener(listener: LogListener | null): void {

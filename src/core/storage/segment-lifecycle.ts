@@ -1,9 +1,11 @@
 import { type DiskCompletion, DiskError, type TimerTask } from "../ports/index.js";
+import { maxTimestamp } from "../protocol/records/batch.js";
 import { restoreLostDirectory } from "./damage/lost-files.js";
+import { exceedsRetention, type RetentionLimits } from "./deletion/retention-limits.js";
 import { DELETED_FILE_SUFFIX } from "./files/file-names.js";
 import type { Log } from "./log.js";
-import type { LogConfig } from "./log-config.js";
 import type { LogContext } from "./log-context.js";
+import { visitBatches } from "./log-replay.js";
 import type { Segment } from "./segment.js";
 
 /**
@@ -40,9 +42,9 @@ export function rollLog(log: Log, nowMs: number, baseOffset: number): Segment {
 }
 
 /**
- * Removes the segments that lie entirely below the log start offset. If `cleanup.policy` includes
- * `delete`, also removes segments that exceed `retention.ms` or `retention.bytes`, or the local
- * limits of a tiered log. Never removes a segment that extends beyond the high watermark.
+ * Removes the segments that lie entirely below the log start offset, and those that exceed the agreed
+ * retention limits or the local limits of a tiered log. Never removes a segment that extends beyond
+ * the high watermark.
  */
 export function removeSegments(log: Log): void {
   if (log.failure !== null || log.isTruncating || log.compaction?.isSwapping === true) return;
@@ -92,10 +94,14 @@ export function removeSegments(log: Log): void {
  * `offset` are considered.
  */
 export function countRemovable(log: Log, offset: number): number {
-  const { config, remote } = log;
-  const { clock } = log.context.ports;
-  const nowMs = clock.wallMs();
+  const { remote, context } = log;
+  const { clock } = context.ports;
+  // Records that leave for the store stay readable, so that needs no agreement.
+  const limits = remote?.isOffloading ? null : context.retention.limitsOf(log);
+  const nowMs = limits?.nowMs ?? clock.wallMs();
   let laterBytes = log.sizeInBytes;
+  // The file of a segment with a hole may have any size.
+  for (const segment of log.holes.segments) laterBytes -= segment.size;
   let count = 0;
   while (count < log.segments.all.length) {
     const segment = log.segments.all[count];
@@ -104,29 +110,31 @@ export function countRemovable(log: Log, offset: number): number {
     if (end > offset || (isActive && segment.size === 0)) break;
     const isBelowStart = !isActive && end <= log.localLogStartOffset;
     const ageMs = (): number =>
-      log.context.isClockTrusted ? nowMs - clock.clusterTimeOf(segment.retentionTimestamp()) : -1;
-    laterBytes -= segment.size;
-    const isExpired = remote?.isOffloading
-      ? remote.mayOffload(end, ageMs, laterBytes)
-      : exceedsRetention(config, ageMs, laterBytes);
-    if (!isExpired && !isBelowStart) break;
+      context.isClockTrusted ? nowMs - clock.clusterTimeOf(segment.retentionTimestamp()) : -1;
+    if (log.holes.of(segment) === undefined) laterBytes -= segment.size;
+    const isRemovable =
+      isBelowStart ||
+      (remote?.isOffloading
+        ? remote.mayOffload(end, ageMs, laterBytes)
+        : limits !== null && exceedsRetention(limits, () => checkedAgeMs(log, segment, ageMs(), limits), laterBytes));
+    if (!isRemovable) break;
     count++;
   }
   return count;
 }
 
 /**
- * Returns whether retention deletes the oldest segment. `laterBytes` is the size of the log without
- * it. `ageMs` may read an index, so it is called only if the age matters.
+ * Returns the age of a segment that seems to be `ageMs` old; −1 if damage hides it. The time index
+ * may be damaged too, so the last batches must confirm that the segment has expired.
  */
-export function exceedsRetention(
-  config: Pick<LogConfig, "delete" | "retentionMs" | "retentionBytes">,
-  ageMs: () => number,
-  laterBytes: number,
-): boolean {
-  if (!config.delete) return false;
-  const { retentionMs, retentionBytes } = config;
-  return (retentionMs >= 0 && ageMs() > retentionMs) || (retentionBytes >= 0 && laterBytes >= retentionBytes);
+function checkedAgeMs(log: Log, segment: Segment, ageMs: number, { nowMs, retentionMs }: RetentionLimits): number {
+  if (ageMs <= retentionMs || segment.size === 0 || log.holes.isIrreparableAt(segment.baseOffset)) return ageMs;
+  if (log.holes.of(segment) !== undefined) return -1;
+  let newest = segment.retentionTimestamp();
+  visitBatches(log, segment, segment.offsetIndex.lastPosition, (bytes, at) => {
+    newest = Math.max(newest, maxTimestamp(bytes, at));
+  });
+  return nowMs - log.context.ports.clock.clusterTimeOf(newest);
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { Partition } from "../replication/partition.js";
+import { exceedsRetention } from "../storage/deletion/retention-limits.js";
 import type { Log } from "../storage/log.js";
-import { exceedsRetention } from "../storage/segment-lifecycle.js";
 import type { RemoteSegment, RemoteSegments, Span } from "./remote-segments.js";
 import { SegmentState } from "./segment-events.js";
 
@@ -30,6 +30,8 @@ export class RemoteRetention {
       this.startAt(end);
       gap = segments.coveredEnd(log, end);
     }
+    const limits = log.context.retention.limitsOf(log);
+    if (limits === null) return;
     const { clock } = log.context.ports;
     const spans = [...segments.spansFrom(log, log.logStartOffset)];
     const sizes = countedSizes(spans);
@@ -37,9 +39,9 @@ export class RemoteRetention {
     let start = log.logStartOffset;
     for (const [index, { segment, to }] of spans.entries()) {
       const ageMs = (): number =>
-        log.context.isClockTrusted ? clock.wallMs() - clock.clusterTimeOf(segment.maxTimestamp) : -1;
+        log.context.isClockTrusted ? limits.nowMs - clock.clusterTimeOf(segment.maxTimestamp) : -1;
       laterBytes -= sizes[index];
-      if (!exceedsRetention(log.config, ageMs, laterBytes)) break;
+      if (!exceedsRetention(limits, ageMs, laterBytes)) break;
       start = to;
     }
     this.startAt(start);

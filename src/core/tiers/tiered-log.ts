@@ -2,10 +2,10 @@ import { concatBytes } from "../base/bytes.js";
 import type { TopicSettings } from "../config/settings.js";
 import { SAME_AS_TOTAL } from "../config/tiered-storage.js";
 import type { Partition } from "../replication/partition.js";
+import { exceedsRetention, sizeAndAgeOf } from "../storage/deletion/retention-limits.js";
 import type { Log } from "../storage/log.js";
 import type { LogRead, OffsetLookup } from "../storage/log-read.js";
 import type { RemoteLog } from "../storage/remote-log.js";
-import { exceedsRetention } from "../storage/segment-lifecycle.js";
 import { FollowerRestart } from "./follower-restart.js";
 import { coverLeadingGap, producersAt, requireHistory, saveProducers } from "./local-history.js";
 import { LostSegments } from "./lost-segments.js";
@@ -107,7 +107,7 @@ export class TieredLog implements RemoteLog {
     const bytes = this.values.number("local.retention.bytes");
     const retentionMs = ms === SAME_AS_TOTAL ? config.retentionMs : ms;
     const retentionBytes = bytes === SAME_AS_TOTAL ? config.retentionBytes : bytes;
-    return exceedsRetention({ delete: config.delete, retentionMs, retentionBytes }, ageMs, laterBytes);
+    return exceedsRetention(sizeAndAgeOf({ delete: config.delete, retentionMs, retentionBytes }), ageMs, laterBytes);
   }
 
   read(read: LogRead): void {

@@ -302,8 +302,9 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
 
   /** Returns tombstones for transactional ids that have been unused for too long. */
   private deleteExpired(): CoordinatorResult {
-    if (!this.context.isClockTrusted) return resultOf([], false);
-    const dueMs = this.context.ports.clock.wallMs() - this.host.settings.idExpirationMs;
+    const limits = this.context.retention;
+    if (limits === null) return resultOf([], false);
+    const dueMs = limits.nowMs - Math.max(this.host.settings.idExpirationMs, limits.transactionalIdExpirationMs);
     const unused = [...this.transactions.values()].filter(
       (transaction) =>
         (transaction.fields.state === "Empty" || transaction.isComplete) &&

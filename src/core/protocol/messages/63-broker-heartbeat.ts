@@ -12,8 +12,22 @@
  * - `replicaReports`: the replicas that the controller must compare before it elects one of them.
  *   `lostEndOffset` is −1 for an intact log, and otherwise the end that it had, or 0 if unknown.
  * - `timeMs` and `clockVerdict`: the broker's wall clock, and how it compares with the others
+ * - `retentionDefaults`: the broker's configs by which records and offsets expire, unless a topic has its own
+ * - `witnesses` and `committedOffset`: the clocks and `retentionDefaults` of the other unfenced
+ *   brokers, and the last committed offset of the metadata log
  */
-import { array, bool, int8, int16, int32, int64, message, uuid, type Value } from "../schema.js";
+import { array, bool, int8, int16, int32, int64, message, struct, uuid, type Value } from "../schema.js";
+
+const RETENTION_DEFAULTS = {
+  delete: bool("0+"),
+  compact: bool("0+"),
+  retentionMs: int64("0+"),
+  retentionBytes: int64("0+"),
+  minCompactionLagMs: int64("0+"),
+  deleteRetentionMs: int64("0+"),
+  offsetsRetentionMs: int64("0+"),
+  transactionalIdExpirationMs: int64("0+"),
+};
 
 export const BrokerHeartbeatRequest = message("BrokerHeartbeatRequest", "0-2", "0+", {
   brokerId: int32("0+"),
@@ -36,8 +50,10 @@ export const BrokerHeartbeatRequest = message("BrokerHeartbeatRequest", "0-2", "
     lostEndOffset: int64("0+"),
   }),
   timeMs: int64("0+", { default: -1, tag: 10_002 }),
+  retentionDefaults: struct("0+", { nullable: "0+", default: null, tag: 10_003 }).of(RETENTION_DEFAULTS),
 });
 export type BrokerHeartbeatRequest = Value<typeof BrokerHeartbeatRequest>;
+export type RetentionDefaults = NonNullable<BrokerHeartbeatRequest["retentionDefaults"]>;
 
 export const BrokerHeartbeatResponse = message("BrokerHeartbeatResponse", "0-2", "0+", {
   throttleTimeMs: int32("0+"),
@@ -46,5 +62,13 @@ export const BrokerHeartbeatResponse = message("BrokerHeartbeatResponse", "0-2",
   isFenced: bool("0+", { default: true }),
   shouldShutDown: bool("0+"),
   clockVerdict: int8("0+", { tag: 10_000 }),
+  witnesses: array("0+", { nullable: "0+", default: null, tag: 10_001 }).of({
+    brokerId: int32("0+"),
+    timeMs: int64("0+"),
+    /** Null for Apache Kafka and earlier releases. */
+    defaults: struct("0+", { nullable: "0+", default: null }).of(RETENTION_DEFAULTS),
+  }),
+  committedOffset: int64("0+", { default: -1, tag: 10_002 }),
 });
 export type BrokerHeartbeatResponse = Value<typeof BrokerHeartbeatResponse>;
+export type Witness = NonNullable<BrokerHeartbeatResponse["witnesses"]>[number];

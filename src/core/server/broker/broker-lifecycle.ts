@@ -10,6 +10,7 @@ import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode, errorName } from "../../protocol/errors.js";
 import type { LogDirectoryInfo } from "../../storage/log-manager.js";
 import { ClockCheck } from "./clock-check.js";
+import type { RetentionAgreement } from "./retention-agreement.js";
 
 /** Heartbeat interval while the broker waits for a state change, in ms. */
 const EAGER_INTERVAL_MS = 10;
@@ -43,6 +44,7 @@ export interface LifecycleHost {
   readonly clusterId: string;
   /** The latest published metadata image. */
   readonly image: MetadataImage;
+  readonly retention: Pick<RetentionAgreement, "takeDefaults" | "onResponse">;
   directories(): readonly LogDirectoryInfo[];
   /** Returns the brokers that this broker needs but cannot reach. */
   silentBrokers(): readonly number[];
@@ -260,6 +262,7 @@ export class BrokerLifecycle implements TimerTask {
         silentBrokers: host.silentBrokers(),
         replicaReports: host.replicaReports(),
         timeMs: this.clockCheck.takeTime(),
+        retentionDefaults: host.retention.takeDefaults(),
       },
       {
         onResponse: (response) => this.onHeartbeat(response, offline),
@@ -280,6 +283,7 @@ export class BrokerLifecycle implements TimerTask {
     } else {
       this.reportedOffline = offline;
       this.clockCheck.onVerdict(response.clockVerdict);
+      this.host.retention.onResponse(response);
       this.scheduleNext(this.applyResponse(response));
     }
   }

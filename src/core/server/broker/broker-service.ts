@@ -21,6 +21,7 @@ import { countRemovable } from "../../storage/segment-lifecycle.js";
 import { Transactions } from "../../transactions/transactions.js";
 import { BrokerLifecycle, type LifecycleHost } from "./broker-lifecycle.js";
 import type { ProducerIdPool } from "./producer-id-pool.js";
+import { RetentionAgreement } from "./retention-agreement.js";
 import { findRemoteIndexCache, openTiers, tieredTopicsProblem } from "./tiered-topics.js";
 
 /**
@@ -29,6 +30,8 @@ import { findRemoteIndexCache, openTiers, tieredTopicsProblem } from "./tiered-t
  */
 const SHUTDOWN_MS = 8000;
 const SHUTDOWN_WITHOUT_CONTROLLER_MS = 1000;
+/** Time for which skipped time waits for the other brokers, in ms. Without them, nothing expires. */
+const AGREEMENT_WAIT_MS = 5000;
 
 export interface BrokerServiceHost {
   /** Called when clients can be served, once the logs are loaded and metadata is applied. */
@@ -69,6 +72,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   readonly transactions: Transactions;
   readonly shares: Shares;
   readonly lifecycle: BrokerLifecycle;
+  readonly retention: RetentionAgreement;
   /** All coordinators of this broker. */
   private readonly coordinators: readonly Coordinator[];
   private readonly ports: Ports;
@@ -85,6 +89,8 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   private leaveTimer: Timer | null = null;
   private leaveDeadlineMs = 0;
   private leavingSinceMs = 0;
+  /** Total skipped time at the last call of `runDueChecks`, and the monotonic time when it was first seen. */
+  private skip = { totalMs: -1, atMs: 0 };
 
   constructor(ports: Ports, parts: BrokerServiceDependencies, host: BrokerServiceHost) {
     const { config, logs, events, channel, raft } = parts;
@@ -116,8 +122,10 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     this.transactions = new Transactions(ports, config, this.replicas, this.groups, takeProducerId, events);
     this.shares = new Shares(ports, config, this.replicas, this.groups, parts.createInternalTopic);
     this.coordinators = [this.groups, this.transactions, this.shares];
+    this.retention = new RetentionAgreement(ports, config, parts.loader);
     this.lifecycle = new BrokerLifecycle(ports, config, channel, this, parts.incarnationId);
     logs.context.clockCheck = this.lifecycle.clockCheck;
+    logs.context.retention = this.retention;
     logs.context.hasPartitions = true;
   }
 
@@ -155,12 +163,12 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   runDueChecks(): string | null {
     if (!this.isServing || this.isStopped) return null;
     const { logs } = this.parts;
-    if (this.lifecycle.clockCheck.isUndecided) {
+    // The cleaner must roll old segments before the coordinators append to them.
+    const isCompacted = logs.cleaner.cleanDueLogs();
+    if (this.lifecycle.clockCheck.isUndecided || this.awaitsAgreement()) {
       this.lifecycle.sendImmediately();
       return "the controller has not compared the brokers' clocks";
     }
-    // The cleaner must roll old segments before the coordinators append to them.
-    const isCompacted = logs.cleaner.cleanDueLogs();
     // Transactions come before offsets, because an offset does not expire while an open transaction
     // contains a new offset for the same partition.
     if (!this.transactions.coordinator.expireNow()) return "a transaction that timed out has not ended";
@@ -172,6 +180,14 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
       return `old records of ${unreplicated.topic}-${unreplicated.index} are not replicated`;
     if (logs.isCheckpointing) return "the files of old records have not been removed";
     return isCompacted ? null : "compaction has not finished";
+  }
+
+  /** Returns whether a heartbeat can soon bring the evidence that retention needs after skipped time. */
+  private awaitsAgreement(): boolean {
+    const { clock } = this.ports;
+    if (clock.skippedMs() !== this.skip.totalMs) this.skip = { totalMs: clock.skippedMs(), atMs: clock.monotonicMs() };
+    const isRecent = clock.monotonicMs() - this.skip.atMs < AGREEMENT_WAIT_MS;
+    return isRecent && this.parts.raft.hasLeader && !this.retention.isComplete;
   }
 
   /** Starts a controlled shutdown. Calls `host.onLeft` when the shutdown ends. */

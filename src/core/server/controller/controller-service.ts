@@ -18,6 +18,7 @@ import { portsToBrokers } from "../../security/login/peer-ports.js";
 import { META_PROPERTIES } from "../../storage/directories/meta-properties.js";
 import { FailureDetector } from "./failure-detector.js";
 import { MetadataPropagation } from "./metadata-propagation.js";
+import { RetentionWitnesses } from "./retention-witnesses.js";
 import { SilenceDetector } from "./silence-detector.js";
 import { TokenExpiry } from "./token-expiry.js";
 
@@ -48,6 +49,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
   readonly controller: Controller;
   readonly failureDetector: FailureDetector;
   readonly propagation: MetadataPropagation;
+  readonly witnesses: RetentionWitnesses;
   readonly tokenExpiry: TokenExpiry;
   private readonly silenceDetector: SilenceDetector;
   private readonly ports: Ports;
@@ -99,6 +101,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
     this.failureDetector = new FailureDetector(ports, this.controller, config.interBrokerListenerName);
     this.silenceDetector = new SilenceDetector(portsToBrokers(ports, config), config, this.controller, raft);
     this.propagation = new MetadataPropagation(ports.timers, config.nodeId);
+    this.witnesses = new RetentionWitnesses(ports.clock, config.number("broker.session.timeout.ms"));
     this.tokenExpiry = new TokenExpiry(ports, config, this.controller, this.propagation);
     raft.fetches.listener = this.propagation;
   }

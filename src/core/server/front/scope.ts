@@ -14,6 +14,7 @@ import type { Transactions } from "../../transactions/transactions.js";
 import type { TransactionalAppends } from "../broker/transactional-appends.js";
 import type { FailureDetector } from "../controller/failure-detector.js";
 import type { MetadataPropagation } from "../controller/metadata-propagation.js";
+import type { RetentionWitnesses } from "../controller/retention-witnesses.js";
 import type { FrontServices } from "../front-services.js";
 
 /** The parts of one node that handlers on any listener may use. */
@@ -56,6 +57,7 @@ export interface ControllerScope extends ServerScope {
   readonly failureDetector: FailureDetector;
   /** Waits until the brokers have applied a change. */
   readonly propagation: MetadataPropagation;
+  readonly witnesses: RetentionWitnesses;
 }
 
 /** The scopes of a node. The scope of a role that the node does not have is null. */

@@ -16,13 +16,19 @@ export const brokerHeartbeat = handler({
       const response = result as Partial<BrokerHeartbeatResponse>;
       if (response.errorCode === ErrorCode.NONE) {
         scope.failureDetector.onHeartbeat(body.brokerId, connection, response.shouldShutDown === true);
+        scope.witnesses.onHeartbeat(body, response.isFenced === true);
       }
       // An isolated controller does not know whether it is still active, so it must confirm its
       // leadership first.
       scope.raft.gate.runWhenOpen(
-        request.wrapCallback((isLeading) =>
-          request.respond(isLeading ? response : { errorCode: ErrorCode.NOT_CONTROLLER }),
-        ),
+        request.wrapCallback((isLeading) => {
+          if (!isLeading) request.respond({ errorCode: ErrorCode.NOT_CONTROLLER });
+          else if (response.errorCode !== ErrorCode.NONE) request.respond(response);
+          else {
+            const witnesses = scope.witnesses.listFor(body.brokerId, scope.image);
+            request.respond({ ...response, witnesses, committedOffset: scope.raft.highWatermark - 1 });
+          }
+        }),
       );
     });
   },

@@ -1,3 +1,4 @@
+import type { RetentionLimits } from "../deletion/retention-limits.js";
 import type { Log } from "../log.js";
 import type { Segment } from "../segment.js";
 
@@ -14,22 +15,28 @@ export interface CleaningPlan {
   readonly dirtyRatio: number;
   /** Whether a record is older than `max.compaction.lag.ms`. */
   readonly isOverdue: boolean;
+  /** The limits that allow this cleaning. */
+  readonly limits: RetentionLimits;
 }
 
 /**
  * Returns the part of the log to clean, or null if nothing can be cleaned. With `evenIfClean`, the
  * dirty range may be empty, so that the cleaning only removes expired tombstones. Throws DiskError.
  */
-export function planCleaning(log: Log, nowMs: number, evenIfClean = false): CleaningPlan | null {
+export function planCleaning(log: Log, evenIfClean = false): CleaningPlan | null {
   if (!log.config.compact || log.failure !== null || log.damage !== null || log.isClosing) return null;
   // A cleaning would drop tombstones by age, and must not merge a segment that is being repaired.
   if (!log.context.isClockTrusted || log.holes.segments.length > 0) return null;
   if (log.isMoving || log.isTruncating || !log.hasTopicConfig) return null;
-  const end = cleanableEnd(log, nowMs);
+  const limits = log.context.retention.limitsOf(log);
+  if (limits?.compact !== true) return null;
+  const { nowMs } = limits;
+  const end = cleanableEnd(log, limits);
   const first = log.segments.first.baseOffset;
   let firstDirtyOffset = Math.max(log.offsets.cleanedOffset, log.localLogStartOffset);
   if (firstDirtyOffset < first) firstDirtyOffset = first;
-  const cleanPlan = evenIfClean && end > first ? { firstDirtyOffset: end, end, dirtyRatio: 0, isOverdue: false } : null;
+  const cleanPlan =
+    evenIfClean && end > first ? { firstDirtyOffset: end, end, dirtyRatio: 0, isOverdue: false, limits } : null;
   if (firstDirtyOffset >= end) return cleanPlan;
   let clean = 0;
   let dirty = 0;
@@ -46,7 +53,7 @@ export function planCleaning(log: Log, nowMs: number, evenIfClean = false): Clea
     if (timestamp >= 0 && clock.clusterTimeOf(timestamp) < nowMs - log.config.maxCompactionLagMs) isOverdue = true;
   }
   if (dirty === 0) return cleanPlan;
-  return { firstDirtyOffset, end, dirtyRatio: dirty / (clean + dirty), isOverdue };
+  return { firstDirtyOffset, end, dirtyRatio: dirty / (clean + dirty), isOverdue, limits };
 }
 
 /**
@@ -55,9 +62,8 @@ export function planCleaning(log: Log, nowMs: number, evenIfClean = false): Clea
  * the recovery point. The recovery point matters because compaction leaves offset gaps, which
  * recovery accepts only below that point.
  */
-function cleanableEnd(log: Log, nowMs: number): number {
+function cleanableEnd(log: Log, { nowMs, minCompactionLagMs }: RetentionLimits): number {
   const bound = Math.min(log.lastStableOffset, log.highWatermark, log.checkpoint.recoveryPoint, log.flushedOffset);
-  const { minCompactionLagMs } = log.config;
   const segments = log.segments.all;
   const { clock } = log.context.ports;
   let i = 0;

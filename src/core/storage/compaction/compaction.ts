@@ -250,7 +250,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
       return;
     }
     const { mapEndOffset, nowMs } = this;
-    const { deleteRetentionMs } = this.log.config;
+    const { deleteRetentionMs } = this.plan.limits;
     const job = { bytes: [piece], batches, map, mapEndOffset, nowMs, deleteRetentionMs, maxDecompressedBytes };
     this.processPiece(filterBatches, job, (result) => this.onFiltered(result, piece));
   }

@@ -77,15 +77,14 @@ export class DueCleanings {
   next(log: Log): { readonly plan: CleaningPlan; readonly atMs: number } | null {
     const skipped = this.logs.get(log);
     if (skipped === undefined) return null;
-    const nowMs = this.context.ports.clock.wallMs();
-    const plan = planCleaning(log, nowMs);
+    const plan = planCleaning(log);
     if (plan !== null && plan.firstDirtyOffset < skipped.end) {
-      return { plan, atMs: Math.min(nowMs, Math.max(this.fromMs, this.cleanableSinceMs(log, plan.end))) };
+      return { plan, atMs: Math.min(plan.limits.nowMs, Math.max(this.fromMs, this.cleanableSinceMs(log, plan))) };
     }
     // The horizons that were written before this broker started are unknown.
     const horizonMs = this.horizons.get(log) ?? (log.offsets.cleanedOffset > 0 ? 0 : Number.POSITIVE_INFINITY);
-    const again = horizonMs <= this.toMs ? planCleaning(log, nowMs, true) : null;
-    return again === null ? null : { plan: again, atMs: nowMs };
+    const again = horizonMs <= this.toMs ? planCleaning(log, true) : null;
+    return again === null || again.limits.nowMs < horizonMs ? null : { plan: again, atMs: again.limits.nowMs };
   }
 
   onCleaned(log: Log, earliestHorizonMs: number): void {
@@ -93,12 +92,12 @@ export class DueCleanings {
   }
 
   /**
-   * Returns the earliest time at which all segments below `end` were both rolled and old enough to
+   * Returns the earliest time at which all segments of the plan were both rolled and old enough to
    * clean.
    */
-  private cleanableSinceMs(log: Log, end: number): number {
+  private cleanableSinceMs(log: Log, { end, limits }: CleaningPlan): number {
     const { clock } = this.context.ports;
-    const { minCompactionLagMs } = log.config;
+    const { minCompactionLagMs } = limits;
     const index = log.segments.indexFor(end);
     let sinceMs = log.segments.all[index].createdMs;
     for (let i = 0; minCompactionLagMs > 0 && i < index; i++) {

@@ -119,17 +119,17 @@ export class LogCleaner implements CompactionOwner, TimerTask {
   }
 
   private findFilthiestLog(): Cleaning | null {
-    const nowMs = this.context.ports.clock.wallMs();
     let best: Cleaning | null = null;
     for (const log of this.owner.logs()) {
       if (!this.mayClean(log)) continue;
       let plan: CleaningPlan | null = null;
       log.guard(() => {
-        plan = planCleaning(log, nowMs);
+        plan = planCleaning(log);
       });
       const found = plan as CleaningPlan | null;
       if (found === null || (!found.isOverdue && found.dirtyRatio <= log.config.minCleanableDirtyRatio)) continue;
-      if (best === null || found.dirtyRatio > best.plan.dirtyRatio) best = { log, plan: found, atMs: nowMs };
+      if (best === null || found.dirtyRatio > best.plan.dirtyRatio)
+        best = { log, plan: found, atMs: found.limits.nowMs };
     }
     return best;
   }

@@ -46,7 +46,8 @@ export class SetAsideKeeper {
    * go because of their size. Whole stray logs are left to the operator.
    */
   applyLimits(): void {
-    const { ports, config, isClockTrusted } = this.context;
+    const { ports, config, isClockTrusted, retention } = this.context;
+    if (retention.isHeld) return;
     const limited = this.data.filter(({ fromOffset }) => fromOffset >= 0);
     let bytes = limited.reduce((sum, each) => sum + each.bytes, 0);
     for (const data of limited) {

@@ -1,6 +1,7 @@
 import { type Disk, DiskError, type DiskLock, type Ports } from "../../ports/index.js";
 import { INVENTORY_FILE, type ListedLog } from "../damage/inventory.js";
 import { readInventory, updateInventory } from "../damage/inventory-file.js";
+import { exceedsRetention, sizeAndAgeOf } from "../deletion/retention-limits.js";
 import {
   CLEANED_FILE_SUFFIX,
   DELETED_FILE_SUFFIX,
@@ -11,7 +12,6 @@ import {
 } from "../files/file-names.js";
 import { UNMATCHED_SEAL } from "../indexes/index-file.js";
 import type { LogConfig } from "../log-config.js";
-import { exceedsRetention } from "../segment-lifecycle.js";
 import { leavesTooLittle } from "./disk-reserve.js";
 
 export function isFull(disk: Disk, directory: string): boolean {
@@ -108,7 +108,7 @@ function countExpired({ clock }: Ports, log: ListedLog, config: LogConfig, nowMs
     if (swap !== undefined || end > log.highWatermark) break;
     const ageMs = seal.maxTimestamp < 0 ? -1 : nowMs - clock.clusterTimeOf(seal.maxTimestamp);
     laterBytes -= Math.max(0, seal.size);
-    if (end > log.logStartOffset && !exceedsRetention(config, () => ageMs, laterBytes)) break;
+    if (end > log.logStartOffset && !exceedsRetention(sizeAndAgeOf(config), () => ageMs, laterBytes)) break;
   }
   return count;
 }

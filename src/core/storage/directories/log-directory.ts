@@ -109,8 +109,7 @@ export class LogDirectory {
   /** Whether the inventory was usable at startup, and whether its written points were. */
   private isListed = false;
   private isSameBoot = false;
-  /** Whether the inventory is lost, but the checkpoint file has the start of every log. */
-  private hasAllStarts = false;
+  private hasLostInventory = false;
   /** Offsets in the checkpoint files at startup. Empty if the inventory was usable. */
   private recoveryPoints: OffsetCheckpoint = new Map();
   private startOffsets: OffsetCheckpoint = new Map();
@@ -213,11 +212,7 @@ export class LogDirectory {
     this.mustRewrite = marker === null && !disk.exists(`${this.path}/${SYNC_MARKER_FILE}`);
     if (isUsable) this.adoptInventory(inventory);
     else this.adoptCheckpointFiles();
-    this.hasAllStarts =
-      inventory === null &&
-      this.wasListed &&
-      readOffsetCheckpoint(disk, `${this.path}/${START_OFFSETS}`) !== null &&
-      disk.exists(`${this.path}/${START_OFFSETS}`);
+    this.hasLostInventory = inventory === null && this.wasListed;
     const lines = readText(disk, `${this.path}/${BROKER_EPOCH}`)?.split("\n") ?? [];
     this.isSynced = marker !== null || lines[2] === "fsync";
     const isSafe = (lines[1] === disk.bootId() && !this.mustRewrite) || this.isSynced;
@@ -274,7 +269,7 @@ export class LogDirectory {
         recoveryPoint: this.recoveryPoints.get(name) ?? 0,
         writtenPoint: isClean ? -1 : (this.writtenPoints.get(name) ?? -1),
         logStartOffset: this.startOffsets.get(name) ?? 0,
-        isStartKnown: this.hasAllStarts,
+        hasLostInventory: this.hasLostInventory,
         highWatermark: this.highWatermarks.get(name) ?? 0,
         cleanedOffset: this.cleanedOffsets.get(name) ?? 0,
         // A log that the inventory does not list yet is new, so it was written by this release.

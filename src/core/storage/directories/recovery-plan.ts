@@ -31,8 +31,8 @@ export interface LoadOptions {
   readonly writtenPoint: number;
   /** Log start offset from the checkpoint file; 0 if there is no entry. */
   readonly logStartOffset: number;
-  /** Whether, without an inventory, a first segment above `logStartOffset` still proves a loss. */
-  readonly isStartKnown?: boolean;
+  /** Whether the directory's inventory is lost. A first segment above `logStartOffset` then counts as a loss too. */
+  readonly hasLostInventory?: boolean;
   /**
    * Whether data above the recovery point must be written again, because a failed sync may have
    * left it only in memory.
@@ -106,7 +106,8 @@ export class RecoveryPlan {
       this.durableEnd = Math.max(this.durableEnd, options.listed.lostEnd);
     if (present.has(TRUNCATION_FILE) || this.damagedFrom >= 0) this.needsSync = true;
     const gapsEnd = Math.max(options.listed?.gapsEnd ?? 0, options.knownEnd?.gapsEnd ?? 0);
-    log.offsets.restore(options.logStartOffset, gapsEnd, options.listed?.checkedFrom ?? Number.MAX_SAFE_INTEGER);
+    const start = options.hasLostInventory === true ? this.confirmedStart(bases) : options.logStartOffset;
+    log.offsets.restore(start, gapsEnd, options.listed?.checkedFrom ?? Number.MAX_SAFE_INTEGER);
     const mayBeTiered = log.context.hasTiers && options.isMetadata !== true;
     if (mayBeTiered) log.offsets.offloadBelow(options.listed?.segments[0]?.baseOffset ?? 0);
     this.restoreEpochs();
@@ -115,9 +116,9 @@ export class RecoveryPlan {
     const isForeign = isOthersFolder(log, names);
     bases = listed?.reconcile(bases, isForeign) ?? bases;
     if (isForeign) takeOverFolder(log, names);
-    const lacksStart = options.isStartKnown === true && bases[0] > options.logStartOffset;
+    const lacksStart = options.hasLostInventory === true && bases[0] > start;
     if (lacksStart) {
-      bases.unshift(options.logStartOffset);
+      bases.unshift(start);
       disk.open(log.newSegment(bases[0], 0).path, true).close();
     }
     const unindexed = new Set(
@@ -143,6 +144,16 @@ export class RecoveryPlan {
     }
     const isIndexed = (segment: Segment): boolean => !unindexed.has(segment) || segment.size === 0;
     this.planRecovery(listed?.compare(isIndexed) ?? log.segments.all.findIndex((segment) => !isIndexed(segment)));
+  }
+
+  /**
+   * Returns the log start offset, as far as the leader epochs confirm it. Its checkpoint file has no
+   * checksum, and a start that damage has raised would delete the other replicas' records too.
+   */
+  private confirmedStart(bases: readonly number[]): number {
+    const { log, options } = this;
+    const epochs = readEpochCheckpoint(log.context.ports.disk, `${log.directory}/${LEADER_EPOCH_CHECKPOINT}`);
+    return Math.min(options.logStartOffset, epochs?.[0]?.startOffset ?? bases[0] ?? 0);
   }
 
   /** Loads the leader epochs. The inventory's come first, because Kafka's file has no checksum. */

@@ -1,0 +1,226 @@
+import type { NodeConfig } from "../../config/node-config.js";
+import type { Overrides } from "../../config/settings.js";
+import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
+import { ImageConfigs } from "../../metadata/image-configs.js";
+import type { Ports } from "../../ports/index.js";
+import type {
+  BrokerHeartbeatResponse,
+  RetentionDefaults,
+  Witness,
+} from "../../protocol/messages/63-broker-heartbeat.js";
+import {
+  type RetainedLog,
+  type RetentionLimits,
+  type RetentionSource,
+  sizeAndAgeOf,
+} from "../../storage/deletion/retention-limits.js";
+
+/** Difference up to which this broker's clock counts as the other replicas' clock, in ms. */
+const CLOCK_SLACK_MS = 1000;
+const HOLD = "holdfast.retention.hold";
+
+/** This broker's clocks when it sent a heartbeat. */
+interface Question {
+  readonly monotonicMs: number;
+  readonly wallMs: number;
+  readonly skippedMs: number;
+}
+
+/** The controller's response to a heartbeat. `witnesses` is null if the controller reports none. */
+type Evidence = Question & Pick<BrokerHeartbeatResponse, "witnesses" | "committedOffset">;
+
+/**
+ * Lets something expire only if this broker and a majority of the partition's replicas would delete
+ * it. Such a majority includes a replica whose clock and configs are right.
+ *
+ * The evidence comes with each heartbeat response. It counts once this broker has applied the
+ * metadata that was committed by then, and ages are measured at the time of that heartbeat. So a
+ * broker that misses a later config change deletes only what had expired before the change.
+ */
+export class RetentionAgreement implements RetentionSource {
+  private readonly ports: Ports;
+  private readonly config: NodeConfig;
+  private readonly configs: ImageConfigs;
+  private readonly source: { readonly image: MetadataImage };
+  /** Time after which evidence is too old, in ms. */
+  private readonly maxAgeMs: number;
+  /** Monotonic plus skipped time at which a configured `log.initial.task.delay.ms` ends. */
+  private readonly delayEndMs: number;
+  private question: Question | null = null;
+  private evidence: Evidence | null = null;
+  /** Newer evidence, whose metadata has not been applied yet. */
+  private pending: Evidence | null = null;
+  /** The configs in which other brokers differ, since when, and whether that was logged. */
+  private difference = { text: "", sinceMs: 0, isLogged: false };
+
+  constructor(ports: Ports, config: NodeConfig, source: { readonly image: MetadataImage }) {
+    const { clock } = ports;
+    this.ports = ports;
+    this.config = config;
+    this.configs = new ImageConfigs(config);
+    this.source = source;
+    this.maxAgeMs = Math.max(
+      config.number("broker.session.timeout.ms"),
+      2 * config.number("broker.heartbeat.interval.ms"),
+    );
+    const delayMs = config.properties.has("log.initial.task.delay.ms") ? config.number("log.initial.task.delay.ms") : 0;
+    this.delayEndMs = clock.monotonicMs() + clock.skippedMs() + delayMs;
+  }
+
+  /** The hold is read from the cluster's configs alone, so that no broker's own config lifts it. */
+  get isHeld(): boolean {
+    const { image } = this.source;
+    const forCluster = image.configs.of(ConfigResource.broker, "").get(HOLD);
+    return (
+      image.offset < 0 || forCluster?.trim().toLowerCase() === "true" || this.configs.brokerValues(image).boolean(HOLD)
+    );
+  }
+
+  /** Whether the evidence is recent, and includes every unfenced broker. */
+  get isComplete(): boolean {
+    const witnesses = this.currentEvidence()?.witnesses;
+    if (witnesses === undefined || witnesses === null) return witnesses === null;
+    const known = new Set([this.config.nodeId, ...witnesses.map(({ brokerId }) => brokerId)]);
+    return [...this.source.image.cluster.brokers.values()].every(({ id, fenced }) => fenced || known.has(id));
+  }
+
+  /** Returns the configs to send in a heartbeat. */
+  takeDefaults(): RetentionDefaults {
+    const { clock } = this.ports;
+    this.question = { monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs(), skippedMs: clock.skippedMs() };
+    return this.ownDefaults();
+  }
+
+  onResponse({ witnesses, committedOffset, isFenced }: BrokerHeartbeatResponse): void {
+    if (this.question === null) return;
+    this.adoptPending();
+    // The older evidence stays, because a broker that always lags a little would never reach the newest.
+    this.pending ??= { ...this.question, witnesses, committedOffset };
+    if (witnesses !== null && !isFenced && this.source.image.offset >= committedOffset)
+      this.warnOfDifferences(witnesses);
+  }
+
+  limitsOf({ topic, partition }: RetainedLog): RetentionLimits | null {
+    const { image } = this.source;
+    const evidence = this.currentEvidence();
+    const replicas = image.topics.byName.get(topic)?.partitions[partition]?.replicas;
+    if (evidence === null || replicas === undefined || this.isHeld) return null;
+    const { log } = this.configs.valuesOf(topic, image);
+    const own = limitsFrom({ ...this.ownDefaults(), ...log }, evidence.wallMs);
+    const overrides = this.configs.topicOverrides(topic, image);
+    const votes: RetentionLimits[] = [];
+    let isAwaiting = false;
+    for (const id of replicas) {
+      const witness = evidence.witnesses?.find(({ brokerId }) => brokerId === id);
+      // Apache Kafka and earlier releases report nothing, and would follow any leader.
+      if (id === this.config.nodeId || evidence.witnesses === null || witness?.defaults === null) votes.push(own);
+      else if (witness === undefined) isAwaiting ||= image.cluster.brokers.get(id)?.fenced === false;
+      else votes.push(limitsFrom(withOverrides(witness.defaults, overrides, log), witness.timeMs + evidence.skippedMs));
+    }
+    const majority = Math.floor(replicas.length / 2) + 1;
+    // With two replicas, the one that is left must still be able to free its disk.
+    const isHalfLeft = !isAwaiting && votes.length * 2 === replicas.length;
+    if (votes.length < majority && !isHalfLeft) return null;
+    const limits = agreedLimits(own, votes, Math.min(majority, votes.length));
+    const { clock } = this.ports;
+    if (clock.monotonicMs() + clock.skippedMs() >= this.delayEndMs) return limits;
+    return { ...limits, retentionMs: Number.POSITIVE_INFINITY, retentionBytes: Number.POSITIVE_INFINITY };
+  }
+
+  private adoptPending(): void {
+    if (this.pending === null || this.source.image.offset < this.pending.committedOffset) return;
+    this.evidence = this.pending;
+    this.pending = null;
+  }
+
+  private currentEvidence(): Evidence | null {
+    const { clock } = this.ports;
+    this.adoptPending();
+    const { evidence } = this;
+    if (evidence?.skippedMs !== clock.skippedMs()) return null;
+    return clock.monotonicMs() - evidence.monotonicMs <= this.maxAgeMs ? evidence : null;
+  }
+
+  private ownDefaults(): RetentionDefaults {
+    const { config } = this;
+    const { log } = this.configs.topicDefaults(this.source.image);
+    const bounded = (value: number): number => Math.min(value, Number.MAX_SAFE_INTEGER);
+    return {
+      delete: log.delete,
+      compact: log.compact,
+      retentionMs: bounded(log.retentionMs),
+      retentionBytes: bounded(log.retentionBytes),
+      minCompactionLagMs: bounded(log.minCompactionLagMs),
+      deleteRetentionMs: bounded(log.deleteRetentionMs),
+      offsetsRetentionMs: config.number("offsets.retention.minutes") * 60_000,
+      transactionalIdExpirationMs: config.number("transactional.id.expiration.ms"),
+    };
+  }
+
+  /** Logs a difference once it has lasted, because a cluster-wide change reaches the brokers in turn. */
+  private warnOfDifferences(witnesses: readonly Witness[]): void {
+    const own = this.ownDefaults();
+    const differences = witnesses.flatMap(({ brokerId, defaults }) => {
+      const names = FIELDS.filter((field) => defaults !== null && defaults[field] !== own[field]);
+      return [...new Set(names.map((field) => `${BROKER_CONFIGS[field]} on broker ${brokerId}`))];
+    });
+    const text = differences.sort().join(", ");
+    const nowMs = this.ports.clock.monotonicMs();
+    if (text !== this.difference.text) this.difference = { text, sinceMs: nowMs, isLogged: text === "" };
+    if (this.difference.isLogged || nowMs - this.difference.sinceMs < this.maxAgeMs) return;
+    this.difference.isLogged = true;
+    const message =
+      "Other brokers have other retention configs. Only what a majority of the replicas would delete expires.";
+    this.ports.logger.warn(message, { differences: text });
+  }
+}
+
+const BROKER_CONFIGS: Record<keyof RetentionDefaults, string> = {
+  delete: "log.cleanup.policy",
+  compact: "log.cleanup.policy",
+  retentionMs: "log.retention.ms",
+  retentionBytes: "log.retention.bytes",
+  minCompactionLagMs: "log.cleaner.min.compaction.lag.ms",
+  deleteRetentionMs: "log.cleaner.delete.retention.ms",
+  offsetsRetentionMs: "offsets.retention.minutes",
+  transactionalIdExpirationMs: "transactional.id.expiration.ms",
+};
+const FIELDS = Object.keys(BROKER_CONFIGS) as (keyof RetentionDefaults)[];
+
+type TopicValues = Omit<RetentionDefaults, "offsetsRetentionMs" | "transactionalIdExpirationMs">;
+
+/** Returns another broker's configs for a topic. `values` are the topic's configs on this broker. */
+function withOverrides(defaults: RetentionDefaults, overrides: Overrides, values: TopicValues): RetentionDefaults {
+  const source = (name: string): TopicValues => (overrides.has(name) ? values : defaults);
+  return {
+    ...defaults,
+    delete: source("cleanup.policy").delete,
+    compact: source("cleanup.policy").compact,
+    retentionMs: source("retention.ms").retentionMs,
+    retentionBytes: source("retention.bytes").retentionBytes,
+    minCompactionLagMs: source("min.compaction.lag.ms").minCompactionLagMs,
+    deleteRetentionMs: source("delete.retention.ms").deleteRetentionMs,
+  };
+}
+
+function limitsFrom(configs: RetentionDefaults, nowMs: number): RetentionLimits {
+  return { ...configs, ...sizeAndAgeOf(configs), nowMs };
+}
+
+/** Returns the strictest limits that `needed` of the votes allow. None is stricter than this broker's own. */
+function agreedLimits(own: RetentionLimits, votes: readonly RetentionLimits[], needed: number): RetentionLimits {
+  const lowest = (values: number[]): number => values.sort((a, b) => a - b || 0)[needed - 1];
+  const agreed = (name: Exclude<keyof RetentionLimits, "nowMs" | "compact">): number =>
+    Math.max(own[name], lowest(votes.map((vote) => vote[name])));
+  const nowMs = -lowest(votes.map((vote) => -vote.nowMs));
+  return {
+    nowMs: Math.abs(own.nowMs - nowMs) <= CLOCK_SLACK_MS ? own.nowMs : nowMs,
+    compact: own.compact && votes.filter(({ compact }) => compact).length >= needed,
+    retentionMs: agreed("retentionMs"),
+    retentionBytes: agreed("retentionBytes"),
+    minCompactionLagMs: agreed("minCompactionLagMs"),
+    deleteRetentionMs: agreed("deleteRetentionMs"),
+    offsetsRetentionMs: agreed("offsetsRetentionMs"),
+    transactionalIdExpirationMs: agreed("transactionalIdExpirationMs"),
+  };
+}

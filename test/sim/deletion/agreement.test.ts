@@ -1,0 +1,153 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Apis } from "../../../src/core/protocol/apis.js";
+import { ALL_OFFSETS, HOUR_MS, MINUTE_MS, RECORDS, RetentionCluster } from "./retention-cluster.js";
+
+const HOLD = "holdfast.retention.hold";
+const LOG = "/data/t-0";
+
+/** Restarts node 3 with these properties after `whileDown`, and makes it the leader. */
+function restartAndLead(cluster: RetentionCluster, properties: Record<string, string>, whileDown = () => {}): void {
+  cluster.shutdown(3);
+  whileDown();
+  cluster.startWith(3, properties);
+  cluster.leadWithNode3();
+}
+
+function assertWhole(cluster: RetentionCluster): void {
+  assert.deepEqual(cluster.offsets(), ALL_OFFSETS);
+  assert.deepEqual(new Set(cluster.starts()), new Set([0]));
+}
+
+for (const [name, value, reported] of [
+  ["log.retention.minutes", "1", "log.retention.ms"],
+  ["log.retention.bytes", "1", "log.retention.bytes"],
+  ["log.cleanup.policy", "compact", "log.cleanup.policy"],
+]) {
+  test(`one broker's ${name}=${value} deletes nothing, and is reported`, () => {
+    const cluster = new RetentionCluster().fill({}, HOUR_MS);
+    restartAndLead(cluster, { [name]: value });
+    cluster.run(5000);
+    assertWhole(cluster);
+    assert.match(cluster.transcript(500), new RegExp(`node-1 +warn +Other brokers have.*${reported} on broker 3`));
+  });
+}
+
+test("a config that a majority of the replicas shares deletes", () => {
+  const cluster = new RetentionCluster().fill({}, HOUR_MS);
+  cluster.shutdown(2);
+  cluster.startWith(2, { "log.retention.minutes": "1" });
+  cluster.untilReady();
+  restartAndLead(cluster, { "log.retention.minutes": "1" });
+  assert.deepEqual(cluster.starts(), [RECORDS, RECORDS, RECORDS]);
+});
+
+test("one broker's config deletes nothing while another replica is down", () => {
+  const cluster = new RetentionCluster().fill({}, HOUR_MS);
+  restartAndLead(cluster, { "log.retention.minutes": "1" });
+  cluster.kill(2);
+  cluster.run(30_000);
+  assertWhole(cluster);
+});
+
+for (const brokerIds of [
+  [3, 1, 2],
+  [3, 2],
+]) {
+  test(`retention continues while one of ${brokerIds.length} replicas is down`, () => {
+    const cluster = new RetentionCluster().fill({ "retention.ms": String(MINUTE_MS) }, 30_000, brokerIds);
+    cluster.kill(2);
+    cluster.run(30_000);
+    assert.deepEqual(new Set(cluster.starts()), new Set([RECORDS]));
+  });
+}
+
+test("a leader whose clock is four minutes ahead deletes records when they expire, and not before", () => {
+  const cluster = new RetentionCluster().fill({ "retention.ms": String(MINUTE_MS) }, 0);
+  cluster.disk(3).machine.wallOffsetMs += 4 * MINUTE_MS;
+  cluster.run(45_000);
+  assertWhole(cluster);
+  cluster.run(15_000);
+  assert.deepEqual(cluster.starts(), [RECORDS, RECORDS, RECORDS]);
+});
+
+test("a broker that is cut off while the retention is raised deletes nothing", () => {
+  const cluster = new RetentionCluster().fill({ "retention.ms": String(MINUTE_MS) }, 48_000);
+  const repairs = [1, 2].flatMap((id) => [cluster.cut(3, id), cluster.cut(id, 3)]);
+  cluster.run(4000);
+  cluster.setConfig("retention.ms", -1);
+  cluster.run(30_000);
+  for (const repair of repairs) repair();
+  cluster.leadWithNode3();
+  assertWhole(cluster);
+});
+
+test("one broker's offsets.retention.minutes expires no committed offset", () => {
+  const offsets = { "offsets.topic.num.partitions": "3", "offsets.retention.check.interval.ms": "1000" };
+  const cluster = new RetentionCluster(offsets).fill({}, 0);
+  const groups = ["a", "b", "c"];
+  const coordinatorOf = (key: string): number => {
+    const find = (): number => cluster.request(1, Apis.FindCoordinator, 3, { key, keyType: 0 }).nodeId;
+    cluster.until(() => find() > 0, 5000, "the group has a coordinator");
+    cluster.run(100);
+    return find();
+  };
+  for (const groupId of groups) {
+    const topics = [{ name: "t", partitions: [{ partitionIndex: 0, committedOffset: 7 }] }];
+    cluster.request(coordinatorOf(groupId), Apis.OffsetCommit, 8, { groupId, generationIdOrMemberEpoch: -1, topics });
+  }
+  restartAndLead(cluster, { "offsets.retention.minutes": "1" });
+  cluster.request(1, Apis.ElectLeaders, 2, { electionType: 0, timeoutMs: 3000, topicPartitions: null });
+  cluster.skipTime(HOUR_MS);
+  assert.ok(groups.map(coordinatorOf).includes(3));
+  for (const groupId of groups) {
+    const { topics } = cluster.request(coordinatorOf(groupId), Apis.OffsetFetch, 7, { groupId, topics: null });
+    assert.equal(topics[0]?.partitions[0].committedOffset, 7, groupId);
+  }
+});
+
+for (const configs of [{ "retention.ms": "1000" }, { "cleanup.policy": "compact" }] as Record<string, string>[]) {
+  test(`nothing expires by ${Object.keys(configs)} until the hold is released`, () => {
+    const cluster = new RetentionCluster();
+    cluster.setConfig(HOLD, "true", "");
+    cluster.fill(configs, HOUR_MS);
+    cluster.skipTime(HOUR_MS);
+    assertWhole(cluster);
+    cluster.setConfig(HOLD, "false", "");
+    cluster.run(10_000);
+    assert.ok(cluster.offsets().length < RECORDS / 2);
+  });
+}
+
+test("skipped time applies a cluster-wide default that was just lowered", () => {
+  const cluster = new RetentionCluster({ "log.retention.check.interval.ms": "300000" }).fill({}, 0);
+  cluster.setConfig("log.retention.ms", HOUR_MS, "");
+  cluster.skipTime(HOUR_MS);
+  assert.deepEqual(cluster.starts(), [RECORDS, RECORDS, RECORDS]);
+});
+
+const WITH_LOST_INVENTORY: Record<string, (cluster: RetentionCluster) => void> = {
+  "a raised start in the checkpoint file": (cluster) =>
+    cluster.disk(3).requireFile("/data/log-start-offset-checkpoint").overwrite(Buffer.from("0\n1\nt 0 8\n")),
+  "a lost checkpoint file and first segment": (cluster) => {
+    cluster.disk(3).remove("/data/log-start-offset-checkpoint");
+    cluster.disk(3).remove(`${LOG}/${"0".repeat(20)}.log`);
+  },
+  "an old timestamp in a time index": (cluster) => {
+    const file = cluster.disk(3).requireFile(`${LOG}/${"0".repeat(20)}.timeindex`);
+    const bytes = Buffer.from(file.contents());
+    bytes.writeBigInt64BE(1000n, bytes.length - 12);
+    file.overwrite(bytes);
+  },
+};
+
+for (const [name, damage] of Object.entries(WITH_LOST_INVENTORY)) {
+  test(`a lost inventory and ${name} delete nothing`, () => {
+    const cluster = new RetentionCluster().fill({}, 0);
+    restartAndLead(cluster, {}, () => {
+      cluster.disk(3).remove("/data/holdfast.inventory");
+      damage(cluster);
+    });
+    assertWhole(cluster);
+  });
+}
