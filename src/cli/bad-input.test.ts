@@ -102,6 +102,7 @@ const MANDATORY_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   "group create": ["--topic", "orders"],
   "fault partition": [],
   why: ["--group", "billing"],
+  "backup remove": ["--id", "1"],
   "recover quorum": ["--from", "1"],
   "fault slow-disk": ["--ms", "5"],
   "fault error": ["--api", "Fetch"],

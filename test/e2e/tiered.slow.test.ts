@@ -8,7 +8,6 @@ import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
 import { Holdfast } from "../../src/index.js";
 import { read } from "../house/source.js";
 import { engine, leaderOf, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import { holdfast } from "../support/node-group.js";
 import { Archive, EAGER_TIERS, LIMIT_MS, TIERED_TOPIC } from "../support/tiered-storage.js";
 
 const skip = engine === "kafka" && "test/interop/tiered.test.ts has tiered storage on Apache Kafka";
@@ -45,15 +44,6 @@ test("a topic in a directory store moves to a new broker, is read completely and
   const [remote, pending] = [size("holdfast_remote_bytes"), size("holdfast_remote_pending_bytes")];
   assert.ok(pending > 0 && remote > pending && Math.abs(remote + pending - 48 * 2570) < 1000, `${remote}, ${pending}`);
 
-  const backup = await holdfast([
-    "backup",
-    "create",
-    join(scratch, "backup"),
-    "--bootstrap-server",
-    cluster.bootstrapServers,
-  ]);
-  assert.match(backup.stderr, /Backups of clusters with tiered topics are not supported: archive\./);
-  assert.ok(!(await readdir(join(scratch, "backup"))).includes("holdfast-backup.json"));
   if (process.platform !== "win32")
     await assert.rejects(cluster.snapshot(), /Snapshots of clusters with tiered topics/);
 

@@ -1,3 +1,4 @@
+import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
 import {
   GROUP_COORDINATOR,
   SHARE_COORDINATOR,
@@ -5,6 +6,7 @@ import {
 } from "../../core/metadata/coordinator-types.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
+import { isTieredTopic } from "../../core/metadata/tiered-topics.js";
 import { Apis } from "../../core/protocol/apis.js";
 import type { DescribeClusterResponse } from "../../core/protocol/messages/60-describe-cluster.js";
 import { SCHEMAS_TOPIC } from "../../core/replication/conditional-append.js";
@@ -24,6 +26,7 @@ type LeaderState = BrokerState["partitions"][number];
 export interface CutLog extends LeaderState {
   readonly topic: string;
   readonly leader: number;
+  readonly isTiered: boolean;
 }
 
 /**
@@ -100,6 +103,9 @@ async function attempt(admin: Admin): Promise<Cut | string> {
   const rounds = [before, positions, records, after].map(byLeaderEpoch);
   const logs: CutLog[] = [];
   for (const { name: topic, id: topicId, partitions } of image.topics.byId.values()) {
+    // A backup has the remote records themselves, so it needs no list of the store's segments.
+    if (topic === REMOTE_METADATA_TOPIC) continue;
+    const isTiered = isTieredTopic(image, topic);
     for (const { index: partition, leader, leaderEpoch } of partitions) {
       const reports = rounds.flatMap((each) => each.get(`${keyOf({ topicId, partition })}:${leaderEpoch}`) ?? []);
       if (reports.length < rounds.length) return `${topic}-${partition} has no leader that is ready.`;
@@ -107,7 +113,7 @@ async function attempt(admin: Admin): Promise<Cut | string> {
       const report = reports[POSITION_TOPICS.has(topic) ? 1 : topic === SCHEMAS_TOPIC ? 3 : 2];
       // A restore ends all transactions, so their coordinators start without state.
       const empty = topic === TRANSACTION_COORDINATOR.topic ? { logStartOffset: 0, highWatermark: 0 } : {};
-      logs.push({ ...report, ...empty, topic, leader });
+      logs.push({ ...report, ...empty, topic, leader, isTiered });
     }
   }
   return { clusterId, metadata, lacksUsers, takenAt, image, logs };

@@ -1,37 +1,56 @@
 import { nameOf } from "../../core/base/topic-partition.js";
-import type { Digest } from "../../core/ports/index.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.js";
-import { baseOffset, crc, lastOffset, partitionLeaderEpoch, recordCount } from "../../core/protocol/records/batch.js";
-import { onTopic } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import { callFetch } from "../records/fetch-records.js";
-import { checkedBatches } from "./batches.js";
+import {
+  attributes,
+  baseOffset,
+  crc,
+  DELETE_HORIZON_FLAG,
+  lastOffset,
+  partitionLeaderEpoch,
+  recordCount,
+} from "../../core/protocol/records/batch.js";
+import type { Admin } from "../admin.js";
 import type { CutLog } from "./cut.js";
-import { type Chunk, type StoredObject, sizeOf } from "./manifest.js";
+import { type LogReader, OutdatedCut, RemoteUnreadable } from "./log-reader.js";
+import { type Chunk, type MissingRecords, type SavedLog, type StoredObject, sizeOf } from "./manifest.js";
 
 export const CHUNK_BYTES = 4 * 1024 * 1024;
 /** A last chunk below this size is copied again with the new records, so that small files do not pile up. */
 const SMALL_CHUNK_BYTES = 64 * 1024;
 const FETCH_BYTES = 512 * 1024;
-const FETCH_TIMEOUT_MS = 15_000;
 
 /** The resources that the copies of all logs share. Only one copy runs at a time. */
 export interface CopyContext {
   readonly admin: Admin;
-  readonly digest: Digest;
+  readonly reader: LogReader;
   /** Memory of `CHUNK_BYTES` in which a chunk is assembled. */
   readonly buffer: Uint8Array;
+  /** Whether to leave out the records that are only in remote storage. */
+  readonly isLocalOnly: boolean;
   write(bytes: Uint8Array): Promise<StoredObject>;
 }
 
-/** Thrown if a log has changed since the cut, for example by an election or by retention. */
-class OutdatedCut extends Error {}
+/** A partition in an earlier backup. */
+export interface EarlierLog extends SavedLog {
+  readonly backupId: number;
+  /** The first of `chunks`, as far as the new backup may share them. */
+  readonly reusable: readonly Chunk[];
+}
 
-/** The copy of one partition. It begins with the chunks of the previous backup, and grows from cut to cut. */
+/** The copy of one partition. It begins with the chunks of an earlier backup, and grows from cut to cut. */
 export class LogCopy {
-  chunks: Chunk[];
+  chunks: Chunk[] = [];
+  /** First offset of the copy; infinite before the first cut. */
+  start: number = Number.POSITIVE_INFINITY;
+  /** The records before `start` that the cluster has; null if there are none. */
+  missing: MissingRecords | null = null;
+  /** Ids of the earlier backups that have other records than the cluster at the same offsets. */
+  readonly contradicted = new Set<number>();
   private readonly context: CopyContext;
+  private readonly earlier: readonly EarlierLog[];
+  /** Why the copy starts at the leader's local records; null if it includes the remote ones. */
+  private omission: MissingRecords["reason"] | null;
+  /** First offset on the leader's disk, as of the current pass. */
+  private localStart = 0;
   /** The log and the time when the first chunk was read; null if an earlier backup read it. */
   private origin: { readonly log: CutLog; readonly atMs: number } | null = null;
   /** Leader epoch in which the chunks are known to match the log; −1 before the first cut. */
@@ -39,14 +58,18 @@ export class LogCopy {
   /** Whether compaction had removed any of the records that the last pass read. */
   private hasGaps = false;
 
-  constructor(context: CopyContext, inherited: readonly Chunk[]) {
+  /** `earlier` has the newest backup first. */
+  constructor(context: CopyContext, earlier: readonly EarlierLog[]) {
     this.context = context;
-    this.chunks = [...inherited];
+    this.earlier = earlier;
+    this.omission = context.isLocalOnly ? "local-only" : null;
   }
 
   /** Extends the copy to a cut. Returns null if it then matches that cut, or else why a later cut is needed. */
   async advance(log: CutLog): Promise<string | null> {
     try {
+      this.localStart = await this.context.reader.localStartOf(log);
+      this.moveStart(log);
       await this.dropOutdated(log);
       if (this.chunks.length === 0) this.origin = { log, atMs: this.context.admin.runtime.wallMs() };
       await this.copy(log);
@@ -54,24 +77,58 @@ export class LogCopy {
       return this.hasGaps ? `${nameOf(log)} was compacted while it was copied.` : null;
     } catch (error) {
       if (error instanceof OutdatedCut) return error.message;
-      throw error;
+      if (!(error instanceof RemoteUnreadable)) throw error;
+      if (this.omission !== null) return error.message;
+      // A gap could hide a transaction's marker, so the copy gives up the readable remote records too.
+      this.omission = "unreadable";
+      this.start = Number.POSITIVE_INFINITY;
+      return this.advance(log);
     }
+  }
+
+  private moveStart({ topic, partition, logStartOffset: from }: CutLog): void {
+    const { omission: reason } = this;
+    const start = reason === null ? from : this.localStart;
+    if (start < this.start) {
+      this.chunks = [...(this.earlier.find((each) => each.start <= start)?.reusable ?? [])];
+      [this.origin, this.matchedEpoch, this.hasGaps] = [null, -1, false];
+    }
+    this.start = start;
+    this.missing = reason !== null && from < start ? { topic, partition, from, to: start, reason } : null;
   }
 
   private async dropOutdated(log: CutLog): Promise<void> {
     if (this.hasGaps && this.mayLackTombstones(log)) this.chunks = [];
     this.hasGaps = false;
-    this.chunks = this.chunks.filter(({ end }) => end > log.logStartOffset && end <= log.highWatermark);
+    this.chunks = this.chunks.filter(({ end }) => end > this.start && end <= log.highWatermark);
     if (this.matchedEpoch === log.leaderEpoch) return;
+    await this.findContradictions(log);
     if (this.matchedEpoch < 0) {
-      // Without this, the copy of a compacted log would grow forever.
-      if (sizeOf(this.chunks) > 2 * log.sizeBytes + CHUNK_BYTES) this.chunks = [];
+      // Without this, the copy of a compacted log would grow forever. A tiered log reports only its local size.
+      if (!log.isTiered && sizeOf(this.chunks) > 2 * log.sizeBytes + CHUNK_BYTES) this.chunks = [];
       const last = this.chunks.at(-1);
-      if (last !== undefined && last.bytes < SMALL_CHUNK_BYTES && last.end < log.highWatermark) this.chunks.pop();
+      const isLocal = (this.chunks.at(-2)?.end ?? this.start) > this.localStart || this.start === this.localStart;
+      if (last !== undefined && last.bytes < SMALL_CHUNK_BYTES && last.end < log.highWatermark && isLocal)
+        this.chunks.pop();
     }
     // After an unclean election, the same offsets can hold other records.
-    while (this.chunks.length > 0 && !(await this.isInLog(this.chunks[this.chunks.length - 1], log))) this.chunks.pop();
+    while (this.chunks.length > 0 && (await this.compare(this.chunks[this.chunks.length - 1], log)) !== "same")
+      this.chunks.pop();
     this.matchedEpoch = log.leaderEpoch;
+  }
+
+  private async findContradictions(log: CutLog): Promise<void> {
+    for (const { backupId, chunks } of this.earlier) {
+      const last = chunks.at(-1);
+      const readableFrom = this.omission === "unreadable" ? this.start : log.logStartOffset;
+      if (last === undefined || last.end <= readableFrom || last.end > log.highWatermark) continue;
+      try {
+        if ((await this.compare(last, log)) === "replaced") this.contradicted.add(backupId);
+      } catch (error) {
+        // A backup without remote records does not depend on the store.
+        if (!(error instanceof RemoteUnreadable) || this.omission !== "local-only") throw error;
+      }
+    }
   }
 
   /**
@@ -84,17 +141,22 @@ export class LogCopy {
     return log.cleanedOffset !== this.origin.log.cleanedOffset && elapsedMs >= log.deleteRetentionMs / 2;
   }
 
-  private async isInLog({ end, lastEpoch, lastCrc }: Chunk, log: CutLog): Promise<boolean> {
+  /** Compares a chunk's last batch with the log. */
+  private async compare({ end, lastEpoch, lastCrc }: Chunk, log: CutLog): Promise<"same" | "compacted" | "replaced"> {
     const [batch] = await this.fetch(log, end - 1, 1);
-    if (batch === undefined) return false;
-    return (
-      lastOffset(batch, 0) + 1 === end && partitionLeaderEpoch(batch, 0) === lastEpoch && crc(batch, 0) === lastCrc
-    );
+    if (batch === undefined) return "compacted";
+    const [first, next, epoch] = [baseOffset(batch, 0), lastOffset(batch, 0) + 1, partitionLeaderEpoch(batch, 0)];
+    if (first >= end) return epoch < lastEpoch ? "replaced" : "compacted";
+    // Compaction keeps a batch's offsets and leader epoch.
+    if (next !== end || epoch !== lastEpoch) return "replaced";
+    if (crc(batch, 0) === lastCrc) return "same";
+    const isRewritten = recordCount(batch, 0) < next - first || (attributes(batch, 0) & DELETE_HORIZON_FLAG) !== 0;
+    return isRewritten ? "compacted" : "replaced";
   }
 
   private async copy(log: CutLog): Promise<void> {
     const { buffer } = this.context;
-    let end = this.chunks.at(-1)?.end ?? log.logStartOffset;
+    let end = this.chunks.at(-1)?.end ?? this.start;
     let [length, lastEpoch, lastCrc] = [0, -1, 0];
     const store = async (bytes: Uint8Array): Promise<void> => {
       if (bytes.length > 0) this.chunks.push({ ...(await this.context.write(bytes)), end, lastEpoch, lastCrc });
@@ -129,20 +191,7 @@ export class LogCopy {
     await store(buffer.subarray(0, length));
   }
 
-  /** Fetches from the leader of the cut, and only in the cut's leader epoch. */
-  private async fetch(log: CutLog, fetchOffset: number, maxBytes: number): Promise<Iterable<Uint8Array>> {
-    const { topicId, partition, leaderEpoch: currentLeaderEpoch } = log;
-    const partitions = [{ partition, currentLeaderEpoch, fetchOffset, partitionMaxBytes: maxBytes }];
-    const request = { replicaId: -1, maxBytes, sessionEpoch: -1, topics: [{ topicId, partitions }] };
-    const link = await this.context.admin.broker(log.leader);
-    const response = await callFetch(link, request, FETCH_TIMEOUT_MS, Apis.Fetch.maxVersion);
-    const fetched = response.responses.at(0)?.partitions.at(0);
-    const errorCode = fetched?.errorCode ?? response.errorCode;
-    const what = `${nameOf(log)} cannot be read at offset ${fetchOffset}`;
-    if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE || isRetriable(errorCode))
-      throw new OutdatedCut(`${what} (${errorName(errorCode)}).`);
-    throwIfError(errorCode, null, what, onTopic("read", "*"));
-    const records = fetched?.records ?? new Uint8Array(0);
-    return checkedBatches(records, this.context.digest, what);
+  private fetch(log: CutLog, offset: number, maxBytes: number): Promise<Iterable<Uint8Array>> {
+    return this.context.reader.fetch(log, offset, maxBytes, offset < this.localStart);
   }
 }

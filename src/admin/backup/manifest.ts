@@ -26,6 +26,23 @@ export interface SavedLog {
   readonly chunks: readonly Chunk[];
 }
 
+/** The offsets `[from, to)` of a tiered partition that were only in remote storage, and that a backup lacks. */
+export interface MissingRecords {
+  readonly topic: string;
+  readonly partition: number;
+  readonly from: number;
+  readonly to: number;
+  /** `local-only` if the user chose to leave the records out. */
+  readonly reason: "unreadable" | "local-only";
+}
+
+/** A backup that has something which the cluster lacks, although no request or retention is known to have deleted it. */
+export interface Loss {
+  readonly id: number;
+  /** The things that the cluster lacks, as a noun phrase. */
+  readonly what: string;
+}
+
 /** The description of one backup. It lists all its objects, including those it shares with other backups. */
 export interface Manifest {
   readonly id: number;
@@ -40,6 +57,10 @@ export interface Manifest {
   /** The metadata, as a batch of metadata records. */
   readonly metadata: StoredObject;
   readonly logs: readonly SavedLog[];
+  /** Absent in manifests of earlier releases, which refused tiered topics. */
+  readonly missing?: readonly MissingRecords[];
+  /** The losses that this backup or an earlier one found; absent in manifests of earlier releases. */
+  readonly losses?: readonly Loss[];
 }
 
 export function sha256Of(data: Uint8Array | string): string {
@@ -53,6 +74,11 @@ export function keyOf({ topicId, partition }: Pick<SavedLog, "topicId" | "partit
 
 export function objectsOf({ metadata, logs }: Manifest): StoredObject[] {
   return [metadata, ...logs.flatMap(({ chunks }) => chunks)];
+}
+
+/** Returns whether a backup lacks records for the given reason. */
+export function lacks({ missing = [] }: Manifest, reason: MissingRecords["reason"]): boolean {
+  return missing.some((each) => each.reason === reason);
 }
 
 export function sizeOf(objects: readonly StoredObject[]): number {
@@ -73,7 +99,9 @@ export function parseManifest(bytes: Uint8Array): Manifest | null {
       areCounts(backup.id, backup.takenAt) &&
       isUuid(backup.restoredClusterId) &&
       objectsOf(backup).every((each) => /^[0-9a-f]{64}$/.test(each.sha256) && areCounts(each.bytes)) &&
-      backup.logs.every(isValidLog);
+      backup.logs.every(isValidLog) &&
+      (backup.missing ?? []).every(({ from, to }) => areCounts(from, to)) &&
+      (backup.losses ?? []).every(({ id }) => areCounts(id));
     return isValid ? backup : null;
   } catch {
     // The text is not JSON, or lacks a field.

@@ -1,15 +1,19 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { type Manifest, objectsOf, sizeOf } from "../../admin/backup/manifest.js";
+import { lacks, type Manifest } from "../../admin/backup/manifest.js";
 import { Failure } from "../../admin/failure.js";
 import type { Backup } from "../../cluster/backup/backup.js";
 import { DAMAGE_ADVICE, Repository } from "../../cluster/backup/repository.js";
+import { removeBackup } from "../../cluster/backup/repository-writer.js";
+import { lossesIn } from "../../cluster/backup/rotation.js";
 import { formatBytes } from "../../console/units.js";
-import { isInternalTopic } from "../../core/metadata/coordinator-types.js";
 import { wallMs } from "../../runtime/time/real-time.js";
+import { confirmPlan } from "../confirm.js";
+import { withCommandPrefix } from "../invocation.js";
 import { counted, note, print, printJson, table } from "../output/output.js";
 import { type CommonOptions, withAdmin } from "../with-admin.js";
 import { openStore } from "./open-store.js";
+import { describe, incompleteText, removalText, summaryOf, timeText, warnOfGaps } from "./report.js";
 import { chooseTarget, type TargetOptions } from "./target.js";
 
 const PROGRESS_INTERVAL_MS = 5_000;
@@ -18,6 +22,7 @@ const OLD_BACKUP_MS = 86_400_000;
 export interface CreateOptions extends CommonOptions {
   readonly keep?: number;
   readonly full?: boolean;
+  readonly localOnly?: boolean;
 }
 
 export interface ReadOptions {
@@ -25,12 +30,13 @@ export interface ReadOptions {
   readonly json?: boolean;
 }
 
-export interface RestoreOptions extends ReadOptions, TargetOptions {}
-
-interface Summary extends Pick<Manifest, "id" | "takenAt" | "clusterId" | "lacksUsers"> {
-  readonly topics: number;
-  readonly bytes: number;
+export interface RemoveOptions {
+  readonly id: number;
+  readonly yes?: boolean;
+  readonly json?: boolean;
 }
+
+export interface RestoreOptions extends ReadOptions, TargetOptions {}
 
 export async function create(directory: string, options: CreateOptions): Promise<void> {
   const { createBackup } = await import("../../cluster/backup/create.js");
@@ -43,30 +49,44 @@ export async function create(directory: string, options: CreateOptions): Promise
     report(bytes);
     collectGarbage?.({ type: "minor" });
   };
-  const { manifest, copiedBytes, removed } = await withAdmin(options, (admin) =>
+  const { manifest, copiedBytes, removals } = await withAdmin(options, (admin) =>
     createBackup(admin, store, { ...options, onProgress }),
   );
-  if (options.json) printJson({ ...summaryOf(manifest), copiedBytes, removed });
+  const removed = removals.flatMap(({ backups }) => backups);
+  const freedBytes = removals.reduce((sum, { bytes }) => sum + bytes, 0);
+  const kept = removals.flatMap((each) => each.kept);
+  if (options.json) printJson({ ...summaryOf(manifest), copiedBytes, removed, freedBytes, kept });
   else {
     print(`Created ${describe(manifest)}. Copied ${formatBytes(copiedBytes)} of records.`);
-    if (removed.length > 0) print(`Removed ${counted(removed.length, "older backup")}.`);
+    for (const text of removals.flatMap((each) => removalText(each) ?? [])) print(text);
   }
-  warnOfMissingUsers(manifest);
+  warnOfGaps(manifest);
+  for (const detail of new Set(kept.map((each) => each.detail))) note(detail);
+  if (kept.length > 0 && !lacks(manifest, "unreadable"))
+    note(`If you do not need such a backup, run \`holdfast backup remove ${directory} --id ID\`.`);
+  if (lacks(manifest, "unreadable")) {
+    const advice = "It replaces no other backup. The brokers' logs say why the remote store cannot be read.";
+    throw new Failure(incompleteText(manifest), advice);
+  }
 }
 
 export async function list(directory: string, options: ReadOptions): Promise<void> {
   const repository = await Repository.open(await openStore(directory));
-  const backups: Summary[] = [];
+  const manifests: Manifest[] = [];
   const damaged: number[] = [];
   for (const id of await repository.ids()) {
     const manifest = await repository.manifest(id);
     if (manifest === null) damaged.push(id);
-    else backups.push(summaryOf(manifest));
+    else manifests.push(manifest);
   }
+  const backups = manifests.map(summaryOf);
+  const losses = lossesIn(manifests);
   const rows = backups.map(({ id, takenAt, topics, bytes }) => [id, timeText(takenAt), topics, formatBytes(bytes)]);
-  if (options.json) printJson({ backups, damaged });
+  if (options.json) printJson({ backups, damaged, losses });
   else print(rows.length === 0 ? "No backups." : table(["ID", "TAKEN", "TOPICS", "SIZE"], rows));
-  for (const id of damaged) note(`The manifest of backup ${id} is damaged.`);
+  for (const id of damaged) note(`The manifest of backup ${id} is damaged or missing.`);
+  for (const manifest of manifests) if (lacks(manifest, "unreadable")) note(incompleteText(manifest));
+  for (const { id, what } of losses) note(`The backups after ${id} lack ${what}.`);
 }
 
 export async function verify(directory: string, options: ReadOptions): Promise<void> {
@@ -75,19 +95,43 @@ export async function verify(directory: string, options: ReadOptions): Promise<v
   const problems = await backup.verify();
   if (options.json) printJson({ ...summaryOf(manifest), problems });
   else print(problems.length === 0 ? `Verified ${describe(manifest)}.` : problems.join("\n"));
-  warnOfMissingUsers(manifest);
+  warnOfGaps(manifest);
   if (problems.length > 0)
     throw new Failure(`Backup ${manifest.id} is damaged in ${counted(problems.length, "partition")}.`, DAMAGE_ADVICE);
+  if (lacks(manifest, "unreadable"))
+    throw new Failure(incompleteText(manifest), "Make a new one when the remote store can be read.");
+}
+
+export async function remove(directory: string, options: RemoveOptions): Promise<void> {
+  const { id } = options;
+  const repository = await Repository.open(await openStore(directory));
+  const ids = await repository.requireId(id);
+  const manifest = await repository.manifest(id);
+  const lines = [`This removes ${manifest === null ? `backup ${id}, whose manifest is damaged` : describe(manifest)}.`];
+  if (ids.length === 1) lines.push("It is the only backup.");
+  const newest = await repository.manifest(ids[ids.length - 1]);
+  const loss = newest?.losses?.find((each) => each.id === id);
+  if (loss !== undefined) lines.push(`Later backups lack ${loss.what}. --keep will then remove the earlier ones.`);
+  const plan = lines.join(" ");
+  if (!options.json) print(plan);
+  await confirmPlan(plan, options);
+  const removal = await removeBackup(repository, id);
+  if (options.json) printJson({ removed: removal.backups, freedBytes: removal.bytes });
+  else print(removalText(removal) ?? "");
 }
 
 export async function restore(directory: string, options: RestoreOptions): Promise<void> {
   const { dataDir } = options;
   const target = await chooseTarget(options, "restore");
   const backup = await open(directory, options, "Restored");
-  const { manifest, image } = backup;
+  const { manifest, image, tieredTopics } = backup;
+  if (options.id === undefined && lacks(manifest, "unreadable")) {
+    const advice = `Restore it with --id ${manifest.id}, or choose an earlier one from \`holdfast backup list\`.`;
+    throw new Failure(incompleteText(manifest), advice);
+  }
   const restored = await target.write(backup);
   const { id, restoredClusterId } = manifest;
-  if (options.json) printJson({ ...summaryOf(manifest), restoredClusterId, ...restored });
+  if (options.json) printJson({ ...summaryOf(manifest), restoredClusterId, ...restored, tieredTopics });
   else {
     const secure = image.acls.size + image.scram.size > 0 ? " --secure" : "";
     print(`Restored ${describe(manifest)} into ${restored.directories.join(", ")}.`);
@@ -96,8 +140,13 @@ export async function restore(directory: string, options: RestoreOptions): Promi
         ? `The new cluster's id is ${restoredClusterId}. Restore its other nodes with --id ${id}, and start them all.`
         : `Start the cluster with \`holdfast up --data-dir ${dataDir}${secure}\`.`,
     );
+    if (tieredTopics.length > 0) {
+      const text = `These topics are no longer tiered, and have their records on the disks: ${tieredTopics.join(", ")}. To tier one again, give the cluster an empty store and run \`holdfast topic alter TOPIC --config remote.storage.enable=true\`.`;
+      print(withCommandPrefix(text));
+    }
   }
-  warnOfMissingUsers(manifest);
+  warnOfGaps(manifest);
+  for (const loss of manifest.losses ?? []) note(`This backup lacks ${loss.what}, which backup ${loss.id} had.`);
   if (wallMs() - manifest.takenAt > OLD_BACKUP_MS) {
     note(
       "Records and group positions that have passed their retention time will be deleted. To keep them, start with high values for log.initial.task.delay.ms and offsets.retention.minutes.",
@@ -120,26 +169,4 @@ function progress(verb: string): (bytes: number) => void {
     reportedMs = wallMs();
     note(`${verb} ${formatBytes(total)} so far.`);
   };
-}
-
-function warnOfMissingUsers({ lacksUsers }: Manifest): void {
-  if (!lacksUsers) return;
-  note(
-    "The backup lacks the SCRAM users. A cluster that allows everyone by default gives them only to its super.users.",
-  );
-}
-
-function summaryOf(manifest: Manifest): Summary {
-  const { id, takenAt, clusterId, lacksUsers, logs } = manifest;
-  const topics = logs.filter(({ topic, partition }) => partition === 0 && !isInternalTopic(topic)).length;
-  return { id, takenAt, clusterId, topics, bytes: sizeOf(objectsOf(manifest)), lacksUsers };
-}
-
-function describe(manifest: Manifest): string {
-  const { id, takenAt, topics, bytes } = summaryOf(manifest);
-  return `backup ${id} of ${timeText(takenAt)} (${counted(topics, "topic")}, ${formatBytes(bytes)})`;
-}
-
-function timeText(ms: number): string {
-  return new Date(ms).toISOString().replace(/\.\d+/, "");
 }

@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
 import { jsonOption, nonEmpty, nonEmptyName, wholeNumber } from "../options.js";
 import { addCommonOptions } from "../with-admin.js";
-import type { CreateOptions, ReadOptions, RestoreOptions } from "./actions.js";
+import type { CreateOptions, ReadOptions, RemoveOptions, RestoreOptions } from "./actions.js";
 import { addFormatOptions } from "./node-options.js";
 
 const MAX_ID = 2147483647;
@@ -32,8 +32,13 @@ export function define(): Command {
 The user needs ClusterAction on the cluster, and Read on all topics.
 For S3, set AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL.`,
     )
-      .option("--keep <count>", "afterwards, remove all but this many backups", wholeNumber("--keep", 1, MAX_ID))
-      .option("--full", "copy all records again"),
+      .option(
+        "--keep <count>",
+        "afterwards, remove the backups that this many newer ones replace",
+        wholeNumber("--keep", 1, MAX_ID),
+      )
+      .option("--full", "copy all records again")
+      .option("--local-only", "leave out the records of tiered topics that are only in the remote store"),
   ).action(async (directory: string, options: CreateOptions) => (await actions()).create(directory, options));
 
   subcommand("list", "list the backups in a directory or bucket", "Example:\n  holdfast backup list ./backups")
@@ -44,6 +49,16 @@ For S3, set AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDP
     .addOption(idOption())
     .addOption(jsonOption())
     .action(async (directory: string, options: ReadOptions) => (await actions()).verify(directory, options));
+
+  subcommand(
+    "remove",
+    "remove one backup, even one that --keep protects",
+    "Example:\n  holdfast backup remove ./backups --id 3",
+  )
+    .requiredOption("--id <number>", "the backup to remove", wholeNumber("--id", 1, MAX_ID))
+    .option("--yes", "do not ask for confirmation")
+    .addOption(jsonOption())
+    .action(async (directory: string, options: RemoveOptions) => (await actions()).remove(directory, options));
 
   const restore = subcommand(
     "restore",

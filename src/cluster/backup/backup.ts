@@ -4,11 +4,11 @@ import type { RecordPorts } from "../../admin/client/client-runtime.js";
 import { recordPorts } from "../../admin/client/record-ports.js";
 import { Failure } from "../../admin/failure.js";
 import { nameOf } from "../../core/base/topic-partition.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
-import { ProtocolError } from "../../core/protocol/protocol-error.js";
+import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
+import { ConfigResource, type MetadataImage } from "../../core/metadata/image.js";
+import { imageFromSnapshot, snapshotRecords } from "../../core/metadata/snapshot.js";
+import { isTieredTopic } from "../../core/metadata/tiered-topics.js";
 import { baseOffset, lastOffset } from "../../core/protocol/records/batch.js";
-import { decodeBootstrap } from "../../core/server/bootstrap-file.js";
 import { DAMAGE_ADVICE, Repository } from "./repository.js";
 import { requireRestorable } from "./restored-records.js";
 import { SavedCluster } from "./saved-cluster.js";
@@ -18,12 +18,16 @@ import type { BackupStore } from "./store.js";
 export class Backup extends SavedCluster<Manifest> {
   /** Called with the size of each piece that was read. */
   onProgress: ((bytes: number) => void) | null = null;
+  /** The topics that were tiered. A restore writes all their records to the disks, and makes them ordinary topics. */
+  readonly tieredTopics: readonly string[];
   private readonly repository: Repository;
 
   private constructor(repository: Repository, manifest: Manifest, image: MetadataImage, ports: RecordPorts) {
-    super(manifest, image, ports);
+    const logs = manifest.logs.filter(({ topic }) => topic !== REMOTE_METADATA_TOPIC);
+    super({ ...manifest, logs }, withoutTiers(image), ports);
     this.repository = repository;
-    for (const { name: topic, id: topicId, partitions } of image.topics.byId.values()) {
+    this.tieredTopics = [...image.topics.byName.keys()].filter((topic) => isTieredTopic(image, topic)).sort();
+    for (const { name: topic, id: topicId, partitions } of this.image.topics.byId.values()) {
       for (const { index: partition } of partitions) {
         if (this.logs.get(nameOf({ topic, partition }))?.topicId !== topicId)
           throw new Failure(`Backup ${manifest.id} lacks ${topic}-${partition}.`, DAMAGE_ADVICE);
@@ -35,18 +39,9 @@ export class Backup extends SavedCluster<Manifest> {
   static async open(store: BackupStore, id?: number): Promise<Backup> {
     const repository = await Repository.open(store);
     const manifest = await repository.choose(id);
-    const ports = await recordPorts();
-    // The image keeps views of these bytes.
-    const bytes = new Uint8Array(await repository.read(manifest.metadata, "The metadata"));
-    try {
-      const image = imageFromSnapshot(decodeBootstrap(bytes, ports), 0, 0);
-      requireRestorable(image);
-      return new Backup(repository, manifest, image, ports);
-    } catch (error) {
-      if (!(error instanceof ProtocolError)) throw error;
-      const advice = `Use Holdfast ${manifest.release}, which wrote it, or a newer release.`;
-      throw new Failure(`The metadata of backup ${manifest.id} cannot be read: ${error.message}.`, advice);
-    }
+    const image = await repository.image(manifest);
+    requireRestorable(image);
+    return new Backup(repository, manifest, image, await recordPorts());
   }
 
   /** Reads everything that a restore would read. Returns the first problem of each damaged log. */
@@ -82,4 +77,15 @@ export class Backup extends SavedCluster<Manifest> {
     if (Math.max(end, log.start) !== log.end)
       throw new Failure(`${name}: the records end at offset ${end} instead of ${log.end}.`, DAMAGE_ADVICE);
   }
+}
+
+/** Returns the metadata without anything that ties the cluster to the original's remote store. */
+function withoutTiers(image: MetadataImage): MetadataImage {
+  const indexId = image.topics.byName.get(REMOTE_METADATA_TOPIC)?.id;
+  const records = [...snapshotRecords(image)].filter(({ kind, value }) => {
+    if (kind === "TopicRecord" || kind === "PartitionRecord") return value.topicId !== indexId;
+    if (kind !== "ConfigRecord" || value.resourceType !== ConfigResource.topic) return true;
+    return value.resourceName !== REMOTE_METADATA_TOPIC && value.name !== "remote.storage.enable";
+  });
+  return imageFromSnapshot(records, 0, 0);
 }

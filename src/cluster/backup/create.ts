@@ -1,13 +1,15 @@
 import type { Admin } from "../../admin/admin.js";
 import { type Cut, takeCut } from "../../admin/backup/cut.js";
-import { CHUNK_BYTES, type CopyContext, LogCopy } from "../../admin/backup/log-copy.js";
-import { type Chunk, keyOf, type Manifest, type SavedLog } from "../../admin/backup/manifest.js";
+import { CHUNK_BYTES, type CopyContext, type EarlierLog, LogCopy } from "../../admin/backup/log-copy.js";
+import { LogReader } from "../../admin/backup/log-reader.js";
+import { keyOf, type Manifest, type SavedLog } from "../../admin/backup/manifest.js";
 import { Failure, NoResponseFailure } from "../../admin/failure.js";
+import { nameOf } from "../../core/base/topic-partition.js";
 import { loadDigest } from "../../runtime/codecs/digest.js";
 import { RELEASE } from "../../runtime/release.js";
 import { newUuid } from "../engines/meta-properties.js";
-import { requireUntiered } from "../snapshots/untiered.js";
-import { Repository } from "./repository.js";
+import { History } from "./history.js";
+import { type Removal, RepositoryWriter } from "./repository-writer.js";
 import { requireRestorable } from "./restored-records.js";
 import type { BackupStore } from "./store.js";
 
@@ -18,6 +20,8 @@ const PASS_PAUSE_MS = 100;
 export interface CreateOptions {
   /** Whether to copy everything again, instead of only what the previous backup lacks. */
   readonly full?: boolean;
+  /** Whether to leave out the records of tiered topics that are only in remote storage. */
+  readonly localOnly?: boolean;
   /** Number of backups to keep, including the new one. Default: all. */
   readonly keep?: number;
   /** Called with the size of each piece that was copied. */
@@ -28,11 +32,14 @@ export interface CreatedBackup {
   readonly manifest: Manifest;
   /** Size of the records that were copied. */
   readonly copiedBytes: number;
-  /** Ids of the backups that were removed because of `keep`. */
-  readonly removed: readonly number[];
+  /** The removals before and after the backup. */
+  readonly removals: readonly Removal[];
 }
 
-/** Adds a backup of a running cluster to a store. If it fails, the earlier backups are unchanged. */
+/**
+ * Adds a backup of a running cluster to a store. If it fails, the earlier backups are unchanged. Remote records that
+ * cannot be read do not fail it, but are listed in the manifest's `missing`.
+ */
 export async function createBackup(
   admin: Admin,
   store: BackupStore,
@@ -42,16 +49,20 @@ export async function createBackup(
   try {
     const cut = await takeCut(admin);
     // A backup that is refused must not claim the store for its cluster.
-    requireSupported(cut);
-    const repository = await Repository.openFor(store, cut.clusterId);
-    // A killed backup may have left objects behind, whose space this one needs.
-    await repository.sweep();
-    try {
-      const created = await addBackup(admin, repository, cut, options);
-      return { ...created, removed: options.keep === undefined ? [] : await repository.keep(options.keep) };
-    } finally {
-      await repository.sweep();
-    }
+    requireRestorable(cut.image);
+    return await RepositoryWriter.use(store, cut.clusterId, async (writer) => {
+      const history = await History.read(writer.repository);
+      await history.requireSameCluster(cut);
+      // A killed backup may have left objects behind, whose space this one needs.
+      const before = await writer.remove({ kind: "unused" });
+      const created = await addBackup(admin, writer, history, cut, options).catch(async (error: unknown) => {
+        await writer.remove({ kind: "unused" });
+        throw error;
+      });
+      const { keep } = options;
+      const after = await writer.remove(keep === undefined ? { kind: "unused" } : { kind: "rotation", keep });
+      return { ...created, removals: [before, after] };
+    });
   } finally {
     await unlock();
   }
@@ -59,65 +70,66 @@ export async function createBackup(
 
 async function addBackup(
   admin: Admin,
-  repository: Repository,
+  writer: RepositoryWriter,
+  history: History,
   firstCut: Cut,
   options: CreateOptions,
-): Promise<Omit<CreatedBackup, "removed">> {
-  const previousId = (await repository.ids()).at(-1) ?? 0;
+): Promise<Omit<CreatedBackup, "removals">> {
   let copiedBytes = 0;
   const context: CopyContext = {
     admin,
-    digest: loadDigest(),
+    reader: new LogReader(admin, loadDigest()),
     buffer: new Uint8Array(CHUNK_BYTES),
+    isLocalOnly: options.localOnly === true,
     write(bytes) {
       copiedBytes += bytes.length;
       options.onProgress?.(bytes.length);
-      return repository.write(bytes);
+      return writer.write(bytes);
     },
   };
-  const inherited = options.full ? new Map() : await usableChunks(repository, previousId);
-  const { cut, logs } = await copyLogs(context, firstCut, inherited);
+  const { cut, copies } = await copyLogs(context, firstCut, await history.logs(options.full !== true));
+  await history.requireSameCluster(cut);
+  const contradicted = new Map<number, string[]>();
+  const logs = cut.logs.map((log, at): SavedLog => {
+    const { topic, topicId, partition, highWatermark: end } = log;
+    for (const id of copies[at].contradicted) contradicted.set(id, [...(contradicted.get(id) ?? []), nameOf(log)]);
+    return { topic, topicId, partition, start: copies[at].start, end, chunks: copies[at].chunks };
+  });
   const manifest = {
-    id: previousId + 1,
+    id: history.nextId,
     release: RELEASE,
     takenAt: cut.takenAt,
     clusterId: cut.clusterId,
     restoredClusterId: newUuid(),
     lacksUsers: cut.lacksUsers,
-    metadata: await repository.write(cut.metadata),
+    metadata: await writer.write(cut.metadata),
     logs,
+    missing: copies.flatMap(({ missing }) => missing ?? []),
+    losses: await history.losses({ ...cut, logs }, contradicted),
   };
-  await repository.commit(manifest);
+  await writer.commit(manifest);
   return { manifest, copiedBytes };
 }
 
-/** Returns the chunks of each log of a backup, up to the first one that is missing. */
-async function usableChunks(repository: Repository, id: number): Promise<Map<string, readonly Chunk[]>> {
-  const isPresent = await repository.presence();
-  const logs = (await repository.manifest(id))?.logs ?? [];
-  return new Map(
-    logs.map((log) => {
-      const missing = log.chunks.findIndex((chunk) => !isPresent(chunk));
-      return [keyOf(log), missing < 0 ? log.chunks : log.chunks.slice(0, missing)];
-    }),
-  );
-}
-
-/** Copies all logs up to a cut. If the cluster no longer has what the cut names, continues to a newer cut. */
+/**
+ * Copies all logs up to a cut, and returns a copy for each of its logs. If the cluster no longer has what the cut
+ * names, continues to a newer cut.
+ */
 async function copyLogs(
   context: CopyContext,
   firstCut: Cut,
-  inherited: ReadonlyMap<string, readonly Chunk[]>,
-): Promise<{ cut: Cut; logs: SavedLog[] }> {
-  const copies = new Map<string, LogCopy>();
+  earlier: ReadonlyMap<string, readonly EarlierLog[]>,
+): Promise<{ cut: Cut; copies: LogCopy[] }> {
+  const started = new Map<string, LogCopy>();
   for (let cut = firstCut, pass = 1; ; pass++) {
-    const logs: SavedLog[] = [];
+    const copies: LogCopy[] = [];
     let problem: string | null = null;
     const silent = new Set<number>();
     for (const log of cut.logs) {
       if (silent.has(log.leader)) continue;
-      const copy = copies.get(keyOf(log)) ?? new LogCopy(context, inherited.get(keyOf(log)) ?? []);
-      copies.set(keyOf(log), copy);
+      const copy = started.get(keyOf(log)) ?? new LogCopy(context, earlier.get(keyOf(log)) ?? []);
+      started.set(keyOf(log), copy);
+      copies.push(copy);
       try {
         problem = (await copy.advance(log)) ?? problem;
       } catch (error) {
@@ -126,10 +138,8 @@ async function copyLogs(
         silent.add(log.leader);
         problem = error.message;
       }
-      const { topic, topicId, partition, logStartOffset: start, highWatermark: end } = log;
-      logs.push({ topic, topicId, partition, start, end, chunks: copy.chunks });
     }
-    if (problem === null) return { cut, logs };
+    if (problem === null) return { cut, copies };
     if (pass === MAX_PASSES)
       throw new Failure(
         `The backup failed after ${pass} attempts. ${problem}`,
@@ -138,11 +148,6 @@ async function copyLogs(
     await context.admin.runtime.pause((pass - 1) * PASS_PAUSE_MS);
     cut = await takeCut(context.admin);
     if (cut.clusterId !== firstCut.clusterId) throw new Failure("The cluster was replaced during the backup.");
-    requireSupported(cut);
+    requireRestorable(cut.image);
   }
-}
-
-function requireSupported({ image }: Cut): void {
-  requireUntiered(image, "Backups");
-  requireRestorable(image);
 }

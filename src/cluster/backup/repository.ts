@@ -1,12 +1,10 @@
-import {
-  encodeManifest,
-  type Manifest,
-  objectsOf,
-  parseManifest,
-  type StoredObject,
-  sha256Of,
-} from "../../admin/backup/manifest.js";
+import { type Manifest, parseManifest, type StoredObject, sha256Of } from "../../admin/backup/manifest.js";
 import { Failure } from "../../admin/failure.js";
+import type { MetadataImage } from "../../core/metadata/image.js";
+import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
+import { ProtocolError } from "../../core/protocol/protocol-error.js";
+import { decodeBootstrap } from "../../core/server/bootstrap-file.js";
+import { NodeCompression } from "../../runtime/codecs/compression.js";
 import { type BackupStore, MANIFESTS, OBJECTS, STAMP } from "./store.js";
 
 const FORMAT = "holdfast-backup";
@@ -43,27 +41,27 @@ export class Repository {
     return new Repository(store, clusterId);
   }
 
-  /** Opens or creates the repository of a cluster. The caller must hold the store's lock. */
-  static async openFor(store: BackupStore, clusterId: string): Promise<Repository> {
-    if ((await store.get(STAMP)) === null) await store.put(STAMP, Buffer.from(`${stampOf(clusterId)}\n`));
-    const repository = await Repository.open(store);
-    if (repository.clusterId === clusterId) return repository;
-    throw new Failure(
-      `${store.location} holds backups of cluster ${repository.clusterId}, not of ${clusterId}.`,
-      "Choose another directory or prefix. A restored cluster has a new id, so it needs its own too.",
-    );
-  }
-
-  /** Returns the ids of the backups, oldest first. */
+  /** Returns the ids of the backups, oldest first. The stamp has them too, so that an incomplete listing hides none. */
   async ids(): Promise<number[]> {
-    const names = [...(await this.store.list(MANIFESTS)).keys()];
-    return names
-      .flatMap((name) => /\/(\d{6,15})\.json$/.exec(name)?.[1] ?? [])
-      .map(Number)
-      .sort((a, b) => a - b);
+    const { store } = this;
+    const names = [...(await store.list(MANIFESTS)).keys()];
+    const listed = names.flatMap((name) => /\/(\d{6,15})\.json$/.exec(name)?.[1] ?? []).map(Number);
+    const { backups } = parseStamp((await store.get(STAMP)) ?? new Uint8Array(0));
+    const recorded: number[] = Array.isArray(backups) ? backups.filter((id) => Number.isSafeInteger(id) && id > 0) : [];
+    const ids = [...new Set([...listed, ...recorded])].sort((a, b) => a - b);
+    // A writer may have died between a manifest and the stamp.
+    for (let id = (ids.at(-1) ?? 0) + 1; (await store.get(manifestName(id))) !== null; id++) ids.push(id);
+    return ids;
   }
 
-  /** Returns a manifest, or null if it is damaged. */
+  /** Like `ids`, but throws a `Failure` if `id` is not among them. */
+  async requireId(id: number): Promise<number[]> {
+    const ids = await this.ids();
+    if (ids.includes(id)) return ids;
+    throw new Failure(`${this.store.location} has no backup ${id}.`, "`holdfast backup list` shows all.");
+  }
+
+  /** Returns a manifest, or null if it is damaged or missing. */
   async manifest(id: number): Promise<Manifest | null> {
     const bytes = await this.store.get(manifestName(id));
     const manifest = bytes === null ? null : parseManifest(bytes);
@@ -73,20 +71,13 @@ export class Repository {
   /** Returns the manifest of a backup, by default the newest. Throws a `Failure` if it is missing or damaged. */
   async choose(wanted?: number): Promise<Manifest> {
     const { location } = this.store;
-    const ids = await this.ids();
+    const ids = await (wanted === undefined ? this.ids() : this.requireId(wanted));
     const id = wanted ?? ids.at(-1);
     if (id === undefined) throw new Failure(`${location} contains no complete backup.`);
-    if (!ids.includes(id)) throw new Failure(`${location} has no backup ${id}.`, "`holdfast backup list` shows all.");
     const manifest = await this.manifest(id);
-    if (manifest === null) throw new Failure(`${manifestName(id)} in ${location} is damaged.`, DAMAGE_ADVICE);
+    if (manifest === null)
+      throw new Failure(`${manifestName(id)} in ${location} is damaged or missing.`, DAMAGE_ADVICE);
     return manifest;
-  }
-
-  /** Stores an object. An existing copy is replaced, because it may be damaged. */
-  async write(bytes: Uint8Array): Promise<StoredObject> {
-    const object = { sha256: sha256Of(bytes), bytes: bytes.length };
-    await this.store.put(objectName(object), bytes);
-    return object;
   }
 
   /** Returns an object's bytes, which are valid until the next read. `what` names the object in errors. */
@@ -96,40 +87,28 @@ export class Repository {
     throw new Failure(`${what}: ${objectName(object)} is ${bytes === null ? "missing" : "damaged"}.`, DAMAGE_ADVICE);
   }
 
+  /** Returns the metadata of a backup. */
+  async image(manifest: Manifest): Promise<MetadataImage> {
+    // The image keeps views of these bytes.
+    const bytes = new Uint8Array(await this.read(manifest.metadata, "The metadata"));
+    try {
+      return imageFromSnapshot(decodeBootstrap(bytes, { compression: new NodeCompression() }), 0, 0);
+    } catch (error) {
+      if (!(error instanceof ProtocolError)) throw error;
+      const advice = `Use Holdfast ${manifest.release}, which wrote it, or a newer release.`;
+      throw new Failure(`The metadata of backup ${manifest.id} cannot be read: ${error.message}.`, advice);
+    }
+  }
+
   /** Returns a test for whether an object now exists with its full size. */
   async presence(): Promise<(object: StoredObject) => boolean> {
     const sizes = await this.store.list(OBJECTS);
     return (object) => sizes.get(objectName(object)) === object.bytes;
   }
-
-  async commit(manifest: Manifest): Promise<void> {
-    const isAlone = objectsOf(manifest).every(await this.presence()) && !(await this.ids()).includes(manifest.id);
-    if (!isAlone) throw new Failure(`Another program changed ${this.store.location} during the backup.`, "Try again.");
-    await this.store.put(manifestName(manifest.id), encodeManifest(manifest));
-  }
-
-  /** Removes the manifests of all but the newest `count` backups, and returns their ids. */
-  async keep(count: number): Promise<number[]> {
-    const ids = (await this.ids()).slice(0, -count);
-    await this.store.remove(ids.map(manifestName));
-    return ids;
-  }
-
-  /** Removes the objects that no backup needs. Does nothing while a manifest is damaged. */
-  async sweep(): Promise<void> {
-    const unused = await this.store.list(OBJECTS);
-    for (const id of (await this.ids()).reverse()) {
-      if (unused.size === 0) return;
-      const manifest = await this.manifest(id);
-      if (manifest === null) return;
-      for (const object of objectsOf(manifest)) unused.delete(objectName(object));
-    }
-    await this.store.remove([...unused.keys()]);
-  }
 }
 
-function stampOf(clusterId: string): string {
-  return JSON.stringify({ format: FORMAT, version: VERSION, clusterId });
+export function stampOf(clusterId: string, backups?: readonly number[]): string {
+  return JSON.stringify({ format: FORMAT, version: VERSION, clusterId, backups });
 }
 
 function parseStamp(bytes: Uint8Array): Record<string, unknown> {
@@ -141,10 +120,10 @@ function parseStamp(bytes: Uint8Array): Record<string, unknown> {
   }
 }
 
-function manifestName(id: number): string {
+export function manifestName(id: number): string {
   return `${MANIFESTS}/${String(id).padStart(6, "0")}.json`;
 }
 
-function objectName({ sha256 }: StoredObject): string {
+export function objectName({ sha256 }: StoredObject): string {
   return `${OBJECTS}/${sha256}`;
 }

@@ -59,7 +59,7 @@ export function snapshotFromFiles(cluster: StoredCluster): ClusterSnapshot {
   }
   const takenAt = cluster.takenAt ?? writtenMs;
   const { image } = latest;
-  requireUntiered(image, "Snapshots");
+  requireUntiered(image);
   return { clusterId, properties, security: null, takenAt, skips, disks, image };
 }
 

@@ -3,12 +3,12 @@ import type { MetadataImage } from "../../core/metadata/image.js";
 import { describeTieredTopics } from "../../core/metadata/tiered-topics.js";
 
 /** Throws a `Failure` if the cluster has tiered topics. A restored copy would delete the original's remote segments. */
-export function requireUntiered(image: MetadataImage, copies: "Backups" | "Snapshots"): void {
+export function requireUntiered(image: MetadataImage): void {
   const topics = describeTieredTopics(image);
   if (topics === null) return;
   throw new Failure(
-    `${copies} of clusters with tiered topics are not supported: ${topics}.`,
-    "A restored cluster would share the remote segments with this one, and each would delete what the other needs.",
+    `Snapshots of clusters with tiered topics are not supported: ${topics}.`,
+    "A restored cluster would share the remote segments with this one, and each would delete what the other needs. Use `holdfast backup create` instead.",
     ExitCode.usage,
   );
 }

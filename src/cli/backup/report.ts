@@ -1,0 +1,59 @@
+import { type Manifest, type MissingRecords, objectsOf, sizeOf } from "../../admin/backup/manifest.js";
+import { countOffsets, offsetsText } from "../../admin/records/offset-ranges.js";
+import type { Removal } from "../../cluster/backup/repository-writer.js";
+import { formatBytes } from "../../console/units.js";
+import { nameOf } from "../../core/base/topic-partition.js";
+import { isInternalTopic } from "../../core/metadata/coordinator-types.js";
+import { counted, note } from "../output/output.js";
+
+const MAX_NAMED_PARTITIONS = 10;
+
+interface Summary extends Pick<Manifest, "id" | "takenAt" | "clusterId" | "lacksUsers"> {
+  readonly topics: number;
+  readonly bytes: number;
+  readonly missing: readonly MissingRecords[];
+}
+
+export function summaryOf(manifest: Manifest): Summary {
+  const { id, takenAt, clusterId, lacksUsers, logs, missing = [] } = manifest;
+  const topics = logs.filter(({ topic, partition }) => partition === 0 && !isInternalTopic(topic)).length;
+  return { id, takenAt, clusterId, topics, bytes: sizeOf(objectsOf(manifest)), lacksUsers, missing };
+}
+
+export function describe(manifest: Manifest): string {
+  const { id, takenAt, topics, bytes } = summaryOf(manifest);
+  return `backup ${id} of ${timeText(takenAt)} (${counted(topics, "topic")}, ${formatBytes(bytes)})`;
+}
+
+export function timeText(ms: number): string {
+  return new Date(ms).toISOString().replace(/\.\d+/, "");
+}
+
+export function incompleteText({ id }: Manifest): string {
+  return `Backup ${id} is incomplete, because remote records could not be read.`;
+}
+
+/** Prints what the cluster had and a backup lacks. */
+export function warnOfGaps({ lacksUsers, missing = [] }: Manifest): void {
+  if (lacksUsers) {
+    note(
+      "The backup lacks the SCRAM users. A cluster that allows everyone by default gives them only to its super.users.",
+    );
+  }
+  if (missing.length === 0) return;
+  const named = missing.slice(0, MAX_NAMED_PARTITIONS).map((each) => `${nameOf(each)} (${offsetsText([each])})`);
+  const more = missing.length > named.length ? ` and ${counted(missing.length - named.length, "more partition")}` : "";
+  const total = counted(countOffsets(missing), "offset");
+  note(`The backup lacks ${total} from the remote store: ${named.join(", ")}${more}.`);
+}
+
+/** Returns null if nothing was removed. */
+export function removalText({ reason, backups, objects, bytes }: Removal): string | null {
+  const files = `${counted(objects, "file")} (${formatBytes(bytes)})`;
+  if (backups.length === 0) return objects === 0 ? null : `Removed ${files} that no backup needed.`;
+  const what =
+    reason === "rotation"
+      ? `${counted(backups.length, "older backup")} (${backups.join(", ")})`
+      : `backup ${backups[0]}`;
+  return `Removed ${what}, and ${files} that no other backup needed.`;
+}

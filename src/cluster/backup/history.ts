@@ -1,0 +1,143 @@
+import type { Cut } from "../../admin/backup/cut.js";
+import type { EarlierLog } from "../../admin/backup/log-copy.js";
+import { keyOf, type Loss, type Manifest, type SavedLog } from "../../admin/backup/manifest.js";
+import { Failure } from "../../admin/failure.js";
+import { counted } from "../../core/base/text.js";
+import { nameOf } from "../../core/base/topic-partition.js";
+import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
+import type { MetadataImage } from "../../core/metadata/image.js";
+import type { Repository } from "./repository.js";
+import { lossesIn } from "./rotation.js";
+
+const MAX_NAMED = 5;
+
+/** A cluster as one backup saw it. */
+interface State {
+  /** The metadata; null if its object is damaged. */
+  readonly image: MetadataImage | null;
+  readonly lacksUsers: boolean;
+  readonly logs: readonly SavedLog[];
+}
+
+/** The earlier backups of a repository, with which a new one is compared. */
+export class History {
+  /** Id of the next backup. */
+  readonly nextId: number;
+  private readonly repository: Repository;
+  /** The intact manifests, oldest first. */
+  private readonly manifests: readonly Manifest[];
+
+  private constructor(repository: Repository, manifests: readonly Manifest[], nextId: number) {
+    this.repository = repository;
+    this.manifests = manifests;
+    this.nextId = nextId;
+  }
+
+  static async read(repository: Repository): Promise<History> {
+    const ids = await repository.ids();
+    const manifests: (Manifest | null)[] = [];
+    for (const id of ids) manifests.push(await repository.manifest(id));
+    const intact = manifests.filter((each) => each !== null);
+    return new History(repository, intact, (ids.at(-1) ?? 0) + 1);
+  }
+
+  /** Throws a `Failure` if the cluster has nothing but its id in common with that of the newest backup. */
+  async requireSameCluster({ image, clusterId }: Cut): Promise<void> {
+    const newest = this.manifests.at(-1);
+    const saved = newest && (await this.stateOf(newest)).image;
+    if (!saved || hasRunSince(saved, image)) return;
+    const [before, now] = [identitiesIn(saved), new Set(identitiesIn(image))];
+    if (before.length === 0 || before.some((id) => now.has(id))) return;
+    throw new Failure(
+      `${this.repository.store.location} holds backups of another cluster with the id ${clusterId}, or of this one before it lost its data: it has none of the topics and disks of backup ${newest.id}.`,
+      "No backup was added or removed. Get the data back with `holdfast backup restore`, or choose another directory or prefix.",
+    );
+  }
+
+  /** Returns each log as the newest backup has it, and as the newest with all remote records has it. */
+  async logs(isReusable: boolean): Promise<Map<string, EarlierLog[]>> {
+    const isPresent = await this.repository.presence();
+    const bases = [this.manifests.at(-1), this.manifests.findLast(({ missing = [] }) => missing.length === 0)];
+    const found = new Map<string, EarlierLog[]>();
+    for (const { id: backupId, logs } of new Set(bases.filter((each) => each !== undefined))) {
+      for (const log of logs) {
+        const absent = isReusable ? log.chunks.findIndex((chunk) => !isPresent(chunk)) : 0;
+        const reusable = absent < 0 ? log.chunks : log.chunks.slice(0, absent);
+        found.set(keyOf(log), [...(found.get(keyOf(log)) ?? []), { ...log, backupId, reusable }]);
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Returns the known losses, and those that the new backup shows. `contradicted` has the names of the partitions
+   * whose records were replaced, by the id of the backup that has the former ones.
+   */
+  async losses(current: State, contradicted: ReadonlyMap<number, readonly string[]>): Promise<Loss[]> {
+    const { manifests } = this;
+    const losses = new Map(lossesIn(manifests).map((loss) => [loss.id, loss]));
+    // Earlier releases did not compare their backups.
+    const firstUnchecked = Math.max(
+      0,
+      manifests.findLastIndex((each) => each.losses !== undefined),
+    );
+    for (const [at, manifest] of manifests.entries()) {
+      const { id } = manifest;
+      if (losses.has(id)) continue;
+      const lost = (contradicted.get(id) ?? []).map((name) => `the last records of ${name}`);
+      if (at >= firstUnchecked) {
+        const next = at + 1 < manifests.length ? await this.stateOf(manifests[at + 1]) : current;
+        lost.push(...lostBetween(await this.stateOf(manifest), next));
+      }
+      const more = lost.length > MAX_NAMED ? ` and ${lost.length - MAX_NAMED} more` : "";
+      if (lost.length > 0) losses.set(id, { id, what: lost.slice(0, MAX_NAMED).join(", ") + more });
+    }
+    return [...losses.values()];
+  }
+
+  private async stateOf(manifest: Manifest): Promise<State> {
+    const image = await this.repository.image(manifest).catch((error: unknown) => {
+      // Damage to an old backup must not prevent a new one. Without the image, no deletion counts as requested.
+      if (error instanceof Failure) return null;
+      throw error;
+    });
+    return { ...manifest, image };
+  }
+}
+
+/** Names what `older` has and `newer` lacks, except for what retention or a request has deleted. */
+function lostBetween(older: State, newer: State): string[] {
+  const [before, after] = [older.image, newer.image];
+  const isContinuous = before !== null && after !== null && hasRunSince(before, after);
+  const ends = new Map(newer.logs.map((log) => [keyOf(log), log.end]));
+  const topicIds = new Set(newer.logs.map(({ topicId }) => topicId));
+  const lost = new Set<string>();
+  for (const log of older.logs) {
+    if (log.start === log.end || log.topic === REMOTE_METADATA_TOPIC) continue;
+    const from = Math.max(ends.get(keyOf(log)) ?? 0, log.start);
+    if (!topicIds.has(log.topicId)) {
+      if (!isContinuous) lost.add(`the topic ${log.topic}`);
+    } else if (from < log.end) lost.add(`${nameOf(log)} from offset ${from} to ${log.end - 1}`);
+  }
+  if (isContinuous || before === null || after === null) return [...lost];
+  const acls = [...before.acls.keys()].filter((id) => !after.acls.has(id)).length;
+  const users = newer.lacksUsers ? 0 : [...before.scram.keys()].filter((key) => !after.scram.has(key)).length;
+  if (acls > 0) lost.add(counted(acls, "ACL"));
+  if (users > 0) lost.add(counted(users, "SCRAM credential"));
+  return [...lost];
+}
+
+/**
+ * Returns whether a broker has run from one image to the other. Only then is the metadata known to be neither an older
+ * copy nor rebuilt, so that whatever it lacks was deleted on request.
+ */
+function hasRunSince(before: MetadataImage, after: MetadataImage): boolean {
+  return [...after.cluster.brokers.values()].some(
+    ({ id, fenced, incarnationId }) => !fenced && before.cluster.brokers.get(id)?.incarnationId === incarnationId,
+  );
+}
+
+/** Returns the random ids that a cluster keeps across restarts. */
+function identitiesIn({ cluster, topics }: MetadataImage): string[] {
+  return [...topics.byId.keys(), ...[...cluster.brokers.values()].flatMap(({ directories }) => directories)];
+}

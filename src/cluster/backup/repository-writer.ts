@@ -1,0 +1,139 @@
+import { randomUUID } from "node:crypto";
+import { encodeManifest, type Manifest, objectsOf, type StoredObject, sha256Of } from "../../admin/backup/manifest.js";
+import { Failure } from "../../admin/failure.js";
+import { assert } from "../../core/base/assert.js";
+import { manifestName, objectName, Repository, stampOf } from "./repository.js";
+import { type Kept, planRotation } from "./rotation.js";
+import { type BackupStore, OBJECTS, STAMP } from "./store.js";
+
+/** The object that names the latest writer. A writer that was paused beyond its lease finds another name there. */
+const WRITER = ".latest-writer";
+/** Number of objects that are removed after each check that no other writer has started. */
+const OBJECTS_PER_CHECK = 100;
+
+export type RemovalReason =
+  /** `--keep` allows it. */
+  | { readonly kind: "rotation"; readonly keep: number }
+  /** The user has named the backup. */
+  | { readonly kind: "request"; readonly id: number }
+  /** No backup needs the objects. */
+  | { readonly kind: "unused" };
+
+export interface Removal {
+  readonly reason: RemovalReason["kind"];
+  /** Ids of the removed backups. */
+  readonly backups: readonly number[];
+  /** Number and size of the removed objects. */
+  readonly objects: number;
+  readonly bytes: number;
+  /** The backups that a rotation had to keep. */
+  readonly kept: readonly Kept[];
+}
+
+/** Makes all changes to a repository. */
+export class RepositoryWriter {
+  readonly repository: Repository;
+  private readonly store: BackupStore;
+  private readonly name = randomUUID();
+
+  private constructor(repository: Repository) {
+    this.repository = repository;
+    this.store = repository.store;
+  }
+
+  /** Runs `work` on the repository of a cluster, which is created if necessary. The caller must hold the store's lock. */
+  static async use<R>(
+    store: BackupStore,
+    clusterId: string,
+    work: (writer: RepositoryWriter) => Promise<R>,
+  ): Promise<R> {
+    if ((await store.get(STAMP)) === null) await store.put(STAMP, Buffer.from(`${stampOf(clusterId)}\n`));
+    const writer = new RepositoryWriter(await Repository.open(store));
+    if (writer.repository.clusterId !== clusterId) {
+      throw new Failure(
+        `${store.location} holds backups of cluster ${writer.repository.clusterId}, not of ${clusterId}.`,
+        "Choose another directory or prefix. A restored cluster has a new id, so it needs its own too.",
+      );
+    }
+    await store.put(WRITER, Buffer.from(writer.name));
+    try {
+      return await work(writer);
+    } finally {
+      if (await writer.isLatest()) await store.remove([WRITER]);
+    }
+  }
+
+  /** Stores an object. An existing copy is replaced, because it may be damaged. */
+  async write(bytes: Uint8Array): Promise<StoredObject> {
+    const object = { sha256: sha256Of(bytes), bytes: bytes.length };
+    await this.store.put(objectName(object), bytes);
+    return object;
+  }
+
+  async commit(manifest: Manifest): Promise<void> {
+    const { repository } = this;
+    const ids = await repository.ids();
+    if (!objectsOf(manifest).every(await repository.presence()) || ids.includes(manifest.id)) throw this.raceFailure();
+    await this.requireLatest();
+    await this.store.put(manifestName(manifest.id), encodeManifest(manifest));
+    await this.record([...ids, manifest.id]);
+  }
+
+  /**
+   * Removes the backups that `reason` allows, and the objects that no other backup needs. No other code removes either.
+   * While a manifest is damaged or missing, its objects are unknown, so all objects stay.
+   */
+  async remove(reason: RemovalReason): Promise<Removal> {
+    const { repository, store } = this;
+    // The objects are listed first, so that the manifests of all that are in use can be read afterwards.
+    const sizes = await store.list(OBJECTS);
+    const manifests = new Map<number, Manifest | null>();
+    for (const id of await repository.ids()) manifests.set(id, await repository.manifest(id));
+    const isPresent = (object: StoredObject): boolean => sizes.get(objectName(object)) === object.bytes;
+    const { backups, kept } =
+      reason.kind === "rotation"
+        ? planRotation(manifests, reason.keep, isPresent)
+        : { backups: reason.kind === "request" ? [reason.id] : [], kept: [] };
+    for (const id of backups) manifests.delete(id);
+    if (backups.length > 0) {
+      assert(reason.kind === "request" || manifests.size > 0, "only a request may remove the last backup");
+      await this.requireLatest();
+      await this.record([...manifests.keys()]);
+      await store.remove(backups.map(manifestName));
+    }
+    const unused = new Map(sizes);
+    for (const manifest of manifests.values()) {
+      if (manifest === null) unused.clear();
+      else for (const object of objectsOf(manifest)) unused.delete(objectName(object));
+    }
+    const names = [...unused.keys()];
+    for (let at = 0; at < names.length; at += OBJECTS_PER_CHECK) {
+      await this.requireLatest();
+      await store.remove(names.slice(at, at + OBJECTS_PER_CHECK));
+    }
+    const bytes = [...unused.values()].reduce((sum, size) => sum + size, 0);
+    return { reason: reason.kind, backups, objects: names.length, bytes, kept };
+  }
+
+  private record(ids: readonly number[]): Promise<void> {
+    return this.store.put(STAMP, Buffer.from(`${stampOf(this.repository.clusterId, ids)}\n`));
+  }
+
+  private async isLatest(): Promise<boolean> {
+    return Buffer.from((await this.store.get(WRITER)) ?? []).toString() === this.name;
+  }
+
+  private async requireLatest(): Promise<void> {
+    if (!(await this.isLatest())) throw this.raceFailure();
+  }
+
+  private raceFailure(): Failure {
+    return new Failure(`Another program changed ${this.store.location} in the meantime.`, "Try again.");
+  }
+}
+
+/** Removes one backup, even a damaged one or one that a rotation would keep. */
+export async function removeBackup({ store, clusterId }: Repository, id: number): Promise<Removal> {
+  const unlock = await store.lock();
+  return RepositoryWriter.use(store, clusterId, (writer) => writer.remove({ kind: "request", id })).finally(unlock);
+}

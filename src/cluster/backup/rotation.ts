@@ -1,0 +1,55 @@
+import { type Loss, lacks, type Manifest, objectsOf, type StoredObject } from "../../admin/backup/manifest.js";
+
+const NOT_REPLACED = "Older backups are kept, because later ones lack remote records, SCRAM users or files.";
+
+/** A backup that stops a rotation, or that a rotation cannot remove. */
+export interface Kept {
+  readonly id: number;
+  readonly reason: "damaged" | "loss" | "not-replaced";
+  /** A sentence that explains the reason. */
+  readonly detail: string;
+}
+
+/**
+ * Returns the ids of the backups that `keep` newer ones replace, and why others stay. `manifests` has the oldest
+ * backup first, and null for a damaged manifest. Only ids order the backups, so no clock matters.
+ */
+export function planRotation(
+  manifests: ReadonlyMap<number, Manifest | null>,
+  keep: number,
+  isPresent: (object: StoredObject) => boolean,
+): { backups: number[]; kept: Kept[] } {
+  const damaged = [...manifests.keys()].filter((id) => manifests.get(id) === null);
+  if (damaged.length > 0) {
+    const explain = (id: number): string =>
+      `The manifest of backup ${id} is damaged or missing, so nothing is removed.`;
+    return { backups: [], kept: damaged.map((id) => ({ id, reason: "damaged", detail: explain(id) })) };
+  }
+  const all = [...manifests.values()].filter((each) => each !== null);
+  const losses = lossesIn(all);
+  const kept = losses.map(({ id, what }): Kept => {
+    const detail = `Backup ${id} and those before it are kept, because later backups lack ${what}.`;
+    return { id, reason: "loss", detail };
+  });
+  const complete = all.filter((each) => !lacks(each, "unreadable") && objectsOf(each).every(isPresent));
+  const backups: number[] = [];
+  for (const old of all.slice(0, -keep)) {
+    const { id } = old;
+    if (losses.some((loss) => loss.id >= id)) continue;
+    const replacing = complete.filter((each) => each.id > id && isReplacement(each, old));
+    if (replacing.length >= keep) backups.push(id);
+    else kept.push({ id, reason: "not-replaced", detail: NOT_REPLACED });
+  }
+  return { backups, kept };
+}
+
+/** Returns the losses that concern any of these backups, one for each. */
+export function lossesIn(manifests: readonly Manifest[]): Loss[] {
+  const byId = new Map(manifests.flatMap(({ losses = [] }) => losses).map((loss) => [loss.id, loss]));
+  return manifests.flatMap(({ id }) => byId.get(id) ?? []);
+}
+
+/** Returns whether `newer` leaves out no kind of data that `older` includes. */
+function isReplacement(newer: Manifest, older: Manifest): boolean {
+  return (!newer.lacksUsers || older.lacksUsers) && (!lacks(newer, "local-only") || lacks(older, "local-only"));
+}
