@@ -3,6 +3,8 @@ import { constants } from "node:fs";
 import { access, copyFile, link, mkdir, readdir, readFile, rm, rmdir, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { replaceFileDurably, syncEntries } from "../disk/durable-files.js";
+import { md5Of } from "./checksums.js";
+import { modesIn, verifyFile } from "./directory-files.js";
 
 /** Implements `RemoteObjects` with the files below a directory, which is never created. */
 export class DirectoryObjects {
@@ -28,14 +30,17 @@ export class DirectoryObjects {
 
   /** Only the broker's user can read the file, because the metadata has credentials. */
   async put(name: string, bytes: Uint8Array): Promise<void> {
-    await replaceFileDurably(await this.prepare(name), bytes, 0o600);
+    const path = await this.prepare(name);
+    await replaceFileDurably(path, bytes, 0o600);
+    await verifyFile(path, md5Of(bytes));
   }
 
   async create(name: string, bytes: Uint8Array): Promise<void> {
     const path = await this.prepare(name);
     const temporary = `${path}.${randomUUID()}`;
     try {
-      await replaceFileDurably(temporary, bytes);
+      await replaceFileDurably(temporary, bytes, (await modesIn(this.directory)).file);
+      await verifyFile(temporary, md5Of(bytes));
       // A link appears with its whole contents, but not every file system has links.
       await unless(["EEXIST"], link(temporary, path)).catch(() =>
         unless(["EEXIST"], copyFile(temporary, path, constants.COPYFILE_EXCL)),
@@ -54,9 +59,10 @@ export class DirectoryObjects {
 
   /** Creates an object's folders, and returns its path. */
   private async prepare(name: string): Promise<string> {
+    const { folder: mode } = await modesIn(this.directory);
     let folder = this.directory;
     for (const part of name.split("/").slice(0, -1)) {
-      if ((await unless(["EEXIST"], mkdir(join(folder, part)))) !== null) await syncEntries(folder);
+      if ((await unless(["EEXIST"], mkdir(join(folder, part), mode))) !== null) await syncEntries(folder);
       folder = join(folder, part);
     }
     return join(this.directory, name);

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { constants } from "node:fs";
 import { access, type FileHandle, mkdir, open, readdir, readFile, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
@@ -14,7 +15,9 @@ import {
 } from "../../core/ports/remote-store.js";
 import { offsetName } from "../../core/storage/files/file-names.js";
 import { SYNCS_DIRECTORIES } from "../disk/directory-sync.js";
+import { md5Of } from "./checksums.js";
 import { complete } from "./completion.js";
+import { modesIn, verifyFile } from "./directory-files.js";
 import { DirectoryObjects, unless } from "./directory-objects.js";
 
 const RECORDS_SUFFIX = ".log";
@@ -72,27 +75,35 @@ export class DirectoryStore implements RemoteStore {
   upload(segment: RemoteSegmentName): RemoteUpload {
     const folder = this.folderOf(segment);
     const folders = [dirname(folder), folder];
+    const written = createHash("md5");
     let file: FileHandle | null = null;
     const records = async (): Promise<FileHandle> => {
       if (file !== null) return file;
-      for (const path of folders) await unless(["EEXIST"], mkdir(path));
-      file = await open(this.pathOf(segment, RECORDS_SUFFIX), "w");
+      const modes = await modesIn(this.location);
+      for (const path of folders) await unless(["EEXIST"], mkdir(path, modes.folder));
+      file = await open(this.pathOf(segment, RECORDS_SUFFIX), "w", modes.file);
       return file;
+    };
+    const write = async (bytes: Uint8Array): Promise<void> => {
+      written.update(bytes);
+      await (await records()).writeFile(bytes);
     };
     const finish = async (indexes: RemoteIndexes): Promise<void> => {
       await (await records()).datasync();
+      await verifyFile(this.pathOf(segment, RECORDS_SUFFIX), written.digest());
+      const modes = await modesIn(this.location);
       for (const index of REMOTE_INDEXES) {
         const bytes = indexes[index];
         if (bytes === null) continue;
-        await withFile(this.pathOf(segment, SUFFIXES[index]), "w", (each) =>
-          each.writeFile(bytes).then(() => each.datasync()),
-        );
+        const path = this.pathOf(segment, SUFFIXES[index]);
+        await withFile(path, "w", (each) => each.writeFile(bytes).then(() => each.datasync()), modes.file);
+        await verifyFile(path, md5Of(bytes));
       }
       for (const path of SYNCS_DIRECTORIES ? [this.location, ...folders] : [])
         await withFile(path, "r", (each) => each.sync());
     };
     return {
-      write: (bytes, done) => this.run(done, async () => (await records()).writeFile(bytes)),
+      write: (bytes, done) => this.run(done, () => write(bytes)),
       finish: (indexes, done) => this.run(done, () => finish(indexes)),
       // The records are either synced or given up, so the result does not matter.
       close: () =>
@@ -169,8 +180,13 @@ export class DirectoryStore implements RemoteStore {
   }
 }
 
-async function withFile<T>(path: string, flags: string, work: (file: FileHandle) => Promise<T>): Promise<T> {
-  const file = await open(path, flags);
+async function withFile<T>(
+  path: string,
+  flags: string,
+  work: (file: FileHandle) => Promise<T>,
+  mode?: number,
+): Promise<T> {
+  const file = await open(path, flags, mode);
   try {
     return await work(file);
   } finally {

@@ -1,0 +1,70 @@
+import assert from "node:assert/strict";
+import { chmodSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import type { RemoteUpload, StoreCompletion } from "../../core/ports/remote-store.js";
+import { DirectoryStore } from "./directory-store.js";
+
+const SEGMENT = { topic: "t", topicId: "a".repeat(22), partition: 0, id: "b".repeat(22), startOffset: 0 };
+const BYTES = Buffer.from("records");
+const INDEXES = {
+  offset: BYTES,
+  timestamp: BYTES,
+  producerSnapshot: BYTES,
+  leaderEpoch: BYTES,
+  transaction: null,
+  producerWindows: null,
+};
+
+function call(start: (done: StoreCompletion) => void): Promise<void> {
+  return new Promise((resolve, reject) =>
+    start((result) => ("problem" in result ? reject(new Error(result.problem)) : resolve())),
+  );
+}
+
+async function begin(
+  context: TestContext,
+  mode: number,
+): Promise<{ store: DirectoryStore; upload: RemoteUpload; paths(): string[] }> {
+  const directory = mkdtempSync(join(tmpdir(), "holdfast-store-"));
+  chmodSync(directory, mode);
+  const store = new DirectoryStore(directory, "rsm.config.dir");
+  const upload = store.upload(SEGMENT);
+  context.after(() => {
+    upload.close();
+    rmSync(directory, { recursive: true, maxRetries: 5 });
+  });
+  await call((done) => upload.write(BYTES, done));
+  return {
+    store,
+    upload,
+    paths: () => readdirSync(directory, { recursive: true }).map((name) => join(directory, String(name))),
+  };
+}
+
+test("an upload whose file has other bytes than were written does not finish", async (context) => {
+  const { upload, paths } = await begin(context, 0o700);
+  writeFileSync(paths().find((path) => path.endsWith(".log")) as string, "recordz");
+  await assert.rejects(
+    call((done) => upload.finish(INDEXES, done)),
+    /\.log differs from what was written/,
+  );
+});
+
+test("only a group that may write to the store gets access to its contents", {
+  skip: process.platform === "win32" && "Windows has no modes",
+}, async (context) => {
+  for (const [mode, forbidden] of [
+    [0o755, 0o077],
+    [0o777, 0o007],
+  ]) {
+    const { store, upload, paths } = await begin(context, mode);
+    await call((done) => upload.finish(INDEXES, done));
+    await call((done) => store.objects.create("holdfast/owners/1", BYTES, done));
+    assert.deepEqual(
+      paths().filter((path) => (statSync(path).mode & forbidden) !== 0),
+      [],
+    );
+  }
+});
