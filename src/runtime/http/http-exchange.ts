@@ -1,4 +1,4 @@
-import type { IncomingMessage } from "node:http";
+import type { Agent, IncomingMessage } from "node:http";
 import type { SecureContextOptions } from "node:tls";
 import { setTimeout, wallMs } from "../time/real-time.js";
 
@@ -33,6 +33,8 @@ export interface ExchangeOptions {
   readonly maxBytes?: number;
   /** Signal that ends a request with `maxBytes`. */
   readonly cancel?: AbortSignal | undefined;
+  /** Agent that connects for a request with `maxBytes`. Default: a direct connection. */
+  readonly agent?: Agent | undefined;
   /** Returns whether to retry after a response. Default: `requestsRetry`. */
   readonly isTransient?: (response: HttpResponse) => boolean;
 }
@@ -85,14 +87,14 @@ async function exchangeOnce(url: string, request: HttpRequest, options: Exchange
 async function exchangeWithoutFetch(
   url: string,
   { method, headers, body }: HttpRequest,
-  { tls, cancel, maxBytes = Number.POSITIVE_INFINITY }: ExchangeOptions,
+  { tls, agent, cancel, maxBytes = Number.POSITIVE_INFINITY }: ExchangeOptions,
   signal: AbortSignal,
 ): Promise<HttpOutcome> {
   cancel?.throwIfAborted();
   const client = process.getBuiltinModule(
     /^https:/i.test(url) ? "node:https" : "node:http",
   ) as typeof import("node:https");
-  const request = client.request(url, { ...tls, method, headers, signal });
+  const request = client.request(url, { ...tls, method, headers, agent, signal });
   const abort = (): void => void request.destroy(new Error("cancelled"));
   cancel?.addEventListener("abort", abort);
   try {

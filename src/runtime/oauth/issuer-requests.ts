@@ -2,7 +2,14 @@ import { open } from "node:fs/promises";
 import type { SecureContextOptions } from "node:tls";
 import { fileURLToPath } from "node:url";
 import { decodeTextFile } from "../../core/config/file-text.js";
-import { exchange, retryAdvice } from "../http/http-exchange.js";
+import {
+  type ExchangeOptions,
+  exchange,
+  type HttpOutcome,
+  type HttpRequest,
+  retryAdvice,
+} from "../http/http-exchange.js";
+import { type HttpProxy, proxyFor } from "../http/proxy.js";
 
 /** Maximum size of a key set, a token response or a file, in bytes. */
 const MAX_BYTES = 1024 * 1024;
@@ -71,9 +78,9 @@ export async function readTokenFile(location: string): Promise<string> {
 export async function readDocument({ url, ...options }: Endpoint): Promise<string> {
   if (isFileUrl(url)) return readSmallFile(url);
   const request = { method: "GET", headers: { Accept: "application/json", Connection: "close" }, body: null };
-  const outcome = await exchange(url, request, { ...options, maxBytes: MAX_BYTES, isTransient: () => false });
-  if ("reason" in outcome) throw new IssuerError(`${shownUrl(url)} is not responding: ${outcome.reason}`);
-  if (outcome.status !== 200) throw new IssuerError(`${shownUrl(url)} responds with HTTP ${outcome.status}`);
+  const { outcome, where } = await send(url, request, { ...options, isTransient: () => false });
+  if ("reason" in outcome) throw new IssuerError(`${where} is not responding: ${outcome.reason}`);
+  if (outcome.status !== 200) throw new IssuerError(`${where} responds with HTTP ${outcome.status}`);
   return outcome.text;
 }
 
@@ -99,17 +106,33 @@ export async function requestToken(
   };
   const given = Object.entries(form).filter((entry): entry is [string, string] => typeof entry[1] === "string");
   const request = { method: "POST", headers, body: String(new URLSearchParams(given)) };
-  const outcome = await exchange(url, request, { ...options, maxBytes: MAX_BYTES });
-  const where = `OAuth server at ${shownUrl(url)}`;
-  if ("reason" in outcome) throw new IssuerError(`the ${where} is not responding: ${outcome.reason}`);
+  const { outcome, where } = await send(url, request, options);
+  if ("reason" in outcome) throw new IssuerError(`the OAuth server at ${where} is not responding: ${outcome.reason}`);
   const { access_token, id_token, expires_in, error } = (outcome.json ?? {}) as Record<string, unknown>;
   // Some issuers, such as Google's, respond with an id token.
   const token = access_token ?? id_token;
   if (typeof token !== "string" || !TOKEN.test(token)) {
     const reason = typeof error === "string" && ERROR_CODE.test(error) ? ` (${error})` : "";
-    const message = `the ${where} issued no token for ${client}: HTTP ${outcome.status}${reason}`;
+    const message = `the OAuth server at ${where} issued no token for ${client}: HTTP ${outcome.status}${reason}`;
     throw new IssuerError(message, retryAdvice(outcome));
   }
   const seconds = Number(expires_in ?? Number.NaN);
   return { token, lifetimeMs: Number.isFinite(seconds) ? seconds * 1000 : null };
+}
+
+/** Sends a request, through a proxy if the environment names one. `where` names the server and the proxy. */
+async function send(
+  url: string,
+  request: HttpRequest,
+  options: ExchangeOptions,
+): Promise<{ readonly outcome: HttpOutcome; readonly where: string }> {
+  let proxy: HttpProxy | null;
+  try {
+    proxy = proxyFor(url, process.env);
+  } catch (error) {
+    throw new IssuerError(`${shownUrl(url)} cannot be reached: ${(error as Error).message}`);
+  }
+  const agent = proxy?.createAgent({ timeout: options.timeoutMs });
+  const outcome = await exchange(url, request, { ...options, agent, maxBytes: MAX_BYTES });
+  return { outcome, where: shownUrl(url) + (proxy === null ? "" : ` (through ${proxy.name})`) };
 }

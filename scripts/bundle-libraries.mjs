@@ -1,0 +1,63 @@
+// Bundles each file in src/runtime/libraries with its packages; see docs/decisions/0052-verify-uploads-and-name-credentials.md.
+import { createHash } from "node:crypto";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+const LIBRARIES = ["aws-credentials", "proxy-agents"];
+
+/** Writes dist/libraries, unless it is current. It changes only with the packages, so most builds skip it. */
+export async function bundleLibraries(root) {
+  const folder = join(root, "dist", "libraries");
+  const stamp = join(root, "dist", ".holdfast-libraries");
+  const sourceOf = (name) => join(root, "src", "runtime", "libraries", `${name}.ts`);
+  const inputs = [fileURLToPath(import.meta.url), join(root, "package-lock.json"), ...LIBRARIES.map(sourceOf)];
+  const wanted = inputs.reduce((hash, path) => hash.update(readFileSync(path)), createHash("sha256")).digest("hex");
+  if (existsSync(folder) && existsSync(stamp) && readFileSync(stamp, "utf8") === wanted) return;
+  for (const path of [stamp, folder]) rmSync(path, { recursive: true, force: true });
+  const { build } = await import("vite");
+  const bundle = (name) =>
+    build({
+      root,
+      configFile: false,
+      logLevel: "warn",
+      publicDir: false,
+      // Amazon's packages name their ES modules, from which unused code can be dropped, with "module".
+      ssr: { noExternal: true, resolve: { mainFields: ["module", "main"] } },
+      // This warning is about later versions of Amazon's packages, which users cannot install into the bundle.
+      define: { "process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED": '"true"' },
+      build: {
+        ssr: true,
+        license: { fileName: `${name}-licenses.md` },
+        target: "node20.19",
+        outDir: folder,
+        emptyOutDir: false,
+        minify: false,
+        rolldownOptions: {
+          checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
+          input: { [name]: sourceOf(name) },
+          // The proxy agents load this package only for a login that Holdfast does not offer.
+          external: ["kerberos"],
+          output: { format: "cjs", codeSplitting: false, entryFileNames: "[name].cjs", minify: true },
+        },
+      },
+    });
+  await Promise.all(LIBRARIES.map(bundle));
+  for (const name of LIBRARIES) shortenLicences(join(folder, `${name}-licenses.md`));
+  writeFileSync(stamp, wanted);
+}
+
+/** Keeps one copy of each text, because Amazon's many packages repeat a few long ones. */
+function shortenLicences(path) {
+  const firstWith = new Map();
+  const sections = readFileSync(path, "utf8")
+    .split(/^(?=## )/m)
+    .map((section) => {
+      const [heading, ...lines] = section.split("\n");
+      const text = lines.join(" ").replace(/\s+/g, " ").trim();
+      if (text !== "" && firstWith.has(text)) return `${heading}\n\nThe same text as for ${firstWith.get(text)}.\n\n`;
+      firstWith.set(text, heading.slice(3));
+      return section;
+    });
+  writeFileSync(path, sections.join(""));
+}
