@@ -210,7 +210,7 @@ test("an invalid address or variable for S3 is named before any request is sent"
   const cases: [string, Record<string, string>, RegExp][] = [
     ["gs://bucket/a", {}, /cannot be kept at gs:\/\/bucket\/a.*s3:\/\/BUCKET\/PREFIX/s],
     ["s3://", {}, /The bucket "" in s3:\/\/ is invalid/],
-    ["s3://bucket/../other", {}, /The prefix "\.\.\/other" .* letters, digits/],
+    ["s3://bucket/../other", {}, /The prefix "\.\.\/other" .* no part between slashes/],
     ["s3://bucket/a", { AWS_SECRET_ACCESS_KEY: "" }, /AWS_SECRET_ACCESS_KEY is not set/],
     ["s3://bucket/a", { AWS_REGION: "us east" }, /AWS_REGION=us east is invalid: it must be a region/],
     ["s3://bucket/a", { AWS_ENDPOINT_URL_S3: "127.0.0.1:1" }, /AWS_ENDPOINT_URL_S3=127.0.0.1:1 .* http\[s]/],

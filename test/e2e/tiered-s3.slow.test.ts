@@ -5,7 +5,8 @@ import { after, before, describe, type TestContext, test } from "node:test";
 import { reassign } from "../../src/admin/topics/reassignments.js";
 import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
 import { nodeConfigOf } from "../../src/core/config/node-config-from.js";
-import { type S3Settings, s3Settings } from "../../src/core/config/tiered-storage.js";
+import type { S3Settings } from "../../src/core/config/s3-settings.js";
+import { s3Settings } from "../../src/core/config/tiered-storage.js";
 import type { StoreCompletion } from "../../src/core/ports/remote-store.js";
 import { S3Store } from "../../src/runtime/tiers/s3-store.js";
 import {
@@ -155,11 +156,11 @@ describe("tiered storage on an S3 server", { skip }, () => {
     const start = (changes: Record<string, string>) => startCluster({ brokers: 1, properties: properties(changes) });
     await assert.rejects(
       start({ "rsm.config.storage.aws.secret.access.key": "wrong" }),
-      /access\.key\.id: these credentials are wrong/,
+      /SignatureDoesNotMatch.*rsm\.config\.storage\.aws\.secret\.access\.key/,
     );
     await assert.rejects(
       start({ "rsm.config.storage.s3.bucket.name": "absent" }),
-      /bucket\.name: the bucket absent does not exist/,
+      /Create the bucket absent, or correct rsm\.config\.storage\.s3\.bucket\.name/,
     );
   });
 
@@ -195,7 +196,7 @@ describe("tiered storage on an S3 server", { skip }, () => {
         started.close();
       }
     };
-    await assert.rejects(upload(storeWith({ "rsm.config.storage.aws.secret.access.key": "wrong" })), /PUT .* failed/);
+    await assert.rejects(upload(storeWith({ "rsm.config.storage.aws.secret.access.key": "wrong" })), /POST .* failed/);
     const store = storeWith();
     await upload(store);
     const into = new Uint8Array(2_000_000);
@@ -221,7 +222,7 @@ describe("tiered storage on an S3 server", { skip }, () => {
   });
 
   test("a claim is never replaced, and a listing continues after its first page", async () => {
-    const { objects } = storeWith({ "rsm.config.key.prefix": "objects/" });
+    const { objects } = storeWith({ "rsm.config.key.prefix": "env=prod/a b+c&d%e?ü/" });
     for (const text of ["first", "second"])
       await call<void>((done) => objects.create("claim", Buffer.from(text), done));
     assert.equal(String(await call((done) => objects.get("claim", done))), "first");

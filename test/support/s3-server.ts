@@ -4,8 +4,9 @@ import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parseS3Location } from "../../src/cluster/backup/s3-location.js";
 import { runProgram } from "../../src/cluster/engines/kafka.js";
-import { readAll, S3Client } from "../../src/runtime/tiers/s3-client.js";
+import { S3Client } from "../../src/runtime/tiers/s3-client.js";
 import { until } from "./cluster.js";
 import { freePorts } from "./node-group.js";
 import { CACHE, createOnce } from "./tools.js";
@@ -53,21 +54,25 @@ export async function startS3Server(): Promise<S3Server> {
     await rm(directory, { recursive: true, force: true, maxRetries: 5 });
   };
   const endpoint = `http://127.0.0.1:${ports[0]}`;
-  const client = new S3Client({ ...S3_KEYS, bucketUrl: `${endpoint}/${BUCKET}`, region: "us-east-1" });
-  const send = async (method: string, target: string, text = ""): Promise<Buffer> =>
-    readAll(await client.open(method, target, {}, Buffer.from(text)), 2 ** 24);
+  const variables = {
+    AWS_ENDPOINT_URL: endpoint,
+    AWS_ACCESS_KEY_ID: S3_KEYS.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: S3_KEYS.secretAccessKey,
+  };
+  const client = new S3Client(parseS3Location(`s3://${BUCKET}`, variables));
   try {
-    await until("the S3 server creates a bucket", 180_000, () => send("PUT", "").then(() => true));
+    await until("the S3 server creates a bucket", 180_000, () =>
+      client.call({ method: "PUT", key: "" }, async (response) => response.resume() !== null),
+    );
   } catch (error) {
     await stop();
     throw error;
   }
   return {
     endpoint,
-    keys: async () =>
-      [...String(await send("GET", "?list-type=2")).matchAll(/<Key>(.*?)<\/Key>/g)].map(([, key]) => key),
-    get: (key) => send("GET", key),
-    put: async (key, text) => void (await send("PUT", key, text)),
+    keys: async () => (await client.list("")).map(({ name }) => name),
+    get: (key) => client.get(key),
+    put: (key, text) => client.put(key, Buffer.from(text)),
     stop,
   };
 }

@@ -30,7 +30,8 @@ export function define(): Command {
   holdfast backup create s3://my-bucket/kafka
 
 The user needs ClusterAction on the cluster, and Read on all topics.
-For S3, set AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL.`,
+For S3, set AWS_REGION or AWS_ENDPOINT_URL, and the credentials: AWS_ACCESS_KEY_ID
+and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
     )
       .option(
         "--keep <count>",

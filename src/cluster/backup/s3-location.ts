@@ -1,44 +1,67 @@
 import { ExitCode, Failure } from "../../admin/failure.js";
-import { bucketUrlOf, S3_RULES } from "../../core/config/tiered-storage.js";
-import type { BucketAccess } from "../../runtime/tiers/s3-client.js";
+import {
+  bucketUrlOf,
+  type CredentialSource,
+  S3_RULES,
+  type S3Settings,
+  SOURCE_NAMES,
+  sourceNamed,
+} from "../../core/config/s3-settings.js";
+import type { Environment } from "../../runtime/http/proxy.js";
 
-export interface S3Location extends BucketAccess {
-  readonly bucket: string;
-  /** Empty, or ends with a slash. */
-  readonly keyPrefix: string;
-}
-
-type Environment = Readonly<Record<string, string | undefined>>;
+const SOURCE = "HOLDFAST_S3_CREDENTIALS";
+const KEY_NAMES = {
+  accessKeyId: "AWS_ACCESS_KEY_ID",
+  secretAccessKey: "AWS_SECRET_ACCESS_KEY",
+  sessionToken: "AWS_SESSION_TOKEN",
+} as const;
 
 /** Parses `s3://BUCKET/PREFIX`, and takes the server and the credentials from the variables of Amazon's tools. */
-export function parseS3Location(url: string, environment: Environment): S3Location {
+export function parseS3Location(url: string, environment: Environment): S3Settings {
   const [, bucket, prefix] = /^s3:\/\/([^/]*)\/?(.*?)\/*$/is.exec(url) ?? ["", "", ""];
   check("storage.s3.bucket.name", bucket, `The bucket "${bucket}" in ${url}`);
   check("key.prefix", prefix, `The prefix "${prefix}" in ${url}`);
-  const variable = (...names: string[]): { name: string; value: string } => {
+  const setting = (key: string, ...names: string[]): { name: string; value: string } => {
     const name = names.find((each) => environment[each]?.trim()) ?? names[0];
-    return { name, value: environment[name]?.trim() ?? "" };
+    const value = environment[name]?.trim() ?? "";
+    if (value !== "") check(key, value, `${name}=${value}`);
+    return { name, value };
   };
-  const endpoint = variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
-  check("storage.s3.endpoint.url", endpoint.value, `${endpoint.name}=${endpoint.value}`);
-  const { name: regionName, value: givenRegion } = variable("AWS_REGION", "AWS_DEFAULT_REGION");
+  const endpoint = setting("storage.s3.endpoint.url", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+  const pathStyle = setting("storage.s3.path.style.access.enabled", "HOLDFAST_S3_PATH_STYLE");
+  const { name: regionName, value: givenRegion } = setting("storage.s3.region", "AWS_REGION", "AWS_DEFAULT_REGION");
   const region = givenRegion || "us-east-1";
-  check("storage.s3.region", region, `${regionName}=${region}`);
-  const [accessKeyId, secretAccessKey] = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].map((name) => {
-    const { value } = variable(name);
-    if (value !== "") return value;
-    const advice = "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Profiles and roles are not looked up.";
-    throw new Failure(`${url} needs credentials, but ${name} is not set.`, advice, ExitCode.usage);
-  });
+  const source = setting("storage.aws.credentials.source", SOURCE);
   return {
     bucket,
     keyPrefix: prefix === "" ? "" : `${prefix}/`,
-    bucketUrl: bucketUrlOf(bucket, region, endpoint.value, ""),
+    bucketUrl: bucketUrlOf(bucket, region, endpoint.value, pathStyle.value),
     region,
-    accessKeyId,
-    secretAccessKey,
-    sessionToken: variable("AWS_SESSION_TOKEN").value || undefined,
+    credentials: credentialsOf(url, source.value, environment),
+    names: {
+      bucket: "its name",
+      region: regionName,
+      endpoint: endpoint.value === "" ? "AWS_ENDPOINT_URL" : endpoint.name,
+      source: SOURCE,
+      ...KEY_NAMES,
+    },
   };
+}
+
+/** Platforms set the variables of roles in every process, so these alone do not select a role. */
+function credentialsOf(url: string, source: string, environment: Environment): CredentialSource {
+  const [accessKeyId, secretAccessKey, sessionToken, profile] = [...Object.values(KEY_NAMES), "AWS_PROFILE"].map(
+    (name) => environment[name]?.trim() ?? "",
+  );
+  const kind = sourceNamed(source) ?? (accessKeyId + secretAccessKey === "" && profile !== "" ? "profile" : null);
+  if (kind !== null) return { kind, profile };
+  if (accessKeyId !== "" && secretAccessKey !== "")
+    return { kind: "keys", accessKeyId, secretAccessKey, sessionToken: sessionToken || undefined };
+  throw new Failure(
+    `${url} needs credentials, but ${accessKeyId === "" ? KEY_NAMES.accessKeyId : KEY_NAMES.secretAccessKey} is not set.`,
+    `Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or set ${SOURCE} to one of ${SOURCE_NAMES.join(", ")}.`,
+    ExitCode.usage,
+  );
 }
 
 /** Applies the rule that tiered storage has for its config `key`. */

@@ -1,22 +1,21 @@
 import { randomUUID } from "node:crypto";
 import { Failure, messageOf } from "../../admin/failure.js";
-import { ignoreMissing, isTransient, S3Client, S3Error } from "../../runtime/tiers/s3-client.js";
-import { clearInterval, setInterval, setTimeout } from "../../runtime/time/real-time.js";
-import type { S3Location } from "./s3-location.js";
+import type { S3Settings } from "../../core/config/s3-settings.js";
+import { S3Client } from "../../runtime/tiers/s3-client.js";
+import { ignoreMissing, S3Error } from "../../runtime/tiers/s3-errors.js";
+import { clearInterval, setInterval } from "../../runtime/time/real-time.js";
 import { type BackupStore, LEASE_MS, LEASE_PREFIX, STAMP } from "./store.js";
 
-/** Pauses before a failed request is repeated, in ms. */
-const RETRY_PAUSES_MS = [100, 400, 1600, 3200];
-/** Other names are not ours, and could change the meaning of a URL. */
+/** Other names are not ours. */
 const PLAIN_NAME = /^\w[\w.-]*$/;
 
 /** Keeps backups under a prefix of an S3 bucket, in the same layout as in a directory. */
 export class S3Store implements BackupStore {
   readonly location: string;
-  private readonly place: S3Location;
+  private readonly place: S3Settings;
   private readonly client: S3Client;
 
-  constructor(place: S3Location) {
+  constructor(place: S3Settings) {
     this.place = place;
     this.location = `s3://${place.bucket}/${place.keyPrefix}`;
     this.client = new S3Client(place);
@@ -87,22 +86,11 @@ export class S3Store implements BackupStore {
   }
 
   private async at<R>(name: string, request: (key: string) => Promise<R>): Promise<R> {
-    for (let attempt = 0; ; attempt++) {
-      try {
-        return await request(this.place.keyPrefix + name);
-      } catch (error) {
-        if (!isTransient(error) || attempt === RETRY_PAUSES_MS.length)
-          throw new Failure(`${this.location} cannot be used: ${messageOf(error)}.`, this.adviceFor(error));
-      }
-      await new Promise((resolve) => setTimeout(resolve, RETRY_PAUSES_MS[attempt]));
+    try {
+      return await request(this.place.keyPrefix + name);
+    } catch (error) {
+      const advice = error instanceof S3Error ? `${error.advice}.` : "";
+      throw new Failure(`${this.location} cannot be used: ${messageOf(error)}.`, advice);
     }
-  }
-
-  private adviceFor(error: unknown): string {
-    const status = error instanceof S3Error ? error.status : 0;
-    if (status === 404) return `Create the bucket ${this.place.bucket}, or correct its name.`;
-    if (status === 403)
-      return "Check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. The user must be allowed to list the bucket, and to get, put and delete objects.";
-    return status >= 500 ? "Try again later." : "Check AWS_REGION and AWS_ENDPOINT_URL.";
   }
 }

@@ -1,6 +1,7 @@
 import type { TopicNames } from "./catalogue.js";
 import type { ConfigValues, NodeConfig } from "./node-config.js";
 import type { Problems } from "./problems.js";
+import { bucketUrlOf, type Rule, S3_RULES, type S3Settings, SOURCE_NAMES, sourceNamed } from "./s3-settings.js";
 
 /** The topic that lists the remote segments. */
 export const REMOTE_METADATA_TOPIC = "__remote_log_metadata";
@@ -13,37 +14,7 @@ const TOPIC_SETTINGS = ["num.partitions", "replication.factor", "min.isr"] as co
 /** Value of `local.retention.*` that stands for the value of `retention.*`. */
 export const SAME_AS_TOTAL = -2;
 
-type Rule = readonly [key: string, pattern: RegExp, reason: string];
-
 const DIRECTORY_RULES: readonly Rule[] = [["dir", /./, "tiered storage needs a directory that all brokers share"]];
-export const S3_RULES: readonly Rule[] = [
-  ["storage.backend.class", /^$|\.S3Storage$/, "only S3Storage is built in"],
-  ["storage.s3.bucket.name", /^[a-z0-9][a-z0-9.-]{2,62}$/, "it must be the name of a bucket"],
-  ["storage.s3.region", /^[\w-]+$/, "it must be a region, such as us-east-1"],
-  [
-    "storage.s3.endpoint.url",
-    /^$|^https?:\/\/([\w.-]+|\[[\da-f:]+])(:\d{1,5})?\/?$/i,
-    "it must be http[s]://HOST[:PORT]",
-  ],
-  ["storage.s3.path.style.access.enabled", /^(true|false|)$/i, "it must be true or false"],
-  ["storage.aws.access.key.id", /^[!-~]+$/, "it is required, because credentials are not looked up elsewhere"],
-  ["storage.aws.secret.access.key", /./, "it is required, because credentials are not looked up elsewhere"],
-  ["key.prefix", /^(\w[\w.-]*\/)*(\w[\w.-]*)?$/, "it may contain letters, digits and . _ - between slashes"],
-  ["compression.enabled", /^(false|)$/i, "compressed remote segments are not supported"],
-  ["encryption.enabled", /^(false|)$/i, "encrypted remote segments are not supported"],
-];
-
-export interface S3Settings {
-  readonly bucket: string;
-  /** Address of the bucket, without a slash at the end. */
-  readonly bucketUrl: string;
-  readonly region: string;
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-  readonly keyPrefix: string;
-  /** Names of the properties, for error messages. */
-  readonly names: Readonly<Record<"bucket" | "region" | "accessKeyId", string>>;
-}
 
 function storeClass(config: NodeConfig): string {
   return config.optionalText("remote.log.storage.manager.class.name") ?? DIRECTORY_STORE;
@@ -52,31 +23,60 @@ function storeClass(config: NodeConfig): string {
 /** Returns the settings of the S3 store, or null if the broker uses a directory. */
 export function s3Settings(config: NodeConfig): S3Settings | null {
   if (storeClass(config) !== S3_STORE) return null;
-  const [bucket, region, endpoint, pathStyle, keyId, secret] = [
-    "s3.bucket.name",
-    "s3.region",
-    "s3.endpoint.url",
-    "s3.path.style.access.enabled",
-    "aws.access.key.id",
-    "aws.secret.access.key",
-  ].map((key) => storeProperty(config, `storage.${key}`));
+  const [bucket, region, endpoint, pathStyle] = [
+    "bucket.name",
+    "region",
+    "endpoint.url",
+    "path.style.access.enabled",
+  ].map((key) => storeProperty(config, `storage.s3.${key}`));
+  const { keyId, secret, token, source, provider, profile } = credentialProperties(config);
+  const kind = sourceNamed(source.value || provider.value);
+  const keys = { accessKeyId: keyId.value, secretAccessKey: secret.value, sessionToken: token.value || undefined };
   return {
     bucket: bucket.value,
     bucketUrl: bucketUrlOf(bucket.value, region.value, endpoint.value, pathStyle.value),
     region: region.value,
-    accessKeyId: keyId.value,
-    secretAccessKey: secret.value,
     keyPrefix: storeProperty(config, "key.prefix").value,
-    names: { bucket: bucket.name, region: region.name, accessKeyId: keyId.name },
+    credentials: kind === null ? { kind: "keys", ...keys } : { kind, profile: profile.value },
+    names: {
+      bucket: bucket.name,
+      region: region.name,
+      endpoint: endpoint.name,
+      source: provider.value === "" ? source.name : provider.name,
+      accessKeyId: keyId.name,
+      secretAccessKey: secret.name,
+      sessionToken: token.name,
+    },
   };
 }
 
-/** Returns a bucket's address. `endpoint` is empty for Amazon's servers, and `pathStyle` for the default. */
-export function bucketUrlOf(bucket: string, region: string, endpoint: string, pathStyle: string): string {
-  const server = endpoint.replace(/\/$/, "").toLowerCase() || `https://s3.${region}.amazonaws.com`;
-  // Certificates do not cover a bucket with dots as a subdomain, and other servers rarely have subdomains.
-  const isInPath = /^true$/i.test(pathStyle || String(endpoint !== "" || bucket.includes(".")));
-  return isInPath ? `${server}/${bucket}` : server.replace("://", `://${bucket}.`);
+function credentialProperties(
+  config: NodeConfig,
+): Record<"keyId" | "secret" | "token" | "source" | "provider" | "profile", ReturnType<typeof storeProperty>> {
+  const property = (key: string): ReturnType<typeof storeProperty> => storeProperty(config, `storage.aws.${key}`);
+  return {
+    keyId: property("access.key.id"),
+    secret: property("secret.access.key"),
+    token: property("session.token"),
+    source: property("credentials.source"),
+    provider: property("credentials.provider.class"),
+    profile: property("profile"),
+  };
+}
+
+/** Reports an error unless the configs name exactly one source of credentials. */
+function checkCredentials(config: NodeConfig, problems: Problems): void {
+  const { keyId, secret, token, source, provider, profile } = credentialProperties(config);
+  const chosen = source.value === "" ? provider : source;
+  if (chosen.value === "") {
+    const reason = `it is required, unless ${source.name} is one of ${SOURCE_NAMES.join(", ")}`;
+    for (const { name, value } of [keyId, secret]) if (value === "") problems.error(name, reason);
+  } else {
+    for (const other of [keyId, secret, token, provider])
+      if (other !== chosen && other.value !== "") problems.error(other.name, `it cannot be used with ${chosen.name}`);
+  }
+  if (profile.value !== "" && sourceNamed(chosen.value) !== "profile")
+    problems.error(profile.name, `it requires ${source.name}=profile`);
 }
 
 /** Returns the full name and the value of one of the store's properties. The value is "" if unset. */
@@ -137,6 +137,7 @@ export function checkTieredStorage(config: NodeConfig, problems: Problems): void
     const { name, value } = storeProperty(config, key);
     if (!pattern.test(value)) problems.error(name, reason);
   }
+  if (store === S3_STORE) checkCredentials(config, problems);
 }
 
 /** Returns why a topic's configs for tiered storage are invalid, or null if they are valid. */

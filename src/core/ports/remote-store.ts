@@ -75,18 +75,18 @@ export interface RemoteObjects {
   list(folder: string, done: StoreCompletion<readonly string[]>): void;
   /** Returns null if the object does not exist. */
   get(name: string, done: StoreCompletion<Uint8Array | null>): void;
-  /** Stores an object atomically and durably. */
+  /** Stores an object atomically and durably, and verifies that the store has these bytes. */
   put(name: string, bytes: Uint8Array, done: StoreCompletion): void;
   /** Like `put`, but leaves an existing object unchanged. */
   create(name: string, bytes: Uint8Array, done: StoreCompletion): void;
   remove(name: string, done: StoreCompletion): void;
 }
 
-/** An upload in progress. Each call must wait for the previous one. */
+/** An upload in progress. Each call must wait for the previous one. Any time may pass between two calls. */
 export interface RemoteUpload {
   /** Appends records. They must not change until `done` is called. */
   write(records: Uint8Array, done: StoreCompletion): void;
-  /** Adds the indexes. All objects are durable when `done` is called without a problem. */
+  /** Adds the indexes. All objects are durable and verified when `done` is called without a problem. */
   finish(indexes: RemoteIndexes, done: StoreCompletion): void;
   /** Releases the upload's resources, whether or not it has finished. */
   close(): void;

@@ -7,9 +7,9 @@ export class ObjectDamage extends Error {}
 export function complete<T>(operation: Promise<T>, done: StoreCompletion<T>): void {
   void operation.then(
     (value) => done({ value }),
-    (error: NodeJS.ErrnoException) => {
+    (error: NodeJS.ErrnoException & { advice?: string }) => {
       const isDamage = error instanceof ObjectDamage || error.code === "ENOENT" || error.code === "NoSuchKey";
-      done({ problem: error.message, isDamage });
+      done({ problem: error.advice ? `${error.message}. ${error.advice}` : error.message, isDamage });
     },
   );
 }

@@ -1,39 +1,20 @@
-import { createHash } from "node:crypto";
-import { type ClientRequest, Agent as HttpAgent, type IncomingMessage, request } from "node:http";
-import { Agent as HttpsAgent } from "node:https";
-import { AwsV4Signer } from "aws4fetch";
-import type { S3Settings } from "../../core/config/tiered-storage.js";
+import type { S3Settings } from "../../core/config/s3-settings.js";
+import { md5Of, md5OfStream } from "./checksums.js";
+import { ignoreMissing, S3Error } from "./s3-errors.js";
+import {
+  MAX_STATUS_BYTES,
+  protocolError,
+  type ResponseReader,
+  readAll,
+  type S3Request,
+  S3Transport,
+  withRetries,
+} from "./s3-transport.js";
+import { textOf } from "./s3-xml.js";
 
-/** Time without any data after which a request fails, in ms. */
-const SILENCE_MS = 30_000;
-const MAX_ERROR_BYTES = 65536;
 /** Maximum size of a response that is read into memory as a whole, in bytes. */
-export const MAX_BODY_BYTES = 268435456;
-
-/** A response with an error status. */
-export class S3Error extends Error {
-  readonly status: number;
-  /** S3's name of the error, such as NoSuchKey; empty if the response has none. */
-  readonly code: string;
-
-  constructor(what: string, status: number, body: string) {
-    const code = /<Code>(\w{1,80})<\/Code>/.exec(body)?.[1] ?? "";
-    super(`${what} failed with status ${status} ${code}`.trim());
-    this.status = status;
-    this.code = code;
-  }
-}
-
-export interface BucketAccess extends Pick<S3Settings, "bucketUrl" | "region" | "accessKeyId" | "secretAccessKey"> {
-  readonly sessionToken?: string;
-}
-
-/** A request whose body the caller writes. */
-export interface S3Request {
-  readonly body: ClientRequest;
-  /** Resolves if the status is a success. The caller must read the response to its end. */
-  readonly response: Promise<IncomingMessage>;
-}
+const MAX_BODY_BYTES = 268435456;
+const PAGE_KEYS = 1000;
 
 export interface ListedObject {
   /** The key, without the prefix that was listed. */
@@ -43,119 +24,142 @@ export interface ListedObject {
   readonly modifiedMs: number;
 }
 
-/** Sends signed requests to one bucket. It never retries, and never follows redirects. */
+/** Reads the response to a change, and returns its ETag; "" if it has none. */
+export const readEtag: ResponseReader<string> = async (response, what) => {
+  await readAll(response, MAX_STATUS_BYTES, what);
+  return response.headers.etag ?? "";
+};
+
+/** Returns whether an ETag has this value, with or without quotes. */
+export function isEtagOf(etag: string, value: string): boolean {
+  return etag.replaceAll('"', "").toLowerCase() === value;
+}
+
+/** The objects of one bucket. All methods retry after transient errors, and throw an `S3Error`. */
 export class S3Client {
-  private readonly settings: BucketAccess;
-  private readonly agent: HttpAgent;
-  private readonly signingKeys = new Map<string, ArrayBuffer>();
+  readonly settings: S3Settings;
+  private readonly transport: S3Transport;
 
-  constructor(settings: BucketAccess) {
+  constructor(settings: S3Settings) {
     this.settings = settings;
-    this.agent = new (settings.bucketUrl.startsWith("https:") ? HttpsAgent : HttpAgent)({ keepAlive: true });
+    this.transport = new S3Transport(settings);
   }
 
-  /** Starts a request. `target` is an object's key, or a query that begins with "?". */
-  async begin(method: string, target: string, headers: Record<string, string> = {}): Promise<S3Request> {
-    const { bucketUrl, region, accessKeyId, secretAccessKey, sessionToken } = this.settings;
-    const url = `${bucketUrl}/${target}`;
-    const credentials = { region, accessKeyId, secretAccessKey, sessionToken, service: "s3", cache: this.signingKeys };
-    const signed = await new AwsV4Signer({ method, url, headers, ...credentials }).sign();
-    const { agent } = this;
-    const body = request(url, { method, headers: Object.fromEntries(signed.headers), agent, timeout: SILENCE_MS });
-    const what = `${method} ${url}`;
-    const response = new Promise<IncomingMessage>((resolve, reject) => {
-      body.on("timeout", () => body.destroy(new Error(`no response within ${SILENCE_MS} ms`)));
-      body.on("error", (error: NodeJS.ErrnoException) =>
-        reject(new Error(`${what} failed: ${error.message || error.code}`)),
-      );
-      body.on("response", (message) => {
-        const status = message.statusCode ?? 0;
-        if (status >= 200 && status < 300) resolve(message);
-        else readAll(message, MAX_ERROR_BYTES).then((text) => reject(new S3Error(what, status, String(text))), reject);
-      });
+  /** Sends a request. A retry calls `read` again, even if a response broke off while it was read. */
+  call<T>(request: S3Request, read: ResponseReader<T>): Promise<T> {
+    return withRetries(() => this.transport.send(request, read));
+  }
+
+  get(key: string): Promise<Buffer> {
+    return this.call({ method: "GET", key }, (response, what) => readAll(response, MAX_BODY_BYTES, what));
+  }
+
+  /** Reads a part of an object. Returns the number of bytes, which is less than requested only at the end. */
+  async readRange(key: string, position: number, into: Uint8Array): Promise<number> {
+    if (into.length === 0) return 0;
+    const read: ResponseReader<number> = async (response, what) => {
+      // Some servers answer a range with status 200, so only this header shows that they applied it.
+      const [, start = "0", total] = /^bytes (\d+)-\d+\/(\d+|\*)$/.exec(response.headers["content-range"] ?? "") ?? [];
+      if (Number(start) !== position) {
+        response.destroy();
+        throw protocolError(what, "another range than the requested one");
+      }
+      let count = 0;
+      for await (const chunk of response as AsyncIterable<Buffer>) {
+        const taken = chunk.subarray(0, into.length - count);
+        into.set(taken, count);
+        count += taken.length;
+        if (taken.length < chunk.length) break;
+      }
+      // The caller would take a short response for a truncated object.
+      if (count < into.length && position + count < Number(total)) throw new Error("the response is incomplete");
+      return count;
+    };
+    const range = `bytes=${position}-${position + into.length - 1}`;
+    return this.call({ method: "GET", key, headers: { range } }, read).catch((error: S3Error) => {
+      // The object ends before the range.
+      if (error.status === 416) return 0;
+      throw error;
     });
-    return { body, response };
   }
 
-  /** Sends a request, and returns the response without reading it. */
-  async open(
-    method: string,
-    target: string,
-    headers: Record<string, string> = {},
-    bytes?: Uint8Array,
-  ): Promise<IncomingMessage> {
-    const { body, response } = await this.begin(method, target, headers);
-    body.end(bytes);
-    return response;
-  }
-
-  async get(target: string): Promise<Buffer> {
-    return readAll(await this.open("GET", target), MAX_BODY_BYTES);
-  }
-
-  async put(key: string, bytes: Uint8Array, conditions: Record<string, string> = {}): Promise<void> {
-    const md5 = createHash("md5").update(bytes).digest("base64");
-    const headers = { ...conditions, "content-length": String(bytes.length), "content-md5": md5 };
-    await readAll(await this.open("PUT", key, headers, bytes), MAX_ERROR_BYTES);
+  /** Stores an object, and verifies that the server has these bytes. */
+  put(key: string, bytes: Uint8Array): Promise<void> {
+    return this.store(key, bytes, {});
   }
 
   /** Like `put`, but leaves an existing object unchanged, unless the server lacks conditional writes. */
   async create(key: string, bytes: Uint8Array): Promise<void> {
     try {
-      await this.put(key, bytes, { "if-none-match": "*" });
+      await this.store(key, bytes, { "if-none-match": "*" });
     } catch (error) {
       if (!(error instanceof S3Error) || ![412, 501].includes(error.status)) throw error;
       if (error.status === 501) await this.put(key, bytes);
     }
   }
 
-  /** Removes an object, if it exists. */
-  async remove(key: string): Promise<void> {
-    await this.open("DELETE", key).then((response) => readAll(response, MAX_ERROR_BYTES), ignoreMissing);
+  private store(key: string, body: Uint8Array, firstConditions: Record<string, string>): Promise<void> {
+    const md5 = md5Of(body);
+    let conditions = firstConditions;
+    return withRetries(async () => {
+      const headers = { ...conditions, "content-md5": md5.toString("base64") };
+      const etag = await this.transport.send({ method: "PUT", key, headers, body }, readEtag);
+      if (isEtagOf(etag, md5.toString("hex"))) return;
+      // The object is our own now, so a retry must replace it.
+      conditions = {};
+      // A server may ignore the checksum, and an encrypted object's ETag is not its MD5.
+      if (!(await this.hasChecksum(key, md5))) throw this.damagedUpload(key);
+    });
   }
 
-  /** Lists the objects whose keys start with `prefix`. With `limit`, returns only the first page of that size. */
-  async list(prefix: string, limit?: number): Promise<ListedObject[]> {
-    const found: ListedObject[] = [];
-    const query = new URLSearchParams({ "list-type": "2", "max-keys": String(limit ?? 1000), prefix });
-    for (;;) {
-      const page = String(await this.get(`?${query}`));
-      // Other servers answer with status 200 too, and an empty list would be taken as a fact.
-      if (!page.includes("</ListBucketResult>")) throw new Error(`${this.settings.bucketUrl} sent no list of objects`);
+  /** Reads an object, and returns whether it exists and has the checksum `md5`. */
+  async hasChecksum(key: string, md5: Buffer): Promise<boolean> {
+    const stored = await this.call({ method: "GET", key }, md5OfStream).catch(ignoreMissing);
+    return stored?.equals(md5) === true;
+  }
+
+  damagedUpload(key: string): S3Error {
+    const message = `the server accepted s3://${this.settings.bucket}/${key}, but does not return the bytes that were sent`;
+    return new S3Error(message, "Check the server, the network and any proxy", { isTransient: true });
+  }
+
+  /** Removes an object, if it exists. */
+  async remove(key: string): Promise<void> {
+    await this.call({ method: "DELETE", key }, readEtag).catch(ignoreMissing);
+  }
+
+  /** Lists all objects whose keys start with `prefix`, or at least the first `limit`. Never returns fewer. */
+  async list(prefix: string, limit = Number.POSITIVE_INFINITY): Promise<ListedObject[]> {
+    const found = new Map<string, ListedObject>();
+    const maxKeys = Math.min(limit, PAGE_KEYS);
+    const requested = new Set<string>();
+    for (let from: Record<string, string> = { "list-type": "2" }; ; ) {
+      const query = { ...from, "max-keys": String(maxKeys), prefix };
+      const page = await this.call({ method: "GET", key: "", query }, readPage);
+      const invalid = (response: string): S3Error => protocolError(`GET ${this.settings.bucketUrl}/`, response);
+      let [lastKey, count] = ["", 0];
       for (const [entry] of page.matchAll(/<Contents>.*?<\/Contents>/gs)) {
         const [key, size, time] = ["Key", "Size", "LastModified"].map((name) => textOf(entry, name));
-        found.push({ name: key.slice(prefix.length), bytes: Number(size), modifiedMs: Date.parse(time) });
+        if (key === "" || !key.startsWith(prefix)) throw invalid(`a key that does not start with "${prefix}"`);
+        found.set(key, { name: key.slice(prefix.length), bytes: Number(size), modifiedMs: Date.parse(time) });
+        [lastKey, count] = [key, count + 1];
       }
-      const token = textOf(page, "NextContinuationToken");
-      if (token === "" || limit !== undefined) return found;
-      query.set("continuation-token", token);
+      const [token, isTruncated] = ["NextContinuationToken", "IsTruncated"].map((name) => textOf(page, name).trim());
+      const hasMore = isTruncated === "" ? token !== "" || count >= maxKeys : !/^false$/i.test(isTruncated);
+      if (!hasMore || found.size >= limit) return [...found.values()];
+      // A server that lacks version 2 of the request sends no token, and continues after a key.
+      const next = token || textOf(page, "NextMarker") || lastKey;
+      if (next === "" || requested.has(next)) throw invalid("an incomplete list, and no way to continue it");
+      requested.add(next);
+      from = token === "" ? { marker: next } : { "list-type": "2", "continuation-token": next };
     }
   }
 }
 
-function textOf(xml: string, element: string): string {
-  return new RegExp(`<${element}>([^<]*)<`).exec(xml)?.[1].replaceAll("&amp;", "&") ?? "";
-}
-
-/** Returns whether a request may succeed if it is sent again. */
-export function isTransient(error: unknown): boolean {
-  if (!(error instanceof S3Error)) return true;
-  return error.status >= 500 || [408, 429].includes(error.status) || error.code === "RequestTimeout";
-}
-
-export function ignoreMissing(error: unknown): null {
-  if (error instanceof S3Error && error.code === "NoSuchKey") return null;
-  throw error;
-}
-
-/** Returns the body of a response. Throws if it is incomplete, or longer than `maxBytes`. */
-export async function readAll(response: IncomingMessage, maxBytes: number): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let length = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    length += chunk.length;
-    if (length > maxBytes) throw new Error(`a response of the S3 server has more than ${maxBytes} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
-}
+const readPage: ResponseReader<string> = async (response, what) => {
+  const page = String(await readAll(response, MAX_BODY_BYTES, what));
+  if (page.includes("</ListBucketResult>")) return page;
+  if (page.includes("<ListBucketResult")) throw new Error("the response is incomplete");
+  // Other servers answer with status 200 too, and an empty list would be taken as a fact.
+  throw protocolError(what, "no list of objects");
+};

@@ -1,4 +1,4 @@
-import type { S3Settings } from "../../core/config/tiered-storage.js";
+import type { S3Settings } from "../../core/config/s3-settings.js";
 import type {
   RemoteIndex,
   RemoteIndexes,
@@ -12,7 +12,9 @@ import type {
 } from "../../core/ports/remote-store.js";
 import { offsetName } from "../../core/storage/files/file-names.js";
 import { complete, ObjectDamage } from "./completion.js";
-import { ignoreMissing, isTransient, MAX_BODY_BYTES, readAll, S3Client, S3Error, type S3Request } from "./s3-client.js";
+import { S3Client } from "./s3-client.js";
+import { ignoreMissing, S3Error } from "./s3-errors.js";
+import { S3Upload } from "./s3-upload.js";
 import { decodeManifest, encodeManifest, type IndexRanges, JOINED_INDEXES } from "./segment-manifest.js";
 
 const SUFFIXES = { manifest: ".rsm-manifest", records: ".log", indexes: ".indexes", windows: ".producers" } as const;
@@ -44,34 +46,20 @@ export class S3Store implements RemoteStore {
   }
 
   check(done: StoreCompletion<string | null>): void {
-    const { names, bucket, keyPrefix } = this.settings;
     const explain = (error: unknown): string => {
-      if (!(error instanceof S3Error) || isTransient(error)) throw error;
-      if (error.status === 404) return `${names.bucket}: the bucket ${bucket} does not exist (${error.message}).`;
-      if (error.status === 403)
-        return `${names.accessKeyId}: these credentials are wrong, or may not list the bucket ${bucket} (${error.message}).`;
-      return `${names.region}: the region or the endpoint does not fit the bucket ${bucket} (${error.message}).`;
+      if (!(error instanceof S3Error) || error.isTransient) throw error;
+      return `${this.location} cannot be used: ${error.message}. ${error.advice}.`;
     };
     complete(
-      this.client.list(keyPrefix, 1).then(() => null, explain),
+      this.client.list(this.settings.keyPrefix, 1).then(() => null, explain),
       done,
     );
   }
 
   upload(segment: RemoteSegmentInfo): RemoteUpload {
-    const headers = { "content-length": String(segment.sizeBytes) };
-    const put = this.client.begin("PUT", this.keyOf(segment, "records"), headers);
-    const stored = put.then(async ({ response }) => readAll(await response, MAX_BODY_BYTES));
-    // The next call reports a failure, if there is a next call.
-    stored.catch(() => {});
-    const send = ({ body }: S3Request, bytes: Uint8Array): Promise<void> =>
-      new Promise((resolve, reject) => {
-        stored.then(() => resolve(), reject);
-        body.write(bytes, (error) => error == null && resolve());
-      });
+    const records = new S3Upload(this.client, this.keyOf(segment, "records"), segment.sizeBytes);
     const finish = async (indexes: RemoteIndexes): Promise<void> => {
-      (await put).body.end();
-      await stored;
+      await records.finish();
       const joined = Buffer.concat(JOINED_INDEXES.flatMap((index) => indexes[index] ?? []));
       await this.client.put(this.keyOf(segment, "indexes"), joined);
       if (indexes.producerWindows !== null)
@@ -79,23 +67,18 @@ export class S3Store implements RemoteStore {
       await this.client.put(this.keyOf(segment, "manifest"), encodeManifest(segment, indexes));
     };
     return {
-      write: (bytes, done) =>
-        complete(
-          put.then((request) => send(request, bytes)),
-          done,
-        ),
+      write: (bytes, done) => complete(records.write(bytes), done),
       finish: (indexes, done) => complete(finish(indexes), done),
-      close: () =>
-        void put.then(
-          ({ body }) => body.writableEnded || body.destroy(),
-          () => {},
-        ),
+      // Parts that cannot be discarded are invisible, and are left to the bucket's lifecycle rule.
+      close: () => complete(records.abort(), () => {}),
     };
   }
 
   readRecords(segment: RemoteSegmentName, position: number, into: Uint8Array, done: StoreCompletion<number>): void {
     // The manifest shows whether the records are stored unchanged.
-    const count = this.manifestOf(segment).then(() => this.readRange(this.keyOf(segment, "records"), position, into));
+    const count = this.manifestOf(segment).then(() =>
+      this.client.readRange(this.keyOf(segment, "records"), position, into),
+    );
     complete(count, done);
   }
 
@@ -106,7 +89,7 @@ export class S3Store implements RemoteStore {
       if (range == null) return null;
       const key = this.keyOf(segment, "indexes");
       const bytes = new Uint8Array(range.size);
-      if ((await this.readRange(key, range.position, bytes)) < range.size)
+      if ((await this.client.readRange(key, range.position, bytes)) < range.size)
         throw new ObjectDamage(`${key} is too short`);
       return bytes;
     };
@@ -140,30 +123,6 @@ export class S3Store implements RemoteStore {
     if (this.manifests.size >= MAX_CACHED_MANIFESTS) this.manifests.clear();
     this.manifests.set(segment.id, ranges);
     return ranges;
-  }
-
-  private async readRange(key: string, position: number, into: Uint8Array): Promise<number> {
-    if (into.length === 0) return 0;
-    const range = `bytes=${position}-${position + into.length - 1}`;
-    const response = await this.client.open("GET", key, { range }).catch((error: unknown) => {
-      // The object ends before the range.
-      if (error instanceof S3Error && error.status === 416) return null;
-      throw error;
-    });
-    if (response === null) return 0;
-    // Some servers answer a range with status 200, so only this header shows that they applied it.
-    if (position > 0 && response.headers["content-range"]?.startsWith(`bytes ${position}-`) !== true) {
-      response.destroy();
-      throw new Error(`the S3 server ignored the range in a request for ${key}`);
-    }
-    let count = 0;
-    for await (const chunk of response as AsyncIterable<Buffer>) {
-      const taken = chunk.subarray(0, into.length - count);
-      into.set(taken, count);
-      count += taken.length;
-      if (taken.length < chunk.length) break;
-    }
-    return count;
   }
 
   private prefixOf({ topic, topicId, partition }: RemotePartition): string {
