@@ -26,6 +26,7 @@ export const OWN_FIELDS: readonly string[] = [
   "DescribeClusterRequest.metricsOf",
   "DescribeClusterResponse.clients",
   "DescribeLogDirsRequest.stopCheck",
+  "DescribeLogDirsRequest.includeRemote",
   "DescribeLogDirsResponse.stopObstacles",
 ];
 

@@ -157,7 +157,7 @@ export class SimulatedCluster {
   }
 
   /** Runs a short-lived program on a node's disk. */
-  private prepare(id: number, work: (ports: Ports) => void): void {
+  prepare(id: number, work: (ports: Ports) => void): void {
     const { machine, disk } = this.hosts[id - 1];
     const { simulation, network, ring } = this;
     const process = simulation.startProcess(machine, "preparation");

@@ -62,6 +62,16 @@ export class TieredCluster extends SimulatedCluster {
     for (const [name, bytes] of objects) this.store.objects.set(name, bytes);
   }
 
+  /** Starts a broker that is behind the store, and has it elected while the store lacks the segments. */
+  electBehindStore(id: number): void {
+    const { segments } = this.store;
+    const hidden = [...segments];
+    segments.clear();
+    this.start(id);
+    this.until(() => this.node(id).replicas?.partition("t", 0)?.isLeader === true, 30_000, `broker ${id} leads`);
+    for (const [key, segment] of hidden) segments.set(key, segment);
+  }
+
   createTopic(configs: Configs, brokerIds = [1], name = "t"): void {
     const assignments = [{ partitionIndex: 0, brokerIds }];
     const entries = Object.entries(configs).map(([key, value]) => ({ name: key, value }));
@@ -181,7 +191,7 @@ export class TieredCluster extends SimulatedCluster {
     const hasLeaders = (): boolean =>
       this.node(id)
         .partitions()
-        .every(({ leaderId }) => leaderId >= 0);
+        .every(({ leaderId, isLeader }) => leaderId >= 0 && (isLeader || leaderId !== id));
     this.until(hasLeaders, 20_000, "all partitions have a leader");
   }
 }

@@ -71,6 +71,11 @@ async function recover(lost: TieredCluster): Promise<{ cluster: TieredCluster; p
       fresh.startAll();
       fresh.untilReady();
       fresh.until(() => fresh.partition().isr.length === fresh.partition().replicas.length, 20_000, "t is in sync");
+      fresh.until(
+        () => fresh.node(fresh.partition().leader).replicas?.partition("t", 0)?.isLeader === true,
+        20_000,
+        "t has a leader",
+      );
     },
   );
   cluster.written.push(...lost.written.slice(0, plan.partitions.find(({ topic }) => topic === "t")?.end));
@@ -290,8 +295,7 @@ function afterUncleanElection(): TieredCluster {
   cluster.produce(16, { label: "lost" });
   cluster.untilOffloaded(30);
   cluster.kill(2);
-  cluster.start(3);
-  cluster.until(() => cluster.partition().leader === 3 && cluster.log()?.latestEpoch > 0, 30_000, "broker 3 leads");
+  cluster.electBehindStore(3);
   cluster.written.length = 15;
   return cluster;
 }
@@ -300,7 +304,7 @@ test("after an unclean election, a recovery follows the new leader through overl
   const lost = afterUncleanElection();
   lost.run(10_000);
   const early = new TieredCluster({ nodes: 1 }, (fresh) => fresh.copyStore(lost.store));
-  assert.equal(offsetsIn((await prepare(early)).plan), "0-10, not-uploaded 10-15");
+  assert.equal(offsetsIn((await prepare(early)).plan), "0-30", "the saved state is not replaced with less");
   lost.produce(20, { label: "kept" });
   lost.untilOffloaded(30);
   lost.run(2 * ROUND_MS);

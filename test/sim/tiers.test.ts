@@ -501,8 +501,7 @@ function afterUncleanElection(): TieredCluster {
   cluster.produce(2 * PER_SEGMENT + 1, { label: "lost" });
   cluster.untilOffloaded(30);
   cluster.kill(2);
-  cluster.start(3);
-  cluster.until(() => cluster.partition().leader === 3 && cluster.log()?.latestEpoch > 0, 30_000, "broker 3 leads");
+  cluster.electBehindStore(3);
   cluster.written.length = PER_SEGMENT;
   cluster.produce(PER_SEGMENT + 5, { label: "kept" });
   cluster.untilOffloaded(20);

@@ -166,7 +166,8 @@ export class Partition implements LogListener {
     this.partitionEpoch = image.partitionEpoch;
     if (!isKnown) this.setIsr(image.isr, image.leaderRecoveryState);
     const log = this.log;
-    if (image.leader !== this.manager.nodeId || log === null || log.failure !== null || log.damage !== null) {
+    const isElected = image.leader === this.manager.nodeId;
+    if (!isElected || log === null || log.failure !== null || log.damage !== null || log.remote?.mayLead() === false) {
       this.stopLeading(ErrorCode.NOT_LEADER_OR_FOLLOWER);
       if (isNewEpoch) this.wakeAll();
       return;

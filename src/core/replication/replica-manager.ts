@@ -37,17 +37,9 @@ import { needsReport } from "./replica-reports.js";
 import { isRackAwareSelector } from "./replica-selector.js";
 import type { ReplicationOptions } from "./replication-options.js";
 import { ReplicationThrottles } from "./throttles/replication-throttles.js";
+import type { TierManager } from "./tiers/tier-manager.js";
 import { TopicStatsTable } from "./topic-stats.js";
 import { UncleanElections } from "./unclean-elections.js";
-
-/** The part of `Tiers` that the rest of the broker uses. */
-export interface TierManager {
-  /** Prepares for serving. `done` gets the reason why the broker must not start, or null. */
-  start(done: (problem: string | null) => void): void;
-  /** Called when a replica was opened, and when its topic's configs may have changed. */
-  configure(partition: Partition): void;
-  stop(): void;
-}
 
 /**
  * Manages this broker's replicas. Creates and removes them and makes them leaders or followers as

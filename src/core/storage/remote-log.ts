@@ -13,6 +13,8 @@ export interface RemoteLog {
   read(read: LogRead): void;
   /** Runs a ListOffsets query over both tiers. Returns whether it is already complete. */
   lookUp(lookup: OffsetLookup): boolean;
+  /** Returns whether an elected replica may lead yet. If not, its partition is updated once it may. */
+  mayLead(): boolean;
   /** Restarts a follower's log where the leader's local records start. Calls `done` in a later turn. */
   restartFollower(done: (isRestarted: boolean) => void): void;
 }

@@ -1,22 +1,16 @@
 import { Apis } from "../protocol/apis.js";
 import { OffsetSpec } from "../replication/operations/list-offsets.js";
 import type { Partition } from "../replication/partition.js";
-import { parseEpochCheckpoint } from "../storage/files/checkpoint-file.js";
-import type { EpochEntry } from "../storage/leader-epochs.js";
 import type { Log } from "../storage/log.js";
-import { applyProducerWindows, decodeProducerSnapshot } from "../storage/producers/producer-snapshot.js";
-import type { ProducerEntry } from "../storage/producers/producer-state.js";
-import { saveProducers } from "./local-history.js";
+import { LogRestart } from "./log-restart.js";
 import type { MetadataTopic } from "./metadata-topic.js";
-import { RemoteDamage, type RemoteIndexCache } from "./remote-indexes.js";
-import { lastEpochOf, type RemoteSegment } from "./remote-segments.js";
-import { sleep, type Task, TierError, wait } from "./tasks.js";
+import type { RemoteIndexCache } from "./remote-indexes.js";
+import { lastEpochOf } from "./remote-segments.js";
+import { type Task, TierError } from "./tasks.js";
 import { requireSuccess, type TierContext } from "./tier-context.js";
 
 /** First ListOffsets version with `EARLIEST_LOCAL`. */
 const LIST_OFFSETS_VERSION = 8;
-/** Interval between checks whether the restarted log is durable, in ms. */
-const POLL_MS = 10;
 
 /**
  * Restarts a follower whose next records have left the leader's disk (Kafka: TierStateMachine). The
@@ -62,23 +56,19 @@ export class FollowerRestart {
     const last = yield* this.endOfEpoch(lastEpochOf(segment));
     if (last.leaderEpoch !== lastEpochOf(segment) || last.endOffset <= segment.endOffset)
       throw new TierError(`the remote segment with offset ${local.offset - 1} diverges from the leader's log`);
-    const epochs = yield* this.loadEpochs(segment);
-    const producers = yield* this.loadProducers(segment);
+    const restart = new LogRestart(this.context, this.indexes, log);
+    const history = yield* restart.load(segment);
     const isCurrent = partition.fetchState === fetchState && partition.leaderEpoch === this.leaderEpoch;
-    if (!isCurrent || log.failure !== null || log.remote === null) throw new TierError("the leader has changed");
-    const end = segment.endOffset + 1;
-    log.truncateFullyAndStartAt(end);
+    if (!isCurrent || partition.isLeader || log.failure !== null || log.remote === null)
+      throw new TierError("the leader has changed");
+    restart.apply(history, start.offset);
     partition.truncatedDamage = log.damage;
-    log.offsets.extendDownTo(Math.min(end, Math.max(start.offset, epochs[0].startOffset)));
-    log.epochs.replace(epochs);
-    log.epochs.truncateFromStart(log.logStartOffset);
-    this.restoreProducers(producers, end);
     this.context.logger.info("A follower continues after the records in remote storage.", {
       topic: log.topic,
       partition: log.partition,
-      offset: end,
+      offset: history.end,
     });
-    yield* this.makeDurable(end);
+    yield* restart.makeDurable(history.end);
   }
 
   private *listOffset(timestamp: number): Task<{ readonly offset: number; readonly leaderEpoch: number }> {
@@ -104,49 +94,5 @@ export class FollowerRestart {
     const body = { replicaId: context.host.replicas.nodeId, topics: [{ topic: log.topic, partitions }] };
     const { topics } = yield* context.call(this.leaderId, api, api.minVersion, body);
     return requireSuccess(topics[0]?.partitions[0], api.name);
-  }
-
-  private *loadEpochs(segment: RemoteSegment): Task<readonly EpochEntry[]> {
-    const bytes = yield* this.indexes.load(segment, "leaderEpoch");
-    const all = (bytes === null ? null : parseEpochCheckpoint(bytes)) ?? [];
-    const epochs = all.filter(
-      ({ startOffset }, index) => startOffset <= segment.endOffset && all[index + 1]?.startOffset !== startOffset,
-    );
-    const isOrdered = epochs.every(
-      ({ epoch, startOffset }, index) =>
-        index === 0 || (epoch > epochs[index - 1].epoch && startOffset > epochs[index - 1].startOffset),
-    );
-    if (epochs.length === 0 || !isOrdered) throw new RemoteDamage(segment, "its leader epochs are invalid");
-    return epochs;
-  }
-
-  private *loadProducers(segment: RemoteSegment): Task<readonly ProducerEntry[]> {
-    const { digest } = this.context.ports;
-    const snapshot = yield* this.indexes.load(segment, "producerSnapshot");
-    const entries = snapshot === null ? null : decodeProducerSnapshot(digest, snapshot);
-    if (snapshot === null || entries === null) throw new RemoteDamage(segment, "its producer snapshot is invalid");
-    const windows = yield* this.indexes.load(segment, "producerWindows");
-    if (windows !== null)
-      applyProducerWindows(digest, windows, segment.endOffset + 1, snapshot, entries, this.log.snapshots.owner);
-    return entries;
-  }
-
-  restoreProducers(entries: readonly ProducerEntry[], end: number): void {
-    const { log } = this;
-    log.producers.restore(entries, end, log.context.ports.clock, Number.POSITIVE_INFINITY);
-    saveProducers(log, log.producers);
-  }
-
-  /** Waits until the inventory has the epochs, so that the replica cannot join the ISR without them. */
-  private *makeDurable(end: number): Task {
-    const { log, context } = this;
-    const { logs } = context.host.replicas.options;
-    const { truncations } = log;
-    while (log.checkpoint.recoveryPoint < end) {
-      yield* sleep(context.ports.timers, POLL_MS);
-      if (log.failure !== null || log.truncations !== truncations) throw new TierError("the log has changed");
-      if (!log.isTruncating) logs.raiseRecoveryPoints([log]);
-    }
-    yield* wait((done) => log.context.onTruncated?.(log, done));
   }
 }

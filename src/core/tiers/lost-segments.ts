@@ -2,7 +2,7 @@ import type { RemoteSegmentName } from "../ports/remote-store.js";
 import type { Partition } from "../replication/partition.js";
 import type { Log } from "../storage/log.js";
 import type { MetadataTopic } from "./metadata-topic.js";
-import type { RemoteSegment } from "./remote-segments.js";
+import { type DoomedSegment, removeSegments } from "./removals.js";
 import type { SegmentCopier } from "./segment-copier.js";
 import { SegmentState } from "./segment-events.js";
 import { isReplacement } from "./store-check.js";
@@ -29,27 +29,33 @@ export class LostSegments {
     this.log = log;
   }
 
-  /** Makes one more copy, and deletes the lost segments that were covered. Returns false if it did neither. */
+  /** Deletes the lost segments that are covered, or else makes one more copy. Returns false if it did neither. */
   *replaceNext(copier: SegmentCopier): Task<boolean> {
     const { log, metadata } = this;
     const segments = metadata.segmentsOf(log);
     const lost = [...this.ids].flatMap((id) => segments.byId.get(id) ?? []);
     if (lost.length === 0 || log.isTruncating) return false;
     const stored = segments.without(this.ids);
-    const covered: RemoteSegment[] = [];
+    const covered: DoomedSegment[] = [];
     let from = Number.POSITIVE_INFINITY;
-    for (const segment of lost) {
-      const gap = stored.wholeEnd(log, Math.max(segment.startOffset, log.logStartOffset));
+    let gap = -1;
+    for (const segment of lost.sort((a, b) => a.startOffset - b.startOffset)) {
+      const start = Math.max(segment.startOffset, log.logStartOffset);
+      // A segment that starts before the last gap has the same gap, so each stored segment is visited once.
+      if (start > gap) gap = stored.wholeEnd(log, start);
       if (gap <= segment.endOffset) {
         if (gap >= log.localLogStartOffset) from = Math.min(from, gap);
-      } else if (segment.endOffset >= log.logStartOffset) covered.push(segment);
+      } else if (segment.endOffset >= log.logStartOffset)
+        covered.push({ segment, reason: { kind: "lost and replaced", log, others: stored } });
     }
-    const isLocal = from < log.appendEndOffset;
+    if (covered.length > 0) {
+      yield* removeSegments(this.context, metadata, covered);
+      return true;
+    }
+    if (from >= log.appendEndOffset) return false;
     // This replica may not have closed the segment that a former leader uploaded.
-    if (isLocal && from >= log.activeSegment.baseOffset) log.guard(() => log.roll());
-    const isCopied = isLocal && (yield* copier.copyFrom(from));
-    yield* metadata.delete(covered);
-    return isCopied || covered.length > 0;
+    if (from >= log.activeSegment.baseOffset) log.guard(() => log.roll());
+    return yield* copier.copyFrom(from);
   }
 
   /** Lists the log's objects, if it has segments from before the cluster began to use this store. */

@@ -1,6 +1,7 @@
+import { assert } from "../base/assert.js";
 import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
 import type { TopicImage } from "../metadata/image.js";
-import type { RemotePartition, RemoteSegmentInfo } from "../ports/remote-store.js";
+import { REMOTE_INDEXES, type RemotePartition, type RemoteSegmentInfo } from "../ports/remote-store.js";
 import { Apis } from "../protocol/apis.js";
 import { ErrorCode } from "../protocol/errors.js";
 import {
@@ -13,9 +14,9 @@ import {
   NO_TIMESTAMP,
   partitionLeaderEpoch,
 } from "../protocol/records/batch.js";
-import { buildBatch } from "../protocol/records/builder.js";
+import { buildBatch, type RecordInput } from "../protocol/records/builder.js";
 import { RecordCursor } from "../protocol/records/cursor.js";
-import { RemoteSegments } from "./remote-segments.js";
+import { areAscending, type RemoteSegment, RemoteSegments } from "./remote-segments.js";
 import {
   decodeSegmentEvent,
   encodeSegmentEvent,
@@ -30,6 +31,9 @@ import { REQUEST_TIMEOUT_MS, requireSuccess, type TierContext } from "./tier-con
 const FETCH_BYTES = 131072;
 /** First Fetch version with topic ids. */
 const FETCH_VERSION = 13;
+const SEGMENTS_PER_WRITE = 200;
+
+type EventDetails = Partial<Pick<SegmentEvent, "added" | "checksums">>;
 
 /** What this broker has read of one partition of the topic. */
 class MetadataPartition {
@@ -162,18 +166,55 @@ export class MetadataTopic {
    * Commits a new state for segments of one partition, and reads it back. Repeating a write is
    * harmless, because the states only move forward.
    */
-  *write(
-    segments: readonly RemoteSegmentInfo[],
-    state: number,
-    more: Partial<Pick<SegmentEvent, "added" | "checksums">> = {},
-  ): Task {
+  *write(segments: readonly RemoteSegmentInfo[], state: number, more: EventDetails = {}): Task {
+    for (const segment of segments) this.assertTransition(segment, state, more);
+    const events = segments.map((segment) => this.eventOf(segment, state, more));
+    yield* this.append(this.indexOf(segments[0]), events);
+  }
+
+  /** Lists finished segments of one partition again whose events this topic has lost. */
+  *restore(name: RemotePartition, saved: readonly RemoteSegment[]): Task {
+    const { byId, deletedIds } = this.segmentsOf(name);
+    const lost = saved.filter(
+      ({ id }) => !deletedIds.has(id) && (byId.get(id)?.state ?? 0) === SegmentState.COPY_STARTED,
+    );
+    for (let at = 0; at < lost.length; at += SEGMENTS_PER_WRITE) {
+      const events = lost.slice(at, at + SEGMENTS_PER_WRITE).flatMap((segment) => {
+        assert(segment.state === SegmentState.COPY_FINISHED, "only a finished segment can be listed again");
+        return [
+          this.eventOf(segment, SegmentState.COPY_STARTED, { added: segment }),
+          this.eventOf(segment, SegmentState.COPY_FINISHED, { checksums: segment.checksums }),
+        ];
+      });
+      yield* this.append(this.indexOf(name), events);
+    }
+    const fields = { topic: name.topic, partition: name.partition, segments: lost.length };
+    if (lost.length > 0)
+      this.context.logger.warn(`Segments that ${REMOTE_METADATA_TOPIC} had lost were listed again.`, fields);
+  }
+
+  private assertTransition(segment: RemoteSegmentInfo, state: number, { added, checksums }: EventDetails): void {
+    const { id, startOffset, endOffset, epochs } = segment;
+    if (state === SegmentState.COPY_FINISHED)
+      assert(checksums?.length === REMOTE_INDEXES.length, `segment ${id} cannot finish before its upload`);
+    if (state !== SegmentState.COPY_STARTED) return;
+    assert(added != null && !this.segmentsOf(segment).deletedIds.has(id), `segment ${id} must be new`);
+    assert(startOffset >= 0 && startOffset <= endOffset, `segment ${id} must not end before its start`);
+    const isWithin = epochs[0]?.startOffset === startOffset && epochs[epochs.length - 1].startOffset <= endOffset;
+    assert(isWithin && areAscending(epochs), `the leader epochs of segment ${id} must ascend within its offsets`);
+  }
+
+  private eventOf(segment: RemoteSegmentInfo, state: number, more: EventDetails): RecordInput {
+    const { nodeId: brokerId, image } = this.context.host.replicas;
+    const eventTimestamp = this.context.ports.clock.wallMs();
+    const exists = image.topics.byId.has(segment.topicId);
+    const position = { metadataOffset: exists ? image.offset : -1, metadataEpoch: exists ? image.epoch : 0 };
+    const defaults = { added: null, checksums: [] };
+    return encodeSegmentEvent({ ...segment, state, brokerId, eventTimestamp, ...position, ...defaults, ...more });
+  }
+
+  private *append(index: number, events: readonly RecordInput[]): Task {
     const { context } = this;
-    const { nodeId: brokerId, image } = context.host.replicas;
-    const timestamp = context.ports.clock.wallMs();
-    const index = this.indexOf(segments[0]);
-    const metadataOffset = image.topics.byId.has(segments[0].topicId) ? image.offset : -1;
-    const common = { state, brokerId, eventTimestamp: timestamp, metadataOffset, added: null, checksums: [], ...more };
-    const events = segments.map((segment) => encodeSegmentEvent({ ...segment, ...common }));
     const { topicId, leader } = this.leaderOf(index);
     // The partition's leader would reject a timestamp from a clock that is ahead of its own.
     const partitionData = [{ index, records: buildBatch({ timestamp: NO_TIMESTAMP }, events, context.ports) }];
@@ -190,19 +231,4 @@ export class MetadataTopic {
       yield* this.catchUp(index);
     }
   }
-
-  /** Deletes segments of one partition, or resumes their deletion. */
-  *delete(segments: readonly (RemoteSegmentInfo & { readonly state: number })[]): Task {
-    const { store, stats } = this.context;
-    for (let at = 0; at < segments.length; at += DELETIONS_PER_WRITE) {
-      const group = segments.slice(at, at + DELETIONS_PER_WRITE);
-      const live = group.filter(({ state }) => state < SegmentState.DELETE_STARTED);
-      if (live.length > 0) yield* this.write(live, SegmentState.DELETE_STARTED);
-      for (const segment of group) yield* this.context.change((done) => store.remove(segment, done));
-      yield* this.write(group, SegmentState.DELETE_FINISHED);
-      stats.deletedSegments += group.length;
-    }
-  }
 }
-
-const DELETIONS_PER_WRITE = 50;

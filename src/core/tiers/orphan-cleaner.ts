@@ -1,6 +1,7 @@
 import type { RemoteSegmentName } from "../ports/remote-store.js";
 import type { MetadataTopic } from "./metadata-topic.js";
 import type { RemoteSegments } from "./remote-segments.js";
+import { removeLeftovers, removeSegments } from "./removals.js";
 import { inStore, type Task } from "./tasks.js";
 import type { TierContext } from "./tier-context.js";
 
@@ -28,6 +29,7 @@ export class OrphanCleaner {
   private readonly context: TierContext;
   private readonly metadata: MetadataTopic;
   private readonly sweeps = new WeakMap<RemoteSegments, Sweep>();
+  private readonly reported = new WeakSet<RemoteSegments>();
 
   constructor(context: TierContext, metadata: MetadataTopic) {
     this.context = context;
@@ -39,18 +41,26 @@ export class OrphanCleaner {
     const { metadata } = this;
     yield* metadata.catchUp(index, sinceMs);
     for (const segments of metadata.segmentsIn(index)) {
-      if (this.isTopicDeleted(segments)) yield* metadata.delete([...segments.byId.values()]);
+      yield* this.removeIfDeleted(segments);
       if (segments.deletedCount > 0) yield* this.sweepIfDue(segments);
     }
   }
 
-  /** A topic that is missing from this broker's image may also be newer than the image. */
-  isTopicDeleted(segments: RemoteSegments): boolean {
-    const { image } = this.context.host.replicas;
-    if (!image.topics.byId.has(segments.name.topicId))
-      return segments.metadataOffset >= 0 && image.offset >= segments.metadataOffset;
-    if (segments.metadataOffset < 0) segments.metadataOffset = image.offset;
-    return false;
+  private *removeIfDeleted(segments: RemoteSegments): Task {
+    const { context, metadata } = this;
+    const { topic, topicId, partition } = segments.name;
+    const fate = context.deletedTopics.fateOf(topicId, segments.existed);
+    if (fate === "deleted") {
+      const doomed = [...segments.byId.values()].map((segment) => ({
+        segment,
+        reason: { kind: "topic deleted" } as const,
+      }));
+      yield* removeSegments(context, metadata, doomed);
+    } else if (fate === "forgotten" && segments.byId.size > 0 && !this.reported.has(segments)) {
+      this.reported.add(segments);
+      const message = "The remote segments of an unknown topic are kept, because nothing shows that it was deleted.";
+      context.logger.warn(message, { topic, topicId, partition, segments: segments.byId.size });
+    }
   }
 
   /** Lists the objects soon after each deletion, and then at doubling intervals. */
@@ -63,7 +73,8 @@ export class OrphanCleaner {
     if (++sweep.rounds < Math.max(sweep.minRounds, sweep.maxRounds)) return;
     const listed = yield* inStore<readonly RemoteSegmentName[]>((done) => store.list(segments.name, done));
     for (const name of listed)
-      if (segments.deletedIds.has(name.id)) yield* this.context.change((done) => store.remove(name, done));
+      if (segments.deletedIds.has(name.id) && !segments.byId.has(name.id))
+        yield* removeLeftovers(this.context, segments, name);
     const maxRounds = Math.min(sweep.maxRounds * 2, MAX_ROUNDS);
     Object.assign(sweep, { deletedCount, rounds: 0, minRounds: listed.length / SEGMENTS_PER_ROUND, maxRounds });
   }

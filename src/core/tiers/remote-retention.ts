@@ -2,6 +2,7 @@ import type { Partition } from "../replication/partition.js";
 import { exceedsRetention } from "../storage/deletion/retention-limits.js";
 import type { Log } from "../storage/log.js";
 import type { RemoteSegment, RemoteSegments, Span } from "./remote-segments.js";
+import type { DoomedSegment, SegmentRemoval } from "./removals.js";
 import { SegmentState } from "./segment-events.js";
 
 /**
@@ -61,16 +62,23 @@ export class RemoteRetention {
   }
 
   /** Returns the segments to delete. */
-  obsolete(): RemoteSegment[] {
-    const { log, segments } = this;
-    return [...segments.byId.values()].filter(({ state, startOffset, endOffset, epochs }) => {
-      // After an unclean election, a later leader may have other records at these offsets.
-      if (epochs.some(({ epoch }) => epoch > this.partition.leaderEpoch)) return false;
-      if (state === SegmentState.DELETE_STARTED || endOffset < log.logStartOffset) return true;
-      // An unfinished copy may finish at any moment, so it is given up only once others replace it.
-      const from = Math.max(startOffset, log.logStartOffset);
-      return state === SegmentState.COPY_STARTED && segments.coveredEnd(log, from) > endOffset;
+  obsolete(): DoomedSegment[] {
+    return [...this.segments.byId.values()].flatMap((segment) => {
+      const reason = this.reasonToDelete(segment);
+      return reason === null ? [] : { segment, reason };
     });
+  }
+
+  private reasonToDelete({ state, startOffset, endOffset, epochs }: RemoteSegment): SegmentRemoval | null {
+    const { log, segments } = this;
+    // After an unclean election, a later leader may have other records at these offsets.
+    if (epochs.some(({ epoch }) => epoch > this.partition.leaderEpoch)) return null;
+    if (state === SegmentState.DELETE_STARTED) return { kind: "deletion resumed" };
+    if (endOffset < log.logStartOffset) return { kind: "below the log start offset", log };
+    // An unfinished copy may finish at any moment, so it is given up only once others replace it.
+    const from = Math.max(startOffset, log.logStartOffset);
+    const isReplaced = state === SegmentState.COPY_STARTED && segments.coveredEnd(log, from) > endOffset;
+    return isReplaced ? { kind: "unfinished and replaced", log, others: segments } : null;
   }
 }
 

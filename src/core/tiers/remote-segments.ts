@@ -1,5 +1,7 @@
+import { assert } from "../base/assert.js";
 import type { RemotePartition, RemoteSegmentInfo } from "../ports/remote-store.js";
 import type { EpochEntry } from "../storage/leader-epochs.js";
+import type { ImagePosition } from "./deleted-topics.js";
 import { type SegmentEvent, SegmentState } from "./segment-events.js";
 
 export interface RemoteSegment extends RemoteSegmentInfo {
@@ -38,8 +40,8 @@ export class RemoteSegments {
   /** Ids of the most recently deleted segments. */
   readonly deletedIds = new Set<string>();
   deletedCount = 0;
-  /** Offset of a metadata image in which the topic existed; −1 if none is known. */
-  metadataOffset = -1;
+  /** A metadata image in which the topic existed, of the latest epoch that an event names; null if none does. */
+  existed: ImagePosition | null = null;
   /** For each epoch, its spans in the order of their first offsets. */
   private readonly spans = new Map<number, Span[]>();
   /** For each epoch, the highest end of a span that was deleted. */
@@ -50,8 +52,8 @@ export class RemoteSegments {
   }
 
   /** Applies an event, unless it is a repetition or the segment's state does not allow it. */
-  apply({ id, state, added, checksums, metadataOffset }: SegmentEvent): void {
-    if (this.metadataOffset < 0) this.metadataOffset = metadataOffset;
+  apply({ id, state, added, checksums, metadataOffset: offset, metadataEpoch: epoch = 0 }: SegmentEvent): void {
+    if (offset >= 0 && epoch > (this.existed?.epoch ?? -1)) this.existed = { offset, epoch };
     const segment = this.byId.get(id);
     if (segment === undefined) {
       if (added !== null && state === SegmentState.COPY_STARTED) this.byId.set(id, { ...added, state, checksums });
@@ -69,7 +71,7 @@ export class RemoteSegments {
 
   private addSpans(segment: RemoteSegment): void {
     segment.epochs.forEach(({ epoch, startOffset: from }, index) => {
-      const to = segment.epochs[index + 1]?.startOffset ?? segment.endOffset + 1;
+      const to = Math.min(segment.epochs[index + 1]?.startOffset ?? Number.POSITIVE_INFINITY, segment.endOffset + 1);
       if (from >= to) return;
       const spans = this.spans.get(epoch) ?? [];
       this.spans.set(epoch, spans);
@@ -120,7 +122,10 @@ export class RemoteSegments {
 
   /** Returns consecutive spans of the log that start at `from`, until an offset is not in remote storage. */
   *spansFrom(log: Lineage, from: number): Iterable<Span> {
-    for (let span = this.spanAt(log, from); span !== null; span = this.spanAt(log, span.to)) yield span;
+    for (let span = this.spanAt(log, from); span !== null; span = this.spanAt(log, span.to)) {
+      assert(span.from < span.to && span.to <= span.segment.endOffset + 1, "a span must lie within its segment");
+      yield span;
+    }
   }
 
   /** Returns the first offset at or above `from` that is not in remote storage. */
@@ -152,6 +157,14 @@ export class RemoteSegments {
     const next = spans[firstAbove(spans, offset)]?.from ?? end;
     return Math.max(offset, Math.min(this.deletedEnds.get(epoch) ?? 0, next, end));
   }
+}
+
+/** Returns whether both the epochs and their offsets rise strictly. */
+export function areAscending(epochs: readonly EpochEntry[]): boolean {
+  return epochs.every(
+    ({ epoch, startOffset }, index) =>
+      index === 0 || (epoch > epochs[index - 1].epoch && startOffset > epochs[index - 1].startOffset),
+  );
 }
 
 export function lastEpochOf({ epochs, endOffset }: RemoteSegmentInfo): number {

@@ -9,6 +9,7 @@ import type { Segment } from "../storage/segment.js";
 import { producersAt } from "./local-history.js";
 import { readLocal, release } from "./local-reads.js";
 import type { MetadataTopic } from "./metadata-topic.js";
+import { removeLeftovers } from "./removals.js";
 import { SegmentState } from "./segment-events.js";
 import { IndexBuilder, transactionIndexFrom } from "./segment-indexes.js";
 import { inStore, type Task, TierError } from "./tasks.js";
@@ -70,8 +71,8 @@ export class SegmentCopier {
     }
     this.attempt = null;
     // Another leader has given up this copy.
-    if (state() !== SegmentState.COPY_FINISHED)
-      yield* this.context.change((done) => this.context.store.remove(segment, done));
+    if (state() !== SegmentState.COPY_FINISHED && state() !== SegmentState.COPY_STARTED)
+      yield* removeLeftovers(this.context, metadata.segmentsOf(log), segment);
     return true;
   }
 

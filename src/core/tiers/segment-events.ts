@@ -17,6 +17,8 @@ export const SegmentState = { COPY_STARTED: 0, COPY_FINISHED: 1, DELETE_STARTED:
 interface Extras {
   /** Offset of a metadata image in which the topic existed; −1 if unknown. */
   readonly metadataOffset: number;
+  /** Epoch of that image; 0 if unknown. */
+  readonly metadataEpoch?: number;
   /** CRC-32C of each of `REMOTE_INDEXES`, or −1 for an index that does not exist. Empty if unknown. */
   readonly checksums: readonly number[];
 }
@@ -63,6 +65,7 @@ const FRAME_BYTES = 3;
 const ADDITION = 0;
 const UPDATE = 1;
 const HEADER = "holdfast";
+const EPOCH_HEADER = "holdfast.epoch";
 
 export function encodeSegmentEvent(event: SegmentEvent): RecordInput {
   const { topic, topicId, partition, id, added, state, brokerId, eventTimestamp } = event;
@@ -75,7 +78,9 @@ export function encodeSegmentEvent(event: SegmentEvent): RecordInput {
   value.set([FRAME_VERSION, added === null ? UPDATE : ADDITION, 0]);
   value.set(body, FRAME_BYTES);
   const extras = [event.metadataOffset, ...event.checksums].join(" ");
-  return { key: null, value, headers: [{ key: asciiBytes(HEADER), value: asciiBytes(extras) }] };
+  const headers = [{ key: asciiBytes(HEADER), value: asciiBytes(extras) }];
+  if (event.metadataEpoch) headers.push({ key: asciiBytes(EPOCH_HEADER), value: asciiBytes(`${event.metadataEpoch}`) });
+  return { key: null, value, headers };
 }
 
 /** Returns the records that bring a segment into its state, in a cluster whose first image has its topic. */
@@ -91,18 +96,23 @@ export function eventsOf(
 /** Returns null for a record that is not a segment's event. */
 export function decodeSegmentEvent({ value, headers = [] }: RecordInput): SegmentEvent | null {
   if (value === null || value[0] !== FRAME_VERSION || value[1] > UPDATE || value[2] !== 0) return null;
-  const header = headers.find(({ key }) => asciiText(key) === HEADER)?.value;
-  const numbers = header == null ? [] : asciiText(header).split(" ").map(Number);
-  const [metadataOffset = -1, ...checksums] = numbers.every(Number.isSafeInteger) ? numbers : [];
+  const numbersIn = (name: string): number[] => {
+    const header = headers.find(({ key }) => asciiText(key) === name)?.value;
+    const numbers = header == null ? [] : asciiText(header).split(" ").map(Number);
+    return numbers.every(Number.isSafeInteger) ? numbers : [];
+  };
+  const [metadataOffset = -1, ...checksums] = numbersIn(HEADER);
+  const [metadataEpoch] = numbersIn(EPOCH_HEADER);
+  const extras = { metadataOffset, checksums, ...(metadataEpoch === undefined ? {} : { metadataEpoch }) };
   try {
     const addition = value[1] === ADDITION ? decode(Addition, 0, value, FRAME_BYTES) : null;
     const { segmentId, state, brokerId, eventTimestamp } = addition ?? decode(Update, 0, value, FRAME_BYTES);
     const common = { ...segmentId.partition, id: segmentId.id, brokerId, eventTimestamp };
-    if (addition === null) return { ...common, state, metadataOffset, checksums, added: null };
+    if (addition === null) return { ...common, state, ...extras, added: null };
     const { startOffset, endOffset, sizeBytes, maxTimestamp } = addition;
     const epochs = addition.epochs.toSorted((a, b) => a.epoch - b.epoch);
     const added = { ...common, startOffset, endOffset, sizeBytes, maxTimestamp, epochs };
-    return { ...common, state, metadataOffset, checksums, added: { ...added, hasAborts: !addition.txnIndexEmpty } };
+    return { ...common, state, ...extras, added: { ...added, hasAborts: !addition.txnIndexEmpty } };
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
     return null;

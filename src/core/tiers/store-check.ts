@@ -60,7 +60,8 @@ export function* isReplacement(store: RemoteStore): Task<boolean> {
   return (yield* inStore<Uint8Array | null>((done) => store.objects.get(REPLACEMENT, done))) !== null;
 }
 
-function* isStored(store: RemoteStore, segment: RemoteSegmentInfo): Task<boolean> {
+/** Returns false if the store responds that it lacks the segment's records. Throws TierError. */
+export function* isStored(store: RemoteStore, segment: RemoteSegmentInfo): Task<boolean> {
   const result = yield* wait<Parameters<StoreCompletion<number>>[0]>((done) =>
     store.readRecords(segment, 0, new Uint8Array(1), done),
   );

@@ -2,7 +2,18 @@ import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
 import type { Ports } from "../ports/index.js";
 import type { RemoteStore } from "../ports/remote-store.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
-import { type Claim, clusterFolder, decodeClaim, encodeClaim, newestClaim, nextClaim, OWNERS } from "./saved/format.js";
+import {
+  type Claim,
+  claimName,
+  claimNumber,
+  clusterFolder,
+  decodeClaim,
+  encodeClaim,
+  newestClaim,
+  nextClaim,
+  OWNERS,
+} from "./saved/format.js";
+import { StoreMembership } from "./store-membership.js";
 import { attempt, inStore, sleep, type Task, TierError } from "./tasks.js";
 
 /** Time for which a confirmation allows changes, in ms. */
@@ -11,10 +22,12 @@ const VALID_MS = 1000;
 const METADATA_LAG_MS = 10_000;
 const POLL_MS = 100;
 
+type NumberedClaim = Claim & { readonly number: number };
+
 /**
  * Keeps a broker from changing another cluster's store. The newest claim names the owner. The first cluster
- * makes claim 1, and only a recovery makes a later one. Clusters can be formatted with the same id, so the
- * owner also records its instance: the id of its `__remote_log_metadata`, without which it changes nothing.
+ * makes claim 1, and only a recovery or a takeover makes a later one. Clusters can be formatted with the same id,
+ * so the owner also records its instance: the id of its `__remote_log_metadata`, without which it changes nothing.
  */
 export class StoreOwner {
   /** Called if the store is another cluster's, unless this broker has changed it since it started. */
@@ -27,16 +40,20 @@ export class StoreOwner {
   term: string | null = null;
   /** Time at which the cluster began to use this store, in ms since 1970; 0 while `term` is null. */
   sinceMs = 0;
+  readonly membership: StoreMembership;
+  /** Returns the value of `holdfast.remote.store.takeover`. */
+  private readonly takeoverToken: () => string | null;
   private readonly store: RemoteStore;
   private readonly ports: Ports;
   private readonly replicas: ReplicaManager;
   private readonly clusterId: string;
   private readonly instanceName: string;
   private confirmedMs: number = Number.NEGATIVE_INFINITY;
-  /** The last failure of `checkUnrecordedStore`, which is too expensive to repeat for each partition. */
-  private failedCheck: { readonly error: TierError; readonly atMs: number } | null = null;
+  private readonly failedChecks = new Map<string, { readonly error: TierError; readonly atMs: number }>();
 
-  constructor(store: RemoteStore, ports: Ports, replicas: ReplicaManager) {
+  constructor(store: RemoteStore, ports: Ports, replicas: ReplicaManager, takeoverToken: () => string | null) {
+    this.membership = new StoreMembership(store, ports, replicas);
+    this.takeoverToken = takeoverToken;
     this.store = store;
     this.ports = ports;
     this.replicas = replicas;
@@ -49,11 +66,11 @@ export class StoreOwner {
   }
 
   /** Claims a store that has no owner. Throws TierError unless the owner has this cluster's id. */
-  *claim(): Task<Claim> {
+  *claim(): Task<NumberedClaim> {
     const listed = yield* inStore<readonly string[]>((done) => this.store.objects.list(OWNERS, done));
     const name = newestClaim(listed) ?? nextClaim(null);
     const claim = (yield* this.read(name)) ?? (yield* this.create(name, this.clusterId));
-    if (claim.id === this.clusterId) return claim;
+    if (claim.id === this.clusterId) return { ...claim, number: claimNumber(name) };
     return this.refuse(
       `cluster ${claim.id}${name === nextClaim(null) ? "" : ", which was recovered from it"}, ` +
         `but this broker belongs to cluster ${this.clusterId}`,
@@ -75,28 +92,56 @@ export class StoreOwner {
   *confirm(): Task {
     const startedMs = this.ports.clock.monotonicMs();
     if (startedMs - this.confirmedMs < VALID_MS) return;
-    const { instanceId } = this;
-    if (instanceId === undefined) throw new TierError(`${REMOTE_METADATA_TOPIC} does not exist`);
-    const claim = yield* this.claim();
-    const instance = (yield* this.read(this.instanceName)) ?? (yield* this.recordInstance(instanceId));
+    const { instanceId, recorded, claim } = yield* this.identify();
+    yield* this.unlessJustFailed("membership", this.requireMembership(claim.number));
+    const instance = recorded ?? (yield* this.create(this.instanceName, instanceId));
     this.requireInstance(instance);
     this.term = `${claim.timeMs} ${instance.timeMs}`;
     this.sinceMs = instance.timeMs;
     this.confirmedMs = startedMs;
   }
 
-  private *recordInstance(id: string): Task<Claim> {
+  /** Throws TierError unless this is the store that the cluster has used. A copy of the cluster may read it too. */
+  *confirmReading(): Task {
+    if (this.ports.clock.monotonicMs() - this.confirmedMs >= VALID_MS) yield* this.identify();
+  }
+
+  private *identify(): Task<{ instanceId: string; recorded: Claim | null; claim: NumberedClaim }> {
+    const { instanceId } = this;
+    if (instanceId === undefined) throw new TierError(`${REMOTE_METADATA_TOPIC} does not exist`);
+    const claim = yield* this.claim();
+    const recorded = yield* this.read(this.instanceName);
+    if (recorded !== null) this.requireInstance(recorded);
+    else if (!this.isClusterNew || this.term !== null)
+      yield* this.unlessJustFailed("store", this.checkUnrecordedStore());
+    return { instanceId, recorded, claim };
+  }
+
+  /** Runs a check that is too expensive to repeat for each partition. */
+  private *unlessJustFailed(kind: "store" | "membership", check: Task): Task {
     const { clock } = this.ports;
-    if (this.failedCheck !== null && clock.monotonicMs() - this.failedCheck.atMs < VALID_MS)
-      throw this.failedCheck.error;
-    if (!this.isClusterNew || this.term !== null) {
-      const error = yield* attempt(this.checkUnrecordedStore());
-      if (error instanceof TierError) {
-        this.failedCheck = { error, atMs: clock.monotonicMs() };
-        throw error;
-      }
-    }
-    return yield* this.create(this.instanceName, id);
+    const failed = this.failedChecks.get(kind);
+    if (failed !== undefined && clock.monotonicMs() - failed.atMs < VALID_MS) throw failed.error;
+    const error = yield* attempt(check);
+    if (!(error instanceof TierError)) return;
+    this.failedChecks.set(kind, { error, atMs: clock.monotonicMs() });
+    throw error;
+  }
+
+  /** Throws TierError if this broker is not a member, unless an operator has given it the store. */
+  private *requireMembership(newest: number): Task {
+    const { membership, store, ports } = this;
+    const exclusion = yield* membership.check(newest);
+    if (exclusion === null) return;
+    if (exclusion.takeoverToken === "" || exclusion.takeoverToken !== this.takeoverToken())
+      throw new TierError(exclusion.problem);
+    // The original's permit may be from a store that this one has replaced.
+    const number = Math.max(newest, membership.permit.highestClaim) + 1;
+    const timeMs = Math.round(ports.clock.wallMs());
+    const claim = yield* this.create(claimName(number), this.clusterId, timeMs);
+    if (claim.id !== this.clusterId || claim.timeMs !== timeMs) throw new TierError("another takeover came first");
+    membership.admit(number);
+    ports.logger.warn("This cluster has taken over the remote store.", { store: store.location, claim: number });
   }
 
   private requireInstance({ id }: Claim): void {
@@ -116,8 +161,8 @@ export class StoreOwner {
   }
 
   /** Tries to make the claim `name` for `id`, in a race with other brokers. Returns the claim that won. */
-  private *create(name: string, id: string): Task<Claim> {
-    const object = encodeClaim({ id, timeMs: this.ports.clock.wallMs() });
+  private *create(name: string, id: string, timeMs = this.ports.clock.wallMs()): Task<Claim> {
+    const object = encodeClaim({ id, timeMs });
     yield* inStore((done) => this.store.objects.create(name, object, done));
     const created = yield* this.read(name);
     if (created === null) throw new TierError(`${name} in ${this.store.location} has disappeared`);

@@ -7,6 +7,7 @@ import { ErrorCode, errorName } from "../protocol/errors.js";
 import type { Input } from "../protocol/schema.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
 import { BrokerLinks } from "../transactions/broker-links.js";
+import { DeletedTopics } from "./deleted-topics.js";
 import { StoreOwner } from "./store-owner.js";
 import { inStore, Pace, sleep, type Task, Tasks, TierError, wait } from "./tasks.js";
 
@@ -30,6 +31,7 @@ export class TierContext {
   readonly store: RemoteStore;
   readonly clusterId: string;
   readonly owner: StoreOwner;
+  readonly deletedTopics: DeletedTopics;
   readonly logger: Logger;
   readonly tasks = new Tasks();
   readonly links: BrokerLinks;
@@ -43,7 +45,10 @@ export class TierContext {
     this.ports = ports;
     this.store = store;
     this.clusterId = replicas.options.logs.clusterId;
-    this.owner = new StoreOwner(store, ports, replicas);
+    this.owner = new StoreOwner(store, ports, replicas, () =>
+      this.settings.optionalText("holdfast.remote.store.takeover"),
+    );
+    this.deletedTopics = new DeletedTopics(replicas);
     this.logger = ports.logger.child({ component: "tiered-storage" });
     this.links = new BrokerLinks(ports, {
       clientId: `broker-${replicas.nodeId}-tiered-storage`,
@@ -61,6 +66,25 @@ export class TierContext {
   *change(start: (done: StoreCompletion) => void): Task {
     yield* this.owner.confirm();
     yield* inStore(start);
+  }
+
+  /** Waits at most `ms` for a task, which then goes on unobserved. Throws TierError. */
+  *within<T>(ms: number, task: Task<T>): Task<T> {
+    const result = yield* wait<T | TierError>((done) => {
+      let isLate = false;
+      const onTimer = (): void => {
+        isLate = true;
+        done(new TierError(`${this.store.location} has not responded within ${ms} ms`));
+      };
+      const timer = this.ports.timers.schedule(ms, { onTimer });
+      this.tasks.run(task, (value) => {
+        if (isLate) return;
+        timer.cancel();
+        done(value);
+      });
+    });
+    if (result instanceof TierError) throw result;
+    return result;
   }
 
   /** Waits until the broker's limit for this direction allows `bytes` more. */

@@ -1,4 +1,4 @@
-import { concatBytes } from "../base/bytes.js";
+import { assert } from "../base/assert.js";
 import type { TopicSettings } from "../config/settings.js";
 import { SAME_AS_TOTAL } from "../config/tiered-storage.js";
 import type { Partition } from "../replication/partition.js";
@@ -7,6 +7,7 @@ import type { Log } from "../storage/log.js";
 import type { LogRead, OffsetLookup } from "../storage/log-read.js";
 import type { RemoteLog } from "../storage/remote-log.js";
 import { FollowerRestart } from "./follower-restart.js";
+import { LeaderCheck } from "./leader-check.js";
 import { coverLeadingGap, producersAt, requireHistory, saveProducers } from "./local-history.js";
 import { LostSegments } from "./lost-segments.js";
 import type { MetadataTopic } from "./metadata-topic.js";
@@ -15,11 +16,13 @@ import type { ReadCache } from "./read-cache.js";
 import { RemoteDamage } from "./remote-indexes.js";
 import type { RemoteReader } from "./remote-reader.js";
 import { countedSizes, RemoteRetention } from "./remote-retention.js";
-import { batchesOf, logFolder } from "./saved/format.js";
+import { removeSegments } from "./removals.js";
 import type { StateWriter } from "./saved/state-writer.js";
+import { TieredState } from "./saved/tiered-state.js";
 import { SegmentCopier } from "./segment-copier.js";
-import { eventsOf, SegmentState } from "./segment-events.js";
+import { SegmentState } from "./segment-events.js";
 import { requireOwnSegments } from "./store-check.js";
+import type { StoredSegments } from "./stored-segments.js";
 import { attempt, inStore, type Task, TierError } from "./tasks.js";
 import type { TierContext } from "./tier-context.js";
 
@@ -30,6 +33,7 @@ export interface TierParts {
   readonly reader: RemoteReader;
   readonly cache: ReadCache;
   readonly states: StateWriter;
+  readonly stored: StoredSegments;
 }
 
 /** How much of a tiered log is in remote storage. */
@@ -52,12 +56,12 @@ export class TieredLog implements RemoteLog {
   private readonly parts: TierParts;
   private readonly copier: SegmentCopier;
   private readonly lost: LostSegments;
-  /** Offset below which this broker has found the local records in the store, as of `log.truncations`. */
-  private verified = { end: 0, truncations: 0 };
+  private readonly state: TieredState;
+  private readonly leaderCheck: LeaderCheck;
+  /** Offset below which this broker has found the local records in the store, as of `log.truncations` and a term. */
+  private verified = { end: 0, truncations: 0, term: null as string | null };
   /** The last reported reason why work failed; null if it succeeded since. */
   private problem: string | null = null;
-  /** Identifies the last state that this broker saved for a recovery. */
-  private saved = "";
   /** Whether the store is known to be the one that has this log's remote records. */
   private isStoreChecked = false;
 
@@ -68,6 +72,14 @@ export class TieredLog implements RemoteLog {
     this.values = values;
     this.copier = new SegmentCopier(parts.context, parts.metadata, partition, log);
     this.lost = new LostSegments(parts.context, parts.metadata, partition, log);
+    this.state = new TieredState(parts.context, parts.metadata, parts.states, partition, log);
+    this.leaderCheck = new LeaderCheck(parts, partition, log, (result) =>
+      this.report(result, "An elected replica does not lead yet, because remote storage may have more records."),
+    );
+  }
+
+  mayLead(): boolean {
+    return this.leaderCheck.mayLead();
   }
 
   private get isCopying(): boolean {
@@ -84,7 +96,9 @@ export class TieredLog implements RemoteLog {
   }
 
   private get verifiedEnd(): number {
-    return this.verified.truncations === this.log.truncations ? this.verified.end : 0;
+    const { end, truncations, term } = this.verified;
+    // After another term has begun, the store may be a replacement.
+    return truncations === this.log.truncations && term === this.parts.context.owner.term ? end : 0;
   }
 
   mayOffload(end: number, ageMs: () => number, laterBytes: number): boolean {
@@ -144,7 +158,7 @@ export class TieredLog implements RemoteLog {
    */
   *maintain(sinceMs: number): Task<boolean> {
     const { log, partition } = this;
-    const { metadata } = this.parts;
+    const { context, metadata } = this.parts;
     if (log.remote === this) requireHistory(log);
     if (log.remote === this && log.damage === null && !log.isTruncating) yield* coverLeadingGap(log);
     yield* metadata.catchUp(metadata.indexOf(log), sinceMs);
@@ -153,8 +167,8 @@ export class TieredLog implements RemoteLog {
     if (partition.isActiveLeader && log.remote === this) retention().advanceStart();
     const copies = yield* attempt(this.copy());
     // A recovery must not count on segments that are deleted next.
-    const saved = yield* attempt(this.save());
-    if (partition.isActiveLeader) yield* metadata.delete(retention().obsolete());
+    const saved = log.remote === this ? yield* attempt(this.state.save()) : null;
+    if (partition.isActiveLeader) yield* removeSegments(context, metadata, retention().obsolete());
     if (log.remote === this) yield* this.offload();
     // These errors are thrown last, because deletions make room in a full store.
     for (const result of [copies, saved]) if (result instanceof TierError) throw result;
@@ -177,26 +191,6 @@ export class TieredLog implements RemoteLog {
       copies++;
     }
     return copies;
-  }
-
-  /** Saves the leader's start, epochs and remote segments for a recovery, if they have changed. */
-  private *save(): Task {
-    const { log, partition } = this;
-    const { context, metadata, states } = this.parts;
-    if (context.owner.term === null && partition.isActiveLeader) yield* context.owner.confirm();
-    if (!partition.isActiveLeader || log.remote !== this) return;
-    const { leaderEpoch } = partition;
-    const { logStartOffset: start } = log;
-    const segments = metadata.segmentsOf(log);
-    const end = segments.coveredEnd(log, start);
-    if (end < log.localLogStartOffset) throw new TierError(`no remote segment has offset ${end}`);
-    const key = [context.owner.term, leaderEpoch, start, end, segments.byId.size, segments.deletedCount].join();
-    if (key === this.saved) return;
-    const first = { baseOffset: 0, leaderEpoch, timestamp: 0 };
-    const batches = concatBytes(batchesOf([...segments.byId.values()].flatMap(eventsOf), first, context.ports));
-    const epochs = log.epochs.entries.filter(({ startOffset }) => startOffset < end);
-    yield* states.save(logFolder(log), { leaderEpoch, start, end, epochs, batches });
-    this.saved = key;
   }
 
   /** Closes an old active segment without waiting for an append, which bounds the delay of its copy. */
@@ -231,9 +225,11 @@ export class TieredLog implements RemoteLog {
     const { log } = this;
     const { context, metadata } = this.parts;
     const { truncations } = log;
+    const { term } = context.owner;
     if (log.isTruncating || log.damage !== null) return;
     const { copiedEnd } = this;
-    this.verified = { end: Math.min(this.verifiedEnd, copiedEnd), truncations };
+    this.verified = { end: Math.min(this.verifiedEnd, copiedEnd), truncations, term };
+    assert(copiedEnd <= log.appendEndOffset, "a log's copied records must not end after the log");
     const from = Math.max(this.verified.end, log.localLogStartOffset);
     try {
       for (const { segment, from: start, to } of [...metadata.segmentsOf(log).spansFrom(log, from)]) {
@@ -245,7 +241,7 @@ export class TieredLog implements RemoteLog {
         // Any of these offsets may become the local start, where only a snapshot has the producers.
         for (const base of log.segments.baseOffsets().filter((each) => each > start && each <= to))
           if (log.snapshots.pathsOf(base).length === 0) saveProducers(log, yield* producersAt(log, base));
-        this.verified = { end: to, truncations };
+        this.verified = { end: to, truncations, term };
       }
     } finally {
       log.guard(() => log.removeOldSegments());

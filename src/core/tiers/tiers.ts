@@ -3,21 +3,28 @@ import { isInternalTopic } from "../metadata/coordinator-types.js";
 import type { Timer, TimerTask } from "../ports/index.js";
 import type { RemoteStore } from "../ports/remote-store.js";
 import type { Partition } from "../replication/partition.js";
-import type { TierManager } from "../replication/replica-manager.js";
+import type { StoredRange, TierManager } from "../replication/tiers/tier-manager.js";
+import type { Log } from "../storage/log.js";
 import { requireHistory } from "./local-history.js";
 import { MetadataTopic } from "./metadata-topic.js";
 import { OrphanCleaner } from "./orphan-cleaner.js";
 import { ReadCache } from "./read-cache.js";
 import { RemoteReader } from "./remote-reader.js";
+import { lastEpochOf } from "./remote-segments.js";
 import { StateSaver } from "./saved/state-saver.js";
 import { StateWriter } from "./saved/state-writer.js";
-import { requireClusterSegments } from "./store-check.js";
+import { isStored, requireClusterSegments } from "./store-check.js";
+import type { StoreExclusion } from "./store-membership.js";
+import { StoredSegments } from "./stored-segments.js";
 import { type Task, TierError } from "./tasks.js";
 import { TierContext, type TierHost } from "./tier-context.js";
 import { TieredLog, type TierParts } from "./tiered-log.js";
 
 /** Longest time that a broker's first start with tiered storage waits for the store, in ms. */
 const CHECK_MS = 5000;
+/** Longest time that `holdfast recover` waits for the store, in ms. */
+const FIND_MS = 20_000;
+const NO_RANGE: StoredRange = { from: 0, to: 0, lastEpoch: -1, problem: null };
 
 /** A broker's tiered storage (KIP-405; Kafka: RemoteLogManager). It schedules the work of its tiered replicas. */
 export class Tiers implements TierManager, TimerTask {
@@ -41,7 +48,9 @@ export class Tiers implements TierManager, TimerTask {
     context.owner.checkUnrecordedStore = () => requireClusterSegments(context, metadata);
     const reader = new RemoteReader(context, metadata);
     const states = new StateWriter(context);
-    this.parts = { context, metadata, reader, states, cache: new ReadCache(context, reader) };
+    const stored = new StoredSegments(context, metadata, states);
+    context.owner.membership.permit.load();
+    this.parts = { context, metadata, reader, states, stored, cache: new ReadCache(context, reader) };
     this.saver = new StateSaver(context, states);
     this.orphans = new OrphanCleaner(context, metadata);
   }
@@ -91,8 +100,9 @@ export class Tiers implements TierManager, TimerTask {
   }
 
   configure(partition: Partition): void {
-    const { host, owner } = this.parts.context;
+    const { host, owner, deletedTopics } = this.parts.context;
     const { log, topic } = partition;
+    deletedTopics.note();
     if (log === null) return;
     owner.isClusterNew ||= this.parts.metadata.topic === undefined;
     const values = host.configs.valuesOf(topic, host.replicas.image);
@@ -113,6 +123,39 @@ export class Tiers implements TierManager, TimerTask {
     if (isTiered && this.parts.metadata.topic === undefined) host.createInternalTopic(REMOTE_METADATA_TOPIC);
   }
 
+  get exclusion(): StoreExclusion | null {
+    return this.parts.context.owner.membership.exclusion;
+  }
+
+  findStored(logs: readonly Log[], done: (ranges: ReadonlyMap<Log, StoredRange>) => void): void {
+    const { context, metadata } = this.parts;
+    const ranges = new Map<Log, StoredRange>();
+    const tiered = metadata.topic === undefined ? [] : logs.filter(({ remote }) => remote !== null);
+    if (tiered.length === 0) done(ranges);
+    for (const log of tiered) {
+      context.tasks.run(context.within(FIND_MS, this.storedRange(log)), (result) => {
+        ranges.set(log, result instanceof TierError ? { ...NO_RANGE, problem: result.message } : result);
+        if (ranges.size === tiered.length) done(ranges);
+      });
+    }
+  }
+
+  private *storedRange(log: Log): Task<StoredRange> {
+    const { context, stored } = this.parts;
+    const { start, segments } = yield* stored.find(log, true);
+    const lowest = segments.reduce((min, { startOffset }) => Math.min(min, startOffset), Number.POSITIVE_INFINITY);
+    for (const segment of segments) {
+      if (segment.sizeBytes === 0 || (yield* isStored(context.store, segment)))
+        return {
+          from: Math.max(start, lowest),
+          to: segment.endOffset + 1,
+          lastEpoch: lastEpochOf(segment),
+          problem: null,
+        };
+    }
+    return NO_RANGE;
+  }
+
   private schedule(): void {
     const { ports, settings, tasks } = this.parts.context;
     if (!tasks.isStopped)
@@ -125,6 +168,7 @@ export class Tiers implements TierManager, TimerTask {
     this.schedule();
     this.roundMs = context.ports.clock.monotonicMs();
     cache.dropIdle();
+    context.deletedTopics.note();
     for (const id of replicas.image.cluster.brokers.keys()) context.links.closeIfGone(id, replicas.image);
     for (const partition of this.logs.keys())
       if (partition.isRemoved || !partition.isUsable) this.logs.delete(partition);

@@ -1,5 +1,5 @@
 import type { Log } from "../../core/storage/log.js";
-import { FollowerRestart } from "../../core/tiers/follower-restart.js";
+import { LogRestart } from "../../core/tiers/log-restart.js";
 import { RemoteReader } from "../../core/tiers/remote-reader.js";
 import { RemoteRetention } from "../../core/tiers/remote-retention.js";
 import type { Task } from "../../core/tiers/tasks.js";
@@ -68,7 +68,7 @@ export const REMOTE_SNAPSHOT_SKIPPED: PlantedBug = {
   focus: tiered(
     again(10_000, (atMs) => [fault(atMs, "crash", { target: "follower", durationMs: 8000 })], { producers: 3 }),
   ),
-  plant: () => replaceMethod(FollowerRestart, "restoreProducers", () => () => {}),
+  plant: () => replaceMethod(LogRestart, "restoreProducers", () => () => {}),
 };
 
 /** KAFKA-20732. */

@@ -222,4 +222,11 @@ export const brokerTieredStorage = [
     "Maximum bytes per partition kept on the broker's local disk; -2 means the value of log.retention.bytes.",
     { min: -2, updateMode: "cluster-wide" },
   ),
+  text(
+    "holdfast.remote.store.takeover",
+    null,
+    "low",
+    "A token with which a cluster that has moved to other disks takes over its remote store. `holdfast recover --take-over-store` sets and removes it.",
+    { updateMode: "cluster-wide" },
+  ),
 ] as const;

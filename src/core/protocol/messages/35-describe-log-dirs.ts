@@ -22,6 +22,8 @@ export const DescribeLogDirsRequest = message("DescribeLogDirsRequest", "1-5", "
   stopCheck: struct("2+", { nullable: "2+", default: null, tag: 10_001, ignorable: true }).of({
     allowsDowntime: bool("2+"),
   }),
+  /** Whether `health` also has the requested replicas' offsets in remote storage. */
+  includeRemote: bool("2+", { tag: 10_002, ignorable: true }),
 });
 export type DescribeLogDirsRequest = Value<typeof DescribeLogDirsRequest>;
 
@@ -67,6 +69,12 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
         isIrreparable: bool("2+"),
         isCorrectable: bool("2+", { tag: 0 }),
       }),
+      remote: struct("2+", { nullable: "2+", default: null, tag: 0 }).of({
+        from: int64("2+"),
+        to: int64("2+"),
+        lastEpoch: int32("2+"),
+        problem: string("2+", { nullable: "2+", default: null }),
+      }),
     }),
     setAside: array("2+").of({
       path: string("2+"),
@@ -95,6 +103,11 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
       fullDirectories: array("2+").of("string"),
       /** Whether there are topics that the client may not describe. */
       hidesTopics: bool("2+", { tag: 0 }),
+    }),
+    /** Why the broker may not change the remote store. */
+    storeExclusion: struct("2+", { nullable: "2+", default: null, tag: 10 }).of({
+      problem: string("2+"),
+      takeoverToken: string("2+"),
     }),
   }),
   stopObstacles: array("2+", { nullable: "2+", default: null, tag: 10_001 }).of("string"),

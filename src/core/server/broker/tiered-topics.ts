@@ -2,7 +2,8 @@ import type { MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
 import { describeTieredTopics } from "../../metadata/tiered-topics.js";
 import { DiskError, type Ports } from "../../ports/index.js";
-import type { ReplicaManager, TierManager } from "../../replication/replica-manager.js";
+import type { ReplicaManager } from "../../replication/replica-manager.js";
+import type { TierManager } from "../../replication/tiers/tier-manager.js";
 import type { LogManager } from "../../storage/log-manager.js";
 
 // Without tiered storage, loading a log raises its start offset to the first local segment. A tiered

@@ -3,6 +3,8 @@ import type { Input } from "../../protocol/schema.js";
 import type { RaftNode } from "../../raft/raft-node.js";
 import type { Partition } from "../../replication/partition.js";
 import type { ReplicaManager } from "../../replication/replica-manager.js";
+import type { StoredRange } from "../../replication/tiers/tier-manager.js";
+import type { Log } from "../../storage/log.js";
 
 type Health = NonNullable<Input<typeof DescribeLogDirsResponse>["health"]>;
 type ReplicaHealth = NonNullable<Health["replicas"]>[number];
@@ -13,6 +15,7 @@ export function brokerHealth(
   raft: RaftNode,
   isRequested: (topic: string, index: number) => boolean,
   hidesTopics: boolean,
+  remote: ReadonlyMap<Log, StoredRange> = new Map(),
 ): Health {
   const { logs, controller, config } = replicas.options;
   const { holesRepaired, logsRefetched, indexesRebuilt } = logs.context.repairStats;
@@ -23,7 +26,8 @@ export function brokerHealth(
         isRequested(topic, index) || (log !== null && (log.damage !== null || log.holes.all.length > 0)),
     );
   return {
-    replicas: listed.map(replicaHealth),
+    replicas: listed.map((each) => ({ ...replicaHealth(each), remote: (each.log && remote.get(each.log)) ?? null })),
+    storeExclusion: replicas.tiers?.exclusion ?? null,
     setAside: logs.setAsideData,
     holesRepaired,
     logsRefetched,

@@ -2,6 +2,7 @@ import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describe-log-dirs.js";
 import type { Input } from "../../protocol/schema.js";
+import type { StoredRange } from "../../replication/tiers/tier-manager.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import type { Log } from "../../storage/log.js";
 import { isAuthorized } from "../front/access.js";
@@ -49,12 +50,25 @@ export const describeLogDirs = handler({
     const mayDescribe = (topic: string): boolean => isAuthorized(request, scope, API_RULES.Metadata.topic, topic);
     const hidesTopics = (): boolean =>
       scope.authorizer !== null && ![...scope.image.topics.byName.keys()].every(mayDescribe);
-    const health = request.body.includeHealth ? brokerHealth(replicas, scope.raft, isRequested, hidesTopics()) : null;
-    const respond = (stopObstacles: readonly string[] | null): void =>
-      request.respond({ errorCode: ErrorCode.NONE, results, health, stopObstacles });
-    const { stopCheck } = request.body;
-    if (stopCheck === null) respond(null);
-    else
-      scope.services.stopChecks.ask(scope, { nodeId: null, ...stopCheck, mayDescribe }, request.wrapCallback(respond));
+    const { includeHealth, includeRemote, stopCheck } = request.body;
+    const finish = (remote?: ReadonlyMap<Log, StoredRange>): void => {
+      const health = includeHealth ? brokerHealth(replicas, scope.raft, isRequested, hidesTopics(), remote) : null;
+      const respond = (stopObstacles: readonly string[] | null): void =>
+        request.respond({ errorCode: ErrorCode.NONE, results, health, stopObstacles });
+      if (stopCheck === null) respond(null);
+      else
+        scope.services.stopChecks.ask(
+          scope,
+          { nodeId: null, ...stopCheck, mayDescribe },
+          request.wrapCallback(respond),
+        );
+    };
+    if (!includeRemote || replicas.tiers === null) finish();
+    else {
+      const logs = replicas
+        .partitions()
+        .flatMap(({ topic, index, log }) => (log && isRequested(topic, index) ? log : []));
+      replicas.tiers.findStored(logs, request.wrapCallback(finish));
+    }
   },
 });

@@ -3,7 +3,7 @@ import type { Compression, Digest } from "../../ports/index.js";
 import { decode, encode } from "../../protocol/codec.js";
 import { ProtocolError } from "../../protocol/protocol-error.js";
 import { buildBatch, type RecordInput } from "../../protocol/records/builder.js";
-import { array, bytes, int32, int64, message, uuid, type Value } from "../../protocol/schema.js";
+import { array, bytes, type Input, int32, int64, message, string, uuid, type Value } from "../../protocol/schema.js";
 import { asciiBytes, asciiText } from "../../storage/files/checkpoint-file.js";
 
 // The objects that brokers keep next to the remote segments, so that a lost cluster can be recovered:
@@ -14,6 +14,7 @@ import { asciiBytes, asciiText } from "../../storage/files/checkpoint-file.js";
 //   holdfast/CLUSTER/brokers/ID                       `BrokerReport`
 //   holdfast/CLUSTER/metadata/VERSION                 `SavedState`
 //   holdfast/CLUSTER/logs/TOPIC_ID-PARTITION/VERSION  `SavedState`
+//   holdfast/CLUSTER/superseded/…                     copies of versions that had more than their successors
 //   holdfast/CLUSTER/recovery                         the state from which the cluster began
 
 export const OWNERS = "holdfast/owners";
@@ -41,6 +42,11 @@ const Report = message("BrokerReport", "0", "0+", {
     start: int64("0+"),
     end: int64("0+"),
   }),
+  /** The fields of the broker's `Permit`; 0 if it has none. */
+  claim: int32("0+", { tag: 0 }),
+  sequence: int64("0+", { tag: 1 }),
+  /** Incarnation ids of the brokers that are registered in its cluster. */
+  incarnations: array("0+", { tag: 2 }).of("uuid"),
 });
 /** The offsets of a broker's replicas. It also shows that the broker was running. */
 export type BrokerReport = Value<typeof Report>;
@@ -54,10 +60,34 @@ const State = message("SavedState", "0", "0+", {
   epochs: array("0+").of({ epoch: int32("0+"), startOffset: int64("0+") }),
   /** Metadata records, an internal topic's records, or the events of a tiered log's remote segments. */
   batches: bytes("0+"),
+  /** Number of the writer's claim, and the epoch of its metadata image; 0 if unknown. */
+  claim: int32("0+", { tag: 0 }),
+  metadataEpoch: int32("0+", { tag: 1 }),
 });
-export type SavedState = Value<typeof State>;
+type Origin = "claim" | "metadataEpoch";
+export type SavedState = Omit<Value<typeof State>, Origin> & Partial<Pick<Value<typeof State>, Origin>>;
 
-export function encodeReport(digest: Digest, report: BrokerReport): Uint8Array {
+const PermitFile = message("Permit", "0", "0+", {
+  /** `DiskFile.identity` of the file itself. A copy has another identity. */
+  identity: string("0+"),
+  /** Number of the claim under which the broker may change the store. */
+  claim: int32("0+"),
+  /** Rises before each report, so that an older state of the disk is behind the store. */
+  sequence: int64("0+"),
+});
+/** A broker's proof, on its own disk, that it belongs to the store's owner. */
+export type Permit = Value<typeof PermitFile>;
+
+export function encodePermit(digest: Digest, permit: Permit): Uint8Array {
+  return seal(digest, encode(PermitFile, 0, permit));
+}
+
+/** Returns null if the file is damaged. */
+export function decodePermit(digest: Digest, file: Uint8Array): Permit | null {
+  return unseal(digest, file, () => decode(PermitFile, 0, file, CRC_BYTES));
+}
+
+export function encodeReport(digest: Digest, report: Input<typeof Report>): Uint8Array {
   return seal(digest, encode(Report, 0, report));
 }
 
@@ -116,7 +146,15 @@ export function newestClaim(listed: readonly string[]): string | null {
 }
 
 export function nextClaim(previous: string | null): string {
-  return `${OWNERS}/${padded(Number(previous?.slice(OWNERS.length + 1) ?? 0) + 1)}`;
+  return claimName(previous === null ? 1 : claimNumber(previous) + 1);
+}
+
+export function claimName(number: number): string {
+  return `${OWNERS}/${padded(number)}`;
+}
+
+export function claimNumber(name: string): number {
+  return Number(name.slice(OWNERS.length + 1));
 }
 
 /** The id of a cluster or an instance that owns the store, and since when, in ms since 1970. */

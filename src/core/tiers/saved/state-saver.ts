@@ -1,12 +1,13 @@
 import type { MetadataImage } from "../../metadata/image.js";
 import { MAX_BATCH_BYTES } from "../../raft/raft-log.js";
 import type { Partition } from "../../replication/partition.js";
+import { removeState } from "../removals.js";
 import { attempt, type Task, TierError } from "../tasks.js";
 import type { TierContext } from "../tier-context.js";
 import { encodeReport, parseVersion, versionsIn } from "./format.js";
 import { InternalLog, SAVED_TOPICS } from "./internal-log.js";
 import { encodePortableMetadata } from "./portable-metadata.js";
-import type { StateWriter } from "./state-writer.js";
+import { METADATA_FOLDER, type StateWriter } from "./state-writer.js";
 
 const IMAGE_PARTS = [
   "features",
@@ -63,12 +64,19 @@ export class StateSaver {
   }
 
   private *report(): Task {
-    const { ports, settings, host } = this.context;
+    const { ports, settings, host, owner } = this.context;
+    yield* owner.confirm();
+    const member = yield* owner.membership.renew();
     const logs = host.replicas.partitions().flatMap(({ log, topicId, index: partition, leaderEpoch }) => {
       return log === null ? [] : { topicId, partition, leaderEpoch, start: log.logStartOffset, end: log.highWatermark };
     });
     const intervalMs = Math.min(settings.number("remote.log.manager.task.interval.ms"), Number.MAX_SAFE_INTEGER);
-    const report = encodeReport(ports.digest, { savedAt: Math.round(ports.clock.wallMs()), intervalMs, logs });
+    const report = encodeReport(ports.digest, {
+      savedAt: Math.round(ports.clock.wallMs()),
+      intervalMs,
+      logs,
+      ...member,
+    });
     yield* this.writer.put(`brokers/${host.replicas.nodeId}`, report);
   }
 
@@ -106,7 +114,7 @@ export class StateSaver {
     const unfenced = [...replicas.image.cluster.brokers.values()].filter(({ fenced }) => !fenced);
     // Without a controller, the image may be older than the one that another broker has saved.
     if (Math.min(...unfenced.map(({ id }) => id)) !== replicas.nodeId || !replicas.options.hasController()) return;
-    const [newest] = versionsIn(yield* writer.list("metadata"));
+    const [newest] = versionsIn(yield* writer.list(METADATA_FOLDER));
     const { image } = replicas;
     let { metadata } = this;
     if (
@@ -117,20 +125,26 @@ export class StateSaver {
       const batches = encodePortableMetadata(image, context.ports, true);
       if (batches.length > MAX_BATCH_BYTES)
         throw new TierError(`the metadata has ${batches.length} bytes, but a recovery can write ${MAX_BATCH_BYTES}`);
-      const version = yield* writer.save("metadata", { leaderEpoch: 0, start: 0, end: 0, epochs: [], batches });
+      const version = yield* writer.save(METADATA_FOLDER, { leaderEpoch: 0, start: 0, end: 0, epochs: [], batches });
       metadata = { image, version, rounds: 0 };
       this.metadata = metadata;
     }
     // The sweeps are repeated at doubling intervals, because a deleted topic's last write may arrive late.
-    if (Number.isInteger(Math.log2(++metadata.rounds))) yield* this.sweep(image);
+    if (Number.isInteger(Math.log2(++metadata.rounds))) yield* this.sweep();
   }
 
-  /** Removes the states of deleted topics. A topic that is missing from `image` may also be newer than the image. */
-  private *sweep(image: MetadataImage): Task {
-    for (const name of yield* this.writer.list("logs")) {
+  /** Removes the states of deleted topics. */
+  private *sweep(): Task {
+    const { writer, context } = this;
+    for (const name of yield* writer.list("logs")) {
+      const topicId = name.slice(0, TOPIC_ID_LENGTH);
       const offset = parseVersion(name.slice(name.indexOf("/") + 1).replace(/\.tmp$/, ""))?.metadataOffset;
-      if (offset !== undefined && offset <= image.offset && !image.topics.byId.has(name.slice(0, TOPIC_ID_LENGTH)))
-        yield* this.writer.remove(`logs/${name}`);
+      if (offset === undefined || context.host.replicas.image.topics.byId.has(topicId)) continue;
+      const state = yield* writer.read(`logs/${name}`);
+      const existed =
+        state !== null && writer.isFormerOwners(state) ? null : { offset, epoch: state?.metadataEpoch ?? 0 };
+      if (context.deletedTopics.fateOf(topicId, existed) === "deleted")
+        yield* removeState(context, `logs/${name}`, { kind: "topic deleted", topicId, existed });
     }
   }
 }

@@ -1,6 +1,19 @@
+import { assert } from "../../base/assert.js";
+import { REBUILD_EPOCHS } from "../deleted-topics.js";
+import { removeState } from "../removals.js";
 import { inStore, type Task } from "../tasks.js";
 import type { TierContext } from "../tier-context.js";
-import { clusterFolder, encodeState, parseVersion, type SavedState, versionName, versionsIn } from "./format.js";
+import {
+  clusterFolder,
+  decodeState,
+  encodeState,
+  parseVersion,
+  type SavedState,
+  versionName,
+  versionsIn,
+} from "./format.js";
+
+export const METADATA_FOLDER = "metadata";
 
 /**
  * Writes to this cluster's folder in the store. A state never replaces an object, because a former
@@ -10,6 +23,8 @@ export class StateWriter {
   private readonly context: TierContext;
   private readonly root: string;
   private sequence = 0;
+  /** For each folder, the version that this broker saved last, and its end. */
+  private readonly written = new Map<string, { readonly name: string; readonly end: number }>();
 
   constructor(context: TierContext) {
     this.context = context;
@@ -17,17 +32,70 @@ export class StateWriter {
   }
 
   /** Adds a version to a folder, and keeps the previous one in case of damage. Returns the new version's name. */
-  *save(folder: string, state: Omit<SavedState, "savedAt">): Task<string> {
-    const { ports, host } = this.context;
-    const object = encodeState(ports.digest, { ...state, savedAt: Math.round(ports.clock.wallMs()) });
-    const { offset } = host.replicas.image;
+  *save(folder: string, contents: Omit<SavedState, "savedAt">): Task<string> {
+    const { context } = this;
+    const { ports, host, owner } = context;
+    assert(contents.start <= contents.end, `the state of ${folder} must not end before its start`);
+    const { offset, epoch: metadataEpoch } = host.replicas.image;
+    yield* owner.confirm();
+    const state = {
+      ...contents,
+      savedAt: Math.round(ports.clock.wallMs()),
+      claim: owner.membership.claim,
+      metadataEpoch,
+    };
     const listed = yield* this.list(folder);
     const [previous = ""] = versionsIn(listed);
     this.sequence = Math.max(this.sequence, parseVersion(previous)?.sequence ?? 0) + 1;
     const name = versionName(state.leaderEpoch, this.sequence, offset);
-    yield* this.put(`${folder}/${name}`, object);
-    for (const old of listed) if (old !== previous && old < name) yield* this.remove(`${folder}/${old}`);
+    yield* this.put(`${folder}/${name}`, encodeState(ports.digest, state));
+    const own = this.written.get(folder);
+    if (own?.name !== previous || own.end > state.end)
+      for (const old of versionsIn(listed)) yield* this.preserve(folder, old, name, state);
+    this.written.set(folder, { name, end: state.end });
+    const kept = [previous, name];
+    for (const version of listed)
+      if (version !== previous && version < name)
+        yield* removeState(context, `${folder}/${version}`, { kind: "outdated", version, kept });
     return name;
+  }
+
+  /** Copies a version to `superseded/` if it may have more than the new one, as after an unclean election. */
+  private *preserve(folder: string, version: string, successor: string, state: Required<SavedState>): Task {
+    const { context } = this;
+    const name = `${folder}/${version}`;
+    const old = yield* this.read(name);
+    if (old === null) return;
+    const isForeign = this.isFormerOwners(old);
+    const isOtherHistory = isForeign || state.metadataEpoch - (old.metadataEpoch ?? 0) >= REBUILD_EPOCHS;
+    const hasMore = folder === METADATA_FOLDER ? isOtherHistory : old.end > state.end;
+    if (!(version > successor ? isForeign : hasMore)) return;
+    const copy = `superseded/${name}`;
+    yield* this.put(copy, encodeState(context.ports.digest, old));
+    context.logger.warn("A saved state may have more than its successor, so a copy of it is kept.", { copy });
+    // The former owner's leader epochs may be higher, and would hide the new versions.
+    if (version > successor) yield* removeState(context, name, { kind: "superseded", claim: old.claim ?? 0, copy });
+  }
+
+  /** Returns whether a state was saved before this cluster took over the store. */
+  isFormerOwners({ claim = 0 }: SavedState): boolean {
+    return Math.max(1, claim) < this.context.owner.membership.claim;
+  }
+
+  /** Returns the newest intact version in a folder, or null. */
+  *newest(folder: string): Task<SavedState | null> {
+    for (const version of versionsIn(yield* this.list(folder))) {
+      const state = yield* this.read(`${folder}/${version}`);
+      if (state !== null) return state;
+    }
+    return null;
+  }
+
+  /** Returns null if the state is missing or damaged. */
+  *read(name: string): Task<SavedState | null> {
+    const { store, ports } = this.context;
+    const object = yield* inStore<Uint8Array | null>((done) => store.objects.get(`${this.root}/${name}`, done));
+    return object && decodeState(ports.digest, object);
   }
 
   list(folder: string): Task<readonly string[]> {
@@ -36,9 +104,5 @@ export class StateWriter {
 
   put(name: string, object: Uint8Array): Task {
     return this.context.change((done) => this.context.store.objects.put(`${this.root}/${name}`, object, done));
-  }
-
-  remove(name: string): Task {
-    return this.context.change((done) => this.context.store.objects.remove(`${this.root}/${name}`, done));
   }
 }

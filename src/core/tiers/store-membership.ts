@@ -1,0 +1,109 @@
+import type { Ports } from "../ports/index.js";
+import type { RemoteStore } from "../ports/remote-store.js";
+import type { ReplicaManager } from "../replication/replica-manager.js";
+import { type BrokerReport, clusterFolder, decodeReport } from "./saved/format.js";
+import { StorePermit } from "./store-permit.js";
+import { inStore, type Task, TierError } from "./tasks.js";
+
+/** Limit of the time for which the owner must be silent before a takeover, in ms. */
+const MAX_SILENCE_MS = 300_000;
+
+/** Why a broker may not change the store. */
+export interface StoreExclusion {
+  readonly problem: string;
+  /** Value of `holdfast.remote.store.takeover` that ends the exclusion; empty while the owner may be running. */
+  readonly takeoverToken: string;
+}
+
+/**
+ * Tells the brokers of the store's owner from those of a copy, which has the same ids. A broker is a member if
+ * it has a current permit, or if a member has reported its incarnation id, which a copy does not inherit.
+ */
+export class StoreMembership {
+  readonly permit: StorePermit;
+  /** Number of the claim under which this process may change the store; 0 if there is none. */
+  claim = 0;
+  /** null unless the last check has excluded this broker. */
+  exclusion: StoreExclusion | null = null;
+  private readonly store: RemoteStore;
+  private readonly ports: Ports;
+  private readonly replicas: ReplicaManager;
+  /** Sequence number of this broker's report in the store, when it was admitted. */
+  private reportedSequence = 0;
+  /** Identifies the reports that were read last, and since when they are unchanged, in monotonic ms. */
+  private watched = { times: "", sinceMs: 0 };
+
+  constructor(store: RemoteStore, ports: Ports, replicas: ReplicaManager) {
+    this.store = store;
+    this.ports = ports;
+    this.replicas = replicas;
+    this.permit = new StorePermit(ports, replicas.options.logs);
+  }
+
+  /** Returns why this broker may not change a store whose newest claim is `newest`, or null. Throws TierError. */
+  *check(newest: number): Task<StoreExclusion | null> {
+    if (this.claim >= newest) return null;
+    const { permit, replicas } = this;
+    const reports = yield* this.readReports();
+    const self = replicas.image.cluster.brokers.get(replicas.nodeId);
+    if (self?.epoch !== replicas.options.controller.brokerEpoch) throw new TierError("the broker is not registered");
+    const members = [...reports.values()].filter(({ claim }) => claim > 0);
+    this.reportedSequence = reports.get(replicas.nodeId)?.sequence ?? 0;
+    const witness = members.find(
+      ({ claim, incarnations }) => claim >= newest && incarnations.includes(self.incarnationId),
+    );
+    const flaw = this.flawOfPermit(newest, members.length > 0);
+    if (flaw === null || witness !== undefined) this.admit(Math.max(newest, permit.claim, witness?.claim ?? 0));
+    if (this.claim >= newest) return null;
+    const problem =
+      `${flaw}, and no broker that owns ${this.store.location} has confirmed it as part of its cluster yet. ` +
+      "Nothing is uploaded or deleted. If the cluster has moved to other disks, run `holdfast recover --take-over-store`";
+    this.exclusion = { problem, takeoverToken: this.tokenFor(self.incarnationId, [...reports.values()]) };
+    return this.exclusion;
+  }
+
+  /** Returns why the broker's own disks do not prove that it is a member, or null if they do. */
+  flawOfPermit(newest: number, hasMembers: boolean): string | null {
+    const { isCopy, claim, sequence } = this.permit;
+    const broker = `broker ${this.replicas.nodeId}`;
+    if (isCopy) return `${broker} runs on a copy of its directories`;
+    if (claim === 0) return hasMembers ? `${broker} has new directories` : null;
+    if (claim < newest) return `the store was taken over since ${broker} last used it`;
+    return sequence < this.reportedSequence ? `${broker} has an older state of its disks than the store knows` : null;
+  }
+
+  admit(claim: number): void {
+    this.claim = Math.max(this.claim, claim);
+    this.exclusion = null;
+  }
+
+  /** Renews the permit of a member. Returns its fields for the next report. */
+  *renew(): Task<Pick<BrokerReport, "claim" | "sequence" | "incarnations">> {
+    const { permit, replicas } = this;
+    yield* permit.renew(this.claim, Math.max(permit.sequence, this.reportedSequence) + 1);
+    const incarnations = [...replicas.image.cluster.brokers.values()].map(({ incarnationId }) => incarnationId);
+    return { claim: permit.claim, sequence: permit.sequence, incarnations };
+  }
+
+  /** A token is valid only for this process, and only until the owner writes again. */
+  private tokenFor(incarnationId: string, reports: readonly BrokerReport[]): string {
+    const nowMs = this.ports.clock.monotonicMs();
+    const times = reports.map(({ savedAt }) => savedAt).join();
+    if (times !== this.watched.times) this.watched = { times, sinceMs: nowMs };
+    const silenceMs = Math.min(Math.max(0, ...reports.map(({ intervalMs }) => 2 * intervalMs)), MAX_SILENCE_MS);
+    return nowMs - this.watched.sinceMs < silenceMs ? "" : `${incarnationId}.${Math.round(this.watched.sinceMs)}`;
+  }
+
+  private *readReports(): Task<Map<number, BrokerReport>> {
+    const { objects } = this.store;
+    const folder = `${clusterFolder(this.replicas.options.logs.clusterId)}/brokers`;
+    const reports = new Map<number, BrokerReport>();
+    const names = yield* inStore<readonly string[]>((done) => objects.list(folder, done));
+    for (const name of names.filter((each) => /^\d+$/.test(each)).sort()) {
+      const object = yield* inStore<Uint8Array | null>((done) => objects.get(`${folder}/${name}`, done));
+      const report = object && decodeReport(this.ports.digest, object);
+      if (report !== null) reports.set(Number(name), report);
+    }
+    return reports;
+  }
+}

@@ -1,0 +1,76 @@
+import type { Log } from "../storage/log.js";
+import type { MetadataTopic } from "./metadata-topic.js";
+import { lastEpochOf, type RemoteSegment } from "./remote-segments.js";
+import { logFolder, type SavedState } from "./saved/format.js";
+import type { StateWriter } from "./saved/state-writer.js";
+import { finishedIn } from "./saved/tiered-state.js";
+import { SegmentState } from "./segment-events.js";
+import { attempt, type Task, TierError, wait } from "./tasks.js";
+import type { TierContext } from "./tier-context.js";
+
+/** Number of saved states that are read at a time. */
+const PARALLEL_READS = 16;
+/** Longest wait for the store if `__remote_log_metadata` may answer in its place, in ms. */
+const OPTIONAL_WAIT_MS = 3000;
+
+/** The finished segments of a partition, whatever its replicas know. */
+export interface StoredLog {
+  /** The last log start offset that a leader has saved; 0 if unknown. */
+  readonly start: number;
+  /** Newest first, by last leader epoch and then by end offset. */
+  readonly segments: readonly RemoteSegment[];
+}
+
+/**
+ * Finds a partition's segments in both of their indexes. `__remote_log_metadata` may have lost records together
+ * with the partition, and the saved state may lack the last uploads.
+ */
+export class StoredSegments {
+  private readonly context: TierContext;
+  private readonly metadata: MetadataTopic;
+  private readonly states: StateWriter;
+  private reading = 0;
+  private readonly waiting: (() => void)[] = [];
+
+  constructor(context: TierContext, metadata: MetadataTopic, states: StateWriter) {
+    this.context = context;
+    this.metadata = metadata;
+    this.states = states;
+  }
+
+  /** Throws TierError if neither index can be read, or if the saved state is required and cannot be read. */
+  *find(log: Log, requiresSaved: boolean): Task<StoredLog> {
+    const { context, metadata } = this;
+    const read = this.readSaved(log);
+    const result = requiresSaved ? yield* read : yield* attempt(context.within(OPTIONAL_WAIT_MS, read));
+    const indexError = yield* attempt(metadata.catchUp(metadata.indexOf(log)));
+    if (result instanceof TierError && indexError instanceof TierError) throw result;
+    const saved = result instanceof TierError ? null : result;
+    const { byId, deletedIds } = metadata.segmentsOf(log);
+    const all = new Map(byId);
+    for (const segment of saved === null ? [] : finishedIn(log, saved, context.ports))
+      if (!deletedIds.has(segment.id) && (byId.get(segment.id)?.state ?? 0) === SegmentState.COPY_STARTED)
+        all.set(segment.id, segment);
+    const start = saved?.start ?? 0;
+    const segments = [...all.values()]
+      .filter(({ state, endOffset }) => state === SegmentState.COPY_FINISHED && endOffset >= start)
+      .sort((a, b) => lastEpochOf(b) - lastEpochOf(a) || b.endOffset - a.endOffset);
+    return { start, segments };
+  }
+
+  private *readSaved(log: Log): Task<SavedState | null> {
+    const { owner } = this.context;
+    // The original may have gone on in the same leader epochs as its copy, with other records.
+    if (owner.membership.permit.isCopy) return null;
+    if (this.reading < PARALLEL_READS) this.reading++;
+    else yield* wait((done) => this.waiting.push(done));
+    try {
+      yield* owner.confirmReading();
+      return yield* this.states.newest(logFolder(log));
+    } finally {
+      const next = this.waiting.shift();
+      if (next === undefined) this.reading--;
+      else this.context.ports.timers.schedule(0, { onTimer: next });
+    }
+  }
+}

@@ -1,0 +1,169 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { readNode } from "../../src/core/server/recovery/node-contents.js";
+import { followSurvivor, rebuildFrom } from "../../src/core/server/recovery/quorum-rebuild.js";
+import { PER_SEGMENT, ROUND_MS, TIERED, TieredCluster } from "./tiered-cluster.js";
+
+function leads(cluster: TieredCluster): boolean {
+  return cluster.running().some((id) => cluster.node(id).replicas?.partition("t", 0)?.isLeader === true);
+}
+
+function upload(cluster: TieredCluster, end: number): void {
+  cluster.produce(end + 5 - cluster.written.length);
+  cluster.untilOffloaded(end);
+  cluster.run(2 * ROUND_MS);
+}
+
+/** Asserts that the log has exactly the uploaded records, and that new ones follow them on all replicas. */
+function assertContinuesAt(cluster: TieredCluster, end: number, start = 0): void {
+  cluster.until(() => leads(cluster), 30_000, "t has a leader");
+  cluster.until(() => cluster.partition().isr.length === cluster.partition().replicas.length, 30_000, "t is in sync");
+  cluster.written.length = end;
+  assert.equal(cluster.offsetFor(-1), end);
+  cluster.assertReadable(start);
+  cluster.produce(PER_SEGMENT + 1, { label: "new" });
+  for (const id of cluster.partition().replicas) {
+    cluster.untilOffloaded(end + PER_SEGMENT, id);
+    cluster.assertReadable(start, id);
+  }
+}
+
+function rebuildQuorum(cluster: TieredCluster, survivor: number, voters = cluster.ids): void {
+  for (const id of cluster.ids) {
+    const files = { id, directories: ["/data"], metadataDirectory: "/data", config: null };
+    if (id !== survivor && voters.includes(id)) {
+      cluster.disk(id).wipe();
+      cluster.format(id, new Map());
+    }
+    cluster.prepare(id, (ports) =>
+      id === survivor ? rebuildFrom(ports, readNode(ports, files)) : followSurvivor(ports, files),
+    );
+  }
+  cluster.startAll();
+  cluster.untilReady(30_000);
+}
+
+function electUnclean(cluster: TieredCluster): void {
+  cluster.run(3000);
+  const body = { electionType: 1, topicPartitions: null, timeoutMs: 5000 };
+  cluster.tryRequest(cluster.brokerIds[0], Apis.ElectLeaders, 2, body, 10_000);
+  cluster.request(cluster.brokerIds[0], Apis.ElectLeaders, 2, body);
+}
+
+/** Returns a cluster in which broker 3, the only replica of t, has lost its disk and is stopped. */
+function withLostReplica(prepare = (_: TieredCluster): void => {}): TieredCluster {
+  const cluster = new TieredCluster({ nodes: 3 });
+  cluster.createTopic(TIERED, [3]);
+  upload(cluster, 30);
+  prepare(cluster);
+  cluster.kill(3);
+  cluster.disk(3).wipe();
+  return cluster;
+}
+
+test("a partition that has lost its only replica continues after its remote segments", () => {
+  const cluster = withLostReplica((before) => {
+    before.deleteRecords(13);
+    before.run(2 * ROUND_MS);
+  });
+  cluster.restart(3);
+  assertContinuesAt(cluster, 30, 13);
+});
+
+test("a partition whose records have all expired does not use their offsets again", () => {
+  const cluster = withLostReplica((before) => {
+    before.deleteRecords(33);
+    before.run(2 * ROUND_MS);
+  });
+  cluster.restart(3);
+  assertContinuesAt(cluster, 33, 33);
+});
+
+test("a replica that is behind the store waits for it, and gives up only a segment that is missing", () => {
+  const cluster = withLostReplica();
+  cluster.store.isDown = true;
+  cluster.start(3);
+  cluster.run(30_000);
+  assert.deepEqual([cluster.partition().leader, leads(cluster)], [3, false]);
+  cluster.store.segments.delete(cluster.stored[2].info.id);
+  cluster.store.isDown = false;
+  assertContinuesAt(cluster, 20);
+});
+
+test("a crash while a replica continues from the store loses nothing", () => {
+  for (const delayMs of [0, 1, 2, 4, 15]) {
+    const cluster = withLostReplica();
+    cluster.start(3);
+    cluster.until(() => (cluster.log(3)?.appendEndOffset ?? 0) > 0, 30_000, "the log has restarted");
+    cluster.run(delayMs);
+    cluster.kill(3, delayMs % 2 === 0);
+    cluster.start(3);
+    cluster.untilReady(30_000);
+    electUnclean(cluster);
+    assertContinuesAt(cluster, 30);
+  }
+});
+
+for (const stop of ["shutdown", "kill"] as const) {
+  test(`after a ${stop}, the outdated survivor of a rebuilt quorum gets the uploaded records back`, () => {
+    const cluster = new TieredCluster({ nodes: 3 });
+    cluster.createTopic(TIERED, [1, 2, 3]);
+    upload(cluster, 10);
+    cluster[stop](3);
+    cluster.run(10_000);
+    upload(cluster, 40);
+    for (const id of [1, 2]) cluster.kill(id);
+    rebuildQuorum(cluster, 3);
+    electUnclean(cluster);
+    assertContinuesAt(cluster, 40);
+    assert.ok([...cluster.store.objects.keys()].some((name) => name.includes("/superseded/metadata/")));
+  });
+}
+
+test("segments that the index has lost are listed again from the saved state", () => {
+  const cluster = new TieredCluster({ nodes: 3 });
+  cluster.createTopic({ "min.insync.replicas": "1" }, [3], "__remote_log_metadata");
+  cluster.createTopic(TIERED, [1]);
+  upload(cluster, 30);
+  cluster.kill(3);
+  cluster.disk(3).wipe();
+  cluster.restart(3);
+  cluster.run(10_000);
+  cluster.shutdown(1);
+  cluster.restart(1);
+  cluster.run(2 * ROUND_MS);
+  cluster.assertReadable();
+});
+
+test("the objects of a topic that a rebuilt quorum has forgotten are kept, and those of a deleted one removed", () => {
+  const cluster = new TieredCluster(
+    { nodes: 4, controllers: 3, properties: { "offsets.topic.replication.factor": "1" } },
+    (fresh) => {
+      fresh.running = () => [4];
+      fresh.startAll();
+      fresh.untilReady();
+    },
+  );
+  cluster.createTopic(TIERED, [4]);
+  upload(cluster, 10);
+  cluster.shutdown(3);
+  cluster.run(5000);
+  cluster.createTopic(TIERED, [4], "late");
+  cluster.produce(2.5 * PER_SEGMENT, { topic: "late" });
+  cluster.run(3000);
+  const late = cluster.stored.filter(({ info }) => info.topic === "late");
+  const states = (): string[] =>
+    [...cluster.store.objects.keys()].filter((name) => name.includes(late[0].info.topicId));
+  const saved = states();
+  for (const id of [4, 1, 2]) cluster.kill(id);
+  rebuildQuorum(cluster, 3, [1, 2, 3]);
+  electUnclean(cluster);
+  // The rebuilt metadata passes the offsets at which the topic existed.
+  for (let i = 0; i < 60; i++) cluster.alter({ "retention.ms": String(1e9 + i) });
+  cluster.run(10_000);
+  cluster.deleteTopic();
+  cluster.run(10_000);
+  assert.deepEqual([late.length, cluster.stored, states()], [2, late, saved]);
+  assert.match(cluster.transcript(2000), /unknown topic are kept.*topic=late/);
+});

@@ -1,0 +1,160 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Disk } from "../../src/core/ports/index.js";
+import { PER_SEGMENT, ROUND_MS, TIERED, TieredCluster } from "./tiered-cluster.js";
+
+const TAKEOVER = "holdfast.remote.store.takeover";
+
+/** Returns a stopped cluster with the offsets 0 to 19 only in the store. */
+function stopped(nodes = 1): TieredCluster {
+  const cluster = new TieredCluster({ nodes });
+  cluster.createTopic(TIERED, cluster.ids);
+  cluster.produce(2.5 * PER_SEGMENT);
+  for (const id of cluster.ids) cluster.untilOffloaded(20, id);
+  cluster.run(2 * ROUND_MS);
+  for (const id of cluster.ids) cluster.shutdown(id);
+  return cluster;
+}
+
+function filesOf(cluster: TieredCluster, id: number): Record<string, string> {
+  const files: Record<string, string> = {};
+  const add = (disk: Disk, folder: string): void => {
+    for (const { name, isDirectory } of disk.list(folder)) {
+      const path = `${folder}/${name}`;
+      if (isDirectory) add(disk, path);
+      else files[path] = Buffer.from(disk.readFile(path)).toString("base64");
+    }
+  };
+  cluster.prepare(id, ({ disk }) => add(disk, "/data"));
+  return files;
+}
+
+function startAll(cluster: TieredCluster): void {
+  cluster.startAll();
+  cluster.untilReady(30_000);
+  const leads = (id: number): boolean => cluster.node(id).replicas?.partition("t", 0)?.isLeader === true;
+  cluster.until(() => cluster.ids.some(leads), 30_000, "t has a leader");
+  cluster.run(1000);
+}
+
+/** Starts another cluster on the store of `original`. `fill` gives it its disks. */
+function startCopy(original: TieredCluster, fill: (copy: TieredCluster, id: number) => void): TieredCluster {
+  const copy = new TieredCluster({ nodes: original.ids.length, seed: 7 + original.nowMs }, (fresh) => {
+    fresh.copyStore(original.store);
+    for (const id of fresh.ids) fill(fresh, id);
+    startAll(fresh);
+  });
+  copy.written.push(...original.written);
+  return copy;
+}
+
+function startFileCopy(original: TieredCluster): TieredCluster {
+  return startCopy(original, (copy, id) => copy.restore(id, filesOf(original, id)));
+}
+
+function assertLeavesStoreAlone(cluster: TieredCluster, why: RegExp): void {
+  const before = structuredClone([cluster.store.objects, cluster.store.segments]);
+  cluster.produce(PER_SEGMENT);
+  cluster.deleteRecords(15);
+  cluster.run(5000);
+  cluster.deleteTopic();
+  cluster.run(5000);
+  assert.deepEqual(structuredClone([cluster.store.objects, cluster.store.segments]), before);
+  assert.match(cluster.node(1).replicas?.tiers?.exclusion?.problem ?? "", why);
+}
+
+function tokenOf(cluster: TieredCluster): string {
+  const token = (): string => cluster.node(1).replicas?.tiers?.exclusion?.takeoverToken ?? "";
+  cluster.until(() => token() !== "", 10_000, "the owner has been silent for long enough");
+  return token();
+}
+
+function assertUploads(cluster: TieredCluster): void {
+  const end = cluster.written.length;
+  cluster.produce(2 * PER_SEGMENT, { label: "new" });
+  cluster.untilOffloaded(end + 1);
+  cluster.assertReadable();
+}
+
+test("a copy that starts while the original is stopped reads the store, but never changes it", () => {
+  const original = stopped();
+  const copy = startFileCopy(original);
+  copy.shutdown(1);
+  startAll(copy);
+  copy.assertReadable();
+  assertLeavesStoreAlone(copy, /broker 1 runs on a copy.*--take-over-store/);
+  original.copyStore(copy.store);
+  startAll(original);
+  assertUploads(original);
+});
+
+test("a copy of directories from before permits existed stays a copy after a restart", () => {
+  const original = stopped();
+  for (const name of [...original.store.objects.keys()])
+    if (name.includes("/brokers/")) original.store.objects.delete(name);
+  original.prepare(1, ({ disk }) => disk.remove("/data/holdfast.store"));
+  const copy = startFileCopy(original);
+  copy.shutdown(1);
+  startAll(copy);
+  assertLeavesStoreAlone(copy, /runs on a copy/);
+  startAll(original);
+  assertUploads(original);
+});
+
+test("a new disk does not make a copy the owner", () => {
+  const copy = startFileCopy(stopped(3));
+  copy.kill(1);
+  copy.disk(1).wipe();
+  copy.restart(1);
+  copy.until(() => copy.partition().isr.length === 3, 30_000, "all replicas are in sync");
+  assertLeavesStoreAlone(copy, /broker 1 has new directories/);
+});
+
+test("a snapshot of the block device is recognized once the original has run again", () => {
+  const original = stopped();
+  const snapshot = original.disk(1).root.clone();
+  startAll(original);
+  assertLeavesStoreAlone(
+    startCopy(original, (copy) => Object.assign(copy.disk(1), { root: snapshot }).recount()),
+    /an older state of its disks/,
+  );
+});
+
+test("brokers that move to other disks one by one go on uploading without an operator", () => {
+  const cluster = stopped(3);
+  startAll(cluster);
+  for (const id of cluster.ids) {
+    cluster.shutdown(id);
+    const files = filesOf(cluster, id);
+    cluster.disk(id).wipe();
+    if (id !== 2) cluster.restore(id, files);
+    cluster.restart(id);
+    cluster.until(() => cluster.partition().isr.length === 3, 30_000, "all replicas are in sync");
+    cluster.run(3000);
+  }
+  assertUploads(cluster);
+});
+
+test("a cluster that has moved takes over the store, and the original can no longer change it", () => {
+  const original = stopped(3);
+  const moved = startFileCopy(original);
+  assert.equal(moved.alter({ [TAKEOVER]: tokenOf(moved) }, 4, ""), null);
+  assertUploads(moved);
+  moved.run(3000);
+  for (const id of moved.ids) assert.equal(moved.node(id).replicas?.tiers?.exclusion, null);
+  for (const id of moved.ids) moved.shutdown(id);
+  original.copyStore(moved.store);
+  startAll(original);
+  assertLeavesStoreAlone(original, /the store was taken over/);
+  assertLeavesStoreAlone(startFileCopy(moved), /runs on a copy/);
+});
+
+test("a token for a takeover is void once the owner has written again", () => {
+  const original = stopped();
+  const copy = startFileCopy(original);
+  const token = tokenOf(copy);
+  startAll(original);
+  copy.copyStore(original.store);
+  copy.alter({ [TAKEOVER]: token }, 4, "");
+  assertLeavesStoreAlone(copy, /runs on a copy/);
+});
