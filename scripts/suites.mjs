@@ -32,7 +32,7 @@ export const BEYOND_THE_SAMPLE = [
   ...inFolder("browser", "breakdown experiments lessons operations services stage states"),
   ...inFolder("conformance", "java-files"),
   ...inFolder("e2e", "backup-nodes backup-s3 broker-moves command-line-data controllers figures open-files", ".slow"),
-  ...inFolder("e2e", "recover-quorum securing separate-nodes storage tiered-s3", ".slow"),
+  ...inFolder("e2e", "recover-quorum securing separate-nodes storage tiered-recovery tiered-s3", ".slow"),
   ...inFolder("embedded", "data-faults delegation-tokens leaks pytest", ".slow"),
   ...inFolder("interop", "compacted-log connect consumer-groups-tool dump-log dynamic-quorum group-kinds"),
   ...inFolder("interop", "java-groups java-restores java-transactions kafka-tools quotas transaction-errors"),

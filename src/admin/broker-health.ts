@@ -28,13 +28,18 @@ export async function fetchHealth(
   brokers: readonly number[],
   partitions: readonly TopicPartition[],
   timeoutMs = TIMEOUT_MS,
+  includeRemote = false,
 ): Promise<HealthReports> {
   const topics = [...groupPartitionsByTopic(partitions)].map(([topic, indexes]) => ({ topic, partitions: indexes }));
   const ask = async (id: number): Promise<[number, BrokerHealth | number][]> => {
     try {
       const link = await admin.broker(id);
       if (link.versionOf(Apis.DescribeLogDirs) === null) return [[id, 0]];
-      const { health, errorCode } = await link.call(Apis.DescribeLogDirs, { topics, includeHealth: true }, timeoutMs);
+      const { health, errorCode } = await link.call(
+        Apis.DescribeLogDirs,
+        { topics, includeHealth: true, includeRemote },
+        timeoutMs,
+      );
       return [[id, health ?? errorCode]];
     } catch (error) {
       if (!(error instanceof Failure)) throw error;

@@ -123,12 +123,21 @@ export interface ReplicaHole extends OffsetRange {
   readonly isCorrectable?: boolean;
 }
 
+/** The offsets of a tiered partition that are in the remote store. The range is empty if there is a `problem`. */
+export interface RemoteEvidence extends OffsetRange {
+  readonly lastEpoch: number;
+  /** Why the store could not be read; null if it was. */
+  readonly problem: string | null;
+}
+
 /** The state of a partition that has no leader or has a damaged replica, and its remedy. */
 export interface PartitionRecovery {
   readonly topic: string;
   readonly partition: number;
   readonly leader: number | null;
   readonly replicas: readonly ReplicaEvidence[];
+  /** Absent unless the topic is tiered. */
+  readonly remote?: RemoteEvidence;
   /**
    * "none": the brokers repair the partition themselves. "wait": a broker in `waitFor` may have the
    * records. "elect": broker `elects` becomes leader. "give-up": the leader gives up `unreadable`.
@@ -166,6 +175,8 @@ export interface RecoveryReport {
   readonly setAside: readonly SetAsideReport[];
   /** Brokers with replicas that did not respond. */
   readonly silentBrokers: readonly number[];
+  /** Brokers that may not change the remote store; absent if there are none. */
+  readonly excludedFromStore?: readonly { readonly broker: number; readonly problem: string }[];
 }
 
 /** A partition that lost records, because its only complete replica was on a wiped disk. */

@@ -73,3 +73,25 @@ test("with brokers that report no damage, the first running replica is elected",
   });
   assert.equal(plan(null, [silent(1, true), unknown(2, 10), unknown(3, 90)], [1]).elects, 2);
 });
+
+function planWithStore(leader: number | null, replicas: ReplicaEvidence[], to: number, problem: string | null = null) {
+  return planRecovery(
+    { topic: "t", partition: 0, leader, replicas, remote: { from: 0, to, lastEpoch: 1, problem } },
+    [],
+  );
+}
+
+test("records in the remote store do not count as lost in an election", () => {
+  const { action, lostEnd, says } = planWithStore(null, [cutAt(1, 20)], 90);
+  assert.deepEqual([action, lostEnd], ["elect", { from: 90, to: 100 }]);
+  assert.match(says, /continues after offsets 0–89 in the remote store/);
+  assert.deepEqual(planWithStore(null, [cutAt(1, 20)], 10).lostEnd, { from: 20, to: 100 });
+});
+
+test("nothing is given up that the remote store has, or while it cannot be read", () => {
+  assert.equal(planWithStore(1, [withHole(1, 20, 40)], 50).action, "wait");
+  assert.equal(planWithStore(1, [withHole(1, 20, 40)], 20).action, "give-up");
+  const { action, says } = planWithStore(null, [cutAt(1, 20)], 0, "it is down");
+  assert.equal(action, "wait");
+  assert.match(says, /cannot be read: it is down.*--without-store/);
+});

@@ -7,9 +7,25 @@ const NOTHING = { waitFor: [], elects: null, lostEnd: null, unreadable: [] } as 
 
 /**
  * Chooses the remedy for a partition. The plan loses nothing that an unavailable replica may have,
- * unless the replica's broker is in `without`.
+ * unless the replica's broker is in `without`, and nothing that the remote store may have.
  */
 export function planRecovery(evidence: PartitionEvidence, without: readonly number[]): PartitionRecovery {
+  const plan = planFromReplicas(evidence, without);
+  const { remote } = evidence;
+  if (remote === undefined || (plan.action !== "elect" && plan.action !== "give-up")) return plan;
+  const otherwise = `If that is impossible, use --without-store: ${plan.says}`;
+  if (remote.problem !== null) {
+    const says = `The remote store may have more records, but cannot be read: ${remote.problem}. Bring it back. ${otherwise}`;
+    return { ...plan, action: "wait", says };
+  }
+  const stored = subtractRanges(plan.unreadable, subtractRanges(plan.unreadable, [remote]));
+  if (stored.length === 0) return plan;
+  const has = `The remote store has ${offsetsText(stored)}, which can be read again once the damaged segment has left the disk.`;
+  if (plan.action === "elect") return { ...plan, says: `${plan.says} ${has}` };
+  return { ...plan, action: "wait", says: `${has} Wait for the leader to remove it. ${otherwise}` };
+}
+
+function planFromReplicas(evidence: PartitionEvidence, without: readonly number[]): PartitionRecovery {
   const { replicas } = evidence;
   const awaited = replicas.filter((each) => !isAvailable(each) && !without.includes(each.broker));
   const leader = replicas.find(({ broker }) => broker === evidence.leader);
@@ -37,7 +53,7 @@ export function planRecovery(evidence: PartitionEvidence, without: readonly numb
 
 function planElection(evidence: PartitionEvidence, awaited: readonly ReplicaEvidence[]): PartitionRecovery {
   const { replicas } = evidence;
-  const { elects, isComplete, lostEnd, says: effect } = uncleanElection(replicas);
+  const { elects, isComplete, lostEnd, says: effect } = uncleanElection(replicas, evidence.remote);
   if (elects === null)
     return { ...evidence, ...NOTHING, action: "wait", waitFor: replicas.map(({ broker }) => broker), says: effect };
   const unreadable = unreadableRanges(elects, replicas);

@@ -10,12 +10,15 @@ import { electLeaders } from "../topics/elections.js";
 import { describeTopics } from "../topics/topics.js";
 import { planRecovery } from "./recovery-plan.js";
 import { fetchEvidence } from "./replica-evidence.js";
+import { exclusionsIn } from "./store-takeover.js";
 
 export interface RecoveryScope {
   /** Topics to examine; null for all topics. */
   readonly topics: readonly string[] | null;
   /** Brokers that will not come back. */
   readonly without: readonly number[];
+  /** Whether the plans ignore what the remote store has. */
+  readonly withoutStore?: boolean;
 }
 
 /** Time without a fetch after which a voter counts as not responding, in ms. */
@@ -50,7 +53,8 @@ export async function surveyCluster(admin: Admin, scope: RecoveryScope): Promise
       "Grant DESCRIBE on all topics, or choose topics with --topic.",
     );
   const troubled = all.filter((each) => each.leader === null || damagedNames.has(nameOf(each)));
-  const evidence = await fetchEvidence(admin, troubled);
+  const evidence = await fetchEvidence(admin, troubled, scope.withoutStore !== true);
+  const excludedFromStore = exclusionsIn(reports).map(({ broker, problem }) => ({ broker, problem }));
   return {
     reportsDamage: [...reports.values()].some((health) => typeof health !== "number"),
     controller: controller.id,
@@ -58,6 +62,7 @@ export async function surveyCluster(admin: Admin, scope: RecoveryScope): Promise
     partitions: evidence.map((each) => planRecovery(each, scope.without)),
     setAside: setAside.filter(({ topic }) => scope.topics?.includes(topic) ?? true),
     silentBrokers: ids.filter((id) => !reports.has(id)).sort((a, b) => a - b),
+    ...(excludedFromStore.length > 0 && { excludedFromStore }),
   };
 }
 

@@ -1,24 +1,29 @@
 import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
 import type { Admin } from "../admin.js";
-import { damageOf, fetchHealth, type ReplicaHealth } from "../broker-health.js";
+import { damageOf, fetchHealth, type HealthReports, type ReplicaHealth } from "../broker-health.js";
 import { Failure } from "../failure.js";
 import { subtractRanges } from "../records/offset-ranges.js";
-import type { OffsetRange, PartitionRecovery, PartitionReport, ReplicaEvidence } from "../reports.js";
+import type { OffsetRange, PartitionRecovery, PartitionReport, RemoteEvidence, ReplicaEvidence } from "../reports.js";
 import { fetchAllEligibleReplicas, fetchReplicaEndOffset } from "../topics/replica-state.js";
 
-export type PartitionEvidence = Pick<PartitionRecovery, "topic" | "partition" | "leader" | "replicas">;
+export type PartitionEvidence = Pick<PartitionRecovery, "topic" | "partition" | "leader" | "replicas" | "remote">;
+
+/** Timeout for brokers that look in the remote store, in ms. They give up after 20 s. */
+const REMOTE_TIMEOUT_MS = 25_000;
 
 const UNKNOWN = { start: null, end: null, lastEpoch: null, highWatermark: null, damage: null, holes: [] } as const;
 
-/** Asks the brokers what each replica of the partitions contains. */
+/** Asks the brokers what each replica of the partitions contains, and by default what the remote store does. */
 export async function fetchEvidence(
   admin: Admin,
   partitions: readonly (PartitionReport & TopicPartition)[],
+  includesRemote = true,
 ): Promise<PartitionEvidence[]> {
   const reports = await fetchHealth(admin, [...new Set(partitions.flatMap(({ replicas }) => replicas))], partitions);
   const reported = new Map<string, ReplicaHealth>();
   for (const [broker, health] of reports)
     if (typeof health !== "number") for (const each of health.replicas) reported.set(`${broker} ${nameOf(each)}`, each);
+  const remotes = includesRemote ? await fetchRemotes(admin, reports, partitions) : null;
   const elrs = new Map<string, Map<number, readonly number[]>>();
   for (const { topic } of partitions)
     if (!elrs.has(topic)) elrs.set(topic, await fetchAllEligibleReplicas(admin, topic));
@@ -36,9 +41,31 @@ export async function fetchEvidence(
         const { logStartOffset: start, logEndOffset: end, lastEpoch, highWatermark } = found;
         return { ...base, state: stateOf(found), start, end, lastEpoch, highWatermark, ...damageOf(found) };
       });
-      return { topic, partition, leader, replicas: await Promise.all(replicas) };
+      const remote = remotes?.get(nameOf(place));
+      return { topic, partition, leader, replicas: await Promise.all(replicas), ...(remote && { remote }) };
     }),
   );
+}
+
+/** Returns what the store has of each tiered partition, by its name. Only brokers that have just responded are asked. */
+async function fetchRemotes(
+  admin: Admin,
+  reports: HealthReports,
+  partitions: readonly TopicPartition[],
+): Promise<Map<string, RemoteEvidence>> {
+  const brokers = [...reports].flatMap(([broker, health]) => (typeof health === "number" ? [] : broker));
+  const remotes = new Map<string, RemoteEvidence>();
+  for (const health of (await fetchHealth(admin, brokers, partitions, REMOTE_TIMEOUT_MS, true)).values()) {
+    for (const { remote, ...name } of typeof health === "number" ? [] : health.replicas) {
+      const known = remotes.get(nameOf(name));
+      if (
+        remote !== null &&
+        (known?.problem !== null || (remote.lastEpoch - known.lastEpoch || remote.to - known.to) > 0)
+      )
+        remotes.set(nameOf(name), remote);
+    }
+  }
+  return remotes;
 }
 
 function stateOf({ damage, holes, isUnverified }: ReplicaHealth): ReplicaEvidence["state"] {

@@ -1,5 +1,5 @@
 import { offsetsText } from "../records/offset-ranges.js";
-import type { OffsetRange, ReplicaEvidence } from "../reports.js";
+import type { OffsetRange, RemoteEvidence, ReplicaEvidence } from "../reports.js";
 import { isAvailable, trustedEnd } from "./replica-evidence.js";
 
 /** The effect of an unclean election on one partition. */
@@ -15,19 +15,25 @@ export interface UncleanElection {
   readonly says: string;
 }
 
-export function uncleanElection(replicas: readonly ReplicaEvidence[]): UncleanElection {
+export function uncleanElection(replicas: readonly ReplicaEvidence[], remote?: RemoteEvidence): UncleanElection {
   const elects = choose(replicas.filter(isAvailable));
   const none = { elects, isComplete: false, givenUp: [], lostEnd: null };
   if (elects === null) {
     const brokers = replicas.map(({ broker }) => broker).join(", ");
     return { ...none, says: `None of the brokers with a replica (${brokers}) is running. Start one first.` };
   }
-  const end = trustedEnd(elects);
+  const isBehindStore = remote !== undefined && isAhead(remote, elects);
+  const end = isBehindStore ? remote.to : trustedEnd(elects);
   const knownEnd = Math.max(
     ...replicas.flatMap(({ highWatermark, damage }) => [highWatermark ?? -1, damage?.to ?? -1]),
   );
   const lostEnd = end >= 0 && knownEnd > end ? { from: end, to: knownEnd } : null;
   const leads = `Broker ${elects.broker} becomes leader`;
+  if (isBehindStore) {
+    const known = lostEnd === null ? "" : ` That is at least ${offsetsText([lostEnd])}.`;
+    const says = `${leads}, and continues after ${offsetsText([remote])} in the remote store. Later records were not uploaded, and are lost permanently.${known}`;
+    return { ...none, givenUp: othersEligible(replicas, elects), lostEnd, says };
+  }
   if (elects.isEligible && elects.damage === null && lostEnd === null)
     return { ...none, isComplete: true, says: `${leads}. It has all acknowledged records.` };
   if (lostEnd === null && replicas.every(({ lastEpoch }) => lastEpoch !== null))
@@ -35,10 +41,7 @@ export function uncleanElection(replicas: readonly ReplicaEvidence[]): UncleanEl
       ...none,
       says: `${leads}; its log ends at ${end}. No replica is known to have had later acknowledged records.`,
     };
-  const givenUp = replicas
-    .filter((each) => each.isEligible && each.damage === null && each !== elects)
-    .map(({ broker }) => broker)
-    .sort((a, b) => a - b);
+  const givenUp = othersEligible(replicas, elects);
   const records = end < 0 ? ". Records" : `; its log ends at ${end}. Later records`;
   const which =
     givenUp.length === 0
@@ -47,6 +50,18 @@ export function uncleanElection(replicas: readonly ReplicaEvidence[]): UncleanEl
   const known = lostEnd === null ? "" : ` That is at least ${offsetsText([lostEnd])}.`;
   const says = `${leads}${records} ${which} are lost permanently, including acknowledged ones.${known}`;
   return { ...none, givenUp, lostEnd, says };
+}
+
+function isAhead({ from, to, lastEpoch }: RemoteEvidence, replica: ReplicaEvidence): boolean {
+  if (from >= to || to <= (replica.start ?? 0)) return false;
+  return (lastEpoch - (replica.lastEpoch ?? -1) || to - (replica.end ?? 0)) > 0;
+}
+
+function othersEligible(replicas: readonly ReplicaEvidence[], elects: ReplicaEvidence): number[] {
+  return replicas
+    .filter((each) => each.isEligible && each.damage === null && each !== elects)
+    .map(({ broker }) => broker)
+    .sort((a, b) => a - b);
 }
 
 /**

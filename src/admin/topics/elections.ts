@@ -55,8 +55,8 @@ function preferredPlan(topic: string, { partition, leader, replicas, isr }: Part
   };
 }
 
-function uncleanPlan({ topic, partition, leader, replicas }: PartitionEvidence): ElectionPlan {
-  const { elects, givenUp, says } = uncleanElection(replicas);
+function uncleanPlan({ topic, partition, leader, replicas, remote }: PartitionEvidence): ElectionPlan {
+  const { elects, givenUp, says } = uncleanElection(replicas, remote);
   return { topic, partition, leader, elects: elects?.broker ?? null, logEnd: elects?.end ?? null, givenUp, says };
 }
 

@@ -22,6 +22,13 @@ export function define(): Command {
       "do not wait for this broker, and give up what only it has; repeatable",
       each(wholeNumber("--without", 0, MAX_NODE_ID)),
       [],
+    )
+    .option("--without-store", "do not wait for the remote store of tiered topics")
+    .addOption(
+      new Option(
+        "--take-over-store",
+        "make a cluster that has moved to other disks the owner of its remote store",
+      ).conflicts(["topic", "without", "withoutStore"]),
     );
   addConfirmationOptions(addNodeOptions(addCommonOptions(command), "show what this node has on disk")).option(
     "--from-bucket",
@@ -84,7 +91,8 @@ async function recover(options: RecoverOptions & BucketOptions, command: Command
     "requires --from-bucket",
   );
   if (options.config.length + options.dataDir.length === 0) {
-    await (await import("../recovery/recover-cluster.js")).recoverCluster(options);
+    const { recoverCluster, recoverStore } = await import("../recovery/recover-cluster.js");
+    await (options.takeOverStore ? recoverStore(options) : recoverCluster(options));
     return;
   }
   const other = given.find((long) => !NODE_OPTIONS.includes(long));

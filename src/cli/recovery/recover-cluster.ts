@@ -4,6 +4,7 @@ import { ExitCode, Failure, NoResponseFailure } from "../../admin/failure.js";
 import { offsetsText } from "../../admin/records/offset-ranges.js";
 import { applyRecovery, needsDecision, surveyCluster } from "../../admin/recovery/recovery.js";
 import { splitUnreadable } from "../../admin/recovery/recovery-plan.js";
+import { planTakeover, takeOverStore } from "../../admin/recovery/store-takeover.js";
 import { brokersText } from "../../admin/recovery/unclean-election.js";
 import type { PartitionRecovery, RecoveryReport } from "../../admin/reports.js";
 import { nameOf } from "../../core/base/topic-partition.js";
@@ -29,10 +30,14 @@ const OFFLINE_ADVICE = "`holdfast recover --config FILE` or `--data-dir DIR` sho
 export async function recoverCluster(options: RecoverOptions): Promise<void> {
   const admin = await connect(options);
   try {
-    const scope = { topics: options.topic.length === 0 ? null : options.topic, without: options.without };
+    const { without, withoutStore } = options;
+    const scope = { topics: options.topic.length === 0 ? null : options.topic, without, withoutStore };
     const report = await surveyCluster(admin, scope);
     const plans = report.controller === null ? [] : report.partitions.filter(needsDecision);
-    const isWaiting = report.controller === null || report.partitions.some(({ action }) => action === "wait");
+    const isWaiting =
+      report.controller === null ||
+      report.excludedFromStore !== undefined ||
+      report.partitions.some(({ action }) => action === "wait");
     const text = reportText(report);
     if (!options.json) print(withCommandPrefix(text));
     let outcome: Outcome = plans.length > 0 ? "needs-decision" : isWaiting ? "waiting" : "nothing-to-do";
@@ -48,6 +53,33 @@ export async function recoverCluster(options: RecoverOptions): Promise<void> {
     } finally {
       if (options.json) printJson({ outcome, recovered, ...report });
     }
+    process.exitCode = EXIT_CODES[outcome];
+  } finally {
+    admin.close();
+  }
+}
+
+const TAKEOVER_TEXT =
+  "This cluster becomes the owner of the remote store, and its retention and deletions then remove records there.\n" +
+  "The previous owner can no longer upload or delete. What it uploaded after these directories were copied is not used.";
+
+/** Makes a cluster that has moved the owner of its remote store, once the user agrees. */
+export async function recoverStore(options: RecoverOptions): Promise<void> {
+  const admin = await connect(options);
+  const say = (text: string): void => void (options.json || print(text));
+  try {
+    const plan = await planTakeover(admin);
+    say(
+      plan === null ? "Nothing needs doing: no broker reports that it is excluded from a remote store." : TAKEOVER_TEXT,
+    );
+    let outcome: Outcome = plan === null ? "nothing-to-do" : "needs-decision";
+    if (plan !== null && options.dryRun !== true) {
+      await confirmPlan(TAKEOVER_TEXT, options);
+      await takeOverStore(admin, plan);
+      say(`Broker ${plan.broker} has taken over the store for its cluster.`);
+      outcome = "recovered";
+    }
+    if (options.json) printJson({ outcome });
     process.exitCode = EXIT_CODES[outcome];
   } finally {
     admin.close();
@@ -72,6 +104,12 @@ function reportText(report: RecoveryReport): string {
     sections.unshift(`${bold("Quorum")}\n${indent(table(["voter", "state", "end", "last epoch"], rows))}`);
   }
   if (setAside.length > 0) sections.push(setAsideText(setAside));
+  if (report.excludedFromStore !== undefined) {
+    const lines = report.excludedFromStore.map(({ problem }) =>
+      `${printable(problem)}.`.replace(/^./, (first) => first.toUpperCase()),
+    );
+    sections.push(`${bold("Remote store")}\n${indent(lines.join("\n"))}`);
+  }
   if (!reportsDamage)
     sections.push(
       "These brokers do not report damage, leader epochs or set-aside data; Apache Kafka's never do. So a damaged replica looks intact here,\n" +
@@ -100,7 +138,8 @@ function partitionText(plan: PartitionRecovery): string {
   return `${title}\n${indent([table(header, rows), ...damage, bold(says)].join("\n"))}`;
 }
 
-function conclusion({ controller, partitions, silentBrokers, reportsDamage }: RecoveryReport): string {
+function conclusion(report: RecoveryReport): string {
+  const { controller, partitions, silentBrokers, reportsDamage, excludedFromStore = [] } = report;
   if (controller === null)
     return "There is no controller, so no leader can be elected. Start the missing voters; that loses nothing.\nIf a majority of the voters has lost its data, stop all nodes and use `holdfast recover quorum`.";
   const ready = partitions.filter(needsDecision).length;
@@ -109,10 +148,11 @@ function conclusion({ controller, partitions, silentBrokers, reportsDamage }: Re
   if (ready > 0) lines.push(`${counted(ready, "partition")} can be recovered now, as described above.`);
   if (waiting.length > 0) {
     const brokers = [...new Set(waiting.flatMap(({ waitFor }) => waitFor))].sort((a, b) => a - b);
-    lines.push(
-      `${counted(waiting.length, "partition")} ${waiting.length === 1 ? "waits" : "wait"} for ${brokersText(brokers)}.`,
-    );
+    const awaited = brokers.length === 0 ? "the remote store" : brokersText(brokers);
+    lines.push(`${counted(waiting.length, "partition")} ${waiting.length === 1 ? "waits" : "wait"} for ${awaited}.`);
   }
+  if (excludedFromStore.length > 0)
+    lines.push(`Nothing is uploaded by ${brokersText(excludedFromStore.map(({ broker }) => broker))}.`);
   if (lines.length > 0) return lines.join(" ");
   const state =
     partitions.length > 0

@@ -17,6 +17,8 @@ export interface Confirmation {
 export interface RecoverOptions extends CommonOptions, NodeChoice, Confirmation {
   readonly topic: readonly string[];
   readonly without: readonly number[];
+  readonly withoutStore?: boolean;
+  readonly takeOverStore?: boolean;
 }
 
 export interface BucketOptions extends NodeChoice, Confirmation, InitialControllers {

@@ -1,0 +1,70 @@
+import { onCluster } from "../access/rights.js";
+import { type Admin, throwIfError } from "../admin.js";
+import { fetchHealth, type HealthReports } from "../broker-health.js";
+import { alterConfigs } from "../configs.js";
+import { ExitCode, Failure } from "../failure.js";
+
+const TAKEOVER_CONFIG = "holdfast.remote.store.takeover";
+const POLL_MS = 500;
+/** Longest wait for the broker's next round of tiered storage, in ms. */
+const LIMIT_MS = 120_000;
+
+/** A broker that may not change the remote store. */
+export interface Exclusion {
+  readonly broker: number;
+  readonly problem: string;
+  /** Empty while the store's owner may be running. */
+  readonly takeoverToken: string;
+}
+
+export function exclusionsIn(reports: HealthReports): Exclusion[] {
+  return [...reports].flatMap(([broker, health]) =>
+    typeof health === "number" || health.storeExclusion === null ? [] : { broker, ...health.storeExclusion },
+  );
+}
+
+/** Returns the broker that would take over the store, or null if none is excluded. Throws if the owner may be running. */
+export async function planTakeover(admin: Admin): Promise<Exclusion | null> {
+  const ids = (await admin.metadata([])).brokers.map(({ nodeId }) => nodeId);
+  const reports = await fetchHealth(admin, ids, []);
+  for (const id of ids) {
+    const health = reports.get(id);
+    const what = `Broker ${id} did not describe its state`;
+    if (health === undefined) throw new Failure(`${what}.`, "Run the command again.", ExitCode.notReady);
+    if (typeof health === "number") throwIfError(health, null, what, onCluster("describe"));
+  }
+  const exclusions = exclusionsIn(reports);
+  const ready = exclusions.find(({ takeoverToken }) => takeoverToken !== "");
+  if (ready !== undefined || exclusions.length === 0) return ready ?? null;
+  throw new Failure(
+    "The store's owner may still be running, so nothing was changed.",
+    "Stop all its brokers, and run the command again after three times remote.log.manager.task.interval.ms.",
+    ExitCode.notReady,
+  );
+}
+
+/** Makes the broker claim the store for its cluster, and waits until it has. */
+export async function takeOverStore(admin: Admin, { broker, takeoverToken }: Exclusion): Promise<void> {
+  const set = (value: string | null): Promise<void> =>
+    alterConfigs(admin, { type: "broker", name: "" }, [{ name: TAKEOVER_CONFIG, value }]);
+  await set(takeoverToken);
+  try {
+    for (const deadline = admin.runtime.wallMs() + LIMIT_MS; admin.runtime.wallMs() < deadline; ) {
+      await admin.runtime.pause(POLL_MS);
+      const health = (await fetchHealth(admin, [broker], [])).get(broker);
+      if (typeof health !== "object") continue;
+      if (health.storeExclusion === null) return;
+      if (health.storeExclusion.takeoverToken !== takeoverToken)
+        throw new Failure(
+          "The store's owner has written to it again, so nothing was changed.",
+          "Stop all its brokers.",
+        );
+    }
+    throw new Failure(
+      `Broker ${broker} has not taken over the store within ${LIMIT_MS / 1000} s.`,
+      "Its log says why.",
+    );
+  } finally {
+    await set(null);
+  }
+}
