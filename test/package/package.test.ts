@@ -37,6 +37,12 @@ test("the package is small, and contains no tests or source maps", () => {
   assert.ok(bytes <= MAX_BYTES, `${bytes} bytes`);
 });
 
+test("the libraries that are loaded on first use work without further packages", () => {
+  const load = (name: string): string => `require("./node_modules/holdfast/dist/libraries/${name}.cjs")`;
+  const script = `[typeof ${load("aws-credentials")}.fromIni, typeof ${load("proxy-agents")}.HttpsProxyAgent].join()`;
+  assert.equal(run(project, process.execPath, "--input-type=commonjs", "-p", script).trim(), "function,function");
+});
+
 test("publint and Are The Types Wrong report no problems", () => {
   writeFileSync(join(tools, "check.js"), CHECK);
   assert.equal(run(tools, process.execPath, "check.js", archive), "");
