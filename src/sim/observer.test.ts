@@ -57,7 +57,7 @@ function openWatchedLog() {
     onLogTruncate: (_log: LogProbe, offset: number, why: string) => calls.push(`${why} ${offset}`),
     markers: { onAppended() {} },
   };
-  const observer = observerFor({ checker: checker as unknown as ClusterChecker });
+  const observer = observerFor({ count: () => {}, checker: checker as unknown as ClusterChecker });
   const watchedPorts = { ...ports, observer, smallSizes: { segmentBytes: 200 } };
   const config = { ...DEFAULT_STORAGE_CONFIG, clusterId: METADATA_TOPIC_ID, nodeId: 1 };
   const manager = LogManager.open(watchedPorts, config, ["/data"], { onDirectoryFailed() {} });
@@ -83,9 +83,9 @@ test("the checker inspects a log before it is truncated, and then receives the n
   log.appendAsLeader(batchOf(["a", "b", "c"]), 0);
   log.appendAsLeader(batchOf(["d", "e", "f"]), 0);
   calls.length = 0;
-  log.truncateTo(5);
-  log.truncateTo(9);
-  log.truncateFullyAndStartAt(20);
+  log.truncateTo(5, "diverged");
+  log.truncateTo(9, "diverged");
+  log.truncateFullyAndStartAt(20, "leader-start");
   assert.deepEqual(calls, ["seen with end 6", "truncate 3", "seen with end 3", "seen with end 3", "restart 20"]);
 });
 

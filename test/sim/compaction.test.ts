@@ -196,7 +196,7 @@ class CompactedWorld {
   truncate(): void {
     const { log, random } = this;
     const from = Math.max(this.replicated, log.appendEndOffset - 1 - random.below(10));
-    this.run(() => log.truncateTo(from));
+    this.run(() => log.truncateTo(from, "diverged"));
     this.written.length = log.appendEndOffset;
     if (log.pendingTruncations.length > 1) this.lowestTruncation = Math.min(this.lowestTruncation, log.appendEndOffset);
     else this.lowestTruncation = log.appendEndOffset;
@@ -225,7 +225,7 @@ class CompactedWorld {
     }
     // If the truncation was not completed, truncated records may reappear. In that case, the
     // truncation is repeated.
-    if (isTruncating) this.run(() => this.log.truncateTo(Math.min(end, this.lowestTruncation)));
+    if (isTruncating) this.run(() => this.log.truncateTo(Math.min(end, this.lowestTruncation), "diverged"));
     this.written.length = this.log.appendEndOffset;
     this.replicated = Math.min(this.replicated, this.written.length);
   }

@@ -13,6 +13,8 @@ export interface Observer {
   onAppend?(log: ObservedLog, batches: Uint8Array, asLeader: boolean): void;
   /** Called before a truncation. The returned function is called after it. */
   onTruncating?(log: ObservedLog, offset: number, isFull: boolean): (() => void) | null;
+  /** Called with a `DeletionReason` before records are removed. */
+  onDeletion?(reason: string): void;
   onHighWatermark?(log: ObservedLog): void;
   onHole?(log: ObservedLog, detail: string): void;
   /** Called when memory returns to its pool. The observer may overwrite it. */

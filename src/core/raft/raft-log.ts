@@ -168,7 +168,7 @@ export class RaftLog implements ControlRecordSink {
   /** Truncates the log together with the history of voters and versions. */
   truncateTo(offset: number): void {
     assert(offset >= this.highWatermark, "committed records are never truncated");
-    this.log.truncateTo(offset);
+    this.log.truncateTo(offset, "metadata-diverged");
     this.history.truncateTo(this.endOffset);
   }
 

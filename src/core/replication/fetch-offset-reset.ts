@@ -68,12 +68,12 @@ export class FetchOffsetReset implements CallHandler<ListOffsets> {
         return;
       }
       this.warn("truncated to the leader's end", this.leaderEndOffset);
-      log.truncateTo(this.leaderEndOffset);
+      log.truncateTo(this.leaderEndOffset, "diverged");
     } else if (result.offset > log.appendEndOffset) {
       this.warn("restarted from the leader's start", result.offset);
-      log.truncateFullyAndStartAt(result.offset);
+      log.truncateFullyAndStartAt(result.offset, "leader-start");
     } else if (result.offset > log.logStartOffset) {
-      log.advanceStart(result.offset);
+      log.advanceStart(result.offset, "leader-start");
     }
     this.fetcher.manager.onTruncated(partition, log);
     this.fetcher.onReset(this.fetchState);

@@ -143,7 +143,7 @@ test("a diverging follower truncates its log to the end of the common epoch", ()
   replicas.ports.settle();
   replicas.change({ leader: -1 });
   // In this log, epoch 1 ends at offset 4 and epoch 2 at 5. On the leader, epoch 1 ends at 2.
-  log.truncateTo(divergingOffset(log, 1, 2));
+  log.truncateTo(divergingOffset(log, 1, 2), "diverged");
   assert.equal(log.appendEndOffset, 2);
   assert.equal(log.latestEpoch, 1);
 });

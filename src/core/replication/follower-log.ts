@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.js";
 import { ErrorCode } from "../protocol/errors.js";
 import type { Log } from "../storage/log.js";
 import type { Partition } from "./partition.js";
@@ -33,21 +34,22 @@ export function divergingOffset(log: Log, epoch: number, endOffset: number): num
 export function truncateDamage(partition: Partition, log: Log): boolean {
   if (log.damage === null || log.damage === partition.truncatedDamage) return false;
   const { damage } = log;
-  log.truncateTo(nextFetchOffset(partition, log));
+  log.truncateTo(nextFetchOffset(partition, log), "damaged");
   partition.truncatedDamage = damage;
   return true;
 }
 
 /** Appends the records that the leader sent for `nextFetchOffset`. Returns an ErrorCode. */
 export function appendFetchedRecords(partition: Partition, log: Log, records: Uint8Array): number {
+  assert(!partition.isLeader, "a leader must not append another replica's records");
   let result = log.appendAsFollower(records, partition.leaderEpoch);
   if (result.error === ErrorCode.OFFSET_OUT_OF_RANGE && log.appendEndOffset === log.logStartOffset) {
     // The leader's log starts in the middle of a batch. Because this log is empty, it can store the
     // whole batch and then start at the same offset.
     const start = log.logStartOffset;
-    log.truncateFullyAndStartAt(result.firstOffset);
+    log.truncateFullyAndStartAt(result.firstOffset, "leader-start");
     result = log.appendAsFollower(records, partition.leaderEpoch);
-    if (result.error === ErrorCode.NONE && start <= log.appendEndOffset) log.advanceStart(start);
+    if (result.error === ErrorCode.NONE && start <= log.appendEndOffset) log.advanceStart(start, "leader-start");
   }
   return result.error;
 }

@@ -191,7 +191,7 @@ export class HoleRepairs implements TimerTask {
     );
     if (deleted?.kind === "deleted" && (from === log.logStartOffset || deleted === ofLeader)) {
       const nextOffset = Math.min(to, deleted.startOffset);
-      log.advanceStart(nextOffset);
+      log.advanceStart(nextOffset, "replica-start");
       return { batches: EMPTY_BYTES, nextOffset };
     }
     const hole = flaw.holes.find((each) => each.to === to && Math.max(each.from, log.localLogStartOffset) === from);

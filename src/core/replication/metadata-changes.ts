@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.js";
 import { DIRECTORY_LOST, type Uuid } from "../base/uuid.js";
 import type { MetadataDelta } from "../metadata/delta.js";
 import { type MetadataImage, type PartitionImage, RECOVERING } from "../metadata/image.js";
@@ -122,7 +123,7 @@ export class MetadataChanges implements TimerTask {
   private applyChange({ topicId, topic, index, image }: Change): void {
     const known = this.partitionSet.findById(topicId, index);
     if (image === null || !image.replicas.includes(this.manager.nodeId)) {
-      if (known !== null) this.remove(known);
+      if (known !== null) this.remove(known, image === null ? "topic-deleted" : "replica-moved");
       return;
     }
     const partition = known ?? this.create(topic, topicId, image);
@@ -198,15 +199,17 @@ export class MetadataChanges implements TimerTask {
     }
   }
 
-  private remove(partition: Partition): void {
+  private remove(partition: Partition, reason: "topic-deleted" | "replica-moved"): void {
     const { logs } = this.manager.options;
     const log = logs.log(partition.topic, partition.index);
+    const exists = this.manager.image.topics.byId.has(partition.topicId);
+    assert(reason === "replica-moved" || !exists, "a topic that is in the metadata must not be deleted");
     partition.remove();
     this.manager.fetchers.assignFetcher(partition);
     this.partitionSet.remove(partition);
     partition.log = null;
     this.manager.moves?.onWithoutLog(partition);
-    if (log?.topicId === partition.topicId) logs.delete(partition.topic, partition.index);
+    if (log?.topicId === partition.topicId) logs.delete(partition.topic, partition.index, reason);
   }
 
   /**

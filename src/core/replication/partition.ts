@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.js";
 import type { Uuid } from "../base/uuid.js";
 import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERED, RECOVERING } from "../metadata/image.js";
 import type { DiskError } from "../ports/index.js";
@@ -184,6 +185,7 @@ export class Partition implements LogListener {
   }
 
   private startLeading(log: Log): void {
+    assert(!this.isRemoved, "a removed replica must not lead");
     this.isLeader = true;
     log.startEpoch(this.leaderEpoch);
     const start = log.epochs.startOffsetOf(this.leaderEpoch);
@@ -271,6 +273,7 @@ export class Partition implements LogListener {
    * replicas in `maximal`.
    */
   propose(isr: readonly number[], maximal: readonly number[], cause: string, successor: number = NO_LEADER): void {
+    assert(this.isLeader && this.proposal === null, "only a leader proposes an ISR, and only one at a time");
     this.proposal = new IsrProposal(this, isr, maximal, successor);
     this.markMaximalIsr();
     this.manager.proposals.add(this.proposal);
@@ -348,6 +351,7 @@ export class Partition implements LogListener {
       offset = replica.endOffset;
       if (offset <= before) return;
     }
+    assert(log.damage === null, "a damaged log must not commit records");
     log.setHighWatermark(offset);
     this.onHighWatermarkMoved(offset);
   }
@@ -389,6 +393,7 @@ export class Partition implements LogListener {
    * this only if the log matches the leader's.
    */
   followHighWatermark(offset: number): void {
+    assert(!this.isLeader, "a leader must not take its high watermark from another replica");
     const log = this.log as Log;
     const bounded = Math.min(offset, log.appendEndOffset);
     if (bounded <= log.highWatermark) return;

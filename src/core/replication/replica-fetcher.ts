@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.js";
 import type { CallHandler, NoResponse } from "../client/peer-link.js";
 import { PeerLink } from "../client/peer-link.js";
 import type { Timer, TimerTask, TurnTask } from "../ports/index.js";
@@ -200,11 +201,11 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     if (log.epochs.latestEpoch < 0 && log.appendEndOffset > log.highWatermark) {
       // Without a last epoch, the leader cannot tell where the logs diverge. Keep only the records
       // below the high watermark, which are the same in both logs.
-      log.truncateTo(log.highWatermark);
+      log.truncateTo(log.highWatermark, "unknown-epoch");
     }
     const future = log.epochs.entries.find(({ epoch }) => epoch > partition.leaderEpoch);
     // No CRC covers the epoch of a batch, and the leader cannot tell where such a log diverges.
-    if (future !== undefined) log.truncateTo(future.startOffset);
+    if (future !== undefined) log.truncateTo(future.startOffset, "unknown-epoch");
     if (hasUnwrittenData(log)) {
       this.startWriting(fetchState);
       if (log.flushAfterWrite) log.flush();
@@ -598,10 +599,10 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   }
 
   private truncate(fetchState: PartitionFetchState, log: Log, offset: number): void {
+    assert(!fetchState.partition.isLeader, "a leader must not truncate its log");
     fetchState.errors = 0;
     fetchState.witnessOffset = -1;
-    // The high watermark lags, so records above it may have been acknowledged too.
-    log.truncateTo(offset, this.manager.uncleanElections.has(fetchState.partition));
+    log.truncateTo(offset, this.manager.uncleanElections.has(fetchState.partition) ? "unclean-election" : "diverged");
     this.manager.onTruncated(fetchState.partition, log);
     if (hasUnwrittenData(log)) this.startWriting(fetchState);
   }
@@ -629,7 +630,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     // Advance the log start offset first. The leader could not compare the epochs of records that
     // it has deleted, so the local copies may differ and consumers must not read them.
     if (data.logStartOffset > log.logStartOffset && data.logStartOffset <= log.appendEndOffset) {
-      log.advanceStart(data.logStartOffset);
+      log.advanceStart(data.logStartOffset, "leader-start");
     }
     // This must come after the append, because only then is the whole log known to match the
     // leader's.

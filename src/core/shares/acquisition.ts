@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.js";
 import type { ShareGroupConfig } from "../groups/share/config.js";
 import {
   beginChange,
@@ -134,6 +135,7 @@ export class Acquisition {
       previous.deliverySize = Math.max(previous.deliverySize, sizeOf(previous));
       return true;
     }
+    assert(isAvailable(range), "only an available record can be acquired");
     range.state = DeliveryState.acquired;
     range.memberId = memberId;
     range.lockDeadlineMs = this.lockDeadlineMs;

@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.js";
 import { DeliveryState, isFinished, type StateBatch } from "./state-batches.js";
 
 /** The stored states that one write changes. The array also identifies the write. */
@@ -121,6 +122,8 @@ export function addChange(changes: Changes, range: RecordRange, deliveryState: n
 
 /** Adds a range's new state to a write. The state takes effect only when the write has succeeded. */
 export function beginChange(changes: Changes, range: RecordRange, nextState: number): void {
+  assert(range.write === null, "a record must not be in two writes");
+  assert(!isFinished(range.state), "a finished record must not change its state");
   range.write = changes;
   range.nextState = nextState;
   addChange(changes, range, nextState);

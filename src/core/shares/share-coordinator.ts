@@ -28,7 +28,7 @@ export class ShareCoordinator extends CoordinatorRuntime<ShareShard> {
       prune: (index, offset) => {
         const partition = replicas.partition(SHARE_COORDINATOR.topic, index);
         if (!partition?.isLeader || !partition.isUsable) return;
-        partition.log?.advanceStart(Math.min(offset, partition.highWatermark));
+        partition.log?.advanceStart(Math.min(offset, partition.highWatermark), "share-state-pruned");
       },
     };
     const codec = config.number("share.coordinator.state.topic.compression.codec");

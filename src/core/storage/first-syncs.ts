@@ -1,5 +1,6 @@
 import type { DiskCompletion, DiskError } from "../ports/index.js";
 import { claimFolder } from "./damage/folder-owner.js";
+import { removeFile } from "./deletion/files.js";
 import { encodePartitionMetadata } from "./directories/meta-properties.js";
 import { PARTITION_METADATA, TRUNCATION_FILE } from "./files/file-names.js";
 import type { LocalLog } from "./local-log.js";
@@ -46,7 +47,7 @@ export class RecoverySync implements DiskCompletion {
     } else {
       const marker = `${log.directory}/${TRUNCATION_FILE}`;
       log.guard(() => {
-        if (!log.isTruncating) log.context.ports.disk.remove(marker);
+        if (!log.isTruncating) removeFile(log.context.ports.disk, marker, "marker");
       });
       log.writer.release();
     }

@@ -11,6 +11,7 @@ import { checksum } from "./damage/checksum.js";
 import { removeDamageFile, writeDamageFile } from "./damage/damage-file.js";
 import { findNextBatch } from "./damage/next-batch.js";
 import { SetAsideFolder } from "./damage/set-aside.js";
+import { removeFile } from "./deletion/files.js";
 import {
   flawOf,
   mayHaveGap,
@@ -391,7 +392,7 @@ export class LogLoader implements RecoveryPosition {
     for (const other of later) {
       other.isRemoved = true;
       other.closeFile();
-      for (const path of other.renameFiles(DELETED_FILE_SUFFIX)) disk.remove(path);
+      for (const path of other.renameFiles(DELETED_FILE_SUFFIX)) removeFile(disk, path, "discarded");
     }
     if (position === 0) segment.firstCrc = -1;
     segment.writtenBytes = position;
@@ -471,7 +472,7 @@ export class LogLoader implements RecoveryPosition {
     if (log.producers.endOffset > end) rebuildProducers(log);
     log.producers.endOffset = end;
     log.snapshots.removeStrays(log.segments.baseOffsets());
-    if (log.localLogStartOffset > end) log.truncateFullyAndStartAt(log.logStartOffset);
+    if (log.localLogStartOffset > end) log.truncateFullyAndStartAt(log.logStartOffset, "damaged");
     log.epochs.truncateFromStart(log.logStartOffset);
     log.offsets.setHighWatermark(log.localLogStartOffset);
     // The next inventory describes the files, so they must have the entries that were rebuilt.

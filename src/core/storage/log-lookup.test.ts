@@ -76,7 +76,7 @@ test("a search does not return a record that is truncated while the search is ru
   const { ports, log, finish } = openLogWithHeldWorker();
   const lookup = new Lookup(BASE + 500);
   log.offsetForTimestamp(lookup);
-  log.truncateTo(1);
+  log.truncateTo(1, "diverged");
   append(log, ["instead"], BASE + 700);
   finish();
   ports.advance(1);
@@ -89,12 +89,12 @@ test("a search does not return records that are deleted while the search is runn
   const [inside, beyond] = [new Lookup(BASE + 500), new Lookup(BASE + 500)];
   log.offsetForTimestamp(inside);
   log.setHighWatermark(log.appendEndOffset);
-  log.advanceStart(50);
+  log.advanceStart(50, "leader-start");
   finish();
   assert.deepEqual([inside.isDone, inside.offset], [true, 50]);
   ports.worker.isHeld = true;
   log.offsetForTimestamp(beyond);
-  log.advanceStart(LARGE + 1);
+  log.advanceStart(LARGE + 1, "leader-start");
   finish();
   assert.deepEqual([beyond.isDone, beyond.offset], [true, LARGE + 1]);
 });
@@ -106,7 +106,7 @@ test("a search fails if its log is deleted or its job is lost, but ends silently
   cancelled.cancel();
   ports.worker.loseOne();
   assert.deepEqual([lost.isDone, lost.error], [true, ErrorCode.REQUEST_TIMED_OUT]);
-  manager.delete("t", 0);
+  manager.delete("t", 0, "topic-deleted");
   finish();
   assert.deepEqual([deleted.isDone, deleted.error], [true, ErrorCode.KAFKA_STORAGE_ERROR]);
   assert.equal(cancelled.isDone, false);

@@ -93,7 +93,7 @@ test("a clean shutdown writes the same files as Kafka, and the next startup read
   opened.log.startEpoch(0);
   for (let i = 0; i < 10; i++) appendTexts(opened.log, `r${i}`);
   opened.log.setHighWatermark(8);
-  opened.log.advanceStart(3);
+  opened.log.advanceStart(3, "leader-start");
   opened.ports.settle();
   closeCleanly(opened, 42);
   const { ports } = opened;
@@ -372,9 +372,9 @@ test("a new log does not inherit the checkpointed offsets of a deleted log with 
     for (let i = 0; i < 9; i++) appendTexts(opened.log, `old ${i}`);
     opened.ports.settle();
     opened.log.setHighWatermark(9);
-    opened.log.advanceStart(5);
+    opened.log.advanceStart(5, "leader-start");
     for (let i = 0; i < 4; i++) opened.ports.advance(2500);
-    opened.manager.delete("t", 0);
+    opened.manager.delete("t", 0, "topic-deleted");
     if (restarts) {
       const ports = opened.ports.afterCrash();
       opened = { ports, manager: openManager(ports), log: opened.log };
@@ -402,7 +402,7 @@ test("a stray partition's directory is renamed and kept, while a deleted partiti
   assert.match(names()[0], /^t-0\.[0-9a-f]{32}-stray$/);
   opened.manager.create("t", TEST_TOPIC_ID, 0, { config: DEFAULT_LOG_CONFIG });
   opened.ports.settle();
-  opened.manager.delete("t", 0);
+  opened.manager.delete("t", 0, "topic-deleted");
   const again = openManager(opened.ports.afterCrash());
   opened.ports.settle();
   assert.deepEqual([...again.logs()], []);
@@ -481,7 +481,7 @@ test("a follower keeps the leader's offsets and epochs, and rejects inconsistent
   assert.equal(log.appendAsFollower(rotten).error, ErrorCode.CORRUPT_MESSAGE);
   assert.equal(log.appendAsFollower(batchOf(["z"], { baseOffset: 8, leaderEpoch: 9 }), 8).bytes, 0);
   assert.equal(log.appendEndOffset, 8);
-  log.truncateFullyAndStartAt(50);
+  log.truncateFullyAndStartAt(50, "leader-start");
   assert.equal(log.appendAsFollower(batchOf(["z"], { baseOffset: 50, leaderEpoch: 9 })).error, 0);
   ports.settle();
   assert.equal(log.logStartOffset, 50);
@@ -547,7 +547,7 @@ test("if many logs are created at once, most defer creating their directory unti
   ports.settle();
   assert.equal(directories(), few + 1);
   assert.equal(readTextFile(ports, "/data/many-999/partition.metadata"), `version: 0\ntopic_id: ${TEST_TOPIC_ID}`);
-  manager.delete("many", 998);
+  manager.delete("many", 998, "topic-deleted");
   closeCleanly({ ports, manager });
   const again = openManager(ports);
   assert.equal([...again.logs()].length, few + 1);

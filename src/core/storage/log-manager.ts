@@ -8,6 +8,8 @@ import { Scrubber } from "./damage/scrubber.js";
 import type { SetAsideData } from "./damage/set-aside.js";
 import { SetAsideKeeper } from "./damage/set-aside-keeper.js";
 import type { WrittenEnd } from "./damage/written-ends.js";
+import { removeFolderLater } from "./deletion/files.js";
+import { announceDeletion } from "./deletion/records.js";
 import { CloseTask } from "./directories/close-task.js";
 import { spaceOf } from "./directories/disk-reserve.js";
 import { LoadTask } from "./directories/load-task.js";
@@ -16,7 +18,6 @@ import type { LogDirectory, LogRecord } from "./directories/log-directory.js";
 import { encodePartitionMetadata, readPartitionMetadata } from "./directories/meta-properties.js";
 import { openDirectories } from "./directories/open-directories.js";
 import { METADATA_TOPIC, PARTITION_METADATA, partitionDirectoryName, setAsideName } from "./files/file-names.js";
-import { TreeRemoval } from "./files/tree-removal.js";
 import { RecoverySync } from "./first-syncs.js";
 import { Log } from "./log.js";
 import type { DynamicStorageConfig, LogConfig, StorageConfig } from "./log-config.js";
@@ -460,9 +461,11 @@ export class LogManager implements CheckpointerOwner, TimerTask {
    * Removes a log and renames its directory to `-delete`. The files are deleted in the background
    * after `file.delete.delay.ms`.
    */
-  delete(topic: string, partition: number): void {
+  delete(topic: string, partition: number, reason: "topic-deleted" | "replica-moved"): void {
+    const log = this.log(topic, partition);
+    if (log !== undefined) announceDeletion(this.ports, log, log.localLogStartOffset, log.appendEndOffset, reason);
     const moved = this.removeLog(topic, partition, "delete");
-    if (moved !== null) this.ports.timers.schedule(moved.delayMs, new TreeRemoval(this.ports, moved.path));
+    if (moved !== null) removeFolderLater(this.ports, moved.path, moved.delayMs);
   }
 
   /**

@@ -3,6 +3,7 @@ import type { DiskCompletion, DiskError } from "../ports/index.js";
 import { baseOffset, lastOffset, maxTimestamp } from "../protocol/records/batch.js";
 import { removeDamageFile } from "./damage/damage-file.js";
 import { SetAsideFolder } from "./damage/set-aside.js";
+import { removeFile } from "./deletion/files.js";
 import { TRUNCATION_FILE } from "./files/file-names.js";
 import type { Log } from "./log.js";
 import { rebuildProducers, visitBatches } from "./log-replay.js";
@@ -191,7 +192,7 @@ export class Truncation implements DiskCompletion {
     if (log.isTruncating) log.pendingTruncations[0].run();
     else {
       for (const segment of log.segments.all) segment.saveIndexes();
-      log.context.ports.disk.remove(truncationMarkerPath(log));
+      removeFile(log.context.ports.disk, truncationMarkerPath(log), "marker");
       if (log.damage === null) removeDamageFile(log);
       log.noteEnd();
     }

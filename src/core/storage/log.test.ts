@@ -266,7 +266,7 @@ test("truncation removes batches in memory, on disk and in earlier segments", ()
       const opened = openLog({ segmentBytes: 1000 });
       for (let i = 0; i < 30; i++) appendTexts(opened.log, `record ${i}`);
       if (settled) opened.ports.settle();
-      opened.log.truncateTo(target);
+      opened.log.truncateTo(target, "diverged");
       assert.equal(opened.log.appendEndOffset, target);
       appendTexts(opened.log, "new");
       opened.ports.settle();
@@ -289,7 +289,7 @@ test("a truncation takes effect even while a write is in progress", () => {
   appendTexts(log, "b");
   appendTexts(log, "c");
   ports.loop.endTurn();
-  log.truncateTo(1);
+  log.truncateTo(1, "diverged");
   appendTexts(log, "x");
   ports.settle();
   assert.equal(log.logEndOffset, 2);
@@ -308,7 +308,7 @@ test("a read during a truncation returns only the remaining records", () => {
   const { ports, log } = openLog({}, {}, opened.ports);
   const read = new TestRead(2);
   assert.equal(log.read(read), false);
-  log.truncateTo(4);
+  log.truncateTo(4, "diverged");
   appendTexts(log, "new");
   ports.settle();
   assert.ok(read.isDone);
@@ -327,7 +327,7 @@ test("a log can be deleted while it is being read and written", () => {
   const read = readLater(log, 2, calls);
   appendTexts(log, "more");
   ports.loop.endTurn();
-  manager.delete("t", 0);
+  manager.delete("t", 0, "topic-deleted");
   ports.settle();
   assert.deepEqual(calls, [ErrorCode.KAFKA_STORAGE_ERROR]);
   assert.equal(read.chunks.length, 0);
@@ -367,7 +367,7 @@ test("after the process is killed, logs are synced at startup only if something 
   appendTexts(whole.log, "b");
   whole.ports.settle();
   // The process is killed during a truncation.
-  whole.log.truncateTo(1);
+  whole.log.truncateTo(1, "diverged");
   const truncated = reopenAfterCrash(whole);
   truncated.ports.settle();
   assert.equal(truncated.log.recovery.needsSync, true);

@@ -6,6 +6,7 @@ import { AppendResult } from "./append-result.js";
 import { removeDamageFile, writeDamageFile } from "./damage/damage-file.js";
 import { LogHoles } from "./damage/log-holes.js";
 import type { LogSlots } from "./damage/written-ends.js";
+import { announceDeletion, type DeletionReason, type EndReason, type StartReason } from "./deletion/records.js";
 import type { DiskReserve } from "./directories/disk-reserve.js";
 import { LogCheckpoint } from "./directories/log-checkpoint.js";
 import { PartitionMetadataTask } from "./first-syncs.js";
@@ -294,29 +295,34 @@ export class Log implements LocalLog {
   }
 
   /**
-   * Removes all records at or above `offset`. Committed records are set aside, and with
-   * `keepsAll`, the others too.
+   * Removes all records at or above `offset`. Committed records are set aside, and after an unclean
+   * election, the others too, because the high watermark lags behind the acknowledgements.
    */
-  truncateTo(offset: number, keepsAll = false): void {
-    const onTruncated = this.context.ports.observer?.onTruncating?.(this, offset, false);
-    truncateLog(this, offset, keepsAll);
+  truncateTo(offset: number, reason: EndReason): void {
+    const { ports } = this.context;
+    const onTruncated = ports.observer?.onTruncating?.(this, offset, false);
+    announceDeletion(ports, this, Math.max(offset, this.localLogStartOffset), this.appendEndOffset, reason);
+    truncateLog(this, offset, reason === "unclean-election");
     onTruncated?.();
   }
 
   /** Removes all records. The log is then empty and starts at `offset`. */
-  truncateFullyAndStartAt(offset: number): void {
-    const onTruncated = this.context.ports.observer?.onTruncating?.(this, offset, true);
+  truncateFullyAndStartAt(offset: number, reason: DeletionReason): void {
+    const { ports } = this.context;
+    const onTruncated = ports.observer?.onTruncating?.(this, offset, true);
+    announceDeletion(ports, this, this.localLogStartOffset, this.appendEndOffset, reason);
     truncateFully(this, offset);
     onTruncated?.();
   }
 
   /**
-   * Raises the log start offset (DeleteRecords, retention). Segments that are completely below it
-   * are removed at the next retention check.
+   * Raises the log start offset. Segments that are completely below it are removed at the next
+   * retention check.
    */
-  advanceStart(offset: number): void {
+  advanceStart(offset: number, reason: StartReason): void {
     assert(offset <= this.appendEndOffset, "a log must not start after its end");
     if (offset <= this.logStartOffset) return;
+    announceDeletion(this.context.ports, this, this.logStartOffset, offset, reason);
     this.offsets.advanceStart(offset);
     this.epochs.truncateFromStart(offset);
     if (this.highWatermark < offset) this.setHighWatermark(offset);

@@ -95,7 +95,7 @@ test("records that are truncated before they are written release their memory", 
   for (let i = 0; i < 20; i++) appendTexts(log, "x".repeat(10_000));
   const { tail } = manager.context;
   assert.ok(tail.isBackedUpFor(log));
-  log.truncateTo(1);
+  log.truncateTo(1, "diverged");
   assert.ok(!tail.isBackedUpFor(log));
   ports.settle();
   assert.equal(log.logEndOffset, 1);

@@ -1,6 +1,8 @@
 import { type DiskCompletion, DiskError, type TimerTask } from "../ports/index.js";
 import { maxTimestamp } from "../protocol/records/batch.js";
 import { restoreLostDirectory } from "./damage/lost-files.js";
+import { removeFolder } from "./deletion/files.js";
+import { announceDeletion } from "./deletion/records.js";
 import { exceedsRetention, type RetentionLimits } from "./deletion/retention-limits.js";
 import { DELETED_FILE_SUFFIX } from "./files/file-names.js";
 import type { Log } from "./log.js";
@@ -67,16 +69,12 @@ export function removeSegments(log: Log): void {
   }
   const removed = log.segments.removeFirst(count);
   const start = log.segments.first.baseOffset;
-  if (log.remote?.isOffloading) log.offsets.offloadBelow(start);
-  else log.advanceStart(start);
+  if (log.remote?.isOffloading) {
+    announceDeletion(log.context.ports, log, log.localLogStartOffset, start, "offloaded");
+    log.offsets.offloadBelow(start);
+  } else log.advanceStart(start, "retention");
   dropTailBelow(log, start);
   log.reader.onSegmentsRemoved(removed);
-  log.context.ports.logger.info("Removing old segments.", {
-    topic: log.topic,
-    partition: log.partition,
-    segments: count,
-    logStartOffset: log.logStartOffset,
-  });
   retireSegments(removed);
   // The inventory must have the new start first, because missing files would look like a loss.
   const discard = (): void => {
@@ -201,7 +199,7 @@ export function discardSegments(log: Log, segments: readonly Segment[]): void {
  * Deletes the files of removed segments in the background, by moving them into a new directory and
  * then deleting that directory.
  */
-class DelayedRemoval implements TimerTask, DiskCompletion {
+class DelayedRemoval implements TimerTask {
   private readonly context: LogContext;
   private readonly directory: string;
   private readonly paths: readonly string[];
@@ -223,18 +221,11 @@ class DelayedRemoval implements TimerTask, DiskCompletion {
       for (const path of this.paths) {
         if (disk.exists(path)) disk.rename(path, `${bin}/${path.slice(path.lastIndexOf("/") + 1)}`);
       }
-      disk.removeTree(bin, this);
+      removeFolder(this.context.ports, bin);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      this.onDiskDone(error);
+      const message = "Files of removed segments could not be deleted; the next start will try again.";
+      this.context.ports.logger.warn(message, { path: first, error: error.message });
     }
-  }
-
-  onDiskDone(error: DiskError | null): void {
-    if (error === null) return;
-    this.context.ports.logger.warn("Files of removed segments could not be deleted; the next start will try again.", {
-      path: this.paths[0],
-      error: error.message,
-    });
   }
 }

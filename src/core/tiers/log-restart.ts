@@ -45,7 +45,7 @@ export class LogRestart {
       areAscending(epochs) && epochs.every(({ startOffset }) => startOffset < end),
       "epochs must ascend below the end",
     );
-    log.truncateFullyAndStartAt(end);
+    log.truncateFullyAndStartAt(end, "remote-restart");
     log.offsets.extendDownTo(Math.min(end, Math.max(start, epochs[0]?.startOffset ?? end)));
     log.epochs.replace(epochs);
     log.epochs.truncateFromStart(log.logStartOffset);

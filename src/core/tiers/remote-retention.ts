@@ -28,7 +28,7 @@ export class RemoteRetention {
     for (let gap = segments.coveredEnd(log, log.logStartOffset); gap < log.localLogStartOffset; ) {
       const end = segments.deletedEnd(log, gap);
       if (end === gap) break;
-      this.startAt(end);
+      this.startAt(end, "remote-deleted");
       gap = segments.coveredEnd(log, end);
     }
     const limits = log.context.retention.limitsOf(log);
@@ -45,7 +45,7 @@ export class RemoteRetention {
       if (!exceedsRetention(limits, ageMs, laterBytes)) break;
       start = to;
     }
-    this.startAt(start);
+    this.startAt(start, "retention");
   }
 
   /** Returns the size of the local segments that are entirely at or above `copiedEnd`. */
@@ -53,11 +53,11 @@ export class RemoteRetention {
     return this.log.segments.all.reduce((sum, { baseOffset, size }) => sum + (baseOffset >= copiedEnd ? size : 0), 0);
   }
 
-  private startAt(offset: number): void {
+  private startAt(offset: number, reason: "retention" | "remote-deleted"): void {
     const { log } = this;
     const start = Math.min(offset, log.highWatermark);
     if (start <= log.logStartOffset) return;
-    log.advanceStart(start);
+    log.advanceStart(start, reason);
     this.partition.completeFollowerFetches();
   }
 

@@ -109,7 +109,7 @@ export class Tiers implements TierManager, TimerTask {
     const mayBeTiered = !isInternalTopic(topic) && topic !== REMOTE_METADATA_TOPIC;
     const isTiered = mayBeTiered && values.boolean("remote.storage.enable");
     // Without tiered storage, the records that have left this disk are no longer part of the log.
-    if (!isTiered) log.advanceStart(log.localLogStartOffset);
+    if (!isTiered) log.advanceStart(log.localLogStartOffset, "tiering-disabled");
     if (!isTiered && !values.boolean("remote.log.delete.on.disable")) {
       this.logs.delete(partition);
       log.setRemote(null);

@@ -34,7 +34,7 @@ export const TRUNCATE_TO_HIGH_WATERMARK: PlantedBug = {
         const epoch = this.leaderEpoch;
         const result = original.apply(this, args);
         const { log } = this;
-        if (log !== null && this.leaderEpoch !== epoch && !this.isLeader) log.truncateTo(log.highWatermark);
+        if (log !== null && this.leaderEpoch !== epoch && !this.isLeader) log.truncateTo(log.highWatermark, "diverged");
         return result;
       };
     }),

@@ -128,7 +128,7 @@ export const TRUNCATED_AT_BAD_CRC: PlantedBug = {
       }),
       replaceMethod(Log, "markDamaged", () => {
         return function markDamaged(this: Log, damage: LogDamage): void {
-          this.truncateTo(damage.offset);
+          this.truncateTo(damage.offset, "damaged");
         };
       }),
     ]),

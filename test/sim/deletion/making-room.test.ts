@@ -25,7 +25,7 @@ for (const reserve of ["-1", "0"]) {
     cluster.start(3);
     cluster.untilReady();
     cluster.run(20_000);
-    assert.match(cluster.transcript(2000), /make room.* topic=t partition=0 from=0 to=9/);
+    assert.match(cluster.transcript(2000), /topic=t partition=0 from=0 to=9 reason=made-room/);
     assert.equal(cluster.stopReason(3), null);
     assert.deepEqual(cluster.partition.isr.toSorted(), [1, 2]);
 

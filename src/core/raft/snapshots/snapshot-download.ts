@@ -1,5 +1,6 @@
 import { type DiskCompletion, DiskError, type DiskFile, type Ports } from "../../ports/index.js";
 import type { Apis, ResponseOf } from "../../protocol/apis.js";
+import { removeFile } from "../../storage/deletion/files.js";
 import type { QuorumRole } from "../quorum.js";
 import type { RaftLog } from "../raft-log.js";
 import type { SnapshotId } from "./snapshot-store.js";
@@ -61,7 +62,7 @@ export class SnapshotDownload implements DiskCompletion {
     const { disk } = node.ports;
     const path = node.raftLog.snapshots.partialPath(id);
     try {
-      disk.remove(path);
+      removeFile(disk, path, "unfinished");
       return new SnapshotDownload(node, round, id, disk.open(path, true), onEnd);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;

@@ -66,14 +66,14 @@ export class SnapshotKeeper implements SnapshotWriteListener {
       if (typeof content === "string" || (isMixedUp && !isBootstrapSnapshot(snapshot))) {
         const detail = typeof content === "string" ? content : "it may have the content of another snapshot";
         this.ports.logger.error("Ignoring a damaged metadata snapshot.", { path: snapshot.path, detail });
-        store.remove(snapshot);
+        store.remove(snapshot, "unusable");
         continue;
       }
       const { offset, epoch } = content.id;
       const isMismatched = log.latestEpoch < 0 ? offset !== log.appendEndOffset : epoch > log.latestEpoch;
       const isMissingFromLog = offset > log.appendEndOffset || isMismatched;
       if (isMissingFromLog && !isBootstrapSnapshot(snapshot) && log.damage === null)
-        log.truncateFullyAndStartAt(offset);
+        log.truncateFullyAndStartAt(offset, "metadata-snapshot");
       this.restoreVoters(content);
       return content;
     }
@@ -85,9 +85,9 @@ export class SnapshotKeeper implements SnapshotWriteListener {
     const { log, store } = this;
     const offset = store.latest?.offset ?? 0;
     log.presumeDamaged({ offset, reason: "missing bytes", expectedEnd: 0, detail: "the metadata log is damaged" });
-    log.truncateFullyAndStartAt(offset);
+    log.truncateFullyAndStartAt(offset, "damaged");
     this.history.truncateTo(offset);
-    for (const older of store.all) if (older.offset < offset) store.remove(older);
+    for (const older of store.all) if (older.offset < offset) store.remove(older, "replaced");
   }
 
   /**
@@ -104,12 +104,12 @@ export class SnapshotKeeper implements SnapshotWriteListener {
         epoch: id.epoch,
         detail: typeof content === "string" ? content : "it ends below the high watermark",
       });
-      this.store.remove(snapshot);
+      this.store.remove(snapshot, "unusable");
       return null;
     }
-    this.log.truncateFullyAndStartAt(id.offset);
+    this.log.truncateFullyAndStartAt(id.offset, "metadata-snapshot");
     this.restoreVoters(content);
-    for (const older of this.store.all) if (older.offset < id.offset) this.store.remove(older);
+    for (const older of this.store.all) if (older.offset < id.offset) this.store.remove(older, "replaced");
     return content;
   }
 
@@ -183,13 +183,13 @@ export class SnapshotKeeper implements SnapshotWriteListener {
       for (const snapshot of this.store.all) bytes += snapshot.bytes;
       const isTooLarge = bytesMax >= 0 && bytes > bytesMax;
       if (!isRepair && !isBootstrapSnapshot(oldest) && !isTooLarge && !this.isOlderThan(oldest.path, maxAgeMs)) return;
-      this.store.remove(oldest);
+      this.store.remove(oldest, "replaced");
       if (!isBootstrapSnapshot(oldest)) this.startLogAt(next.offset);
     }
   }
 
   private startLogAt(offset: number): void {
-    this.log.advanceStart(Math.min(offset, this.log.appendEndOffset));
+    this.log.advanceStart(Math.min(offset, this.log.appendEndOffset), "metadata-snapshot");
     this.log.removeOldSegments();
     this.history.trimTo(offset - 1);
   }

@@ -1,4 +1,7 @@
+import { assert } from "../../base/assert.js";
 import { type Disk, type DiskCompletion, DiskError, type Ports } from "../../ports/index.js";
+import { removeFile } from "../../storage/deletion/files.js";
+import { DAMAGED_FILE_SUFFIX } from "../../storage/files/file-names.js";
 
 /** Identifies a snapshot by its end offset (exclusive) and epoch. */
 export interface SnapshotId {
@@ -57,7 +60,7 @@ export class SnapshotStore {
       if (isDirectory) continue;
       const path = `${this.directory}/${name}`;
       if (LEFTOVER.test(name)) {
-        this.disk.remove(path);
+        removeFile(this.disk, path, name.endsWith(PARTIAL_SUFFIX) ? "unfinished" : "discarded");
         continue;
       }
       const match = NAME.exec(name);
@@ -111,13 +114,21 @@ export class SnapshotStore {
     });
   }
 
-  /** Removes a snapshot from the list and deletes its file. */
-  remove(snapshot: StoredSnapshot): void {
+  /**
+   * Removes a snapshot from the list and deletes its file. An unusable one is renamed instead,
+   * because the rest of it may be the last copy of that metadata.
+   */
+  remove(snapshot: StoredSnapshot, reason: "replaced" | "unusable"): void {
+    assert(reason === "unusable" || snapshot !== this.latest, "the latest metadata snapshot must not be deleted");
     this.snapshots = this.snapshots.filter((one) => one !== snapshot);
     const base = snapshot.path.slice(0, -SUFFIX.length);
     try {
+      if (reason === "unusable") {
+        this.disk.rename(snapshot.path, snapshot.path + DAMAGED_FILE_SUFFIX);
+        return;
+      }
       this.disk.rename(snapshot.path, base + DELETED_SUFFIX);
-      this.disk.remove(base + DELETED_SUFFIX);
+      removeFile(this.disk, base + DELETED_SUFFIX, "discarded");
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       // Only log a warning, because the leftover file does no harm. It is found again at the next

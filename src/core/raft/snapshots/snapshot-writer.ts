@@ -5,6 +5,7 @@ import { SnapshotFooterRecord } from "../../protocol/raft/snapshot-footer.js";
 import { SnapshotHeaderRecord } from "../../protocol/raft/snapshot-header.js";
 import { buildBatch, type RecordInput } from "../../protocol/records/builder.js";
 import { ControlType, controlKey } from "../../protocol/records/control.js";
+import { removeFile } from "../../storage/deletion/files.js";
 import { kraftVersionRecord, votersRecord } from "../control-records.js";
 import type { VoterSet } from "../voters/voter-set.js";
 import type { SnapshotId, SnapshotStore } from "./snapshot-store.js";
@@ -94,7 +95,7 @@ export class SnapshotWriter implements TimerTask, DiskCompletion {
     this.listener = listener;
     this.chain = new SnapshotBatchBuilder(ports, id.epoch);
     const path = store.partialPath(id);
-    ports.disk.remove(path);
+    removeFile(ports.disk, path, "unfinished");
     this.file = ports.disk.open(path, true);
     this.header = headerRecords(timestamp, kraftVersion, voters);
   }

@@ -41,7 +41,7 @@ export class DeleteRecordsPart {
       if (this.offset === -1) this.offset = log.highWatermark;
       if (this.offset < 0 || this.offset > log.highWatermark) this.error = ErrorCode.OFFSET_OUT_OF_RANGE;
       else {
-        log.advanceStart(this.offset);
+        log.advanceStart(this.offset, "delete-records");
         partition.completeFollowerFetches();
         this.lowWatermark = partition.lowWatermark;
         if (this.lowWatermark < this.offset) {

@@ -278,7 +278,7 @@ test("truncating a log cancels its running compaction and removes the unfinished
     timers.fireOne();
   }
   assert.ok(isCleaned());
-  opened.log.truncateTo(2);
+  opened.log.truncateTo(2, "diverged");
   opened.ports.settle();
   assert.deepEqual(
     [...disk.files.keys()].filter((path) => path.endsWith(".cleaned") || path.endsWith(".swap")),
@@ -401,8 +401,8 @@ test("the result of a worker job is discarded if the log is truncated or deleted
     ports.worker.isHeld = true;
     clean(opened);
     assert.equal(ports.worker.waiting.length, 1);
-    if (change === "truncate") log.truncateTo(2);
-    else manager.delete("t", 0);
+    if (change === "truncate") log.truncateTo(2, "diverged");
+    else manager.delete("t", 0, "topic-deleted");
     ports.worker.isHeld = false;
     ports.advance(CLEANING_MS);
     if (change === "truncate") assert.equal(contents(opened), "0:a=1 1:b=1");

@@ -10,6 +10,8 @@ import type {
 import { batchBytes, codecOf, isControl, lastOffset, producerEpoch, producerId } from "../../protocol/records/batch.js";
 import { estimateBatchLoad } from "../../protocol/records/batch-load.js";
 import { RecordCursor } from "../../protocol/records/cursor.js";
+import { removeFile } from "../deletion/files.js";
+import { announceDeletion } from "../deletion/records.js";
 import { CLEANED_FILE_SUFFIX } from "../files/file-names.js";
 import type { IndexedTransaction } from "../indexes/transaction-index.js";
 import type { JobKind } from "../jobs/job-kind.js";
@@ -167,7 +169,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     cleaned.closeFile();
     if (log.failure !== null) return;
     log.guard(() => {
-      for (const path of cleaned.paths()) log.context.ports.disk.remove(path);
+      for (const path of cleaned.paths()) removeFile(log.context.ports.disk, path, "unfinished");
     });
   }
 
@@ -393,7 +395,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     cleaned.setSuffix(CLEANED_FILE_SUFFIX);
     this.cleaned = cleaned;
     const isReady = log.guard(() => {
-      for (const path of cleaned.paths()) context.ports.disk.remove(path);
+      for (const path of cleaned.paths()) removeFile(context.ports.disk, path, "unfinished");
       cleaned.file.open(true);
     });
     if (!isReady) return;
@@ -438,6 +440,8 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
       return;
     }
     this.phase = "files";
+    const end = log.segments.endOffsetOf(group[group.length - 1]);
+    if (cleaned.size < before) announceDeletion(log.context.ports, log, cleaned.baseOffset, end, "compaction");
     const { disk } = log.context.ports;
     const isSaved = log.guard(() => {
       cleaned.completeTimeIndex();

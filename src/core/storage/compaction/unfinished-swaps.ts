@@ -1,4 +1,5 @@
 import { lastOffset } from "../../protocol/records/batch.js";
+import { removeFile } from "../deletion/files.js";
 import {
   INDEX_SUFFIX,
   LOG_SUFFIX,
@@ -25,7 +26,7 @@ export function finishSwaps(context: LogContext, log: Log, names: readonly strin
   const { directory } = log;
   const present = new Set(names);
   const remove = (name: string): void => {
-    disk.remove(`${directory}/${name}`);
+    removeFile(disk, `${directory}/${name}`, "announced-segment");
     present.delete(name);
   };
   const swaps: { prefix: string; base: number }[] = [];

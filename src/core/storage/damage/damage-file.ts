@@ -1,3 +1,4 @@
+import { removeFile } from "../deletion/files.js";
 import { readText } from "../directories/meta-properties.js";
 import { asciiBytes } from "../files/checkpoint-file.js";
 import { DAMAGE_FILE } from "../files/file-names.js";
@@ -28,7 +29,7 @@ export function writeDamageFile(log: LogFolder, { offset, expectedEnd, rejectedH
 
 /** Throws DiskError. */
 export function removeDamageFile(log: LogFolder): void {
-  log.context.ports.disk.remove(pathOf(log));
+  removeFile(log.context.ports.disk, pathOf(log), "marker");
 }
 
 function pathOf(log: LogFolder): string {

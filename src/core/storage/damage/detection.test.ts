@@ -83,7 +83,7 @@ test("folders that were swapped before the inventory listed them keep none of ea
 for (const sign of [`holdfast.owner.${TEST_TOPIC_ID}.1`, QUORUM_STATE]) {
   test(`a log whose records were all deleted adopts nothing from a folder with ${sign}`, () => {
     const own = openLog();
-    own.log.truncateFullyAndStartAt(2);
+    own.log.truncateFullyAndStartAt(2, "leader-start");
     own.ports.settle();
     closeCleanly(own);
     const { ports, log } = closedLog("w", "x", "y", "z");
@@ -196,7 +196,7 @@ test("a truncation removes the holes above it", () => {
   ports.disk.flip(log.activeSegment.path, log.activeSegment.size - 2);
   readNow(ports, log, 0);
   assert.equal(log.holes.all.length, 1);
-  log.truncateTo(2);
+  log.truncateTo(2, "diverged");
   appendTexts(log, "new");
   assert.deepEqual(log.holes.all, []);
 });
@@ -204,7 +204,7 @@ test("a truncation removes the holes above it", () => {
 test("a damaged log keeps its damage file until the bytes that it rejected are durably gone", () => {
   const { ports, log } = withFileOf(closedLog("x", "y"), closedLog("a", "b"));
   const state = () => [ports.disk.readFile(log.activeSegment.path).length > 0, ports.disk.exists(DAMAGE_PATH)];
-  log.truncateTo(0);
+  log.truncateTo(0, "diverged");
   log.clearDamage();
   assert.deepEqual(state(), [true, true]);
   ports.settle();
@@ -229,7 +229,7 @@ test("a crash while a log restarts at a higher offset is not mistaken for damage
   const opened = openLog();
   appendTexts(opened.log, "old");
   opened.ports.settle();
-  opened.log.truncateFullyAndStartAt(100);
+  opened.log.truncateFullyAndStartAt(100, "leader-start");
   assert.equal(reopenAfterCrash(opened).log.damage, null);
 });
 
@@ -283,7 +283,7 @@ test("a truncation does not index a batch whose offset is damaged", () => {
   const { ports, log } = openLog({ indexIntervalBytes: 1 }, {}, opened.ports);
   const { path, size } = log.activeSegment;
   ports.disk.flip(path, (size / 8) * 5 + 7, 4);
-  log.truncateTo(6);
+  log.truncateTo(6, "diverged");
   assert.deepEqual([log.damage?.reason, log.activeSegment.offsetOfMaxTimestamp], ["holes", 5]);
 });
 

@@ -1,4 +1,5 @@
 import { ZERO_UUID } from "../../base/uuid.js";
+import { removeFile } from "../deletion/files.js";
 import { METADATA_TOPIC, QUORUM_STATE } from "../files/file-names.js";
 import type { LogFolder } from "../log-context.js";
 
@@ -37,6 +38,7 @@ export function takeOverFolder(log: LogFolder, names: readonly string[]): void {
   disk.syncDirectorySync(log.directory);
   claimFolder(log);
   for (const name of names)
-    if (name.startsWith(OWNER_PREFIX) && name !== ownerName(log)) disk.remove(`${log.directory}/${name}`);
+    if (name.startsWith(OWNER_PREFIX) && name !== ownerName(log))
+      removeFile(disk, `${log.directory}/${name}`, "marker");
   disk.syncDirectorySync(log.directory);
 }

@@ -1,4 +1,5 @@
 import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../../ports/index.js";
+import { removeFile } from "../deletion/files.js";
 import { TEMPORARY_SUFFIX } from "../files/file-names.js";
 
 /** Returns the content of a file, given the file's own identity. */
@@ -64,7 +65,7 @@ export function writeIdentified(
 }
 
 function createTemporary(disk: Disk, path: string): DiskFile {
-  disk.remove(path + TEMPORARY_SUFFIX);
+  removeFile(disk, path + TEMPORARY_SUFFIX, "unfinished");
   return disk.open(path + TEMPORARY_SUFFIX, true);
 }
 

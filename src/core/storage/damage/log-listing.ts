@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.js";
 import { UNMATCHED_SEAL } from "../indexes/index-file.js";
 import type { Log } from "../log.js";
 import type { Segment } from "../segment.js";
@@ -11,6 +12,7 @@ export function listLog(log: Log, isClosed: boolean): ListedLog {
   const segments: ListedSegment[] = [];
   for (const segment of log.segments.all) {
     if (segment.baseOffset > end) break;
+    assert(segment.baseOffset > (segments.at(-1)?.baseOffset ?? -1), "the segments of a log must be in order");
     segments.push(listSegment(log, segment));
   }
   return {

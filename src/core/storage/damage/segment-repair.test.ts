@@ -84,7 +84,7 @@ test("a truncation within a hole does not take its end from the batches of anoth
   const { ports, log } = opened;
   const { baseOffset } = log.segments.all[1];
   assert.equal(readNow(ports, log, baseOffset).error, ErrorCode.CORRUPT_MESSAGE);
-  log.truncateTo(baseOffset + 2);
+  log.truncateTo(baseOffset + 2, "diverged");
   ports.settle();
   assert.equal(log.appendEndOffset, baseOffset + 2);
   assert.equal(repair(opened, intactSource([])), true);

@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.js";
 import { BATCH_HEADER_BYTES, baseOffset, batchBytes, lastOffset } from "../../protocol/records/batch.js";
 import type { Log } from "../log.js";
 import type { Segment } from "../segment.js";
@@ -133,6 +134,7 @@ export class SegmentRepair {
     const { log } = this;
     for (let offset = hole.from; offset < hole.to; ) {
       const { batches, nextOffset, isLost, isCorrected } = yield* this.fetch(offset, hole.to);
+      assert(nextOffset > offset && nextOffset <= hole.to, "a repair must advance, and stay within its hole");
       if (isLost === true) this.lostOffsets += nextOffset - offset;
       else if (isCorrected === true) this.correctedBatches++;
       else this.fetchedBytes += batches.length;

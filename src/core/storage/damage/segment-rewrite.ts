@@ -1,6 +1,8 @@
+import { assert } from "../../base/assert.js";
 import type { DiskCompletion, DiskError } from "../../ports/index.js";
 import { batchBytes } from "../../protocol/records/batch.js";
 import { SegmentSwap, type SwapOwner } from "../compaction/segment-swap.js";
+import { removeFile } from "../deletion/files.js";
 import { CLEANED_FILE_SUFFIX } from "../files/file-names.js";
 import { PooledFile } from "../files/file-pool.js";
 import type { Log, RunningCompaction } from "../log.js";
@@ -97,7 +99,8 @@ export class SegmentRewrite implements SwapOwner, RunningCompaction {
   }
 
   onReplacing(): void {
-    const { log, source, setAsideReason } = this;
+    const { log, source, target, setAsideReason } = this;
+    assert(target.writtenBytes === target.size, "a segment must be written completely before it replaces another");
     if (setAsideReason === null) return;
     new SetAsideFolder(log, source.baseOffset, log.segments.endOffsetOf(source), setAsideReason).move(source);
   }
@@ -117,9 +120,9 @@ export class SegmentRewrite implements SwapOwner, RunningCompaction {
   private removeFiles(): void {
     const { log, target } = this;
     target.closeFile();
-    if (log.failure !== null || log.segments.all.includes(target)) return;
+    if (log.failure !== null || target.isRemoved || log.segments.all.includes(target)) return;
     log.guard(() => {
-      for (const path of target.paths()) log.context.ports.disk.remove(path);
+      for (const path of target.paths()) removeFile(log.context.ports.disk, path, "unfinished");
     });
   }
 

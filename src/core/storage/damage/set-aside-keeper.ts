@@ -1,5 +1,6 @@
 import { DiskError } from "../../ports/index.js";
-import { TreeRemoval } from "../files/tree-removal.js";
+import { removeFolder } from "../deletion/files.js";
+import { announceDeletion } from "../deletion/records.js";
 import type { LogContext } from "../log-context.js";
 import { listSetAside, type SetAsideData } from "./set-aside.js";
 
@@ -60,7 +61,8 @@ export class SetAsideKeeper {
       ports.logger.warn("Deleting records that were set aside.", { path: data.path, limit });
       this.removed.add(data.path);
       this.cached = null;
-      new TreeRemoval(ports, data.path).onTimer();
+      announceDeletion(ports, { ...data, highWatermark: 0 }, data.fromOffset, data.toOffset, "set-aside-limit");
+      removeFolder(ports, data.path);
     }
   }
 }

@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.js";
 import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../../ports/index.js";
 import { readText } from "../directories/meta-properties.js";
 import { asciiBytes } from "../files/checkpoint-file.js";
@@ -72,6 +73,7 @@ export class SetAsideFolder {
   constructor(log: LocalLog, from: number, to: number, reason: string) {
     const { topic, partition, context } = log;
     const { disk, random, clock, logger } = context.ports;
+    assert(from >= 0 && from <= to, "a range of records must not end before it starts");
     this.log = log;
     this.path = `${log.parentDirectory}/${setAsideName(topic, partition, random, "stray")}`;
     disk.makeDirectory(this.path);

@@ -1,6 +1,7 @@
 import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from "../../base/bytes.js";
 import type { Uuid } from "../../base/uuid.js";
 import { type Disk, DiskError, type DiskFile } from "../../ports/index.js";
+import { removeFile } from "../deletion/files.js";
 import { readBytes } from "../directories/meta-properties.js";
 import { asciiBytes } from "../files/checkpoint-file.js";
 import { checksum } from "./checksum.js";
@@ -71,7 +72,7 @@ export class WrittenEnds {
 
   /** Opens the file for writing, and starts it anew unless it is current. Throws DiskError. */
   open(): void {
-    if (!this.isCurrent) this.disk.remove(this.path);
+    if (!this.isCurrent) removeFile(this.disk, this.path, "marker");
     this.file = this.disk.open(this.path, true);
   }
 
@@ -152,7 +153,7 @@ export class WrittenEnds {
   /** Removes the file after a clean stop. Throws DiskError. */
   remove(): void {
     this.close();
-    this.disk.remove(this.path);
+    removeFile(this.disk, this.path, "marker");
   }
 
   /** Makes the file of a copied directory valid during the current boot. Throws DiskError. */

@@ -1,6 +1,8 @@
 import { type Disk, DiskError, type DiskLock, type Ports } from "../../ports/index.js";
 import { INVENTORY_FILE, type ListedLog } from "../damage/inventory.js";
 import { readInventory, updateInventory } from "../damage/inventory-file.js";
+import { type FileKind, removeFile } from "../deletion/files.js";
+import { announceDeletion } from "../deletion/records.js";
 import { exceedsRetention, sizeAndAgeOf } from "../deletion/retention-limits.js";
 import {
   CLEANED_FILE_SUFFIX,
@@ -77,14 +79,15 @@ function withMissingSegments(log: ListedLog, count: number): ListedLog {
 
 /** Removes the files of the first `count` segments. Returns their size. */
 function removeSegmentFiles(ports: Ports, path: string, log: ListedLog, count: number, rule: RoomRule): number {
-  const { topic, partition, segments } = log;
-  const [from, to] = [segments[0].baseOffset, segments[count].baseOffset];
-  const message = rule.isReplicated
-    ? "Removing this replica's copy of old records to make room; it fetches them again unless they have expired."
-    : "Deleting expired records to make room.";
-  ports.logger.warn(message, { topic, partition, from, to });
+  const [from, to] = [log.segments[0].baseOffset, log.segments[count].baseOffset];
+  announceDeletion(ports, log, from, to, rule.isReplicated ? "made-room" : "made-room-alone");
   const firstKept = offsetName(to);
-  return removeFiles(ports.disk, path, (file) => /^\d{20}\./.test(file) && file < firstKept);
+  return removeFiles(
+    ports.disk,
+    path,
+    "announced-segment",
+    (file) => /^\d{20}\.[a-z.]+$/.test(file) && file < firstKept,
+  );
 }
 
 function lockIfPossible(disk: Disk, directory: string): DiskLock | null {
@@ -118,23 +121,23 @@ function removeLeftovers(disk: Disk, directory: string): number {
   for (const { name, isDirectory } of disk.list(directory)) {
     if (!isDirectory) continue;
     const path = `${directory}/${name}`;
-    if (isDeletedDirectoryName(name)) freed += removeFiles(disk, path, () => true);
+    if (isDeletedDirectoryName(name)) freed += removeFiles(disk, path, "discarded", () => true);
     else if (parsePartitionDirectoryName(name) !== null) {
-      const suffixes = [DELETED_FILE_SUFFIX, `${LOG_SUFFIX}${CLEANED_FILE_SUFFIX}`];
-      freed += removeFiles(disk, path, (file) => suffixes.some((suffix) => file.endsWith(suffix)));
+      freed += removeFiles(disk, path, "discarded", (file) => file.endsWith(DELETED_FILE_SUFFIX));
+      freed += removeFiles(disk, path, "unfinished", (file) => file.endsWith(LOG_SUFFIX + CLEANED_FILE_SUFFIX));
     }
   }
   return freed;
 }
 
 /** Removes the matching files in and below `path`. Returns their size. */
-function removeFiles(disk: Disk, path: string, matches: (name: string) => boolean): number {
+function removeFiles(disk: Disk, path: string, kind: FileKind, matches: (name: string) => boolean): number {
   let freed = 0;
   for (const { name, isDirectory } of disk.exists(path) ? disk.list(path) : []) {
-    if (isDirectory) freed += removeFiles(disk, `${path}/${name}`, matches);
+    if (isDirectory) freed += removeFiles(disk, `${path}/${name}`, kind, matches);
     else if (matches(name)) {
       freed += statOf(disk, `${path}/${name}`).size;
-      disk.remove(`${path}/${name}`, true);
+      removeFile(disk, `${path}/${name}`, kind, true);
     }
   }
   return freed;

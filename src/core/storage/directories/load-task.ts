@@ -1,5 +1,6 @@
 import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
 import { type DiskCompletion, DiskError, type TimerTask } from "../../ports/index.js";
+import { removeFolderLater } from "../deletion/files.js";
 import {
   isDeletedDirectoryName,
   isStrayDirectoryName,
@@ -7,7 +8,6 @@ import {
   PARTITION_METADATA,
   parsePartitionDirectoryName,
 } from "../files/file-names.js";
-import { TreeRemoval } from "../files/tree-removal.js";
 import type { LogConfig } from "../log-config.js";
 import type { LogContext, LogIdentity } from "../log-context.js";
 import { LogLoader } from "../log-loader.js";
@@ -87,11 +87,11 @@ export class LoadTask implements TimerTask, DiskCompletion {
   }
 
   private collect(directory: LogDirectory): void {
-    const { disk, timers } = this.context.ports;
+    const { disk } = this.context.ports;
     for (const entry of disk.list(directory.path)) {
       if (!entry.isDirectory) continue;
       if (isDeletedDirectoryName(entry.name)) {
-        timers.schedule(0, new TreeRemoval(this.context.ports, `${directory.path}/${entry.name}`));
+        removeFolderLater(this.context.ports, `${directory.path}/${entry.name}`, 0);
       } else if (!isStrayDirectoryName(entry.name)) {
         const partition = parsePartitionDirectoryName(entry.name);
         if (partition?.topic !== METADATA_TOPIC)

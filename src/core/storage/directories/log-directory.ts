@@ -11,6 +11,7 @@ import {
 } from "../damage/inventory.js";
 import { isCopied, readInventory, replaceInventory } from "../damage/inventory-file.js";
 import { WrittenEnds } from "../damage/written-ends.js";
+import { removeFile } from "../deletion/files.js";
 import { asciiBytes, type OffsetCheckpoint, parseOffsets, readOffsetCheckpoint } from "../files/checkpoint-file.js";
 import { CheckpointWriter } from "../files/checkpoint-writer.js";
 import { METADATA_TOPIC, partitionDirectoryName, VOTER_FILE } from "../files/file-names.js";
@@ -79,7 +80,8 @@ export function adoptCopy(disk: Disk, path: string): void {
   const inventory = readInventory(disk, path);
   if (inventory !== null) replaceInventory(disk, path, { ...inventory, head: { ...inventory.head, bootId } });
   new WrittenEnds(disk, path).adoptCopy();
-  if (!disk.exists(`${path}/${partitionDirectoryName(METADATA_TOPIC, 0)}`)) disk.remove(`${path}/${VOTER_FILE}`);
+  if (!disk.exists(`${path}/${partitionDirectoryName(METADATA_TOPIC, 0)}`))
+    removeFile(disk, `${path}/${VOTER_FILE}`, "marker");
 }
 
 /** One of the broker's log directories, with its owner, its lock and its checkpoint files. */
@@ -309,7 +311,7 @@ export class LogDirectory {
     const { disk } = this.ports;
     const path = `${this.path}/${BROKER_EPOCH}`;
     if (this.previousBrokerEpoch < 0) {
-      disk.remove(path);
+      removeFile(disk, path, "marker");
       return;
     }
     const text = formatEpochFile(this.previousBrokerEpoch, disk.bootId(), alwaysSyncs && this.isSynced);
@@ -330,7 +332,7 @@ export class LogDirectory {
       this.brokerEpoch = -1;
     }
     if (!this.isListed) {
-      disk.remove(`${this.path}/${INVENTORY_FILE}`);
+      removeFile(disk, `${this.path}/${INVENTORY_FILE}`, "marker");
       done();
       return;
     }
@@ -344,7 +346,7 @@ export class LogDirectory {
 
   /** Removes the clean shutdown marker, which is valid for only one startup. */
   removeCleanMarker(): void {
-    this.ports.disk.remove(`${this.path}/${CLEAN_SHUTDOWN}`);
+    removeFile(this.ports.disk, `${this.path}/${CLEAN_SHUTDOWN}`, "marker");
   }
 
   /** Writes the inventory. `logs` holds the lines of the loaded logs. */
@@ -373,7 +375,7 @@ export class LogDirectory {
 
   /** Removes the file of an earlier release once the logs are loaded. Throws DiskError. */
   removeWrittenPoints(): void {
-    this.ports.disk.remove(`${this.path}/${WRITTEN_POINTS}`);
+    removeFile(this.ports.disk, `${this.path}/${WRITTEN_POINTS}`, "marker");
   }
 
   writeCleanMarker(brokerEpoch: number): void {
@@ -406,7 +408,7 @@ export class LogDirectory {
   }
 
   removeSyncMarker(): void {
-    this.ports.disk.remove(`${this.path}/${SYNC_MARKER_FILE}`);
+    removeFile(this.ports.disk, `${this.path}/${SYNC_MARKER_FILE}`, "marker");
   }
 
   release(): void {

@@ -1,6 +1,6 @@
-import type { DiskError } from "../../ports/index.js";
 import { BATCH_HEADER_BYTES, crc, lastOffset } from "../../protocol/records/batch.js";
 import { finishSwaps } from "../compaction/unfinished-swaps.js";
+import { removeFile, removeFolder } from "../deletion/files.js";
 import {
   CLEANED_FILE_SUFFIX,
   DELETED_FILE_SUFFIX,
@@ -18,21 +18,18 @@ import type { Segment } from "../segment.js";
 // Operations on the files that an earlier run has left in a log's folder. All throw DiskError.
 
 const REWRITE_BYTES = 1048576;
-const LEFTOVER_SUFFIXES = [DELETED_FILE_SUFFIX, CLEANED_FILE_SUFFIX, TEMPORARY_SUFFIX];
+const UNFINISHED_SUFFIXES = [CLEANED_FILE_SUFFIX, TEMPORARY_SUFFIX];
 
 /** Removes the files that an interrupted run left behind. Returns the names of the others. */
 export function removeLeftovers(log: Log): string[] {
-  const { disk, logger } = log.context.ports;
-  const onDiskDone = (error: DiskError | null): void => {
-    if (error !== null)
-      logger.warn("Failed to delete segment files left over from an earlier run.", { error: error.message });
-  };
+  const { disk } = log.context.ports;
   const names: string[] = [];
   for (const { name, isDirectory } of disk.list(log.directory)) {
     const path = `${log.directory}/${name}`;
     if (isDirectory) {
-      if (name.endsWith(`${DELETED_FILE_SUFFIX}.d`)) disk.removeTree(path, { onDiskDone });
-    } else if (LEFTOVER_SUFFIXES.some((suffix) => name.endsWith(suffix))) disk.remove(path);
+      if (name.endsWith(`${DELETED_FILE_SUFFIX}.d`)) removeFolder(log.context.ports, path);
+    } else if (name.endsWith(DELETED_FILE_SUFFIX)) removeFile(disk, path, "discarded");
+    else if (UNFINISHED_SUFFIXES.some((suffix) => name.endsWith(suffix))) removeFile(disk, path, "unfinished");
     else names.push(name);
   }
   return names.some((name) => name.endsWith(SWAP_FILE_SUFFIX)) ? finishSwaps(log.context, log, names) : names;
@@ -44,7 +41,8 @@ export function removeOrphans(log: Log, names: Iterable<string>, bases: readonly
   for (const name of names) {
     for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX]) {
       const base = parseOffsetName(name, suffix);
-      if (base >= 0 && !segmentBases.has(base)) log.context.ports.disk.remove(`${log.directory}/${name}`);
+      if (base >= 0 && !segmentBases.has(base))
+        removeFile(log.context.ports.disk, `${log.directory}/${name}`, "derived");
     }
   }
 }

@@ -1,6 +1,7 @@
 import { assert } from "../../base/assert.js";
 import type { Disk, DiskFile } from "../../ports/index.js";
 import { checksum, EMPTY_CHECKSUM } from "../damage/checksum.js";
+import { removeFile } from "../deletion/files.js";
 import { readBytes } from "../directories/meta-properties.js";
 
 /** The number and the checksum of the entries in an index file. The checksum is −1 if unknown. */
@@ -211,7 +212,7 @@ export class IndexFile {
 
   /** Removes all entries and the file. */
   remove(): void {
-    this.disk.remove(this.path);
+    removeFile(this.disk, this.path, "derived");
     this.count = 0;
     this.savedCount = 0;
     this.fileCount = 0;

@@ -1,7 +1,7 @@
 import { DiskError, type Ports } from "../../ports/index.js";
+import { removeFolder } from "../deletion/files.js";
 import type { LogDirectory } from "../directories/log-directory.js";
 import { parsePartitionDirectoryName, partitionDirectoryName, setAsideName } from "../files/file-names.js";
-import { TreeRemoval } from "../files/tree-removal.js";
 
 /** The folder `<topic>-<partition>.<32 hex>-future`, into which a log is being copied. */
 export interface FutureFolder {
@@ -42,5 +42,5 @@ export function deleteFutureFolder(ports: Ports, { topic, partition, directory, 
     removed = path;
   }
   // If the sync fails, a power failure may restore the folder, and its move resumes.
-  ports.disk.syncDirectory(directory.path, { onDiskDone: () => new TreeRemoval(ports, removed).onTimer() });
+  ports.disk.syncDirectory(directory.path, { onDiskDone: () => removeFolder(ports, removed) });
 }

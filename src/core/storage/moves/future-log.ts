@@ -1,6 +1,8 @@
+import { assert } from "../../base/assert.js";
 import { equalBytes } from "../../base/bytes.js";
 import { type DiskCompletion, DiskError } from "../../ports/index.js";
 import { claimFolder } from "../damage/folder-owner.js";
+import { removeFile } from "../deletion/files.js";
 import { encodePartitionMetadata } from "../directories/meta-properties.js";
 import {
   LEADER_EPOCH_CHECKPOINT,
@@ -81,7 +83,7 @@ export class FutureLog {
       const baseOffset = parseOffsetName(name, LOG_SUFFIX);
       if (isDirectory || name === PARTITION_METADATA || name === LEADER_EPOCH_CHECKPOINT) continue;
       if (baseOffset >= 0) this.addCopy(baseOffset, null);
-      else disk.remove(`${folder.path}/${name}`);
+      else removeFile(disk, `${folder.path}/${name}`, "future-copy");
     }
     this.sideFiles.write(PARTITION_METADATA, encodePartitionMetadata(log.topicId));
     claimFolder(this.identity);
@@ -191,7 +193,7 @@ export class FutureLog {
 
   private remove({ file }: SegmentCopy): void {
     file.close();
-    this.log.context.ports.disk.remove(file.path);
+    removeFile(this.log.context.ports.disk, file.path, "future-copy");
   }
 
   private isOutdated(segment: Segment): boolean {
@@ -223,6 +225,7 @@ export class FutureLog {
 
   /** Makes the future log end with the equal bytes of `copy`. Without indexes, Apache Kafka checks that end. */
   private cut(copy: SegmentCopy): void {
+    assert(this.copies.includes(copy) && copy.equalBytes >= 0, "only a segment of the future log can be cut");
     this.removeFrom(this.copies.lastIndexOf(copy) + 1);
     this.sideFiles.removeFrom(copy.baseOffset);
     if (copy.size > copy.equalBytes) copy.file.open(false).truncate(copy.equalBytes);

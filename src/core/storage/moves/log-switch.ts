@@ -1,7 +1,9 @@
+import { assert } from "../../base/assert.js";
 import { DiskError } from "../../ports/index.js";
+import { removeFolderLater } from "../deletion/files.js";
+import { announceDeletion } from "../deletion/records.js";
 import type { LogDirectory } from "../directories/log-directory.js";
 import { partitionDirectoryName, setAsideName } from "../files/file-names.js";
-import { TreeRemoval } from "../files/tree-removal.js";
 import type { Log } from "../log.js";
 import type { LogManager } from "../log-manager.js";
 import type { FutureLog, Pace } from "./future-log.js";
@@ -99,6 +101,8 @@ export class LogSwitch {
   private commit(): string | null {
     const { log, future, source, target } = this;
     const { topic, topicId, partition } = log;
+    assert(source !== target && this.isListed, "the target must list a log before its old folder is given up");
+    assert(log.writer.isHeld && log.writer.busySegment === null, "a log must not be written while it changes folders");
     future.addNewFiles();
     future.close();
     const removed = `${source.path}/${setAsideName(topic, partition, log.context.ports.random, "delete")}`;
@@ -134,7 +138,11 @@ export class LogSwitch {
     const { log, source, target } = this;
     const { ports } = log.context;
     yield* this.syncNames(source);
-    if (source.online) ports.timers.schedule(log.config.fileDeleteDelayMs, new TreeRemoval(ports, removed));
+    assert(log.parentDirectory === target.path, "the old folder must not be deleted while the log uses it");
+    if (source.online) {
+      announceDeletion(ports, log, log.localLogStartOffset, log.logEndOffset, "directory-moved");
+      removeFolderLater(ports, removed, log.config.fileDeleteDelayMs);
+    }
     const directory = `${target.path}/${partitionDirectoryName(log.topic, log.partition)}`;
     // If the folder stays in use, the log keeps the future name until the next start.
     for (let attempt = 0; attempt < MAX_RENAME_ATTEMPTS; attempt++) {

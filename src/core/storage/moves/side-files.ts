@@ -1,3 +1,4 @@
+import { removeFile } from "../deletion/files.js";
 import { readBytes } from "../directories/meta-properties.js";
 import { encodeEpochs } from "../files/checkpoint-file.js";
 import {
@@ -73,7 +74,7 @@ export class SideFiles {
       this.stamps.set(name, stamp);
       return [this.write(name, bytes)];
     }
-    if (this.stamps.delete(name)) log.context.ports.disk.remove(`${this.folder}/${name}`);
+    if (this.stamps.delete(name)) removeFile(log.context.ports.disk, `${this.folder}/${name}`, "future-copy");
     return [];
   }
 
@@ -103,7 +104,7 @@ export class SideFiles {
     for (const name of this.stamps.keys()) {
       if (!mustRemove(name)) continue;
       this.stamps.delete(name);
-      this.log.context.ports.disk.remove(`${this.folder}/${name}`);
+      removeFile(this.log.context.ports.disk, `${this.folder}/${name}`, "future-copy");
     }
   }
 }

@@ -1,5 +1,6 @@
 import type { Uuid } from "../../base/uuid.js";
 import { DiskError } from "../../ports/index.js";
+import { removeFile } from "../deletion/files.js";
 import type { FoundFolder, LoadTask } from "../directories/load-task.js";
 import type { LogDirectory } from "../directories/log-directory.js";
 import { readPartitionMetadata } from "../directories/meta-properties.js";
@@ -168,7 +169,8 @@ export class UnsettledFolders {
 
   private removeSegments({ path }: FutureFolder): void {
     const { disk } = this.logs.context.ports;
-    for (const { name } of disk.list(path).reverse()) if (name.endsWith(LOG_SUFFIX)) disk.remove(`${path}/${name}`);
+    for (const { name } of disk.list(path).reverse())
+      if (name.endsWith(LOG_SUFFIX)) removeFile(disk, `${path}/${name}`, "future-copy");
   }
 
   private resumeLoad(): void {

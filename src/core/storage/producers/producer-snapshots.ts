@@ -1,5 +1,6 @@
 import type { Ports } from "../../ports/index.js";
 import { checksum } from "../damage/checksum.js";
+import { removeFile } from "../deletion/files.js";
 import { readBytes } from "../directories/meta-properties.js";
 import { asciiBytes } from "../files/checkpoint-file.js";
 import { offsetName, parseOffsetName, SNAPSHOT_SUFFIX, WINDOWS_SUFFIX } from "../files/file-names.js";
@@ -50,7 +51,8 @@ export class ProducerSnapshots {
     }
     for (const name of names) {
       const offset = parseOffsetName(name, WINDOWS_SUFFIX);
-      if (offset >= 0 && !this.offsets.includes(offset)) this.ports.disk.remove(`${this.log.directory}/${name}`);
+      if (offset >= 0 && !this.offsets.includes(offset))
+        removeFile(this.ports.disk, `${this.log.directory}/${name}`, "derived");
     }
     this.offsets.sort((a, b) => a - b);
   }
@@ -110,8 +112,8 @@ export class ProducerSnapshots {
     const kept: number[] = [];
     for (const offset of this.offsets) {
       if (mustRemove(offset)) {
-        this.ports.disk.remove(this.path(offset));
-        this.ports.disk.remove(this.windowsPath(offset));
+        removeFile(this.ports.disk, this.path(offset), "derived");
+        removeFile(this.ports.disk, this.windowsPath(offset), "derived");
       } else kept.push(offset);
     }
     this.offsets = kept;

@@ -83,7 +83,7 @@ test("truncation rebuilds the producer state from the remaining log", () => {
     const { ports, log } = openLog({ segmentBytes: 400 });
     for (let i = 0; i < 9; i++) produce(log, i);
     if (settled) ports.advance(5000);
-    log.truncateTo(6);
+    log.truncateTo(6, "diverged");
     assert.equal(log.producers.lastEntry(9)?.lastSequence, 5);
     assert.equal(produce(log, 6).error, 0);
     assert.equal(log.appendEndOffset, 7);
