@@ -33,12 +33,10 @@ export interface BrokerOptions extends Pick<Ports, "observer" | "smallSizes" | "
 export class BrokerProgram implements Program {
   private readonly cluster: SimCluster;
   private readonly options: BrokerOptions;
-  private readonly configs: (NodeConfig | null)[];
 
   constructor(cluster: SimCluster, options: BrokerOptions) {
     this.cluster = cluster;
     this.options = options;
-    this.configs = cluster.nodes.map(() => null);
   }
 
   /** Creates only the data directory, because the broker formats it on its first start. */
@@ -88,11 +86,8 @@ export class BrokerProgram implements Program {
   }
 
   private nodeConfig(node: SimNode): NodeConfig {
-    const known = this.configs[node.index];
-    if (known !== null) return known;
-    const config = nodeConfigOf({ ...identityProperties(node, this.cluster.nodes), ...this.options.properties });
-    this.configs[node.index] = config;
-    return config;
+    const identity = identityProperties(node, this.cluster.nodes);
+    return nodeConfigOf({ ...identity, ...this.options.properties, ...node.ownProperties });
   }
 }
 

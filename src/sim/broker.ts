@@ -72,6 +72,15 @@ const AUTHORIZER = {
  */
 const LONG_LIVED = { "producer.id.expiration.ms": String(2 ** 31 - 1), "log.retention.ms": "-1" };
 
+const FREQUENT_DELETIONS = {
+  "log.retention.check.interval.ms": "500",
+  "log.segment.delete.delay.ms": "1000",
+  "holdfast.set.aside.retention.ms": "15000",
+  "share.coordinator.state.topic.prune.interval.ms": "3000",
+  "share.coordinator.cold.partition.snapshot.interval.ms": "3000",
+  "metadata.max.retention.bytes": "30000",
+};
+
 function skipsAtLeastOneDay({ faults }: Scenario): boolean {
   return faults.reduce((minutes, { kind, a }) => minutes + (kind === "skip-time" ? a : 0), 0) >= 24 * 60;
 }
@@ -89,6 +98,7 @@ function brokerProperties(scenario: Scenario): Record<string, string> {
     ...(skipsAtLeastOneDay(scenario) ? LONG_LIVED : {}),
     // Damage that no client reads must be found before the run ends.
     ...(damagesFiles(scenario) ? { "holdfast.scrub.interval.ms": "5000" } : {}),
+    ...(scenario.hasRetention ? FREQUENT_DELETIONS : {}),
     ...(scenario.hasAuthorizer ? AUTHORIZER : {}),
     ...(scenario.shareGroup === undefined ? {} : SHARE_PROPERTIES),
     ...(scenario.streamsGroup === undefined ? {} : STREAMS_PROPERTIES),

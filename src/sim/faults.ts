@@ -4,6 +4,7 @@ import type { SimProcess } from "./kernel/process.js";
 import { START_WALL_MS } from "./kernel/simulation.js";
 import { describeFault, type Fault } from "./scenario.js";
 import type { SimNode } from "./sim-node.js";
+import type { AgingLimits } from "./workload/aging.js";
 import type { World } from "./world.js";
 
 /** Time limit for a node's shutdown, in ms. After that, the node is killed. */
@@ -17,6 +18,11 @@ const SUCCESSION_MS = 6000;
 const POLL_INTERVAL_MS = 20;
 /** Time limit for the work that becomes due when time is skipped, in ms. */
 const DUE_WORK_TIMEOUT_MS = 15_000;
+
+/** Properties with which one node would delete records that the others keep. */
+const WRONG_CONFIGS: readonly Record<string, string>[] = [{ "log.retention.ms": "1" }, { "log.retention.bytes": "1" }];
+/** Errors of one node's clock. Four minutes are too little for the controller to distrust it. */
+const WRONG_CLOCKS_MS = [4, 4, -4, -30, 8 * 24 * 60].map((minutes) => minutes * 60_000);
 
 /** Injects a scenario's faults, skipping those that Holdfast is not guaranteed to survive. */
 export class FaultInjector {
@@ -183,6 +189,19 @@ export class FaultInjector {
         return this.failTwoLeaders(fault, node, random);
       case "skip-time":
         return this.skipTime(fault.a * 60_000);
+      case "set-retention":
+        return this.setRetention((["short", "small", "unlimited"] as const)[fault.a % 3]);
+      case "full-disk-start":
+      case "damage-on-full-disk":
+        return this.startOnFullDisk(fault, node, random);
+      case "wrong-config":
+        this.stopThen(node, random.chance(0.5), () => {
+          node.ownProperties = WRONG_CONFIGS[fault.a % WRONG_CONFIGS.length];
+          this.restartAfter(node, Math.min(fault.durationMs, 1000));
+        });
+        return true;
+      case "wrong-clock":
+        return this.setWrongClock(node, WRONG_CLOCKS_MS[fault.a % WRONG_CLOCKS_MS.length], fault.durationMs * 2);
       case "elect-preferred":
         return world.workload.electPreferred();
       case "delete-records":
@@ -190,6 +209,39 @@ export class FaultInjector {
       case "create-topic":
         return world.workload.createExtraTopic(fault.a);
     }
+  }
+
+  private setRetention(limits: AgingLimits): boolean {
+    const { aging } = this.world.workload;
+    if (aging !== null) aging.wanted = limits;
+    return aging !== null;
+  }
+
+  /** Stops a node, and lets it start on a full disk. Meanwhile, the retention is usually raised. */
+  private startOnFullDisk(fault: Fault, node: SimNode, random: SeededRandom): boolean {
+    if (!this.damage.isAllowed(node)) return false;
+    this.damage.mark(node);
+    this.stopThen(node, random.chance(0.5), () => {
+      const downMs = fault.durationMs;
+      if (fault.kind === "damage-on-full-disk") this.damage.damageFiles(fault, node, random);
+      this.degradeDisk(node, downMs + 3000, () => {
+        node.disk.recount();
+        node.disk.behaviour.capacityBytes = node.disk.usedBytes + fault.b;
+      });
+      if (fault.a % 4 > 0 && this.setRetention("unlimited"))
+        this.world.later((downMs + 4000) * 1000, () => this.setRetention("short"));
+      this.restartAfter(node, downMs);
+    });
+    return true;
+  }
+
+  private setWrongClock({ machine }: SimNode, errorMs: number, durationMs: number): boolean {
+    const { scenario, simulation } = this.world;
+    machine.wallOffsetMs += errorMs;
+    this.world.later(Math.min(durationMs * 1000, scenario.chaosToMs * 1000 - simulation.nowUs), () => {
+      machine.wallOffsetMs -= errorMs;
+    });
+    return true;
   }
 
   private crash(node: SimNode, downMs: number, reason: string): boolean {

@@ -56,8 +56,9 @@ function openWatchedLog() {
     },
     onLogTruncate: (_log: LogProbe, offset: number, why: string) => calls.push(`${why} ${offset}`),
     markers: { onAppended() {} },
+    onDeletion() {},
   };
-  const observer = observerFor({ count: () => {}, checker: checker as unknown as ClusterChecker });
+  const observer = observerFor({ checker: checker as unknown as ClusterChecker });
   const watchedPorts = { ...ports, observer, smallSizes: { segmentBytes: 200 } };
   const config = { ...DEFAULT_STORAGE_CONFIG, clusterId: METADATA_TOPIC_ID, nodeId: 1 };
   const manager = LogManager.open(watchedPorts, config, ["/data"], { onDirectoryFailed() {} });

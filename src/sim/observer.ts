@@ -8,10 +8,7 @@ import { readBatches } from "./checkers/disk-log.js";
 import { POISON_BYTE } from "./network/connection.js";
 
 /** Returns the observer that passes the events of a world's brokers to its current checker. */
-export function observerFor(world: {
-  readonly checker: ClusterChecker;
-  count(name: string): void;
-}): Required<Observer> {
+export function observerFor(world: { readonly checker: ClusterChecker }): Required<Observer> {
   return {
     onAppend(log: Log, batches, asLeader) {
       const { checker } = world;
@@ -21,7 +18,7 @@ export function observerFor(world: {
     },
     onTruncating: (log: Log, offset, isFull) =>
       isInUse(log) ? watchTruncation(world.checker, log, offset, isFull) : null,
-    onDeletion: (reason) => world.count(`records removed: ${reason}`),
+    onDeletion: (log, reason) => world.checker.onDeletion(log, reason),
     onHighWatermark: (log: Log) => world.checker.onHighWatermarkMoved(log),
     onHole: (log: Log, detail) => world.checker.onHole(log, detail),
     // Overwrite memory when it is released, so that code that still reads it finds garbage.

@@ -2,6 +2,7 @@ import { SeededRandom } from "../core/base/random.js";
 import type { NetworkBehaviour } from "./network/sim-network.js";
 import type { ChosenDamage } from "./random-damage.js";
 import { drawDamage } from "./scenario-damage.js";
+import { withRetention } from "./scenario-retention.js";
 import { PLAIN_WORKER, type WorkerPlan } from "./sim-worker.js";
 
 /**
@@ -62,6 +63,8 @@ export interface Scenario {
   readonly hasMoves?: boolean;
   /** Whether replicas move between log directories. Only `withDirectoryMoves` sets it. */
   readonly hasDirectoryMoves?: boolean;
+  /** Whether records expire during the run. Only `withRetention` sets it. */
+  readonly hasRetention?: boolean;
   /** Times at which a snapshot is taken and restored; undefined if there is no restore. */
   readonly restore?: { readonly takenAtMs: number; readonly atMs: number };
   /** Behaviour of the brokers' worker threads. */
@@ -178,7 +181,12 @@ export type FaultKind =
   | "delete-records"
   | "create-topic"
   | "succession"
-  | "skip-time";
+  | "skip-time"
+  | "set-retention"
+  | "full-disk-start"
+  | "damage-on-full-disk"
+  | "wrong-config"
+  | "wrong-clock";
 
 /**
  * The target of a fault: either a node given by its index, or the node that has the named role when
@@ -246,7 +254,9 @@ const WORKERS: readonly WorkerPlan[] = [
 export function scenarioFromSeed(seed: number): Scenario {
   const scenario = withDrawnGroups(scenarioWithoutMoves(seed));
   const hasMoves = scenario.restore === undefined && new SeededRandom(seed + 16_000_057).fork().chance(0.08);
-  return hasMoves ? withMoves(scenario) : scenario;
+  if (hasMoves) return withMoves(scenario);
+  const hasOwnTimeline = scenario.restore !== undefined || scenario.faults.some(({ kind }) => kind === "skip-time");
+  return !hasOwnTimeline && new SeededRandom(seed + 22_000_001).fork().chance(0.6) ? withRetention(scenario) : scenario;
 }
 
 /** Adds a share or streams group to some scenarios. Their checkers cannot be reset, so these have no restore. */
@@ -625,6 +635,7 @@ export function describeScenario(scenario: Scenario): string[] {
     ...(scenario.hasMoves ? ["partitions are reassigned, and replication is throttled"] : []),
     ...(scenario.tiers === undefined ? [] : [`tiered storage: ${JSON.stringify(scenario.tiers)}`]),
     ...(scenario.hasDirectoryMoves ? ["replicas move between log directories"] : []),
+    ...(scenario.hasRetention ? ["records expire, and their retention changes"] : []),
     ...(scenario.hasQuotas ? ["client quotas are set and removed"] : []),
     ...(scenario.transactions === null ? [] : [describeTransactions(scenario.transactions)]),
     ...(scenario.restore === undefined ? [] : [describeRestore(scenario.restore)]),

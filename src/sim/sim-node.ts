@@ -53,6 +53,8 @@ export class SimNode {
   wasRolledBack = false;
   /** Whether the node has ever lost power, and may have lost unsynced data. */
   hasLostPower = false;
+  /** Properties in which this node differs from the others, from its next start on. */
+  ownProperties: Readonly<Record<string, string>> = {};
   starts = 0;
   /**
    * Incremented whenever the node starts or a restart is scheduled, which cancels any restart

@@ -14,7 +14,7 @@ export interface Observer {
   /** Called before a truncation. The returned function is called after it. */
   onTruncating?(log: ObservedLog, offset: number, isFull: boolean): (() => void) | null;
   /** Called with a `DeletionReason` before records are removed. */
-  onDeletion?(reason: string): void;
+  onDeletion?(log: ObservedLog, reason: string): void;
   onHighWatermark?(log: ObservedLog): void;
   onHole?(log: ObservedLog, detail: string): void;
   /** Called when memory returns to its pool. The observer may overwrite it. */

@@ -3,7 +3,7 @@ import { ImageConfigs } from "../metadata/image-configs.js";
 import { DiskError, type Ports } from "../ports/index.js";
 import { readVoterFile } from "../raft/voters/voter-file.js";
 import type { ListedLog } from "../storage/damage/inventory.js";
-import { freeSpace, isFull, type RoomRule } from "../storage/directories/free-space.js";
+import { isFull, RoomMaker, type RoomRule } from "../storage/directories/free-space.js";
 import { readStoredMetadata } from "./stored-metadata.js";
 
 /**
@@ -14,7 +14,7 @@ export function freeFullDisks(ports: Ports, config: NodeConfig): void {
   for (const directory of config.logDirs) {
     try {
       if (!isFull(ports.disk, directory)) continue;
-      const freedBytes = freeSpace(ports, directory, storedRules(ports, config));
+      const freedBytes = new RoomMaker(ports, directory).run(storedRules(ports, config));
       ports.logger.warn("A disk is full, so room was made before the start.", { path: directory, freedBytes });
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;

@@ -1,5 +1,6 @@
 import { COORDINATOR_TYPES } from "../../core/metadata/coordinator-types.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
+import type { ObservedLog } from "../../core/ports/observer.js";
 import { DATA_DIRECTORIES } from "../data-directories.js";
 import type { SimEvent } from "../kernel/event-queue.js";
 import type { ScenarioCluster } from "../scenario-cluster.js";
@@ -16,6 +17,7 @@ import { PartitionChecker } from "./partition-checker.js";
 import type { BrokerProbe, LogProbe, PartitionProbe } from "./probes.js";
 import { checkRepairs, hasRecovered } from "./recovery.js";
 import { ReplayChecker } from "./replay-checker.js";
+import { RetentionChecker } from "./retention-checker.js";
 import type { ShadowBatch } from "./shadow-log.js";
 import { Violation } from "./violation.js";
 
@@ -42,6 +44,7 @@ export class ClusterChecker {
   readonly replay = new ReplayChecker();
   readonly groups: GroupChecker;
   readonly markers: MarkerChecker;
+  private readonly retention: RetentionChecker;
   private readonly pendingMemberChecks: TrackedReplica[] = [];
   private eventsUntilSweep = 2000;
 
@@ -62,6 +65,7 @@ export class ClusterChecker {
     this.metadata = new MetadataChecker(world);
     this.groups = new GroupChecker(world, this);
     this.markers = new MarkerChecker(this);
+    this.retention = new RetentionChecker(world);
   }
 
   /** Returns a copy of each partition's checker, for `restorePartitions`. */
@@ -159,7 +163,9 @@ export class ClusterChecker {
     for (const topic of image.topics.byId.values()) {
       const minInsync =
         this.world.scenario.topics.find((plan) => plan.name === topic.name)?.minInsync ??
-        (UNLISTED_TOPICS.has(topic.name) || this.world.scenario.tiers !== undefined ? 2 : 1);
+        (UNLISTED_TOPICS.has(topic.name) || this.world.scenario.tiers !== undefined || this.world.scenario.hasRetention
+          ? 2
+          : 1);
       for (const partition of topic.partitions) {
         if (!partition.replicas.includes(node.id)) continue;
         if (partition.replicas.length < 3 || minInsync < 2)
@@ -246,6 +252,15 @@ export class ClusterChecker {
     }
   }
 
+  /** Called when the current node removes records. Making room on a full disk is damage to that log. */
+  onDeletion({ topic, partition }: ObservedLog, reason: string): void {
+    this.world.count(`records removed: ${reason}`);
+    const node = this.currentState()?.node;
+    if (reason !== "made-room" || node === undefined) return;
+    node.damaged = true;
+    this.onFilesDamaged(node, [`${DATA_DIRECTORIES[0]}/${topic}-${partition}`]);
+  }
+
   onHole(log: LogProbe, detail: string): void {
     this.currentState()?.damage.onHole(log, detail);
   }
@@ -310,6 +325,7 @@ export class ClusterChecker {
       this.metadata.onImage(state.node, image);
       this.replay.onImage(state.node, image);
       this.images.onImage(image);
+      this.retention.onCommitted(this.committed as MetadataImage);
       if (state.node.damaged) this.checkRecovery(state);
     }
     if (state.damage.checkRemovals() > 0) this.world.count("committed records set aside");
@@ -367,6 +383,7 @@ export class ClusterChecker {
     if (shadow.flushed > shadow.written) {
       checker.fail(13, `node ${id} has fsynced ${shadow.flushed}, beyond the written end ${shadow.written}`);
     }
+    this.retention.inspect(id, checker, log);
     shadow.start = log.localLogStartOffset;
     // A log that continues after a remote segment has that segment's producer state.
     if (log.logStartOffset < shadow.forgottenBelow) shadow.forgottenBelow = 0;

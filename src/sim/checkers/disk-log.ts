@@ -17,6 +17,8 @@ export function readBatches(bytes: Uint8Array, into: ShadowBatch[]): ShadowBatch
       last: base + readInt32(bytes, at + 23),
       epoch: readInt32(bytes, at + 12),
       crc: readInt32(bytes, at + 17) >>> 0,
+      bytes: size,
+      timestamp: readInt64(bytes, at + 35),
     });
     at += size;
   }

@@ -38,7 +38,7 @@ function checkCommit(generation: number): void {
   ];
   const bytes = buildBatch({ timestamp: 1, baseOffset: 0, leaderEpoch: 0 }, records, SIM_CODECS);
   checker.onBatches(GROUP_COORDINATOR.partitionOf(GROUP, OFFSETS_PARTITIONS), bytes);
-  log.truth.append({ base: 0, last: records.length - 1, epoch: 0, crc: 0 });
+  log.truth.append({ base: 0, last: records.length - 1, epoch: 0, crc: 0, bytes: 100, timestamp: 0 });
   assert.equal(checker.committedOffset(GROUP, partition), 7);
 }
 

@@ -41,7 +41,7 @@ export const INVARIANTS: ReadonlyMap<number, string> = new Map([
   [26, "one leader per epoch; a majority holds the high watermark; committed entries are identical"],
   [27, "a snapshot at the log start is valid; a leader never loads one"],
   [28, "each broker's metadata is a prefix of the controller's log; deleted topic ids never return"],
-  [29, "records are only deleted on request, or when they are older than retention.ms"],
+  [29, "a record becomes unreadable only if a request or the committed config allows that, by true time"],
   [30, "clients never see a duplicate, a lost write, an inconsistent offset or a step back"],
   [31, "after healing, leaders, high watermarks, groups and clients all make progress"],
   [32, "after a restore, leader epochs are higher than all earlier ones"],
@@ -60,4 +60,5 @@ export const INVARIANTS: ReadonlyMap<number, string> = new Map([
   [45, "after healing, copying and retention catch up, and no object is left without a segment"],
   [46, "after healing, every move between log directories ends"],
   [47, "after healing, the state that a recovery reads has all uploaded records"],
+  [60, "after healing, expired records are deleted on all replicas"],
 ]);

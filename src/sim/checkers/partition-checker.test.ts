@@ -5,6 +5,8 @@ import type { ShadowBatch } from "./shadow-log.js";
 import { Violation } from "./violation.js";
 
 const batch = (base: number, epoch: number, crc = base * 100 + epoch): ShadowBatch => ({
+  bytes: 100,
+  timestamp: 0,
   base,
   last: base,
   epoch,

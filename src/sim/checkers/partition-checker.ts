@@ -37,6 +37,8 @@ export class PartitionChecker {
    * tolerate.
    */
   tainted = false;
+  /** Offset below which a client has requested a deletion, or a deletion has been checked. */
+  deletableBelow = 0;
   /** Whether an operator has given up damaged records, so that other batches replace them. */
   hasGivenUpRecords = false;
   private readonly seenBatches = new Map<string, SeenBatch>();
@@ -58,6 +60,7 @@ export class PartitionChecker {
     copy.truth = this.truth.copy();
     copy.trueHighWatermark = this.trueHighWatermark;
     copy.tainted = this.tainted;
+    copy.deletableBelow = this.deletableBelow;
     for (const [node, shadow] of this.shadows) copy.shadows.set(node, shadow.copy());
     for (const [place, seen] of this.seenBatches) copy.seenBatches.set(place, seen);
     for (const [epoch, node] of this.leaderByEpoch) copy.leaderByEpoch.set(epoch, node);

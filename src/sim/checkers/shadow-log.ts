@@ -7,6 +7,9 @@ export interface ShadowBatch {
   readonly last: number;
   readonly epoch: number;
   readonly crc: number;
+  readonly bytes: number;
+  /** Highest timestamp of the records. */
+  readonly timestamp: number;
 }
 
 /**

@@ -8,6 +8,7 @@ import { IndexFile } from "../../core/storage/indexes/index-file.js";
 import { StorageError } from "../../core/storage/storage-error.js";
 import { createMissingLogsEmpty, truncateAtHoles } from "./damage.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
+import { plantOwnRetention } from "./retention.js";
 
 /** A planted bug that needs a situation which only the tests' damage matrix creates. */
 export interface MatrixBug extends Pick<PlantedBug, "name" | "what" | "plant"> {
@@ -56,11 +57,14 @@ export const MATRIX_BUGS: readonly MatrixBug[] = [
     what: "a broker deletes by age although its clock is ahead of the others",
     cases: /^clock\//,
     plant: () =>
-      replaceMethod(ClockCheck, "onVerdict", (original) => {
-        return function onVerdict(this: unknown): unknown {
-          return original.call(this, ClockVerdict.agrees as never);
-        };
-      }),
+      combineRemovals([
+        plantOwnRetention(),
+        replaceMethod(ClockCheck, "onVerdict", (original) => {
+          return function onVerdict(this: unknown): unknown {
+            return original.call(this, ClockVerdict.agrees as never);
+          };
+        }),
+      ]),
   },
   {
     name: "restored-voter-trusted",

@@ -1,10 +1,6 @@
 import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import type { PartitionChecker } from "../checkers/partition-checker.js";
 import { Violation } from "../checkers/violation.js";
-import { START_WALL_MS } from "../kernel/simulation.js";
-
-/** Upper bound for the difference between the clocks of two machines, in ms. */
-const MAX_CLOCK_DIFFERENCE_MS = 1000;
 
 /** The records of one partition that clients sent, read, or received acknowledgements for. */
 export class PartitionHistory {
@@ -19,20 +15,17 @@ export class PartitionHistory {
   readonly offsetByValue = new Map<string, number>();
   /** Offset of each acknowledged value; −1 if the broker did not return it. */
   readonly acknowledged = new Map<string, number>();
-  /** Time at which each value was sent, in ms since 1970, excluding skipped time. */
-  readonly sent = new Map<string, number>();
+  readonly sent = new Set<string>();
   /** Offset below which records may have been deleted. */
   deletedBelow = 0;
-  /** Offset below which a client has requested the deletion of records. */
-  requestedBelow = 0;
 
   copy(): PartitionHistory {
     const copy = new PartitionHistory(this.topic, this.partition);
-    for (const name of ["valueByOffset", "offsetByValue", "acknowledged", "sent"] as const) {
+    for (const name of ["valueByOffset", "offsetByValue", "acknowledged"] as const) {
       for (const [key, value] of this[name]) (copy[name] as Map<unknown, unknown>).set(key, value);
     }
+    for (const value of this.sent) copy.sent.add(value);
     copy.deletedBelow = this.deletedBelow;
-    copy.requestedBelow = this.requestedBelow;
     return copy;
   }
 
@@ -78,8 +71,7 @@ export class History {
   }
 
   onSent(history: PartitionHistory, values: readonly string[]): void {
-    const nowMs = this.realMs();
-    for (const value of values) history.sent.set(value, nowMs);
+    for (const value of values) history.sent.add(value);
   }
 
   /** Called when values are acknowledged. `offset` is that of the first value, or −1 if unknown. */
@@ -151,40 +143,6 @@ export class History {
     history.deletedBelow = Math.max(history.deletedBelow, offset);
   }
 
-  onDeleteRequested(topic: string, partition: number, offset: number): void {
-    const history = this.of(topic, partition);
-    history.requestedBelow = Math.max(history.requestedBelow, offset);
-    this.onDeletedBelow(topic, partition, offset);
-  }
-
-  private realMs(): number {
-    return START_WALL_MS + this.world.simulation.nowUs / 1000;
-  }
-
-  /**
-   * Checks that no record was deleted too early. `start` is the log start offset. Records are
-   * deleted on request or because of their age, which includes time that was skipped after they
-   * were sent.
-   */
-  private checkRetention(history: PartitionHistory, start: number): void {
-    const { scenario, skipped } = this.world;
-    const retentionMs =
-      scenario.topics.find(({ name }) => name === history.topic)?.retentionMs ?? Number.POSITIVE_INFINITY;
-    const nowMs = this.realMs();
-    for (const [value, offset] of history.acknowledged) {
-      if (offset < history.requestedBelow || offset >= start) continue;
-      const sentMs = (history.sent.get(value) ?? 0) - MAX_CLOCK_DIFFERENCE_MS;
-      let ageMs = nowMs - sentMs;
-      for (const { atMs, ms } of skipped.skips) if (atMs > sentMs) ageMs += ms;
-      if (ageMs > retentionMs) continue;
-      throw partitionViolation(
-        history,
-        29,
-        `${value} at ${offset} was deleted within ${Math.round(ageMs / 1000)} s of being sent`,
-      );
-    }
-  }
-
   /**
    * Called when a partition has been read again from its log start offset to `end`. The partition
    * must contain all acknowledged values, in the order in which each producer sent them.
@@ -192,7 +150,6 @@ export class History {
   onReadToEnd(topic: string, partition: number, start: number, end: number): void {
     const history = this.of(topic, partition);
     if (this.partitionChecker(history)?.tainted) return;
-    this.checkRetention(history, start);
     for (const [value, offset] of history.acknowledged) {
       const valueOffset = history.offsetByValue.get(value);
       if (valueOffset !== undefined) continue;

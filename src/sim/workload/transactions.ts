@@ -123,7 +123,7 @@ export class TransactionWorkload {
    * many faults.
    */
   mayFail(producer: TransactionalProducer, startedAtUs: number): boolean {
-    const jumps = this.world.scenario.faults.some(({ kind }) => kind === "clock-jump");
+    const jumps = this.world.scenario.faults.some(({ kind }) => kind === "clock-jump" || kind === "wrong-clock");
     // An earlier producer that is reinitializing can fence its successor.
     const isSucceeded = producer.incarnation > 0 || this.hasSuccessor(producer);
     return jumps || isSucceeded || this.isTainted || this.mayInvolveDeposedLeader(producer.plan.name, startedAtUs);

@@ -4,6 +4,7 @@ import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import { Violation } from "../checkers/violation.js";
 import type { SimProcess } from "../kernel/process.js";
 import { AclWorkload } from "./acls.js";
+import { AgingWorkload } from "./aging.js";
 import { type ClusterClient, clientFor } from "./client.js";
 import { PartitionReader } from "./consumer.js";
 import { DirectoryMoveWorkload } from "./directory-moves.js";
@@ -47,6 +48,7 @@ export class Workload {
   readonly history: History;
   readonly groups: GroupWorkload;
   readonly transactions: TransactionWorkload;
+  readonly aging: AgingWorkload | null;
   private readonly shares: ShareWorkload | null;
   private readonly streams: StreamsWorkload | null;
   private readonly acls: AclWorkload;
@@ -82,6 +84,7 @@ export class Workload {
     const { shareGroup, streamsGroup } = world.scenario;
     this.shares = shareGroup === undefined ? null : new ShareWorkload(world, this.history, shareGroup);
     this.streams = streamsGroup === undefined ? null : new StreamsWorkload(world, streamsGroup);
+    this.aging = world.scenario.hasRetention ? new AgingWorkload(world) : null;
     this.acls = new AclWorkload(world);
     this.quotas = new QuotaWorkload(world);
     this.moves = new MoveWorkload(world);
@@ -144,6 +147,7 @@ export class Workload {
     if (this.shares !== null) this.world.later(750_000, () => this.shares?.start());
     if (this.streams !== null) this.world.later(775_000, () => this.streams?.start());
     if (scenario.transactions !== null) this.world.later(800_000, () => this.transactions.start());
+    if (this.aging !== null) this.world.later(850_000, () => this.aging?.start());
     if (scenario.hasAuthorizer) this.world.later(900_000, () => this.acls.start());
     if (scenario.hasQuotas) this.world.later(950_000, () => this.quotas.start());
     if (scenario.hasMoves) this.world.later(scenario.chaosFromMs * 1000, () => this.moves.start());
@@ -291,7 +295,8 @@ export class Workload {
       return false;
     }
     const offset = Math.floor((truth.trueHighWatermark * (part % 100)) / 100);
-    this.history.onDeleteRequested(topic.name, partition, offset);
+    truth.deletableBelow = Math.max(truth.deletableBelow, offset);
+    this.history.onDeletedBelow(topic.name, partition, offset);
     this.runAdmin(() => {
       link.send(
         Apis.DeleteRecords,
@@ -394,6 +399,7 @@ export class Workload {
     this.shares?.finish();
     this.streams?.finish();
     this.transactions.finish();
+    this.aging?.finish();
     this.acls.finish();
     this.quotas.finish();
     this.moves.finish();

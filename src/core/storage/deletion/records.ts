@@ -78,5 +78,5 @@ export function announceDeletion(
   assert(removes !== "committed" || to <= highWatermark, `${what}, which are committed only below ${highWatermark}`);
   assert(removes !== "uncommitted" || from >= highWatermark, `${what}, which are committed below ${highWatermark}`);
   logger.info(`Removing records, because ${text}.`, { topic, partition, from, to, reason });
-  observer?.onDeletion?.(reason);
+  observer?.onDeletion?.(log, reason);
 }

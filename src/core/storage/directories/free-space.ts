@@ -11,6 +11,7 @@ import {
   LOG_SUFFIX,
   offsetName,
   parsePartitionDirectoryName,
+  partitionDirectoryName,
 } from "../files/file-names.js";
 import { UNMATCHED_SEAL } from "../indexes/index-file.js";
 import type { LogConfig } from "../log-config.js";
@@ -28,36 +29,56 @@ export interface RoomRule {
   readonly isReplicated: boolean;
 }
 
-/**
- * Deletes files that await deletion and then, until there is room, closed segments that are past
- * retention, in the directory of a node that is not running. Writes nothing until there is room.
- * `ruleOf` returns null for a log that must stay whole. Returns the number of freed bytes. Throws
- * DiskError.
- */
-export function freeSpace(ports: Ports, directory: string, ruleOf: (log: ListedLog) => RoomRule | null): number {
-  const { disk, clock } = ports;
-  const lock = lockIfPossible(disk, directory);
-  try {
-    let freed = removeLeftovers(disk, directory);
-    const inventory = readInventory(disk, directory);
-    if (inventory === null) return freed;
-    const leftoverBytes = freed;
-    const stoppedMs = Math.min(clock.wallMs(), statOf(disk, `${directory}/${INVENTORY_FILE}`).modifiedMs);
-    // The clock has not been compared with other nodes yet, so the time since the stop counts only
-    // if nothing else helps.
-    for (const nowMs of [stoppedMs, clock.wallMs()]) {
-      for (const [name, log] of inventory.logs) {
-        const rule = ruleOf(log);
-        const count = rule === null ? 0 : countExpired(ports, log, rule.config, nowMs);
-        if (rule === null || count === 0 || !isFull(disk, directory)) continue;
-        inventory.logs.set(name, rule.isReplicated ? withMissingSegments(log, count) : withoutSegments(log, count));
-        freed += removeSegmentFiles(ports, `${directory}/${name}`, log, count, rule);
+/** Makes room in a log directory of a node that is not running. Writes nothing until there is room. */
+export class RoomMaker {
+  private readonly ports: Ports;
+  private readonly directory: string;
+  private freedBytes = 0;
+
+  constructor(ports: Ports, directory: string) {
+    this.ports = ports;
+    this.directory = directory;
+  }
+
+  /**
+   * Deletes files that await deletion and then, until there is room, closed segments that are past
+   * retention. `ruleOf` returns null for a log that must stay whole. Returns the number of freed
+   * bytes. Throws DiskError.
+   */
+  run(ruleOf: (log: ListedLog) => RoomRule | null): number {
+    const { ports, directory } = this;
+    const { disk, clock } = ports;
+    const lock = lockIfPossible(disk, directory);
+    try {
+      const leftoverBytes = removeLeftovers(disk, directory);
+      const inventory = readInventory(disk, directory);
+      if (inventory === null) return leftoverBytes;
+      const stoppedMs = Math.min(clock.wallMs(), statOf(disk, `${directory}/${INVENTORY_FILE}`).modifiedMs);
+      // The clock has not been compared with other nodes yet, so the time since the stop counts only
+      // if nothing else helps.
+      for (const nowMs of [stoppedMs, clock.wallMs()]) {
+        for (const [name, log] of inventory.logs) {
+          const rule = ruleOf(log);
+          const count = rule === null ? 0 : countExpired(ports, log, rule.config, nowMs);
+          if (rule !== null && count > 0 && isFull(disk, directory))
+            inventory.logs.set(name, this.removeSegments(log, count, rule.isReplicated));
+        }
       }
+      if (this.freedBytes > 0) updateInventory(disk, directory, inventory);
+      return leftoverBytes + this.freedBytes;
+    } finally {
+      lock?.release();
     }
-    if (freed > leftoverBytes) updateInventory(disk, directory, inventory);
-    return freed;
-  } finally {
-    lock?.release();
+  }
+
+  /** Removes the files of the first `count` segments. Returns the log's new entry in the inventory. */
+  private removeSegments(log: ListedLog, count: number, isReplicated: boolean): ListedLog {
+    const [from, to] = [log.segments[0].baseOffset, log.segments[count].baseOffset];
+    announceDeletion(this.ports, log, from, to, isReplicated ? "made-room" : "made-room-alone");
+    const path = `${this.directory}/${partitionDirectoryName(log.topic, log.partition)}`;
+    const isOlder = (file: string): boolean => /^\d{20}\.[a-z.]+$/.test(file) && file < offsetName(to);
+    this.freedBytes += removeFiles(this.ports.disk, path, "announced-segment", isOlder);
+    return isReplicated ? withMissingSegments(log, count) : withoutSegments(log, count);
   }
 }
 
@@ -75,19 +96,6 @@ function withMissingSegments(log: ListedLog, count: number): ListedLog {
     index < count ? { ...segment, seal: { ...segment.seal, transactionIndex: UNMATCHED_SEAL } } : segment,
   );
   return { ...log, segments };
-}
-
-/** Removes the files of the first `count` segments. Returns their size. */
-function removeSegmentFiles(ports: Ports, path: string, log: ListedLog, count: number, rule: RoomRule): number {
-  const [from, to] = [log.segments[0].baseOffset, log.segments[count].baseOffset];
-  announceDeletion(ports, log, from, to, rule.isReplicated ? "made-room" : "made-room-alone");
-  const firstKept = offsetName(to);
-  return removeFiles(
-    ports.disk,
-    path,
-    "announced-segment",
-    (file) => /^\d{20}\.[a-z.]+$/.test(file) && file < firstKept,
-  );
 }
 
 function lockIfPossible(disk: Disk, directory: string): DiskLock | null {

@@ -1,0 +1,87 @@
+import { SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.js";
+import { ConfigResource, type MetadataImage } from "../../core/metadata/image.js";
+import { START_WALL_MS } from "../kernel/simulation.js";
+import type { ScenarioCluster } from "../scenario-cluster.js";
+import type { PartitionChecker } from "./partition-checker.js";
+import type { LogProbe } from "./probes.js";
+
+/** Upper bound for the error of a good clock, plus the difference that brokers ignore, in ms. */
+const CLOCK_ERROR_MS = 2000;
+/** Time for which a broker may still apply a replaced config to what had expired by then, in ms. */
+const EVIDENCE_MS = 10_000;
+
+/** A topic's committed limits, and the true time at which they were replaced. */
+interface Limits {
+  readonly retentionMs: number;
+  readonly retentionBytes: number;
+  untilMs: number;
+}
+
+/**
+ * Checks invariant 29: a log start offset rises only as far as a request or the committed config
+ * allows at that moment, by true time. A topic without configs of its own keeps its records, because
+ * the cluster's default is longer than any run.
+ */
+export class RetentionChecker {
+  private readonly world: ScenarioCluster;
+  /** The limits that each topic has had, oldest first. */
+  private readonly limits = new Map<string, Limits[]>();
+  private configs: MetadataImage["configs"] | null = null;
+
+  constructor(world: ScenarioCluster) {
+    this.world = world;
+  }
+
+  private get nowMs(): number {
+    return START_WALL_MS + this.world.simulation.nowUs / 1000;
+  }
+
+  onCommitted({ topics, configs }: MetadataImage): void {
+    if (configs === this.configs) return;
+    this.configs = configs;
+    for (const name of topics.byName.keys()) {
+      const own = configs.of(ConfigResource.topic, name);
+      const [retentionMs, retentionBytes] = ["retention.ms", "retention.bytes"]
+        .map((config) => Number(own.get(config) ?? -1))
+        .map((value) => (value < 0 ? Number.POSITIVE_INFINITY : value));
+      const history = this.limits.get(name) ?? [];
+      const last = history.at(-1);
+      if (last?.retentionMs === retentionMs && last.retentionBytes === retentionBytes) continue;
+      if (last !== undefined) last.untilMs = this.nowMs;
+      this.limits.set(name, [...history, { retentionMs, retentionBytes, untilMs: Number.POSITIVE_INFINITY }]);
+    }
+  }
+
+  /** Called after each event for each replica of the node that processed it. */
+  inspect(nodeId: number, checker: PartitionChecker, log: LogProbe): void {
+    const start = log.logStartOffset;
+    if (start <= checker.deletableBelow) return;
+    const from = checker.deletableBelow;
+    checker.deletableBelow = start;
+    if (checker.tainted || log.topic === SHARE_COORDINATOR.topic) return;
+    const { nowMs } = this;
+    const recent = (this.limits.get(log.topic) ?? []).filter(({ untilMs }) => untilMs > nowMs - EVIDENCE_MS);
+    // A replica also counts the records that it has and that are not committed.
+    const uncommitted = checker.shadow(nodeId).batches.filter(({ base }) => base >= checker.trueHighWatermark);
+    const kept = [...checker.truth.batches, ...uncommitted].filter(({ base }) => base >= start);
+    const keptBytes = kept.reduce((sum, { bytes }) => sum + bytes, 0);
+    if (recent.some(({ retentionBytes }) => keptBytes >= retentionBytes)) return;
+    for (const { base, last, timestamp } of checker.truth.batches) {
+      if (last < from || base >= start) continue;
+      if (recent.some(({ retentionMs, untilMs }) => this.ageMs(timestamp, Math.min(nowMs, untilMs)) > retentionMs))
+        continue;
+      const age = `${Math.round((nowMs - timestamp) / 1000)} s old`;
+      checker.fail(
+        29,
+        `node ${nodeId} starts at ${start}, but no config or request lets offset ${base} go (${age})`,
+        base,
+      );
+    }
+  }
+
+  /** Returns an upper bound for a batch's age at `atMs`, including time that was skipped after it was written. */
+  private ageMs(timestamp: number, atMs: number): number {
+    const writtenMs = timestamp - CLOCK_ERROR_MS;
+    return this.world.skipped.skips.reduce((ms, skip) => ms + (skip.atMs > writtenMs ? skip.ms : 0), atMs - writtenMs);
+  }
+}

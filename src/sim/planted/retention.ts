@@ -1,0 +1,53 @@
+import type { Ports } from "../../core/ports/index.js";
+import { RetentionAgreement } from "../../core/server/broker/retention-agreement.js";
+import type { ListedLog } from "../../core/storage/damage/inventory.js";
+import { ownRetention, type RetainedLog } from "../../core/storage/deletion/retention-limits.js";
+import { RoomMaker } from "../../core/storage/directories/free-space.js";
+import type { Fault, Scenario } from "../scenario.js";
+import { fault, only } from "./focus.js";
+import { type PlantedBug, replaceMethod } from "./plant.js";
+
+function withExpiry(...faults: Fault[]): (scenario: Scenario) => Scenario {
+  return (scenario) => ({ ...only(...faults)(scenario), hasRetention: true });
+}
+
+export const FULL_DISK_MOVES_START: PlantedBug = {
+  name: "full-disk-moves-start",
+  what: "a node that starts on a full disk applies its outdated retention, and raises its log start offset",
+  invariants: [29],
+  within: 5,
+  focus: withExpiry(fault(15_000, "full-disk-start", { target: "node", durationMs: 8000, a: 1 })),
+  plant: () =>
+    replaceMethod(RoomMaker, "removeSegments", (original) => {
+      return function removeSegments(this: unknown, log: ListedLog, count: number): unknown {
+        return original.call(this, log as never, count as never, false as never);
+      };
+    }),
+};
+
+/** Makes each broker apply its own clock and configs. */
+export function plantOwnRetention(): () => void {
+  return replaceMethod(RetentionAgreement, "limitsOf", () => {
+    return function limitsOf(this: { ports: Ports }, log: RetainedLog): unknown {
+      return ownRetention(this.ports.clock).limitsOf(log);
+    };
+  });
+}
+
+export const OWN_CONFIG_DELETES: PlantedBug = {
+  name: "own-config-deletes",
+  what: "a broker applies its own default retention, although the other replicas have another",
+  invariants: [29],
+  within: 5,
+  focus: withExpiry(fault(15_000, "wrong-config")),
+  plant: plantOwnRetention,
+};
+
+export const OUTDATED_CONFIG_DELETES: PlantedBug = {
+  name: "outdated-config-deletes",
+  what: "a broker that is cut off keeps applying a retention that has been raised since",
+  invariants: [29],
+  within: 5,
+  focus: withExpiry(fault(15_000, "isolate", { durationMs: 12_000 }), fault(15_000, "set-retention", { a: 2 })),
+  plant: plantOwnRetention,
+};
