@@ -80,7 +80,9 @@ export function summarizeDamage(reports: HealthReports): DamageSummary {
 const NOT_DURABLE =
   "This cluster acknowledges records before they are on disk, so it can lose them if its machines lose power together. To wait for the disk, run `holdfast config alter broker holdfast.ack.after=fsync`.";
 
-export function summarizeDisks(reports: HealthReports): Pick<ClusterStatus, "fullDisks" | "ackAfter" | "warnings"> {
+export function summarizeDisks(
+  reports: HealthReports,
+): Pick<ClusterStatus, "fullDisks" | "isRetentionHeld" | "ackAfter" | "warnings"> {
   const states = [...reports].flatMap(([broker, health]) =>
     typeof health === "number" || health.state === null ? [] : [{ broker, ...health.state }],
   );
@@ -88,6 +90,7 @@ export function summarizeDisks(reports: HealthReports): Pick<ClusterStatus, "ful
   const ackAfter = unsynced.length > 0 ? "write" : "fsync";
   return {
     fullDisks: states.flatMap(({ broker, fullDirectories }) => fullDirectories.map((path) => ({ broker, path }))),
+    isRetentionHeld: states.some(({ isRetentionHeld }) => isRetentionHeld),
     ackAfter: states.length === 0 ? null : ackAfter,
     warnings: unsynced.some(({ isTemporary }) => !isTemporary) ? [NOT_DURABLE] : [],
   };

@@ -8,7 +8,7 @@ import { ExitCode, Failure } from "./failure.js";
 import type { ConfigEntry } from "./reports.js";
 
 /** Protocol codes of the resource types that have configs. */
-const RESOURCE_TYPES = { topic: 2, broker: 4, "broker-logger": 8, "client-metrics": 16, group: 32 } as const;
+export const RESOURCE_TYPES = { topic: 2, broker: 4, "broker-logger": 8, "client-metrics": 16, group: 32 } as const;
 export type ResourceType = keyof typeof RESOURCE_TYPES;
 
 export interface Resource {
@@ -26,7 +26,7 @@ export interface ConfigReport {
   readonly sensitive: boolean;
 }
 
-const SOURCES: Readonly<Record<number, string>> = {
+export const SOURCES: Readonly<Record<number, string>> = {
   1: "topic",
   2: "broker",
   3: "all brokers",

@@ -47,6 +47,8 @@ export interface ClusterStatus {
   readonly wrongClocks: readonly number[];
   /** Directories that take no records from producers, because their disks are nearly full. */
   readonly fullDisks: readonly { broker: number; path: string }[];
+  /** Whether nothing expires, because of `holdfast.retention.hold`. */
+  readonly isRetentionHeld: boolean;
   /** Value of `holdfast.ack.after`; `write` if the brokers differ, and null if none reports it. */
   readonly ackAfter: "write" | "fsync" | null;
   /** Settings that put data at risk, each with its remedy. They do not affect `healthy`. */

@@ -29,6 +29,7 @@ export const COMMANDS: Record<string, () => Promise<{ define(): Command }>> = {
   why: () => import("./commands/why.js"),
   snapshot: () => import("./commands/snapshot.js"),
   backup: () => import("./backup/command.js"),
+  retention: () => import("./retention/command.js"),
   time: () => import("./commands/time.js"),
   status: () => import("./commands/status.js"),
   recover: () => import("./commands/recover.js"),

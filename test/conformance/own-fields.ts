@@ -25,6 +25,8 @@ export const OWN_FIELDS: readonly string[] = [
   "DescribeClusterRequest.includeClients",
   "DescribeClusterRequest.metricsOf",
   "DescribeClusterResponse.clients",
+  "DescribeClusterRequest.includeRetention",
+  "DescribeClusterResponse.retention",
   "DescribeLogDirsRequest.stopCheck",
   "DescribeLogDirsRequest.includeRemote",
   "DescribeLogDirsResponse.stopObstacles",

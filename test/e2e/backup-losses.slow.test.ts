@@ -140,3 +140,35 @@ test("a tiered topic is restored without its store, and can be tiered again in a
   assert.equal((await cli.run(["backup", "verify", backups])).code, 1);
   assert.match((await cli.run(["backup", "restore", backups, "--data-dir", newDirectory()])).stderr, /with --id 2/);
 });
+
+test("a restored cluster keeps expired records and offsets until the hold is released", async (context) => {
+  const [backups, dataDir] = [newDirectory(), newDirectory()];
+  const original = await start(context, { topics: ["orders", "ledger"] });
+  for (const topic of ["orders", "ledger"]) await original.produce(topic, ["a", "b"]);
+  await cli.out(...on(original, "group", "create", "billing", "--topic", "orders", "--to-earliest"));
+  await backUp(original, backups);
+  assert.match((await cli.run(["backup", "restore", backups, "--data-dir", dataDir])).stderr, /Retention is held/);
+  const restored = await start(context, { dataDir, properties: { "log.retention.hours": "48" } });
+  const run = (...args: string[]) => cli.run(on(restored, ...args));
+  await restored.advance({ days: 8 });
+  for (const command of ["status", "doctor"]) assert.match((await run(command)).stdout, /Retention is held/);
+  await run("topic", "alter", "ledger", "--config", "retention.ms=-1");
+  const { stdout } = await run("retention");
+  assert.match(stdout, /^ledger +2 +0 +retention\.ms=-1 \(forever, topic\)$/m);
+  assert.match(
+    stdout,
+    /^orders +2 +2 +retention\.ms=172800000 \(2 days, log\.retention\.hours in server\.properties\)$/m,
+  );
+  assert.match(stdout, /^orders-0 +offsets 0–1 +2 +0$.*^billing +1$.*2 records and 1 committed offset of groups/ms);
+  assert.equal((await run("retention", "release")).code, 2);
+  await restored.advance({ days: 1 });
+  assert.deepEqual(await texts(restored, "orders"), ["a", "b"]);
+  assert.match((await run("group", "list")).stdout, /billing/);
+
+  assert.equal(JSON.parse((await run("retention", "release", "--yes", "--json")).stdout).released, true);
+  await restored.advance({ days: 1 });
+  assert.deepEqual([await texts(restored, "orders"), await texts(restored, "ledger")], [[], ["a", "b"]]);
+  assert.doesNotMatch((await run("group", "list")).stdout + (await run("status")).stdout, /billing|held/);
+  await run("retention", "hold");
+  assert.equal(JSON.parse((await run("retention", "--json")).stdout).isHeld, true);
+});

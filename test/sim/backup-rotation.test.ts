@@ -1,77 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeManifest, type Manifest, parseManifest } from "../../src/admin/backup/manifest.js";
-import { createTopic, deleteTopicAndWait } from "../../src/admin/topics/topics.js";
-import { Backup } from "../../src/cluster/backup/backup.js";
-import { type CreateOptions, createBackup } from "../../src/cluster/backup/create.js";
-import { manifestName, Repository } from "../../src/cluster/backup/repository.js";
-import { removeBackup } from "../../src/cluster/backup/repository-writer.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { SimStore } from "../../src/sim/tiers/sim-store.js";
-import { MemoryStore } from "../support/memory-store.js";
-import { SimulatedConsole } from "../support/simulated-console.js";
-import { ROUND_MS, TIERED } from "./tiered-cluster.js";
-
-/** A simulated cluster with tiered storage, and its backups. The topic `orders` is on broker 1. */
-class Scene {
-  readonly store = new MemoryStore();
-  readonly simulated: SimulatedConsole;
-  readonly remote: SimStore;
-
-  private constructor(simulated: SimulatedConsole, remote: SimStore) {
-    this.simulated = simulated;
-    this.remote = remote;
-  }
-
-  static async start(): Promise<Scene> {
-    const remotes: SimStore[] = [];
-    const simulated = await SimulatedConsole.start(({ simulation }, properties) => {
-      remotes[0] ??= new SimStore(simulation, new SeededRandom(1));
-      const tiers = {
-        "remote.log.storage.system.enable": "true",
-        "remote.log.manager.task.interval.ms": String(ROUND_MS),
-        "rsm.config.dir": "/remote",
-        "rlmm.config.remote.log.metadata.topic.num.partitions": "1",
-      };
-      return { tieredStorage: remotes[0].port, properties: { ...properties, ...tiers } };
-    });
-    const scene = new Scene(simulated, remotes[0]);
-    await scene.create("orders");
-    await scene.send("orders", 3);
-    return scene;
-  }
-
-  async create(name: string, configs: Record<string, string> = { "min.insync.replicas": "1" }): Promise<void> {
-    const spec = { name, partitions: null, replicationFactor: null };
-    await this.simulated.admin((admin) => createTopic(admin, spec, configs, false, [[1]]));
-  }
-
-  async send(topic: string, count: number): Promise<void> {
-    for (let i = 0; i < count; i++)
-      await this.simulated.route("/api/messages/send", { topic, partition: 0, value: "x".repeat(900) });
-    // Closed segments of a tiered topic leave the disk in this time.
-    await this.simulated.pass(topic === "archive" ? 10_000 : 0);
-  }
-
-  async backUp(options: CreateOptions = { keep: 1 }) {
-    const created = await this.simulated.admin((admin) => createBackup(admin, this.store, options));
-    return {
-      ...created,
-      kept: created.removals.flatMap(({ kept }) => kept.map(({ id, reason }) => `${id} ${reason}`)),
-    };
-  }
-
-  /** Returns the ids of the backups, and asserts that each can be restored. */
-  async intact(): Promise<number[]> {
-    const ids = await (await Repository.open(this.store)).ids();
-    for (const id of ids) assert.deepEqual(await (await Backup.open(this.store, id)).verify(), []);
-    return ids;
-  }
-
-  async remove(id: number): Promise<void> {
-    await removeBackup(await Repository.open(this.store), id);
-  }
-}
+import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
+import { manifestName } from "../../src/cluster/backup/repository.js";
+import type { SimStore } from "../../src/sim/tiers/sim-store.js";
+import { Scene } from "./backup-scene.js";
+import { TIERED } from "./tiered-cluster.js";
 
 function rangesIn({ logs, missing = [] }: Manifest): string[] {
   return [

@@ -26,6 +26,7 @@ test("a restore that renumbers the brokers renumbers their configs, and drops th
       : [],
   );
   assert.deepEqual(restored.sort(), [
+    " holdfast.retention.hold=true",
     "2 follower.replication.throttled.rate=4000",
     "t follower.replication.throttled.replicas=0:2",
   ]);

@@ -11,13 +11,13 @@ import { wallMs } from "../../runtime/time/real-time.js";
 import { confirmPlan } from "../confirm.js";
 import { withCommandPrefix } from "../invocation.js";
 import { counted, note, print, printJson, table } from "../output/output.js";
+import { HOLD_SET } from "../retention/notices.js";
 import { type CommonOptions, withAdmin } from "../with-admin.js";
 import { openStore } from "./open-store.js";
 import { describe, incompleteText, removalText, summaryOf, timeText, warnOfGaps } from "./report.js";
 import { chooseTarget, type TargetOptions } from "./target.js";
 
 const PROGRESS_INTERVAL_MS = 5_000;
-const OLD_BACKUP_MS = 86_400_000;
 
 export interface CreateOptions extends CommonOptions {
   readonly keep?: number;
@@ -147,11 +147,7 @@ export async function restore(directory: string, options: RestoreOptions): Promi
   }
   warnOfGaps(manifest);
   for (const loss of manifest.losses ?? []) note(`This backup lacks ${loss.what}, which backup ${loss.id} had.`);
-  if (wallMs() - manifest.takenAt > OLD_BACKUP_MS) {
-    note(
-      "Records and group positions that have passed their retention time will be deleted. To keep them, start with high values for log.initial.task.delay.ms and offsets.retention.minutes.",
-    );
-  }
+  note(HOLD_SET);
 }
 
 async function open(directory: string, { id }: ReadOptions, verb: string): Promise<Backup> {

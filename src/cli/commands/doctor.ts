@@ -2,6 +2,7 @@ import { Command } from "commander";
 import { ExitCode, Failure } from "../../admin/failure.js";
 import { withCommandPrefix } from "../invocation.js";
 import type { ClusterChoice } from "../options.js";
+import { HOLD_ACTIVE } from "../retention/notices.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
 
 interface Finding {
@@ -76,13 +77,18 @@ async function examineCluster(choice: ClusterChoice): Promise<Finding[]> {
   const { clusterStatus } = await import("../../admin/status.js");
   const what = "acknowledgements";
   try {
-    const { ackAfter, warnings, fullDisks, missingRights } = await withAdmin(choice, clusterStatus);
+    const { ackAfter, warnings, fullDisks, isRetentionHeld, missingRights } = await withAdmin(choice, clusterStatus);
     if (missingRights.length > 0) return [{ what, ok: false, detail: `unknown without ${missingRights.join(", ")}` }];
     if (ackAfter === null) return [{ what, ok: true, detail: "not reported by these brokers" }];
     const full = [...new Set(fullDisks.map(({ broker }) => broker))].join(", ");
     return [
       { what, ok: warnings.length === 0, detail: withCommandPrefix(warnings.join(" ")) || `after ${ackAfter}` },
       { what: "disks", ok: full === "", detail: full === "" ? "none is nearly full" : `nearly full on broker ${full}` },
+      {
+        what: "retention",
+        ok: !isRetentionHeld,
+        detail: isRetentionHeld ? withCommandPrefix(HOLD_ACTIVE) : "not held",
+      },
     ];
   } catch (error) {
     if (!(error instanceof Failure)) throw error;

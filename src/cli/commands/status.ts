@@ -4,6 +4,7 @@ import { ExitCode, Failure } from "../../admin/failure.js";
 import type { ProcessReport } from "../../cluster/faults/faults.js";
 import { withCommandPrefix } from "../invocation.js";
 import { type ClusterChoice, clusterOptions, jsonOption, wholeNumber } from "../options.js";
+import { HOLD_ACTIVE } from "../retention/notices.js";
 
 interface StatusOptions extends ClusterChoice {
   readonly json?: boolean;
@@ -57,6 +58,7 @@ export function define(): Command {
       output.print(status.health);
       if (options.wait) output.print("You can stop one node.");
       for (const warning of status.warnings) output.print(withCommandPrefix(warning));
+      if (status.isRetentionHeld) output.print(withCommandPrefix(HOLD_ACTIVE));
       if (down.length > 0) output.print(withCommandPrefix(remedyFor(down)));
       if (status.offline.length + status.damaged.length > 0)
         output.print(withCommandPrefix("`holdfast recover` shows what each replica has, and what can be done."));

@@ -6,6 +6,7 @@ import { chooseTarget } from "../backup/target.js";
 import { canConfirm, confirmPlan } from "../confirm.js";
 import { withCommandPrefix } from "../invocation.js";
 import { note, print, printJson } from "../output/output.js";
+import { HOLD_SET } from "../retention/notices.js";
 import { planText, summaryOf } from "./bucket-report.js";
 import type { BucketOptions } from "./recover-options.js";
 import { loadStoreConfig } from "./store-config.js";
@@ -55,6 +56,7 @@ export async function recoverFromBucket(options: BucketOptions): Promise<void> {
     const where = written.directories.join(", ");
     print(withCommandPrefix(`\nRecovered cluster ${written.recoveredClusterId} into ${where}.\n${next}`));
   }
+  if (target !== null) note(HOLD_SET);
   if (summary.partitions.some(({ missing }) => missing.some(({ reason }) => reason === "unreadable"))) {
     throw new Failure(
       `The cluster ${target === null ? "can be" : "is"} recovered, but some of its segments cannot be read.`,

@@ -14,7 +14,8 @@ import { confirmPlan } from "../confirm.js";
 import { withCommandPrefix } from "../invocation.js";
 import { indent, printable } from "../output/damage-text.js";
 import { type MetadataReport, metadataLines, metadataReport, namesText } from "../output/node-text.js";
-import { bold, print, printJson } from "../output/output.js";
+import { bold, note, print, printJson } from "../output/output.js";
+import { HOLD_SET } from "../retention/notices.js";
 import type { QuorumOptions } from "./recover-options.js";
 import { type ChosenNodes, chooseNodes, filePorts, readOnlyPorts, withFileFailures } from "./stopped-nodes.js";
 
@@ -71,7 +72,7 @@ async function rebuild(ports: Ports, chosen: ChosenNodes, options: QuorumOptions
   } finally {
     if (options.json) printJson({ from: options.from, changed: isDone, nodes: plans });
   }
-  if (options.json) return;
+  if (options.json) return note(HOLD_SET);
   for (const { id, setAside } of plans)
     if (setAside !== null) print(`The old metadata log of node ${id} is in ${printable(setAside)}.`);
   const others =
@@ -79,6 +80,7 @@ async function rebuild(ports: Ports, chosen: ChosenNodes, options: QuorumOptions
       ? "Start the cluster"
       : `Run this command with --from ${options.from} for every other node too. Start all nodes`;
   print(withCommandPrefix(`Done. ${others}, then check the partitions with \`holdfast recover\`.`));
+  note(HOLD_SET);
 }
 
 /** Throws a `Failure` if a node's directories belong to another cluster, node or release, or cannot be formatted. */

@@ -3,6 +3,7 @@ import { DIRECTORY_UNASSIGNED } from "../../core/base/uuid.js";
 import { ELR_VERSION } from "../../core/metadata/feature-levels.js";
 import { type MetadataImage, RECOVERED } from "../../core/metadata/image.js";
 import { MetadataFloors } from "../../core/metadata/restored-metadata.js";
+import { withRetentionHold } from "../../core/metadata/retention-hold.js";
 import { encodeMetadataRecord, type MetadataRecord } from "../../core/protocol/metadata-records.js";
 import { buildBatch } from "../../core/protocol/records/builder.js";
 import { MAX_BATCH_BYTES } from "../../core/raft/raft-log.js";
@@ -26,14 +27,15 @@ export function brokerIdsOf({ cluster, topics }: MetadataImage): number[] {
 
 /**
  * Yields the first metadata records of a restored cluster. All replicas get the same log, so each may
- * lead, and reassignments are complete. If `brokerIds` is given, these brokers are numbered from 1.
+ * lead. Reassignments are complete, and retention is held. If `brokerIds` is given, these brokers are numbered from 1.
  */
 export function* restoredRecords(image: MetadataImage, brokerIds?: readonly number[]): Generator<MetadataRecord> {
   const newId = (id: number): number => (brokerIds === undefined ? id : brokerIds.indexOf(id) + 1);
   const configs = new RestoredConfigs(image, (id) => (brokerIds?.includes(id) === false ? null : newId(id)));
   const hasElr = (image.features.finalized.get(ELR_VERSION) ?? 0) > 0;
   const nextProducerId = image.producerIds.nextProducerId + PRODUCER_ID_MARGIN;
-  for (const record of new MetadataFloors().restore({ ...image, producerIds: { nextProducerId } })) {
+  const restored = new MetadataFloors().restore({ ...image, producerIds: { nextProducerId } });
+  for (const record of withRetentionHold(restored)) {
     if (record.kind === "PartitionRecord") {
       const old = record.value;
       const replicas = old.replicas.filter((id) => !old.removingReplicas.includes(id)).map(newId);

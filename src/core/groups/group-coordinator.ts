@@ -405,6 +405,11 @@ export class GroupCoordinator implements Coordinator {
     return this.runtime.runCheck((shard) => shard.expireNow());
   }
 
+  /** Returns the shards of this broker, with null for those that are still loading. */
+  shards(): (GroupShard | null)[] {
+    return this.runtime.shards();
+  }
+
   /** Runs `decide` on the group's shard and writes its records. `shard.manager` gives access to each group type. */
   write(
     groupId: string,

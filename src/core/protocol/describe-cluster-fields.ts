@@ -1,4 +1,4 @@
-// Holdfast's extensions of DescribeCluster, for `holdfast backup create` and `holdfast status --clients`.
+// Holdfast's extensions of DescribeCluster, for `holdfast backup create`, `holdfast retention` and `holdfast status --clients`.
 // Apache Kafka ignores unknown tags.
 
 import { array, bool, bytes, float64, int16, int32, int64, string, struct, uuid } from "./schema.js";
@@ -12,6 +12,7 @@ export const OWN_REQUEST_FIELDS = {
   includeClients: bool("2+", { tag: 10_001 }),
   /** Id of the clients whose pushed metrics are wanted. Of other clients, only their number is returned. */
   metricsOf: string("2+", { nullable: "2+", default: null, tag: 10_002 }),
+  includeRetention: bool("2+", { tag: 10_003 }),
 };
 
 export const OWN_RESPONSE_FIELDS = {
@@ -36,6 +37,25 @@ export const OWN_RESPONSE_FIELDS = {
       deleteRetentionMs: int64("2+"),
       sizeBytes: int64("2+"),
     }),
+  }),
+  /** What would expire now by this broker's clock and configs, without a hold. */
+  retention: struct("2+", { nullable: "2+", default: null, tag: 10_003 }).of({
+    isHeld: bool("2+"),
+    /** Whether there are topics that the client may not describe. */
+    hidesTopics: bool("2+"),
+    replicas: array("2+").of({
+      topic: string("2+"),
+      partition: int32("2+"),
+      isLeader: bool("2+"),
+      logStartOffset: int64("2+"),
+      localLogStartOffset: int64("2+"),
+      highWatermark: int64("2+"),
+      /** First offset that would stay; −1 if the broker does not know yet. */
+      retainedOffset: int64("2+"),
+    }),
+    isLoadingGroups: bool("2+"),
+    /** The groups that would lose committed offsets, with the number of these. */
+    groups: array("2+").of({ groupId: string("2+"), offsets: int32("2+") }),
   }),
   clients: struct("2+", { nullable: "2+", default: null, tag: 10_001 }).of({
     /** The fields after `user` are those of `ObservedSettings`. */

@@ -210,6 +210,7 @@ export const API_RULES = {
     operations: perResource("Describe Cluster", "to see the allowed operations"),
     backup: inHandler("ClusterAction Cluster", "backups"),
     clients: inHandler("Describe Cluster", "connected clients"),
+    retention: inHandler("Describe Cluster", "what retention would delete"),
   },
   DescribeProducers: { topic: perResource("Read Topic") },
   BrokerRegistration: CLUSTER_ACTION,

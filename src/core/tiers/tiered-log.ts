@@ -5,7 +5,7 @@ import type { Partition } from "../replication/partition.js";
 import { exceedsRetention, sizeAndAgeOf } from "../storage/deletion/retention-limits.js";
 import type { Log } from "../storage/log.js";
 import type { LogRead, OffsetLookup } from "../storage/log-read.js";
-import type { RemoteLog } from "../storage/remote-log.js";
+import type { RemoteExtent, RemoteLog } from "../storage/remote-log.js";
 import { FollowerRestart } from "./follower-restart.js";
 import { LeaderCheck } from "./leader-check.js";
 import { coverLeadingGap, producersAt, requireHistory, saveProducers } from "./local-history.js";
@@ -126,6 +126,17 @@ export class TieredLog implements RemoteLog {
 
   read(read: LogRead): void {
     this.parts.cache.read(this.partition, this.log, read);
+  }
+
+  extents(): RemoteExtent[] {
+    const { log } = this;
+    const { context, metadata } = this.parts;
+    if (metadata.topic === undefined) return [];
+    // If the metadata cannot be read, the periodic work reports that.
+    context.tasks.run(metadata.catchUp(metadata.indexOf(log)), () => {});
+    const spans = [...metadata.segmentsOf(log).spansFrom(log, log.logStartOffset)];
+    const sizes = countedSizes(spans);
+    return spans.map(({ to, segment }, at) => ({ end: to, bytes: sizes[at], maxTimestamp: segment.maxTimestamp }));
   }
 
   lookUp(lookup: OffsetLookup): boolean {

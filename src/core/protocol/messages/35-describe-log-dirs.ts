@@ -103,6 +103,7 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
       fullDirectories: array("2+").of("string"),
       /** Whether there are topics that the client may not describe. */
       hidesTopics: bool("2+", { tag: 0 }),
+      isRetentionHeld: bool("2+", { tag: 1 }),
     }),
     /** Why the broker may not change the remote store. */
     storeExclusion: struct("2+", { nullable: "2+", default: null, tag: 10 }).of({

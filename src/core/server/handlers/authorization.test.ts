@@ -183,6 +183,7 @@ const CASES: { readonly [A in ApiName]?: { readonly [R in keyof (typeof API_RULE
   DescribeCluster: {
     backup: { body: { backup: { includeMetadata: true } } },
     clients: { body: { includeClients: true } },
+    retention: { body: { includeRetention: true } },
     operations: {
       body: { includeClusterAuthorizedOperations: true },
       isDenied: (response) => !lacks('"clusterAuthorizedOperations":0')(response),

@@ -43,6 +43,7 @@ export function brokerHealth(
       isTemporary: !config.boolean("holdfast.sync"),
       fullDirectories: logs.fullDirectories(),
       hidesTopics,
+      isRetentionHeld: logs.context.retention.isHeld,
     },
   };
 }

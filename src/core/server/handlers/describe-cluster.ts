@@ -8,6 +8,7 @@ import { clusterOperations, NO_OPERATIONS } from "./authorized-operations.js";
 import { respondToBackup } from "./backup-state.js";
 import { brokerNodes, randomAliveBrokerId } from "./cluster-view.js";
 import { respondWithClients } from "./connected-clients.js";
+import { respondWithRetention } from "./retention-preview.js";
 
 type Node = ResponseOf<typeof Apis.DescribeCluster>["brokers"][number];
 
@@ -19,6 +20,7 @@ export const describeCluster = handler({
   api: Apis.DescribeCluster,
   onBroker(request, scope) {
     if (request.body.includeClients) respondWithClients(request, scope);
+    else if (request.body.includeRetention) respondWithRetention(request, scope);
     else if (request.body.backup) respondToBackup(request, request.body.backup, scope);
     else describe(request, scope);
   },

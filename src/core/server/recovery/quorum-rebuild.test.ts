@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { concatBytes } from "../../base/bytes.js";
 import { randomUuid } from "../../base/uuid.js";
 import { bootstrapRecords } from "../../metadata/bootstrap.js";
+import { ConfigResource } from "../../metadata/image.js";
 import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.js";
 import { buildBatch } from "../../protocol/records/builder.js";
 import { offsetName } from "../../storage/files/file-names.js";
@@ -72,3 +73,10 @@ for (const [index, what, expected] of [
     assert.ok(topics.every(({ partitions }) => partitions.every(({ leaderEpoch }) => leaderEpoch > 1000)));
   });
 }
+
+test("a rebuilt quorum holds retention, because a lost change may have raised a limit", () => {
+  const ports = nodeWithDamage(6);
+  rebuildFrom(ports, readNode(ports, FILES));
+  const { configs } = readNode(ports, FILES).metadata.image;
+  assert.equal(configs.of(ConfigResource.broker, "").get("holdfast.retention.hold"), "true");
+});

@@ -1,6 +1,7 @@
 import { concatBytes } from "../../base/bytes.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import { MetadataFloors } from "../../metadata/restored-metadata.js";
+import { withRetentionHold } from "../../metadata/retention-hold.js";
 import type { Ports } from "../../ports/index.js";
 import { encode } from "../../protocol/codec.js";
 import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.js";
@@ -100,7 +101,8 @@ function newSetAsidePath({ random }: Ports, files: NodeFiles): string {
 
 function* rebuiltRecords(image: MetadataImage, survivorId: number): Generator<MetadataRecord> {
   const nextProducerId = image.producerIds.nextProducerId + PRODUCER_ID_MARGIN;
-  for (const record of new MetadataFloors().restore({ ...image, producerIds: { nextProducerId } })) {
+  const restored = new MetadataFloors().restore({ ...image, producerIds: { nextProducerId } });
+  for (const record of withRetentionHold(restored)) {
     if (record.kind === "PartitionRecord") {
       yield { ...record, value: { ...record.value, leaderEpoch: record.value.leaderEpoch + EPOCH_MARGIN } };
     } else if (record.kind === "RegisterBrokerRecord" && record.value.brokerId !== survivorId) {

@@ -1,0 +1,133 @@
+import { nameOf } from "../../core/base/topic-partition.js";
+import { RETENTION_HOLD } from "../../core/metadata/retention-hold.js";
+import { Apis } from "../../core/protocol/apis.js";
+import type { DescribeClusterResponse } from "../../core/protocol/messages/60-describe-cluster.js";
+import { onCluster } from "../access/rights.js";
+import { type Admin, throwIfError } from "../admin.js";
+import { unfencedBrokers } from "../client/metadata-views.js";
+import { alterConfigs } from "../configs.js";
+import { Failure, NoResponseFailure } from "../failure.js";
+import type { TopicReport } from "../reports.js";
+import { describeTopics } from "../topics/topics.js";
+import { type Limit, Limits } from "./limits.js";
+
+type Preview = NonNullable<DescribeClusterResponse["retention"]>;
+type Replica = Preview["replicas"][number];
+
+const GROUP_LIMIT = "offsets.retention.minutes";
+const KEYS = { topic: ["cleanup.policy", "retention.ms", "retention.bytes"], broker: [GROUP_LIMIT, RETENTION_HOLD] };
+/** Time for which a cluster that has just started may need to load its logs and groups, in ms. */
+const LOADING_MS = 10_000;
+const RETRY_PAUSE_MS = 250;
+
+/** The offsets `[from, to)` of a partition that retention would delete. */
+export interface ExpiringRange {
+  readonly partition: number;
+  readonly from: number;
+  readonly to: number;
+  /** Number of these offsets that are only in remote storage. */
+  readonly remote: number;
+}
+
+export interface TopicRetention {
+  readonly topic: string;
+  readonly limits: readonly Limit[];
+  /** Number of offsets in the topic, and of those that would expire. Markers and compacted records count too. */
+  readonly records: number;
+  readonly expiringRecords: number;
+  readonly expiring: readonly ExpiringRange[];
+}
+
+export interface RetentionReport {
+  readonly isHeld: boolean;
+  /** Ids of the brokers whose own configs hold retention, even after a release. */
+  readonly heldByBrokers: readonly number[];
+  readonly topics: readonly TopicRetention[];
+  readonly groupLimits: readonly Limit[];
+  /** The groups that would lose committed offsets, with the number of these. */
+  readonly groups: readonly { readonly group: string; readonly offsets: number }[];
+  /** The parts of the cluster that the report lacks, as noun phrases. */
+  readonly unknown: readonly string[];
+}
+
+/** Returns what would expire now without a hold. Where replicas disagree, it is the most that any would delete. */
+export async function reportRetention(admin: Admin): Promise<RetentionReport> {
+  const { runtime } = admin;
+  for (const deadline = runtime.wallMs() + LOADING_MS; ; await runtime.pause(RETRY_PAUSE_MS)) {
+    const ids = unfencedBrokers(await admin.metadata([])).map(({ nodeId }) => nodeId);
+    const answers = await Promise.all(ids.sort((a, b) => a - b).map((id) => fetchPreview(admin, id)));
+    const previews = new Map(ids.flatMap((id, at) => (answers[at] === null ? [] : [[id, answers[at]] as const])));
+    const topics = await describeTopics(admin, null);
+    const replicas = new Map<string, Replica[]>();
+    for (const each of [...previews.values()].flatMap((preview) => preview.replicas))
+      if (each.retainedOffset >= 0) replicas.set(nameOf(each), [...(replicas.get(nameOf(each)) ?? []), each]);
+    const pending = [
+      ...(ids.length === 0 ? ["all brokers"] : ids.filter((id) => !previews.has(id)).map((id) => `broker ${id}`)),
+      ...[...previews].flatMap(([id, { isLoadingGroups }]) => (isLoadingGroups ? `the groups of broker ${id}` : [])),
+      ...topics
+        .flatMap(({ name: topic, partitions }) => partitions.map(({ partition }) => nameOf({ topic, partition })))
+        .filter((name) => !replicas.get(name)?.some(({ isLeader }) => isLeader)),
+    ];
+    if (pending.length > 0 && runtime.wallMs() < deadline) continue;
+    const limits = new Limits();
+    for (const [id, preview] of previews)
+      await limits.fetch(await admin.broker(id), id, [...new Set(preview.replicas.map(({ topic }) => topic))], KEYS);
+    const all = [...previews.values()];
+    return {
+      isHeld: all.some(({ isHeld }) => isHeld),
+      heldByBrokers: limits
+        .of("", RETENTION_HOLD)
+        .flatMap(({ value, source, brokers }) => (value === "true" && source !== "all brokers" ? brokers : [])),
+      topics: topics.map((topic) => topicRetention(topic, replicas, limits)),
+      groupLimits: limits.of("", GROUP_LIMIT),
+      groups: all
+        .flatMap(({ groups }) => groups.map(({ groupId: group, offsets }) => ({ group, offsets })))
+        .sort((a, b) => (a.group < b.group ? -1 : 1)),
+      unknown: all.some(({ hidesTopics }) => hidesTopics)
+        ? ["the topics that this user may not describe", ...pending]
+        : pending,
+    };
+  }
+}
+
+export function setRetentionHold(admin: Admin, isHeld: boolean): Promise<void> {
+  return alterConfigs(admin, { type: "broker", name: "" }, [{ name: RETENTION_HOLD, value: isHeld ? "true" : null }]);
+}
+
+/** Returns null if the broker does not respond. */
+async function fetchPreview(admin: Admin, id: number): Promise<Preview | null> {
+  try {
+    const link = await admin.broker(id);
+    if ((link.versionOf(Apis.DescribeCluster) ?? 0) >= 2) {
+      const { errorCode, errorMessage, retention } = await link.call(Apis.DescribeCluster, { includeRetention: true });
+      throwIfError(errorCode, errorMessage, "Retention cannot be shown", onCluster("describe"));
+      if (retention !== null) return retention;
+    }
+  } catch (error) {
+    if (error instanceof NoResponseFailure) return null;
+    throw error;
+  }
+  throw new Failure(
+    `Broker ${id} does not report its retention: it runs Apache Kafka or an earlier release of Holdfast.`,
+    "`holdfast config describe topic/NAME --all` shows a topic's limits.",
+  );
+}
+
+function topicRetention(
+  { name: topic, partitions }: TopicReport,
+  replicas: ReadonlyMap<string, readonly Replica[]>,
+  limits: Limits,
+): TopicRetention {
+  let records = 0;
+  const expiring = partitions.flatMap(({ partition }) => {
+    const reports = replicas.get(nameOf({ topic, partition })) ?? [];
+    const leader = reports.find(({ isLeader }) => isLeader);
+    if (leader === undefined) return [];
+    const { logStartOffset: from, localLogStartOffset, highWatermark } = leader;
+    const to = Math.min(Math.max(...reports.map(({ retainedOffset }) => retainedOffset)), highWatermark);
+    records += highWatermark - from;
+    return to > from ? { partition, from, to, remote: Math.max(0, Math.min(to, localLogStartOffset) - from) } : [];
+  });
+  const expiringRecords = expiring.reduce((sum, { from, to }) => sum + to - from, 0);
+  return { topic, limits: KEYS.topic.flatMap((name) => limits.of(topic, name)), records, expiringRecords, expiring };
+}

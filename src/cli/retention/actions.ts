@@ -1,0 +1,55 @@
+import { Failure } from "../../admin/failure.js";
+import { reportRetention, setRetentionHold } from "../../admin/retention/retention.js";
+import { RETENTION_HOLD } from "../../core/metadata/retention-hold.js";
+import { confirmPlan } from "../confirm.js";
+import { withCommandPrefix } from "../invocation.js";
+import { print, printJson } from "../output/output.js";
+import { type CommonOptions, withAdmin } from "../with-admin.js";
+import { HOLD_ACTIVE } from "./notices.js";
+import { retentionText } from "./report-text.js";
+
+export interface ReleaseOptions extends CommonOptions {
+  readonly yes?: boolean;
+}
+
+export async function show(options: CommonOptions): Promise<void> {
+  const report = await withAdmin(options, reportRetention);
+  if (options.json) return printJson(report);
+  print(retentionText(report));
+  if (report.isHeld)
+    print(withCommandPrefix("\nRaise the limits of what you want to keep, then run `holdfast retention release`."));
+}
+
+export async function hold(options: CommonOptions): Promise<void> {
+  await withAdmin(options, (admin) => setRetentionHold(admin, true));
+  if (options.json) printJson({ isHeld: true });
+  else print(withCommandPrefix(HOLD_ACTIVE));
+}
+
+export async function release(options: ReleaseOptions): Promise<void> {
+  const report = await withAdmin(options, reportRetention);
+  const text = retentionText(report);
+  if (!options.json) print(text);
+  let released = false;
+  try {
+    if (!report.isHeld) return;
+    if (report.heldByBrokers.length > 0) {
+      throw new Failure(
+        `The hold stays, because ${RETENTION_HOLD} is set in the own configs of broker ${report.heldByBrokers.join(", ")}.`,
+        "Remove it there first.",
+      );
+    }
+    if (report.unknown.length > 0) {
+      throw new Failure(
+        "The hold stays, because more may expire than is shown.",
+        `Check \`holdfast status\` and try again. To release it regardless, run \`holdfast config delete broker ${RETENTION_HOLD}\`.`,
+      );
+    }
+    await confirmPlan(text, options);
+    await withAdmin(options, (admin) => setRetentionHold(admin, false));
+    released = true;
+    if (!options.json) print("\nReleased the hold. Retention applies again.");
+  } finally {
+    if (options.json) printJson({ ...report, released });
+  }
+}

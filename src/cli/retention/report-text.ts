@@ -1,0 +1,75 @@
+import { offsetsText } from "../../admin/records/offset-ranges.js";
+import type { Limit } from "../../admin/retention/limits.js";
+import type { RetentionReport, TopicRetention } from "../../admin/retention/retention.js";
+import { nameOf } from "../../core/base/topic-partition.js";
+import { counted, table } from "../output/output.js";
+
+const MAX_UNKNOWN = 10;
+const UNITS = [
+  ["day", 86_400_000],
+  ["hour", 3_600_000],
+  ["minute", 60_000],
+] as const;
+
+export function retentionText({ isHeld, topics, groups, groupLimits, unknown }: RetentionReport): string {
+  const ranges = topics.flatMap(({ topic, expiring }) =>
+    expiring.map(({ partition, from, to, remote }) => {
+      return [nameOf({ topic, partition }), offsetsText([{ from, to }]), to - from - remote, remote];
+    }),
+  );
+  const records = topics.reduce((sum, { expiringRecords }) => sum + expiringRecords, 0);
+  const offsets = groups.reduce((sum, each) => sum + each.offsets, 0);
+  const total = `${counted(records, "record")} and ${counted(offsets, "committed offset")} of groups`;
+  const more = unknown.length > MAX_UNKNOWN ? ` and ${unknown.length - MAX_UNKNOWN} more` : "";
+  const groupRows = groups.map((each) => [each.group, each.offsets]);
+  const paragraphs = [
+    isHeld ? "Retention is held: nothing expires." : "Retention is not held.",
+    topics.length === 0 ? "" : table(["TOPIC", "RECORDS", "EXPIRING", "LIMITS"], topics.map(rowOf)),
+    ranges.length === 0 ? "" : table(["PARTITION", "EXPIRING", "LOCAL", "ONLY REMOTE"], ranges),
+    groupLimits.length === 0 ? "" : `Committed offsets: ${limitsText(groupLimits)}`,
+    groups.length === 0 ? "" : table(["GROUP", "EXPIRING OFFSETS"], groupRows),
+    `${isHeld ? "Without the hold" : "At the next check"}, ${records + offsets === 0 ? "nothing" : total} would expire.` +
+      (topics.some(isCompacted) ? " Compaction removes the older records of each key in compacted topics." : ""),
+    unknown.length === 0
+      ? ""
+      : `Not included, for lack of a report: ${unknown.slice(0, MAX_UNKNOWN).join(", ")}${more}.`,
+  ];
+  return paragraphs.filter((paragraph) => paragraph !== "").join("\n\n");
+}
+
+function isCompacted({ limits }: TopicRetention): boolean {
+  return limits.some(({ name, value }) => name === "cleanup.policy" && value.includes("compact"));
+}
+
+function rowOf({ topic, records, expiringRecords, limits }: TopicRetention): (string | number)[] {
+  const policies = limits.filter(({ name }) => name === "cleanup.policy");
+  const deletes = policies.some(({ value }) => value.includes("delete"));
+  const shown = limits.filter(({ name, value, source }) => {
+    if (name === "cleanup.policy") return value !== "delete" || policies.length > 1;
+    return deletes && (value !== "-1" || source !== "default");
+  });
+  return [topic, records, expiringRecords, limitsText(shown)];
+}
+
+function limitsText(limits: readonly Limit[]): string {
+  const texts = limits.map(({ name, value, source, setting, brokers }) => {
+    const isDisputed = limits.filter((each) => each.name === name).length > 1;
+    const origin = source === "topic" || source === "default" || setting === name ? source : `${setting} in ${source}`;
+    const notes = [
+      durationText(name, Number(value)) ?? [],
+      origin,
+      isDisputed ? `on broker ${brokers.join(", ")}` : [],
+    ];
+    return `${name}=${value} (${notes.flat().join(", ")})`;
+  });
+  return texts.join(", ");
+}
+
+/** Returns null unless the config is a duration that reads better in another unit. */
+function durationText(name: string, value: number): string | null {
+  if (!/\.(ms|minutes)$/.test(name)) return null;
+  if (value < 0) return "forever";
+  const ms = name.endsWith(".minutes") ? value * 60_000 : value;
+  const unit = UNITS.find(([, size]) => ms >= size && ms % size === 0);
+  return unit === undefined ? null : counted(ms / unit[1], unit[0]);
+}

@@ -1,0 +1,21 @@
+import type { MetadataRecord } from "../protocol/metadata-records.js";
+import { ConfigResource } from "./image.js";
+
+export const RETENTION_HOLD = "holdfast.retention.hold";
+
+/**
+ * Yields the records of a restored or rebuilt cluster, with retention held. Its configs may be outdated or lost, and
+ * its records have aged in the meantime.
+ */
+export function* withRetentionHold(records: Iterable<MetadataRecord>): Generator<MetadataRecord> {
+  const resourceType = ConfigResource.broker;
+  for (const record of records) {
+    const { kind, value } = record;
+    if (kind !== "ConfigRecord" || value.resourceType !== resourceType || value.name !== RETENTION_HOLD) yield record;
+  }
+  yield {
+    kind: "ConfigRecord",
+    version: 0,
+    value: { resourceType, resourceName: "", name: RETENTION_HOLD, value: "true" },
+  };
+}

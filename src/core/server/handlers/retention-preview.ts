@@ -1,0 +1,86 @@
+import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
+import type { GroupShard } from "../../groups/group-shard.js";
+import { expireOffsets } from "../../groups/offsets/expiry.js";
+import { CLUSTER_NAME } from "../../metadata/acls.js";
+import type { Apis } from "../../protocol/apis.js";
+import { ErrorCode } from "../../protocol/errors.js";
+import { API_RULES } from "../../security/authorizer-rules.js";
+import { exceedsRetention, sizeAndAgeOf } from "../../storage/deletion/retention-limits.js";
+import type { Log } from "../../storage/log.js";
+import { authorize, isAuthorized } from "../front/access.js";
+import type { Request } from "../front/request.js";
+import type { BrokerScope } from "../front/scope.js";
+
+const UNKNOWN = -1;
+
+/** Responds to a DescribeCluster request of `holdfast retention`. It deletes nothing. */
+export function respondWithRetention(request: Request<typeof Apis.DescribeCluster>, scope: BrokerScope): void {
+  if (!authorize(request, scope, API_RULES.DescribeCluster.retention, CLUSTER_NAME)) {
+    request.respond({ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED });
+    return;
+  }
+  const mayDescribe = (topic: string): boolean => isAuthorized(request, scope, API_RULES.Metadata.topic, topic);
+  const replicas = scope.replicas
+    .partitions()
+    .flatMap(({ topic, index: partition, log, isLeader, epochStartOffset }) => {
+      if (log === null || log.failure !== null || !mayDescribe(topic)) return [];
+      const { logStartOffset, localLogStartOffset, highWatermark } = log;
+      let retainedOffset = UNKNOWN;
+      // A new leader's high watermark, which limits retention, is about to rise.
+      if (log.hasTopicConfig && !(isLeader && epochStartOffset > highWatermark)) {
+        log.guard(() => {
+          retainedOffset = firstRetainedOffset(log);
+        });
+      }
+      return { topic, partition, isLeader, logStartOffset, localLogStartOffset, highWatermark, retainedOffset };
+    });
+  const shards = scope.groups.shards();
+  const retention = {
+    isHeld: scope.replicas.options.logs.context.retention.isHeld,
+    hidesTopics: ![...scope.image.topics.byName.keys()].every(mayDescribe),
+    replicas,
+    isLoadingGroups: shards.includes(null),
+    groups: shards.flatMap((shard) => (shard === null ? [] : expiringGroups(shard, scope.ports.clock.wallMs()))),
+  };
+  request.respond({ retention });
+}
+
+/** Returns the log start offset after retention. Local segments of a tiered log count as if they were uploaded. */
+function firstRetainedOffset(log: Log): number {
+  const { clock } = log.context.ports;
+  const limits = sizeAndAgeOf(log.config);
+  const remote = log.remote?.extents() ?? [];
+  const remoteEnd = remote.at(-1)?.end ?? log.logStartOffset;
+  const mayExpire = Math.min(limits.retentionMs, limits.retentionBytes) < Number.POSITIVE_INFINITY;
+  if (mayExpire && log.remote !== null && remoteEnd < log.localLogStartOffset) return UNKNOWN;
+  const { all } = log.segments;
+  const local = all.map((segment, at) => ({
+    end: all[at + 1]?.baseOffset ?? log.appendEndOffset,
+    bytes: segment.size,
+    timestamp: () => segment.retentionTimestamp(),
+  }));
+  const segments = [
+    ...remote.map(({ end, bytes, maxTimestamp }) => ({ end, bytes, timestamp: () => maxTimestamp })),
+    ...local.filter(({ end }) => end > remoteEnd),
+  ];
+  let laterBytes = segments.reduce((sum, { bytes }) => sum + bytes, 0);
+  let retained = log.logStartOffset;
+  for (const { end, bytes, timestamp } of segments) {
+    laterBytes -= bytes;
+    const ageMs = (): number => clock.wallMs() - clock.clusterTimeOf(timestamp());
+    if (end > log.highWatermark || !exceedsRetention(limits, ageMs, laterBytes)) break;
+    retained = end;
+  }
+  return retained;
+}
+
+function expiringGroups(
+  { groups, offsets, settings }: GroupShard,
+  nowMs: number,
+): { groupId: string; offsets: number }[] {
+  return [...groups.values()].flatMap((group) => {
+    const tombstones: CoordinatorRecord[] = [];
+    expireOffsets(group, offsets, nowMs, settings.offsetsRetentionMs, tombstones);
+    return tombstones.length === 0 ? [] : { groupId: group.groupId, offsets: tombstones.length };
+  });
+}
