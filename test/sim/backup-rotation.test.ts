@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { encodeManifest, type Manifest, parseManifest } from "../../src/admin/backup/manifest.js";
 import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
 import { manifestName } from "../../src/cluster/backup/repository.js";
+import { planRotation } from "../../src/cluster/backup/rotation.js";
 import type { SimStore } from "../../src/sim/tiers/sim-store.js";
 import { Scene } from "./backup-scene.js";
 import { TIERED } from "./tiered-cluster.js";
@@ -119,6 +120,26 @@ test("backups without the remote records replace each other, but no complete one
   assert.deepEqual([kept, await scene.intact()], [["1 not-replaced"], [1, 3]]);
   assert.equal((await scene.backUp()).copiedBytes, 0);
   assert.deepEqual(await scene.intact(), [4]);
+});
+
+test("a schedule with --local-only also rotates the backups from before the first upload", async () => {
+  const scene = await Scene.start();
+  await scene.backUp({ keep: 1, localOnly: true });
+  await scene.create("archive", TIERED);
+  await scene.send("archive", 15);
+  await scene.backUp({ keep: 1, localOnly: true });
+  assert.deepEqual(await scene.intact(), [2]);
+});
+
+test("backups without the SCRAM users replace only those that had none", async () => {
+  const scene = await Scene.start();
+  const { manifest } = await scene.backUp();
+  const removed = (hasUsers: boolean): number[] => {
+    const older = { ...manifest, hasUsers, hasAllObjects: true };
+    const newer = { ...older, id: 2, hasUsers: false, lacksUsers: true };
+    return planRotation(new Map([older, newer].map((each) => [each.id, each])), 1).backups;
+  };
+  assert.deepEqual([removed(true), removed(false)], [[], [1]]);
 });
 
 const OUTAGES: Record<string, (remote: SimStore) => () => void> = {

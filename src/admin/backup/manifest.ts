@@ -57,9 +57,12 @@ export interface Manifest {
   /** The metadata, as a batch of metadata records. */
   readonly metadata: StoredObject;
   readonly logs: readonly SavedLog[];
-  /** Absent in manifests of earlier releases, which refused tiered topics. */
+  /** Whether the metadata has any SCRAM user. Manifests of earlier releases lack this and the following fields. */
+  readonly hasUsers?: boolean;
+  /** Whether the user chose to leave out remote records, even if there were none. */
+  readonly isLocalOnly?: boolean;
   readonly missing?: readonly MissingRecords[];
-  /** The losses that this backup or an earlier one found; absent in manifests of earlier releases. */
+  /** The losses that this backup or an earlier one found. */
   readonly losses?: readonly Loss[];
 }
 
@@ -77,7 +80,7 @@ export function objectsOf({ metadata, logs }: Manifest): StoredObject[] {
 }
 
 /** Returns whether a backup lacks records for the given reason. */
-export function lacks({ missing = [] }: Manifest, reason: MissingRecords["reason"]): boolean {
+export function lacks({ missing = [] }: Pick<Manifest, "missing">, reason: MissingRecords["reason"]): boolean {
   return missing.some((each) => each.reason === reason);
 }
 

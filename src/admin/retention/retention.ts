@@ -90,11 +90,14 @@ export async function reportRetention(admin: Admin): Promise<RetentionReport> {
   }
 }
 
-export function setRetentionHold(admin: Admin, isHeld: boolean): Promise<void> {
-  return alterConfigs(admin, { type: "broker", name: "" }, [{ name: RETENTION_HOLD, value: isHeld ? "true" : null }]);
+export async function setRetentionHold(admin: Admin, isHeld: boolean): Promise<void> {
+  // A broker that does not know the config would accept it, and go on deleting.
+  if (isHeld)
+    await Promise.all(unfencedBrokers(await admin.metadata([])).map(({ nodeId }) => fetchPreview(admin, nodeId)));
+  await alterConfigs(admin, { type: "broker", name: "" }, [{ name: RETENTION_HOLD, value: isHeld ? "true" : null }]);
 }
 
-/** Returns null if the broker does not respond. */
+/** Returns null if the broker does not respond. Throws a `Failure` if it lacks the feature. */
 async function fetchPreview(admin: Admin, id: number): Promise<Preview | null> {
   try {
     const link = await admin.broker(id);
@@ -108,7 +111,7 @@ async function fetchPreview(admin: Admin, id: number): Promise<Preview | null> {
     throw error;
   }
   throw new Failure(
-    `Broker ${id} does not report its retention: it runs Apache Kafka or an earlier release of Holdfast.`,
+    `Broker ${id} cannot show or hold its retention: it runs Apache Kafka or an earlier release of Holdfast.`,
     "`holdfast config describe topic/NAME --all` shows a topic's limits.",
   );
 }

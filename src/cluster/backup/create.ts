@@ -104,6 +104,8 @@ async function addBackup(
     lacksUsers: cut.lacksUsers,
     metadata: await writer.write(cut.metadata),
     logs,
+    hasUsers: cut.image.scram.size > 0,
+    isLocalOnly: context.isLocalOnly,
     missing: copies.flatMap(({ missing }) => missing ?? []),
     losses: await history.losses({ ...cut, logs }, contradicted),
   };

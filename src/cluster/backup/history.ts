@@ -7,7 +7,6 @@ import { nameOf } from "../../core/base/topic-partition.js";
 import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import type { Repository } from "./repository.js";
-import { lossesIn } from "./rotation.js";
 
 const MAX_NAMED = 5;
 
@@ -21,24 +20,33 @@ interface State {
 
 /** The earlier backups of a repository, with which a new one is compared. */
 export class History {
-  /** Id of the next backup. */
-  readonly nextId: number;
   private readonly repository: Repository;
-  /** The intact manifests, oldest first. */
+  private readonly ids: readonly number[];
+  /** The newest intact manifests, oldest first. */
   private readonly manifests: readonly Manifest[];
 
-  private constructor(repository: Repository, manifests: readonly Manifest[], nextId: number) {
+  private constructor(repository: Repository, ids: readonly number[], manifests: readonly Manifest[]) {
     this.repository = repository;
+    this.ids = ids;
     this.manifests = manifests;
-    this.nextId = nextId;
   }
 
+  /** Reads back to a backup that has all remote records and has recorded the earlier losses. */
   static async read(repository: Repository): Promise<History> {
     const ids = await repository.ids();
-    const manifests: (Manifest | null)[] = [];
-    for (const id of ids) manifests.push(await repository.manifest(id));
-    const intact = manifests.filter((each) => each !== null);
-    return new History(repository, intact, (ids.at(-1) ?? 0) + 1);
+    const manifests: Manifest[] = [];
+    for (const id of ids.toReversed()) {
+      const manifest = await repository.manifest(id);
+      if (manifest === null) continue;
+      const isComplete = (manifest.missing ?? []).length === 0;
+      if (manifests[0]?.losses === undefined || isComplete) manifests.unshift(manifest);
+      if (manifest.losses !== undefined && isComplete) break;
+    }
+    return new History(repository, ids, manifests);
+  }
+
+  get nextId(): number {
+    return (this.ids.at(-1) ?? 0) + 1;
   }
 
   /** Throws a `Failure` if the cluster has nothing but its id in common with that of the newest backup. */
@@ -75,7 +83,8 @@ export class History {
    */
   async losses(current: State, contradicted: ReadonlyMap<number, readonly string[]>): Promise<Loss[]> {
     const { manifests } = this;
-    const losses = new Map(lossesIn(manifests).map((loss) => [loss.id, loss]));
+    const known = manifests.flatMap((each) => each.losses ?? []).filter(({ id }) => this.ids.includes(id));
+    const losses = new Map(known.map((loss) => [loss.id, loss]));
     // Earlier releases did not compare their backups.
     const firstUnchecked = Math.max(
       0,

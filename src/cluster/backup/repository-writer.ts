@@ -3,7 +3,7 @@ import { encodeManifest, type Manifest, objectsOf, type StoredObject, sha256Of }
 import { Failure } from "../../admin/failure.js";
 import { assert } from "../../core/base/assert.js";
 import { manifestName, objectName, Repository, stampOf } from "./repository.js";
-import { type Kept, planRotation } from "./rotation.js";
+import { type Candidate, type Kept, planRotation } from "./rotation.js";
 import { type BackupStore, OBJECTS, STAMP } from "./store.js";
 
 /** The object that names the latest writer. A writer that was paused beyond its lease finds another name there. */
@@ -87,22 +87,22 @@ export class RepositoryWriter {
     const { repository, store } = this;
     // The objects are listed first, so that the manifests of all that are in use can be read afterwards.
     const sizes = await store.list(OBJECTS);
-    const manifests = new Map<number, Manifest | null>();
-    for (const id of await repository.ids()) manifests.set(id, await repository.manifest(id));
-    const isPresent = (object: StoredObject): boolean => sizes.get(objectName(object)) === object.bytes;
+    const ids = await repository.ids();
     const { backups, kept } =
       reason.kind === "rotation"
-        ? planRotation(manifests, reason.keep, isPresent)
+        ? planRotation(await this.candidates(ids, sizes), reason.keep)
         : { backups: reason.kind === "request" ? [reason.id] : [], kept: [] };
-    for (const id of backups) manifests.delete(id);
+    const remaining = ids.filter((id) => !backups.includes(id));
     if (backups.length > 0) {
-      assert(reason.kind === "request" || manifests.size > 0, "only a request may remove the last backup");
+      assert(reason.kind === "request" || remaining.length > 0, "only a request may remove the last backup");
       await this.requireLatest();
-      await this.record([...manifests.keys()]);
+      await this.record(remaining);
       await store.remove(backups.map(manifestName));
     }
     const unused = new Map(sizes);
-    for (const manifest of manifests.values()) {
+    for (const id of remaining.reverse()) {
+      if (unused.size === 0) break;
+      const manifest = await repository.manifest(id);
       if (manifest === null) unused.clear();
       else for (const object of objectsOf(manifest)) unused.delete(objectName(object));
     }
@@ -113,6 +113,21 @@ export class RepositoryWriter {
     }
     const bytes = [...unused.values()].reduce((sum, size) => sum + size, 0);
     return { reason: reason.kind, backups, objects: names.length, bytes, kept };
+  }
+
+  private async candidates(
+    ids: readonly number[],
+    sizes: ReadonlyMap<string, number>,
+  ): Promise<Map<number, Candidate | null>> {
+    const candidates = new Map<number, Candidate | null>(ids.map((id) => [id, null]));
+    for (const id of ids) {
+      const manifest = await this.repository.manifest(id);
+      if (manifest === null) continue;
+      const { logs: _logs, ...rest } = manifest;
+      const hasAllObjects = objectsOf(manifest).every((object) => sizes.get(objectName(object)) === object.bytes);
+      candidates.set(id, { ...rest, hasAllObjects });
+    }
+    return candidates;
   }
 
   private record(ids: readonly number[]): Promise<void> {

@@ -1,6 +1,11 @@
-import { type Loss, lacks, type Manifest, objectsOf, type StoredObject } from "../../admin/backup/manifest.js";
+import { type Loss, lacks, type Manifest } from "../../admin/backup/manifest.js";
 
 const NOT_REPLACED = "Older backups are kept, because later ones lack remote records, SCRAM users or files.";
+
+/** A manifest without its list of chunks, which can be large. */
+export interface Candidate extends Omit<Manifest, "logs"> {
+  readonly hasAllObjects: boolean;
+}
 
 /** A backup that stops a rotation, or that a rotation cannot remove. */
 export interface Kept {
@@ -15,9 +20,8 @@ export interface Kept {
  * backup first, and null for a damaged manifest. Only ids order the backups, so no clock matters.
  */
 export function planRotation(
-  manifests: ReadonlyMap<number, Manifest | null>,
+  manifests: ReadonlyMap<number, Candidate | null>,
   keep: number,
-  isPresent: (object: StoredObject) => boolean,
 ): { backups: number[]; kept: Kept[] } {
   const damaged = [...manifests.keys()].filter((id) => manifests.get(id) === null);
   if (damaged.length > 0) {
@@ -31,7 +35,7 @@ export function planRotation(
     const detail = `Backup ${id} and those before it are kept, because later backups lack ${what}.`;
     return { id, reason: "loss", detail };
   });
-  const complete = all.filter((each) => !lacks(each, "unreadable") && objectsOf(each).every(isPresent));
+  const complete = all.filter((each) => !lacks(each, "unreadable") && each.hasAllObjects);
   const backups: number[] = [];
   for (const old of all.slice(0, -keep)) {
     const { id } = old;
@@ -44,12 +48,13 @@ export function planRotation(
 }
 
 /** Returns the losses that concern any of these backups, one for each. */
-export function lossesIn(manifests: readonly Manifest[]): Loss[] {
+export function lossesIn(manifests: readonly Pick<Manifest, "id" | "losses">[]): Loss[] {
   const byId = new Map(manifests.flatMap(({ losses = [] }) => losses).map((loss) => [loss.id, loss]));
   return manifests.flatMap(({ id }) => byId.get(id) ?? []);
 }
 
 /** Returns whether `newer` leaves out no kind of data that `older` includes. */
-function isReplacement(newer: Manifest, older: Manifest): boolean {
-  return (!newer.lacksUsers || older.lacksUsers) && (!lacks(newer, "local-only") || lacks(older, "local-only"));
+function isReplacement(newer: Candidate, older: Candidate): boolean {
+  const hadUsers = older.hasUsers ?? !older.lacksUsers;
+  return !(hadUsers && newer.lacksUsers) && (older.isLocalOnly === true || !lacks(newer, "local-only"));
 }
