@@ -85,10 +85,10 @@ export interface TierPlan {
   readonly faults: readonly StoreFault[];
 }
 
-/** A fault of the remote store. With `kill`, a broker crashes while it changes objects. */
+/** A fault of the remote store. `src/sim/tiers/store-faults.ts` describes the kinds. */
 export interface StoreFault {
   readonly atMs: number;
-  readonly kind: "slow" | "failing" | "down" | "kill";
+  readonly kind: "slow" | "failing" | "down" | "kill" | "lost" | "copied" | "taken over";
   readonly durationMs: number;
 }
 

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { ErrorCode } from "../../src/core/protocol/errors.js";
+import { RemoteRetention } from "../../src/core/tiers/remote-retention.js";
+import { replaceMethod } from "../../src/sim/planted/plant.js";
 import { PER_SEGMENT, TIERED, TieredCluster } from "./tiered-cluster.js";
 
 const INDEX = "__remote_log_metadata";
@@ -62,4 +64,22 @@ test("the index can be deleted once the cluster runs without tiered storage", ()
   cluster.properties = { ...cluster.properties, "remote.log.storage.system.enable": "false" };
   cluster.restart(1);
   assert.equal(deleteIndex(cluster), ErrorCode.NONE);
+});
+
+test("a broker that is about to remove a segment for a false reason stops instead", (t) => {
+  const cluster = offload(new TieredCluster());
+  const reason = { kind: "below the log start offset", log: cluster.log() };
+  t.after(replaceMethod(RemoteRetention, "reasonToDelete", () => () => reason));
+  assert.throws(() => cluster.run(2000), /of t-0 must not be removed as "below the log start offset"/);
+  assert.equal(cluster.stored.length, 2);
+});
+
+test("the removal of a remote segment is logged with its offsets and its reason", () => {
+  const cluster = offload(new TieredCluster());
+  cluster.deleteRecords(12);
+  cluster.run(2000);
+  assert.match(
+    cluster.transcript(),
+    /remote segment.* topic=t partition=0 startOffset=0 endOffset=9 .*reason=below the log start/,
+  );
 });

@@ -1,4 +1,3 @@
-import { assert } from "../base/assert.js";
 import { RECOVERING } from "../metadata/image.js";
 import type { Partition } from "../replication/partition.js";
 import type { Log } from "../storage/log.js";
@@ -73,7 +72,7 @@ export class LeaderCheck {
   private isElected(epoch: number): boolean {
     const { partition, log } = this;
     const isUsable = !partition.isRemoved && log.failure === null && log.damage === null && log.remote !== null;
-    return isUsable && partition.leaderEpoch === epoch;
+    return isUsable && !partition.isLeader && partition.leaderEpoch === epoch;
   }
 
   private *run(epoch: number): Task {
@@ -105,7 +104,6 @@ export class LeaderCheck {
     const start = Math.max(found.start, log.latestEpoch < 0 ? 0 : log.logStartOffset);
     yield* metadata.restore(log, segments.filter(({ endOffset }) => endOffset >= start).reverse());
     if (!this.isElected(epoch)) return;
-    assert(!partition.isLeader, "a replica must not lead before it has been compared with the store");
     context.logger.warn("An elected replica is behind remote storage, and continues after the remote records.", {
       topic: log.topic,
       partition: log.partition,

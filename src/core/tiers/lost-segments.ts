@@ -58,19 +58,24 @@ export class LostSegments {
     return yield* copier.copyFrom(from);
   }
 
-  /** Lists the log's objects, if it has segments from before the cluster began to use this store. */
+  /** Makes the next `find` list the objects again, because an upload to the former store may be reported late. */
+  onMissing(): void {
+    this.listed = "";
+  }
+
+  /** Lists the log's objects, if the store is a replacement. */
   *find(): Task {
     const { log } = this;
     const { owner, store } = this.context;
     const key = `${owner.term} ${this.partition.leaderEpoch}`;
     if (owner.term === null || key === this.listed) return;
-    const older = [...this.metadata.segmentsOf(log).byId.values()].filter(
-      ({ state, eventTimestamp }) => state === SegmentState.COPY_FINISHED && eventTimestamp < owner.sinceMs,
+    const finished = [...this.metadata.segmentsOf(log).byId.values()].filter(
+      ({ state }) => state === SegmentState.COPY_FINISHED,
     );
     this.ids.clear();
-    if (older.length > 0 && (yield* isReplacement(store))) {
+    if (finished.length > 0 && (yield* isReplacement(store))) {
       const names = yield* inStore<readonly RemoteSegmentName[]>((done) => store.list(log, done));
-      for (const { id } of older) this.ids.add(id);
+      for (const { id } of finished) this.ids.add(id);
       for (const { id } of names) this.ids.delete(id);
     }
     this.listed = key;

@@ -38,8 +38,6 @@ export class StoreOwner {
   isClusterNew = false;
   /** Identifies the last confirmed ownership; null if there was none. It changes if the store was emptied. */
   term: string | null = null;
-  /** Time at which the cluster began to use this store, in ms since 1970; 0 while `term` is null. */
-  sinceMs = 0;
   readonly membership: StoreMembership;
   /** Returns the value of `holdfast.remote.store.takeover`. */
   private readonly takeoverToken: () => string | null;
@@ -97,7 +95,6 @@ export class StoreOwner {
     const instance = recorded ?? (yield* this.create(this.instanceName, instanceId));
     this.requireInstance(instance);
     this.term = `${claim.timeMs} ${instance.timeMs}`;
-    this.sinceMs = instance.timeMs;
     this.confirmedMs = startedMs;
   }
 

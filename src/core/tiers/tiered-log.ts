@@ -180,9 +180,10 @@ export class TieredLog implements RemoteLog {
     // A recovery must not count on segments that are deleted next.
     const saved = log.remote === this ? yield* attempt(this.state.save()) : null;
     if (partition.isActiveLeader) yield* removeSegments(context, metadata, retention().obsolete());
-    if (log.remote === this) yield* this.offload();
+    const offloaded = log.remote === this ? yield* attempt(this.offload()) : null;
+    if (offloaded instanceof TierError) this.lost.onMissing();
     // These errors are thrown last, because deletions make room in a full store.
-    for (const result of [copies, saved]) if (result instanceof TierError) throw result;
+    for (const result of [offloaded, copies, saved]) if (result instanceof TierError) throw result;
     return copies === COPIES_PER_TURN;
   }
 

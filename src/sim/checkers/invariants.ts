@@ -60,5 +60,6 @@ export const INVARIANTS: ReadonlyMap<number, string> = new Map([
   [45, "after healing, copying and retention catch up, and no object is left without a segment"],
   [46, "after healing, every move between log directories ends"],
   [47, "after healing, the state that a recovery reads has all uploaded records"],
+  [48, "a new leader has all records that its predecessors have uploaded and saved"],
   [60, "after healing, expired records are deleted on all replicas"],
 ]);

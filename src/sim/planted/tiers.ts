@@ -1,5 +1,7 @@
 import type { Log } from "../../core/storage/log.js";
+import { LeaderCheck } from "../../core/tiers/leader-check.js";
 import { LogRestart } from "../../core/tiers/log-restart.js";
+import { LostSegments } from "../../core/tiers/lost-segments.js";
 import { RemoteReader } from "../../core/tiers/remote-reader.js";
 import { RemoteRetention } from "../../core/tiers/remote-retention.js";
 import type { Task } from "../../core/tiers/tasks.js";
@@ -84,4 +86,26 @@ export const COPIES_COUNTED_TWICE: PlantedBug = {
         return original.call(this, 0 as never);
       };
     }),
+};
+
+export const STORE_IGNORED_IN_ELECTION: PlantedBug = {
+  name: "store-ignored-in-election",
+  what: "a replica that has lost its records leads without looking in the remote store",
+  invariants: [48],
+  within: 5,
+  focus: tiered(
+    again(10_000, (atMs) => [fault(atMs + 5000, "wipe")], {
+      topics: [{ name: "t0", partitions: 1, replicationFactor: 1, minInsync: 1 }],
+    }),
+  ),
+  plant: () => replaceMethod(LeaderCheck, "mayBeBehind", () => () => false),
+};
+
+export const LOST_SEGMENTS_TRUSTED: PlantedBug = {
+  name: "lost-segments-trusted",
+  what: "a leader does not upload its segments again to the replacement of a lost store",
+  invariants: [45],
+  within: 5,
+  focus: tiered(again(10_000, withoutFaults), [{ atMs: 15_000, kind: "lost", durationMs: 2000 }]),
+  plant: () => replaceMethod(LostSegments, "find", () => function* find(): Task {}),
 };

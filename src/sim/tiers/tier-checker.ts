@@ -1,7 +1,7 @@
 import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
 import type { ReplicaManager } from "../../core/replication/replica-manager.js";
 import type { Log } from "../../core/storage/log.js";
-import { clusterFolder, decodeState, logFolder, versionsIn } from "../../core/tiers/saved/format.js";
+import { clusterFolder, decodeState, logFolder, type SavedState, versionsIn } from "../../core/tiers/saved/format.js";
 import { metadataPartitionOf, SegmentState } from "../../core/tiers/segment-events.js";
 import type { Tiers } from "../../core/tiers/tiers.js";
 import type { CheckedCluster } from "../checkers/cluster-checker.js";
@@ -14,8 +14,12 @@ import type { SimStore, StoredSegment } from "./sim-store.js";
 /** Time after an upload during which its partition counts as still catching up, in ms. */
 const SETTLE_MS = 4000;
 
-/** Compares the store and the tiered replicas with the committed records (invariants 41 to 45 and 47). */
+/** Compares the store and the tiered replicas with the committed records (invariants 41 to 45, 47 and 48). */
 export class TierChecker {
+  /** Ids of the deleted segments that a fault has brought back. The brokers look for them only now and then. */
+  readonly reappeared = new Set<string>();
+  /** For each topic, the highest offset below which a replica has had no local records. */
+  private readonly offloadedEnds = new Map<string, number>();
   private readonly world: CheckedCluster;
   private readonly store: SimStore;
   private readonly batches = new WeakMap<Uint8Array, ShadowBatch[]>();
@@ -26,6 +30,9 @@ export class TierChecker {
   private readonly uploadedMs = new Map<PartitionChecker, number>();
   /** Base offset of each log's active segment at the last check. */
   private readonly activeBases = new WeakMap<Log, number>();
+
+  /** The leader epoch in which each log was last compared with its saved state. */
+  private readonly checkedEpochs = new WeakMap<Log, number>();
 
   constructor(world: CheckedCluster, store: SimStore) {
     this.world = world;
@@ -83,7 +90,34 @@ export class TierChecker {
     return batches;
   }
 
+  offloadedEndOf(topic: string): number {
+    this.noteOffloads();
+    return this.offloadedEnds.get(topic) ?? 0;
+  }
+
+  private noteOffloads(): void {
+    for (const { id } of this.world.nodes)
+      for (const { topic, log } of this.replicasOf(id)?.partitions() ?? [])
+        this.offloadedEnds.set(topic, Math.max(this.offloadedEnds.get(topic) ?? 0, log?.localLogStartOffset ?? 0));
+  }
+
+  /** Checks that no leader is behind what its predecessors have uploaded, even if all replicas have lost records. */
+  private checkLeaders(): void {
+    for (const { id } of this.world.nodes) {
+      for (const { log, isLeader, leaderEpoch } of this.replicasOf(id)?.partitions() ?? []) {
+        if (!isLeader || log?.remote == null || this.checkedEpochs.get(log) === leaderEpoch) continue;
+        this.checkedEpochs.set(log, leaderEpoch);
+        const saved = this.savedState(id, log);
+        if (saved === null || saved.leaderEpoch >= leaderEpoch || saved.end <= log.appendEndOffset) continue;
+        const what = `node ${id} leads with end ${log.appendEndOffset}, but the store has the offsets below ${saved.end}`;
+        throw new Violation(48, `${log.topic}-${log.partition}: ${what}`);
+      }
+    }
+  }
+
   check(): void {
+    this.noteOffloads();
+    this.checkLeaders();
     const logs = this.logs();
     for (const { log, truth } of logs) {
       this.noteStart(truth, log);
@@ -114,10 +148,14 @@ export class TierChecker {
 
   /** Returns the end up to which a recovery would find the log's records; −1 if it would find no state. */
   private savedEnd(nodeId: number, log: Log): number {
+    return this.savedState(nodeId, log)?.end ?? -1;
+  }
+
+  private savedState(nodeId: number, log: Log): SavedState | null {
     const folder = `${clusterFolder((this.tiersOf(nodeId) as Tiers).parts.context.clusterId)}/${logFolder(log)}/`;
     const names = [...this.store.objects.keys()].filter((name) => name.startsWith(folder));
     const object = this.store.objects.get(folder + versionsIn(names.map((name) => name.slice(folder.length)))[0]);
-    return (object && decodeState(log.context.ports.digest, object)?.end) ?? -1;
+    return object === undefined ? null : decodeState(log.context.ports.digest, object);
   }
 
   /** Checks that copying has caught up, and that every object belongs to a finished segment. */
@@ -129,12 +167,18 @@ export class TierChecker {
       const closedEnd = this.activeBases.get(log) ?? log.activeSegment.baseOffset;
       if (isLeader && copiedEnd < closedEnd && !this.isRecent(truth))
         truth.fail(45, `after healing, node ${nodeId} has copied only the offsets below ${copiedEnd}`);
+      const lost = [...segments.spansFrom(log, log.logStartOffset)].find(
+        ({ segment }) => !this.store.segments.has(segment.id),
+      );
+      if (isLeader && lost !== undefined && !this.isRecent(truth))
+        truth.fail(45, `after healing, the store still lacks the segment with offset ${lost.from}`);
       if (isLeader && !this.isRecent(truth) && this.savedEnd(nodeId, log) !== copiedEnd)
         truth.fail(47, `after healing, the saved state ends at ${this.savedEnd(nodeId, log)} instead of ${copiedEnd}`);
     }
     const image = this.world.checker.committed;
     const owners = image?.topics.byName.get(REMOTE_METADATA_TOPIC)?.partitions ?? [];
     for (const { info } of this.store.segments.values()) {
+      if (this.reappeared.has(info.id)) continue;
       const { leader } = owners[metadataPartitionOf(info, owners.length)];
       if (leader < 0) throw new Violation(31, `${REMOTE_METADATA_TOPIC} has no leader after healing`);
       const state = this.tiersOf(leader)?.parts.metadata.segmentsOf(info).byId.get(info.id)?.state;

@@ -1,14 +1,32 @@
 import { SeededRandom } from "../../core/base/random.js";
 import type { Scenario, StoreFault } from "../scenario.js";
 
+const KINDS: readonly StoreFault["kind"][] = [
+  "slow",
+  "failing",
+  "failing",
+  "down",
+  "kill",
+  "kill",
+  "lost",
+  "copied",
+  "taken over",
+];
+
 /** Returns the scenario with tiered topics and faults of their store. It has no restore, which the store would not follow. */
 export function withTiers(scenario: Scenario): Scenario {
   const random = new SeededRandom(scenario.seed + 19_000_013).fork();
+  // Half of the faults begin just after another one, when a node is probably down or cut off.
+  const timeOfFault = (): number => {
+    const lastMs = scenario.chaosToMs - 1;
+    if (scenario.faults.length === 0 || random.chance(0.5)) return random.between(scenario.chaosFromMs, lastMs);
+    return Math.min(lastMs, random.pick(scenario.faults).atMs + random.below(500));
+  };
   const faults = Array.from(
-    { length: random.between(2, 8) },
+    { length: random.between(2, 10) },
     (): StoreFault => ({
-      atMs: random.between(scenario.chaosFromMs, scenario.chaosToMs - 1),
-      kind: random.pick(["slow", "failing", "failing", "down", "kill", "kill"] as const),
+      atMs: timeOfFault(),
+      kind: random.pick(KINDS),
       durationMs: random.pick([500, 2000, 8000, 15_000]),
     }),
   ).sort((a, b) => a.atMs - b.atMs);

@@ -2,21 +2,27 @@ import { SeededRandom } from "../../core/base/random.js";
 import { Apis } from "../../core/protocol/apis.js";
 import { buildBatch } from "../../core/protocol/records/builder.js";
 import { SIM_CODECS } from "../ports.js";
-import type { StoreFault, TierPlan } from "../scenario.js";
+import type { TierPlan } from "../scenario.js";
 import { type ClusterClient, clientFor } from "../workload/client.js";
 import { CommittedReader } from "../workload/committed-reader.js";
 import { PartitionReader } from "../workload/consumer.js";
 import { LEDGER } from "../workload/ledger.js";
 import type { World } from "../world.js";
 import { SimStore } from "./sim-store.js";
+import { KEPT, StoreFaults } from "./store-faults.js";
 import { TierChecker } from "./tier-checker.js";
 
 /** A topic with `retention.bytes`, and one that is deleted during the run. */
 const BOUNDED = "bounded";
 const DOOMED = "doomed";
+/** A topic with one replica, which damage to a single disk leaves behind the store. */
+const SOLE = "sole";
 const RETENTION_BYTES = 20_000;
+const FOR_EVER = { name: "retention.ms", value: "-1" };
+const KEPT_CONFIGS = [{ name: "remote.storage.enable", value: "true" }, FOR_EVER];
 const VALUE_BYTES = 800;
 const CHECK_MS = 250;
+const OPERATOR_MS = 500;
 /** Time for which a reader of old records runs, in ms. */
 const REREAD_MS = 1500;
 /** Time between the last write and the end of the run, in ms. */
@@ -35,8 +41,7 @@ export class TieredRun {
   private readonly plan: TierPlan;
   private readonly checker: TierChecker;
   private readonly random: SeededRandom;
-  /** Number of changes to the store after which their broker is killed; 0 if none is. */
-  private killCountdown = 0;
+  private readonly faults: StoreFaults;
   /** Each batch has a producer of its own, so a replica can learn it only from that batch or a snapshot. */
   private nextProducerId = 1_000_000;
 
@@ -47,14 +52,12 @@ export class TieredRun {
     this.random = new SeededRandom(scenario.seed + 20_000_003).fork();
     this.store = new SimStore(simulation, this.random.fork());
     this.checker = new TierChecker(world, this.store);
+    this.faults = new StoreFaults(world, this.store, this.checker, this.random.fork());
     this.store.onChange = (nodeId, uploaded) => {
       this.checker.onChange(nodeId, uploaded);
-      if (this.killCountdown === 0 || --this.killCountdown > 0) return;
-      const kill = { atMs: Math.floor(this.nowMs), kind: "crash", target: "node", node: nodeId - 1 } as const;
-      if (this.nowMs < scenario.chaosToMs - 100)
-        world.later(this.random.below(10_000), () => world.faults.apply({ ...kill, durationMs: 500, a: 0, b: 0 }, 0));
+      this.faults.onChange(nodeId);
     };
-    for (const fault of plan.faults) this.schedule(fault);
+    for (const fault of plan.faults) this.faults.schedule(fault);
     this.every(CHECK_MS, scenario.endMs, () => this.check());
     world.later(scenario.endMs * 1000 - 1, () => this.finish());
     world.later(1_000_000, () => this.startClients());
@@ -72,33 +75,22 @@ export class TieredRun {
     });
   }
 
-  private schedule({ atMs, kind, durationMs }: StoreFault): void {
-    const { world, store } = this;
-    const set = (isOn: boolean) => (): void => {
-      if (isOn) world.count(`fault: store ${kind}`);
-      world.note(`FAULT store ${kind} ${isOn ? "begins" : "ends"}`);
-      if (kind === "slow") store.latencyMs = isOn ? 1500 : 5;
-      else if (kind === "failing") store.failureRate = isOn ? 0.3 : 0;
-      else if (kind === "down") store.isDown = isOn;
-      else this.killCountdown = isOn ? this.random.between(1, 6) : 0;
-    };
-    world.later(atMs * 1000, set(true));
-    world.later(Math.min(atMs + durationMs, world.scenario.chaosToMs) * 1000, set(false));
-  }
-
   private startClients(): void {
     const { world, random } = this;
     const { simulation, scenario } = world;
     const process = simulation.startProcess(world.clientMachines[0], "tiers");
-    const writer = clientFor(world, process, "tier-writer", [BOUNDED, DOOMED]);
+    const writer = clientFor(world, process, "tier-writer", [BOUNDED, DOOMED, KEPT, SOLE]);
     const reader = clientFor(world, process, "tier-reader", [LEDGER, ...scenario.topics.map(({ name }) => name)]);
     const deleteAtMs = random.between(15_000, scenario.chaosToMs);
     this.every(300, scenario.endMs - QUIET_MS, () =>
       simulation.runAs(process, () => {
         this.write(writer, BOUNDED);
+        this.write(writer, KEPT);
+        this.write(writer, SOLE);
         if (this.nowMs < deleteAtMs) this.write(writer, DOOMED);
       }),
     );
+    this.every(OPERATOR_MS, scenario.endMs, () => simulation.runAs(process, () => this.faults.operate(writer)));
     this.every(REREAD_MS, scenario.endMs - QUIET_MS, () =>
       simulation.runAs(process, () => {
         this.reread(reader);
@@ -114,8 +106,10 @@ export class TieredRun {
   private write(client: ClusterClient, name: string): void {
     const link = client.link(client.partitionInfo(name, 0)?.leader ?? -1);
     if (this.world.checker.committed?.topics.byName.has(name) !== true) {
-      const configs = [...this.plan.configs, { name: "retention.bytes", value: String(RETENTION_BYTES) }];
-      const topics = [{ name, numPartitions: 1, replicationFactor: 3, configs }];
+      const bounded = [...this.plan.configs, { name: "retention.bytes", value: String(RETENTION_BYTES) }];
+      // A single replica would be a majority for its broker's wrong default.
+      const configs = name === KEPT ? KEPT_CONFIGS : name === SOLE ? [...bounded, FOR_EVER] : bounded;
+      const topics = [{ name, numPartitions: 1, replicationFactor: name === SOLE ? 1 : 3, configs }];
       client.anyLink().send(Apis.CreateTopics, 7, { timeoutMs: 1000, topics }, 2000, ignore, ignore);
     } else if (link === null) client.refresh();
     else {

@@ -41,7 +41,7 @@ export class InternalLog {
     const { logStartOffset: start } = log;
     const end = Math.min(log.highWatermark, log.logEndOffset);
     const key = `${context.owner.term} ${start} ${end}`;
-    if (end === 0 || key === this.saved) return;
+    if (end === 0 || end < start || key === this.saved) return;
     let batches: Uint8Array[] = [];
     if (positions === null) {
       if (log.sizeInBytes > MAX_SCHEMA_BYTES)
