@@ -6,6 +6,7 @@ import type { Fault } from "./faults/fault.js";
 import { NETWORK_FAULTS } from "./faults/network.js";
 import { OPERATIONS } from "./faults/operations.js";
 import { POWER_LOSS, PROCESS_FAULTS } from "./faults/processes.js";
+import { RETENTION_FAULTS } from "./faults/retention.js";
 import { SATURATION } from "./faults/saturation.js";
 import { STORAGE_FAULTS } from "./faults/storage.js";
 
@@ -24,6 +25,7 @@ export const FAULTS: readonly Fault[] = [
   CLOCK_FAULTS,
   STORAGE_FAULTS,
   OPERATIONS,
+  RETENTION_FAULTS,
   DISK_FAULTS,
   NETWORK_FAULTS,
   PROCESS_FAULTS,

@@ -7,7 +7,7 @@ import type { SeededRandom } from "../../src/core/base/random.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { tinyDisk } from "../../test/support/tiny-disk.js";
 import { ledBy, untilOutOfSync } from "../replicas.js";
-import { BROKER_IDS } from "../testbed.js";
+import { BROKER_IDS, type Testbed } from "../testbed.js";
 import type { Fault } from "./fault.js";
 import { downUntilHealed, stopCleanly } from "./processes.js";
 
@@ -37,23 +37,35 @@ function damageLog(
   };
 }
 
+/** Moves a broker's directory to a small file system of its own. */
+export async function useTinyDisk(bed: Testbed, victim: number): Promise<void> {
+  const disk = await tinyDisk(DISK_MEGABYTES);
+  if (disk === null) throw new Error("A tmpfs could not be mounted.");
+  // After an interruption, the guardian deletes the directory, but it cannot unmount it.
+  process.once("exit", disk.remove);
+  bed.cluster.guardian.removeDirectory(disk.path);
+  bed.cleanUps.push(() => process.off("exit", disk.remove), disk.remove);
+  const { dataDir } = bed.broker(victim).plan;
+  if (existsSync(dataDir)) cpSync(dataDir, disk.path, { recursive: true });
+  rmSync(dataDir, { recursive: true, force: true });
+  symlinkSync(disk.path, dataDir);
+}
+
+/** Extends a file on such a file system until no space is left. */
+export function fillCompletely(filler: string): void {
+  try {
+    appendFileSync(filler, Buffer.alloc(DISK_MEGABYTES * 2 ** 20));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
+  }
+}
+
 const FULL_DISK: Fault = {
   name: "full-disk",
   description: "a leader's file system becomes nearly full, and then full",
   reach: "victim",
   needs: ["mount"],
-  async prepare(bed, victim) {
-    const disk = await tinyDisk(DISK_MEGABYTES);
-    if (disk === null) throw new Error("A tmpfs could not be mounted.");
-    // After an interruption, the guardian deletes the directory, but it cannot unmount it.
-    process.once("exit", disk.remove);
-    bed.cluster.guardian.removeDirectory(disk.path);
-    bed.cleanUps.push(() => process.off("exit", disk.remove), disk.remove);
-    const { dataDir } = bed.broker(victim).plan;
-    if (existsSync(dataDir)) cpSync(dataDir, disk.path, { recursive: true });
-    rmSync(dataDir, { recursive: true, force: true });
-    symlinkSync(disk.path, dataDir);
-  },
+  prepare: useTinyDisk,
   async inject(bed, victim) {
     const broker = bed.broker(victim);
     const filler = join(broker.plan.dataDir, "filler");
@@ -66,11 +78,7 @@ const FULL_DISK: Fault = {
       await untilOutOfSync(bed, victim);
     }
     bed.mayExit.add(victim);
-    try {
-      appendFileSync(filler, Buffer.alloc(DISK_MEGABYTES * 2 ** 20));
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
-    }
+    fillCompletely(filler);
     await bed.until(`broker ${victim} to stop on its full disk`, () => !broker.isUp);
     bed.mayExit.delete(victim);
     rmSync(filler);

@@ -34,7 +34,7 @@ const FLAKY_STORE: Fault = {
   description: "closed segments are only in a remote store, which comes and goes",
   reach: "none",
   needs: ["holdfast"],
-  excludes: NEED_PLAIN_LOGS,
+  excludes: [...NEED_PLAIN_LOGS, "full-disk-start"],
   topicConfigs: { "remote.storage.enable": "true", "local.retention.bytes": "1" },
   prepare(bed) {
     mkdirSync(storeOf(bed));
@@ -84,7 +84,7 @@ const DIRECTORY_MOVES: Fault = {
   description: "all replicas keep moving between two log directories",
   reach: "none",
   needs: ["holdfast"],
-  excludes: [...NEED_PLAIN_LOGS, "lost-disk", "full-disk", "empty-leader"],
+  excludes: [...NEED_PLAIN_LOGS, "lost-disk", "full-disk", "full-disk-start", "empty-leader"],
   prepare: (bed) => configure(bed, (dataDir) => ({ "log.dirs": `${dataDir},${dataDir}-second` })),
   async inject(bed) {
     const arrivals = new Map(BROKER_IDS.map((id) => [id, 0]));

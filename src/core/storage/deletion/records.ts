@@ -77,6 +77,8 @@ export function announceDeletion(
   assert(of === "any" || (of === "metadata") === (topic === METADATA_TOPIC), what);
   assert(removes !== "committed" || to <= highWatermark, `${what}, which are committed only below ${highWatermark}`);
   assert(removes !== "uncommitted" || from >= highWatermark, `${what}, which are committed below ${highWatermark}`);
-  logger.info(`Removing records, because ${text}.`, { topic, partition, from, to, reason });
+  // A node that makes room has not asked anyone, which an operator should know.
+  const level = reason === "made-room" || reason === "made-room-alone" ? "warn" : "info";
+  logger[level](`Removing records, because ${text}.`, { topic, partition, from, to, reason });
   observer?.onDeletion?.(log, reason);
 }
