@@ -102,7 +102,9 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
     this.silenceDetector = new SilenceDetector(portsToBrokers(ports, config), config, this.controller, raft);
     this.propagation = new MetadataPropagation(ports.timers, config.nodeId);
     this.witnesses = new RetentionWitnesses(ports.clock, config.number("broker.session.timeout.ms"));
-    this.tokenExpiry = new TokenExpiry(ports, config, this.controller, this.propagation);
+    this.tokenExpiry = new TokenExpiry(ports, config, this.controller, this.propagation, () =>
+      this.witnesses.clockLeadMs(config.nodeId, loader.image),
+    );
     raft.fetches.listener = this.propagation;
   }
 

@@ -1,3 +1,4 @@
+import { comparableTimeMs } from "../../metadata/controller/broker-clocks.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import type { Clock } from "../../ports/index.js";
 import type { BrokerHeartbeatRequest, Witness } from "../../protocol/messages/63-broker-heartbeat.js";
@@ -33,5 +34,13 @@ export class RetentionWitnesses {
       const isCurrent = isRecent && image.cluster.brokers.get(brokerId)?.fenced === false;
       return isCurrent && brokerId !== askingId ? [{ brokerId, timeMs: timeMs + ageMs, defaults }] : [];
     });
+  }
+
+  /** Returns by how much the clock of this node, `ownId`, is ahead of a majority of the clocks, in ms. */
+  clockLeadMs(ownId: number, image: MetadataImage): number {
+    const ownMs = comparableTimeMs(this.clock);
+    const reporting = this.listFor(ownId, image).filter(({ defaults }) => defaults !== null);
+    const leads = [0, ...reporting.map(({ timeMs }) => ownMs - timeMs)].sort((a, b) => a - b);
+    return Math.max(0, leads[Math.floor(leads.length / 2)]);
   }
 }

@@ -16,6 +16,8 @@ export class TokenExpiry implements TimerTask {
   private readonly config: NodeConfig;
   private readonly controller: Controller;
   private readonly propagation: Pick<MetadataPropagation, "wait">;
+  /** Returns by how much this node's clock is ahead of the others, in ms. */
+  private readonly clockLeadMs: () => number;
   private timer: Timer | null = null;
   /** Whether a removal is not committed yet, or has not reached the brokers. */
   private isRemoving = false;
@@ -25,11 +27,13 @@ export class TokenExpiry implements TimerTask {
     config: NodeConfig,
     controller: Controller,
     propagation: Pick<MetadataPropagation, "wait">,
+    clockLeadMs: () => number,
   ) {
     this.ports = ports;
     this.config = config;
     this.controller = controller;
     this.propagation = propagation;
+    this.clockLeadMs = clockLeadMs;
   }
 
   onActivated(): void {
@@ -69,7 +73,7 @@ export class TokenExpiry implements TimerTask {
   }
 
   private expiredTokens(): DelegationTokenRecord[] {
-    const nowMs = this.ports.clock.wallMs();
+    const nowMs = this.ports.clock.wallMs() - this.clockLeadMs();
     return [...(this.controller.state?.delegationTokens.values() ?? [])].filter((token) => isExpired(token, nowMs));
   }
 }

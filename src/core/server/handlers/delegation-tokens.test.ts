@@ -9,6 +9,7 @@ import { errorName } from "../../protocol/errors.js";
 import { SaltedPasswords, ScramClient } from "../../protocol/sasl/scram-client.js";
 import { SCRAM_MECHANISMS } from "../../protocol/sasl/scram-mechanisms.js";
 import { textBytes } from "../../protocol/text.js";
+import { RetentionWitnesses } from "../controller/retention-witnesses.js";
 import { TokenExpiry } from "../controller/token-expiry.js";
 import { FrontBench, type TestClient } from "../front/front.test.support.js";
 import { decodePrincipal, encodePrincipal } from "../front/principal.js";
@@ -117,11 +118,38 @@ test("the controller removes expired tokens at its check interval, however many 
     ...{ ...KEY, "delegation.token.expiry.check.interval.ms": "1000" },
   });
   const { cluster } = bench;
-  new TokenExpiry(bench.ports, config, cluster.controller, { wait: (_, __, onDone) => onDone() }).onActivated();
+  new TokenExpiry(
+    bench.ports,
+    config,
+    cluster.controller,
+    { wait: (_, __, onDone) => onDone() },
+    () => 0,
+  ).onActivated();
   bench.testPorts.advance(1000);
   assert.equal(cluster.image.delegationTokens.size, 1002);
   cluster.commit();
   assert.deepEqual([...cluster.image.delegationTokens.keys()], [tokenId]);
+});
+
+test("a controller whose clock is ahead of the brokers' clocks removes no valid token", () => {
+  const bench = benchWithKey();
+  const { tokenId } = create(bench, {});
+  const { cluster, ports } = bench;
+  const trueMs = ports.clock.wallMs();
+  bench.testPorts.advance(30 * 86_400_000);
+  const witnesses = new RetentionWitnesses(ports.clock, 9000);
+  const brokers = new Map([2, 3].map((id) => [id, { fenced: false }]));
+  const clockLeadMs = () => witnesses.clockLeadMs(1, { cluster: { brokers } } as never);
+  const expireAt = (timeMs: number): string[] => {
+    for (const brokerId of brokers.keys())
+      witnesses.onHeartbeat({ brokerId, timeMs, retentionDefaults: {} } as never, false);
+    const propagation = { wait: (_: number, __: number, onDone: () => void) => onDone() };
+    new TokenExpiry(ports, {} as never, cluster.controller, propagation, clockLeadMs).expireNow();
+    cluster.commit();
+    return [...cluster.image.delegationTokens.keys()];
+  };
+  assert.deepEqual(expireAt(trueMs), [tokenId]);
+  assert.deepEqual(expireAt(ports.clock.wallMs()), []);
 });
 
 test("an envelope says whether its client logged in with a token", () => {
