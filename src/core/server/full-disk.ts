@@ -35,7 +35,7 @@ function storedRules(ports: Ports, config: NodeConfig): (log: ListedLog) => Room
   const configs = new ImageConfigs(config);
   const voter = config.isController ? readVoterFile(ports, config.metadataLogDir) : null;
   const hasAllMetadata = voter?.voterCount === 1 && !voter.isAmnesiac && lastOffset + 1 >= voter.endOffset;
-  const isHeld = configs.brokerValues(image).boolean("holdfast.retention.hold");
+  const isHeld = configs.isRetentionHeld(image);
   return ({ topic, topicId, partition: index }) => {
     const partition = image.topics.byId.get(topicId)?.partitions[index];
     const values = configs.valuesOf(topic, image);

@@ -151,3 +151,16 @@ for (const [name, damage] of Object.entries(WITH_LOST_INVENTORY)) {
     assertWhole(cluster);
   });
 }
+
+test("a log whose old segments have expired keeps the others if the inventory and all checkpoints are lost", () => {
+  const cluster = new RetentionCluster().fill({ "retention.bytes": "1700000" }, 0);
+  assert.deepEqual(cluster.starts(), [6, 6, 6]);
+  cluster.shutdown(3);
+  for (const name of cluster.files(3, "/data"))
+    if (/inventory|checkpoint|cleanshutdown|ends/.test(name)) cluster.disk(3).remove(`/data/${name}`);
+  cluster.start(3);
+  cluster.untilReady();
+  assert.doesNotMatch(cluster.transcript(), /incomplete end was truncated/);
+  cluster.leadWithNode3();
+  assert.deepEqual(cluster.offsets(), ALL_OFFSETS.slice(6));
+});

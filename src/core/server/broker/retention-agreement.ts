@@ -1,6 +1,6 @@
 import type { NodeConfig } from "../../config/node-config.js";
 import type { Overrides } from "../../config/settings.js";
-import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
+import { type MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
 import type { Ports } from "../../ports/index.js";
 import type {
@@ -17,7 +17,6 @@ import {
 
 /** Difference up to which this broker's clock counts as the other replicas' clock, in ms. */
 const CLOCK_SLACK_MS = 1000;
-const HOLD = "holdfast.retention.hold";
 
 /** This broker's clocks when it sent a heartbeat. */
 interface Question {
@@ -67,13 +66,9 @@ export class RetentionAgreement implements RetentionSource {
     this.delayEndMs = clock.monotonicMs() + clock.skippedMs() + delayMs;
   }
 
-  /** The hold is read from the cluster's configs alone, so that no broker's own config lifts it. */
   get isHeld(): boolean {
     const { image } = this.source;
-    const forCluster = image.configs.of(ConfigResource.broker, "").get(HOLD);
-    return (
-      image.offset < 0 || forCluster?.trim().toLowerCase() === "true" || this.configs.brokerValues(image).boolean(HOLD)
-    );
+    return image.offset < 0 || this.configs.isRetentionHeld(image);
   }
 
   /** Whether the evidence is recent, and includes every unfenced broker. */

@@ -118,6 +118,8 @@ export class RecoveryPlan {
     if (isForeign) takeOverFolder(log, names);
     const lacksStart = options.hasLostInventory === true && bases[0] > start;
     if (lacksStart) {
+      // Otherwise the gap would look like the end of the log, and all segments like a torn write.
+      this.durableEnd = Math.max(this.durableEnd, bases[0]);
       bases.unshift(start);
       disk.open(log.newSegment(bases[0], 0).path, true).close();
     }
@@ -147,13 +149,13 @@ export class RecoveryPlan {
   }
 
   /**
-   * Returns the log start offset, as far as the leader epochs confirm it. Its checkpoint file has no
+   * Returns the log start offset, as far as the first segment or leader epoch confirms it. Its checkpoint file has no
    * checksum, and a start that damage has raised would delete the other replicas' records too.
    */
   private confirmedStart(bases: readonly number[]): number {
     const { log, options } = this;
     const epochs = readEpochCheckpoint(log.context.ports.disk, `${log.directory}/${LEADER_EPOCH_CHECKPOINT}`);
-    return Math.min(options.logStartOffset, epochs?.[0]?.startOffset ?? bases[0] ?? 0);
+    return Math.min(options.logStartOffset, Math.max(epochs?.[0]?.startOffset ?? 0, bases[0] ?? 0));
   }
 
   /** Loads the leader epochs. The inventory's come first, because Kafka's file has no checksum. */
