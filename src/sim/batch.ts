@@ -115,6 +115,11 @@ export const REQUIRED_EVENTS: readonly string[] = [
   "corruption found",
   "committed records set aside",
   "damaged node recovered",
+  "fault: wrong-config",
+  "fault: wrong-clock",
+  "records removed: retention",
+  "records removed: made-room",
+  "records removed: replica-start",
 ];
 
 /** Seeds that are multiples of this number run twice to detect nondeterminism. */
