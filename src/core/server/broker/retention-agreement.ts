@@ -1,6 +1,6 @@
 import type { NodeConfig } from "../../config/node-config.js";
 import type { Overrides } from "../../config/settings.js";
-import { type MetadataImage } from "../../metadata/image.js";
+import type { MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
 import type { Ports } from "../../ports/index.js";
 import type {
