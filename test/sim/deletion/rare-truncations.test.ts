@@ -1,0 +1,156 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Apis } from "../../../src/core/protocol/apis.js";
+import { buildBatch } from "../../../src/core/protocol/records/builder.js";
+import { offsetName } from "../../../src/core/storage/files/file-names.js";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
+import { SIM_CODECS } from "../../../src/sim/ports.js";
+import { DirectoryCluster, SMALL_SEGMENTS, TO } from "../directory-cluster.js";
+import { TieredCluster } from "../tiered-cluster.js";
+
+// Places that delete, but that random faults rarely reach (scripts/deletion-coverage.mjs).
+
+const fileOf = (offset: number, suffix: string): string => `/data/t-0/${offsetName(offset)}${suffix}`;
+
+/** Returns three nodes with 25 records in segments of ten. Node 1 leads. */
+function filledCluster(brokerIds = [1, 2, 3]): TieredCluster {
+  const cluster = new TieredCluster({ nodes: 3, properties: { "remote.log.storage.system.enable": "false" } });
+  cluster.createTopic(SMALL_SEGMENTS, brokerIds);
+  cluster.produce(25);
+  cluster.run(1000);
+  return cluster;
+}
+
+function removeFiles(cluster: TieredCluster, id: number, pattern: RegExp): void {
+  for (const folder of ["/data", "/data/t-0"])
+    for (const name of cluster.files(id, folder)) if (pattern.test(name)) cluster.disk(id).remove(`${folder}/${name}`);
+}
+
+/** Waits until node 2 is in sync, stops node 1, and checks what node 2 serves as the leader. */
+function assertNode2Serves(cluster: TieredCluster, start = 0): void {
+  cluster.untilReady();
+  cluster.until(
+    () => cluster.partition().isr.includes(2) && cluster.log(2).damage === null,
+    20_000,
+    "node 2 is in sync",
+  );
+  cluster.shutdown(1);
+  cluster.until(() => cluster.partition().leader === 2, 5000, "node 2 leads");
+  cluster.run(1000);
+  cluster.assertReadable(start);
+}
+
+test("a follower that has lost its leader epochs fetches its uncommitted records again", () => {
+  const cluster = filledCluster();
+  cluster.runOn(2, () => cluster.log(2).roll());
+  cluster.shutdown(2);
+  removeFiles(cluster, 2, /inventory|leader-epoch|replication-offset/);
+  cluster.start(2);
+  assertNode2Serves(cluster);
+  assert.match(cluster.transcript(500), /node-2 .* from=0 to=25 reason=unknown-epoch/);
+});
+
+test("a follower fetches a batch again whose leader epoch lies in the future", () => {
+  const cluster = filledCluster();
+  cluster.produce(6);
+  cluster.shutdown(2);
+  removeFiles(cluster, 2, /inventory|leader-epoch/);
+  const file = cluster.disk(2).requireFile(fileOf(30, ".log"));
+  const bytes = Buffer.from(file.contents());
+  bytes.writeInt32BE(64, 12);
+  file.overwrite(bytes);
+  cluster.start(2);
+  assertNode2Serves(cluster);
+  assert.match(cluster.transcript(500), /node-2 .* from=30 to=31 reason=unknown-epoch/);
+});
+
+test("a damaged follower whose leader has deleted the damaged records continues at the leader's start", () => {
+  const cluster = filledCluster();
+  cluster.pause(2);
+  cluster.until(() => !cluster.partition().isr.includes(2), 20_000, "node 2 leaves the ISR");
+  cluster.deleteRecords(15);
+  cluster.resume(2);
+  cluster.runOn(2, () =>
+    cluster.log(2).markDamaged({ offset: 5, reason: "bad bytes", expectedEnd: 25, detail: "rot" }),
+  );
+  assertNode2Serves(cluster, 15);
+});
+
+test("a follower starts within a batch if its leader does", () => {
+  const cluster = filledCluster();
+  cluster.shutdown(2);
+  const values = ["a", "b", "c"];
+  const batch = values.map((value) => ({ key: null, value: Buffer.from(value) }));
+  const partitionData = [{ index: 0, records: buildBatch({ timestamp: START_WALL_MS }, batch, SIM_CODECS) }];
+  cluster.request(1, Apis.Produce, 9, { acks: -1, timeoutMs: 1000, topicData: [{ name: "t", partitionData }] });
+  cluster.written.push(...values);
+  cluster.deleteRecords(26);
+  cluster.start(2);
+  assertNode2Serves(cluster, 26);
+});
+
+test("an empty follower that starts beyond the end of an uncleanly elected leader continues at that end", () => {
+  const properties = { "remote.log.storage.system.enable": "false" };
+  const cluster = new TieredCluster({ nodes: 4, controllers: 1, properties });
+  const configs = [
+    { name: "unclean.leader.election.enable", value: "true" },
+    { name: "min.insync.replicas", value: "1" },
+  ];
+  const assignments = [{ partitionIndex: 0, brokerIds: [2, 3, 4] }];
+  const topics = [{ name: "t", numPartitions: -1, replicationFactor: -1, assignments, configs }];
+  cluster.request(2, Apis.CreateTopics, 7, { topics, timeoutMs: 5000 });
+  cluster.produce(5);
+  cluster.shutdown(3);
+  cluster.shutdown(4);
+  cluster.produce(5);
+  cluster.deleteRecords(10);
+  cluster.start(3);
+  cluster.until(() => cluster.partition().isr.includes(3), 20_000, "node 3 is in sync");
+  cluster.shutdown(3);
+  cluster.shutdown(2);
+  cluster.start(4);
+  cluster.until(() => cluster.partition().leader === 4, 20_000, "node 4 leads");
+  cluster.start(3);
+  cluster.until(() => cluster.partition().isr.includes(3), 20_000, "node 3 is in sync");
+  assert.equal(cluster.log(3).appendEndOffset, 5);
+  assert.match(cluster.transcript(500), /node-3 .*truncated to the leader's end/);
+});
+
+test("bytes after the last batch of a closed segment are removed, and the next segments stay", () => {
+  const cluster = filledCluster([1]);
+  cluster.kill(1);
+  removeFiles(cluster, 1, /inventory|recovery-point|ends/);
+  const file = cluster.disk(1).requireFile(fileOf(0, ".log"));
+  file.overwrite(Buffer.concat([file.contents(), Buffer.alloc(100, 7)]));
+  cluster.start(1);
+  cluster.untilReady();
+  cluster.until(() => cluster.partition().leader === 1, 5000, "node 1 leads");
+  cluster.assertReadable();
+  assert.match(cluster.transcript(500), /Removed extra bytes/);
+});
+
+test("a producer snapshot replaces a longer file of the same name completely", () => {
+  const cluster = filledCluster([1]);
+  const { disk } = cluster.log(1).context.ports;
+  cluster.runOn(1, () => disk.writeFileAtomicallySync(fileOf(30, ".snapshot"), new Uint8Array(500)));
+  cluster.produce(10);
+  const [earlier, replaced] = [20, 30].map((offset) => cluster.disk(1).requireFile(fileOf(offset, ".snapshot")));
+  assert.deepEqual(replaced.contents(), earlier.contents());
+});
+
+test("after a failed sync in the target directory, a move copies all segments again", () => {
+  const cluster = new DirectoryCluster().open(100);
+  cluster.moveHalfway(80_000);
+  cluster.kill(1);
+  cluster.disk(1).remove(`${TO}/holdfast.syncs-hold`);
+  const written = new Set<string>();
+  cluster.watcher = (operation, path) => {
+    if (operation === "write" && path.startsWith(TO) && path.endsWith(".log")) written.add(path);
+    return undefined;
+  };
+  cluster.restart(1);
+  cluster.throttle();
+  cluster.untilIn(TO);
+  assert.equal(written.size, 10);
+  cluster.assertReadable();
+});
