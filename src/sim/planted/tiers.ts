@@ -77,7 +77,7 @@ export const REMOTE_SNAPSHOT_SKIPPED: PlantedBug = {
 export const COPIES_COUNTED_TWICE: PlantedBug = {
   name: "copies-counted-twice",
   what: "retention.bytes counts a segment twice if it is both local and remote",
-  invariants: [44],
+  invariants: [29, 44],
   within: 10,
   focus: tiered(again(5000, (atMs) => [fault(atMs, "crash")])),
   plant: () =>
