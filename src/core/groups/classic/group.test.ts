@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { encodeAssignment, encodeSubscription } from "../../client/consumer-protocol.js";
 import { assignmentOf, errorOf, GroupLab, type LabMember } from "../testing/group-lab.js";
 
 /** Creates a stable group with these members. The first member is the leader. */
@@ -203,6 +204,24 @@ test("a restarted static member takes over from its fenced old id without a reba
   assert.equal(b.commit("orders", { 0: 1 }), "FENCED_INSTANCE_ID");
   assert.equal(errorOf(b.join()), "FENCED_INSTANCE_ID");
 });
+
+for (const [ofOther, state] of [
+  [[], "PreparingRebalance"],
+  [[1], "Stable"],
+] as const) {
+  test(`a static member that restarts after giving up a partition leaves the group ${state} if another has [${ofOther}]`, () => {
+    const lab = new GroupLab();
+    const orders = (indexes: readonly number[]) => indexes.map((partition) => ({ topic: "orders", partition }));
+    const metadata = encodeSubscription({ topics: ["orders"], owned: orders([0, 1]), generation: 0 });
+    const [a, b] = [lab.member("a", { instanceId: "one", metadata }), lab.member("b")];
+    for (const member of [a, b]) member.join();
+    lab.advance(6_000);
+    a.sync({ [a.memberId]: encodeAssignment(orders([0])), [b.memberId]: encodeAssignment(orders(ofOther)) });
+    assert.equal(lab.stateOf("g"), "Stable");
+    lab.member("a", { instanceId: "one" }).join();
+    assert.equal(lab.stateOf("g"), state);
+  });
+}
 
 test("a restarted static leader skips the assignment", () => {
   const lab = new GroupLab();

@@ -6,6 +6,7 @@ import type { GroupClient, JoinRequest, JoinResponse, Reply } from "../group-req
 import { type GroupSettings, NEW_MEMBER_JOIN_TIMEOUT_MS } from "../group-settings.js";
 import { newMemberId } from "../member-id.js";
 import type { ClassicGroup } from "./group.js";
+import { owesRebalance } from "./handover.js";
 import { ClassicMember, copyProtocols } from "./member.js";
 import { type ClassicRebalance, joinErrorResponse, joinResponseFor } from "./rebalance.js";
 
@@ -186,6 +187,7 @@ export class ClassicJoin {
     const { rebalance } = this;
     const leaderBefore = group.leaderId;
     const member = group.replaceStaticMember(instanceId, oldId, newId);
+    const isMidHandover = group.state === "Stable" && owesRebalance(group, member);
     const before = {
       protocols: member.protocols,
       rebalanceTimeoutMs: member.rebalanceTimeoutMs,
@@ -197,7 +199,8 @@ export class ClassicJoin {
     const reason = `static member ${instanceId} joins as ${newId}; ${joinReason(request)}`;
     // The leader may already be assigning partitions to the old id, so start another rebalance.
     if (group.state === "CompletingRebalance") return rebalance.prepareRebalance(group, reason);
-    if (group.protocolName !== group.chooseProtocol()) return rebalance.rebalanceOrCompleteJoin(group, reason);
+    if (isMidHandover || group.protocolName !== group.chooseProtocol())
+      return rebalance.rebalanceOrCompleteJoin(group, reason);
     // Nothing changes for the other members. The static member keeps its assignment, and only its
     // new id is written to the log.
     const assignments = new Map(Array.from(group.members.values(), (one) => [one.memberId, one.assignment]));

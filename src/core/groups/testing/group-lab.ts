@@ -159,6 +159,8 @@ export interface MemberOptions {
   readonly rebalanceMs: number;
   readonly protocols: readonly string[];
   readonly topics: readonly string[];
+  /** Metadata to send instead of a subscription to `topics`. */
+  readonly metadata?: Uint8Array;
 }
 
 const DEFAULT_MEMBER: MemberOptions = {
@@ -202,7 +204,7 @@ export class LabMember {
       memberId: this.memberId,
       groupInstanceId: instanceId,
       protocolType: "consumer",
-      protocols: protocols.map((name) => ({ name, metadata })),
+      protocols: protocols.map((name) => ({ name, metadata: this.options.metadata ?? metadata })),
       reason: null,
     };
     const client = { clientId: this.clientId, clientHost: "/127.0.0.1", version };
@@ -224,8 +226,8 @@ export class LabMember {
     return pending;
   }
 
-  /** Sends SyncGroup. A leader passes the members' assignments as strings, by member id. */
-  sync(assignments: Readonly<Record<string, string>> = {}): PendingResponse<SyncResponse> {
+  /** Sends SyncGroup. A leader passes the members' assignments, by member id. */
+  sync(assignments: Readonly<Record<string, string | Uint8Array>> = {}): PendingResponse<SyncResponse> {
     const pending: PendingResponse<SyncResponse> = { value: undefined };
     this.lab.coordinator.sync(
       {
@@ -235,9 +237,9 @@ export class LabMember {
         groupInstanceId: this.options.instanceId,
         protocolType: null,
         protocolName: null,
-        assignments: Object.entries(assignments).map(([memberId, text]) => ({
+        assignments: Object.entries(assignments).map(([memberId, value]) => ({
           memberId,
-          assignment: asciiBytes(text),
+          assignment: typeof value === "string" ? asciiBytes(value) : value,
         })),
       },
       (response) => {
