@@ -167,3 +167,33 @@ test("the objects of a topic that a rebuilt quorum has forgotten are kept, and t
   assert.deepEqual([late.length, cluster.stored, states()], [2, late, saved]);
   assert.match(cluster.transcript(2000), /unknown topic are kept.*topic=late/);
 });
+
+test("a topic keeps its remote records after a rebuilt quorum has forgotten that it became tiered", () => {
+  const cluster = new TieredCluster(
+    { nodes: 4, controllers: 3, properties: { "offsets.topic.replication.factor": "1" } },
+    (fresh) => {
+      fresh.running = () => [4];
+      fresh.startAll();
+      fresh.untilReady();
+    },
+  );
+  cluster.createTopic(TIERED, [4], "other");
+  cluster.createTopic({ ...TIERED, "remote.storage.enable": "false" }, [4]);
+  cluster.run(3000);
+  cluster.shutdown(3);
+  cluster.run(5000);
+  assert.equal(cluster.alter({ "remote.storage.enable": "true" }), null);
+  upload(cluster, 30);
+  for (const id of [4, 1, 2]) cluster.kill(id);
+  rebuildQuorum(cluster, 3, [1, 2, 3]);
+  electUnclean(cluster);
+  cluster.run(10_000);
+  assert.match(cluster.transcript(2000), /not tiered has remote records.* topic=t partition=0 from=0 to=30/);
+  const { retention } = cluster.request(4, Apis.DescribeCluster, 2, { includeRetention: true });
+  assert.equal(retention?.replicas.find(({ topic }) => topic === "t")?.retainedOffset, 30);
+
+  assert.equal(cluster.alter({ "remote.storage.enable": "true" }), null);
+  assert.equal(cluster.alter({ "holdfast.retention.hold": "false" }, 4, ""), null);
+  cluster.run(10_000);
+  cluster.assertReadable();
+});

@@ -1,3 +1,4 @@
+import type { TopicSettings } from "../config/settings.js";
 import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
 import { isInternalTopic } from "../metadata/coordinator-types.js";
 import type { Timer, TimerTask } from "../ports/index.js";
@@ -103,11 +104,12 @@ export class Tiers implements TierManager, TimerTask {
     const { host, owner, deletedTopics } = this.parts.context;
     const { log, topic } = partition;
     deletedTopics.note();
-    if (log === null) return;
+    // A deleted topic loses its configs before its replicas are removed.
+    if (log === null || !host.replicas.image.topics.byId.has(partition.topicId)) return;
     owner.isClusterNew ||= this.parts.metadata.topic === undefined;
     const values = host.configs.valuesOf(topic, host.replicas.image);
     const mayBeTiered = !isInternalTopic(topic) && topic !== REMOTE_METADATA_TOPIC;
-    const isTiered = mayBeTiered && values.boolean("remote.storage.enable");
+    const isTiered = mayBeTiered && (values.boolean("remote.storage.enable") || this.isForgotten(log, values));
     // Without tiered storage, the records that have left this disk are no longer part of the log.
     if (!isTiered) log.advanceStart(log.localLogStartOffset, "tiering-disabled");
     if (!isTiered && !values.boolean("remote.log.delete.on.disable")) {
@@ -121,6 +123,16 @@ export class Tiers implements TierManager, TimerTask {
     log.setRemote(isTiered ? tiered : null);
     if (isTiered) requireHistory(log);
     if (isTiered && this.parts.metadata.topic === undefined) host.createInternalTopic(REMOTE_METADATA_TOPIC);
+  }
+
+  /** Returns whether a log keeps its remote records although its topic is not tiered, because a rebuilt quorum may have lost that config. */
+  private isForgotten(log: Log, values: TopicSettings): boolean {
+    const { topic, partition, logStartOffset: from, localLogStartOffset: to } = log;
+    if (from === to || !log.context.retention.isHeld || values.boolean("remote.log.delete.on.disable")) return false;
+    const message =
+      "A topic that is not tiered has remote records. Set remote.storage.enable before you release retention.";
+    if (log.remote === null) this.parts.context.logger.error(message, { topic, partition, from, to });
+    return true;
   }
 
   get exclusion(): StoreExclusion | null {

@@ -2,6 +2,7 @@ import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js"
 import type { GroupShard } from "../../groups/group-shard.js";
 import { expireOffsets } from "../../groups/offsets/expiry.js";
 import { CLUSTER_NAME } from "../../metadata/acls.js";
+import { ImageConfigs } from "../../metadata/image-configs.js";
 import type { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
@@ -20,6 +21,7 @@ export function respondWithRetention(request: Request<typeof Apis.DescribeCluste
     return;
   }
   const mayDescribe = (topic: string): boolean => isAuthorized(request, scope, API_RULES.Metadata.topic, topic);
+  const configs = new ImageConfigs(scope.config);
   const replicas = scope.replicas
     .partitions()
     .flatMap(({ topic, index: partition, log, isLeader, epochStartOffset }) => {
@@ -30,6 +32,9 @@ export function respondWithRetention(request: Request<typeof Apis.DescribeCluste
       if (log.hasTopicConfig && !(isLeader && epochStartOffset > highWatermark)) {
         log.guard(() => {
           retainedOffset = firstRetainedOffset(log);
+          // The hold keeps the remote records of a topic that is no longer tiered.
+          const isTiered = configs.valuesOf(topic, scope.image).boolean("remote.storage.enable");
+          if (!isTiered) retainedOffset = Math.max(retainedOffset, localLogStartOffset);
         });
       }
       return { topic, partition, isLeader, logStartOffset, localLogStartOffset, highWatermark, retainedOffset };
