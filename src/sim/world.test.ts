@@ -118,6 +118,7 @@ function counterParts(counts: Map<number, number>): WorldParts {
       ({
         start() {},
         finish() {},
+        aging: null,
         electPreferred: () => true,
         deleteRecords: () => true,
         createExtraTopic: () => true,

@@ -33,6 +33,22 @@ for (const [name, value, reported] of [
   });
 }
 
+test("brokers with the same configs report no difference", () => {
+  const cluster = new RetentionCluster();
+  cluster.run(20_000);
+  assert.doesNotMatch(cluster.transcript(), /Other brokers/);
+});
+
+test("the only replica of a partition follows its broker's default only if that is set through the metadata", () => {
+  const cluster = new RetentionCluster({ "min.insync.replicas": "1" }).fill({}, HOUR_MS, [3]);
+  restartAndLead(cluster, { "log.retention.minutes": "1" });
+  assertWhole(cluster);
+  const configs = [{ name: "log.retention.ms", value: "1000", configOperation: 0 }];
+  cluster.request(3, Apis.IncrementalAlterConfigs, 1, { resources: [{ resourceType: 4, resourceName: "3", configs }] });
+  cluster.run(5000);
+  assert.deepEqual(cluster.starts(), [RECORDS]);
+});
+
 test("a config that a majority of the replicas shares deletes", () => {
   const cluster = new RetentionCluster().fill({}, HOUR_MS);
   cluster.shutdown(2);

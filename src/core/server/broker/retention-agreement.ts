@@ -1,6 +1,6 @@
 import type { NodeConfig } from "../../config/node-config.js";
 import type { Overrides } from "../../config/settings.js";
-import type { MetadataImage } from "../../metadata/image.js";
+import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
 import type { Ports } from "../../ports/index.js";
 import type {
@@ -17,6 +17,7 @@ import {
 
 /** Difference up to which this broker's clock counts as the other replicas' clock, in ms. */
 const CLOCK_SLACK_MS = 1000;
+const MIN_JUDGES = 3;
 
 /** This broker's clocks when it sent a heartbeat. */
 interface Question {
@@ -50,7 +51,7 @@ export class RetentionAgreement implements RetentionSource {
   /** Newer evidence, whose metadata has not been applied yet. */
   private pending: Evidence | null = null;
   /** The configs in which other brokers differ, since when, and whether that was logged. */
-  private difference = { text: "", sinceMs: 0, isLogged: false };
+  private difference = { text: "", sinceMs: 0, isLogged: true };
 
   constructor(ports: Ports, config: NodeConfig, source: { readonly image: MetadataImage }) {
     const { clock } = ports;
@@ -105,21 +106,34 @@ export class RetentionAgreement implements RetentionSource {
     const overrides = this.configs.topicOverrides(topic, image);
     const votes: RetentionLimits[] = [];
     let isAwaiting = false;
-    for (const id of replicas) {
+    const judges = this.judgesOf(replicas, image);
+    for (const id of judges) {
       const witness = evidence.witnesses?.find(({ brokerId }) => brokerId === id);
       // Apache Kafka and earlier releases report nothing, and would follow any leader.
       if (id === this.config.nodeId || evidence.witnesses === null || witness?.defaults === null) votes.push(own);
       else if (witness === undefined) isAwaiting ||= image.cluster.brokers.get(id)?.fenced === false;
       else votes.push(limitsFrom(withOverrides(witness.defaults, overrides, log), witness.timeMs + evidence.skippedMs));
     }
-    const majority = Math.floor(replicas.length / 2) + 1;
-    // With two replicas, the one that is left must still be able to free its disk.
-    const isHalfLeft = !isAwaiting && votes.length * 2 === replicas.length;
+    const majority = Math.floor(judges.length / 2) + 1;
+    // With two brokers, the one that is left must still be able to free its disk.
+    const isHalfLeft = !isAwaiting && votes.length * 2 === judges.length;
     if (votes.length < majority && !isHalfLeft) return null;
     const limits = agreedLimits(own, votes, Math.min(majority, votes.length));
     const { clock } = this.ports;
     if (clock.monotonicMs() + clock.skippedMs() >= this.delayEndMs) return limits;
     return { ...limits, retentionMs: Number.POSITIVE_INFINITY, retentionBytes: Number.POSITIVE_INFINITY };
+  }
+
+  /**
+   * Returns the brokers that must agree. One or two replicas cannot outvote a wrong one, so other
+   * brokers join them, unless this broker was given defaults of its own through the metadata.
+   */
+  private judgesOf(replicas: readonly number[], image: MetadataImage): readonly number[] {
+    if (replicas.length >= MIN_JUDGES) return replicas;
+    const own = image.configs.of(ConfigResource.broker, String(this.config.nodeId));
+    if (FIELDS.some((field) => own.has(BROKER_CONFIGS[field]))) return replicas;
+    const others = [...image.cluster.brokers.values()].filter(({ id, fenced }) => !fenced && !replicas.includes(id));
+    return [...replicas, ...others.map(({ id }) => id).sort((a, b) => a - b)].slice(0, MIN_JUDGES);
   }
 
   private adoptPending(): void {
