@@ -154,3 +154,21 @@ test("after a failed sync in the target directory, a move copies all segments ag
   assert.equal(written.size, 10);
   cluster.assertReadable();
 });
+
+test("a follower of an idle partition learns the leader's start after it has truncated", () => {
+  const cluster = filledCluster([3, 1, 2]);
+  const repairs = [1, 2].flatMap((id) => [cluster.cut(3, id), cluster.cut(id, 3)]);
+  const records = buildBatch({ timestamp: START_WALL_MS }, [{ key: null, value: null }], SIM_CODECS);
+  cluster.request(3, Apis.Produce, 9, {
+    acks: 1,
+    timeoutMs: 1000,
+    topicData: [{ name: "t", partitionData: [{ index: 0, records }] }],
+  });
+  cluster.until(() => cluster.partition().leader !== 3, 20_000, "another node leads");
+  cluster.run(1000);
+  cluster.deleteRecords(15);
+  for (const repair of repairs) repair();
+  cluster.until(() => cluster.partition().isr.includes(3), 20_000, "node 3 is in sync");
+  cluster.run(2000);
+  assert.deepEqual([cluster.log(3).logStartOffset, cluster.log(3).appendEndOffset], [15, 25]);
+});

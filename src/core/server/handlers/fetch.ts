@@ -196,8 +196,10 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
   }
 
   private responseFor(part: FetchPart, leaders: Set<number>): PartitionResponse {
-    part.sentHighWatermark = part.highWatermark;
-    part.sentLogStart = part.logStart;
+    // A reader that must truncate ignores these offsets, so it needs them again afterwards.
+    const isDiverging = part.divergingEpoch >= 0;
+    part.sentHighWatermark = isDiverging ? -1 : part.highWatermark;
+    part.sentLogStart = isDiverging ? -1 : part.logStart;
     part.sentError = part.errorCode;
     const response: Mutable<PartitionResponse> = {
       partitionIndex: part.index,
