@@ -105,7 +105,14 @@ test("compaction in the worker thread writes zstd from the first batch and uses 
   assert.equal(keys?.map.size[0], 2000);
   assert.equal(empty.size[0], 2000);
   const batches = [{ at: 0, isDiscardable: false, mustKeepEmpty: false }];
-  const settings = { map: keys.map, mapEndOffset: 4000, nowMs: NOW, deleteRetentionMs: 0, batches };
+  const settings = {
+    map: keys.map,
+    mapEndOffset: 4000,
+    nowMs: NOW,
+    deleteRetentionMs: 0,
+    keepsTombstones: false,
+    batches,
+  };
   const [filtered] = await run(worker, filterBatches, { ...common, ...settings });
   assert.equal(recordCount(filtered?.bytes[0] as Uint8Array, 0), 2000);
   assert.ok((filtered?.bytes[0].length ?? 0) < batch.length);

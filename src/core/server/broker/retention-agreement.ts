@@ -29,6 +29,9 @@ interface Question {
 /** The controller's response to a heartbeat. `witnesses` is null if the controller reports none. */
 type Evidence = Question & Pick<BrokerHeartbeatResponse, "witnesses" | "committedOffset">;
 
+/** The limits that one broker would apply. */
+type Vote = Omit<RetentionLimits, "keepsTombstones">;
+
 /**
  * Lets something expire only if this broker and a majority of the partition's replicas would delete
  * it. Such a majority includes a replica whose clock and configs are right.
@@ -99,12 +102,13 @@ export class RetentionAgreement implements RetentionSource {
   limitsOf({ topic, partition }: RetainedLog): RetentionLimits | null {
     const { image } = this.source;
     const evidence = this.currentEvidence();
-    const replicas = image.topics.byName.get(topic)?.partitions[partition]?.replicas;
-    if (evidence === null || replicas === undefined || this.isHeld) return null;
+    const state = image.topics.byName.get(topic)?.partitions[partition];
+    if (evidence === null || state === undefined || this.isHeld) return null;
+    const { replicas, isr } = state;
     const { log } = this.configs.valuesOf(topic, image);
     const own = limitsFrom({ ...this.ownDefaults(), ...log }, evidence.wallMs);
     const overrides = this.configs.topicOverrides(topic, image);
-    const votes: RetentionLimits[] = [];
+    const votes: Vote[] = [];
     let isAwaiting = false;
     const judges = this.judgesOf(replicas, image);
     for (const id of judges) {
@@ -118,7 +122,9 @@ export class RetentionAgreement implements RetentionSource {
     // With two brokers, the one that is left must still be able to free its disk.
     const isHalfLeft = !isAwaiting && votes.length * 2 === judges.length;
     if (votes.length < majority && !isHalfLeft) return null;
-    const limits = agreedLimits(own, votes, Math.min(majority, votes.length));
+    // A replica that missed an abort marker would take the records for committed, and compact the real ones away.
+    const keepsTombstones = isr.length < replicas.length;
+    const limits = { ...agreedLimits(own, votes, Math.min(majority, votes.length)), keepsTombstones };
     const { clock } = this.ports;
     if (clock.monotonicMs() + clock.skippedMs() >= this.delayEndMs) return limits;
     return { ...limits, retentionMs: Number.POSITIVE_INFINITY, retentionBytes: Number.POSITIVE_INFINITY };
@@ -212,14 +218,14 @@ function withOverrides(defaults: RetentionDefaults, overrides: Overrides, values
   };
 }
 
-function limitsFrom(configs: RetentionDefaults, nowMs: number): RetentionLimits {
+function limitsFrom(configs: RetentionDefaults, nowMs: number): Vote {
   return { ...configs, ...sizeAndAgeOf(configs), nowMs };
 }
 
 /** Returns the strictest limits that `needed` of the votes allow. None is stricter than this broker's own. */
-function agreedLimits(own: RetentionLimits, votes: readonly RetentionLimits[], needed: number): RetentionLimits {
+function agreedLimits(own: Vote, votes: readonly Vote[], needed: number): Vote {
   const lowest = (values: number[]): number => values.sort((a, b) => a - b || 0)[needed - 1];
-  const agreed = (name: Exclude<keyof RetentionLimits, "nowMs" | "compact">): number =>
+  const agreed = (name: Exclude<keyof Vote, "nowMs" | "compact">): number =>
     Math.max(own[name], lowest(votes.map((vote) => vote[name])));
   const nowMs = -lowest(votes.map((vote) => -vote.nowMs));
   return {

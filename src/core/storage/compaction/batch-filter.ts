@@ -31,6 +31,8 @@ export interface FilterSettings {
   readonly mapEndOffset: number;
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
+  /** Whether tombstones and markers stay beyond their delete horizon. */
+  readonly keepsTombstones: boolean;
 }
 
 interface KeptRecord {
@@ -77,10 +79,10 @@ export class BatchFilter {
    */
   apply(bytes: Uint8Array, at: number, isDiscardable: boolean, mustKeepEmpty: boolean): FilterOutcome {
     this.flaw = null;
-    const { nowMs, deleteRetentionMs } = this.settings;
+    const { nowMs, deleteRetentionMs, keepsTombstones } = this.settings;
     const horizon = deleteHorizon(bytes, at);
     const isMarker = isControl(bytes, at);
-    const isExpired = horizon >= 0 && horizon <= nowMs;
+    const isExpired = !keepsTombstones && horizon >= 0 && horizon <= nowMs;
     const mustDiscard = isDiscardable && (!isMarker || isExpired);
     const total = recordCount(bytes, at);
     let hasTombstones = isMarker && isDiscardable && total > 0;

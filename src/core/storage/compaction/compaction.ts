@@ -252,8 +252,9 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
       return;
     }
     const { mapEndOffset, nowMs } = this;
-    const { deleteRetentionMs } = this.plan.limits;
-    const job = { bytes: [piece], batches, map, mapEndOffset, nowMs, deleteRetentionMs, maxDecompressedBytes };
+    const { deleteRetentionMs, keepsTombstones } = this.plan.limits;
+    const criteria = { mapEndOffset, nowMs, deleteRetentionMs, keepsTombstones };
+    const job = { bytes: [piece], batches, map, maxDecompressedBytes, ...criteria };
     this.processPiece(filterBatches, job, (result) => this.onFiltered(result, piece));
   }
 

@@ -23,6 +23,7 @@ export interface FilterJob extends WorkerJob {
   readonly mapEndOffset: number;
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
+  readonly keepsTombstones: boolean;
   readonly maxDecompressedBytes: number;
 }
 
@@ -36,9 +37,9 @@ export interface FilterResult extends WorkerResult {
 
 export const filterBatches: JobKind<FilterJob, FilterResult> = {
   name: "filter batches",
-  run(ports, { bytes: [piece], batches, map, mapEndOffset, nowMs, deleteRetentionMs, maxDecompressedBytes }) {
+  run(ports, { bytes: [piece], batches, map, maxDecompressedBytes, ...criteria }) {
     const cursor = new RecordCursor(ports.compression, maxDecompressedBytes);
-    const settings = { map: new OffsetMap(map, ports), mapEndOffset, nowMs, deleteRetentionMs };
+    const settings = { ...criteria, map: new OffsetMap(map, ports) };
     const filter = new BatchFilter(ports, settings, cursor);
     const kept: Uint8Array[] = [];
     let hasChanged = false;
