@@ -119,7 +119,7 @@ test("without the right to read configs, a topic counts as tiered if it has uplo
 test("while the store is down, the tiers are reported and new offsets stay local", async () => {
   store.isDown = true;
   await send(10);
-  await assertTiers("archive", ["0-30 30-30 30-45", "0-0 0-0 0-0", "0-0 0-0 0-0"]);
+  await assertTiers("archive", ["0-20 20-30 30-45", "0-0 0-0 0-0", "0-0 0-0 0-0"]);
   store.isDown = false;
 });
 

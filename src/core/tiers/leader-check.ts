@@ -30,7 +30,7 @@ export class LeaderCheck {
   private readonly log: Log;
   private readonly report: (result: unknown) => void;
   private passedEpoch: number;
-  private isRunning = false;
+  isRunning = false;
 
   constructor(parts: LeaderCheckParts, partition: Partition, log: Log, report: (result: unknown) => void) {
     this.parts = parts;

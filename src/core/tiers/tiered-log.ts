@@ -6,6 +6,7 @@ import { exceedsRetention, sizeAndAgeOf } from "../storage/deletion/retention-li
 import type { Log } from "../storage/log.js";
 import type { LogRead, OffsetLookup } from "../storage/log-read.js";
 import type { RemoteExtent, RemoteLog } from "../storage/remote-log.js";
+import { countRemovable } from "../storage/segment-lifecycle.js";
 import { FollowerRestart } from "./follower-restart.js";
 import { LeaderCheck } from "./leader-check.js";
 import { coverLeadingGap, producersAt, requireHistory, saveProducers } from "./local-history.js";
@@ -60,6 +61,8 @@ export class TieredLog implements RemoteLog {
   private readonly leaderCheck: LeaderCheck;
   /** Offset below which this broker has found the local records in the store, as of `log.truncations` and a term. */
   private verified = { end: 0, truncations: 0, term: null as string | null };
+  /** Offset below which the copies were read a moment ago; 0 outside of `withFoundEnd`. */
+  private foundEnd = 0;
   /** The last reported reason why work failed; null if it succeeded since. */
   private problem: string | null = null;
   /** Whether the store is known to be the one that has this log's remote records. */
@@ -82,6 +85,11 @@ export class TieredLog implements RemoteLog {
     return this.leaderCheck.mayLead();
   }
 
+  /** Marks the log as damaged if it lacks the history of its remote records, unless it is about to load that. */
+  requireHistory(): void {
+    if (this.log.remote === this && !this.leaderCheck.isRunning) requireHistory(this.log);
+  }
+
   private get isCopying(): boolean {
     return this.log.remote === this && !this.values.boolean("remote.log.copy.disable");
   }
@@ -102,13 +110,13 @@ export class TieredLog implements RemoteLog {
   }
 
   mayOffload(end: number, ageMs: () => number, laterBytes: number): boolean {
-    const { log, verifiedEnd } = this;
+    const { log, foundEnd } = this;
     // Above the recovery point, a restart would need the batches to know their leader epochs.
-    if (end > Math.min(verifiedEnd, log.checkpoint.recoveryPoint) || log.damage !== null) return false;
+    if (end > Math.min(foundEnd, log.checkpoint.recoveryPoint) || log.damage !== null) return false;
     // The other replicas may no longer have the records of a hole, but the store does.
     const hasHole = log.holes.segments.some(
       (segment) =>
-        segment.baseOffset < verifiedEnd &&
+        segment.baseOffset < foundEnd &&
         log.segments.endOffsetOf(segment) >= end &&
         log.holes.of(segment)?.holes.length,
     );
@@ -170,7 +178,7 @@ export class TieredLog implements RemoteLog {
   *maintain(sinceMs: number): Task<boolean> {
     const { log, partition } = this;
     const { context, metadata } = this.parts;
-    if (log.remote === this) requireHistory(log);
+    this.requireHistory();
     if (log.remote === this && log.damage === null && !log.isTruncating) yield* coverLeadingGap(log);
     yield* metadata.catchUp(metadata.indexOf(log), sinceMs);
     if (!partition.isUsable || log.isTruncating) return false;
@@ -230,8 +238,8 @@ export class TieredLog implements RemoteLog {
   }
 
   /**
-   * Applies the local retention limits. Each replica first reads the end of each copy, so that a
-   * broker with the wrong store keeps its records.
+   * Applies the local retention limits. Each replica reads the end of a copy when it is new, and again
+   * right before the local records go, because the store may have lost it in between.
    */
   private *offload(): Task {
     const { log } = this;
@@ -242,22 +250,32 @@ export class TieredLog implements RemoteLog {
     const { copiedEnd } = this;
     this.verified = { end: Math.min(this.verifiedEnd, copiedEnd), truncations, term };
     assert(copiedEnd <= log.appendEndOffset, "a log's copied records must not end after the log");
-    const from = Math.max(this.verified.end, log.localLogStartOffset);
-    try {
-      for (const { segment, from: start, to } of [...metadata.segmentsOf(log).spansFrom(log, from)]) {
-        if (to > copiedEnd) break;
-        const into = new Uint8Array(Math.min(1, segment.sizeBytes));
-        const position = segment.sizeBytes - into.length;
-        const count = yield* inStore<number>((done) => context.store.readRecords(segment, position, into, done));
-        if (count < into.length) throw new RemoteDamage(segment, `it has fewer than ${segment.sizeBytes} bytes`);
-        // Any of these offsets may become the local start, where only a snapshot has the producers.
-        for (const base of log.segments.baseOffsets().filter((each) => each > start && each <= to))
-          if (log.snapshots.pathsOf(base).length === 0) saveProducers(log, yield* producersAt(log, base));
-        this.verified = { end: to, truncations, term };
-      }
-    } finally {
-      log.guard(() => log.removeOldSegments());
+    // This removes what is below the log start offset.
+    log.guard(() => log.removeOldSegments());
+    let dueEnd = 0;
+    this.withFoundEnd(copiedEnd, () => {
+      dueEnd = log.segments.all[countRemovable(log, log.highWatermark)]?.baseOffset ?? log.appendEndOffset;
+    });
+    for (const { segment, from, to } of [...metadata.segmentsOf(log).spansFrom(log, log.localLogStartOffset)]) {
+      if (to > copiedEnd) break;
+      if (to <= this.verified.end && from >= dueEnd) continue;
+      // Any of these offsets may become the local start, where only a snapshot has the producers.
+      for (const base of log.segments.baseOffsets().filter((each) => each > from && each <= to))
+        if (log.snapshots.pathsOf(base).length === 0) saveProducers(log, yield* producersAt(log, base));
+      const into = new Uint8Array(Math.min(1, segment.sizeBytes));
+      const position = segment.sizeBytes - into.length;
+      const count = yield* inStore<number>((done) => context.store.readRecords(segment, position, into, done));
+      if (count < into.length) throw new RemoteDamage(segment, `it has fewer than ${segment.sizeBytes} bytes`);
+      this.verified = { end: Math.max(to, this.verified.end), truncations, term };
+      if (from < dueEnd) this.withFoundEnd(Math.min(to, this.verifiedEnd), () => log.removeOldSegments());
     }
+  }
+
+  /** Runs `work` while the local records below `end` count as found in the store. */
+  private withFoundEnd(end: number, work: () => void): void {
+    this.foundEnd = end;
+    this.log.guard(work);
+    this.foundEnd = 0;
   }
 
   usage(): TierUsage {

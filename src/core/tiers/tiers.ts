@@ -6,7 +6,6 @@ import type { RemoteStore } from "../ports/remote-store.js";
 import type { Partition } from "../replication/partition.js";
 import type { StoredRange, TierManager } from "../replication/tiers/tier-manager.js";
 import type { Log } from "../storage/log.js";
-import { requireHistory } from "./local-history.js";
 import { MetadataTopic } from "./metadata-topic.js";
 import { OrphanCleaner } from "./orphan-cleaner.js";
 import { ReadCache } from "./read-cache.js";
@@ -121,7 +120,7 @@ export class Tiers implements TierManager, TimerTask {
     tiered.values = values;
     this.logs.set(partition, tiered);
     log.setRemote(isTiered ? tiered : null);
-    if (isTiered) requireHistory(log);
+    tiered.requireHistory();
     if (isTiered && this.parts.metadata.topic === undefined) host.createInternalTopic(REMOTE_METADATA_TOPIC);
   }
 
