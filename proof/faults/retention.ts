@@ -58,7 +58,7 @@ const FULL_DISK_START: Fault = {
     // The room may not be enough for the broker to run.
     bed.mayExit.add(victim);
     await broker.start();
-    await bed.until(`broker ${victim} to make room`, () => readFileSync(logFile, "utf8").includes("room was made"));
+    await bed.until(`broker ${victim} to make room`, () => readFileSync(logFile, "utf8").includes("A disk is full"));
     await broker.kill();
     bed.mayExit.delete(victim);
     rmSync(filler);

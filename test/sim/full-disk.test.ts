@@ -68,7 +68,7 @@ test("a full disk loses no record that retention keeps", () => {
   const { cluster, acknowledged } = fill({});
   cluster.start(1);
   cluster.untilReady();
-  assert.match(cluster.transcript(), /room was made before the start.* freedBytes=0/);
+  assert.match(cluster.transcript(), /nothing on it may be removed.* freedBytes=0/);
   cluster.kill(1);
   cluster.disk(1).behaviour.capacityBytes *= 2;
   assert.equal(restart(cluster, acknowledged), 0);

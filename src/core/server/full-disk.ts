@@ -15,7 +15,8 @@ export function freeFullDisks(ports: Ports, config: NodeConfig): void {
     try {
       if (!isFull(ports.disk, directory)) continue;
       const freedBytes = new RoomMaker(ports, directory).run(storedRules(ports, config));
-      ports.logger.warn("A disk is full, so room was made before the start.", { path: directory, freedBytes });
+      const outcome = freedBytes > 0 ? "so room was made before the start" : "and nothing on it may be removed";
+      ports.logger.warn(`A disk is full, ${outcome}.`, { path: directory, freedBytes });
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       // Opening the directory reports why it cannot be used.
