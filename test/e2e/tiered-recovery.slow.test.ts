@@ -49,6 +49,23 @@ test("a cluster that was copied to another disk uploads again once it has taken 
   assert.deepEqual(readdirSync(join(store, "holdfast", "owners")), ["0000000001", "0000000002"]);
 });
 
+test("a copy takes over the store only with --accept-loss if the original has later records", { skip }, async (t) => {
+  const { dataDir, store } = await stopped(t, "outlived");
+  const copyDir = join(cli.scratch, "outdated");
+  cpSync(dataDir, copyDir, { recursive: true });
+  const original = await start(t, dataDir, store);
+  for (const value of "ef") await original.run(`produce orders ${value.padEnd(2000, "-")}`);
+  await original.untilPrinted("topic describe orders", /0-4 +none +5/);
+  await original.cluster.stop();
+
+  const { run, untilPrinted } = await start(t, copyDir, store);
+  await untilPrinted("recover", /orders-0 reached offset [56], but ends at 4 here.*--from-bucket/);
+  const refused = await run("recover --take-over-store --yes");
+  assert.equal(refused.code, 1);
+  assert.match(refused.stderr, /Nothing was changed.*--from-bucket.*--accept-loss/s);
+  await untilPrinted("recover --take-over-store --accept-loss --dry-run --json", /needs-decision/);
+});
+
 test("recover waits for the store, and a partition without its files continues from there", { skip }, async (t) => {
   const { dataDir, store } = await stopped(t, "damaged");
   rmSync(join(dataDir, "broker-1", "orders-0"), { recursive: true });

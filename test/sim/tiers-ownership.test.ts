@@ -158,3 +158,18 @@ test("a token for a takeover is void once the owner has written again", () => {
   copy.alter({ [TAKEOVER]: token }, 4, "");
   assertLeavesStoreAlone(copy, /runs on a copy/);
 });
+
+test("a copy reports the records that the original took after it was made", () => {
+  const original = stopped();
+  const files = filesOf(original, 1);
+  const laterRecordsOf = (): string | undefined => {
+    const copy = startCopy(original, (fresh, id) => fresh.restore(id, files));
+    tokenOf(copy);
+    return copy.node(1).replicas?.tiers?.exclusion?.laterRecords;
+  };
+  assert.equal(laterRecordsOf(), "");
+  startAll(original);
+  assertUploads(original);
+  original.run(2 * ROUND_MS);
+  assert.equal(laterRecordsOf(), "t-0 reached offset 45, but ends at 25 here");
+});

@@ -15,6 +15,8 @@ export interface Exclusion {
   readonly problem: string;
   /** Empty while the store's owner may be running. */
   readonly takeoverToken: string;
+  /** Describes tiered records that the owner had and this broker lacks; empty if there are none. */
+  readonly laterRecords: string;
 }
 
 export function exclusionsIn(reports: HealthReports): Exclusion[] {
@@ -23,8 +25,11 @@ export function exclusionsIn(reports: HealthReports): Exclusion[] {
   );
 }
 
-/** Returns the broker that would take over the store, or null if none is excluded. Throws if the owner may be running. */
-export async function planTakeover(admin: Admin): Promise<Exclusion | null> {
+/**
+ * Returns the broker that would take over the store, or null if none is excluded. Throws if the owner may be
+ * running, or if it had later records and `acceptsLoss` is false.
+ */
+export async function planTakeover(admin: Admin, acceptsLoss: boolean): Promise<Exclusion | null> {
   const ids = (await admin.metadata([])).brokers.map(({ nodeId }) => nodeId);
   const reports = await fetchHealth(admin, ids, []);
   for (const id of ids) {
@@ -34,6 +39,12 @@ export async function planTakeover(admin: Admin): Promise<Exclusion | null> {
     if (typeof health === "number") throwIfError(health, null, what, onCluster("describe"));
   }
   const exclusions = exclusionsIn(reports);
+  const behind = exclusions.find(({ laterRecords }) => laterRecords !== "");
+  if (behind !== undefined && !acceptsLoss)
+    throw new Failure(
+      `The store's owner ran on after broker ${behind.broker} was copied: ${behind.laterRecords}. Nothing was changed.`,
+      "`holdfast recover --from-bucket` recovers what the owner uploaded. To give that up and keep this cluster, add --accept-loss.",
+    );
   const ready = exclusions.find(({ takeoverToken }) => takeoverToken !== "");
   if (ready !== undefined || exclusions.length === 0) return ready ?? null;
   throw new Failure(

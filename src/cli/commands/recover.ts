@@ -29,6 +29,10 @@ export function define(): Command {
         "--take-over-store",
         "make a cluster that has moved to other disks the owner of its remote store",
       ).conflicts(["topic", "without", "withoutStore"]),
+    )
+    .option(
+      "--accept-loss",
+      "with --take-over-store: give up what the previous owner uploaded after the copy was made",
     );
   addConfirmationOptions(addNodeOptions(addCommonOptions(command), "show what this node has on disk")).option(
     "--from-bucket",
@@ -72,6 +76,11 @@ async function recover(options: RecoverOptions & BucketOptions, command: Command
   const reject = (option: string | undefined, why: string): void => {
     if (option !== undefined) throw new Failure(`${option} ${why}.`, "", ExitCode.usage);
   };
+  if (!options.takeOverStore)
+    reject(
+      given.find((long) => long === "--accept-loss"),
+      "requires --take-over-store",
+    );
   if (options.fromBucket) {
     const allowed = [...BUCKET_OPTIONS, ...NODE_OPTIONS, "--yes", "--dry-run"];
     reject(

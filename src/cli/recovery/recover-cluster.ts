@@ -68,7 +68,7 @@ export async function recoverStore(options: RecoverOptions): Promise<void> {
   const admin = await connect(options);
   const say = (text: string): void => void (options.json || print(text));
   try {
-    const plan = await planTakeover(admin);
+    const plan = await planTakeover(admin, options.acceptLoss === true);
     say(
       plan === null ? "Nothing needs doing: no broker reports that it is excluded from a remote store." : TAKEOVER_TEXT,
     );

@@ -19,6 +19,7 @@ export interface RecoverOptions extends CommonOptions, NodeChoice, Confirmation 
   readonly without: readonly number[];
   readonly withoutStore?: boolean;
   readonly takeOverStore?: boolean;
+  readonly acceptLoss?: boolean;
 }
 
 export interface BucketOptions extends NodeChoice, Confirmation, InitialControllers {

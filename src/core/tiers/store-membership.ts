@@ -13,6 +13,8 @@ export interface StoreExclusion {
   readonly problem: string;
   /** Value of `holdfast.remote.store.takeover` that ends the exclusion; empty while the owner may be running. */
   readonly takeoverToken: string;
+  /** Describes tiered records that the owner had and this broker lacks; empty if there are none. */
+  readonly laterRecords: string;
 }
 
 /**
@@ -55,11 +57,28 @@ export class StoreMembership {
     const flaw = this.flawOfPermit(newest, members.length > 0);
     if (flaw === null || witness !== undefined) this.admit(Math.max(newest, permit.claim, witness?.claim ?? 0));
     if (this.claim >= newest) return null;
+    const laterRecords = this.laterRecordsIn(reports.get(replicas.nodeId));
+    const advice =
+      laterRecords === ""
+        ? "If the cluster has moved to other disks, run `holdfast recover --take-over-store`"
+        : `The owner ran on after these directories were copied: ${laterRecords}. \`holdfast recover --from-bucket\` recovers what it uploaded`;
     const problem =
       `${flaw}, and no broker that owns ${this.store.location} has confirmed it as part of its cluster yet. ` +
-      "Nothing is uploaded or deleted. If the cluster has moved to other disks, run `holdfast recover --take-over-store`";
-    this.exclusion = { problem, takeoverToken: this.tokenFor(self.incarnationId, [...reports.values()]) };
+      `Nothing is uploaded or deleted. ${advice}`;
+    const takeoverToken = this.tokenFor(self.incarnationId, [...reports.values()]);
+    this.exclusion = { problem, takeoverToken, laterRecords };
     return this.exclusion;
+  }
+
+  /** Compares this broker's tiered logs with the last report of the owner's broker that has its id. */
+  private laterRecordsIn(report: BrokerReport | undefined): string {
+    const behind = (report?.logs ?? []).flatMap(({ topicId, partition, end }) => {
+      const log = this.replicas.partitionById(topicId, partition)?.log;
+      // A damaged log, such as one on a new disk, is about to catch up.
+      if (log?.remote == null || log.damage !== null || log.appendEndOffset >= end) return [];
+      return `${log.topic}-${partition} reached offset ${end}, but ends at ${log.appendEndOffset} here`;
+    });
+    return behind.length > 1 ? `${behind[0]}, and ${behind.length - 1} more partitions are behind` : (behind[0] ?? "");
   }
 
   /** Returns why the broker's own disks do not prove that it is a member, or null if they do. */

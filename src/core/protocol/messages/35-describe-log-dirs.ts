@@ -109,6 +109,7 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
     storeExclusion: struct("2+", { nullable: "2+", default: null, tag: 10 }).of({
       problem: string("2+"),
       takeoverToken: string("2+"),
+      laterRecords: string("2+"),
     }),
   }),
   stopObstacles: array("2+", { nullable: "2+", default: null, tag: 10_001 }).of("string"),

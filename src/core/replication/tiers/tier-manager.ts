@@ -16,7 +16,11 @@ export interface TierManager {
   /** Called when a replica was opened, and when its topic's configs may have changed. */
   configure(partition: Partition): void;
   /** Why this broker may not change the store; null if it may. */
-  readonly exclusion: { readonly problem: string; readonly takeoverToken: string } | null;
+  readonly exclusion: {
+    readonly problem: string;
+    readonly takeoverToken: string;
+    readonly laterRecords: string;
+  } | null;
   /** Looks in the store for the records of those logs that are tiered. */
   findStored(logs: readonly Log[], done: (ranges: ReadonlyMap<Log, StoredRange>) => void): void;
   stop(): void;
