@@ -1,5 +1,6 @@
 import { assert } from "../base/assert.js";
 import { ErrorCode } from "../protocol/errors.js";
+import { mayHaveMissedTombstones } from "../storage/deletion/missed-tombstones.js";
 import type { Log } from "../storage/log.js";
 import type { Partition } from "./partition.js";
 
@@ -36,6 +37,17 @@ export function truncateDamage(partition: Partition, log: Log): boolean {
   const { damage } = log;
   log.truncateTo(nextFetchOffset(partition, log), "damaged");
   partition.truncatedDamage = damage;
+  return true;
+}
+
+/** Empties a log that cannot be continued with compacted `records`. Returns false if it can. */
+export function truncateOutdated(partition: Partition, log: Log, records: Uint8Array, highWatermark: number): boolean {
+  // Only committed records are compacted, so a follower that has them all is not affected.
+  const isBehind = log.appendEndOffset < highWatermark;
+  partition.isFetchingWholeLog =
+    isBehind && (partition.isFetchingWholeLog || log.appendEndOffset === log.logStartOffset);
+  if (!isBehind || partition.isFetchingWholeLog || !mayHaveMissedTombstones(log, records)) return false;
+  log.truncateFullyAndStartAt(log.logStartOffset, "missed-tombstones");
   return true;
 }
 

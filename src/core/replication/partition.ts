@@ -90,6 +90,8 @@ export class Partition implements LogListener {
 
   /** Damage that forced the log's truncation, kept until the data is refetched; null if none. */
   truncatedDamage: LogDamage | null = null;
+  /** Whether this follower is catching up, and its log was empty when it began. */
+  isFetchingWholeLog = false;
   /** Whether the last report to the controller said that the log is damaged. */
   hasReportedDamage = false;
   /** Whether this replica has shared the ISR with another since the broker started. */

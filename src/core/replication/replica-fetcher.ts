@@ -8,7 +8,13 @@ import type { Log } from "../storage/log.js";
 import { CatchUpThrottle } from "./catch-up-throttle.js";
 import { FetchOffsetReset } from "./fetch-offset-reset.js";
 import type { FetcherSettings } from "./fetcher-settings.js";
-import { appendFetchedRecords, divergingOffset, nextFetchOffset, truncateDamage } from "./follower-log.js";
+import {
+  appendFetchedRecords,
+  divergingOffset,
+  nextFetchOffset,
+  truncateDamage,
+  truncateOutdated,
+} from "./follower-log.js";
 import { hasRoomToFollow } from "./full-disks.js";
 import type { Partition } from "./partition.js";
 import type { ReplicaContext } from "./replica-context.js";
@@ -102,6 +108,7 @@ const NO_ROOM_RETRY_MS = 500;
  * doubles with each timeout, because the leader's disk may be slow.
  */
 const SILENCE_MS = 1000;
+const NO_RECORDS = new Uint8Array(0);
 
 /**
  * Fetches from one leader (Kafka: ReplicaFetcherThread). Each fetch covers all partitions that this
@@ -613,6 +620,11 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       fetchState.isCaughtUp = false;
       // Damaged bytes can move the end below the fetch offset. The response would then leave a gap.
       if (log.appendEndOffset < fetchState.sentOffset) return;
+    }
+    if (truncateOutdated(partition, log, data.records ?? NO_RECORDS, data.highWatermark)) {
+      fetchState.isCaughtUp = false;
+      this.manager.onTruncated(partition, log);
+      return;
     }
     if (data.records !== null && data.records.length > 0 && this.admit(fetchState, log, data.records.length)) {
       if (fetchState.isCaughtUp) this.isBusy = true;

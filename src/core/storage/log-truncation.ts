@@ -4,6 +4,7 @@ import { baseOffset, lastOffset, maxTimestamp } from "../protocol/records/batch.
 import { removeDamageFile } from "./damage/damage-file.js";
 import { SetAsideFolder } from "./damage/set-aside.js";
 import { removeFile } from "./deletion/files.js";
+import type { DeletionReason } from "./deletion/records.js";
 import { TRUNCATION_FILE } from "./files/file-names.js";
 import type { Log } from "./log.js";
 import { rebuildProducers, visitBatches } from "./log-replay.js";
@@ -56,12 +57,14 @@ export function truncateLog(log: Log, offset: number, keepsAll: boolean): void {
 }
 
 /** Removes all records. The log is then empty and starts at `offset`. */
-export function truncateFully(log: Log, offset: number): void {
+export function truncateFully(log: Log, offset: number, reason?: DeletionReason): void {
   assert(offset >= 0, "an offset must not be negative");
   log.makeDirectory();
   if (log.failure !== null) return;
   log.guard(() => {
     const kept = recordsToKeep(log, offset, -1);
+    if (kept !== null && reason === "missed-tombstones")
+      kept.reason = "the compacted log was outdated and is fetched again";
     log.interruptReads();
     log.dropTail(0);
     const removed = log.segments.removeFrom(0);
@@ -87,7 +90,7 @@ interface KeptRecords {
   readonly to: number;
   /** Position of `from` in the segment that is cut; −1 if only whole segments are removed. */
   readonly position: number;
-  readonly reason: string;
+  reason: string;
 }
 
 /**

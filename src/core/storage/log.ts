@@ -311,7 +311,7 @@ export class Log implements LocalLog {
     const { ports } = this.context;
     const onTruncated = ports.observer?.onTruncating?.(this, offset, true);
     announceDeletion(ports, this, this.localLogStartOffset, this.appendEndOffset, reason);
-    truncateFully(this, offset);
+    truncateFully(this, offset, reason);
     onTruncated?.();
   }
 

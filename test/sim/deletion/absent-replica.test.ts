@@ -53,19 +53,50 @@ function storedValues(cluster: RetentionCluster, id: number, texts: readonly str
   return texts.filter((text) => files.some((file) => file.includes(text)));
 }
 
-test("a replica that was down for longer than delete.retention.ms still learns that a key was deleted", () => {
+function reassign(cluster: RetentionCluster, replicas: number[]): void {
+  const topics = [{ name: "t", partitions: [{ partitionIndex: 0, replicas }] }];
+  assert.equal(cluster.request(1, Apis.AlterPartitionReassignments, 0, { topics, timeoutMs: 5000 }).errorCode, 0);
+  cluster.run(1000);
+}
+
+/** Ways in which the stopped node 3 misses what happens `meanwhile`. */
+const ABSENCES: Record<string, (cluster: RetentionCluster, meanwhile: () => void) => void> = {
+  "was down for longer than delete.retention.ms": (_, meanwhile) => meanwhile(),
+  "was moved away and back while it was down": (cluster, meanwhile) => {
+    reassign(cluster, [1, 2]);
+    meanwhile();
+    reassign(cluster, [3, 1, 2]);
+  },
+  "returns with an old snapshot of its disk": (cluster, meanwhile) => {
+    const root = cluster.disk(3).root.clone();
+    cluster.start(3);
+    cluster.until(() => cluster.partition.isr.length === 3, 30_000, "the ISR is full");
+    meanwhile();
+    cluster.shutdown(3);
+    Object.assign(cluster.disk(3), { root }).recount();
+  },
+};
+
+for (const [name, absence] of Object.entries(ABSENCES)) {
+  test(`a replica that ${name} still learns that a key was deleted`, () => missTombstone(absence));
+  test(`a replica that ${name} still learns that a transaction was aborted`, () => missAbort(absence));
+}
+
+function missTombstone(absence: (typeof ABSENCES)[string]): void {
   const cluster = new RetentionCluster().fill(COMPACTED, 0);
   send(cluster, "the-key", "deleted");
   cluster.shutdown(3);
-  send(cluster, "the-key", null);
-  churn(cluster);
+  absence(cluster, () => {
+    send(cluster, "the-key", null);
+    churn(cluster);
+  });
   cluster.start(3);
   cluster.leadWithNode3();
   churn(cluster);
   for (const id of cluster.ids) assert.deepEqual(storedValues(cluster, id, ["the-key"]), [], `node ${id}`);
-});
+}
 
-test("a replica that was down for longer than delete.retention.ms still learns that a transaction was aborted", () => {
+function missAbort(absence: (typeof ABSENCES)[string]): void {
   const cluster = new RetentionCluster({ "transaction.state.log.num.partitions": "1" }).fill(COMPACTED, 0);
   /** Sends a request to the transaction coordinator until it succeeds. */
   const coordinated = <R>(request: (id: number) => R, errorOf: (response: R) => number): R => {
@@ -104,14 +135,16 @@ test("a replica that was down for longer than delete.retention.ms still learns t
   begin();
   send(cluster, "the-key", "aborted-value", producer);
   cluster.shutdown(3);
-  end(false);
-  begin();
-  send(cluster, "later", "committed", producer, 1);
-  end(true);
-  churn(cluster);
+  absence(cluster, () => {
+    end(false);
+    begin();
+    send(cluster, "later", "committed", producer, 1);
+    end(true);
+    churn(cluster);
+  });
   cluster.start(3);
   cluster.leadWithNode3();
   churn(cluster);
   for (const id of cluster.ids)
     assert.deepEqual(storedValues(cluster, id, ["good-value", "aborted-value"]), ["good-value"], `node ${id}`);
-});
+}

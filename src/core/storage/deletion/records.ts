@@ -36,6 +36,11 @@ const END_RULES = {
   "unclean-election": { text: "the leader of an unclean election lacks them", of: "topic", removes: "any" },
   "unknown-epoch": { text: "their leader epoch is unknown or wrong", of: "topic", removes: "any" },
   damaged: { text: "they follow damage, and are fetched again", of: "any", removes: "any" },
+  "missed-tombstones": {
+    text: "tombstones for them may be gone, so they are fetched again",
+    of: "topic",
+    removes: "any",
+  },
   "metadata-diverged": { text: "the quorum's leader has other records there", of: "metadata", removes: "uncommitted" },
 } as const satisfies Record<string, Rule>;
 
