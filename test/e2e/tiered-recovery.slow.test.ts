@@ -64,6 +64,8 @@ test("a copy takes over the store only with --accept-loss if the original has la
   assert.equal(refused.code, 1);
   assert.match(refused.stderr, /Nothing was changed.*--from-bucket.*--accept-loss/s);
   await untilPrinted("recover --take-over-store --accept-loss --dry-run --json", /needs-decision/);
+  assert.match((await run("recover --take-over-store --accept-loss --yes")).stdout, /holdfast retention release/);
+  await untilPrinted("config describe broker", /holdfast.retention.hold +true/);
 });
 
 test("recover waits for the store, and a partition without its files continues from there", { skip }, async (t) => {

@@ -173,3 +173,25 @@ test("a copy reports the records that the original took after it was made", () =
   original.run(2 * ROUND_MS);
   assert.equal(laterRecordsOf(), "t-0 reached offset 45, but ends at 25 here");
 });
+
+test("a copy still reports that the original ran on once it has more records itself", () => {
+  const original = stopped();
+  const files = filesOf(original, 1);
+  startAll(original);
+  assertUploads(original);
+  const copy = startCopy(original, (fresh, id) => fresh.restore(id, files));
+  copy.written.length = 25;
+  copy.produce(4 * PER_SEGMENT);
+  copy.run(2 * ROUND_MS);
+  assert.match(copy.node(1).replicas?.tiers?.exclusion?.laterRecords ?? "", /later records, topics and configs/);
+});
+
+test("a copy does not expire remote records, because the original may have raised the limits", () => {
+  const copy = startFileCopy(stopped());
+  assert.equal(copy.alter({ "retention.bytes": "1", "local.retention.bytes": "1" }), null);
+  copy.run(5000);
+  copy.assertReadable();
+  assert.equal(copy.log().logStartOffset, 0);
+  assert.equal(copy.alter({ [TAKEOVER]: tokenOf(copy) }, 4, ""), null);
+  copy.until(() => copy.log().logStartOffset > 0, 10_000, "the new owner applies its retention");
+});

@@ -3,6 +3,7 @@ import { type Admin, throwIfError } from "../admin.js";
 import { fetchHealth, type HealthReports } from "../broker-health.js";
 import { alterConfigs } from "../configs.js";
 import { ExitCode, Failure } from "../failure.js";
+import { setRetentionHold } from "../retention/retention.js";
 
 const TAKEOVER_CONFIG = "holdfast.remote.store.takeover";
 const POLL_MS = 500;
@@ -15,7 +16,7 @@ export interface Exclusion {
   readonly problem: string;
   /** Empty while the store's owner may be running. */
   readonly takeoverToken: string;
-  /** Describes tiered records that the owner had and this broker lacks; empty if there are none. */
+  /** Describes what the owner had and this broker may lack; empty unless the owner ran on after the copy was made. */
   readonly laterRecords: string;
 }
 
@@ -45,8 +46,9 @@ export async function planTakeover(admin: Admin, acceptsLoss: boolean): Promise<
       `The store's owner ran on after broker ${behind.broker} was copied: ${behind.laterRecords}. Nothing was changed.`,
       "`holdfast recover --from-bucket` recovers what the owner uploaded. To give that up and keep this cluster, add --accept-loss.",
     );
+  if (exclusions.length === 0) return null;
   const ready = exclusions.find(({ takeoverToken }) => takeoverToken !== "");
-  if (ready !== undefined || exclusions.length === 0) return ready ?? null;
+  if (ready !== undefined) return { ...ready, laterRecords: behind?.laterRecords ?? "" };
   throw new Failure(
     "The store's owner may still be running, so nothing was changed.",
     "Stop all its brokers, and run the command again after three times remote.log.manager.task.interval.ms.",
@@ -54,8 +56,9 @@ export async function planTakeover(admin: Admin, acceptsLoss: boolean): Promise<
   );
 }
 
-/** Makes the broker claim the store for its cluster, and waits until it has. */
-export async function takeOverStore(admin: Admin, { broker, takeoverToken }: Exclusion): Promise<void> {
+/** Makes the broker claim the store for its cluster, and waits until it has. An outdated copy holds retention first. */
+export async function takeOverStore(admin: Admin, { broker, takeoverToken, laterRecords }: Exclusion): Promise<void> {
+  if (laterRecords !== "") await setRetentionHold(admin, true);
   const set = (value: string | null): Promise<void> =>
     alterConfigs(admin, { type: "broker", name: "" }, [{ name: TAKEOVER_CONFIG, value }]);
   await set(takeoverToken);

@@ -61,7 +61,9 @@ export async function recoverCluster(options: RecoverOptions): Promise<void> {
 
 const TAKEOVER_TEXT =
   "This cluster becomes the owner of the remote store, and its retention and deletions then remove records there.\n" +
-  "The previous owner can no longer upload or delete. What it uploaded after these directories were copied is not used.";
+  "The previous owner can no longer upload or delete. Its records, topics and configs from after the copy was made are not used.";
+const HOLD_TEXT =
+  "Nothing expires, because the configs may be outdated. Check `holdfast retention show`, and then run `holdfast retention release`.";
 
 /** Makes a cluster that has moved the owner of its remote store, once the user agrees. */
 export async function recoverStore(options: RecoverOptions): Promise<void> {
@@ -77,6 +79,7 @@ export async function recoverStore(options: RecoverOptions): Promise<void> {
       await confirmPlan(TAKEOVER_TEXT, options);
       await takeOverStore(admin, plan);
       say(`Broker ${plan.broker} has taken over the store for its cluster.`);
+      if (plan.laterRecords !== "") say(HOLD_TEXT);
       outcome = "recovered";
     }
     if (options.json) printJson({ outcome });

@@ -21,8 +21,8 @@ export class RemoteRetention {
     this.segments = segments;
   }
 
-  /** Raises the log start offset over the remote records that are deleted or exceed the retention limits. */
-  advanceStart(): void {
+  /** Raises the log start offset over the remote records that are deleted, or exceed the limits if `mayExpire`. */
+  advanceStart(mayExpire: boolean): void {
     const { log, segments } = this;
     // An earlier leader may have deleted segments before this replica learned the new start.
     for (let gap = segments.coveredEnd(log, log.logStartOffset); gap < log.localLogStartOffset; ) {
@@ -32,7 +32,7 @@ export class RemoteRetention {
       gap = segments.coveredEnd(log, end);
     }
     const limits = log.context.retention.limitsOf(log);
-    if (limits === null) return;
+    if (limits === null || !mayExpire) return;
     const { clock } = log.context.ports;
     const spans = [...segments.spansFrom(log, log.logStartOffset)];
     const sizes = countedSizes(spans);

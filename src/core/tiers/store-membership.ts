@@ -13,7 +13,7 @@ export interface StoreExclusion {
   readonly problem: string;
   /** Value of `holdfast.remote.store.takeover` that ends the exclusion; empty while the owner may be running. */
   readonly takeoverToken: string;
-  /** Describes tiered records that the owner had and this broker lacks; empty if there are none. */
+  /** Describes what the owner had and this broker may lack; empty unless the owner ran on after the copy was made. */
   readonly laterRecords: string;
 }
 
@@ -40,6 +40,11 @@ export class StoreMembership {
     this.ports = ports;
     this.replicas = replicas;
     this.permit = new StorePermit(ports, replicas.options.logs);
+  }
+
+  /** Whether this broker is excluded, or runs on a copy and has not been admitted yet. */
+  get mayBeCopy(): boolean {
+    return this.exclusion !== null || (this.claim === 0 && this.permit.isCopy);
   }
 
   /** Returns why this broker may not change a store whose newest claim is `newest`, or null. Throws TierError. */
@@ -70,7 +75,7 @@ export class StoreMembership {
     return this.exclusion;
   }
 
-  /** Compares this broker's tiered logs with the last report of the owner's broker that has its id. */
+  /** Compares this broker's tiered logs and permit with the last report of the owner's broker that has its id. */
   private laterRecordsIn(report: BrokerReport | undefined): string {
     const behind = (report?.logs ?? []).flatMap(({ topicId, partition, end }) => {
       const log = this.replicas.partitionById(topicId, partition)?.log;
@@ -78,7 +83,11 @@ export class StoreMembership {
       if (log?.remote == null || log.damage !== null || log.appendEndOffset >= end) return [];
       return `${log.topic}-${partition} reached offset ${end}, but ends at ${log.appendEndOffset} here`;
     });
-    return behind.length > 1 ? `${behind[0]}, and ${behind.length - 1} more partitions are behind` : (behind[0] ?? "");
+    if (behind.length > 1) return `${behind[0]}, and ${behind.length - 1} more partitions are behind`;
+    // The offsets prove nothing once clients write to the copy, and they do not show changed configs.
+    const { highestSequence } = this.permit;
+    const isOutdated = highestSequence > 0 && highestSequence < (report?.sequence ?? 0);
+    return behind[0] ?? (isOutdated ? "it may have had later records, topics and configs" : "");
   }
 
   /** Returns why the broker's own disks do not prove that it is a member, or null if they do. */

@@ -15,8 +15,9 @@ export class StorePermit {
   sequence = 0;
   /** Whether the directories are copies. A damaged file counts as a copy. */
   isCopy = false;
-  /** The highest claim in any of the files, including copies. */
+  /** The highest claim and sequence number in any of the files, including copies. */
   highestClaim = 0;
+  highestSequence = 0;
   private readonly ports: Ports;
   private readonly logs: LogManager;
 
@@ -48,6 +49,7 @@ export class StorePermit {
     }
     const permit = decodePermit(digest, disk.readFile(path));
     this.highestClaim = Math.max(this.highestClaim, permit?.claim ?? 0);
+    this.highestSequence = Math.max(this.highestSequence, permit?.sequence ?? 0);
     if (permit?.identity !== identityOf(disk, path)) this.isCopy = true;
     else if (permit.sequence > this.sequence) Object.assign(this, { claim: permit.claim, sequence: permit.sequence });
   }

@@ -183,7 +183,8 @@ export class TieredLog implements RemoteLog {
     yield* metadata.catchUp(metadata.indexOf(log), sinceMs);
     if (!partition.isUsable || log.isTruncating) return false;
     const retention = (): RemoteRetention => new RemoteRetention(partition, log, metadata.segmentsOf(log));
-    if (partition.isActiveLeader && log.remote === this) retention().advanceStart();
+    // A copy's limits may be outdated, and what it has given up would be deleted after a takeover.
+    if (partition.isActiveLeader && log.remote === this) retention().advanceStart(!context.owner.membership.mayBeCopy);
     const copies = yield* attempt(this.copy());
     // A recovery must not count on segments that are deleted next.
     const saved = log.remote === this ? yield* attempt(this.state.save()) : null;
