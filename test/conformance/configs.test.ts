@@ -64,6 +64,8 @@ const HOLDFAST_ONLY = [
   "holdfast.decompressed.batch.max.bytes",
   "holdfast.disk.reserve.bytes",
   "holdfast.log.level",
+  "holdfast.remote.store.takeover",
+  "holdfast.retention.hold",
   "holdfast.schema.registry",
   "holdfast.scrub.bytes.per.second",
   "holdfast.scrub.interval.ms",

@@ -42,7 +42,10 @@ test("a topic in a directory store moves to a new broker, is read completely and
   const size = (name: string): number =>
     Number(new RegExp(`^${name}{topic="archive",.*} (\\d+)`, "m").exec(metrics)?.[1]);
   const [remote, pending] = [size("holdfast_remote_bytes"), size("holdfast_remote_pending_bytes")];
-  assert.ok(pending > 0 && remote > pending && Math.abs(remote + pending - 48 * 2570) < 1000, `${remote}, ${pending}`);
+  // The new replica rolls at other offsets, so its first pending segment may be partly uploaded.
+  const total = 48 * 2570;
+  assert.ok(remote < total && remote + pending > total - 1000, `${remote}, ${pending}`);
+  assert.ok(pending > 0 && pending < total / 3, `${pending}`);
 
   if (process.platform !== "win32")
     await assert.rejects(cluster.snapshot(), /Snapshots of clusters with tiered topics/);
