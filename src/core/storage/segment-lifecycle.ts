@@ -1,5 +1,5 @@
 import { type DiskCompletion, DiskError, type TimerTask } from "../ports/index.js";
-import { maxTimestamp } from "../protocol/records/batch.js";
+import { lastOffset, maxTimestamp } from "../protocol/records/batch.js";
 import { restoreLostDirectory } from "./damage/lost-files.js";
 import { removeFolder } from "./deletion/files.js";
 import { announceDeletion } from "./deletion/records.js";
@@ -129,9 +129,17 @@ function checkedAgeMs(log: Log, segment: Segment, ageMs: number, { nowMs, retent
   if (ageMs <= retentionMs || segment.size === 0 || log.holes.isIrreparableAt(segment.baseOffset)) return ageMs;
   if (log.holes.of(segment) !== undefined) return -1;
   let newest = segment.retentionTimestamp();
+  let end = segment.baseOffset;
   visitBatches(log, segment, segment.offsetIndex.lastPosition, (bytes, at) => {
     newest = Math.max(newest, maxTimestamp(bytes, at));
+    end = lastOffset(bytes, at) + 1;
   });
+  const next = log.segments.all.at(log.segments.indexFor(segment.baseOffset) + 1);
+  if (next !== undefined && end < next.baseOffset && !log.mayHaveGapAt(end)) {
+    // Segments are missing here, which no read has noticed yet. They are at most as new as the next one.
+    if (next.size === 0) return -1;
+    newest = Math.max(newest, next.firstBatchTimestamp());
+  }
   return nowMs - log.context.ports.clock.clusterTimeOf(newest);
 }
 

@@ -180,3 +180,17 @@ test("a log whose old segments have expired keeps the others if the inventory an
   cluster.leadWithNode3();
   assert.deepEqual(cluster.offsets(), ALL_OFFSETS.slice(6));
 });
+
+test("a segment that is missing unnoticed does not expire with the one before it", () => {
+  const cluster = new RetentionCluster().fill({}, 2 * HOUR_MS);
+  cluster.write([12, 13, 14, 15, 16, 17, 18], 0);
+  cluster.run(6000);
+  cluster.shutdown(3);
+  cluster.disk(3).remove("/data/holdfast.inventory");
+  for (const name of cluster.files(3, LOG))
+    if (name.startsWith("12".padStart(20, "0"))) cluster.disk(3).remove(`${LOG}/${name}`);
+  cluster.setConfig("retention.ms", HOUR_MS);
+  cluster.start(3);
+  cluster.leadWithNode3();
+  assert.equal(Math.max(...cluster.starts()), 12);
+});

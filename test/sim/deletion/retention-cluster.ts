@@ -28,15 +28,20 @@ export class RetentionCluster extends SimulatedCluster {
     const assignments = [{ partitionIndex: 0, brokerIds }];
     const topics = [{ name: "t", numPartitions: -1, replicationFactor: -1, assignments, configs: all }];
     assert.equal(this.request(1, Apis.CreateTopics, 7, { topics, timeoutMs: 5000 }).topics[0].errorCode, 0);
-    for (const offset of ALL_OFFSETS) {
+    this.write(ALL_OFFSETS, ageMs);
+    this.run(6000);
+    return this;
+  }
+
+  /** Writes a record of this age at each of the offsets, while node 3 leads. */
+  write(offsets: readonly number[], ageMs: number): void {
+    for (const offset of offsets) {
       const record = { key: Uint8Array.of(1), value: new Uint8Array(300_000) };
       const records = buildBatch({ timestamp: START_WALL_MS - ageMs }, [record], SIM_CODECS);
       const topicData = [{ name: "t", partitionData: [{ index: 0, records }] }];
       const { responses } = this.request(3, Apis.Produce, 9, { acks: -1, timeoutMs: 1000, topicData });
       assert.equal(responses[0].partitionResponses[0].baseOffset, offset);
     }
-    this.run(6000);
-    return this;
   }
 
   /** Sets a config of the topic, or with `resourceName` "", of all brokers. */
