@@ -195,3 +195,18 @@ test("a copy does not expire remote records, because the original may have raise
   assert.equal(copy.alter({ [TAKEOVER]: tokenOf(copy) }, 4, ""), null);
   copy.until(() => copy.log().logStartOffset > 0, 10_000, "the new owner applies its retention");
 });
+
+test("retention continues once a later claim has left the store", () => {
+  const original = stopped();
+  const moved = startFileCopy(original);
+  moved.alter({ [TAKEOVER]: tokenOf(moved) }, 4, "");
+  const name = "holdfast/owners/0000000002";
+  moved.until(() => moved.store.objects.has(name), 10_000, "the copy has taken over");
+  startAll(original);
+  original.run(2 * ROUND_MS);
+  original.store.objects.set(name, moved.store.objects.get(name) as Uint8Array);
+  original.until(() => original.node(1).replicas?.tiers?.exclusion !== null, 10_000, "the broker is excluded");
+  original.store.objects.delete(name);
+  original.alter({ "retention.bytes": "1", "local.retention.bytes": "1" });
+  original.until(() => original.log().logStartOffset > 0, 10_000, "records expire");
+});

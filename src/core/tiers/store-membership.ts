@@ -49,7 +49,11 @@ export class StoreMembership {
 
   /** Returns why this broker may not change a store whose newest claim is `newest`, or null. Throws TierError. */
   *check(newest: number): Task<StoreExclusion | null> {
-    if (this.claim >= newest) return null;
+    if (this.claim >= newest) {
+      // A later claim disappears if the store is replaced or restored.
+      this.exclusion = null;
+      return null;
+    }
     const { permit, replicas } = this;
     const reports = yield* this.readReports();
     const self = replicas.image.cluster.brokers.get(replicas.nodeId);
