@@ -104,7 +104,10 @@ function* rebuiltRecords(image: MetadataImage, survivorId: number): Generator<Me
   const restored = new MetadataFloors().restore({ ...image, producerIds: { nextProducerId } });
   for (const record of withRetentionHold(restored)) {
     if (record.kind === "PartitionRecord") {
-      yield { ...record, value: { ...record.value, leaderEpoch: record.value.leaderEpoch + EPOCH_MARGIN } };
+      const { isr, eligibleLeaderReplicas: elr, leaderEpoch } = record.value;
+      // The survivor may have left the ISR since, so the replicas must be compared before one leads.
+      const unproven = isr.length === 0 && elr?.length ? { eligibleLeaderReplicas: [], lastKnownElr: elr } : {};
+      yield { ...record, value: { ...record.value, ...unproven, leaderEpoch: leaderEpoch + EPOCH_MARGIN } };
     } else if (record.kind === "RegisterBrokerRecord" && record.value.brokerId !== survivorId) {
       // A broker that has run in another cluster may have been given the same epoch there, and would
       // then count as having lost nothing. No broker ever gets epoch 0.
