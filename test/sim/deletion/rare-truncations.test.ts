@@ -6,7 +6,7 @@ import { offsetName } from "../../../src/core/storage/files/file-names.js";
 import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
 import { SIM_CODECS } from "../../../src/sim/ports.js";
 import { DirectoryCluster, SMALL_SEGMENTS, TO } from "../directory-cluster.js";
-import { TieredCluster } from "../tiered-cluster.js";
+import { TIERED, TieredCluster } from "../tiered-cluster.js";
 
 // Places that delete, but that random faults rarely reach (scripts/deletion-coverage.mjs).
 
@@ -171,4 +171,33 @@ test("a follower of an idle partition learns the leader's start after it has tru
   cluster.until(() => cluster.partition().isr.includes(3), 20_000, "node 3 is in sync");
   cluster.run(2000);
   assert.deepEqual([cluster.log(3).logStartOffset, cluster.log(3).appendEndOffset], [15, 25]);
+});
+
+test("a follower whose sync has failed has all records after a restart", () => {
+  const cluster = filledCluster();
+  const { behaviour } = cluster.disk(2);
+  Object.assign(behaviour, { failOneOf: 1, failOnlySyncs: true });
+  cluster.runOn(2, () => cluster.log(2).flush());
+  cluster.until(() => !cluster.running().includes(2), 20_000, "node 2 has stopped");
+  behaviour.failOneOf = 0;
+  cluster.start(2);
+  assertNode2Serves(cluster);
+});
+
+test("a former leader removes an upload that its successor has given up", () => {
+  const cluster = new TieredCluster({ nodes: 3 });
+  cluster.createTopic(TIERED, cluster.ids);
+  cluster.produce(15);
+  let id: string | undefined;
+  cluster.store.onChange = (_, uploaded) => {
+    id ??= uploaded?.info.id;
+  };
+  cluster.until(() => id !== undefined, 20_000, "node 1 uploads");
+  cluster.pause(1);
+  cluster.run(30_000);
+  cluster.resume(1);
+  cluster.run(20_000);
+  assert.equal(cluster.store.segments.has(id as string), false);
+  assert.match(cluster.transcript(10_000), /node-1 .*Removing a remote segment.*left over/);
+  cluster.assertReadable();
 });
