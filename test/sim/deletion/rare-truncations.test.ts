@@ -201,3 +201,17 @@ test("a former leader removes an upload that its successor has given up", () => 
   assert.match(cluster.transcript(10_000), /node-1 .*Removing a remote segment.*left over/);
   cluster.assertReadable();
 });
+
+test("a first segment that is lost before its first sync does not raise the log start offset", () => {
+  const cluster = new TieredCluster({ nodes: 3, properties: { "remote.log.storage.system.enable": "false" } });
+  cluster.createTopic(SMALL_SEGMENTS, cluster.ids);
+  cluster.produce(5);
+  cluster.run(6000);
+  cluster.disk(2).remove(fileOf(0, ".log"));
+  Object.assign(cluster.disk(2).behaviour, { failOneOf: 1, failOnlySyncs: true });
+  cluster.runOn(2, () => cluster.log(2).roll());
+  cluster.until(() => !cluster.running().includes(2), 20_000, "node 2 has stopped");
+  cluster.disk(2).behaviour.failOneOf = 0;
+  cluster.start(2);
+  assertNode2Serves(cluster);
+});

@@ -116,11 +116,13 @@ export class RecoveryPlan {
     const isForeign = isOthersFolder(log, names);
     bases = listed?.reconcile(bases, isForeign) ?? bases;
     if (isForeign) takeOverFolder(log, names);
-    const lacksStart = options.hasLostInventory === true && bases[0] > start;
+    // `reconcile` replaces only the segments that were saved, but a gap must not raise the start either.
+    const lacksListed = options.isMetadata !== true && (options.listed?.segments[0]?.baseOffset ?? bases[0]) < bases[0];
+    const lacksStart = (options.hasLostInventory === true || lacksListed) && bases[0] > log.localLogStartOffset;
     if (lacksStart) {
       // Otherwise the gap would look like the end of the log, and all segments like a torn write.
       this.durableEnd = Math.max(this.durableEnd, bases[0]);
-      bases.unshift(start);
+      bases.unshift(log.localLogStartOffset);
       disk.open(log.newSegment(bases[0], 0).path, true).close();
     }
     const unindexed = new Set(
