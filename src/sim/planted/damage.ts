@@ -66,7 +66,11 @@ export const MISSING_FIRST_SEGMENT_ACCEPTED: PlantedBug = {
   invariants: [34, 29],
   within: 5,
   focus: damageLeader({ kind: "remove", path: FIRST_SEGMENT }),
-  plant: () => replaceMethod(ListedSegments, "reconcile", () => (found: readonly number[]) => [...found]),
+  plant: () =>
+    combineRemovals([
+      replaceMethod(ListedSegments, "reconcile", () => (found: readonly number[]) => [...found]),
+      replaceMethod(ListedSegments, "startsBelow", () => () => false),
+    ]),
 };
 
 export const GAP_SKIPPED_BY_READER: PlantedBug = {

@@ -13,11 +13,14 @@ export class ListedSegments {
   private readonly log: Log;
   private readonly listed: readonly ListedSegment[];
   private readonly validEnd: number;
+  /** Base offset of the first listed segment, even if that is above `validEnd`. */
+  private readonly firstOffset: number;
 
   constructor(log: Log, listed: ListedLog, validEnd: number) {
     this.log = log;
     this.listed = resolveSwaps(log, listed.segments).filter(({ baseOffset }) => baseOffset <= validEnd);
     this.validEnd = validEnd;
+    this.firstOffset = listed.segments[0]?.baseOffset ?? Number.POSITIVE_INFINITY;
   }
 
   /**
@@ -52,6 +55,10 @@ export class ListedSegments {
       bases.add(baseOffset);
     });
     return [...bases].sort((a, b) => a - b);
+  }
+
+  startsBelow(offset: number): boolean {
+    return this.firstOffset < offset;
   }
 
   /** Returns whether none of the listed files is there, but files that contradict the list are. */

@@ -117,7 +117,7 @@ export class RecoveryPlan {
     bases = listed?.reconcile(bases, isForeign) ?? bases;
     if (isForeign) takeOverFolder(log, names);
     // `reconcile` replaces only the segments that were saved, but a gap must not raise the start either.
-    const lacksListed = options.isMetadata !== true && (options.listed?.segments[0]?.baseOffset ?? bases[0]) < bases[0];
+    const lacksListed = options.isMetadata !== true && listed?.startsBelow(bases[0]) === true;
     const lacksStart = (options.hasLostInventory === true || lacksListed) && bases[0] > log.localLogStartOffset;
     if (lacksStart) {
       // Otherwise the gap would look like the end of the log, and all segments like a torn write.
