@@ -1,3 +1,4 @@
+import type { StoreExclusion } from "../../core/replication/tiers/tier-manager.js";
 import { onCluster } from "../access/rights.js";
 import { type Admin, throwIfError } from "../admin.js";
 import { fetchHealth, type HealthReports } from "../broker-health.js";
@@ -11,13 +12,8 @@ const POLL_MS = 500;
 const LIMIT_MS = 120_000;
 
 /** A broker that may not change the remote store. */
-export interface Exclusion {
+export interface Exclusion extends StoreExclusion {
   readonly broker: number;
-  readonly problem: string;
-  /** Empty while the store's owner may be running. */
-  readonly takeoverToken: string;
-  /** Describes what the owner had and this broker may lack; empty unless the owner ran on after the copy was made. */
-  readonly laterRecords: string;
 }
 
 export function exclusionsIn(reports: HealthReports): Exclusion[] {

@@ -16,7 +16,7 @@ import { discardSegments, retireSegments } from "./segment-lifecycle.js";
  * Removes all records at or above `offset`. If `offset` is within a batch, the whole batch is
  * removed. Updates epochs and producer state accordingly.
  */
-export function truncateLog(log: Log, offset: number, keepsAll: boolean): void {
+export function truncateLog(log: Log, offset: number, reason: DeletionReason): void {
   assert(offset >= 0, "an offset must not be negative");
   if (log.failure !== null) return;
   if (offset >= log.appendEndOffset) {
@@ -35,7 +35,7 @@ export function truncateLog(log: Log, offset: number, keepsAll: boolean): void {
   const segment = log.segments.all[index];
   log.guard(() => {
     const point = findTruncationPoint(log, segment, offset);
-    const kept = recordsToKeep(log, point.endOffset, point.position < segment.size ? point.position : -1, keepsAll);
+    const kept = recordsToKeep(log, point.endOffset, point.position < segment.size ? point.position : -1, reason);
     log.interruptReads();
     truncateTail(log, offset, point.endOffset);
     const removed = log.segments.removeFrom(index + 1);
@@ -62,9 +62,7 @@ export function truncateFully(log: Log, offset: number, reason?: DeletionReason)
   log.makeDirectory();
   if (log.failure !== null) return;
   log.guard(() => {
-    const kept = recordsToKeep(log, offset, -1);
-    if (kept !== null && reason === "missed-tombstones")
-      kept.reason = "the compacted log was outdated and is fetched again";
+    const kept = recordsToKeep(log, offset, -1, reason);
     log.interruptReads();
     log.dropTail(0);
     const removed = log.segments.removeFrom(0);
@@ -90,18 +88,21 @@ interface KeptRecords {
   readonly to: number;
   /** Position of `from` in the segment that is cut; −1 if only whole segments are removed. */
   readonly position: number;
-  reason: string;
+  readonly reason: string;
 }
 
 /**
- * Returns the records from `offset` on if `keepsAll` is true, if some are committed, or if the log is
+ * Returns the records from `offset` on after an unclean election, if some are committed, or if the log is
  * damaged and so does not know what is committed. Returns null otherwise.
  */
-function recordsToKeep(log: Log, offset: number, position: number, keepsAll = false): KeptRecords | null {
+function recordsToKeep(log: Log, offset: number, position: number, cause?: DeletionReason): KeptRecords | null {
+  const keepsAll = cause === "unclean-election";
   const from = Math.max(offset, log.localLogStartOffset);
   if (from >= log.logEndOffset || (from >= log.highWatermark && log.damage === null && !keepsAll)) return null;
   if (keepsAll)
     return { from, to: log.logEndOffset, position, reason: "the leader of an unclean election lacks these records" };
+  if (cause === "missed-tombstones")
+    return { from, to: log.logEndOffset, position, reason: "the compacted log was outdated and is fetched again" };
   const reason =
     log.damage === null ? "the leader lacks these committed records" : "the log was damaged and is fetched again";
   return { from, to: log.logEndOffset, position, reason };

@@ -302,7 +302,7 @@ export class Log implements LocalLog {
     const { ports } = this.context;
     const onTruncated = ports.observer?.onTruncating?.(this, offset, false);
     announceDeletion(ports, this, Math.max(offset, this.localLogStartOffset), this.appendEndOffset, reason);
-    truncateLog(this, offset, reason === "unclean-election");
+    truncateLog(this, offset, reason);
     onTruncated?.();
   }
 

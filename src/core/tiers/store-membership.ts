@@ -1,21 +1,13 @@
 import type { Ports } from "../ports/index.js";
 import type { RemoteStore } from "../ports/remote-store.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
+import type { StoreExclusion } from "../replication/tiers/tier-manager.js";
 import { type BrokerReport, clusterFolder, decodeReport } from "./saved/format.js";
 import { StorePermit } from "./store-permit.js";
 import { inStore, type Task, TierError } from "./tasks.js";
 
 /** Limit of the time for which the owner must be silent before a takeover, in ms. */
 const MAX_SILENCE_MS = 300_000;
-
-/** Why a broker may not change the store. */
-export interface StoreExclusion {
-  readonly problem: string;
-  /** Value of `holdfast.remote.store.takeover` that ends the exclusion; empty while the owner may be running. */
-  readonly takeoverToken: string;
-  /** Describes what the owner had and this broker may lack; empty unless the owner ran on after the copy was made. */
-  readonly laterRecords: string;
-}
 
 /**
  * Tells the brokers of the store's owner from those of a copy, which has the same ids. A broker is a member if
