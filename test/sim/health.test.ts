@@ -224,6 +224,19 @@ test("only the broker with another retention is named, and a hold is a notice", 
   await expectFindings(cluster, ["retention-held"]);
 });
 
+test("brokers warn while the cluster-wide min.insync.replicas, as the first controller saved it, is below theirs", async () => {
+  const cluster = new OperatedCluster({ properties: { ...DURABLE, "min.insync.replicas": "1" } }).open();
+  await expectFindings(cluster, []);
+  cluster.shutdown(2);
+  cluster.properties = { ...DURABLE, "min.insync.replicas": "2" };
+  cluster.start(2);
+  cluster.run(30_000);
+  await expectFindings(cluster, ["min-isr-lowered 2"]);
+  cluster.configure("cluster", "min.insync.replicas", "2");
+  cluster.run(5000);
+  await expectFindings(cluster, []);
+});
+
 test("damage is a problem until it is repaired, and a warning for a while after its first report", async () => {
   const cluster = new OperatedCluster({ properties: { "holdfast.health.event.ms": "10000" } }).open();
   cluster.produce();

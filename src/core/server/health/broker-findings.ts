@@ -1,4 +1,8 @@
 import { nameOf } from "../../base/topic-partition.js";
+import type { NodeConfig } from "../../config/node-config.js";
+import { EffectiveBroker, NO_BROKER_OVERRIDES } from "../../config/settings.js";
+import type { MetadataImage } from "../../metadata/image.js";
+import { ImageConfigs } from "../../metadata/image-configs.js";
 import type { Partition } from "../../replication/partition.js";
 import type { ReplicaManager } from "../../replication/replica-manager.js";
 import type { TierManager } from "../../replication/tiers/tier-manager.js";
@@ -65,4 +69,16 @@ export function* agreementFindings(id: number, { outvotedConfigs, clockLagMs }: 
     const message = `Broker ${id} differs from other brokers in ${outvotedConfigs.join(", ")}. Only what a majority of the replicas would delete expires.`;
     yield finding("retention-differs", id, message);
   }
+}
+
+/**
+ * Yields a finding if the cluster-wide `min.insync.replicas` is below this broker's own. A new cluster
+ * takes that value from the file of its first active controller alone.
+ */
+export function* minIsrFindings(config: NodeConfig, image: MetadataImage): Iterable<Finding> {
+  const effective = new ImageConfigs(config).topicDefaults(image).minInsyncReplicas;
+  const own = new EffectiveBroker(NO_BROKER_OVERRIDES, config).number("min.insync.replicas");
+  if (effective >= Math.min(own, image.cluster.brokers.size)) return;
+  const message = `The cluster-wide min.insync.replicas=${effective} overrides the ${own} of broker ${config.nodeId}, so acks=all may wait for fewer replicas.`;
+  yield finding("min-isr-lowered", config.nodeId, message);
 }

@@ -46,6 +46,7 @@ const RULES = {
   "scrubber-behind": { level: "warning", alert: "ScrubberBehind" },
   "clock-wrong": { level: "warning", alert: "WrongClock" },
   "retention-differs": { level: "warning", alert: "RetentionDiffers" },
+  "min-isr-lowered": { level: "warning", alert: "MinIsrLowered" },
   "not-durable": { level: "warning", alert: "NotDurable" },
   "retention-held": { level: "notice", alert: "RetentionHeld" },
   "records-set-aside": { level: "notice", alert: "RecordsSetAside" },

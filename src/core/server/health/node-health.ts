@@ -8,7 +8,7 @@ import type { RaftNode } from "../../raft/raft-node.js";
 import type { LogManager } from "../../storage/log-manager.js";
 import type { BrokerService } from "../broker/broker-service.js";
 import type { DiskTrouble } from "../disks/disk-watch.js";
-import { agreementFindings, stallFindings, tierFindings } from "./broker-findings.js";
+import { agreementFindings, minIsrFindings, stallFindings, tierFindings } from "./broker-findings.js";
 import { assessCluster, laggingVoters, type PartitionFacts } from "./cluster-findings.js";
 import { durationText, type Finding, finding, ruleOf } from "./findings.js";
 import {
@@ -64,7 +64,7 @@ export class NodeHealth {
 
   /** Returns what this node knows at first hand. */
   findings(): Finding[] {
-    const { config, serverMetrics } = this.node;
+    const { config, image, serverMetrics } = this.node;
     const { logs, broker, tlsStores, processUsage } = this.sources;
     const id = config.nodeId;
     const tiers = broker?.replicas.tiers ?? null;
@@ -75,6 +75,7 @@ export class NodeHealth {
       ...storageFindings(id, this.storageFacts(isKept)),
       ...this.quorumFindings(),
       ...(broker === null ? [] : [...stallFindings(broker.replicas), ...agreementFindings(id, broker.retention)]),
+      ...(broker === null || image === null || !isKept ? [] : minIsrFindings(config, image)),
       ...(tiers === null ? [] : tierFindings(id, tiers)),
       ...certificateFindings(id, tlsStores?.certificates() ?? [], comparableTimeMs(this.clock)),
       ...(processUsage === undefined ? [] : processFindings(id, processUsage(), serverMetrics?.connections ?? 0)),
