@@ -2,7 +2,9 @@
 import { join, relative, sep } from "node:path";
 import { collect, root } from "./build.mjs";
 import { joinTestFiles } from "./join-tests.mjs";
-import { BEYOND_THE_SAMPLE, SUITES } from "./suites.mjs";
+import { turnOfCommit } from "./rotation.mjs";
+import { SUITES } from "./suites.mjs";
+import { isNamed, planFiles } from "./test-plan.mjs";
 import { runQueue, saveTimes } from "./test-queue.mjs";
 import { printJob, printSummary } from "./test-summary.mjs";
 import { missingTool } from "./test-tools.mjs";
@@ -14,7 +16,7 @@ const FLAGS = ["--all", "--list", "--verbose", "--save-times"];
  */
 const QUICK_TIMEOUT_MS = 600_000;
 const TIMEOUT_MS = 1_200_000;
-const LEFT_OUT = "not in the gate's sample; its suite or HOLDFAST_TEST_VARIANTS=all runs it";
+const OTHER_TURN = "another commit's turn; its suite or HOLDFAST_TEST_VARIANTS=all runs it";
 
 /**
  * Runs the suites, stages and paths that `words` name. `options` are the arguments that a command
@@ -32,19 +34,16 @@ export async function runTests(words, options = []) {
   if (problem !== null) return fail(problem);
   const jobs = [];
   const notRun = [];
-  const taken = new Set();
-  const isSample = names.includes("gate") && process.env.HOLDFAST_TEST_VARIANTS !== "all";
-  const leftOut = files.filter((file) => isSample && BEYOND_THE_SAMPLE.includes(file));
-  for (const suite of suites) {
-    // A path alone runs each file once, in the first suite that has it.
-    const own = files.filter((file) => suite.files?.(file) && !taken.has(file) && !leftOut.includes(file));
-    for (const file of leftOut) if (suite.files?.(file)) notRun.push(withoutRunning(suite, "skip", file, LEFT_OUT));
-    if (names.length === 0 && paths.length > 0) for (const file of own) taken.add(file);
+  const turn = names.includes("gate") && process.env.HOLDFAST_TEST_VARIANTS !== "all" ? turnOfCommit() : null;
+  // A path alone runs each file once.
+  const withRepeats = names.length > 0 || paths.length === 0;
+  for (const { suite, due, waiting } of planFiles(suites, files, { turn, withRepeats })) {
+    for (const file of waiting) notRun.push(withoutRunning(suite, "skip", file, OTHER_TURN));
     const commands = paths.length === 0 ? (suite.commands?.() ?? []) : [];
-    if (own.length + commands.length === 0) continue;
+    if (due.length + commands.length === 0) continue;
     const missing = missingTool(suite.needs);
     if (missing === null || (suite.optionalNeeds && process.env.CI !== "true"))
-      jobs.push(...jobsOf(suite, own, commands, options));
+      jobs.push(...jobsOf(suite, due, commands, options));
     else notRun.push(withoutRunning(suite, process.env.CI === "true" ? "fail" : "skip", "could not run", missing));
   }
   if (jobs.length + notRun.length === 0) return fail(`No test matches ${words.join(" ")}.`);
@@ -65,20 +64,12 @@ function testFiles() {
     .sort();
 }
 
-/**
- * Returns whether a suite is selected by its name or its stage. "interop" selects all "interop-…"
- * suites, and so do "platform" and "bindings" for theirs.
- */
-function isNamed({ name, stage }, names) {
-  const family = /^(interop|platform|bindings)-/.exec(name)?.[1];
-  return [name, stage, family].some((each) => names.includes(each));
-}
-
 function usageProblem(flags, names, paths, files) {
   const flag = flags.find((each) => !FLAGS.includes(each));
   if (flag !== undefined) return `Unknown option: ${flag}. Available: ${FLAGS.join(", ")}, --engine, --emulate.`;
   const name = names.find((each) => !SUITES.some((suite) => isNamed(suite, [each])));
-  if (name !== undefined) return `Unknown suite: ${name}. Available: ${SUITES.map((each) => each.name).join(", ")}.`;
+  if (name !== undefined)
+    return `Unknown suite: ${name}. Available: ${[...new Set(SUITES.map((each) => each.name))].join(", ")}.`;
   const path = paths.find((each) => !files.some((file) => file.startsWith(each)));
   return path === undefined ? null : `No test file begins with ${path}. Paths are relative to the repository's root.`;
 }

@@ -12,10 +12,10 @@ export function commitSeed() {
   return LOWEST + (status === 0 ? Number.parseInt(stdout.slice(0, 7), 16) : 0);
 }
 
-/** Returns commands that run `count` consecutive batches of `size` seeds, starting at `from`. */
-export function seedBatches(name, from, count, size) {
+/** Returns commands that run `count` consecutive batches of `size` seeds, starting at `from`. `flags` add features. */
+export function seedBatches(name, from, count, size, flags = []) {
   return Array.from({ length: count }, (_, index) => {
-    const options = ["--from", String(from + index * size), "--seeds", String(size)];
+    const options = ["--from", String(from + index * size), "--seeds", String(size), ...flags];
     return {
       name: count === 1 ? name : `${name}, batch ${index + 1}`,
       args: simulatorArguments(options),

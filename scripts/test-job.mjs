@@ -103,8 +103,14 @@ function commandEvents(exit) {
 /** Returns what went wrong with the process beyond its failed tests, or null if nothing did. */
 function unreportedProblem(events, exit) {
   const isComplete = events.at(-1)?.kind === "end";
+  if (isComplete && events.length > 1 && events.slice(0, -1).every(isSkippedVariant))
+    return "all its tests are variants, so the gate runs none; keep one, and name the file *.long.test.ts";
   if (isComplete && (exit === 0 || events.some(({ kind }) => kind === "fail"))) return null;
   return exit === 0 ? "the process exited without finishing its tests" : `the process exited with ${exit}`;
+}
+
+function isSkippedVariant({ kind, detail }) {
+  return kind === "skip" && detail.includes("HOLDFAST_TEST_VARIANTS");
 }
 
 let countedMs = 0;

@@ -1,5 +1,5 @@
-# What `.ci/run` cannot test on Linux: the systems of most laptops.
-name: Systems
+# The gate, and what it cannot test on Linux: the systems of most laptops.
+name: CI
 on:
   push:
     branches: [main]
@@ -7,6 +7,11 @@ on:
 permissions:
   contents: read
 jobs:
+  gate:
+    uses: ./.github/workflows/check.yml
+    with:
+      command: .ci/run
+
   test:
     name: ${{ matrix.os }}, Node ${{ matrix.node }}
     strategy:

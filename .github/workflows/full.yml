@@ -1,4 +1,4 @@
-# Every night: the gate, and the tests that it only samples.
+# Every night: the parts of .ci/full, each as a job.
 name: Full
 on:
   schedule:
@@ -7,26 +7,22 @@ on:
 permissions:
   contents: read
 jobs:
-  test:
-    name: .ci/${{ matrix.script }}
+  list:
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: echo "parts=$(.ci/full --list | jq --raw-input . | jq --slurp --compact-output .)" >> "$GITHUB_OUTPUT"
+  part:
+    name: ${{ matrix.part }}
+    needs: list
     strategy:
       fail-fast: false
       matrix:
-        script: [run, full]
-    runs-on: ubuntu-latest
-    timeout-minutes: 350
-    container:
-      # The scripts install Debian's packages. Some tests mount file systems or leave the network, and
-      # others wait for orphaned processes to disappear.
-      image: node:20-bookworm
-      options: --privileged --init
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0
-      - uses: actions/setup-go@v5
-        with:
-          go-version-file: test/interop/go/go.mod
-          cache: false
-      - run: git config --system --add safe.directory "*"
-      - run: .ci/${{ matrix.script }}
+        part: ${{ fromJSON(needs.list.outputs.parts) }}
+    uses: ./.github/workflows/check.yml
+    with:
+      command: .ci/full ${{ matrix.part }}

@@ -13,6 +13,11 @@ env:
   # The executables, images and runtime jars contain this Node.
   NODE_VERSION: "26.15.1"
 jobs:
+  gate:
+    uses: ./.github/workflows/check.yml
+    with:
+      command: .ci/run
+
   packages:
     runs-on: ubuntu-latest
     timeout-minutes: 30
@@ -88,7 +93,7 @@ jobs:
 
   draft:
     if: github.ref_type == 'tag'
-    needs: [packages, platforms]
+    needs: [gate, packages, platforms]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:

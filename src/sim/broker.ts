@@ -105,7 +105,7 @@ function brokerProperties(scenario: Scenario): Record<string, string> {
     ...(scenario.isStrict ? { "holdfast.strict": "true" } : {}),
     ...(scenario.setsTimeouts ? timeoutProperties(scenario) : {}),
     // The checkers compare replicas batch by batch, so compaction is simulated separately in
-    // test/sim/compaction.test.ts.
+    // test/sim/compaction.slow.test.ts.
     "log.cleaner.enable": "false",
     "replica.fetch.max.bytes": String(scenario.fetchBytes),
     "metadata.log.max.record.bytes.between.snapshots": String(scenario.snapshotBytes),

@@ -9,7 +9,7 @@ import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { shoot } from "./pages.js";
 
 // Tests the console with the real schema registry at HOLDFAST_TEST_REGISTRY. The tests register
-// subjects with random names, and leave some of them behind. services.test.ts uses a mock instead.
+// subjects with random names, and leave some of them behind. services.long.test.ts uses a mock instead.
 
 const address = process.env.HOLDFAST_TEST_REGISTRY;
 const skip = address === undefined && "a schema registry is needed: set HOLDFAST_TEST_REGISTRY to its address";

@@ -100,7 +100,7 @@ async function playStory(): Promise<string> {
   await page.getByLabel("Your message").focus();
   for (const name of ["write", "break", "read", "kept"]) {
     await scene(page, name);
-    // stage.test.ts checks every scene. The site adds only the time controls.
+    // stage.long.test.ts checks every scene. The site adds only the time controls.
     if (name === "break") await checkLook(page, name, 390, "light");
     if (name === "kept") await checkLook(page, name, 1280, "dark");
     await page.keyboard.press("Enter");

@@ -32,8 +32,8 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   'import { test as base } from "vitest";': "test/package/first-hour.test.ts",
   "// jest.config.js": "test/package/first-hour.test.ts",
   'const { useHoldfast, useNamespace } = require("holdfast/jest");': "test/package/first-hour.test.ts",
-  "node scripts/release/executable.mjs dist/release": "test/package/executable.test.ts",
-  "holdfast --version": "test/package/executable.test.ts",
+  "node scripts/release/executable.mjs dist/release": "test/package/executable.long.test.ts",
+  "holdfast --version": "test/package/executable.long.test.ts",
   "node scripts/release/image.mjs dist/release": "test/package/image.test.ts",
   "docker run -d --name kafka -p 127.0.0.1:9092:9092 -v ./seed.json:/seed.json:ro \\": "test/package/image.test.ts",
   "docker compose --file examples/compose.yaml up --wait": "test/package/image.test.ts",
@@ -44,11 +44,11 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   "kafka-features.sh --bootstrap-server localhost:9092 upgrade --feature group.version=1":
     "test/interop/admin-tools.test.ts",
   "npx holdfast acl create --principal User:backup --operation cluster-action --on-cluster":
-    "test/e2e/backup-nodes.slow.test.ts",
-  "npx holdfast backup restore backups --id 1 --config server.properties": "test/e2e/backup-nodes.slow.test.ts",
+    "test/e2e/backup-nodes.long.test.ts",
+  "npx holdfast backup restore backups --id 1 --config server.properties": "test/e2e/backup-nodes.long.test.ts",
   "npx holdfast snapshot save bug.snapshot": "test/e2e/snapshot.slow.test.ts",
   "npx holdfast config alter broker/1 listener.name.clients.ssl.keystore.location=broker.pem":
-    "test/interop/both-engines-secured.test.ts",
+    "test/mixed/both-engines-secured.long.test.ts",
   'const report = await Holdfast.chaos({ input: "orders", output: "invoices", command: ["python", "app.py"] });':
     "test/chaos/python.test.ts",
   'const hold = await cluster.hold({ api: "OffsetCommit", topic: "orders", times: 1 });':

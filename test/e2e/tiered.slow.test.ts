@@ -10,7 +10,7 @@ import { read } from "../house/source.js";
 import { engine, leaderOf, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
 import { Archive, EAGER_TIERS, LIMIT_MS, TIERED_TOPIC } from "../support/tiered-storage.js";
 
-const skip = engine === "kafka" && "test/interop/tiered.test.ts has tiered storage on Apache Kafka";
+const skip = engine === "kafka" && "test/mixed/tiered.long.test.ts has tiered storage on Apache Kafka";
 let scratch = "";
 
 before(async () => {

@@ -9,7 +9,7 @@ import { unlessOnWindows } from "../support/windows.js";
 
 // Tests the errors that `engine: "kafka"` and `up --engine kafka` report if a prerequisite for
 // Apache Kafka is missing. A script acts as Java, so Java need not be installed. For tests that
-// start real clusters, see test/interop/embedded-kafka.test.ts.
+// start real clusters, see test/mixed/embedded-kafka.long.test.ts.
 
 interface Missing {
   readonly what: string;

@@ -11,7 +11,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Sample programs with Apache Kafka's client. The argument selects a variant; test/chaos/java.test.ts has the verdicts. */
+/** Sample programs with Apache Kafka's client. The argument selects a variant; test/chaos/java.long.test.ts has the verdicts. */
 public class Billing {
   public static void main(String[] args) {
     try {

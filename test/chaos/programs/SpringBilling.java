@@ -12,7 +12,7 @@ import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.support.serializer.ErrorHandlingDeserializer;
 
-/** Sample programs with Spring Boot. The argument selects a variant; test/chaos/spring.test.ts has the verdicts. */
+/** Sample programs with Spring Boot. The argument selects a variant; test/chaos/spring.long.test.ts has the verdicts. */
 @SpringBootApplication(proxyBeanMethods = false)
 public class SpringBilling {
   private static String variant;

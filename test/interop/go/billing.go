@@ -1,6 +1,6 @@
 package main
 
-// Sample programs for `holdfast chaos`. test/chaos/go.test.ts has the verdict on each variant.
+// Sample programs for `holdfast chaos`. test/chaos/go.long.test.ts has the verdict on each variant.
 
 import (
 	"bytes"

@@ -6,7 +6,7 @@ import { sample } from "../support/variants.js";
 
 // Plays every move of each chapter on simulated brokers, as the page does.
 
-/** Seeds to play. Seed 1 is covered by tab-stage.test.ts. */
+/** Seeds to play. Seed 1 is covered by tab-stage.long.test.ts. */
 const SEEDS = [2, 3, 4, 18];
 
 // All chapters use the same cluster, as on a page that stays open.

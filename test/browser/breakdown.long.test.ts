@@ -369,7 +369,7 @@ test("each tab of “What just happened” is at most two screens tall on a phon
   await page.waitForSelector("[data-scene=end]");
 });
 
-// test/sim/tab-stage.test.ts compares the page with the disks, and test/interop/ runs this tool.
+// test/sim/tab-stage.long.test.ts compares the page with the disks, and test/interop/ runs this tool.
 test("Kafka's DumpLogSegments finds the record in every replica that the page lists", {
   skip: unlessAllVariants,
 }, async () => {

@@ -61,7 +61,7 @@ test("the protocols lesson shows a killed consumer's partitions as unowned under
   await page.keyboard.press("Enter");
   await page.locator("[data-phase=shared]").waitFor();
   await page.keyboard.press("Enter");
-  // test/sim/tab-protocols.test.ts covers the takeover of the partitions, which happens after 45
+  // test/sim/tab-protocols.slow.test.ts covers the takeover of the partitions, which happens after 45
   // seconds.
   for (const protocol of ["classic", "consumer"])
     await page.locator(`[data-protocol=${protocol}] .is-orphan`).nth(1).waitFor();

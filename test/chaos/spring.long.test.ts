@@ -14,7 +14,7 @@ testSamples(
   },
   [
     { variant: "waits" },
-    { variant: "does-not-wait", bug: ["kill-after-commit", "lost", /Spring listener/] },
+    { variant: "does-not-wait", bug: ["kill-after-commit", "lost", /Spring listener/], isInGate: true },
     { variant: "poisoned", options: { patienceMs: 15_000 }, bug: ["poison", "stalled", /ErrorHandlingDeserializer/] },
   ],
 );

@@ -15,10 +15,9 @@ import { CommandLine } from "../support/command-line.js";
 import { KafkaTools } from "../support/java.js";
 import { allRecords } from "../support/records.js";
 import { repositoryRoot } from "../support/repository.js";
-import { unlessAllVariants } from "../support/variants.js";
 
 // directory-moves.txt has Apache Kafka's answers. To record them again:
-// HOLDFAST_RECORD=true npm test -- test/interop/directory-moves.test.ts --engine kafka
+// HOLDFAST_RECORD=true npm test -- test/interop/directory-moves.long.test.ts --engine kafka
 
 const RECORDED = join(repositoryRoot(), "test", "interop", "directory-moves.txt");
 const LIMIT_MS = 120_000;
@@ -184,7 +183,7 @@ test("topic reassign starts, throttles, cancels and completes moves between log 
   await broker.assertIntact();
 });
 
-const skip = engine === "kafka" ? "it starts both engines itself" : unlessAllVariants;
+const skip = engine === "kafka" && "it starts both engines itself";
 
 test("each engine completes a move that the other has begun", { skip }, async (context) => {
   const broker = await Broker.open(context, "holdfast");

@@ -4,7 +4,7 @@ import { Partition } from "../../src/core/replication/partition.js";
 import { PLANTED_BUGS, productionParts, runScenario, scenarioFor, scenarioFromSeed } from "../../src/sim/index.js";
 import { replaceMethod } from "../../src/sim/planted/plant.js";
 
-/** Number of seeds that should be enough to find each bug. planted-stories.test.ts has the rare bugs. */
+/** Number of seeds that should be enough to find each bug. planted-stories.slow.test.ts has the rare bugs. */
 const SEEDS = 20;
 /** Seeds to try first, because they found the bug last time. They only save time. */
 const LIKELY_SEEDS: Record<string, number> = {

@@ -13,7 +13,7 @@ testSamples(
     { variant: "plain" },
     { variant: "transactions", options: { transactionalInput: true } },
     { variant: "ignores-sends", bug: ["send-fails", "lost", /call get\(\) on the Future/] },
-    { variant: "acks-1", bug: ["leader-dies", "lost", /acks=1/] },
+    { variant: "acks-1", bug: ["leader-dies", "lost", /acks=1/], isInGate: true },
     { variant: "no-idempotence", bug: ["first-batch-fails", "reordered", /enable\.idempotence=true/] },
     {
       variant: "read-uncommitted",

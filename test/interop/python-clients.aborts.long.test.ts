@@ -6,11 +6,10 @@ import { promisify } from "node:util";
 import { makeTopic, startCluster } from "../support/cluster.js";
 import { repositoryRoot } from "../support/repository.js";
 import { pythonClients, pythonPath, pythonSkipReason } from "../support/tools.js";
-import { unlessAllVariants } from "../support/variants.js";
 
 // librdkafka keeps its epoch after it aborts because of a rejected batch, so its next batch skips sequence numbers.
 test("librdkafka: a rejected batch also fails the next transaction", {
-  skip: unlessAllVariants || pythonSkipReason(),
+  skip: pythonSkipReason(),
 }, async (context) => {
   const cluster = await startCluster({ brokers: 1 });
   context.after(() => cluster.stop());

@@ -7,12 +7,11 @@ import { reportText } from "../../src/cli/chaos/report-text.js";
 import { KAFKA_VERSION } from "../../src/cluster/engines/kafka.js";
 import type { ChaosOptions } from "../../src/embedded/chaos/options.js";
 import { Holdfast } from "../../src/embedded/holdfast.js";
-import { unlessAllVariants } from "../support/variants.js";
 import { JAVA, mavenClassPath, unlessJava } from "./java-programs.js";
 
 // Runs unmodified programs of the Apache Kafka project. Both stay alive after their work has failed.
 
-const skip = unlessAllVariants || unlessJava || (process.platform === "win32" && "it needs a POSIX shell");
+const skip = unlessJava || (process.platform === "win32" && "it needs a POSIX shell");
 const ARTIFACTS = ["kafka-streams-examples", "connect-mirror", "connect-runtime", "kafka-streams"];
 
 /** Runs a class with a properties file, in which the shell expands variables. Returns each scenario that did not pass. */

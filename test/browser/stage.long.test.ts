@@ -212,7 +212,7 @@ test("a slow-motion animation can be skipped", async () => {
   await scene(page, "break");
 });
 
-// test/sim/tab-chapters.test.ts plays every chapter on simulated brokers. The next tests play some of
+// test/sim/tab-chapters.slow.test.ts plays every chapter on simulated brokers. The next tests play some of
 // them on real processes, using the page's own buttons. They cover network partitions, broker restarts
 // and an unclean election; their variants add a lost folder, a consumer group, a share group, log compaction and a
 // crash during a transaction.

@@ -9,7 +9,7 @@ testSamples(
     { variant: "sarama" },
     { variant: "franz" },
     { variant: "sarama-default-acks", bug: ["leader-dies", "lost", /sarama\.WaitForAll/] },
-    { variant: "sarama-marks-first", bug: ["kill-after-commit", "lost", /MarkMessage/] },
+    { variant: "sarama-marks-first", bug: ["kill-after-commit", "lost", /MarkMessage/], isInGate: true },
     { variant: "franz-ignores-sends", bug: ["send-fails", "lost", /FirstErr/] },
   ],
 );

@@ -7,16 +7,13 @@ import { KafkaTools } from "../support/java.js";
 import { repositoryRoot } from "../support/repository.js";
 import { ScriptedStreamsMember, STREAMS_PROPERTIES } from "../support/scripted-streams-member.js";
 import { sendBatches } from "../support/share-tests.js";
-import { unlessAllVariants } from "../support/variants.js";
 
 // streams-groups-tool.txt contains commands of kafka-streams-groups.sh and their indented output,
 // first for a group with a member, then for one without.
 
 const TOOL = "org.apache.kafka.tools.streams.StreamsGroupCommand";
 
-test("every kafka-streams-groups.sh command prints the same output as it does against Apache Kafka", {
-  skip: unlessAllVariants,
-}, async (t) => {
+test("every kafka-streams-groups.sh command prints the same output as it does against Apache Kafka", async (t) => {
   const cluster = await startCluster({ brokers: 1, properties: STREAMS_PROPERTIES });
   t.after(() => cluster.stop());
   const tools = await KafkaTools.start();

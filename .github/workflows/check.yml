@@ -1,0 +1,32 @@
+# Runs one script of .ci/ for another workflow.
+name: Check
+on:
+  workflow_call:
+    inputs:
+      command:
+        type: string
+        required: true
+permissions:
+  contents: read
+jobs:
+  check:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    container:
+      # The scripts install Debian's packages. Some tests mount file systems, leave the network or run
+      # podman, and others wait for orphaned processes to disappear.
+      image: node:20-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The number of commits decides which long files run.
+          fetch-depth: 0
+          ref: ${{ github.event.pull_request.head.sha }}
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: test/interop/go/go.mod
+          cache: false
+      - uses: mamba-org/setup-micromamba@v2
+      - run: git config --system --add safe.directory "*"
+      - run: ${{ inputs.command }}

@@ -1,0 +1,138 @@
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { pathToFileURL } from "node:url";
+import { isAlive } from "../../src/cluster/process-identity.js";
+import { until } from "../support/cluster.js";
+import { read, root } from "./source.js";
+
+const skip = process.platform === "linux" ? false : "processes of a run are found through /proc, which only Linux has";
+
+/** Returns a program that runs the jobs and prints their summary, as `npm test` does. */
+function runner(jobs: readonly object[]): string[] {
+  const url = (name: string) => JSON.stringify(pathToFileURL(join(root, "scripts", name)));
+  const program = `
+    import { runQueue } from ${url("test-queue.mjs")};
+    import { printJob, printSummary } from ${url("test-summary.mjs")};
+    const lane = { atOnce: 1 };
+    const common = { suite: "x", timeoutMs: 60_000, repeat: "the command" };
+    const jobs = ${JSON.stringify(jobs)}.map((job) => ({ ...common, ...job, lane: job.lane && lane }));
+    printSummary(await runQueue(jobs, printJob));`;
+  return ["--input-type=module", "-e", program];
+}
+
+/** Runs test files with the given names and contents. Returns what the runner prints. */
+function outputOf(contents: Readonly<Record<string, string>>, settings: object = {}): string {
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-failures-"));
+  try {
+    const jobs = Object.entries(contents).map(([name, code]) => {
+      const file = join(folder, `${name}.mjs`);
+      writeFileSync(file, `import { after, test } from "node:test"; ${code}`);
+      return { name, files: [file], ...settings };
+    });
+    return execFileSync(process.execPath, runner(jobs), { encoding: "utf8" });
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+test("a run with hanging test files ends and reports each of them by name", () => {
+  // Both files hang. A passing second file would be unreliable, because it could exceed the time
+  // limit on a slow machine.
+  const hangs = 'test("hangs", () => new Promise((done) => setTimeout(done, 60000)));';
+  const output = outputOf({ first: hangs, second: hangs }, { timeoutMs: 1000 });
+  assert.match(output, /^FAILED: first\n +timed out after 1000 ms$/m);
+  assert.match(output, /^FAILED: second\n +timed out after 1000 ms$/m);
+});
+
+test("each way in which a test file can fail is counted, and explained after the summary", () => {
+  const output = outputOf({
+    passes: 'test("passes", () => {}); test("skips", { skip: "a reason" }, () => {});',
+    throws: 'test("fails", () => { console.log("a clue"); throw new Error("line 1\\nline 2"); });',
+    late: 'test("passes", () => void setTimeout(() => Promise.reject(new Error("too late"))));',
+    hook: 'after(() => { throw new Error("no cleanup"); }); test("passes", () => {});',
+    exits: 'test("exits", () => process.exit(0)); test("never runs", () => {});',
+    broken: 'throw new Error("cannot load");',
+  });
+  const [, failures] = output.split(/^x +3 passed, 5 failed, 1 skipped.*\n +skipped: skips: a reason$/m);
+  assert.ok(failures !== undefined, output);
+  assert.match(
+    failures,
+    /^FAILED: throws › fails\n +Error: line 1\n +line 2\n.*^ +a clue\nRepeat with: the command$/ms,
+  );
+  assert.match(failures, /^FAILED: late.*\n.*too late/m);
+  assert.match(failures, /^FAILED: hook.*\n.*no cleanup/m);
+  assert.match(failures, /^FAILED: exits\n +the process exited without finishing its tests$/m);
+  assert.match(failures, /^FAILED: broken\n +the process exited with 1\n.*Error: cannot load/ms);
+  assert.match(failures, /\n3 passed, 5 failed\n$/);
+});
+
+test("a lane runs one job at a time, the longest first, and a command counts as one test", () => {
+  const times: Record<string, number> = JSON.parse(read("scripts/test-times.json"));
+  const [longest] = Object.keys(times).sort((a, b) => times[b] - times[a]);
+  const jobs = [
+    { name: "short", lane: true, args: ["-e", "process.exit(3)"] },
+    { name: longest, lane: true, args: ["-e", ""] },
+  ];
+  const output = execFileSync(process.execPath, runner(jobs), { encoding: "utf8" });
+  const [first, second] = output.split("\n");
+  assert.ok(first.startsWith("ok") && first.endsWith(`${longest} (x)`), output);
+  assert.match(second, /^FAILED .* short \(x\)$/);
+  assert.match(output, /\n1 passed, 1 failed\n$/);
+});
+
+test("a file whose tests are all variants fails, because the gate would run none of them", () => {
+  const variant = 'test("variant", { skip: "a variant, which HOLDFAST_TEST_VARIANTS=all runs" }, () => {});';
+  const output = outputOf({ only: variant, mixed: `${variant} test("passes", () => {});` });
+  assert.match(output, /^FAILED: only\n +all its tests are variants/m);
+  assert.match(output, /\n1 passed, 1 failed\n$/);
+});
+
+for (const signal of ["SIGINT", "SIGTERM"] as const) {
+  test(`tests interrupted by ${signal} leave no processes or temporary files behind`, { skip }, async () => {
+    const folder = mkdtempSync(join(tmpdir(), "holdfast-interrupted-"));
+    try {
+      const temporary = join(folder, "tmp");
+      mkdirSync(temporary);
+      const file = join(folder, "busy.test.mjs");
+      // The test starts a program in a new session, so that signals sent to the tests do not reach
+      // the program.
+      writeFileSync(
+        file,
+        `import { spawn } from "node:child_process";
+        import { mkdtempSync, writeFileSync } from "node:fs";
+        import { tmpdir } from "node:os";
+        import { test } from "node:test";
+        test("is busy", () => new Promise(() => {
+          mkdtempSync(tmpdir() + "/left-");
+          const { pid } = spawn("sleep", ["1000"], { detached: true, stdio: "ignore" });
+          writeFileSync(${JSON.stringify(join(folder, "pid"))}, String(pid));
+          setInterval(() => {}, 1000);
+        }));`,
+      );
+      const env = { ...process.env, TMPDIR: temporary };
+      const child = spawn(process.execPath, runner([{ name: "busy", files: [file] }]), {
+        env,
+        stdio: ["ignore", "pipe", 2],
+      });
+      let output = "";
+      child.stdout?.on("data", (chunk: Buffer) => {
+        output += chunk.toString();
+      });
+      const closed = once(child, "close");
+      await until("the test is busy", 60_000, async () => readFileSync(join(folder, "pid"), "utf8") !== "");
+      const pid = Number(readFileSync(join(folder, "pid"), "utf8"));
+      child.kill(signal);
+      assert.deepEqual(await closed, [signal === "SIGINT" ? 130 : 143, null]);
+      assert.ok(!isAlive({ pid, started: "" }));
+      assert.deepEqual(readdirSync(temporary), []);
+      assert.doesNotMatch(output, /passed/);
+    } finally {
+      rmSync(folder, { recursive: true, force: true });
+    }
+  });
+}
