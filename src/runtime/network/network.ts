@@ -5,6 +5,7 @@ import type { ConnectionHandler, ListenHandler, Network, NetworkListener } from 
 import type { NodeLoop } from "../time/loop.js";
 import type { NodeTimers } from "../time/timers.js";
 import { Handshakes } from "./handshakes.js";
+import { HostNames } from "./host-names.js";
 import { ReceiveBuffers } from "./receive-buffers.js";
 import {
   acceptSocket,
@@ -43,6 +44,7 @@ export function networkSettings(config: NodeConfig): NetworkSettings {
 
 /** Implements the Network port with Node's TCP sockets. */
 export class NodeNetwork implements Network {
+  readonly hostNames: HostNames = new HostNames();
   private readonly loop: NodeLoop;
   private readonly timers: NodeTimers;
   private readonly buffers = new ReceiveBuffers();
@@ -62,7 +64,13 @@ export class NodeNetwork implements Network {
 
   connect(host: string, port: number, handler: ConnectionHandler, tls?: string): SocketConnection {
     const options = tls === undefined ? null : this.contexts.client(tls);
-    const target = { host, port, timeoutMs: this.settings.connectTimeoutMs, tls: options };
+    const target = {
+      host,
+      port,
+      timeoutMs: this.settings.connectTimeoutMs,
+      tls: options,
+      lookup: this.hostNames.lookup,
+    };
     return connectSocket(this.loop, this.timers, this.buffers, target, handler);
   }
 

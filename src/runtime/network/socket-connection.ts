@@ -1,4 +1,4 @@
-import { connect, isIP, Socket } from "node:net";
+import { connect, isIP, type LookupFunction, Socket } from "node:net";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import {
   type Connection,
@@ -128,12 +128,13 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     if (this.isEnding) this.socket.destroySoon();
   }
 
-  connectTo({ host, port, timeoutMs, tls }: ConnectTarget, timers: Timers): void {
+  connectTo({ host, port, timeoutMs, tls, lookup }: ConnectTarget, timers: Timers): void {
     this.remoteAddress = host;
     this.remotePort = port;
     const options = {
       host,
       port,
+      lookup,
       noDelay: true,
       keepAlive: true,
       keepAliveInitialDelay: KEEP_ALIVE_MS,
@@ -275,6 +276,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
 
 /** Address and options of an outgoing connection. */
 export interface ConnectTarget {
+  readonly lookup: LookupFunction;
   readonly host: string;
   readonly port: number;
   readonly timeoutMs: number;

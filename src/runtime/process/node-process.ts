@@ -210,6 +210,7 @@ export class NodeProcess {
     timers.schedule(STOP_LIMIT_MS, {
       onTimer: () => this.fail(`The controlled shutdown took longer than ${STOP_LIMIT_MS} ms.`, ExitCode.failure),
     });
+    this.ports.network.hostNames.freeze();
     this.node.shutdown();
   }
 

@@ -16,6 +16,7 @@ import { NodeSecrets } from "./secrets.js";
 export interface NodePorts extends Ports {
   readonly timers: NodeTimers;
   readonly loop: NodeLoop;
+  readonly network: NodeNetwork;
   readonly compression: NodeCompression;
   readonly logger: NodeLogger;
   readonly logSink: LogSink;
