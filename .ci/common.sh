@@ -61,7 +61,8 @@ step() {
 set_up() {
   need javac openjdk-17-jdk-headless || echo "no Java: the interop suite will fail"
   need chromium chromium || echo "no Chromium: the browser suite will fail"
-  { need bwrap bubblewrap && need umoci umoci; } || echo "no bubblewrap or umoci: the image's tests will fail"
+  { need runc runc && need /usr/lib/podman/netavark netavark && need /usr/lib/podman/aardvark-dns aardvark-dns &&
+    need iptables iptables && need podman podman; } || echo "no podman: the image's tests will fail"
   need kcat kcat || echo "no kcat: its part of the interop suite will fail"
   python3 -m pip --version > /dev/null 2>&1 || need pip3 python3-pip || echo "no pip: Python's clients will be missing"
   python3 -m ensurepip --version > /dev/null 2>&1 || need ensurepip python3-venv || echo "no venv: the tests of the wheel will fail"

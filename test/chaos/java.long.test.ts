@@ -1,13 +1,14 @@
+import { join } from "node:path";
 import { KAFKA_VERSION } from "../../src/cluster/engines/kafka.js";
-import { javaCommand, mavenClassPath, unlessJava } from "./java-programs.js";
-import { testSamples } from "./samples.js";
+import { javaCommand, mavenClassPath, unlessJava } from "../support/java-programs.js";
+import { PROGRAMS, testSamples } from "./samples.js";
 
 testSamples(
   "Java",
   unlessJava,
   async (variant) => {
     const jars = await mavenClassPath(`org.apache.kafka:kafka-clients:${KAFKA_VERSION}`);
-    return { command: [...(await javaCommand("Billing.java", "Billing", jars)), variant] };
+    return { command: [...(await javaCommand(join(PROGRAMS, "Billing.java"), "Billing", jars)), variant] };
   },
   [
     { variant: "plain" },

@@ -7,7 +7,7 @@ import { reportText } from "../../src/cli/chaos/report-text.js";
 import { KAFKA_VERSION } from "../../src/cluster/engines/kafka.js";
 import type { ChaosOptions } from "../../src/embedded/chaos/options.js";
 import { Holdfast } from "../../src/embedded/holdfast.js";
-import { JAVA, mavenClassPath, unlessJava } from "./java-programs.js";
+import { JAVA, mavenClassPath, unlessJava } from "../support/java-programs.js";
 
 // Runs unmodified programs of the Apache Kafka project. Both stay alive after their work has failed.
 

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { KAFKA_VERSION } from "../../src/cluster/engines/kafka.js";
+import { javaCommand, mavenClassPath, unlessJava } from "../support/java-programs.js";
 import { pythonClients, pythonPath, pythonSkipReason } from "../support/tools.js";
-import { javaCommand, mavenClassPath, unlessJava } from "./java-programs.js";
 import { PROGRAMS, testSamples } from "./samples.js";
 
 const READ_COMMITTED = { transactionalInput: true, seedFile: join(PROGRAMS, "read-committed.json") };
@@ -31,7 +31,7 @@ testSamples(
   unlessJava,
   async (variant) => {
     const jars = await mavenClassPath(`org.apache.kafka:kafka-clients:${KAFKA_VERSION}`);
-    return { command: [...(await javaCommand("Worker.java", "Worker", jars)), variant] };
+    return { command: [...(await javaCommand(join(PROGRAMS, "Worker.java"), "Worker", jars)), variant] };
   },
   [{ variant: "implicit" }, { variant: "does-not-wait", bug: ["kill-after-commit", "lost", /before the next poll/] }],
 );

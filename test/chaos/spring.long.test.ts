@@ -1,5 +1,6 @@
-import { javaCommand, mavenClassPath, unlessJava } from "./java-programs.js";
-import { testSamples } from "./samples.js";
+import { join } from "node:path";
+import { javaCommand, mavenClassPath, unlessJava } from "../support/java-programs.js";
+import { PROGRAMS, testSamples } from "./samples.js";
 
 testSamples(
   "Spring Kafka",
@@ -10,7 +11,9 @@ testSamples(
       "org.springframework.boot:spring-boot-starter:3.5.6",
       "org.springframework.kafka:spring-kafka:3.3.10",
     );
-    return { command: [...(await javaCommand("SpringBilling.java", "billing.SpringBilling", jars)), variant] };
+    return {
+      command: [...(await javaCommand(join(PROGRAMS, "SpringBilling.java"), "billing.SpringBilling", jars)), variant],
+    };
   },
   [
     { variant: "waits" },

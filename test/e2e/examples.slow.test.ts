@@ -34,9 +34,9 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   'const { useHoldfast, useNamespace } = require("holdfast/jest");': "test/package/first-hour.test.ts",
   "node scripts/release/executable.mjs dist/release": "test/package/executable.long.test.ts",
   "holdfast --version": "test/package/executable.long.test.ts",
-  "node scripts/release/image.mjs dist/release": "test/package/image.test.ts",
-  "docker run -d --name kafka -p 127.0.0.1:9092:9092 -v ./seed.json:/seed.json:ro \\": "test/package/image.test.ts",
-  "docker compose --file examples/compose.yaml up --wait": "test/package/image.test.ts",
+  "node scripts/release/image.mjs dist/release": "test/image/node.test.ts",
+  "docker run -d --name kafka -p 127.0.0.1:9092:9092 -v ./seed.json:/seed.json:ro \\": "test/image/node.test.ts",
+  "docker compose --file examples/compose.yaml up --wait": "test/image/compose.long.test.ts",
   "export const mistake: Chapter = {": "test/house/docs.test.ts",
   "node scripts/run.mjs build": "it consists of this project's own build and tests",
   "kafka-features.sh --bootstrap-server localhost:9092 upgrade --feature transaction.version=2":

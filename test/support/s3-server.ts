@@ -1,15 +1,13 @@
-import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseS3Location } from "../../src/cluster/backup/s3-location.js";
-import { runProgram } from "../../src/cluster/engines/kafka.js";
 import { S3Client } from "../../src/runtime/tiers/s3-client.js";
 import { until } from "./cluster.js";
 import { freePorts } from "./node-group.js";
-import { CACHE, createOnce } from "./tools.js";
+import { condaPackage } from "./tools.js";
 
 const VERSION = "4.18";
 export const S3_KEYS = { accessKeyId: "test-key", secretAccessKey: "test-secret" };
@@ -26,11 +24,7 @@ export interface S3Server {
 
 /** Installs SeaweedFS from conda-forge, and starts it on the loopback address with one empty bucket. */
 export async function startS3Server(): Promise<S3Server> {
-  const installed = await createOnce(join(CACHE, `seaweedfs-${VERSION}`), async (folder) => {
-    const args = ["create", "-q", "-y", "-p", join(folder, "env"), "-c", "conda-forge", `seaweedfs=${VERSION}`];
-    const { code, output } = await runProgram("micromamba", args);
-    assert.equal(code, 0, output);
-  });
+  const installed = await condaPackage("seaweedfs", VERSION);
   const directory = await mkdtemp(join(tmpdir(), "holdfast-s3-"));
   const credentials = [{ accessKey: S3_KEYS.accessKeyId, secretKey: S3_KEYS.secretAccessKey }];
   const identities = [{ name: "test", credentials, actions: ["Admin", "Read", "List", "Write"] }];
@@ -46,7 +40,7 @@ export async function startS3Server(): Promise<S3Server> {
       `-${part}.port.grpc=${grpcPorts[index]}`,
     ]),
   ];
-  const child = spawn(join(installed, "env", "bin", "weed"), args, { cwd: directory, env: {}, stdio: "ignore" });
+  const child = spawn(join(installed, "bin", "weed"), args, { cwd: directory, env: {}, stdio: "ignore" });
   const ended = once(child, "exit");
   const stop = async (): Promise<void> => {
     child.kill("SIGKILL");

@@ -21,8 +21,12 @@ async function run(command: string, args: readonly string[]): Promise<void> {
  * Returns a folder with the Kafka clients in test/interop/python/requirements.txt, for Python's
  * module path.
  */
-export async function pythonClients(): Promise<string> {
-  const requirements = join(repositoryRoot(), "test", "interop", "python", "requirements.txt");
+export function pythonClients(): Promise<string> {
+  return pythonPackages(join(repositoryRoot(), "test", "interop", "python", "requirements.txt"));
+}
+
+/** Returns a folder with the packages that the file `requirements` lists. */
+export async function pythonPackages(requirements: string): Promise<string> {
   const { output: version } = await runProgram("python3", ["--version"]);
   const state = createHash("sha256").update(readFileSync(requirements)).update(version).digest("hex").slice(0, 12);
   return createOnce(join(CACHE, `python-${state}`), (folder) =>
@@ -47,9 +51,8 @@ export function toolSkipReason(tool: string, probe: string): string | false {
   return process.env.CI !== "true" && spawnSync(tool, [probe]).status !== 0 && `${tool} is not on the PATH`;
 }
 
-/** Returns the path of the program in test/interop/go, built with the modules in its go.sum. */
-export async function goProgram(): Promise<string> {
-  const source = join(repositoryRoot(), "test", "interop", "go");
+/** Returns the path of the program in the folder `source`, built with the modules in its go.sum. */
+export async function goProgram(source = join(repositoryRoot(), "test", "interop", "go")): Promise<string> {
   const { output: version } = await runProgram("go", ["version"]);
   const hash = createHash("sha256").update(version);
   for (const name of readdirSync(source).sort()) hash.update(readFileSync(join(source, name)));
@@ -64,6 +67,14 @@ export function npmPackage(spec: string): Promise<string> {
   return createOnce(join(CACHE, `npm-${spec.replace(/[^\w.]+/g, "-")}`), (folder) =>
     run("npm", ["install", "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund", spec]),
   );
+}
+
+/** Returns the prefix in which a package of conda-forge is installed. */
+export async function condaPackage(name: string, version: string): Promise<string> {
+  const installed = await createOnce(join(CACHE, `${name}-${version}`), (folder) =>
+    run("micromamba", ["create", "-q", "-y", "-p", join(folder, "env"), "-c", "conda-forge", `${name}=${version}`]),
+  );
+  return join(installed, "env");
 }
 
 export function pythonPath(folder: string): Record<string, string> {

@@ -1,5 +1,5 @@
-// What the Kafka modules of Testcontainers do to a container: their variables, and the steps of the
-// script that they copy into it.
+// The variables and start scripts of the Testcontainers modules that testcontainers.long.test.ts does
+// not run: .NET's, and Node's with a SASL listener.
 
 export interface KafkaModule {
   readonly name: string;
@@ -7,16 +7,14 @@ export interface KafkaModule {
   readonly steps: readonly string[];
   /** Port of the listener for clients. */
   readonly port: number;
-  /** The log line that the module waits for, or the ports. */
-  readonly waitsFor: string | readonly number[];
+  /** The log line that the module waits for. */
+  readonly waitsFor: string;
   /** A SCRAM user that the steps create. */
   readonly user?: string;
 }
 
 const SCRIPTS = "/etc/confluent/docker";
 const CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qk";
-const RUNNING = "Transitioning from RECOVERY to RUNNING";
-const STARTED = "[KafkaServer id=1] started";
 
 const COMMON = {
   KAFKA_LISTENERS: "PLAINTEXT://0.0.0.0:9093,BROKER://0.0.0.0:9092",
@@ -49,24 +47,9 @@ const START_ZOOKEEPER = [
   "echo clientPort=2181 > zookeeper.properties",
   "zookeeper-server-start zookeeper.properties &",
 ];
-const LAUNCH = [`. ${SCRIPTS}/bash-config`, `${SCRIPTS}/configure`, `${SCRIPTS}/launch`];
 const RUN = [`echo > ${SCRIPTS}/ensure`, `${SCRIPTS}/run`];
 
-export const KAFKA_MODULES: readonly KafkaModule[] = [
-  {
-    name: "Go",
-    variables: { ...KRAFT, KAFKA_REST_BOOTSTRAP_SERVERS: KRAFT.KAFKA_LISTENERS },
-    steps: [advertise(9093, "kafka:9092"), ...format("$(kafka-storage random-uuid)"), ...LAUNCH],
-    port: 9093,
-    waitsFor: RUNNING,
-  },
-  {
-    name: "Node",
-    variables: { ...ZOOKEEPER, KAFKA_CONFLUENT_SUPPORT_METRICS_ENABLE: "false" },
-    steps: [advertise(9093, "kafka:9092"), ...START_ZOOKEEPER, ...RUN],
-    port: 9093,
-    waitsFor: [9093, 2181],
-  },
+export const REPLAYED_MODULES: readonly KafkaModule[] = [
   {
     name: "Node, with KRaft and a user",
     variables: { ...KRAFT, CLUSTER_ID },
@@ -76,35 +59,14 @@ export const KAFKA_MODULES: readonly KafkaModule[] = [
       ...RUN,
     ],
     port: 9093,
-    waitsFor: [9093],
-    user: "shop",
-  },
-  {
-    name: "Java",
-    variables: { ...KRAFT, CLUSTER_ID, KAFKA_LISTENERS: "PLAINTEXT://:9092,BROKER://:9093,CONTROLLER://:9094" },
-    steps: [advertise(9092, "kafka:9093"), "/etc/kafka/docker/run"],
-    port: 9092,
-    waitsFor: RUNNING,
-  },
-  {
-    name: "Python",
-    variables: ZOOKEEPER,
-    steps: [...START_ZOOKEEPER, advertise(9093, "$(hostname -i):9092"), ...LAUNCH],
-    port: 9093,
-    waitsFor: STARTED,
-  },
-  {
-    name: "Python, with KRaft",
-    variables: { ...KRAFT, CLUSTER_ID },
-    steps: [...format(CLUSTER_ID), advertise(9093, "$(hostname -i | cut -d' ' -f1):9092"), ...LAUNCH],
-    port: 9093,
     waitsFor: "Kafka Server started",
+    user: "shop",
   },
   {
     name: ".NET",
     variables: { ...ZOOKEEPER, KAFKA_LISTENERS: "PLAINTEXT://0.0.0.0:9092,BROKER://0.0.0.0:9093" },
-    steps: [...START_ZOOKEEPER, advertise(9092, "127.0.0.10:9093"), ...RUN],
+    steps: [...START_ZOOKEEPER, advertise(9092, "kafka:9093"), ...RUN],
     port: 9092,
-    waitsFor: STARTED,
+    waitsFor: "[KafkaServer id=1] started",
   },
 ];

@@ -2,9 +2,8 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { copyWithMaven, runProgram } from "../../src/cluster/engines/kafka.js";
-import { repositoryRoot } from "../support/repository.js";
-import { CACHE, createOnce, toolSkipReason } from "../support/tools.js";
-import { PROGRAMS } from "./samples.js";
+import { repositoryRoot } from "./repository.js";
+import { CACHE, createOnce, toolSkipReason } from "./tools.js";
 
 /** The `java` command, with flags for short runs. */
 export const JAVA = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"];
@@ -18,9 +17,8 @@ export async function mavenClassPath(...artifacts: string[]): Promise<string> {
   return join(await createOnce(target, (folder) => copyWithMaven(coordinates, folder)), "*");
 }
 
-/** Compiles a source in test/chaos/programs, and returns the command that runs a class. */
-export async function javaCommand(source: string, className: string, jars: string): Promise<string[]> {
-  const path = join(PROGRAMS, source);
+/** Compiles a source file, and returns the command that runs a class. */
+export async function javaCommand(path: string, className: string, jars: string): Promise<string[]> {
   const target = join(repositoryRoot(), "dist", `java-${hashOf(readFileSync(path, "utf8"))}`);
   const classes = await createOnce(target, async (folder) => {
     const { code, output } = await runProgram("javac", ["-proc:none", "-cp", jars, "-d", folder, path]);

@@ -1,0 +1,61 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { root } from "../package/newcomer.js";
+import { condaPackage, toolSkipReason } from "../support/tools.js";
+import { sampleSize } from "../support/variants.js";
+import { Podman, unlessPodman } from "./podman.js";
+
+const SERVICES = ["kafka-1", "kafka-2", "kafka-3"];
+const containerOf = (service: string): string => `holdfast-${service}-1`;
+
+describe("the compose file", { skip: unlessPodman || toolSkipReason("micromamba", "--version") }, () => {
+  const podman = new Podman();
+
+  async function compose(...args: string[]): Promise<string> {
+    const program = join(await condaPackage("docker-compose", "5.5.1"), "bin", "docker-compose");
+    return podman.run([program, "-f", join(root, "examples", "compose.yaml"), "-f", "seeded.json", ...args]).output();
+  }
+
+  async function up(): Promise<void> {
+    await compose("up", "--detach");
+    for (const service of SERVICES) await podman.untilHealthy(containerOf(service));
+  }
+
+  /** Runs a command outside the containers, through the published ports. */
+  function holdfast(line: string): Promise<string> {
+    const env = { KAFKA_BROKERS: "localhost:9092,localhost:9093,localhost:9094" };
+    return podman.run([process.execPath, join(root, "bin", "holdfast.js"), ...line.split(" ")], env).output();
+  }
+
+  test("three nodes seed once, keep their records through a kill and restarts, and stop by themselves", async () => {
+    const seed = { topics: [{ name: "customers", records: ["seeded"] }] };
+    const seeded = {
+      environment: { HOLDFAST_SEED_FILE: "/seed.json" },
+      volumes: [`${join(podman.folder, "seed.json")}:/seed.json:ro`],
+    };
+    const services = Object.fromEntries(SERVICES.map((name) => [name, seeded]));
+    writeFileSync(join(podman.folder, "seed.json"), JSON.stringify(seed));
+    writeFileSync(join(podman.folder, "seeded.json"), JSON.stringify({ services }));
+    await up();
+    await podman.assertServesClients("localhost:9093");
+
+    await compose("kill", "kafka-1");
+    await holdfast("produce customers without-1");
+    const expected = ["seeded", "without-1"];
+    await up();
+    for (let round = 0; round < sampleSize(1, 10); round++) {
+      await holdfast(`produce customers round-${round}`);
+      expected.push(`round-${round}`);
+      await compose("stop");
+      // After its grace period, a container is killed and has the exit code 137.
+      const codes = await podman.command("inspect", "--format={{.State.ExitCode}}", ...SERVICES.map(containerOf));
+      assert.equal(codes, "0\n0\n0\n", await compose("logs", "--tail=15"));
+      await compose("down");
+      await up();
+    }
+    const output = await podman.shell(containerOf("kafka-1"), "holdfast consume customers --from-beginning");
+    assert.deepEqual(output.trim().split("\n"), expected);
+  });
+});
