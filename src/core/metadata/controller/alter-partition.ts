@@ -1,8 +1,10 @@
+import { DIRECTORY_LOST } from "../../base/uuid.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { AlterPartitionRequest, AlterPartitionResponse } from "../../protocol/messages/56-alter-partition.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERED, RECOVERING } from "../image.js";
-import { mergePartitionChange, NO_LEADER_CHANGE } from "../partition.js";
+import { directoryOf, mergePartitionChange, NO_LEADER_CHANGE } from "../partition.js";
+import { hasOnlineDirectory } from "../registration.js";
 import { brokerEpochError } from "./broker-registration.js";
 import { effectiveMinIsr, isUncleanElectionEnabled, leaderPredicate } from "./elections.js";
 import type { HandlerScope } from "./handler.js";
@@ -133,6 +135,15 @@ function validate(
     if (!scope.state.isActive(member.brokerId)) return ErrorCode.INELIGIBLE_REPLICA;
     const epoch = scope.state.brokers.get(member.brokerId)?.epoch;
     if (member.brokerEpoch !== -1 && member.brokerEpoch !== epoch) return ErrorCode.INELIGIBLE_REPLICA;
+    // The last fetch of a replica may reach the leader after its directory has failed.
+    if (!partition.isr.includes(member.brokerId) && isInFailedDirectory(scope, partition, member.brokerId))
+      return ErrorCode.INELIGIBLE_REPLICA;
   }
   return ErrorCode.NONE;
+}
+
+function isInFailedDirectory({ state }: HandlerScope, partition: PartitionImage, brokerId: number): boolean {
+  const broker = state.brokers.get(brokerId);
+  const directory = directoryOf(partition, brokerId);
+  return broker !== undefined && directory !== DIRECTORY_LOST && !hasOnlineDirectory(broker, directory);
 }

@@ -294,6 +294,8 @@ test("a replica in an offline directory loses leadership, but its broker stays u
   assert.equal(cluster.partition("t", 1).directories[0], logDirs[1]);
 
   assert.equal(cluster.heartbeat(1, { offlineLogDirs: [logDirs[0]] }).isFenced, false);
+  const readmission = cluster.alterPartition("t", 0, [2, 3, 1]);
+  assert.equal(readmission.errorCode, ErrorCode.INELIGIBLE_REPLICA, "a late fetch must not bring the replica back");
   assert.equal(cluster.describe("t", 0), "2 | isr 2,3 | elr - | last -");
   assert.equal(cluster.describe("t", 1), "1 | isr 1,2,3 | elr - | last -");
   assert.deepEqual(cluster.image.cluster.brokers.get(1)?.directories, [logDirs[1]]);
