@@ -17,6 +17,13 @@ groups:
         annotations:
           summary: "Broker {{ $labels.node_id }} is not in the cluster."
           runbook: docs/guide/three-machines.md#brokermissing
+      - alert: LeaderUnreachable
+        expr: max by (cause, node_id) (holdfast_health{job="holdfast", cause="leader-unreachable"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Other brokers cannot connect to broker {{ $labels.node_id }}."
+          runbook: docs/guide/three-machines.md#leaderunreachable
       - alert: NodeCutOff
         expr: holdfast_health{job="holdfast", cause="cut-off"} > 0
         for: 1m

@@ -139,8 +139,8 @@ async function fencedBrokers(admin: Admin): Promise<(BrokerAddress & { isCertain
   );
   return [...new Map(fenced.flat().map((broker) => [broker.id, broker])).values()].map((broker) => ({
     ...broker,
-    // An isolated broker may return outdated metadata, so only all responses together are proof.
-    isCertain: fenced.every((brokers) => brokers.some(({ id }) => id === broker.id)),
+    // An isolated broker may return outdated metadata, so half of the responses must agree.
+    isCertain: fenced.filter((brokers) => brokers.some(({ id }) => id === broker.id)).length * 2 >= fenced.length,
   }));
 }
 

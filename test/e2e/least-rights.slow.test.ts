@@ -52,6 +52,8 @@ test("`status` says what a user without rights cannot see, and reports a healthy
     [healthy, hasController, controller, missingRights],
     [true, true, null, ["Describe on the cluster"]],
   );
+  assert.equal((await target.run("status --check")).code, 1, "a check that sees nothing must not pass");
+  assert.equal((await target.run("status --check --ignore missing-rights")).code, 0);
 });
 
 test("`produce` names the missing right for a new topic, and for one topic if it may write to another", async () => {

@@ -24,6 +24,13 @@ const client = (clientId: string) =>
     retry: { retries: 100, maxRetryTime: 500 },
   });
 
+test("a temporary cluster passes `status --check`", async () => {
+  assert.doesNotMatch(
+    await cli.out("status", "--check", "--bootstrap-server", cluster.bootstrapServers),
+    /not-durable/,
+  );
+});
+
 test("`status --clients` lists the risky settings of clients while they are connected", async (context) => {
   await cluster.produce("orders", ["from the embedded API, which is not listed"]);
   assert.deepEqual(await report(), { clients: [], unreportedBrokers: [] });

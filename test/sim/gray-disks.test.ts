@@ -169,6 +169,22 @@ test("if only the writes of all brokers hang, no partition moves, although the c
   assert.deepEqual(cluster.epochs, before, cluster.transcript());
 });
 
+for (const [kind, ms] of [
+  ["hangs", HANG],
+  ["is slow", 1500],
+] as const)
+  test(`if one partition's folder ${kind} on every broker, at most one steps aside, and the others serve`, () => {
+    const cluster = new BusyCluster();
+    for (const id of cluster.ids) cluster.delay(id, ["write", "sync"], ms, "/data/t1-0");
+    cluster.work(8000);
+    for (let second = 8; second < 28; second++) {
+      cluster.work(1000);
+      for (const { isr } of cluster.states.slice(1)) assert.ok(isr.length >= 2, cluster.transcript());
+      for (const name of ["t2", "t3"])
+        assert.ok(cluster.nowMs - (cluster.acknowledgedMs.get(name) ?? 0) < 2000, cluster.transcript());
+    }
+  });
+
 test("a disk that stalls for two seconds moves nothing", () => {
   const cluster = new BusyCluster();
   const before = cluster.epochs;

@@ -56,11 +56,51 @@ test("a fenced broker that still reaches clients says that it is cut off, and bl
   assert.notEqual(cluster.produce(10), "NONE");
   cluster.run(15_000);
   assert.deepEqual(names(cluster.node(2).health?.findings() ?? []), ["cut-off 2"]);
+  assert.deepEqual(
+    cluster.ids.map((id) => cluster.node(id).unreadiness),
+    [null, "cut-off", null],
+  );
   const { findings } = await cluster.admin(clusterStatus);
   assert.ok(names(findings).includes("cut-off 2"), names(findings).join());
   assert.deepEqual([...new Set(findings.flatMap(({ node }) => node ?? []))], [2]);
   for (const heal of heals) heal();
   cluster.run(20_000);
+  await expectFindings(cluster, []);
+});
+
+test("followers name a leader to which they cannot connect, although it reaches the controller", async () => {
+  const properties = { "broker.session.timeout.ms": "600000", "replica.lag.time.max.ms": "600000" };
+  const cluster = new OperatedCluster({ nodes: 4, controllers: 1, properties }).open();
+  const heals = [3, 4].map((follower) => cluster.cut(follower, 2));
+  cluster.run(20_000);
+  assert.match(await expectFindings(cluster, ["leader-unreachable 2"]), /^Broker 3 cannot connect to broker 2 at /);
+  for (const heal of heals) heal();
+  cluster.run(20_000);
+  await expectFindings(cluster, []);
+});
+
+test("an unclean election is reported beyond a restart of the controller, but not again after its time", async () => {
+  const cluster = new OperatedCluster({
+    nodes: 3,
+    controllers: 1,
+    properties: { "holdfast.health.event.ms": "60000" },
+  });
+  cluster.open([2, 3], { "min.insync.replicas": "1", "unclean.leader.election.enable": "true" });
+  const restart = (id: number): void => {
+    cluster.shutdown(id);
+    cluster.start(id);
+    cluster.run(10_000);
+  };
+  cluster.shutdown(3);
+  cluster.shutdown(2);
+  cluster.start(3);
+  cluster.run(15_000);
+  cluster.start(2);
+  cluster.untilInSync();
+  restart(1);
+  await expectFindings(cluster, ["unclean-election"]);
+  cluster.run(60_000);
+  restart(3);
   await expectFindings(cluster, []);
 });
 
@@ -102,6 +142,15 @@ for (const [cause, extraUs] of [
     await expectFindings(cluster, []);
     assert.deepEqual([cluster.node(2).unreadiness, cluster.stopObstacles(1)], [null, ""]);
   });
+
+test("a broker without replicas is missing, although its hung disk keeps it from learning that it is fenced", async () => {
+  const cluster = new OperatedCluster({ properties: DURABLE }).open([2, 3]);
+  const untilUs = (cluster.nowMs + 40_000) * 1000;
+  cluster.disk(1).behaviour.gray = { operations: ["write"], directory: "", extraUs: Number.POSITIVE_INFINITY, untilUs };
+  cluster.configure("topic", "retention.ms", "86400000");
+  cluster.run(12_000);
+  await expectFindings(cluster, ["broker-missing 1", "disk-hung 1"]);
+});
 
 test("a hung disk is a problem even if its node cannot step aside", async () => {
   const cluster = new OperatedCluster({ nodes: 1, properties: DURABLE }).open();

@@ -17,6 +17,8 @@ interface StatusOptions extends ClusterChoice {
 }
 
 const WAIT_SECONDS = 600;
+/** What `--ignore` accepts besides the causes of findings. */
+const MISSING_RIGHTS = "missing-rights";
 
 export function define(): Command {
   const command = new Command("status")
@@ -66,7 +68,8 @@ export function define(): Command {
       const failing = status.findings.filter(
         ({ level, cause }) => level !== "notice" && !options.ignore.includes(cause),
       );
-      if (options.check && failing.length > 0) process.exitCode = ExitCode.failure;
+      const isBlind = status.missingRights.length > 0 && !options.ignore.includes(MISSING_RIGHTS);
+      if (options.check && (failing.length > 0 || isBlind)) process.exitCode = ExitCode.failure;
       if (options.json) return output.printJson(status);
       output.print(printable(status.health));
       if (options.wait) output.print("You can stop one node.");
@@ -77,7 +80,9 @@ export function define(): Command {
       if (status.offline.length + status.damaged.length > 0)
         output.print(withCommandPrefix("`holdfast recover` shows what each replica has, and what can be done."));
       for (const right of status.missingRights)
-        output.print(`The quorum and damaged replicas are not shown, because this user lacks ${right}.`);
+        output.print(
+          `The quorum and the brokers' own findings are not shown, because this user lacks ${right}. [${MISSING_RIGHTS}]`,
+        );
       const controller = status.controller ?? (status.hasController ? "active" : "none");
       output.print(`\nCluster ${status.clusterId}, controller ${controller}\n`);
       output.print(
@@ -109,8 +114,10 @@ export function define(): Command {
 }
 
 function addCause(cause: string, causes: readonly string[]): string[] {
-  if (ruleOf(cause) === null)
-    throw new Failure(`Invalid --ignore: "${cause}".`, `Use one of ${CAUSE_NAMES.join(", ")}.`, ExitCode.usage);
+  if (ruleOf(cause) === null && cause !== MISSING_RIGHTS) {
+    const allowed = [...CAUSE_NAMES, MISSING_RIGHTS].join(", ");
+    throw new Failure(`Invalid --ignore: "${cause}".`, `Use one of ${allowed}.`, ExitCode.usage);
+  }
   return [...causes, cause];
 }
 

@@ -192,6 +192,7 @@ export class InProcessCluster implements RunningCluster {
             properties: {
               ...brokerProperties(plan, each),
               "holdfast.ack.after": plan.ephemeral ? "write" : "fsync",
+              "holdfast.sync": plan.ephemeral ? "false" : "true",
               "holdfast.schema.registry": "true",
               ...plan.properties,
             },

@@ -97,6 +97,8 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
   private queued: QueuedCall[] = [];
   /** Time at which connecting began or data last arrived. Only used on links with `isUrgent`. */
   private receivedMs = 0;
+  /** Time of the first failed attempt to connect since the last successful one; null if there is none. */
+  private failingSinceMs: number | null = null;
   private timer: Timer | null = null;
   /** Time at which the timer is due. Like all times here, it excludes stalls of the event loop. */
   private timerDueMs = 0;
@@ -111,6 +113,11 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
 
   get isOpen(): boolean {
     return this.session?.isOpen ?? false;
+  }
+
+  /** Time for which no attempt to connect has succeeded, in ms. */
+  get unreachableMs(): number {
+    return this.failingSinceMs === null ? 0 : awakeMs(this.ports) - this.failingSinceMs;
   }
 
   /** Number of calls that are awaiting a response. */
@@ -245,7 +252,9 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
    * session.
    */
   onSessionOpen(session: Session<PendingCall>): void {
-    if (session === this.session) this.listener?.onLinkOpen(this);
+    if (session !== this.session) return;
+    this.failingSinceMs = null;
+    this.listener?.onLinkOpen(this);
   }
 
   onSessionData(session: Session<PendingCall>): void {
@@ -281,6 +290,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
     this.timer = null;
     const { queued } = this;
     this.queued = [];
+    if (!session.isOpen) this.failingSinceMs ??= awakeMs(this.ports);
     session.close();
     for (const call of session.pending.values()) call.handler.onNoResponse(why);
     for (const call of queued) call.handler.onNoResponse(why);

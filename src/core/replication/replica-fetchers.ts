@@ -16,6 +16,10 @@ export class ReplicaFetchers {
     this.settings = fetcherSettings(manager.options.config);
   }
 
+  all(): Iterable<ReplicaFetcher> {
+    return this.fetchers.values();
+  }
+
   /** Starts, restarts or stops following the partition's leader after the partition has changed. */
   assignFetcher(partition: Partition): void {
     const { fetchState, leaderId } = partition;

@@ -364,6 +364,10 @@ export class HoldfastNode
     return this.parts?.electionCounter.uncleanElections ?? 0;
   }
 
+  get seenUncleanElections(): number {
+    return this.parts?.electionCounter.seenUncleanElections ?? 0;
+  }
+
   partitions(): readonly Partition[] {
     return this.replicas?.partitions() ?? NO_PARTITIONS;
   }
@@ -448,7 +452,10 @@ export class HoldfastNode
       loader.addPublisher(broker);
     }
     loader.addPublisher(new MetadataEvents(events, { nodeId: config.nodeId, incarnationId }));
-    const electionCounter = new ElectionCounter(raft);
+    const electionCounter = new ElectionCounter(
+      raft,
+      () => ports.clock.wallMs() - loader.lastAppendTimestamp < config.number("holdfast.health.event.ms"),
+    );
     loader.addPublisher(electionCounter);
     let controllerService: ControllerService | null = null;
     if (config.isController) {
@@ -472,7 +479,7 @@ export class HoldfastNode
       tlsStores,
       raft,
       health,
-      diskProbe: diskWatch.probe,
+      diskWatch,
       channel,
       services: new FrontServices(ports, config, channel, this.loggers, producerIds, this.options.audit),
     };

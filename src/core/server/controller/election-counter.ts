@@ -2,25 +2,29 @@ import type { MetadataDelta } from "../../metadata/delta.js";
 import { type MetadataImage, RECOVERING } from "../../metadata/image.js";
 import type { MetadataPublisher } from "../../metadata/loader.js";
 
-/**
- * Counts unclean leader elections that were committed while this node was the active controller.
- */
+/** Counts unclean leader elections. */
 export class ElectionCounter implements MetadataPublisher {
+  /** Those that were committed while this node was the active controller. */
   uncleanElections = 0;
+  /** Those that were recent when this node applied them, so that a restart of the controller does not hide them. */
+  seenUncleanElections = 0;
   private readonly raft: { readonly isLeader: boolean };
+  private readonly isRecent: () => boolean;
 
-  constructor(raft: { readonly isLeader: boolean }) {
+  constructor(raft: { readonly isLeader: boolean }, isRecent: () => boolean) {
     this.raft = raft;
+    this.isRecent = isRecent;
   }
 
   onMetadata(delta: MetadataDelta, _image: MetadataImage): void {
-    if (!this.raft.isLeader) return;
     for (const { topicId, changedPartitions } of delta.topics.changed.values()) {
       const before = delta.image.topics.byId.get(topicId);
       for (const after of changedPartitions.values()) {
         // A leader that may lack records starts in the RECOVERING state.
         const epoch = before?.partitions[after.index]?.leaderEpoch ?? -1;
-        if (after.leaderRecoveryState === RECOVERING && after.leaderEpoch !== epoch) this.uncleanElections++;
+        if (after.leaderRecoveryState !== RECOVERING || after.leaderEpoch === epoch) continue;
+        if (this.raft.isLeader) this.uncleanElections++;
+        if (this.isRecent()) this.seenUncleanElections++;
       }
     }
   }

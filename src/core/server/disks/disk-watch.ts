@@ -4,7 +4,7 @@ import { ImageConfigs } from "../../metadata/image-configs.js";
 import type { Ports, Timer, TimerTask } from "../../ports/index.js";
 import type { RaftNode } from "../../raft/raft-node.js";
 import type { DiskOperation } from "../../storage/files/forwarding-disk.js";
-import { DiskProbe, PROBE_FILE, PROBE_TIMEOUT_MS } from "./disk-probe.js";
+import { DiskProbe, NO_LATENCY, PROBE_FILE, PROBE_TIMEOUT_MS } from "./disk-probe.js";
 import { PeerDisks } from "./peer-disks.js";
 import type { SlowOperation, TimedDisk } from "./timed-disk.js";
 
@@ -45,7 +45,7 @@ export class DiskWatch implements TimerTask {
   trouble: DiskTrouble | null = null;
   /** Whether the broker asks to be fenced, which takes its leaderships and its places in the ISRs. */
   isAside = false;
-  readonly probe: DiskProbe;
+  private readonly probe: DiskProbe;
   private readonly ports: Ports;
   private readonly config: NodeConfig;
   private readonly disk: TimedDisk;
@@ -53,6 +53,8 @@ export class DiskWatch implements TimerTask {
   private readonly peers: PeerDisks;
   private readonly slowMs: number;
   private timer: Timer | null = null;
+  /** Duration of the slowest operation in the last round, in ms; 0 if none was slow. */
+  private worstMs = 0;
   /** Numbers of consecutive rounds in which the peers' disks were far faster, and in which they were not. */
   private behindRounds = 0;
   private levelRounds = 0;
@@ -84,6 +86,16 @@ export class DiskWatch implements TimerTask {
     this.peers.close();
   }
 
+  /**
+   * Tells a peer how long this node's disks take, in ms, or `NO_LATENCY`. Real work counts too,
+   * because the same log may be slow on every node while the probes are fast.
+   */
+  measure(done: (latencyMs: number) => void): void {
+    this.probe.run((latencyMs) =>
+      done(latencyMs === NO_LATENCY || this.isAside ? NO_LATENCY : Math.max(latencyMs, this.worstMs)),
+    );
+  }
+
   onTimer(): void {
     this.timer = null;
     const slow = this.disk.takeSlow();
@@ -110,10 +122,13 @@ export class DiskWatch implements TimerTask {
     const latencyMs = Math.round(worst.latencyMs);
     const { logDirs, metadataLogDir } = this.config;
     const directory = [...logDirs, metadataLogDir].find((each) => path.startsWith(`${each}/`)) ?? path;
-    return { directory, operation, kind: isPending && latencyMs >= HUNG_MS ? "hung" : "slow", latencyMs };
+    // An operation that ends a hang does not make the disk a slow one.
+    const isHung = latencyMs >= HUNG_MS && (isPending || (this.isAside && this.trouble?.kind === "hung"));
+    return { directory, operation, kind: isHung ? "hung" : "slow", latencyMs };
   }
 
   private judge(worst: DiskTrouble | null): void {
+    this.worstMs = worst?.latencyMs ?? 0;
     const isBehind = worst !== null && this.peers.areFasterThan(worst.latencyMs);
     this.behindRounds = isBehind ? this.behindRounds + 1 : 0;
     this.levelRounds = isBehind ? 0 : this.levelRounds + 1;

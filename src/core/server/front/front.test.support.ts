@@ -32,7 +32,7 @@ import { TestPorts } from "../../storage/testing/ports.js";
 import { Transactions } from "../../transactions/transactions.js";
 import { TransactionalAppends } from "../broker/transactional-appends.js";
 import { ForwardedRequests } from "../controller/forwarded-requests.js";
-import { DiskProbe } from "../disks/disk-probe.js";
+import { NO_LATENCY } from "../disks/disk-probe.js";
 import { FrontServices } from "../front-services.js";
 import { HANDLERS } from "../handlers/registry.js";
 import { type Handler, sharedHandler } from "./handler.js";
@@ -289,7 +289,7 @@ export class FrontBench {
       },
       tokenSecrets: createTokenSecrets(this.ports, config, () => cluster.image),
       tlsStores: null,
-      diskProbe: new DiskProbe(this.ports, () => []),
+      diskWatch: { measure: (done: (latencyMs: number) => void) => done(NO_LATENCY) },
       health: { findings: () => [] },
       // The quorum is stubbed, because it has its own tests.
       raft: {

@@ -16,7 +16,7 @@ import type { FailureDetector } from "../controller/failure-detector.js";
 import type { ForwardedRequests } from "../controller/forwarded-requests.js";
 import type { MetadataPropagation } from "../controller/metadata-propagation.js";
 import type { RetentionWitnesses } from "../controller/retention-witnesses.js";
-import type { DiskProbe } from "../disks/disk-probe.js";
+import type { DiskWatch } from "../disks/disk-watch.js";
 import type { FrontServices } from "../front-services.js";
 import type { Finding } from "../health/findings.js";
 
@@ -39,7 +39,7 @@ export interface ServerScope {
   readonly tlsStores: TlsStores | null;
   readonly raft: RaftNode;
   readonly health: { findings(): readonly Finding[] };
-  readonly diskProbe: DiskProbe;
+  readonly diskWatch: Pick<DiskWatch, "measure">;
   /** Channel for this broker's requests to the active controller. */
   readonly channel: ControllerChannel;
   /** Shared services: metrics, topic creation, producer ids. */

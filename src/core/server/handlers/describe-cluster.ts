@@ -34,7 +34,7 @@ function describeOrProbe(request: Request<typeof Apis.DescribeCluster>, scope: S
   if (!request.body.probeDisks) describe(request, scope);
   else if (!authorize(request, scope, API_RULES.DescribeCluster.disks, CLUSTER_NAME))
     request.respond({ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED });
-  else scope.diskProbe.run(request.wrapCallback((diskLatencyMs) => request.respond({ diskLatencyMs })));
+  else scope.diskWatch.measure(request.wrapCallback((diskLatencyMs) => request.respond({ diskLatencyMs })));
 }
 
 function describe(request: Request<typeof Apis.DescribeCluster>, scope: ServerScope): void {

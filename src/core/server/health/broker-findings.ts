@@ -41,6 +41,15 @@ function brokersHoldingUp(partition: Partition): number[] {
     .map(({ brokerId }) => brokerId);
 }
 
+/** Yields a finding for each leader to which this follower cannot connect. */
+export function* leaderFindings({ fetchers, nodeId }: ReplicaManager): Iterable<Finding> {
+  for (const { brokerId, link, isEmpty } of fetchers.all()) {
+    if (isEmpty || link.unreachableMs < STALL_MS) continue;
+    const message = `Broker ${nodeId} cannot connect to broker ${brokerId} at ${link.host}:${link.port} to copy its partitions.`;
+    yield finding("leader-unreachable", brokerId, message);
+  }
+}
+
 export function* tierFindings(id: number, { exclusion, trouble }: TierManager): Iterable<Finding> {
   const { storeProblem, lateUploads, isStateLate, lateMs } = trouble;
   if (storeProblem !== null)

@@ -8,7 +8,7 @@ import type { RaftNode } from "../../raft/raft-node.js";
 import type { LogManager } from "../../storage/log-manager.js";
 import type { BrokerService } from "../broker/broker-service.js";
 import type { DiskTrouble } from "../disks/disk-watch.js";
-import { agreementFindings, minIsrFindings, stallFindings, tierFindings } from "./broker-findings.js";
+import { agreementFindings, leaderFindings, minIsrFindings, stallFindings, tierFindings } from "./broker-findings.js";
 import { assessCluster, laggingVoters, type PartitionFacts } from "./cluster-findings.js";
 import { durationText, type Finding, finding, ruleOf } from "./findings.js";
 import {
@@ -29,7 +29,7 @@ export interface WatchedNode {
   readonly image: MetadataImage | null;
   readonly controller: { readonly active: boolean } | null;
   readonly serverMetrics: { readonly connections: number } | null;
-  readonly uncleanElections: number;
+  readonly seenUncleanElections: number;
   readonly diskTrouble: DiskTrouble | null;
 }
 
@@ -65,7 +65,7 @@ export class NodeHealth {
   /** Returns what this node knows at first hand. */
   findings(): Finding[] {
     const { config, image, serverMetrics } = this.node;
-    const { logs, broker, tlsStores, processUsage } = this.sources;
+    const { logs, raft, broker, tlsStores, processUsage } = this.sources;
     const id = config.nodeId;
     const tiers = broker?.replicas.tiers ?? null;
     const isKept = config.boolean("holdfast.sync");
@@ -75,6 +75,8 @@ export class NodeHealth {
       ...storageFindings(id, this.storageFacts(isKept)),
       ...this.quorumFindings(),
       ...(broker === null ? [] : [...stallFindings(broker.replicas), ...agreementFindings(id, broker.retention)]),
+      // Without current metadata, a follower may be trying to reach a former leader.
+      ...(broker === null || !raft.hasLeader || raft.contact.mayBeOutdated ? [] : leaderFindings(broker.replicas)),
       ...(broker === null || image === null || !isKept ? [] : minIsrFindings(config, image)),
       ...(tiers === null ? [] : tierFindings(id, tiers)),
       ...certificateFindings(id, tlsStores?.certificates() ?? [], comparableTimeMs(this.clock)),
@@ -88,7 +90,7 @@ export class NodeHealth {
 
   /** Returns the findings that keep this node from being ready. It touches no disk, which may hang. */
   readinessFindings(): Finding[] {
-    return [...this.diskFindings()].filter(({ cause }) => ruleOf(cause)?.blocksReadiness);
+    return [...this.diskFindings(), ...this.quorumFindings()].filter(({ cause }) => ruleOf(cause)?.blocksReadiness);
   }
 
   /** Returns what the metadata says about the cluster; nothing unless this node is the active controller. */
@@ -153,7 +155,7 @@ export class NodeHealth {
   }
 
   private *eventFindings(): Iterable<Finding> {
-    const { config, uncleanElections } = this.node;
+    const { config, seenUncleanElections } = this.node;
     const id = config.nodeId;
     const nowMs = this.clock.monotonicMs();
     const windowMs = config.number("holdfast.health.event.ms");
@@ -161,7 +163,7 @@ export class NodeHealth {
     const found = stats.reduce((sum, { holesFound, logsDamaged }) => sum + holesFound + logsDamaged, 0);
     const places = this.damage.update(found, nowMs, windowMs);
     if (places > 0) yield finding("damage-found", id, `Node ${id} has found damage in ${counted(places, "place")}.`);
-    const elections = this.elections.update(uncleanElections, nowMs, windowMs);
+    const elections = this.elections.update(seenUncleanElections, nowMs, windowMs);
     if (elections > 0)
       yield finding("unclean-election", null, `${counted(elections, "unclean election")} may have lost records.`);
   }
