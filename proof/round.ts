@@ -91,7 +91,12 @@ export async function injectAndHeal(
   try {
     for (const [index, fault] of faults.entries()) {
       bed.operator?.beginFault();
-      const injection = await fault.inject(bed, victims[index], random);
+      const injection = await fault.inject(
+        bed,
+        victims[index],
+        random,
+        injections.flatMap((each) => each.out),
+      );
       injections.push(injection);
       bed.load.record(INJECTOR, { type: "note", text: injection.effect });
       const out = new Set(injections.flatMap((each) => each.out));

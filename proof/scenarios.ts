@@ -58,6 +58,7 @@ function conflictOf(first: Fault, second: Fault): string | null {
   if (first === second) return "a pair needs two different faults";
   if (first.excludes?.includes(second.name)) return `${second.name} needs a cluster with plain logs`;
   if (first.losesData && second.losesData) return "the fault model lets only one broker lose data";
+  if (second.needsPeers && first.reach !== "none") return `${second.name} needs the other brokers to take over`;
   if (first.reach === "majority") return "each takes down a majority of the brokers";
   if (first.reach === "rolling" || (second.reach === "rolling" && first.reach !== "none"))
     return "a rolling restart waits for all replicas to be in sync";

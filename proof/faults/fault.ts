@@ -28,12 +28,14 @@ export interface Fault {
   readonly needs?: readonly Need[];
   /** Whether the victim loses data. The fault model allows that for one broker. */
   readonly losesData?: boolean;
+  /** Whether the fault takes its victim out only while the other brokers work. */
+  readonly needsPeers?: boolean;
   /** Names of the faults that cannot work on the cluster that this one prepares. */
   readonly excludes?: readonly string[];
   /** Configs for the clients' topics. */
   readonly topicConfigs?: Readonly<Record<string, string>>;
   /** Runs before the brokers first start. */
   prepare?(bed: Testbed, victim: number): unknown;
-  /** Causes the fault. Throws if it does not take effect. */
-  inject(bed: Testbed, victim: number, random: SeededRandom): Promise<Injection>;
+  /** Causes the fault. Throws if it does not take effect. `out` has the brokers that an earlier fault keeps out. */
+  inject(bed: Testbed, victim: number, random: SeededRandom, out: readonly number[]): Promise<Injection>;
 }

@@ -10,9 +10,12 @@ function grayDisk(name: string, trouble: string, delay: Omit<DiskDelay, "directo
     noticed: { during: signsOf(delay.ms === "hang" ? "disk-hung" : "disk-slow", "broker-missing") },
     reach: "victim",
     needs: ["holdfast"],
-    async inject(bed, victim) {
+    needsPeers: delay.ms !== "hang",
+    async inject(bed, victim, _random, out) {
       const directory = bed.broker(victim).plan.dataDir;
       const heal = await bed.cluster.faults.add({ kind: "disk-delay", broker: victim, delay: { ...delay, directory } });
+      // With another broker out, there is no majority to take over.
+      if (out.length > 0) return { effect: `gave broker ${victim} ${trouble}`, out: [victim], heal };
       await untilOutOfSync(bed, victim);
       return { effect: `gave broker ${victim} ${trouble}, and it stepped aside`, out: [victim], heal };
     },
