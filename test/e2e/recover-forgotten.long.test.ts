@@ -32,8 +32,12 @@ function saveMetadata(dataDir: string): () => void {
   };
 }
 
-async function rebuild(dataDir: string): Promise<string> {
-  const { code, stdout, stderr } = await cli.run(["recover", "quorum", "--from", "1", "--data-dir", dataDir, "--yes"]);
+async function rebuild(dataDir: string, ...options: string[]): Promise<string> {
+  const { code, stdout, stderr } = await cli.run([
+    ..."recover quorum --from 1 --yes --data-dir".split(" "),
+    dataDir,
+    ...options,
+  ]);
   assert.equal(code, 0, stderr);
   return stdout;
 }
@@ -88,6 +92,48 @@ test("recover names a topic that a rebuild without the store forgot, and another
   const { run, untilPrinted } = await restart();
   await untilPrinted("consume orders --from-beginning", /^a-+\nb-+\nc-+\n$/);
   assert.equal((await run("recover")).code, 0);
+});
+
+test("recover names a topic that a rebuild forgot to be tiered, and another rebuild brings its records back", {
+  skip,
+}, async (t) => {
+  const [dataDir, store] = ["untiered", "untiered-store"].map((each) => join(cli.scratch, each));
+  mkdirSync(store);
+  const restart = () => start(t, dataDir, 3, { ...EAGER_TIERS, "rsm.config.dir": store });
+  const first = await restart();
+  await makeTopic(first.cluster, "orders:1:3", { "internal.segment.bytes": "2100" });
+  await first.run("produce orders early");
+  // This topic stops being tiered on purpose, and must stay so.
+  await makeTopic(first.cluster, "former:1:3", TIERED);
+  for (const value of "ab") await first.run(`produce former ${value.padEnd(2000, "-")}`);
+  await first.untilPrinted("topic describe former", / 0 +none +1/);
+  await first.run("config alter topic/former remote.storage.enable=false remote.log.delete.on.disable=true");
+  const isStored = (pattern: RegExp): boolean =>
+    readdirSync(store, { recursive: true }).some((name) => pattern.test(String(name)));
+  await until("its segments are deleted", LIMIT_MS, async () => !isStored(/former.*\.log$/));
+  await first.run("config alter topic/former remote.log.delete.on.disable=false");
+  await first.untilPrinted("status --wait", /stop one node/);
+  await first.cluster.broker(1).stop();
+  await first.run("config alter topic/orders remote.storage.enable=true local.retention.bytes=1");
+  for (const value of "abc") await first.run(`produce orders ${value.padEnd(2000, "-")}`);
+  await first.untilPrinted("topic describe orders", /0-2 +none +3/);
+  await first.cluster.stop();
+  for (const id of [2, 3]) {
+    rmSync(join(dataDir, `broker-${id}`), { recursive: true });
+    mkdirSync(join(dataDir, `broker-${id}`));
+  }
+
+  assert.match(await rebuild(dataDir, "--set", `rsm.config.dir=${store}-away`), /The remote store was not read/);
+  const without = await restart();
+  await without.untilPrinted("recover --yes", /in the remote store\n +orders-0: offsets 0–2 [^\n]*\n +To get/);
+  await until("the saved metadata is replaced", LIMIT_MS, async () => isStored(/superseded.metadata.\d/));
+  await without.cluster.stop();
+  // The store's directory still comes from the brokers' files.
+  const plan = await rebuild(dataDir, "--set", "rsm.config.key.prefix=");
+  assert.match(plan, /the later replicas and configs of orders\n/);
+  const { run, untilPrinted } = await restart();
+  await untilPrinted("recover --yes", /Nothing needs doing/);
+  assert.match((await run("consume orders --from-beginning")).stdout, /^early\na-+\nb-+\n$/);
 });
 
 /** Returns a rebuilt cluster whose metadata lacks the move of `orders` from broker 1 to broker 2. */

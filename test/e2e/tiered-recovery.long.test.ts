@@ -64,7 +64,8 @@ test("a copy takes over the store only with --accept-loss if the original has la
   assert.equal(refused.code, 1);
   assert.match(refused.stderr, /Nothing was changed.*--from-bucket.*--accept-loss/s);
   await untilPrinted("recover --take-over-store --accept-loss --dry-run --json", /needs-decision/);
-  assert.match((await run("recover --take-over-store --accept-loss --yes")).stdout, /holdfast retention release/);
+  const { stdout } = await run("recover --take-over-store --accept-loss --yes");
+  assert.match(stdout, /Given up: .*holdfast retention release/s);
   await untilPrinted("config describe broker", /holdfast.retention.hold +true/);
 });
 

@@ -228,6 +228,13 @@ test("an idle partition is uploaded after segment.ms", () => {
   assert.ok(elapsedMs > 4900);
 });
 
+test("a record with a timestamp in the future is uploaded after segment.ms too", () => {
+  const cluster = new TieredCluster();
+  cluster.createTopic({ ...TIERED, "segment.ms": "5000" });
+  cluster.produce(1, { timestamp: START_WALL_MS + 1_800_000 });
+  cluster.until(() => cluster.stored.length === 1, 5000 + 3 * ROUND_MS, "the record is uploaded");
+});
+
 test("a new leader repeats an interrupted upload, even if its own segment is not due", () => {
   const cluster = new TieredCluster({ nodes: 3 });
   cluster.createTopic({ ...TIERED, "segment.ms": "2000" }, [1, 2]);

@@ -24,7 +24,7 @@ export async function consultStore(
   set: readonly string[],
 ): Promise<{ survivor: NodeContents; store: StorePlan | null }> {
   // Errors in the user's own options end the command.
-  const given = set.length > 0 ? loadStoreConfig({ set }) : null;
+  const given = set.length > 0 ? loadStoreConfig({ config: brokerFileOf(chosen), set }) : null;
   try {
     const config = given ?? storeConfigOf(chosen);
     if (config === null) return { survivor, store: null };
@@ -38,14 +38,21 @@ export async function consultStore(
 }
 
 /** Returns null unless a chosen node has tiered storage. Throws a `Failure` if none names the store. */
-function storeConfigOf({ nodes, upDirectories }: ChosenNodes): NodeConfig | null {
-  const tiered = nodes.flatMap(({ config }) => (config?.boolean("remote.log.storage.system.enable") ? config : []));
+function storeConfigOf(chosen: ChosenNodes): NodeConfig | null {
+  const tiered = chosen.nodes.flatMap(({ config }) =>
+    config?.boolean("remote.log.storage.system.enable") ? config : [],
+  );
   const broker = tiered.find(({ isBroker }) => isBroker);
   if (broker !== undefined) return broker;
   if (tiered.length > 0) throw new Failure("A controller's configs do not name it; pass the brokers' with --set.");
-  const files = upDirectories.flatMap((path) => nodes.map(({ id }) => join(path, "config", `broker-${id}.properties`)));
-  const config = files.find((path) => existsSync(path) && enablesTiers(path));
+  const config = brokerFileOf(chosen);
   return config === undefined ? null : loadStoreConfig({ config, set: [] });
+}
+
+/** Returns the first of the chosen nodes' properties files that turns tiered storage on. */
+function brokerFileOf({ nodes, upDirectories, configFiles }: ChosenNodes): string | undefined {
+  const files = upDirectories.flatMap((path) => nodes.map(({ id }) => join(path, "config", `broker-${id}.properties`)));
+  return [...configFiles, ...files].find((path) => existsSync(path) && enablesTiers(path));
 }
 
 export function storeLines({ added, updated, blocked, problem }: StorePlan): string[] {
@@ -57,7 +64,7 @@ export function storeLines({ added, updated, blocked, problem }: StorePlan): str
   if (problem !== null) {
     lines.push(`The remote store was not read. ${printable(problem)}`);
     lines.push(
-      "Tiered topics that this node does not know are unreadable until you repeat the rebuild with the store.",
+      "Uploaded records of topics that this node does not know, or not as tiered, are unreadable until you repeat the rebuild with the store. If you can, wait for the store.",
     );
   }
   return lines;

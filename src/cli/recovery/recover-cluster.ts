@@ -73,12 +73,11 @@ export async function recoverStore(options: RecoverOptions): Promise<void> {
   const say = (text: string): void => void (options.json || print(text));
   try {
     const plan = await planTakeover(admin, options.acceptLoss === true);
-    say(
-      plan === null ? "Nothing needs doing: no broker reports that it is excluded from a remote store." : TAKEOVER_TEXT,
-    );
+    const text = plan?.laterRecords ? `${TAKEOVER_TEXT}\nGiven up: ${printable(plan.laterRecords)}.` : TAKEOVER_TEXT;
+    say(plan === null ? "Nothing needs doing: no broker reports that it is excluded from a remote store." : text);
     let outcome: Outcome = plan === null ? "nothing-to-do" : "needs-decision";
     if (plan !== null && options.dryRun !== true) {
-      await confirmPlan(TAKEOVER_TEXT, options);
+      await confirmPlan(text, options);
       await takeOverStore(admin, plan);
       say(`Broker ${plan.broker} has taken over the store for its cluster.`);
       if (plan.laterRecords !== "") say(HOLD_TEXT);
@@ -137,7 +136,8 @@ function forgottenSections({ unassigned = [], forgotten = [] }: RecoveryReport):
     ...section(
       "Forgotten topics in the remote store",
       forgotten.map((each) => `${nameOf(each)}: ${offsetsText([each])} (topic id ${each.topicId})`),
-      "To get them back, stop all nodes and run `holdfast recover quorum` again, with access to the store.",
+      "To get them back, stop all nodes and run `holdfast recover quorum` again, with access to the store.\n" +
+        "Do that before you release retention or produce to these partitions, because new records would get the same offsets.",
     ),
   ];
 }

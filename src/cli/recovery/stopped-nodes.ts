@@ -19,6 +19,8 @@ export interface ChosenNodes {
   readonly nodes: readonly NodeFiles[];
   /** Chosen directories that belong to `holdfast up`. */
   readonly upDirectories: readonly string[];
+  /** Files that were given with --config. */
+  readonly configFiles: readonly string[];
 }
 
 export async function filePorts(): Promise<Ports> {
@@ -84,7 +86,7 @@ export function chooseNodes(disk: Disk, { config: files, dataDir }: NodeChoice):
   for (const [id, directories] of directoriesById) nodes.push(nodeIn(disk, id, directories));
   const repeated = nodes.find((node, index) => nodes.findIndex(({ id }) => id === node.id) < index);
   if (repeated !== undefined) throw new Failure(`Node ${repeated.id} is specified twice.`, "", ExitCode.usage);
-  return { nodes: nodes.sort((a, b) => a.id - b.id), upDirectories };
+  return { nodes: nodes.sort((a, b) => a.id - b.id), upDirectories, configFiles: files };
 }
 
 function nodeIn(disk: Disk, id: number, directories: readonly string[]): NodeFiles {

@@ -1,4 +1,5 @@
-import type { MetadataImage } from "../metadata/image.js";
+import { ConfigResource, type MetadataImage } from "../metadata/image.js";
+import { RETENTION_HOLD } from "../metadata/retention-hold.js";
 
 /** The place of an image in the metadata log. The epoch is 0 if it is unknown, and the offset −1. */
 export type ImagePosition = Pick<MetadataImage, "offset" | "epoch">;
@@ -8,6 +9,17 @@ export type ImagePosition = Pick<MetadataImage, "offset" | "epoch">;
  * epochs, which may be behind the lost ones.
  */
 export const REBUILD_EPOCHS = 500;
+
+/** Returns whether a topic is not tiered and was not made so on purpose, while a rebuild's hold on retention lasts. */
+export function mayHaveForgottenTiering({ configs }: MetadataImage, topic: string): boolean {
+  const isSet = (resource: number, name: string, key: string): boolean =>
+    configs.of(resource, name).get(key)?.trim().toLowerCase() === "true";
+  return (
+    isSet(ConfigResource.broker, "", RETENTION_HOLD) &&
+    !isSet(ConfigResource.topic, topic, "remote.storage.enable") &&
+    !isSet(ConfigResource.topic, topic, "remote.log.delete.on.disable")
+  );
+}
 
 /**
  * Decides whether a topic that is missing from this broker's image was deleted. It may also be newer than the

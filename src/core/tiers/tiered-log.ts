@@ -67,6 +67,8 @@ export class TieredLog implements RemoteLog {
   private problem: string | null = null;
   /** Whether the store is known to be the one that has this log's remote records. */
   private isStoreChecked = false;
+  /** The active segment, and the monotonic time at which it was first seen with records. */
+  private waiting: { readonly baseOffset: number; readonly sinceMs: number } | null = null;
 
   constructor(parts: TierParts, partition: Partition, log: Log, values: TopicSettings) {
     this.parts = parts;
@@ -221,10 +223,14 @@ export class TieredLog implements RemoteLog {
     const { clock } = log.context.ports;
     const { activeSegment: active } = log;
     if (active.size === 0 || log.isTruncating) return;
+    // Timestamps may be in the future, if the clock of a producer or a leader was ahead.
+    if (this.waiting?.baseOffset !== active.baseOffset)
+      this.waiting = { baseOffset: active.baseOffset, sinceMs: clock.monotonicMs() };
+    const hasWaited = clock.monotonicMs() - this.waiting.sinceMs >= log.config.segmentMs;
     log.guard(() => {
       const ageMs = (): number => clock.wallMs() - clock.clusterTimeOf(active.retentionTimestamp());
       const isOld = clock.wallMs() >= active.rollTimeMs(log.config, clock) || this.exceedsLocalRetention(ageMs, 0);
-      if (isOld || this.hasInterruptedCopy) log.roll();
+      if (isOld || hasWaited || this.hasInterruptedCopy) log.roll();
     });
   }
 

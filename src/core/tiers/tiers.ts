@@ -183,7 +183,7 @@ export class Tiers implements TierManager, TimerTask {
 
   findForgotten(done: (logs: readonly ForgottenLog[]) => void): void {
     const { context, states } = this.parts;
-    const search = context.within(FORGOTTEN_MS, findForgottenLogs(context, states));
+    const search = context.within(FORGOTTEN_MS, findForgottenLogs(context, this.parts.metadata, states));
     context.tasks.run(search, (result) => done(result instanceof TierError ? [] : result));
   }
 

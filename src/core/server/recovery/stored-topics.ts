@@ -2,7 +2,7 @@ import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.js";
 import { ConfigResource, type MetadataImage, type TopicImage } from "../../metadata/image.js";
 import { imageFromSnapshot, snapshotRecords } from "../../metadata/snapshot.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { REBUILD_EPOCHS } from "../../tiers/deleted-topics.js";
+import { mayHaveForgottenTiering, REBUILD_EPOCHS } from "../../tiers/deleted-topics.js";
 import type { NodeContents } from "./node-contents.js";
 
 /** What a cluster has saved in its remote store. Each image has the offset and epoch at which it was saved. */
@@ -28,8 +28,8 @@ export interface StoredTopics {
 
 /**
  * Completes a survivor's topics from the store. An image that is later than the survivor's decides all of its topics.
- * One from before an earlier rebuild only returns the topics that still have remote records. Users and ACLs are
- * never taken, so that the right to write to the store grants none in the cluster.
+ * One from before an earlier rebuild only returns the topics that still have remote records, or their configs if they
+ * were tiered then. Users and ACLs are never taken, so that the right to write to the store grants none in the cluster.
  */
 export function withStoredTopics(survivor: NodeContents, stored: StoredMetadata): StoredTopics {
   const own = survivor.metadata.image;
@@ -48,6 +48,11 @@ export function withStoredTopics(survivor: NodeContents, stored: StoredMetadata)
       const returning = forgotten.filter(({ name }) => name === REMOTE_METADATA_TOPIC || !byName.has(name));
       for (const topic of forgotten) if (!returning.includes(topic)) blocked.add(topic.name);
       if (returning.length > 0) image = withTopics(image, saved, returning);
+      const untiered = topics.filter(
+        ({ id, name }) =>
+          stored.topicIds.has(id) && byId.has(id) && isTiered(saved, name) && mayHaveForgottenTiering(image, name),
+      );
+      if (untiered.length > 0) image = withConfigs(image, saved, untiered);
     }
   }
   const changed = [...image.topics.byId.values()].filter(({ id }) => settingsOf(image, id) !== settingsOf(own, id));
@@ -96,4 +101,18 @@ function withTopics(image: MetadataImage, saved: MetadataImage, topics: readonly
   ];
   const nextProducerId = Math.max(image.producerIds.nextProducerId, saved.producerIds.nextProducerId);
   return { ...imageFromSnapshot(records, image.offset, image.epoch), producerIds: { nextProducerId } };
+}
+
+function isTiered({ configs }: MetadataImage, topic: string): boolean {
+  return configs.of(ConfigResource.topic, topic).get("remote.storage.enable")?.trim().toLowerCase() === "true";
+}
+
+/** Returns `image` with the configs that these topics have in `saved`. Their replicas may have moved since. */
+function withConfigs(image: MetadataImage, saved: MetadataImage, topics: readonly TopicImage[]): MetadataImage {
+  const names = new Set(topics.map(({ name }) => name));
+  const configs = [...snapshotRecords(saved)].filter(
+    ({ kind, value }) =>
+      kind === "ConfigRecord" && value.resourceType === ConfigResource.topic && names.has(value.resourceName),
+  );
+  return imageFromSnapshot([...snapshotRecords(image), ...configs], image.offset, image.epoch);
 }

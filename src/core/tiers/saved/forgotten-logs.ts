@@ -1,19 +1,34 @@
 import { RecordCursor } from "../../protocol/records/cursor.js";
 import type { ForgottenLog } from "../../replication/tiers/tier-manager.js";
+import { mayHaveForgottenTiering, REBUILD_EPOCHS } from "../deleted-topics.js";
+import type { MetadataTopic } from "../metadata-topic.js";
 import { decodeSegmentEvent } from "../segment-events.js";
-import type { Task } from "../tasks.js";
+import { attempt, type Task } from "../tasks.js";
 import type { TierContext } from "../tier-context.js";
 import { logFolder, parseLogFolder, parseVersion } from "./format.js";
 import type { StateWriter } from "./state-writer.js";
+import { finishedIn } from "./tiered-state.js";
 
-/** Returns the saved logs whose topics the metadata lacks, although they were not deleted. Throws TierError. */
-export function* findForgottenLogs(context: TierContext, states: StateWriter): Task<ForgottenLog[]> {
+/**
+ * Returns the saved logs whose topics the metadata lacks, although they were not deleted, or does not
+ * know as tiered since a rebuild. Throws TierError.
+ */
+export function* findForgottenLogs(
+  context: TierContext,
+  metadata: MetadataTopic,
+  states: StateWriter,
+): Task<ForgottenLog[]> {
   const { deletedTopics, host, ports } = context;
+  const { image } = host.replicas;
+  const isKnown = (topicId: string): boolean => {
+    const topic = image.topics.byId.get(topicId);
+    return topic !== undefined && !mayHaveForgottenTiering(image, topic.name);
+  };
   const unknown = new Map<string, { topicId: string; partition: number; offset: number }>();
   for (const name of [...(yield* states.list("logs"))].sort()) {
     const place = parseLogFolder(name);
     const offset = parseVersion(name.slice(name.indexOf("/") + 1))?.metadataOffset;
-    if (place !== null && offset !== undefined && !host.replicas.image.topics.byId.has(place.topicId))
+    if (place !== null && offset !== undefined && !isKnown(place.topicId))
       unknown.set(logFolder(place), { ...place, offset });
   }
   const forgotten: ForgottenLog[] = [];
@@ -21,12 +36,22 @@ export function* findForgottenLogs(context: TierContext, states: StateWriter): T
     const state = yield* states.newest(folder);
     if (state === null || state.start === state.end || state.batches.length === 0) continue;
     const existed = states.isFormerOwners(state) ? null : { offset, epoch: state.metadataEpoch ?? 0 };
-    if (deletedTopics.fateOf(topicId, existed) !== "forgotten") continue;
+    const fate = deletedTopics.fateOf(topicId, existed);
+    const isBeforeRebuild = existed !== null && image.epoch - existed.epoch >= REBUILD_EPOCHS;
+    if (fate === "exists" ? !isBeforeRebuild : fate !== "forgotten") continue;
     // Only the events of its segments have the topic's name.
     const cursor = new RecordCursor(ports.compression);
     cursor.reset(state.batches, 0);
     const topic = cursor.next() ? decodeSegmentEvent(cursor)?.topic : undefined;
-    if (topic !== undefined) forgotten.push({ topic, topicId, partition, from: state.start, to: state.end });
+    if (topic === undefined) continue;
+    const place = { topic, topicId, partition };
+    if (fate === "exists") {
+      // A topic that stopped being tiered on purpose keeps its last saved state, but not its segments.
+      yield* attempt(metadata.catchUp(metadata.indexOf(place)));
+      const { deletedIds } = metadata.segmentsOf(place);
+      if (finishedIn(place, state, ports).every(({ id }) => deletedIds.has(id))) continue;
+    }
+    forgotten.push({ ...place, from: state.start, to: state.end });
   }
   return forgotten;
 }
