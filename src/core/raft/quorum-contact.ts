@@ -36,6 +36,8 @@ export class QuorumContact {
   private restoredMs: number = Number.NEGATIVE_INFINITY;
   /** Voters whose processes are down, with the time when each was last found to be down. */
   private readonly downVoters = new Map<number, Moment>();
+  /** Whether the present silence began so long before the other voters died that they may have replaced this node. */
+  private wasCutOff = false;
 
   constructor(
     ports: Pick<Ports, "clock" | "loop">,
@@ -58,7 +60,7 @@ export class QuorumContact {
     // Lost contact does not matter if no other node can become the leader, which is the case when
     // the other running voters are not a majority.
     if (state.name === "leader" && state.followers.size === 0) return 0;
-    if (this.downVoters.size > 0 && this.otherVoters < this.quorum.voters.majority) return 0;
+    if (this.downVoters.size > 0 && !this.hasOtherMajority && !this.wasCutOff) return 0;
     return elapsedMs(this.clock, this.contactAt);
   }
 
@@ -69,7 +71,7 @@ export class QuorumContact {
   get mayBeOutdated(): boolean {
     const hasCaughtUp = this.catchUp !== null && !this.isCatchingUp;
     const isRecovering = !hasCaughtUp && this.clock.monotonicMs() - this.restoredMs < this.isolatedMs;
-    return (isRecovering || this.isSilent) && this.otherVoters > 0 && !this.isInDoubt;
+    return (isRecovering || this.isSilent) && (this.otherVoters > 0 || this.wasCutOff) && !this.isInDoubt;
   }
 
   /**
@@ -111,6 +113,7 @@ export class QuorumContact {
       this.catchUp = this.isSilentAfterStall ? { endOffset: Number.POSITIVE_INFINITY, untilMs } : null;
     }
     this.contactAt = at;
+    this.wasCutOff = false;
   }
 
   /**
@@ -122,7 +125,12 @@ export class QuorumContact {
   }
 
   onVoterDown(voterId: number): void {
+    this.wasCutOff ||= this.hasOtherMajority && awakeMs(this.ports) - this.contactAt.awakeMs >= this.isolatedMs;
     this.downVoters.set(voterId, currentMoment(this.clock));
+  }
+
+  private get hasOtherMajority(): boolean {
+    return this.otherVoters >= this.quorum.voters.majority;
   }
 
   /** Number of other voters that may be running. */
