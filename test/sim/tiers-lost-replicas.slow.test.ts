@@ -71,6 +71,22 @@ test("a partition that has lost its only replica continues after its remote segm
   assertContinuesAt(cluster, 30, 13);
 });
 
+for (const nodes of [1, 3])
+  test(`a tiered log serves all its records after ${nodes} of ${nodes} replicas have lost their inventory`, () => {
+    const cluster = new TieredCluster({ nodes });
+    cluster.createTopic(TIERED, cluster.ids);
+    upload(cluster, 30);
+    for (const id of cluster.ids) cluster.untilOffloaded(30, id);
+    for (const id of cluster.ids) cluster.shutdown(id);
+    for (const id of cluster.ids) cluster.prepare(id, ({ disk }) => disk.remove("/data/holdfast.inventory"));
+    cluster.startAll();
+    cluster.until(() => leads(cluster), 30_000, "t has a leader");
+    cluster.until(() => cluster.partition().isr.length === nodes, 30_000, "t is in sync");
+    cluster.produce(PER_SEGMENT, { label: "new" });
+    for (const id of cluster.ids) cluster.untilOffloaded(40, id);
+    cluster.assertReadable();
+  });
+
 test("a partition whose records have all expired does not use their offsets again", () => {
   const cluster = withLostReplica((before) => {
     before.deleteRecords(33);

@@ -111,10 +111,15 @@ export class TieredLog implements RemoteLog {
     return truncations === this.log.truncations && term === this.parts.context.owner.term ? end : 0;
   }
 
+  /** A log that only waits for its holes may go on offloading, because the store may be all that has their records. */
+  private get isBeyondOffloading(): boolean {
+    return this.log.damage !== null && this.log.damage.reason !== "holes";
+  }
+
   mayOffload(end: number, ageMs: () => number, laterBytes: number): boolean {
     const { log, foundEnd } = this;
     // Above the recovery point, a restart would need the batches to know their leader epochs.
-    if (end > Math.min(foundEnd, log.checkpoint.recoveryPoint) || log.damage !== null) return false;
+    if (end > Math.min(foundEnd, log.checkpoint.recoveryPoint) || this.isBeyondOffloading) return false;
     // The other replicas may no longer have the records of a hole, but the store does.
     const hasHole = log.holes.segments.some(
       (segment) =>
@@ -254,7 +259,7 @@ export class TieredLog implements RemoteLog {
     const { context, metadata } = this.parts;
     const { truncations } = log;
     const { term } = context.owner;
-    if (log.isTruncating || log.damage !== null) return;
+    if (log.isTruncating || this.isBeyondOffloading) return;
     const { copiedEnd } = this;
     this.verified = { end: Math.min(this.verifiedEnd, copiedEnd), truncations, term };
     assert(copiedEnd <= log.appendEndOffset, "a log's copied records must not end after the log");
