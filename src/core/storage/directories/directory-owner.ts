@@ -1,5 +1,7 @@
 import { isUuid, randomUuid } from "../../base/uuid.js";
-import type { Disk, Ports } from "../../ports/index.js";
+import { type Disk, DiskError, type Ports } from "../../ports/index.js";
+import type { Inventory } from "../damage/inventory.js";
+import { readInventory } from "../damage/inventory-file.js";
 import { isUsableDirectoryId } from "../files/file-names.js";
 import { StorageError } from "../storage-error.js";
 import {
@@ -24,6 +26,8 @@ export interface DirectoryUser {
 export interface DirectoryOwner extends MetaProperties {
   /** Whether the directory has had an inventory and a voter file. */
   readonly wasListed: boolean;
+  /** Whether its stamp says so from now on. */
+  readonly isStamped: boolean;
 }
 
 type StoredMeta = ReturnType<typeof readMetaProperties>;
@@ -37,14 +41,15 @@ export function formatDirectory(disk: Disk, path: string, meta: MetaProperties, 
 
 /**
  * Checks that a directory belongs to `user`, and formats it if it is new. `listed` is the owner in
- * the directory's inventory, from which a damaged `meta.properties` is restored. Throws
- * StorageError and DiskError.
+ * the directory's inventory, from which a damaged `meta.properties` is restored. `hasRun` says whether
+ * a broker has used the directory. Throws StorageError and DiskError.
  */
 export function readOwner(
   ports: Ports,
   path: string,
   user: DirectoryUser,
   listed: MetaProperties | null,
+  hasRun: boolean,
 ): DirectoryOwner {
   const { disk, logger } = ports;
   const stamp = readVersionStamp(disk, path);
@@ -62,14 +67,38 @@ export function readOwner(
   // Without the inventory, a ruined file is as good as none: the directory gets a new id.
   const isRuined = stamp?.isListed === true && user.clusterId !== null && stored?.clusterId === null;
   const meta = isRestored ? listed : checkOwner(ports, path, user, isRuined ? null : stored);
-  if (stamp?.isListed !== true || Number.isNaN(stamp.format)) {
-    disk.writeFileAtomicallySync(`${path}/${VERSION_STAMP}`, encodeVersionStamp(user.release, true));
-  }
+  const wasListed = listed !== null || stamp?.isListed === true;
+  // If the first run on Apache Kafka's logs ends early, the next one must not miss an inventory.
+  const isStamped = wasListed || !hasRun;
+  if (stamp?.isListed !== isStamped || Number.isNaN(stamp.format))
+    disk.writeFileAtomicallySync(`${path}/${VERSION_STAMP}`, encodeVersionStamp(user.release, isStamped));
   if (isRestored || stored?.directoryId !== meta.directoryId) {
     disk.writeFileAtomicallySync(`${path}/${META_PROPERTIES}`, encodeMetaProperties(meta));
   }
   const { clusterId, nodeId, directoryId } = meta;
-  return { clusterId, nodeId, directoryId, wasListed: listed !== null || stamp?.isListed === true };
+  return { clusterId, nodeId, directoryId, wasListed, isStamped };
+}
+
+/**
+ * Returns a directory's inventory, unless it belongs to one of the `others`, as after their mounts were
+ * swapped under the running node. Throws DiskError.
+ */
+export function readOwnInventory(disk: Disk, path: string, others: readonly string[]): Inventory | null {
+  const inventory = readInventory(disk, path);
+  if (inventory === null || others.length === 0) return inventory;
+  const { directoryId } = inventory.head;
+  if (readMetaProperties(disk, path)?.directoryId === directoryId) return inventory;
+  return others.some((other) => directoryIdOf(disk, other) === directoryId) ? null : inventory;
+}
+
+function directoryIdOf(disk: Disk, path: string): string | null {
+  try {
+    return (readInventory(disk, path)?.head ?? readMetaProperties(disk, path))?.directoryId ?? null;
+  } catch (error) {
+    // The error is reported when that directory is opened.
+    if (error instanceof DiskError) return null;
+    throw error;
+  }
 }
 
 /** Returns whether the inventory names this node, but `meta.properties` disagrees with it. */

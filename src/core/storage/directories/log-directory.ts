@@ -16,8 +16,8 @@ import { asciiBytes, type OffsetCheckpoint, parseOffsets, readOffsetCheckpoint }
 import { CheckpointWriter } from "../files/checkpoint-writer.js";
 import { METADATA_TOPIC, partitionDirectoryName, VOTER_FILE } from "../files/file-names.js";
 import { StorageError } from "../storage-error.js";
-import { notFormattedError, readOwner } from "./directory-owner.js";
-import { readText } from "./meta-properties.js";
+import { notFormattedError, readOwner, readOwnInventory } from "./directory-owner.js";
+import { encodeVersionStamp, readText, VERSION_STAMP } from "./meta-properties.js";
 import type { LoadOptions } from "./recovery-plan.js";
 
 export const RECOVERY_POINTS = "recovery-point-offset-checkpoint";
@@ -112,6 +112,8 @@ export class LogDirectory {
   private isListed = false;
   private isSameBoot = false;
   private hasLostInventory = false;
+  /** The release to stamp the directory with once it has its first inventory; null if it is stamped. */
+  private pendingStamp: string | null = null;
   /** Offsets in the checkpoint files at startup. Empty if the inventory was usable. */
   private recoveryPoints: OffsetCheckpoint = new Map();
   private startOffsets: OffsetCheckpoint = new Map();
@@ -159,7 +161,12 @@ export class LogDirectory {
     this.highWatermarkFile = new CheckpointWriter(ports.disk, `${path}/${HIGH_WATERMARKS}`, failed);
     this.cleanedOffsetFile = new CheckpointWriter(ports.disk, `${path}/${CLEANED_OFFSETS}`, failed);
     this.inventoryFile = new CheckpointWriter(ports.disk, `${path}/${INVENTORY_FILE}`, failed, (text, completion) =>
-      writeIdentified(ports.disk, `${path}/${INVENTORY_FILE}`, this.inventoryOf(text, false), completion),
+      writeIdentified(
+        ports.disk,
+        `${path}/${INVENTORY_FILE}`,
+        this.inventoryOf(text, false),
+        this.stamping(completion),
+      ),
     );
   }
 
@@ -167,8 +174,8 @@ export class LogDirectory {
     return this.error === null;
   }
 
-  /** Locks the directory, and reads or creates its metadata. Throws StorageError. */
-  open(clusterId: string | null, nodeId: number, release: string): void {
+  /** Locks the directory, and reads or creates its metadata. `others` are the node's other directories. Throws StorageError. */
+  open(clusterId: string | null, nodeId: number, release: string, others: readonly string[]): void {
     const { disk } = this.ports;
     try {
       // Do not create a directory that will not be formatted.
@@ -176,12 +183,14 @@ export class LogDirectory {
       this.unsyncedDirectories = missingDirectories(disk, this.path);
       disk.makeDirectory(this.path);
       this.lock = disk.lock(this.path);
-      const inventory = readInventory(disk, this.path);
-      const owner = readOwner(this.ports, this.path, { clusterId, nodeId, release }, inventory?.head ?? null);
+      const inventory = readOwnInventory(disk, this.path, others);
+      const hasRun = disk.exists(`${this.path}/${RECOVERY_POINTS}`);
+      const owner = readOwner(this.ports, this.path, { clusterId, nodeId, release }, inventory?.head ?? null, hasRun);
       this.clusterId = owner.clusterId;
       this.nodeId = owner.nodeId;
       this.id = owner.directoryId;
       this.wasListed = owner.wasListed;
+      this.pendingStamp = owner.isStamped ? null : release;
       this.readCheckpoints(inventory);
     } catch (error) {
       this.release();
@@ -352,6 +361,19 @@ export class LogDirectory {
   /** Writes the inventory. `logs` holds the lines of the loaded logs. */
   writeInventory(logs: string, done: (() => void) | null): void {
     this.inventoryFile.write(`${this.brokerEpoch}\n${logs}${this.unloadedLogs()}`, done);
+  }
+
+  private stamping(completion: DiskCompletion): DiskCompletion {
+    const release = this.pendingStamp;
+    if (release === null) return completion;
+    this.pendingStamp = null;
+    const stamp = encodeVersionStamp(release, true);
+    return {
+      onDiskDone: (error) => {
+        if (error === null) this.ports.disk.writeFileAtomically(`${this.path}/${VERSION_STAMP}`, stamp, completion);
+        else completion.onDiskDone(error);
+      },
+    };
   }
 
   /** Writes the inventory of a clean shutdown, after the marker. Throws DiskError. */

@@ -22,7 +22,12 @@ export function openDirectories(
       const directory = new LogDirectory(ports, path, onError);
       opened.push(directory);
       try {
-        directory.open(clusterId, user.nodeId, user.release);
+        directory.open(
+          clusterId,
+          user.nodeId,
+          user.release,
+          paths.filter((other) => other !== path),
+        );
       } catch (error) {
         if (!isBroken(error) || path === requiredPath) throw error;
         failures.push(error);
