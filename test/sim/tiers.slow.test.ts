@@ -499,6 +499,21 @@ test("a new replica starts after the remote segments, and serves them as leader"
   assert.deepEqual(startsInStore(cluster), [0, 10, 20]);
 });
 
+for (const isLost of [true, false])
+  test(`a replica that is behind the store ${isLost ? "sets its records aside if their copy is lost" : "deletes its copied records"}`, () => {
+    const cluster = new TieredCluster({ nodes: 3 });
+    cluster.createTopic(TIERED, [2, 3, 1]);
+    cluster.produce(PER_SEGMENT - 1);
+    cluster.shutdown(3);
+    cluster.produce(3 * PER_SEGMENT);
+    for (const id of [1, 2]) cluster.untilOffloaded(30, id);
+    if (isLost) cluster.store.segments.delete(cluster.stored[0].info.id);
+    cluster.start(3);
+    cluster.until(() => cluster.partition().isr.length === 3, 20_000, "broker 3 is in sync");
+    const kept = cluster.node(3).logs?.setAsideData.map(({ fromOffset, toOffset }) => [fromOffset, toOffset]);
+    assert.deepEqual(kept, isLost ? [[0, PER_SEGMENT - 1]] : []);
+  });
+
 /** Returns a cluster in which two remote segments have different records at the offsets 10 to 19. */
 function afterUncleanElection(): TieredCluster {
   const cluster = new TieredCluster({ nodes: 3 });

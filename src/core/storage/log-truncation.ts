@@ -96,6 +96,13 @@ interface KeptRecords {
  * damaged and so does not know what is committed. Returns null otherwise.
  */
 function recordsToKeep(log: Log, offset: number, position: number, cause?: DeletionReason): KeptRecords | null {
+  if (cause === "remote-lost")
+    return {
+      from: log.localLogStartOffset,
+      to: log.logEndOffset,
+      position,
+      reason: "the remote store has lost some of these records",
+    };
   const keepsAll = cause === "unclean-election";
   const from = Math.max(offset, log.localLogStartOffset);
   if (from >= log.logEndOffset || (from >= log.highWatermark && log.damage === null && !keepsAll)) return null;

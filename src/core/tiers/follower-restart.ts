@@ -58,10 +58,11 @@ export class FollowerRestart {
       throw new TierError(`the remote segment with offset ${local.offset - 1} diverges from the leader's log`);
     const restart = new LogRestart(this.context, this.indexes, log);
     const history = yield* restart.load(segment);
+    const hasLastCopy = yield* restart.hasLastCopy(metadata.segmentsOf(log), start.offset);
     const isCurrent = partition.fetchState === fetchState && partition.leaderEpoch === this.leaderEpoch;
     if (!isCurrent || partition.isLeader || log.failure !== null || log.remote === null)
       throw new TierError("the leader has changed");
-    restart.apply(history, start.offset);
+    restart.apply(history, start.offset, hasLastCopy);
     partition.truncatedDamage = log.damage;
     this.context.logger.info("A follower continues after the records in remote storage.", {
       topic: log.topic,

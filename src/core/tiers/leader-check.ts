@@ -103,6 +103,7 @@ export class LeaderCheck {
     // Without its epochs, the log may be the result of an interrupted restart, whose start means nothing.
     const start = Math.max(found.start, log.latestEpoch < 0 ? 0 : log.logStartOffset);
     yield* metadata.restore(log, segments.filter(({ endOffset }) => endOffset >= start).reverse());
+    const hasLastCopy = yield* restart.hasLastCopy(metadata.segmentsOf(log), start);
     if (!this.isElected(epoch)) return;
     context.logger.warn("An elected replica is behind remote storage, and continues after the remote records.", {
       topic: log.topic,
@@ -110,7 +111,7 @@ export class LeaderCheck {
       localEndOffset: log.appendEndOffset,
       offset: history.end,
     });
-    restart.apply(history, start);
+    restart.apply(history, start, hasLastCopy);
     yield* restart.makeDurable(history.end);
   }
 

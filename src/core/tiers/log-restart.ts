@@ -6,7 +6,8 @@ import { applyProducerWindows, decodeProducerSnapshot } from "../storage/produce
 import type { ProducerEntry } from "../storage/producers/producer-state.js";
 import { saveProducers } from "./local-history.js";
 import { RemoteDamage, type RemoteIndexCache } from "./remote-indexes.js";
-import { areAscending, type RemoteSegment } from "./remote-segments.js";
+import { areAscending, type RemoteSegment, type RemoteSegments } from "./remote-segments.js";
+import { isStored } from "./store-check.js";
 import { sleep, type Task, TierError, wait } from "./tasks.js";
 import type { TierContext } from "./tier-context.js";
 
@@ -37,15 +38,25 @@ export class LogRestart {
     return { end: segment.endOffset + 1, epochs, producers: yield* this.loadProducers(segment) };
   }
 
-  /** Replaces the log's records with the remote ones from `start` on. Committed local records are set aside. */
-  apply({ end, epochs, producers }: RemoteHistory, start: number): void {
+  /** Returns whether the store has lost the copy of any local record from `start` on. */
+  *hasLastCopy(segments: RemoteSegments, start: number): Task<boolean> {
+    const { log } = this;
+    for (const { segment, from } of [...segments.spansFrom(log, Math.max(start, log.localLogStartOffset))]) {
+      if (from >= log.logEndOffset) break;
+      if (segment.sizeBytes > 0 && !(yield* isStored(this.context.store, segment))) return true;
+    }
+    return false;
+  }
+
+  /** Replaces the log's records with the remote ones from `start` on. With `hasLastCopy`, they are set aside. */
+  apply({ end, epochs, producers }: RemoteHistory, start: number, hasLastCopy: boolean): void {
     const { log } = this;
     assert(log.remote !== null, "only a tiered log can continue after remote records");
     assert(
       areAscending(epochs) && epochs.every(({ startOffset }) => startOffset < end),
       "epochs must ascend below the end",
     );
-    log.truncateFullyAndStartAt(end, "remote-restart");
+    log.truncateFullyAndStartAt(end, hasLastCopy ? "remote-lost" : "remote-restart");
     log.offsets.extendDownTo(Math.min(end, Math.max(start, epochs[0]?.startOffset ?? end)));
     log.epochs.replace(epochs);
     log.epochs.truncateFromStart(log.logStartOffset);

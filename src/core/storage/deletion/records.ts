@@ -48,6 +48,11 @@ const END_RULES = {
 const LOCAL_RULES = {
   offloaded: { text: "their copies are in the remote store", of: "topic", removes: "committed" },
   "remote-restart": { text: "the replica continues after the remote records", of: "topic", removes: "any" },
+  "remote-lost": {
+    text: "the replica continues after the remote records, and sets its own aside",
+    of: "topic",
+    removes: "any",
+  },
   compaction: { text: "later records have the same keys", of: "topic", removes: "committed" },
   "made-room": { text: "the disk is full, and other replicas have them", of: "topic", removes: "committed" },
   "made-room-alone": { text: "the disk is full, and they have expired", of: "topic", removes: "committed" },
