@@ -18,6 +18,7 @@ import {
   START_OFFSETS,
 } from "../../core/storage/directories/log-directory.js";
 import { encodePartitionMetadata, META_PROPERTIES } from "../../core/storage/directories/meta-properties.js";
+import { STAGING } from "../../core/storage/directories/unfinished-restore.js";
 import { encodeEpochs, formatCheckpoint } from "../../core/storage/files/checkpoint-file.js";
 import {
   LEADER_EPOCH_CHECKPOINT,
@@ -37,8 +38,6 @@ import { brokerIdsOf, RESTORED_BROKER_EPOCH, restoredRecords } from "./restored-
 import type { SavedCluster } from "./saved-cluster.js";
 import { SegmentWriter } from "./segment-writer.js";
 
-/** Folder in which a restore writes, so that no broker starts on a part of the data. */
-const STAGING = "holdfast.restoring";
 /** Retention deletes whole segments, so they are kept smaller than the default. */
 const MAX_SEGMENT_BYTES = 128 * 1024 * 1024;
 

@@ -6,6 +6,7 @@ import { DiskError, type Random } from "../ports/index.js";
 import type { MetadataRecord } from "../protocol/metadata-records.js";
 import { formatDirectory } from "../storage/directories/directory-owner.js";
 import { META_PROPERTIES, readMetaProperties } from "../storage/directories/meta-properties.js";
+import { rejectUnfinishedRestore } from "../storage/directories/unfinished-restore.js";
 import { StorageError } from "../storage/storage-error.js";
 import {
   BOOTSTRAP_FILE,
@@ -72,6 +73,7 @@ export function formatNode(options: FormatOptions, ports: FormatPorts): Formatte
     const formatted = new Map<string, Uuid>();
     for (const path of paths) {
       currentPath = path;
+      rejectUnfinishedRestore(disk, path);
       const id = checkDirectory(path, options, ports);
       if (id !== null) formatted.set(path, id);
     }

@@ -69,6 +69,15 @@ test("an unusable data directory is rejected with an error that names the direct
       },
     ],
     [
+      "NOT_FORMATTED",
+      (ports) => {
+        ports.disk.makeDirectory("/empty/holdfast.restoring");
+        const error = openingError(ports, {}, ["/empty"]);
+        assert.match(error.message, /A restore into .* has not finished\. Repeat it/);
+        return error;
+      },
+    ],
+    [
       "DUPLICATE_DIRECTORY",
       (ports) => {
         ports.disk.makeDirectory("/copy");

@@ -14,6 +14,7 @@ import {
   STORAGE_FORMAT,
   VERSION_STAMP,
 } from "./meta-properties.js";
+import { rejectUnfinishedRestore } from "./unfinished-restore.js";
 
 /** The node that wants to use a directory. */
 export interface DirectoryUser {
@@ -109,12 +110,13 @@ function isDamaged(stored: StoredMeta, listed: MetaProperties, { clusterId, node
 }
 
 function checkOwner(
-  { random }: Ports,
+  { disk, random }: Ports,
   path: string,
   { clusterId, nodeId }: DirectoryUser,
   meta: StoredMeta,
 ): MetaProperties {
   if (meta === null) {
+    rejectUnfinishedRestore(disk, path);
     if (clusterId === null) throw notFormattedError(path);
     return { clusterId, nodeId, directoryId: randomUuid(random) };
   }
