@@ -43,6 +43,13 @@ test("the same events always produce the same story", () => {
   assert.deepEqual(replayed.transcript, driver.story.transcript);
 });
 
+test("without an event feed, a leader that dies right after its response still has the record", () => {
+  const driver = new StoryDriver({ ...BASE, source: "protocol" });
+  driver.emit(1, "acknowledged", { offset: 7, detail: { via: "protocol" } });
+  driver.process(1, "killed");
+  assert.equal(driver.story.lanes.get(1)?.end, 8);
+});
+
 test("an ISR change that is proposed but not committed has no effect", () => {
   const driver = new StoryDriver();
   driver.emit(1, "isr", { leader: 1, epoch: 0, isr: [1], cause: "broker 2 fell behind", detail: { proposed: true } });

@@ -200,6 +200,7 @@ export class Story {
       case "acknowledged":
         if (this.run !== null && detail.client === this.run.client) this.run.offset = event.offset ?? null;
         if (this.outage !== null) this.outage.writeNs ??= Math.max(event.tNs, this.outage.fromNs);
+        if (detail.via === "protocol") this.onAcknowledgedWithoutFeed(event);
         break;
       case "replica-appended":
         if (lane !== null) this.onCopied(event, lane);
@@ -308,6 +309,12 @@ export class Story {
       ...(detail.via === "protocol" ? [{ label: "Known by", value: "the broker's response" }] : []),
     ]);
     this.progress.updateTracker(0);
+  }
+
+  /** The leader has the record, even if it dies before it is next asked for the end of its log. */
+  private onAcknowledgedWithoutFeed({ broker, offset = -1, seq }: ConsoleEvent): void {
+    const lane = this.lane(broker);
+    if (offset >= 0 && lane.end <= offset) this.extendLog(lane, offset, offset + 1, seq);
   }
 
   private onAppended(event: ConsoleEvent, lane: Lane | null): void {
