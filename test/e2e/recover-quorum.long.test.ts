@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { newUuid } from "../../src/cluster/engines/meta-properties.js";
@@ -91,6 +91,28 @@ test("a dynamic quorum is rebuilt from one node, and the replaced controllers jo
   assert.match(empty.stderr, /cannot be rebuilt from node 2: .* contains no metadata/);
   assert.match(succeeded(await holdfast(["recover", "quorum", "--from", "1", ...configs, "--yes"])), /the only voter/);
   await assertRecovered(nodes);
+});
+
+test("a copy of a dynamic quorum at other addresses starts only after its quorum is rebuilt", {
+  skip,
+}, async (context) => {
+  const [original, copy] = [await Nodes.make(context, 3, "dynamic"), await Nodes.make(context, 3, "dynamic")];
+  const voters = original.controllerPorts.map((port, index) => `${index + 1}@127.0.0.1:${port}:${newUuid()}`);
+  await original.formatAndStart([1, 2, 3], "--initial-controllers", voters.join(","));
+  await untilServing(original.group);
+  await makeTopic(original.group, "t:1:3");
+  await original.produce("t", VALUES);
+  await Promise.all(original.group.nodes.map((node) => node.stop()));
+  for (const id of [1, 2, 3]) cpSync(original.dataDir(id), copy.dataDir(id), { recursive: true });
+  const first = copy.group.node(1);
+  for (let attempt = 1; attempt <= 2; attempt++) {
+    await first.start();
+    await until("the copied node stops", 60_000, async () => !first.isUp);
+  }
+  assert.match(await copy.group.logOf(1), /This directory is a copy\. Its metadata has the voters .*recover quorum/);
+  const configs = [1, 2, 3].flatMap((id) => ["--config", copy.config(id)]);
+  succeeded(await holdfast(["recover", "quorum", "--from", "1", ...configs, "--yes"]));
+  await assertRecovered(copy);
 });
 
 test("a bad batch in a sole voter's metadata log costs only the topic that it created", { skip }, async (context) => {

@@ -29,6 +29,7 @@ import { SnapshotKeeper } from "./snapshots/snapshot-keeper.js";
 import type { SnapshotContent } from "./snapshots/snapshot-reader.js";
 import { isBootstrapSnapshot, type SnapshotId, SnapshotStore } from "./snapshots/snapshot-store.js";
 import { Standing } from "./standing.js";
+import { copiedQuorumProblem } from "./voters/copied-quorum.js";
 import { VoterChanges } from "./voters/voter-changes.js";
 import { VoterHistory } from "./voters/voter-history.js";
 import { VoterPoll } from "./voters/voter-poll.js";
@@ -249,6 +250,14 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   }
 
   private joinQuorum(stored: ElectionState, content: SnapshotContent | null): void {
+    // A copy stays amnesiac until it has met the other voters.
+    const mayBeCopy = this.kraftVersion > 0 && this.standing.state === "amnesiac";
+    const servers = this.options.config.quorumBootstrapServers;
+    const problem = mayBeCopy ? copiedQuorumProblem(this.localVoter, this.history.voters, servers) : null;
+    if (problem !== null) {
+      this.onRaftLogFailed(new StorageError("UNUSABLE", this.log.directory, problem));
+      return;
+    }
     this.phase = "running";
     this.quorum.initialize(stored, this.raftLog.lastFetchedEpoch, this.clock.nowMs());
     if (content !== null && !isBootstrapSnapshot(content.id)) this.deliverSnapshot(content);
