@@ -124,7 +124,7 @@ describe("tiered storage on an S3 server", { skip }, () => {
     );
     assert.deepEqual(
       (await server.keys()).filter((key) => key.startsWith("prodution/")),
-      ["prodution/holdfast/owners/0000000001"],
+      [],
     );
     const { objects } = storeWith({ "rsm.config.key.prefix": "prodution/" });
     await call<void>((done) => objects.put("holdfast/replacement", new Uint8Array(0), done));

@@ -1,9 +1,11 @@
-import { spawnSync } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
+import { promisify } from "node:util";
 import { runProgram } from "../../src/cluster/engines/kafka.js";
+import { withRegistryAccess } from "./registry-access.js";
 import { repositoryRoot } from "./repository.js";
 
 /**
@@ -64,9 +66,10 @@ export async function goProgram(source = join(repositoryRoot(), "test", "interop
 
 /** Returns a folder in which a package is installed that is too large to be a development dependency. */
 export function npmPackage(spec: string): Promise<string> {
-  return createOnce(join(CACHE, `npm-${spec.replace(/[^\w.]+/g, "-")}`), (folder) =>
-    run("npm", ["install", "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund", spec]),
-  );
+  return createOnce(join(CACHE, `npm-${spec.replace(/[^\w.]+/g, "-")}`), async (folder) => {
+    const args = ["install", "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund", spec];
+    await promisify(execFile)("npm", args, { env: withRegistryAccess() });
+  });
 }
 
 /** Returns the prefix in which a package of conda-forge is installed. */
