@@ -1,3 +1,4 @@
+import { awakeMs } from "../../base/awake-time.js";
 import type { EventFeed } from "../../base/events.js";
 import type { Uuid } from "../../base/uuid.js";
 import type { ControllerChannel } from "../../client/controller-channel.js";
@@ -30,8 +31,8 @@ import { findRemoteIndexCache, openTiers, tieredTopicsProblem } from "./tiered-t
  */
 const SHUTDOWN_MS = 8000;
 const SHUTDOWN_WITHOUT_CONTROLLER_MS = 1000;
-/** Time for which skipped time waits for the other brokers, in ms. Without them, nothing expires. */
-const AGREEMENT_WAIT_MS = 5000;
+/** Time for which skipped time waits for the other brokers, in ms, not counting stalls. Without them, nothing expires. */
+const AGREEMENT_WAIT_MS = 10_000;
 
 export interface BrokerServiceHost {
   /** Called when clients can be served, once the logs are loaded and metadata is applied. */
@@ -188,8 +189,8 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   /** Returns whether a heartbeat can soon bring the evidence that retention needs after skipped time. */
   private awaitsAgreement(): boolean {
     const { clock } = this.ports;
-    if (clock.skippedMs() !== this.skip.totalMs) this.skip = { totalMs: clock.skippedMs(), atMs: clock.monotonicMs() };
-    const isRecent = clock.monotonicMs() - this.skip.atMs < AGREEMENT_WAIT_MS;
+    if (clock.skippedMs() !== this.skip.totalMs) this.skip = { totalMs: clock.skippedMs(), atMs: awakeMs(this.ports) };
+    const isRecent = awakeMs(this.ports) - this.skip.atMs < AGREEMENT_WAIT_MS;
     return isRecent && this.parts.raft.hasLeader && !this.retention.isComplete;
   }
 
