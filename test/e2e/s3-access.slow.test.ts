@@ -240,3 +240,23 @@ test("an OAuth issuer is reached through a proxy, with its own trust store", asy
   process.env.HTTPS_PROXY = proxy.url.replace("p%40ss", "mistyped");
   await assert.rejects(readDocument(endpoint), /\(through the proxy .* of HTTPS_PROXY\) responds with HTTP 407/);
 });
+
+test("a manifest that arrives late does not replace that of another backup", async (context) => {
+  const s3 = await MockS3.start(context);
+  const cluster = await startCluster({ brokers: 1 });
+  context.after(() => cluster.stopNow());
+  await makeTopic(cluster, "orders:1:1");
+  const other = Buffer.from("the manifest of another backup");
+  let manifest = "";
+  s3.once(
+    ({ method, key }) => method === "PUT" && key.includes("/backups/"),
+    ({ key }) => {
+      manifest = key;
+      s3.objects.set(key, other);
+    },
+  );
+  const command = ["backup", "create", "s3://bucket/late", "--bootstrap-server", cluster.bootstrapServers];
+  const { code, stderr } = await startMain(command, { ...KEYS, AWS_ENDPOINT_URL_S3: s3.endpoint }).ended;
+  assert.deepEqual([code, s3.objects.get(manifest)], [1, other], stderr);
+  assert.match(stderr, /Another program changed s3:\/\/bucket\/late\/ in the meantime/);
+});

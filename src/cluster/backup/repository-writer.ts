@@ -75,7 +75,10 @@ export class RepositoryWriter {
     const ids = await repository.ids();
     if (!objectsOf(manifest).every(await repository.presence()) || ids.includes(manifest.id)) throw this.raceFailure();
     await this.requireLatest();
-    await this.store.put(manifestName(manifest.id), encodeManifest(manifest));
+    const [name, bytes] = [manifestName(manifest.id), encodeManifest(manifest)];
+    await (this.store.putNew ?? this.store.put).call(this.store, name, bytes);
+    // If the request was delayed beyond the lease, another backup may have taken the number.
+    if (Buffer.compare((await this.store.get(name)) ?? new Uint8Array(0), bytes) !== 0) throw this.raceFailure();
     await this.record([...ids, manifest.id]);
   }
 

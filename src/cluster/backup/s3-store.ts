@@ -36,6 +36,10 @@ export class S3Store implements BackupStore {
     return this.at(name, (key) => this.client.put(key, bytes));
   }
 
+  putNew(name: string, bytes: Uint8Array): Promise<void> {
+    return this.at(name, (key) => this.client.create(key, bytes));
+  }
+
   async remove(names: readonly string[]): Promise<void> {
     for (const name of names) await this.at(name, (key) => this.client.remove(key));
   }
