@@ -36,6 +36,8 @@ function storedRules(ports: Ports, config: NodeConfig): (log: ListedLog) => Room
   const configs = new ImageConfigs(config);
   const voter = config.isController ? readVoterFile(ports, config.metadataLogDir) : null;
   const hasAllMetadata = voter?.voterCount === 1 && !voter.isAmnesiac && lastOffset + 1 >= voter.endOffset;
+  const staticVoters = config.quorumVoters.map(({ id }) => id);
+  const voters = staticVoters.length > 0 ? staticVoters : [...image.cluster.controllers.keys()];
   const isHeld = configs.isRetentionHeld(image);
   return ({ topic, topicId, partition: index }) => {
     const partition = image.topics.byId.get(topicId)?.partitions[index];
@@ -43,7 +45,14 @@ function storedRules(ports: Ports, config: NodeConfig): (log: ListedLog) => Room
     // The oldest records of a tiered topic are not on this disk.
     if (partition === undefined || isHeld || values.boolean("remote.storage.enable")) return null;
     const isOther = (id: number): boolean => id !== config.nodeId;
-    if ([...partition.isr, ...partition.elr].some(isOther)) return { config: values.log, isReplicated: true };
-    return hasAllMetadata && !partition.replicas.some(isOther) ? { config: values.log, isReplicated: false } : null;
+    const complete = [...partition.isr, ...partition.elr];
+    if (complete.some(isOther)) {
+      // If the quorum can run without any replica, all of them may have missed a change. Then one keeps the records.
+      const isFirst = partition.replicas.find((id) => complete.includes(id)) === config.nodeId;
+      const hasQuorumElsewhere = voters.filter((id) => !partition.replicas.includes(id)).length * 2 > voters.length;
+      return { config: values.log, isReplicated: true, isKeeper: isFirst && hasQuorumElsewhere };
+    }
+    if (!hasAllMetadata || partition.replicas.some(isOther)) return null;
+    return { config: values.log, isReplicated: false, isKeeper: false };
   };
 }

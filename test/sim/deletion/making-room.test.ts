@@ -51,6 +51,24 @@ test("a node keeps the only copy of records that its outdated retention would de
   assert.deepEqual(cluster.offsets(), ALL_OFFSETS);
 });
 
+test("one replica keeps the records if all have full disks and have missed a longer retention", () => {
+  const replicas = [3, 2, 4];
+  const cluster = new RetentionCluster({}, { nodes: 5, controllers: 1 });
+  cluster.fill({ "retention.ms": String(HOUR_MS) }, EXPIRES_SOON_MS, replicas);
+  for (const id of replicas) cluster.kill(id);
+  for (const id of replicas) cluster.fillDisk(id);
+  cluster.run(3000);
+  cluster.setConfig("retention.ms", -1);
+  cluster.run(30_000);
+  for (const id of replicas) cluster.start(id);
+  cluster.run(1000);
+  cluster.kill(3);
+  for (const id of replicas) cluster.disk(id).behaviour.capacityBytes *= 10;
+  cluster.start(3);
+  cluster.leadWithNode3();
+  assert.deepEqual(cluster.offsets(), ALL_OFFSETS);
+});
+
 for (const ids of [[3], [1, 2, 3]]) {
   test(`expired records make room for good after a start on full disks (nodes ${ids})`, () => {
     const cluster = new RetentionCluster().fill({ "retention.ms": String(HOUR_MS) }, EXPIRES_SOON_MS);

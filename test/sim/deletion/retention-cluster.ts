@@ -5,7 +5,7 @@ import { baseOffset, batchBytes } from "../../../src/core/protocol/records/batch
 import { buildBatch } from "../../../src/core/protocol/records/builder.js";
 import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
 import { SIM_CODECS } from "../../../src/sim/ports.js";
-import { SimulatedCluster } from "../simulated-cluster.js";
+import { SimulatedCluster, type SimulatedClusterOptions } from "../simulated-cluster.js";
 
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 3_600_000;
@@ -15,9 +15,12 @@ export const ALL_OFFSETS = Array.from({ length: RECORDS }, (_, offset) => offset
 
 /** Three nodes that check retention often, with the topic `t`, whose preferred leader is node 3. */
 export class RetentionCluster extends SimulatedCluster {
-  constructor(properties: Record<string, string> = {}) {
+  constructor(properties: Record<string, string> = {}, options: SimulatedClusterOptions = {}) {
     const often = { "log.retention.check.interval.ms": "1000", "log.cleaner.backoff.ms": "1000" };
-    super({ properties: { ...often, "min.insync.replicas": "2", "file.delete.delay.ms": "0", ...properties } });
+    super({
+      ...options,
+      properties: { ...often, "min.insync.replicas": "2", "file.delete.delay.ms": "0", ...properties },
+    });
     this.startAll();
     this.untilReady();
   }
@@ -27,7 +30,10 @@ export class RetentionCluster extends SimulatedCluster {
     const all = Object.entries({ "segment.bytes": "1048576", ...configs }).map(([name, value]) => ({ name, value }));
     const assignments = [{ partitionIndex: 0, brokerIds }];
     const topics = [{ name: "t", numPartitions: -1, replicationFactor: -1, assignments, configs: all }];
-    assert.equal(this.request(1, Apis.CreateTopics, 7, { topics, timeoutMs: 5000 }).topics[0].errorCode, 0);
+    assert.equal(
+      this.request(this.brokerIds[0], Apis.CreateTopics, 7, { topics, timeoutMs: 5000 }).topics[0].errorCode,
+      0,
+    );
     this.write(ALL_OFFSETS, ageMs);
     this.run(6000);
     return this;
@@ -48,7 +54,8 @@ export class RetentionCluster extends SimulatedCluster {
   setConfig(name: string, value: number | string, resourceName = "t"): void {
     const configs = [{ name, value: String(value), configOperation: 0 }];
     const resources = [{ resourceType: resourceName === "t" ? 2 : 4, resourceName, configs }];
-    const { responses } = this.request(this.running()[0], Apis.IncrementalAlterConfigs, 1, { resources });
+    const [broker] = this.running().filter((id) => this.brokerIds.includes(id));
+    const { responses } = this.request(broker, Apis.IncrementalAlterConfigs, 1, { resources });
     assert.equal(responses[0].errorCode, ErrorCode.NONE);
   }
 
@@ -78,7 +85,7 @@ export class RetentionCluster extends SimulatedCluster {
     this.untilReady(20_000);
     this.until(() => this.partition.isr.length === this.partition.replicas.length, 30_000, "the ISR is full");
     const topicPartitions = [{ topic: "t", partitions: [0] }];
-    this.request(1, Apis.ElectLeaders, 2, { electionType: 0, timeoutMs: 3000, topicPartitions });
+    this.request(this.brokerIds[0], Apis.ElectLeaders, 2, { electionType: 0, timeoutMs: 3000, topicPartitions });
     this.until(() => this.partition.leader === 3, 5000, "node 3 leads");
     this.run(10_000);
   }

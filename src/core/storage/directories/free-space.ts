@@ -27,6 +27,8 @@ export interface RoomRule {
   readonly config: LogConfig;
   /** Whether other replicas have the records. If not, this node is the whole cluster. */
   readonly isReplicated: boolean;
+  /** Whether this replica must keep what had not expired when the node stopped. */
+  readonly isKeeper: boolean;
 }
 
 /** Makes room in a log directory of a node that is not running. Writes nothing until there is room. */
@@ -59,7 +61,7 @@ export class RoomMaker {
       for (const nowMs of [stoppedMs, clock.wallMs()]) {
         for (const [name, log] of inventory.logs) {
           const rule = ruleOf(log);
-          const count = rule === null ? 0 : countExpired(ports, log, rule.config, nowMs);
+          const count = rule === null ? 0 : countExpired(ports, log, rule.config, rule.isKeeper ? stoppedMs : nowMs);
           if (rule !== null && count > 0 && isFull(disk, directory))
             inventory.logs.set(name, this.removeSegments(log, count, rule.isReplicated));
         }
