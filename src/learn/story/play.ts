@@ -216,6 +216,8 @@ export class Play {
         break;
       case "acknowledged":
         if (detail.client === last?.client) this.onAcknowledged(event, story);
+        // The leader may die before a poll sees the append.
+        if (detail.via === "protocol") this.recordAppend(broker, event.offset, Number(event.offset) + 1);
         break;
       case "refused":
         if (last !== null && detail.client === last.client && isNotEnoughReplicas(event))
