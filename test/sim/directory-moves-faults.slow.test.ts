@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { SeededRandom } from "../../src/core/base/random.js";
+import { DiskDamage } from "../../src/sim/disk/damage.js";
 import { productionParts, runSeed } from "../../src/sim/index.js";
 import { sampleSize, unlessAllVariants } from "../support/variants.js";
 import { DirectoryCluster, FROM, META, TO } from "./directory-cluster.js";
@@ -167,6 +169,9 @@ for (const failing of [FROM, TO]) {
       if (cluster.running().length > 0)
         assert.equal(cluster.partition().leader, cluster.log(1) === null ? -1 : 1, where);
       cluster.kill(1);
+      // The operator removes the partial copy, which is kept in case the source does not come back.
+      const copy = failing === FROM ? cluster.files(1, TO).find((name) => name.endsWith("-stray")) : undefined;
+      if (copy !== undefined) new DiskDamage(cluster.disk(1), new SeededRandom(1)).remove(`${TO}/${copy}`);
       assertRecovers(cluster, cluster.written.length, where);
     }
   });

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { applyRecovery, surveyCluster } from "../../src/admin/recovery/recovery.js";
 import { SeededRandom } from "../../src/core/base/random.js";
 import { directoryOf } from "../../src/core/metadata/partition.js";
+import { DiskError } from "../../src/core/ports/index.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { DiskDamage } from "../../src/sim/disk/damage.js";
 import { DirectoryCluster, FROM, META, SMALL_SEGMENTS, TO } from "./directory-cluster.js";
@@ -302,3 +304,44 @@ test("of two folders with the partition's name, the one that the metadata names 
   assert.deepEqual(cluster.folders(), [`${FROM}/t-0.*-stray`, `${TO}/t-0`]);
   cluster.assertReadable();
 });
+
+test("the partial copy of an only replica is set aside when its source fails", () => {
+  const cluster = new DirectoryCluster().open(30);
+  cluster.moveHalfway();
+  cluster.watcher = (_, path) => (path.startsWith(FROM) ? "EIO" : undefined);
+  const { logs } = cluster.node(1);
+  cluster.runOn(1, () => logs?.fail(logs.directoryAt(FROM), new DiskError("EIO", FROM, "the disk is gone"), false));
+  cluster.run(1000);
+  assert.deepEqual(cluster.folders(), [`${FROM}/t-0`, `${TO}/t-0.*-stray`]);
+  assert.ok((logs?.setAsideData[0].bytes ?? 0) >= 10_000);
+});
+
+for (const home of [FROM, TO]) {
+  test(`an only replica gets its log back from ${home}, which was absent for one start`, async () => {
+    const cluster = new DirectoryCluster().open(15);
+    cluster.move(home);
+    cluster.untilIn(home);
+    cluster.shutdown(1);
+    const disk = cluster.disk(1).parentOf(`${home}/file`).copy();
+    damage(cluster).remove(home);
+    cluster.start(1);
+    cluster.untilReady();
+    cluster.run(500);
+    const scope = { topics: null, without: [] };
+    const [absent] = (await cluster.admin((admin) => surveyCluster(admin, scope))).partitions;
+    assert.match(absent.says, /If a disk is only unmounted, mount it and restart broker 1 instead/);
+    cluster.shutdown(1);
+    cluster.disk(1).parentOf(home).set(home.slice(1), disk);
+    cluster.start(1);
+    cluster.untilReady();
+    cluster.run(500);
+    const { partitions } = await cluster.admin((admin) => surveyCluster(admin, scope));
+    assert.deepEqual(
+      partitions.map(({ lostEnd }) => lostEnd),
+      [null],
+    );
+    await cluster.admin((admin) => applyRecovery(admin, scope, partitions));
+    cluster.run(500);
+    cluster.assertReadable();
+  });
+}

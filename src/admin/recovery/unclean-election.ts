@@ -18,10 +18,7 @@ export interface UncleanElection {
 export function uncleanElection(replicas: readonly ReplicaEvidence[], remote?: RemoteEvidence): UncleanElection {
   const elects = choose(replicas.filter(isAvailable));
   const none = { elects, isComplete: false, givenUp: [], lostEnd: null };
-  if (elects === null) {
-    const brokers = replicas.map(({ broker }) => broker).join(", ");
-    return { ...none, says: `None of the brokers with a replica (${brokers}) is running. Start one first.` };
-  }
+  if (elects === null) return { ...none, says: unavailabilityText(replicas) };
   const isBehindStore = remote !== undefined && isAhead(remote, elects);
   const end = isBehindStore ? remote.to : trustedEnd(elects);
   const knownEnd = Math.max(
@@ -49,7 +46,20 @@ export function uncleanElection(replicas: readonly ReplicaEvidence[], remote?: R
       : `that only ${brokersText(givenUp)} ${givenUp.length === 1 ? "has" : "have"}`;
   const known = lostEnd === null ? "" : ` That is at least ${offsetsText([lostEnd])}.`;
   const says = `${leads}${records} ${which} are lost permanently, including acknowledged ones.${known}`;
-  return { ...none, givenUp, lostEnd, says };
+  return { ...none, givenUp, lostEnd, says: `${says}${lostEnd === null ? "" : absentDisksText(replicas)}` };
+}
+
+function unavailabilityText(replicas: readonly ReplicaEvidence[]): string {
+  const offline = replicas.filter(({ state }) => state === "offline").map(({ broker }) => broker);
+  if (offline.length > 0)
+    return `No replica is available. The log directory has failed on ${brokersText(offline)}: repair or mount it, and restart.`;
+  return `None of the brokers with a replica (${replicas.map(({ broker }) => broker).join(", ")}) is running. Start one first.`;
+}
+
+/** Returns advice on the replicas that lack their whole log, which may still exist; "" if there are none. */
+function absentDisksText(replicas: readonly ReplicaEvidence[]): string {
+  const empty = replicas.filter(({ end, damage }) => end === 0 && damage !== null).map(({ broker }) => broker);
+  return empty.length === 0 ? "" : ` If a disk is only unmounted, mount it and restart ${brokersText(empty)} instead.`;
 }
 
 function isAhead({ from, to, lastEpoch }: RemoteEvidence, replica: ReplicaEvidence): boolean {

@@ -195,7 +195,12 @@ export class MetadataChanges implements TimerTask {
     if (info?.online === false || moves?.isOffline(partition)) return null;
     const isElsewhere = info === undefined && !isReservedDirectory(directory);
     if (isElsewhere && logs.directories().some(({ id }) => id === "")) return null;
-    const missingEnd = this.isStarting ? Math.max(logs.missingEndOf(topic, topicId, index), move?.end ?? 0) : 0;
+    // One of several disks may only be unmounted, so an only replica waits as if it had lost a record.
+    const mayReturn =
+      isElsewhere && image.replicas.length === 1 && logs.openDirectories.some(({ isListed }) => isListed);
+    const missingEnd = this.isStarting
+      ? Math.max(logs.missingEndOf(topic, topicId, index), move?.end ?? 0, Number(mayReturn))
+      : 0;
     // A new disk has no claim to what the old one had. Without other replicas, nothing can be saved.
     const isMissing = missingEnd > 0 || move !== undefined || (isElsewhere && image.replicas.length > 1);
     if (isElsewhere && !isMissing) {

@@ -1,9 +1,9 @@
 import type { Uuid } from "../../base/uuid.js";
 import { supportsDirectories } from "../../metadata/feature-levels.js";
 import { directoryOf } from "../../metadata/partition.js";
-import type { DiskError } from "../../ports/index.js";
+import { DiskError } from "../../ports/index.js";
 import type { LogDirectory } from "../../storage/directories/log-directory.js";
-import { deleteFutureFolder } from "../../storage/moves/future-folder.js";
+import { deleteFutureFolder, setAsideFutureFolder } from "../../storage/moves/future-folder.js";
 import type { FutureLog } from "../../storage/moves/future-log.js";
 import { LogSwitch } from "../../storage/moves/log-switch.js";
 import { StepRunner, type Steps, sleep } from "../../storage/moves/steps.js";
@@ -108,16 +108,34 @@ export class DirectoryMove {
     return isRecorded || !supportsDirectories(owner.image.features.metadataVersion);
   }
 
-  /** Deletes the future log of a move that has not committed. Calls `done` once the log is free, possibly at once. */
+  /** Removes the future log of a move that has not committed. Calls `done` once the log is free, possibly at once. */
   cancel(done: () => void): void {
     this.isCancelled = true;
     this.runner.stop();
     this.runner = new StepRunner();
     this.future.close();
     this.setWantsTarget(false);
-    deleteFutureFolder(this.owner.ports, this.future.folder);
+    if (this.isLastCopy) this.setAsideCopy();
+    else deleteFutureFolder(this.owner.ports, this.future.folder);
     if (this.attempt === null) done();
     else this.attempt.abort(this.runner, done);
+  }
+
+  /** Whether the log has failed, and no other replica is known to have the records that were copied. */
+  private get isLastCopy(): boolean {
+    const { owner, partition, future } = this;
+    if (partition.isRemoved || future.log.failure === null || future.sizeInBytes === 0) return false;
+    return partition.image.isr.every((id) => id === owner.nodeId);
+  }
+
+  private setAsideCopy(): void {
+    const { logs } = this.owner.options;
+    try {
+      if (this.target.online) setAsideFutureFolder(logs.context, this.future.folder);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      logs.fail(this.target, error, false);
+    }
   }
 
   /** Leaves the future log for the next start. */

@@ -109,7 +109,7 @@ export class LogDirectory {
   /** Broker epoch for the inventory. It must match the one in the clean shutdown marker. */
   brokerEpoch = -1;
   /** Whether the inventory was usable at startup, and whether its written points were. */
-  private isListed = false;
+  isListed = false;
   private isSameBoot = false;
   private hasLostInventory = false;
   /** The release to stamp the directory with once it has its first inventory; null if it is stamped. */

@@ -2,6 +2,7 @@ import { DiskError, type Ports } from "../../ports/index.js";
 import { removeFolder } from "../deletion/files.js";
 import type { LogDirectory } from "../directories/log-directory.js";
 import { parsePartitionDirectoryName, partitionDirectoryName, setAsideName } from "../files/file-names.js";
+import type { LogContext } from "../log-context.js";
 
 /** The folder `<topic>-<partition>.<32 hex>-future`, into which a log is being copied. */
 export interface FutureFolder {
@@ -43,4 +44,12 @@ export function deleteFutureFolder(ports: Ports, { topic, partition, directory, 
   }
   // If the sync fails, a power failure may restore the folder, and its move resumes.
   ports.disk.syncDirectory(directory.path, { onDiskDone: () => removeFolder(ports, removed) });
+}
+
+/** Renames a future folder to `-stray`, because its log may be lost. Throws DiskError. */
+export function setAsideFutureFolder({ ports, onSetAside }: LogContext, folder: FutureFolder): void {
+  const path = `${folder.directory.path}/${setAsideName(folder.topic, folder.partition, ports.random, "stray")}`;
+  ports.disk.rename(folder.path, path);
+  ports.logger.warn("A log was lost during its move; the part that had been copied was set aside.", { path });
+  onSetAside?.();
 }

@@ -5,14 +5,14 @@ import type { FoundFolder, LoadTask } from "../directories/load-task.js";
 import type { LogDirectory } from "../directories/log-directory.js";
 import { readPartitionMetadata } from "../directories/meta-properties.js";
 import {
+  DAMAGE_FILE,
   LOG_SUFFIX,
   PARTITION_METADATA,
   parsePartitionDirectoryName,
   partitionDirectoryName,
-  setAsideName,
 } from "../files/file-names.js";
 import type { LogManager } from "../log-manager.js";
-import { deleteFutureFolder, type FutureFolder, parseFutureFolder } from "./future-folder.js";
+import { deleteFutureFolder, type FutureFolder, parseFutureFolder, setAsideFutureFolder } from "./future-folder.js";
 
 /** What the metadata says about this broker's replica of a partition. */
 export interface ReplicaPlace {
@@ -90,7 +90,10 @@ export class UnsettledFolders {
       const isNamed = ({ directory }: { directory: LogDirectory }): number =>
         Number(directory.id === place?.directoryId);
       const owned = plain.filter(({ directory }) => this.belongsTo(place, directory, `${directory.path}/${name}`));
-      let log: FoundFolder | undefined = owned.sort((a, b) => isNamed(b) - isNamed(a))[0];
+      const filled = owned.filter((folder) => !this.isPlaceholder(folder));
+      let log: FoundFolder | undefined = (filled.length > 0 ? filled : owned).sort(
+        (a, b) => isNamed(b) - isNamed(a),
+      )[0];
       const isListed = ({ directory }: FutureFolder): number => Number(directory.listedLogs.has(name));
       for (const future of futures.sort((a, b) => isListed(b) - isListed(a) || isNamed(b) - isNamed(a))) {
         const isTaken = plain.some(({ directory }) => directory === future.directory);
@@ -159,6 +162,24 @@ export class UnsettledFolders {
     return directory.online && (place === null || topicId === null || topicId === place.topicId);
   }
 
+  /** Returns whether a folder has only the empty log that was created while the real one's disk was absent. */
+  private isPlaceholder({ directory, name }: FoundFolder): boolean {
+    const { disk } = this.logs.context.ports;
+    const path = `${directory.path}/${name}`;
+    const isEmpty = (segment: string): boolean => {
+      const file = disk.open(`${path}/${segment}`, false);
+      const size = file.size();
+      file.close();
+      return size === 0;
+    };
+    let isPlaceholder = false;
+    this.guard(directory, () => {
+      const files = disk.list(path).map((each) => each.name);
+      isPlaceholder = files.includes(DAMAGE_FILE) && files.filter((each) => each.endsWith(LOG_SUFFIX)).every(isEmpty);
+    });
+    return isPlaceholder;
+  }
+
   private promote(name: string, { directory, path }: FutureFolder): FoundFolder {
     const { disk, logger } = this.logs.context.ports;
     disk.rename(path, `${directory.path}/${name}`);
@@ -189,20 +210,12 @@ export class UnsettledFolders {
    * once the controller knows which logs are lost.
    */
   clearLeft(): void {
-    const { disk, random, logger } = this.logs.context.ports;
-    for (const [name, { folder, fate }] of this.left) {
-      this.left.delete(name);
-      if (fate !== "orphan") {
-        deleteFutureFolder(this.logs.context.ports, folder);
-        continue;
-      }
-      const path = `${folder.directory.path}/${setAsideName(folder.topic, folder.partition, random, "stray")}`;
-      this.guard(folder.directory, () => {
-        disk.rename(folder.path, path);
-        logger.warn("A log was lost during its move; the part that had been copied was set aside.", { path });
-        this.logs.context.onSetAside?.();
-      });
+    const { context } = this.logs;
+    for (const { folder, fate } of this.left.values()) {
+      if (fate === "orphan") this.guard(folder.directory, () => setAsideFutureFolder(context, folder));
+      else deleteFutureFolder(context.ports, folder);
     }
+    this.left.clear();
   }
 
   private guard(directory: LogDirectory, work: () => void): void {
