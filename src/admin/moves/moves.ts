@@ -4,6 +4,7 @@ import type { Admin } from "../admin.js";
 import { Failure } from "../failure.js";
 import { alterReassignments, fetchReassignments, type Placement } from "../topics/reassignments.js";
 import type { Move } from "./plan.js";
+import { requireIntactRemainder } from "./shrinking.js";
 import { releaseThrottles, throttleMoves } from "./throttles.js";
 
 export function topicsOf(partitions: readonly TopicPartition[]): string[] {
@@ -44,6 +45,7 @@ export async function settledReplicas(
  * the brokers that are down and so did not get the rate.
  */
 export async function startMoves(admin: Admin, moves: readonly Move[], rate: number | null): Promise<number[]> {
+  await requireIntactRemainder(admin, moves);
   const topics = topicsOf(moves);
   let skipped: number[] = [];
   if (rate !== null) {
