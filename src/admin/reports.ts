@@ -239,6 +239,8 @@ export interface RecoveryReport {
   readonly silentBrokers: readonly number[];
   /** Brokers that may not change the remote store; absent if there are none. */
   readonly excludedFromStore?: readonly { readonly broker: number; readonly problem: string }[];
+  /** Brokers whose last use of the remote store failed; absent if there are none. */
+  readonly storeProblems?: readonly { readonly broker: number; readonly problem: string }[];
   /** Records that a partition lacks, in the folder `path` of a broker without a replica; absent if there are none. */
   readonly unassigned?: readonly (PartitionRange & { readonly broker: number; readonly path: string })[];
   /** Remote records of topics that the metadata lacks; absent if there are none. */

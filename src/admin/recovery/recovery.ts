@@ -54,6 +54,7 @@ export async function surveyCluster(admin: Admin, scope: RecoveryScope): Promise
   const unassigned = await findUnassignedRecords(admin, all, reports);
   const forgotten = usesStore && scope.topics === null ? await findForgottenTopics(admin, reports) : [];
   const excludedFromStore = exclusionsIn(reports).map(({ broker, problem }) => ({ broker, problem }));
+  const storeProblems = usesStore ? storeProblemsIn(reports) : [];
   return {
     reportsDamage: [...reports.values()].some((health) => typeof health !== "number"),
     controller: controller.id,
@@ -62,9 +63,18 @@ export async function surveyCluster(admin: Admin, scope: RecoveryScope): Promise
     setAside: setAside.filter(({ topic }) => scope.topics?.includes(topic) ?? true),
     silentBrokers: ids.filter((id) => !reports.has(id)).sort((a, b) => a - b),
     ...(excludedFromStore.length > 0 && { excludedFromStore }),
+    ...(storeProblems.length > 0 && { storeProblems }),
     ...(unassigned.length > 0 && { unassigned }),
     ...(forgotten.length > 0 && { forgotten }),
   };
+}
+
+function storeProblemsIn(reports: HealthReports): NonNullable<RecoveryReport["storeProblems"]> {
+  return [...reports].flatMap(([broker, health]) =>
+    (typeof health === "number" ? [] : (health.findings ?? []))
+      .filter(({ cause }) => cause === "store-failing")
+      .map(({ message: problem }) => ({ broker, problem })),
+  );
 }
 
 function requireBrokers(without: readonly number[], known: readonly number[]): void {

@@ -37,6 +37,7 @@ export async function recoverCluster(options: RecoverOptions): Promise<void> {
     const isWaiting =
       report.controller === null ||
       report.excludedFromStore !== undefined ||
+      report.storeProblems !== undefined ||
       report.partitions.some(({ action }) => action === "wait");
     const text = reportText(report);
     if (!options.json) print(withCommandPrefix(text));
@@ -108,9 +109,12 @@ function reportText(report: RecoveryReport): string {
     sections.unshift(`${bold("Quorum")}\n${indent(table(["voter", "state", "end", "last epoch"], rows))}`);
   }
   if (setAside.length > 0) sections.push(setAsideText(setAside));
-  if (report.excludedFromStore !== undefined) {
-    const lines = report.excludedFromStore.map(({ problem }) =>
-      `${printable(problem)}.`.replace(/^./, (first) => first.toUpperCase()),
+  const ofStore = [...(report.excludedFromStore ?? []), ...(report.storeProblems ?? [])];
+  if (ofStore.length > 0) {
+    const lines = ofStore.map(({ problem }) =>
+      printable(problem)
+        .replace(/^./, (first) => first.toUpperCase())
+        .replace(/\.?$/, "."),
     );
     sections.push(`${bold("Remote store")}\n${indent(lines.join("\n"))}`);
   }
@@ -177,6 +181,8 @@ function conclusion(report: RecoveryReport): string {
   }
   if (excludedFromStore.length > 0)
     lines.push(`Nothing is uploaded by ${brokersText(excludedFromStore.map(({ broker }) => broker))}.`);
+  if (report.storeProblems !== undefined)
+    lines.push("Remote records may be unreadable. Repair the store, or restore the objects that it has lost.");
   if (report.unassigned !== undefined || report.forgotten !== undefined)
     lines.push("Some records are not readable through the cluster, as described above.");
   if (lines.length > 0) return lines.join(" ");

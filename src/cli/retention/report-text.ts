@@ -33,7 +33,7 @@ export function retentionText({ isHeld, topics, groups, groupLimits, unknown }: 
     ranges.length === 0 ? "" : table(["PARTITION", "EXPIRING", "LOCAL", "ONLY REMOTE"], ranges),
     groupLimits.length === 0 ? "" : `Committed offsets: ${limitsText(groupLimits)}`,
     groups.length === 0 ? "" : table(["GROUP", "EXPIRING OFFSETS"], groupRows),
-    `${isHeld ? "Without the hold" : "At the next check"}, ${records + offsets === 0 ? "nothing" : total} would expire${compacting.length === 0 ? "" : " by age or size"}.`,
+    `${isHeld ? "Without the hold" : "At the next check"}, ${records + offsets === 0 ? "nothing" : total} would expire${compacting.length === 0 ? "" : " by age or size"}${unknown.length === 0 ? "" : ", but this report is incomplete"}.`,
     compacting.length === 0 ? "" : `${COMPACTION}\n${table(["PARTITION", "NOT COMPACTED YET", "RECORDS"], compacting)}`,
     unknown.length === 0
       ? ""

@@ -1,6 +1,7 @@
 import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.js";
 import { ConfigResource, type MetadataImage, type TopicImage } from "../../metadata/image.js";
 import { imageFromSnapshot, snapshotRecords } from "../../metadata/snapshot.js";
+import { isTieredTopic } from "../../metadata/tiered-topics.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import { mayHaveForgottenTiering, REBUILD_EPOCHS } from "../../tiers/deleted-topics.js";
 import type { NodeContents } from "./node-contents.js";
@@ -50,7 +51,7 @@ export function withStoredTopics(survivor: NodeContents, stored: StoredMetadata)
       if (returning.length > 0) image = withTopics(image, saved, returning);
       const untiered = topics.filter(
         ({ id, name }) =>
-          stored.topicIds.has(id) && byId.has(id) && isTiered(saved, name) && mayHaveForgottenTiering(image, name),
+          stored.topicIds.has(id) && byId.has(id) && isTieredTopic(saved, name) && mayHaveForgottenTiering(image, name),
       );
       if (untiered.length > 0) image = withConfigs(image, saved, untiered);
     }
@@ -101,10 +102,6 @@ function withTopics(image: MetadataImage, saved: MetadataImage, topics: readonly
   ];
   const nextProducerId = Math.max(image.producerIds.nextProducerId, saved.producerIds.nextProducerId);
   return { ...imageFromSnapshot(records, image.offset, image.epoch), producerIds: { nextProducerId } };
-}
-
-function isTiered({ configs }: MetadataImage, topic: string): boolean {
-  return configs.of(ConfigResource.topic, topic).get("remote.storage.enable")?.trim().toLowerCase() === "true";
 }
 
 /** Returns `image` with the configs that these topics have in `saved`. Their replicas may have moved since. */
