@@ -227,6 +227,27 @@ groups:
         annotations:
           summary: "Node {{ $labels.node_id }} is close to its limit of open files."
           runbook: docs/guide/three-machines.md#filesandconnections
+      - alert: ConnectionsAbandoned
+        expr: holdfast_health{job="holdfast", cause="connections-abandoned"} > 0
+        for: 5m
+        labels: { severity: info }
+        annotations:
+          summary: "Producers have given up connections to broker {{ $labels.node_id }} without closing them."
+          runbook: docs/guide/three-machines.md#connectionsabandoned
+      - alert: ResponsesUnread
+        expr: holdfast_health{job="holdfast", cause="responses-unread"} > 0
+        for: 5m
+        labels: { severity: info }
+        annotations:
+          summary: "A client does not read the responses of broker {{ $labels.node_id }}."
+          runbook: docs/guide/three-machines.md#responsesunread
+      - alert: MembersTimingOut
+        expr: max by (cause) (holdfast_health{job="holdfast", cause="members-timed-out"}) > 0
+        for: 15m
+        labels: { severity: info }
+        annotations:
+          summary: "Members of consumer groups keep timing out."
+          runbook: docs/guide/three-machines.md#memberstimingout
       - alert: ConsumerLag
         expr: sum by (consumergroup, topic) (kafka_consumergroup_lag_sum{job="holdfast"}) > 100000
         for: 10m

@@ -1,6 +1,7 @@
 import { connect } from "node:net";
 import { describeGroup } from "../../src/admin/groups/group-description.js";
 import { HOST } from "../testbed.js";
+import { signsOf } from "../watch/signs.js";
 import type { Fault } from "./fault.js";
 
 /** Total size of the responses that a slow reader requests, which exceeds the buffers of a socket. */
@@ -40,7 +41,7 @@ export const CLIENT_FAULTS: readonly Fault[] = [
   {
     name: "slow-reader",
     description: "a connection requests 8 MB of records from a leader, and does not read them",
-    noticed: { healthyBecause: "the broker limits what it buffers for that connection" },
+    noticed: { during: signsOf("responses-unread") },
     reach: "none",
     async inject(bed, victim) {
       const request = fetchRequest(bed.load.topics[0], victim - 1);
@@ -57,7 +58,7 @@ export const CLIENT_FAULTS: readonly Fault[] = [
   {
     name: "kill-clients",
     description: "SIGKILL for all clients, whose successors use the same groups and transactional ids",
-    noticed: { healthyBecause: "clients may come and go" },
+    noticed: { during: signsOf("members-timed-out") },
     reach: "none",
     async inject(bed) {
       await bed.load.kill();
@@ -68,7 +69,7 @@ export const CLIENT_FAULTS: readonly Fault[] = [
   {
     name: "pause-clients",
     description: "SIGSTOP for all clients, until their sessions have expired",
-    noticed: { healthyBecause: "a group may stop, and its lag stays far below ConsumerLag's limit" },
+    noticed: { during: signsOf("members-timed-out") },
     reach: "none",
     async inject(bed) {
       bed.load.signal("SIGSTOP");

@@ -67,21 +67,21 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   {
     name: "half-open",
     description: "the clients' connections to a leader go silent without closing",
-    noticed: { healthyBecause: "only existing connections are affected, and a broker cannot tell them from idle ones" },
+    noticed: { during: signsOf("connections-abandoned") },
     reach: "none",
     inject: (bed, victim) => dropTraffic(bed, victim, "everything"),
   },
   {
     name: "lost-responses",
     description: "a leader handles requests, but its responses are lost, so clients retry",
-    noticed: { healthyBecause: "only existing connections are affected, and the broker's side of them works" },
+    noticed: { during: signsOf("connections-abandoned") },
     reach: "none",
     inject: (bed, victim) => dropTraffic(bed, victim, "responses"),
   },
   {
     name: "latency",
     description: `${LATENCY_MS} ms each way between the clients and a leader`,
-    noticed: { healthyBecause: "distant clients are normal" },
+    noticed: { healthyBecause: "a client in another region has as much, and works" },
     reach: "none",
     async inject(bed, victim) {
       const proxy = bed.proxy(victim);

@@ -3,7 +3,11 @@ import { test } from "node:test";
 import { planMoves, setCordoned, surveyBrokers } from "../../src/admin/moves/brokers.js";
 import { startMoves } from "../../src/admin/moves/moves.js";
 import { clusterStatus } from "../../src/admin/status.js";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { buildBatch } from "../../src/core/protocol/records/builder.js";
 import { CAUSES, type Finding, ruleOf } from "../../src/core/server/health/findings.js";
+import { START_WALL_MS } from "../../src/sim/kernel/simulation.js";
+import { SIM_CODECS } from "../../src/sim/ports.js";
 import { MovesCluster } from "./moves-cluster.js";
 import { OperatedCluster } from "./operated-cluster.js";
 import type { SimulatedCluster } from "./simulated-cluster.js";
@@ -305,4 +309,59 @@ test("a filling disk and a scrubber that cannot keep up are warnings", async () 
   await expectFindings(cluster, ["scrubber-behind 1"]);
   cluster.disk(1).behaviour.capacityBytes = Math.round(cluster.disk(1).usedBytes / 0.84);
   await expectFindings(cluster, ["disk-space-low 1", "scrubber-behind 1"]);
+});
+
+test("a pause of the whole cluster makes no controller count as missing", () => {
+  const cluster = new OperatedCluster().open();
+  const active = cluster.ids.find((id) => cluster.node(id).status.isActiveController) as number;
+  for (const id of cluster.ids) cluster.pause(id);
+  cluster.run(8000);
+  cluster.resume(active);
+  cluster.run(1);
+  cluster.runOn(active, () => assert.deepEqual(names(cluster.node(active).health?.clusterFindings() ?? []), []));
+});
+
+test("a connection that its producer has replaced without closing it is a notice, but an idle one is not", async () => {
+  const cluster = new OperatedCluster({ properties: { "connections.max.idle.ms": "40000" } }).open();
+  const produce = (clientId: string, producerId: number, baseSequence: number) => {
+    const header = { timestamp: START_WALL_MS, producerId, producerEpoch: 0, baseSequence };
+    const records = buildBatch(header, [{ key: null, value: new Uint8Array(1) }], SIM_CODECS);
+    const request = { acks: -1, timeoutMs: 1000, topicData: [{ name: "t", partitionData: [{ index: 0, records }] }] };
+    cluster.call(1, Apis.Produce, 9, request, () => {}, clientId);
+    cluster.run(11_000);
+  };
+  produce("first", 7, 0);
+  produce("other producer", 8, 0);
+  await expectFindings(cluster, []);
+  produce("second", 7, 1);
+  await expectFindings(cluster, ["connections-abandoned 1"]);
+  cluster.run(20_000);
+  await expectFindings(cluster, []);
+});
+
+test("responses that a client does not receive are a notice until it does", async () => {
+  const cluster = new OperatedCluster().open();
+  for (let i = 0; i < 10; i++) cluster.produce();
+  const heal = cluster.cut(1, "clients");
+  const topics = [{ topic: "t", partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 2 ** 20 }] }];
+  cluster.tryRequest(1, Apis.Fetch, 4, { replicaId: -1, maxWaitMs: 0, minBytes: 0, maxBytes: 2 ** 20, topics }, 11_000);
+  assert.deepEqual(names(cluster.node(1).health?.findings() ?? []), ["responses-unread 1"]);
+  heal();
+  cluster.run(20_000);
+  await expectFindings(cluster, []);
+});
+
+test("a group member's timeout is a notice for five minutes", async () => {
+  const cluster = new OperatedCluster({ nodes: 1, properties: { "offsets.topic.replication.factor": "1" } }).open();
+  cluster.request(1, Apis.FindCoordinator, 1, { key: "g", keyType: 0 });
+  cluster.run(2000);
+  const member = { groupId: "g", memberId: "m", memberEpoch: 0, rebalanceTimeoutMs: 60_000 };
+  const join = { ...member, subscribedTopicNames: ["t"], topicPartitions: [] };
+  assert.equal(cluster.request(1, Apis.ConsumerGroupHeartbeat, 1, join).errorCode, 0);
+  await expectFindings(cluster, []);
+  cluster.run(46_000);
+  await expectFindings(cluster, ["members-timed-out"]);
+  assert.match(cluster.transcript(), /A group member timed out.*the session of m expired/);
+  cluster.run(300_000);
+  await expectFindings(cluster, []);
 });

@@ -55,6 +55,7 @@ import type {
 import { coordinatorSettings, type GroupSettings } from "./group-settings.js";
 import { GroupShard } from "./group-shard.js";
 import { GROUP_TYPES } from "./group-types.js";
+import { MemberTimeouts } from "./member-timeouts.js";
 import { fetchOffsets } from "./offsets/fetch.js";
 
 export interface OffsetDeleteTopic {
@@ -79,6 +80,7 @@ export interface OffsetDeleteResult {
  * COORDINATOR_LOAD_IN_PROGRESS makes them retry.
  */
 export class GroupCoordinator implements Coordinator {
+  readonly memberTimeouts: MemberTimeouts;
   private readonly settings: GroupSettings;
   private readonly random: Random;
   private readonly logs: CoordinatorPort;
@@ -97,9 +99,10 @@ export class GroupCoordinator implements Coordinator {
     this.settings = settings;
     this.random = ports.random;
     this.logs = logs;
+    this.memberTimeouts = new MemberTimeouts(ports);
     this.runtime = new CoordinatorRuntime(ports, logs, {
       topic: GROUP_COORDINATOR.topic,
-      newShard: (context) => new GroupShard(context, settings, configs, events, types),
+      newShard: (context) => new GroupShard(context, settings, configs, events, this.memberTimeouts, types),
       commitTimeoutMs: settings.commitTimeoutMs,
       codec: settings.offsetsCodec,
     });

@@ -5,6 +5,7 @@ import type { ClassicProtocol } from "./classic/protocol.js";
 import type { Group } from "./group.js";
 import type { GroupConfigs } from "./group-configs.js";
 import type { GroupSettings } from "./group-settings.js";
+import type { MemberTimeouts } from "./member-timeouts.js";
 
 /** Manages the groups of one type in one shard. Methods that take a group receive only groups of that type. */
 export interface GroupManager<G extends Group = Group> {
@@ -32,6 +33,7 @@ export interface GroupHost {
   readonly settings: GroupSettings;
   readonly configs: GroupConfigs;
   readonly events: EventFeed;
+  readonly memberTimeouts: MemberTimeouts;
   /** Groups of all types, keyed by id. */
   readonly groups: Map<string, Group>;
   /** Returns the shard's manager for a group type. */

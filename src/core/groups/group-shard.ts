@@ -33,6 +33,7 @@ import type {
   SyncResponse,
 } from "./group-request.js";
 import type { GroupSettings } from "./group-settings.js";
+import type { MemberTimeouts } from "./member-timeouts.js";
 import { commitOffsets, deleteAllOffsets } from "./offsets/commit.js";
 import { deleteOffsetsOfTopics, expireOffsets } from "./offsets/expiry.js";
 import { GroupOffsets } from "./offsets/group-offsets.js";
@@ -54,6 +55,7 @@ export class GroupShard implements CoordinatorShard, GroupHost {
   readonly settings: GroupSettings;
   readonly configs: GroupConfigs;
   readonly events: EventFeed;
+  readonly memberTimeouts: MemberTimeouts;
   private readonly managers = new Map<GroupType, GroupManager>();
   private readonly byType = new Map<string, GroupManager>();
   private readonly byRecordType = new Map<number, GroupManager>();
@@ -65,12 +67,14 @@ export class GroupShard implements CoordinatorShard, GroupHost {
     settings: GroupSettings,
     configs: GroupConfigs,
     events: EventFeed,
+    memberTimeouts: MemberTimeouts,
     types: readonly GroupType[],
   ) {
     this.context = context;
     this.settings = settings;
     this.configs = configs;
     this.events = events;
+    this.memberTimeouts = memberTimeouts;
     this.classic = this.manager(ClassicGroups);
     for (const manager of types.map((type) => this.manager(type))) {
       this.byType.set(manager.type, manager);

@@ -465,7 +465,9 @@ export class HoldfastNode
       controllerService = new ControllerService(ports, parts, raft, loader, channel);
       loader.addPublisher(controllerService);
     }
-    const health = new NodeHealth(ports.clock, this, { logs, metadataLogs, raft, broker, tlsStores, processUsage });
+    const services = new FrontServices(ports, config, channel, this.loggers, producerIds, this.options.audit);
+    const sources = { logs, metadataLogs, raft, broker, tlsStores, processUsage, clients: services.connectedSettings };
+    const health = new NodeHealth(ports.clock, this, sources);
     const scope: ServerScope = {
       ports,
       config,
@@ -481,15 +483,14 @@ export class HoldfastNode
       health,
       diskWatch,
       channel,
-      services: new FrontServices(ports, config, channel, this.loggers, producerIds, this.options.audit),
+      services,
     };
     // This publisher is added after the broker, because requests waiting for a topic must not
     // resume until this broker serves the topic.
-    loader.addPublisher(scope.services.topicCreation);
+    loader.addPublisher(services.topicCreation);
     const scopes = nodeScopes(scope, broker, controllerService);
     const front = new ServerFront(scopes, HANDLERS);
     front.dispatcher.interceptor = this.options.interceptor ?? null;
-    const { services } = scope;
     return {
       clusterId,
       logs,

@@ -30,10 +30,10 @@ export class ClassicGroups implements GroupManager<ClassicGroup> {
   private readonly syncs: ClassicSync;
 
   constructor(host: GroupHost) {
-    const { context, settings, groups, events } = host;
+    const { context, settings, groups } = host;
     this.host = host;
     this.groups = groups;
-    this.rebalance = new ClassicRebalance(context, settings, groups, events);
+    this.rebalance = new ClassicRebalance(host);
     this.joins = new ClassicJoin(context, settings, this.rebalance);
     this.syncs = new ClassicSync(context, this.rebalance);
   }

@@ -4,9 +4,11 @@ import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordina
 import type { ShardContext } from "../../coordinator/shard.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { Group } from "../group.js";
+import type { GroupHost } from "../group-manager.js";
 import { groupRecord } from "../group-records.js";
 import type { JoinResponse, SyncResponse } from "../group-request.js";
 import type { GroupSettings } from "../group-settings.js";
+import type { MemberTimeouts } from "../member-timeouts.js";
 import { ClassicGroup } from "./group.js";
 import type { ClassicMember } from "./member.js";
 
@@ -28,8 +30,10 @@ export class ClassicRebalance {
   private readonly settings: GroupSettings;
   private readonly groups: ReadonlyMap<string, Group>;
   private readonly events: EventFeed;
+  private readonly memberTimeouts: MemberTimeouts;
 
-  constructor(context: ShardContext, settings: GroupSettings, groups: ReadonlyMap<string, Group>, events: EventFeed) {
+  constructor({ context, settings, groups, events, memberTimeouts }: GroupHost) {
+    this.memberTimeouts = memberTimeouts;
     this.context = context;
     this.settings = settings;
     this.groups = groups;
@@ -233,10 +237,7 @@ export class ClassicRebalance {
     }
     const member = group.members.get(memberId);
     if (member === undefined || member.hasSatisfiedHeartbeat) return EMPTY_RESULT;
-    this.context.ports.logger.info("A group member's session expired.", {
-      group: groupId,
-      member: memberId,
-    });
+    this.memberTimeouts.report(groupId, memberId);
     return this.removeExpired(group, member);
   }
 

@@ -19,6 +19,7 @@ import type {
   LeaveRequest,
 } from "../group-request.js";
 import type { GroupSettings } from "../group-settings.js";
+import type { MemberTimeouts } from "../member-timeouts.js";
 import { topicChanges } from "../modern/metadata-hash.js";
 import { Rejection } from "../modern/rejection.js";
 import { ClassicMembers } from "./classic-members.js";
@@ -56,6 +57,7 @@ export class ConsumerGroups implements GroupManager<ConsumerGroup>, ConsumerGrou
   private readonly classic: ClassicMembers;
   private readonly settings: GroupSettings;
   private readonly rebalance: ClassicRebalance;
+  private readonly memberTimeouts: MemberTimeouts;
   private isLoaded = false;
 
   constructor(host: GroupHost) {
@@ -66,6 +68,7 @@ export class ConsumerGroups implements GroupManager<ConsumerGroup>, ConsumerGrou
     this.configs = configs;
     this.groups = groups;
     this.events = events;
+    this.memberTimeouts = host.memberTimeouts;
     this.heartbeats = new ConsumerHeartbeats(context, settings, configs);
     this.timeouts = new ConsumerTimeouts(context, (...expired) => this.removeExpired(...expired));
     this.regexes = new RegexResolver(context, settings.regexRefreshMs, this);
@@ -256,6 +259,7 @@ export class ConsumerGroups implements GroupManager<ConsumerGroup>, ConsumerGrou
       this.timeouts.cancelAll(groupId, memberId);
       return EMPTY_RESULT;
     }
+    this.memberTimeouts.report(groupId, memberId, reason);
     return this.finish(planRemoval(group, [member], reason, this.context.image.topics, this.nowMs), null);
   }
 

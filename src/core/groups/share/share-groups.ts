@@ -157,6 +157,7 @@ export class ShareGroups implements GroupManager<ShareGroup>, ShareGroupStore {
       if (!group?.members.has(memberId)) return EMPTY_RESULT;
       // If the removal cannot be written, it is retried. A successful removal cancels this timer.
       this.restartSessionTimeout(groupId, memberId, timeoutMs);
+      this.host.memberTimeouts.report(groupId, memberId);
       return this.remove(group, [memberId], `the session of ${memberId} expired`);
     });
   }

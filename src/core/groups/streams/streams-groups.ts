@@ -172,9 +172,12 @@ export class StreamsGroups implements GroupManager<StreamsGroup>, StreamsGroupSt
   }
 
   private removeExpired(groupId: string, memberId: string, reason: string): CoordinatorResult {
-    if (this.groupNamed(groupId)?.members.has(memberId)) return this.remove(groupId, [memberId], reason);
-    this.timeouts.cancelAll(groupId, memberId);
-    return EMPTY_RESULT;
+    if (!this.groupNamed(groupId)?.members.has(memberId)) {
+      this.timeouts.cancelAll(groupId, memberId);
+      return EMPTY_RESULT;
+    }
+    this.host.memberTimeouts.report(groupId, memberId, reason);
+    return this.remove(groupId, [memberId], reason);
   }
 
   private endInitialDelay(groupId: string): CoordinatorResult {

@@ -1,10 +1,20 @@
+import { Apis } from "../../protocol/apis.js";
+import type { ProduceRequest } from "../../protocol/messages/00-produce.js";
 import type { DescribeClusterResponse } from "../../protocol/messages/60-describe-cluster.js";
+import { NO_PRODUCER_ID } from "../../protocol/records/batch.js";
 import { principalText } from "../../security/principal.js";
 import type { ClientConnection, ConnectionObserver, Request } from "../front/request.js";
-import { ObservedSettings } from "./observed-settings.js";
+import type { ClientUse } from "../health/client-findings.js";
+import { firstProducerId, ObservedSettings } from "./observed-settings.js";
 import { isOwnRequest } from "./own-requests.js";
 
 type ConnectionReport = NonNullable<DescribeClusterResponse["clients"]>["connections"][number];
+
+interface Client {
+  readonly clientId: string;
+  readonly settings: ObservedSettings;
+  producerId: number;
+}
 
 /** The name and the version together could exceed the length of a string in the protocol. */
 const MAX_SOFTWARE_LENGTH = 200;
@@ -12,21 +22,33 @@ const MAX_SOFTWARE_LENGTH = 200;
 /** The settings that each open client connection has revealed. */
 export class ConnectedSettings implements ConnectionObserver {
   /** The value is null for a connection of another node or of Holdfast's own tools. */
-  private readonly connections = new Map<ClientConnection, { clientId: string; settings: ObservedSettings } | null>();
+  private readonly connections = new Map<ClientConnection, Client | null>();
 
   onRequest(request: Request): void {
     const { connection } = request;
     let client = this.connections.get(connection);
     if (client === undefined) {
-      client = isOwnRequest(request) ? null : { clientId: request.clientId ?? "", settings: new ObservedSettings() };
+      client = isOwnRequest(request)
+        ? null
+        : { clientId: request.clientId ?? "", settings: new ObservedSettings(), producerId: NO_PRODUCER_ID };
       this.connections.set(connection, client);
       connection.observe(this);
     }
-    client?.settings.update(request);
+    if (client === null) return;
+    client.settings.update(request);
+    if (request.api.key === Apis.Produce.key)
+      client.producerId = firstProducerId(request.body as ProduceRequest) ?? client.producerId;
   }
 
   onConnectionClosed(connection: ClientConnection): void {
     this.connections.delete(connection);
+  }
+
+  /** Lists the connections of all clients. */
+  uses(): ClientUse[] {
+    return [...this.connections].flatMap(([connection, client]) =>
+      client === null ? [] : { connection, producerId: client.producerId },
+    );
   }
 
   /** Lists the connections that have produced, fetched or used a group. */

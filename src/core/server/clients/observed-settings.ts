@@ -60,12 +60,17 @@ export class ObservedSettings {
     }
   }
 
-  private onProduce({ acks, transactionalId, topicData }: ProduceRequest): void {
+  private onProduce(request: ProduceRequest): void {
+    const { acks, transactionalId } = request;
     this.hasProduced = true;
     if (acks === 0 || (acks === 1 && this.acks !== 0)) this.acks = acks;
     if (transactionalId !== null) this.isTransactional = true;
-    const batch = topicData[0]?.partitionData[0]?.records;
-    if (batch && batch.length >= BATCH_HEADER_BYTES && producerId(batch, 0) === NO_PRODUCER_ID)
-      this.isIdempotent = false;
+    if (firstProducerId(request) === NO_PRODUCER_ID) this.isIdempotent = false;
   }
+}
+
+/** Returns the producer id of a request's first batch; null if there is no batch. */
+export function firstProducerId({ topicData }: ProduceRequest): number | null {
+  const batch = topicData[0]?.partitionData[0]?.records;
+  return batch && batch.length >= BATCH_HEADER_BYTES ? producerId(batch, 0) : null;
 }

@@ -70,7 +70,6 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   largestReadBytes = 0;
   /** Part of the buffered responses that is counted in `front.bufferedResponses`. */
   private unreadBytes = 0;
-  /** Monotonic time at which data was last sent or received, in ms. */
   lastActiveMs: number;
   private readonly front: ConnectionFront;
   private readonly socket: Connection;
@@ -130,6 +129,10 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   /** Number of requests whose responses have not been sent yet. */
   get requestsInFlight(): number {
     return this.inFlight.length;
+  }
+
+  get hasUnsentData(): boolean {
+    return this.socket.bufferedBytes > 0;
   }
 
   holdRequests(): void {

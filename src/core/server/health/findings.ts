@@ -51,6 +51,9 @@ const RULES = {
   "not-durable": { level: "warning", alert: "NotDurable" },
   "retention-held": { level: "notice", alert: "RetentionHeld" },
   "records-set-aside": { level: "notice", alert: "RecordsSetAside" },
+  "connections-abandoned": { level: "notice", alert: "ConnectionsAbandoned" },
+  "responses-unread": { level: "notice", alert: "ResponsesUnread" },
+  "members-timed-out": { level: "notice", alert: "MembersTimingOut" },
 } as const satisfies Record<string, CauseRule>;
 
 export type Cause = keyof typeof RULES;

@@ -9,6 +9,7 @@ import type { LogManager } from "../../storage/log-manager.js";
 import type { BrokerService } from "../broker/broker-service.js";
 import type { DiskTrouble } from "../disks/disk-watch.js";
 import { agreementFindings, leaderFindings, minIsrFindings, stallFindings, tierFindings } from "./broker-findings.js";
+import { type ClientUse, connectionFindings, memberFindings } from "./client-findings.js";
 import { assessCluster, laggingVoters, type PartitionFacts } from "./cluster-findings.js";
 import { durationText, type Finding, finding, ruleOf } from "./findings.js";
 import {
@@ -39,6 +40,7 @@ export interface HealthSources {
   readonly raft: RaftNode;
   readonly broker: BrokerService | null;
   readonly tlsStores: TlsStores | null;
+  readonly clients: { uses(): readonly ClientUse[] };
   /** Absent if the node has no process of its own. */
   readonly processUsage: (() => ProcessUsage) | undefined;
 }
@@ -85,6 +87,7 @@ export class NodeHealth {
       ...(isKept ? spaceFindings(id, logs, new Set([...config.logDirs, config.metadataLogDir])) : []),
       ...scrubberFindings(id, logs, sincePassMs),
       ...this.eventFindings(),
+      ...this.clientFindings(),
     ];
   }
 
@@ -100,11 +103,19 @@ export class NodeHealth {
     if (image === null || controller?.active !== true || state.name !== "leader") return [];
     const brokers = [...image.cluster.brokers.values()];
     const configs = new ImageConfigs(config);
+    // A voter could not fetch while this node stalled.
+    const awakeMs = this.sources.raft.clock.nowMs();
+    const voters = [...state.followers.values()].map(
+      ({ id, lastFetchMs, lastFetchTimestamp, lastCaughtUpTimestamp }) => ({
+        id,
+        lastCaughtUpTimestamp: lastFetchMs - (lastFetchTimestamp - lastCaughtUpTimestamp),
+      }),
+    );
     return assessCluster({
       present: new Set(brokers.filter(({ fenced }) => !fenced).map(({ id }) => id)),
       absent: new Map(brokers.filter(({ fenced }) => fenced).map(({ id }) => [id, ""])),
       partitions: partitionsOf(image),
-      laggingVoters: laggingVoters(state.followers.values(), this.clock.wallMs()),
+      laggingVoters: laggingVoters(voters, awakeMs),
       minInsyncReplicas: (topic) => configs.valuesOf(topic, image).minInsyncReplicas,
     }).findings;
   }
@@ -152,6 +163,16 @@ export class NodeHealth {
         id,
         `Node ${id} has reached no active controller for ${durationText(contact.silentMs)}.`,
       );
+  }
+
+  private *clientFindings(): Iterable<Finding> {
+    const { config } = this.node;
+    const { broker, clients } = this.sources;
+    if (broker === null) return;
+    const nowMs = this.clock.monotonicMs();
+    yield* connectionFindings(config.nodeId, clients.uses(), nowMs);
+    const sinceTimeoutMs = nowMs - broker.groups.memberTimeouts.lastMs;
+    yield* memberFindings(config.nodeId, sinceTimeoutMs, config.number("holdfast.health.event.ms"));
   }
 
   private *eventFindings(): Iterable<Finding> {

@@ -1,0 +1,17 @@
+import type { Ports } from "../ports/index.js";
+
+/** Reports the members that a broker removes from groups of any type, because they have not responded in time. */
+export class MemberTimeouts {
+  /** Monotonic time of the last removal, in ms. */
+  lastMs: number = Number.NEGATIVE_INFINITY;
+  private readonly ports: Pick<Ports, "clock" | "logger">;
+
+  constructor(ports: Pick<Ports, "clock" | "logger">) {
+    this.ports = ports;
+  }
+
+  report(group: string, member: string, reason = "its session expired"): void {
+    this.lastMs = this.ports.clock.monotonicMs();
+    this.ports.logger.info("A group member timed out.", { group, member, reason });
+  }
+}
