@@ -26,6 +26,8 @@ export interface PartitionTargets {
   readonly uncleanShutdown?: readonly number[];
   /** Directory that a broker has chosen for its replica. */
   readonly directory?: { readonly brokerId: number; readonly id: Uuid };
+  /** Whether a reassignment stays open while its end would leave too few copies. Apache Kafka ends it. */
+  readonly keepsCopies?: boolean;
 }
 
 interface TargetState {
@@ -61,7 +63,8 @@ export function buildPartitionChange(
     adding: targets.adding ?? partition.addingReplicas,
     elr: partition.elr,
   };
-  completeReassignment(target);
+  if (targets.keepsCopies !== true || !leavesTooFewCopies(partition, target, target.removing, minIsr))
+    completeReassignment(target);
   if (isElrEnabled) target.elr = eligibleReplicas(partition, target, minIsr, targets.uncleanShutdown ?? []);
   const election = targets.election ?? "online";
   const leader = targets.leader ?? chooseLeader(state, topicId, partition, target, election, canLead);
@@ -93,11 +96,27 @@ export function buildPartitionChange(
 }
 
 /**
- * Like `buildPartitionChange`, but a replica that is moved away also leaves the ELR. It loses its
- * log, so it must not be eligible if a later reassignment brings it back.
+ * Returns whether removing the replicas in `leaving` would delete committed records that fewer than `minIsr`
+ * others are known to have. One lost disk could then lose them, and the elections would not notice.
  */
-export const changePartition: typeof buildPartitionChange = (state, topicId, partition, ...rest) => {
-  const record = buildPartitionChange(state, topicId, partition, ...rest);
+export function leavesTooFewCopies(
+  partition: PartitionImage,
+  { isr, replicas }: Pick<TargetState, "isr" | "replicas">,
+  leaving: readonly number[],
+  minIsr: number,
+): boolean {
+  const hasAll = (id: number): boolean => isr.includes(id) || partition.elr.includes(id);
+  if (!leaving.some((id) => hasAll(id) || partition.isr.includes(id))) return false;
+  const staying = replicas.filter((id) => !leaving.includes(id));
+  return staying.filter(hasAll).length < Math.min(minIsr, staying.length);
+}
+
+/**
+ * Like `buildPartitionChange`, but a replica is moved away only once enough others have its records, and then also
+ * leaves the ELR. It loses its log, so it must not be eligible if a later reassignment brings it back.
+ */
+export const changePartition: typeof buildPartitionChange = (state, topicId, partition, minIsr, canLead, targets) => {
+  const record = buildPartitionChange(state, topicId, partition, minIsr, canLead, { ...targets, keepsCopies: true });
   if (record?.kind !== "PartitionChangeRecord") return record;
   const replicas = record.value.replicas ?? partition.replicas;
   const elr = record.value.eligibleLeaderReplicas ?? partition.elr;

@@ -105,3 +105,25 @@ test("cancelling a reassignment that replaced another restores the original repl
   reassign(c, null);
   assert.equal(assignment(c), "1,2,3 + - | isr 1,2,3 | 1");
 });
+
+test("a reassignment is not cancelled while a new replica has one of only min.insync.replicas copies", () => {
+  const c = createCluster();
+  c.setConfig(2, "t", "min.insync.replicas", "2");
+  reassign(c, [1, 4, 5]);
+  c.alterPartition("t", 0, [1, 4]);
+  assert.equal(reassign(c, null), ErrorCode.INVALID_REPLICA_ASSIGNMENT);
+  assert.equal(assignment(c), "1,4,5,2,3 +4,5 -2,3 | isr 1,4 | 1");
+  c.alterPartition("t", 0, [1, 4, 2]);
+  assert.equal(reassign(c, null), ErrorCode.NONE);
+});
+
+test("a reassignment does not end while an old replica has one of only min.insync.replicas copies", () => {
+  const c = createCluster();
+  c.setConfig(2, "t", "min.insync.replicas", "2");
+  c.alterPartition("t", 0, [1, 2]);
+  reassign(c, [4, 2, 3]);
+  c.alterPartition("t", 0, [1, 4]);
+  assert.match(assignment(c), /\+4 -1/);
+  c.alterPartition("t", 0, [1, 4, 3]);
+  assert.equal(assignment(c), "4,2,3 + - | isr 4,3 | 4");
+});

@@ -15,7 +15,7 @@ import { effectiveMinIsr, isUncleanElectionEnabled, leaderPredicate } from "./el
 import type { HandlerScope } from "./handler.js";
 import type { Input } from "./input.js";
 import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.js";
-import { changePartition, type PartitionTargets, sameItems } from "./partition-change.js";
+import { changePartition, leavesTooFewCopies, type PartitionTargets, sameItems } from "./partition-change.js";
 import type { TopicState } from "./state.js";
 
 type AlterResult = NonNullable<Input<AlterPartitionReassignmentsResponse>["responses"]>[number];
@@ -117,6 +117,15 @@ function cancel(
       return { code: ErrorCode.INVALID_REPLICA_ASSIGNMENT, message };
     }
     isr = [replicas[0]];
+  }
+  if (
+    !mayBeUnclean &&
+    leavesTooFewCopies(partition, partition, partition.addingReplicas, effectiveMinIsr(scope, topic))
+  ) {
+    const message =
+      `Unable to revert partition assignment for ${topic.name}:${partition.index} because fewer than ` +
+      "min.insync.replicas of its previous replicas are in sync. Start their brokers first, or let the move finish.";
+    return { code: ErrorCode.INVALID_REPLICA_ASSIGNMENT, message };
   }
   const election = mayBeUnclean ? "unclean" : "online";
   propose(scope, topic, partition, records, { election, isr, replicas, removing: [], adding: [] });
