@@ -147,7 +147,7 @@ export class LogWriter implements TurnTask, DiskCompletion {
       segment.writtenBytes += this.writingBytes;
       segment.dirty = true;
       this.log.syncer.addUnsynced(this.writingBytes);
-      segment.modifiedMs = this.context.ports.clock.wallMs();
+      segment.modifiedMs = this.context.retention.clock.wallMs();
       if (segment.pendingSize >= 0) this.applyTruncation(segment);
     }
     if (this.idleTasks.length > 0) {

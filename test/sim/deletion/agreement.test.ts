@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Apis } from "../../../src/core/protocol/apis.js";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
 import { ALL_OFFSETS, HOUR_MS, MINUTE_MS, RECORDS, RetentionCluster } from "./retention-cluster.js";
 
 const HOLD = "holdfast.retention.hold";
@@ -93,6 +94,22 @@ test("a leader whose clock falls ten days behind does not make its records look 
   cluster.disk(3).machine.wallOffsetMs -= 240 * HOUR_MS;
   cluster.fill({ "message.timestamp.type": "LogAppendTime" }, 0);
   assertWhole(cluster);
+});
+
+test("records without timestamps do not age by one broker's clock, even after its restart", () => {
+  const cluster = new RetentionCluster();
+  cluster.run(5000);
+  cluster.disk(3).machine.wallOffsetMs -= 240 * HOUR_MS;
+  cluster.fill({}, START_WALL_MS + 1);
+  assertWhole(cluster);
+  cluster.kill(3);
+  cluster.disk(3).machine.wallOffsetMs += 240 * HOUR_MS;
+  cluster.start(3);
+  cluster.leadWithNode3();
+  assertWhole(cluster);
+  cluster.setConfig("retention.ms", 10_000);
+  cluster.run(5000);
+  assert.deepEqual(cluster.starts(), [RECORDS, RECORDS, RECORDS]);
 });
 
 test("a coordinator whose clock is ten days behind does not make its groups' offsets look old", () => {

@@ -49,6 +49,8 @@ export interface ListedSegment {
   readonly baseOffset: number;
   readonly seal: SegmentSeal;
   readonly landmark?: Landmark;
+  /** For records without timestamps, the time of the last write. The file has it too, but by one node's clock. */
+  readonly modifiedMs?: number;
   /** The files that compaction or a repair may have put in place of this and the next segments. */
   readonly swap?: { readonly mergedCount: number; readonly seal: SegmentSeal };
 }
@@ -68,17 +70,18 @@ export interface SegmentSeal {
 const VERSION = "1";
 const SEAL_NUMBERS = 10;
 
-/** Formats the lines of a log: `log …`, `epochs …`, then `segment …` and `landmark …` for each segment. */
+/** Formats the lines of a log: `log …`, `epochs …`, then `segment …`, `landmark …` and `modified …` for each segment. */
 export function formatListedLog(log: ListedLog): string {
   let text =
     `log ${log.topic} ${log.partition} ${log.topicId} ${log.logStartOffset} ${log.recoveryPoint} ${log.writtenPoint} ` +
     `${log.highWatermark} ${log.cleanedOffset} ${log.gapsEnd} ${log.checkedFrom} ${log.isUnverified ? 1 : 0}` +
     `${log.lostEnd === undefined ? "" : ` ${log.lostEnd}`}\nepochs`;
   for (const { epoch, startOffset } of log.epochs) text += ` ${epoch} ${startOffset}`;
-  for (const { baseOffset, seal, swap, landmark } of log.segments) {
+  for (const { baseOffset, seal, swap, landmark, modifiedMs } of log.segments) {
     text += `\nsegment ${baseOffset} ${formatSeal(seal)}`;
     if (swap !== undefined) text += ` ${swap.mergedCount} ${formatSeal(swap.seal)}`;
     if (landmark !== undefined) text += `\nlandmark ${landmark.offset} ${landmark.crc}`;
+    if (modifiedMs !== undefined) text += `\nmodified ${modifiedMs}`;
   }
   return `${text}\n`;
 }
@@ -134,6 +137,8 @@ export function decodeInventory(bytes: Uint8Array): Inventory | null {
     } else if (words[0] === "landmark") {
       const landmark = { offset: Number(words[1]), crc: Number(words[2]) };
       segments.push({ ...(segments.pop() as ListedSegment), landmark });
+    } else if (words[0] === "modified") {
+      segments.push({ ...(segments.pop() as ListedSegment), modifiedMs: Number(words[1]) });
     }
   }
   const numbers = { nodeId: Number(nodeId), brokerEpoch: Number(brokerEpoch) };

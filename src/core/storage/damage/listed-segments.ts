@@ -91,6 +91,7 @@ export class ListedSegments {
     let firstUnindexed = -1;
     log.segments.all.forEach((segment, at) => {
       const index = positions.get(segment.baseOffset) ?? -1;
+      segment.modifiedMs = Math.max(segment.modifiedMs, listed[index]?.modifiedMs ?? 0);
       const isSealed = index >= 0 && segment.baseOffset < this.validEnd;
       const isUsable = isSealed ? this.compareSegment(segment, index) : isIndexed(segment) || segment.size === 0;
       if (!isUsable && firstUnindexed < 0) firstUnindexed = at;

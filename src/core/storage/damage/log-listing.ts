@@ -14,7 +14,9 @@ export function listLog(log: Log, isClosed: boolean): ListedLog {
   for (const segment of log.segments.all.slice(log.segments.indexFor(log.localLogStartOffset))) {
     if (segment.baseOffset > end) break;
     assert(segment.baseOffset > (segments.at(-1)?.baseOffset ?? -1), "the segments of a log must be in order");
-    segments.push(listSegment(log, segment));
+    const listed = listSegment(log, segment);
+    const isUndated = segment.size > 0 && segment.maxTimestamp < 0;
+    segments.push(isUndated ? { ...listed, modifiedMs: Math.round(segment.modifiedMs) } : listed);
   }
   return {
     topic: log.topic,

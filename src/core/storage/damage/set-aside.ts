@@ -72,12 +72,12 @@ export class SetAsideFolder {
   /** Creates the directory. Throws DiskError. */
   constructor(log: LocalLog, from: number, to: number, reason: string) {
     const { topic, partition, context } = log;
-    const { disk, random, clock, logger } = context.ports;
+    const { disk, random, logger } = context.ports;
     assert(from >= 0 && from <= to, "a range of records must not end before it starts");
     this.log = log;
     this.path = `${log.parentDirectory}/${setAsideName(topic, partition, random, "stray")}`;
     disk.makeDirectory(this.path);
-    const description = asciiBytes(`${from} ${to} ${clock.wallMs()}\n${reason}\n`);
+    const description = asciiBytes(`${from} ${to} ${context.retention.clock.wallMs()}\n${reason}\n`);
     disk.writeFileAtomicallySync(`${this.path}/${DESCRIPTION_FILE}`, description);
     disk.syncDirectorySync(log.parentDirectory);
     logger.error('Records were removed from a log and set aside; "holdfast recover" exports them.', {
