@@ -32,10 +32,9 @@ test("a kafkajs transaction commits or aborts its records and offsets together",
     for (let round = 0; round < 12; round++) {
       const transaction = await producer.transaction();
       const values = Array.from({ length: PARTITIONS }, (_, partition) => round * PARTITIONS + partition);
-      await transaction.send({
-        topic,
-        messages: values.map((value, partition) => ({ partition, value: String(value) })),
-      });
+      // If one broker's part of a send fails, kafkajs also repeats the parts in flight, with new sequence numbers.
+      for (const [partition, value] of values.entries())
+        await transaction.send({ topic, messages: [{ partition, value: String(value) }] });
       const topics = [{ topic, partitions: [{ partition: 0, offset: String(round + 1) }] }];
       await transaction.sendOffsets({ consumerGroupId: groupId, topics });
       if (round % 3 === 2) {

@@ -9,6 +9,10 @@ import { Failure } from "../failure.js";
 import { describeLogDirectories, type LogDirectory } from "../log-directories.js";
 import { ClusterLogs, OUTAGE_LIMIT_MS, POLL_MS, REPORT_MS } from "./progress.js";
 
+/** Longest wait for a broker to apply a rate, and the interval between the looks, in ms. */
+const RATE_WAIT_MS = 5000;
+const RATE_POLL_MS = 50;
+
 const TIMEOUT_MS = 30_000;
 
 /** A move of one replica between the log directories of its broker. */
@@ -159,10 +163,30 @@ async function findOpenMoves(admin: Admin, moves: readonly DirectoryMove[]): Pro
   return open;
 }
 
-/** Limits all moves between a broker's log directories to `rate` bytes per second. Null removes the limit. */
-export function setDirectoryMoveRate(admin: Admin, broker: number, rate: number | null): Promise<void> {
-  const changes = [{ name: MOVE_RATE_CONFIG, value: rate === null ? null : String(rate) }];
-  return alterConfigs(admin, { type: "broker", name: String(broker) }, changes);
+/**
+ * Limits all moves between a broker's log directories to `rate` bytes per second. Null removes the limit.
+ * Apache Kafka responds before the broker has the config, so a move that started next would not be limited.
+ */
+export async function setDirectoryMoveRate(admin: Admin, broker: number, rate: number | null): Promise<void> {
+  const resource = { type: "broker", name: String(broker) } as const;
+  const value = rate === null ? null : String(rate);
+  await alterConfigs(admin, resource, [{ name: MOVE_RATE_CONFIG, value }]);
+  if (value === null) return;
+  const { runtime } = admin;
+  try {
+    for (
+      const deadline = runtime.wallMs() + RATE_WAIT_MS;
+      runtime.wallMs() < deadline;
+      await runtime.pause(RATE_POLL_MS)
+    )
+      if (
+        (await describeConfigs(admin, resource)).some((each) => each.name === MOVE_RATE_CONFIG && each.value === value)
+      )
+        return;
+  } catch (error) {
+    // The right to alter configs implies that to describe them, unless that one is denied.
+    if (!(error instanceof DeniedFailure)) throw error;
+  }
 }
 
 /** Returns whether a broker has a limit of its own. */
