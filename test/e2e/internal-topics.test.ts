@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { makeTopic, startCluster } from "../support/cluster.js";
 import { holdfast } from "../support/node-group.js";
 
-test("topic delete removes a topic that the cluster depends on only with --internal", async (t) => {
+test("a topic that the cluster depends on is deleted or extended only with --internal", async (t) => {
   const cluster = await startCluster({ brokers: 1 });
   t.after(() => cluster.stopNow());
   const topic = (...words: string[]) => holdfast(["topic", ...words, "--bootstrap-server", cluster.bootstrapServers]);
@@ -11,5 +11,6 @@ test("topic delete removes a topic that the cluster depends on only with --inter
   await topic("create", "_schemas", "--if-not-exists");
   const refused = await topic("delete", other, "_schemas");
   assert.match(refused.stderr, /_schemas has the only copy of all schemas.*Nothing was deleted.*--internal/s);
+  assert.match((await topic("alter", "_schemas", "--partitions", "7")).stderr, /Nothing was changed.*--internal/s);
   assert.match((await topic("delete", other, "_schemas", "--internal")).stdout, /^Deleted other.*, _schemas\./);
 });

@@ -6,6 +6,7 @@ import type { BrokerLink } from "../client/broker-link.js";
 import { isDeleted, waitOnEveryBroker } from "../every-broker.js";
 import { Failure } from "../failure.js";
 import type { TopicReport } from "../reports.js";
+import { internalContents } from "./internal-contents.js";
 import type { TopicSpec } from "./topic-spec.js";
 
 /**
@@ -136,8 +137,14 @@ export async function deleteTopicAndWait(admin: Admin, name: string): Promise<vo
   await waitOnEveryBroker(admin, [name], isDeleted, STOP_SERVING_TIMEOUT_MS);
 }
 
-/** Adds partitions to a topic. `count` is the new total. */
-export async function addPartitions(admin: Admin, name: string, count: number): Promise<void> {
+/** Adds partitions to a topic. `count` is the new total. A topic that the cluster depends on needs `allowsInternal`. */
+export async function addPartitions(admin: Admin, name: string, count: number, allowsInternal = false): Promise<void> {
+  const [contents] = allowsInternal ? [] : internalContents([name]);
+  if (contents !== undefined)
+    throw new Failure(
+      `${contents} With more partitions, the brokers would look for these in the wrong ones. Nothing was changed.`,
+      "To add them anyway, use `holdfast topic alter --internal`.",
+    );
   const request = {
     topics: [{ name, count, assignments: null }],
     timeoutMs: CONTROLLER_TIMEOUT_MS,

@@ -64,6 +64,7 @@ Examples:
       wholeNumber("--partitions", 1, 10_000),
     )
     .option("--config <name=value>", "set a config; NAME= resets it to its default", each(assignment("--config")), [])
+    .option("--internal", "also add partitions to a topic that the cluster depends on, which hides its contents")
     .addHelpText(
       "after",
       `
@@ -187,7 +188,7 @@ async function alter(name: string, options: TopicOptions): Promise<void> {
     const hasChanges = changes.length > 0;
     // Validate the configs first, so that no partitions are added if a config is invalid.
     if (hasChanges && partitions !== undefined) await alterConfigs(admin, resource, changes, true);
-    if (partitions !== undefined) await addPartitions(admin, name, partitions);
+    if (partitions !== undefined) await addPartitions(admin, name, partitions, options.internal);
     if (hasChanges) await alterConfigs(admin, resource, changes);
     if (options.json) {
       printJson({
