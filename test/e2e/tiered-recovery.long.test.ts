@@ -41,7 +41,8 @@ test("a cluster that was copied to another disk uploads again once it has taken 
   const { run, untilPrinted } = await start(t, movedDir, store);
   await untilPrinted("recover", /Broker 1 runs on a copy of its directories.*--take-over-store/);
   await untilPrinted("recover --take-over-store --dry-run --json", /needs-decision/);
-  assert.equal((await run("recover --take-over-store")).code, 2);
+  const unconfirmed = await run("recover --take-over-store");
+  assert.deepEqual([unconfirmed.code, unconfirmed.stdout.includes(`remote store ${store},`)], [2, true]);
   assert.match((await run("recover --take-over-store --yes")).stdout, /Broker 1 has taken over the store/);
   await run(`produce orders ${"e".repeat(2000)}`);
   await untilPrinted("topic describe orders", /0-3 +none +4/);

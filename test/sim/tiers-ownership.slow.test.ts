@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { planTakeover } from "../../src/admin/recovery/store-takeover.js";
 import type { Disk } from "../../src/core/ports/index.js";
 import { PER_SEGMENT, ROUND_MS, TIERED, TieredCluster } from "./tiered-cluster.js";
 
@@ -209,4 +210,14 @@ test("retention continues once a later claim has left the store", () => {
   original.store.objects.delete(name);
   original.alter({ "retention.bytes": "1", "local.retention.bytes": "1" });
   original.until(() => original.log().logStartOffset > 0, 10_000, "records expire");
+});
+
+test("a copy in which one broker has another store takes over neither, unless the operator names one", async () => {
+  const copy = startFileCopy(stopped(3));
+  tokenOf(copy);
+  Object.defineProperty(copy.node(3).replicas?.tiers, "storeLocation", { value: "/production" });
+  const plan = (store?: string) => copy.admin((admin) => planTakeover(admin, false, store));
+  await assert.rejects(plan(), /different stores.*broker 2 uses \/remote, broker 3 uses \/production/);
+  await assert.rejects(plan("/typo"), /No broker uses \/typo/);
+  assert.equal((await plan("/remote"))?.store, "/remote");
 });

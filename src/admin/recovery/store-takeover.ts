@@ -14,19 +14,24 @@ const LIMIT_MS = 120_000;
 /** A broker that may not change the remote store. */
 export interface Exclusion extends StoreExclusion {
   readonly broker: number;
+  /** Location of its store; empty if it does not say. */
+  readonly store: string;
 }
 
 export function exclusionsIn(reports: HealthReports): Exclusion[] {
   return [...reports].flatMap(([broker, health]) =>
-    typeof health === "number" || health.storeExclusion === null ? [] : { broker, ...health.storeExclusion },
+    typeof health === "number" || health.storeExclusion === null
+      ? []
+      : { broker, store: health.store, ...health.storeExclusion },
   );
 }
 
 /**
  * Returns the broker that would take over the store, or null if none is excluded. Throws if the owner may be
- * running, or if it had later records and `acceptsLoss` is false.
+ * running, if it had later records and `acceptsLoss` is false, or if the brokers have different stores and `store`
+ * names none of them.
  */
-export async function planTakeover(admin: Admin, acceptsLoss: boolean): Promise<Exclusion | null> {
+export async function planTakeover(admin: Admin, acceptsLoss: boolean, store?: string): Promise<Exclusion | null> {
   const ids = (await admin.metadata([])).brokers.map(({ nodeId }) => nodeId);
   const reports = await fetchHealth(admin, ids, []);
   for (const id of ids) {
@@ -35,7 +40,9 @@ export async function planTakeover(admin: Admin, acceptsLoss: boolean): Promise<
     if (health === undefined) throw new Failure(`${what}.`, "Run the command again.", ExitCode.notReady);
     if (typeof health === "number") throwIfError(health, null, what, onCluster("describe"));
   }
-  const exclusions = exclusionsIn(reports);
+  if (exclusionsIn(reports).length === 0) return null;
+  requireOneStore(reports, store);
+  const exclusions = exclusionsIn(reports).filter((each) => store === undefined || each.store === store);
   const behind = exclusions.find(({ laterRecords }) => laterRecords !== "");
   if (behind !== undefined && !acceptsLoss)
     throw new Failure(
@@ -49,6 +56,20 @@ export async function planTakeover(admin: Admin, acceptsLoss: boolean): Promise<
     "The store's owner may still be running, so nothing was changed.",
     "Stop all its brokers, and run the command again after three times remote.log.manager.task.interval.ms.",
     ExitCode.notReady,
+  );
+}
+
+/** A test copy in which one broker still has the original's config must not take the original's store. */
+function requireOneStore(reports: HealthReports, chosen: string | undefined): void {
+  const stores = [...reports].flatMap(([broker, health]) =>
+    typeof health === "number" || health.store === "" ? [] : { broker, store: health.store },
+  );
+  const locations = new Set(stores.map(({ store }) => store));
+  if (chosen === undefined ? locations.size <= 1 : locations.has(chosen)) return;
+  const list = stores.map(({ broker, store }) => `broker ${broker} uses ${store}`).join(", ");
+  throw new Failure(
+    `${chosen === undefined ? "The brokers have different stores" : `No broker uses ${chosen}`}, so nothing was changed: ${list}.`,
+    "Correct their configs, and restart them. Only if these are different paths to the same store, name one with --store.",
   );
 }
 

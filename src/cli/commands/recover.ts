@@ -30,9 +30,11 @@ export function define(): Command {
         "make a cluster that has moved to other disks the owner of its remote store",
       ).conflicts(["topic", "without", "withoutStore"]),
     )
+    .option("--accept-loss", "with --take-over-store: give up what the previous owner uploaded after the copy was made")
     .option(
-      "--accept-loss",
-      "with --take-over-store: give up what the previous owner uploaded after the copy was made",
+      "--store <location>",
+      "with --take-over-store: the store, if the brokers reach it by different paths",
+      nonEmpty("--store"),
     );
   addConfirmationOptions(addNodeOptions(addCommonOptions(command), "show what this node has on disk")).option(
     "--from-bucket",
@@ -78,7 +80,7 @@ async function recover(options: RecoverOptions & BucketOptions, command: Command
   };
   if (!options.takeOverStore)
     reject(
-      given.find((long) => long === "--accept-loss"),
+      given.find((long) => long === "--accept-loss" || long === "--store"),
       "requires --take-over-store",
     );
   if (options.fromBucket) {

@@ -4,7 +4,7 @@ import { ExitCode, Failure, NoResponseFailure } from "../../admin/failure.js";
 import { offsetsText } from "../../admin/records/offset-ranges.js";
 import { applyRecovery, needsDecision, surveyCluster } from "../../admin/recovery/recovery.js";
 import { splitUnreadable } from "../../admin/recovery/recovery-plan.js";
-import { planTakeover, takeOverStore } from "../../admin/recovery/store-takeover.js";
+import { type Exclusion, planTakeover, takeOverStore } from "../../admin/recovery/store-takeover.js";
 import { brokersText } from "../../admin/recovery/unclean-election.js";
 import type { PartitionRecovery, RecoveryReport } from "../../admin/reports.js";
 import { nameOf } from "../../core/base/topic-partition.js";
@@ -62,20 +62,29 @@ export async function recoverCluster(options: RecoverOptions): Promise<void> {
   }
 }
 
-const TAKEOVER_TEXT =
-  "This cluster becomes the owner of the remote store, and its retention and deletions then remove records there.\n" +
-  "The previous owner can no longer upload or delete. Its records, topics and configs from after the copy was made are not used.";
 const HOLD_TEXT =
   "Nothing expires, because the configs may be outdated. Check `holdfast retention show`, and then run `holdfast retention release`.";
+
+function takeoverText({ store, laterRecords }: Exclusion): string {
+  return [
+    `This cluster becomes the owner of the remote store${store && ` ${bold(printable(store))}`}, and its retention and deletions then remove records there.`,
+    "The previous owner can no longer upload or delete. Its records, topics and configs from after the copy was made are not used.",
+    "If this cluster is a copy for tests, that must be a copy of the store.",
+    ...(laterRecords === "" ? [] : [`Given up: ${printable(laterRecords)}.`]),
+  ].join("\n");
+}
 
 /** Makes a cluster that has moved the owner of its remote store, once the user agrees. */
 export async function recoverStore(options: RecoverOptions): Promise<void> {
   const admin = await connect(options);
   const say = (text: string): void => void (options.json || print(text));
   try {
-    const plan = await planTakeover(admin, options.acceptLoss === true);
-    const text = plan?.laterRecords ? `${TAKEOVER_TEXT}\nGiven up: ${printable(plan.laterRecords)}.` : TAKEOVER_TEXT;
-    say(plan === null ? "Nothing needs doing: no broker reports that it is excluded from a remote store." : text);
+    const plan = await planTakeover(admin, options.acceptLoss === true, options.store);
+    const text =
+      plan === null
+        ? "Nothing needs doing: no broker reports that it is excluded from a remote store."
+        : takeoverText(plan);
+    say(text);
     let outcome: Outcome = plan === null ? "nothing-to-do" : "needs-decision";
     if (plan !== null && options.dryRun !== true) {
       await confirmPlan(text, options);

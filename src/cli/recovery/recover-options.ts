@@ -20,6 +20,7 @@ export interface RecoverOptions extends CommonOptions, NodeChoice, Confirmation 
   readonly withoutStore?: boolean;
   readonly takeOverStore?: boolean;
   readonly acceptLoss?: boolean;
+  readonly store?: string;
 }
 
 export interface BucketOptions extends NodeChoice, Confirmation, InitialControllers {

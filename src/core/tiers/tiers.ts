@@ -150,6 +150,10 @@ export class Tiers implements TierManager, TimerTask {
     return true;
   }
 
+  get storeLocation(): string {
+    return this.parts.context.store.location;
+  }
+
   get exclusion(): StoreExclusion | null {
     return this.parts.context.owner.membership.exclusion;
   }

@@ -115,6 +115,8 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
       takeoverToken: string("2+"),
       laterRecords: string("2+"),
     }),
+    /** Location of the broker's remote store; empty if it has none, and in earlier releases. */
+    store: string("2+", { tag: 11 }),
     /** What the broker knows to be wrong; null in earlier releases. `nodeId` is −1 if no single node is at fault. */
     findings: array("2+", { nullable: "2+", default: null, tag: 20 }).of({
       cause: string("2+"),

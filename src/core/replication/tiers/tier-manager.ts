@@ -45,6 +45,7 @@ export interface TierManager {
   start(done: (problem: string | null) => void): void;
   /** Called when a replica was opened, and when its topic's configs may have changed. */
   configure(partition: Partition): void;
+  readonly storeLocation: string;
   /** Why this broker may not change the store; null if it may. */
   readonly exclusion: StoreExclusion | null;
   readonly trouble: TierTrouble;

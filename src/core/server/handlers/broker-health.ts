@@ -34,6 +34,7 @@ export function brokerHealth(
       remote: (each.log && remote.get(each.log)) ?? null,
     })),
     storeExclusion: replicas.tiers?.exclusion ?? null,
+    store: replicas.tiers?.storeLocation ?? "",
     setAside: logs.setAsideData,
     unassigned: [...replicas.changes.unassigned]
       .filter(({ failure }) => failure === null)
