@@ -221,3 +221,16 @@ test("a copy in which one broker has another store takes over neither, unless th
   await assert.rejects(plan("/typo"), /No broker uses \/typo/);
   assert.equal((await plan("/remote"))?.store, "/remote");
 });
+
+test("a copy that has taken over a copy of the store does not change the original's", () => {
+  const original = stopped();
+  const copy = startFileCopy(original);
+  copy.alter({ [TAKEOVER]: tokenOf(copy) }, 4, "");
+  assertUploads(copy);
+  copy.shutdown(1);
+  copy.store.objects.clear();
+  copy.store.segments.clear();
+  copy.copyStore(original.store);
+  startAll(copy);
+  assertLeavesStoreAlone(copy, /broker 1 took over another store/);
+});

@@ -55,7 +55,7 @@ export class StoreMembership {
     const witness = members.find(
       ({ claim, incarnations }) => claim >= newest && incarnations.includes(self.incarnationId),
     );
-    const flaw = this.flawOfPermit(newest, members.length > 0);
+    const flaw = this.flawOfPermit(newest, members.length > 0) ?? this.flawOfStore(newest, members);
     if (flaw === null || witness !== undefined) this.admit(Math.max(newest, permit.claim, witness?.claim ?? 0));
     if (this.claim >= newest) return null;
     const laterRecords = this.laterRecordsIn(reports.get(replicas.nodeId));
@@ -94,6 +94,13 @@ export class StoreMembership {
     if (claim === 0) return hasMembers ? `${broker} has new directories` : null;
     if (claim < newest) return `the store was taken over since ${broker} last used it`;
     return sequence < this.reportedSequence ? `${broker} has an older state of its disks than the store knows` : null;
+  }
+
+  /** A test copy that has taken over its own store must not use that claim for the original's. */
+  private flawOfStore(newest: number, members: readonly BrokerReport[]): string | null {
+    const known = Math.max(newest, ...members.map(({ claim }) => claim));
+    if (members.length === 0 || this.permit.claim <= known) return null;
+    return `broker ${this.replicas.nodeId} took over another store, or a later state of this one`;
   }
 
   admit(claim: number): void {
