@@ -106,6 +106,13 @@ groups:
         annotations:
           summary: "A data directory of node {{ $labels.node_id }} has failed."
           runbook: docs/guide/three-machines.md#offlinedirectory
+      - alert: FewInternalReplicas
+        expr: max by (cause) (holdfast_health{job="holdfast", cause="few-internal-replicas"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Committed offsets, transactions or schemas have too few replicas."
+          runbook: docs/guide/three-machines.md#fewinternalreplicas
       - alert: MinIsrLowered
         expr: holdfast_health{job="holdfast", cause="min-isr-lowered"} > 0
         for: 5m

@@ -365,3 +365,15 @@ test("a group member's timeout is a notice for five minutes", async () => {
   cluster.run(300_000);
   await expectFindings(cluster, []);
 });
+
+test("an internal topic that one broker's config has given a single replica is a warning", async () => {
+  const cluster = new OperatedCluster().open();
+  cluster.shutdown(2);
+  cluster.properties = { "offsets.topic.replication.factor": "1", "offsets.topic.num.partitions": "1" };
+  cluster.start(2);
+  cluster.run(10_000);
+  await expectFindings(cluster, []);
+  cluster.request(2, Apis.FindCoordinator, 1, { key: "g", keyType: 0 });
+  cluster.run(1000);
+  await expectFindings(cluster, ["few-internal-replicas"]);
+});

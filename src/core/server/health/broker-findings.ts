@@ -1,8 +1,11 @@
 import { nameOf } from "../../base/topic-partition.js";
 import type { NodeConfig } from "../../config/node-config.js";
 import { EffectiveBroker, NO_BROKER_OVERRIDES } from "../../config/settings.js";
+import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.js";
+import { COORDINATOR_TYPES, internalTopicSpec } from "../../metadata/coordinator-types.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
+import { SCHEMAS_TOPIC } from "../../replication/conditional-append.js";
 import type { Partition } from "../../replication/partition.js";
 import type { ReplicaManager } from "../../replication/replica-manager.js";
 import type { TierManager } from "../../replication/tiers/tier-manager.js";
@@ -90,4 +93,21 @@ export function* minIsrFindings(config: NodeConfig, image: MetadataImage): Itera
   if (effective >= Math.min(own, image.cluster.brokers.size)) return;
   const message = `The cluster-wide min.insync.replicas=${effective} overrides the ${own} of broker ${config.nodeId}, so acks=all may wait for fewer replicas.`;
   yield finding("min-isr-lowered", config.nodeId, message);
+}
+
+/**
+ * Yields a finding if internal topics have fewer replicas than this broker would give them. The broker that
+ * creates such a topic uses its own config alone.
+ */
+export function* internalTopicFindings(config: NodeConfig, { topics, cluster }: MetadataImage): Iterable<Finding> {
+  const names = [...COORDINATOR_TYPES.map(({ topic }) => topic), REMOTE_METADATA_TOPIC, SCHEMAS_TOPIC];
+  const lacking = names.filter((name) => {
+    const partitions = topics.byName.get(name)?.partitions;
+    if (partitions === undefined) return false;
+    const own = internalTopicSpec(name, config)?.replicationFactor ?? config.number("offsets.topic.replication.factor");
+    return partitions.some(({ replicas }) => replicas.length < Math.min(own, cluster.brokers.size));
+  });
+  if (lacking.length === 0) return;
+  const message = `Internal topics have fewer replicas than a broker's config asks for: ${lacking.join(", ")}.`;
+  yield finding("few-internal-replicas", null, message);
 }

@@ -48,6 +48,7 @@ const RULES = {
   "clock-wrong": { level: "warning", alert: "WrongClock" },
   "retention-differs": { level: "warning", alert: "RetentionDiffers" },
   "min-isr-lowered": { level: "warning", alert: "MinIsrLowered" },
+  "few-internal-replicas": { level: "warning", alert: "FewInternalReplicas" },
   "not-durable": { level: "warning", alert: "NotDurable" },
   "retention-held": { level: "notice", alert: "RetentionHeld" },
   "records-set-aside": { level: "notice", alert: "RecordsSetAside" },

@@ -8,7 +8,14 @@ import type { RaftNode } from "../../raft/raft-node.js";
 import type { LogManager } from "../../storage/log-manager.js";
 import type { BrokerService } from "../broker/broker-service.js";
 import type { DiskTrouble } from "../disks/disk-watch.js";
-import { agreementFindings, leaderFindings, minIsrFindings, stallFindings, tierFindings } from "./broker-findings.js";
+import {
+  agreementFindings,
+  internalTopicFindings,
+  leaderFindings,
+  minIsrFindings,
+  stallFindings,
+  tierFindings,
+} from "./broker-findings.js";
 import { type ClientUse, connectionFindings, memberFindings } from "./client-findings.js";
 import { assessCluster, laggingVoters, type PartitionFacts } from "./cluster-findings.js";
 import { durationText, type Finding, finding, ruleOf } from "./findings.js";
@@ -79,7 +86,9 @@ export class NodeHealth {
       ...(broker === null ? [] : [...stallFindings(broker.replicas), ...agreementFindings(id, broker.retention)]),
       // Without current metadata, a follower may be trying to reach a former leader.
       ...(broker === null || !raft.hasLeader || raft.contact.mayBeOutdated ? [] : leaderFindings(broker.replicas)),
-      ...(broker === null || image === null || !isKept ? [] : minIsrFindings(config, image)),
+      ...(broker === null || image === null || !isKept
+        ? []
+        : [...minIsrFindings(config, image), ...internalTopicFindings(config, image)]),
       ...(tiers === null ? [] : tierFindings(id, tiers)),
       ...certificateFindings(id, tlsStores?.certificates() ?? [], comparableTimeMs(this.clock)),
       ...(processUsage === undefined ? [] : processFindings(id, processUsage(), serverMetrics?.connections ?? 0)),
