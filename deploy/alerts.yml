@@ -106,13 +106,6 @@ groups:
         annotations:
           summary: "A data directory of node {{ $labels.node_id }} has failed."
           runbook: docs/guide/three-machines.md#offlinedirectory
-      - alert: FewInternalReplicas
-        expr: max by (cause) (holdfast_health{job="holdfast", cause="few-internal-replicas"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "Committed offsets, transactions or schemas have too few replicas."
-          runbook: docs/guide/three-machines.md#fewinternalreplicas
       - alert: MinIsrLowered
         expr: holdfast_health{job="holdfast", cause="min-isr-lowered"} > 0
         for: 5m
@@ -120,6 +113,13 @@ groups:
         annotations:
           summary: "The cluster's min.insync.replicas is lower than that of broker {{ $labels.node_id }}."
           runbook: docs/guide/three-machines.md#minisrlowered
+      - alert: FewInternalReplicas
+        expr: max by (cause) (holdfast_health{job="holdfast", cause="few-internal-replicas"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Committed offsets, transactions or schemas have too few replicas."
+          runbook: docs/guide/three-machines.md#fewinternalreplicas
       - alert: NotDurable
         expr: max by (cause, node_id) (holdfast_health{job="holdfast", cause="not-durable"}) > 0
         for: 5m
