@@ -199,6 +199,7 @@ export class Persister implements StateStore, TurnTask {
 
 /** Returns one operation with the effect of both, or null if there is none. */
 function combine(first: StateOperation, second: StateOperation): StateOperation | null {
+  if (first.kind === "summary" && second.kind === "summary") return first;
   if (first.kind !== "write" || second.kind !== "write") return null;
   if (first.stateEpoch !== second.stateEpoch || first.leaderEpoch !== second.leaderEpoch) return null;
   return { ...second, stateBatches: [...first.stateBatches, ...second.stateBatches] };
