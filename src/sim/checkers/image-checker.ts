@@ -12,6 +12,7 @@ const NO_LEADER = { leader: -1, leaderEpoch: -1 };
 /** The part of `ClusterChecker` that `ImageChecker` uses. */
 export interface ImageCheckerOwner {
   readonly states: readonly NodeState[];
+  readonly metadata: { readonly log: PartitionChecker };
   checkerOf(topicId: string, topic: string, partition: number): PartitionChecker;
 }
 
@@ -55,7 +56,14 @@ export class ImageChecker {
     for (const member of partition.elr) this.checkMember(checker, member, "is in the ELR");
   }
 
+  /** Whether no strict broker has published a committed change yet, of which a leader may know from the controller. */
+  private get isOutdated(): boolean {
+    const { trueHighWatermark } = this.owner.metadata.log;
+    return this.world.scenario.isStrict === true && (this.committed?.offset ?? -1) + 1 < trueHighWatermark;
+  }
+
   private checkMember(checker: PartitionChecker, member: number, what: string): void {
+    if (this.isOutdated) return;
     const state = this.owner.states[member - 1];
     const registration = this.committed?.cluster.brokers.get(member);
     if (!state.node.running || registration === undefined) return;
