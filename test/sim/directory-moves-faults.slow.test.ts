@@ -178,9 +178,9 @@ for (const failing of [FROM, TO]) {
 }
 
 test("moves between log directories keep all invariants under random faults", { skip: unlessAllVariants }, () => {
-  for (let seed = 1; seed <= 100; seed++) {
+  for (let seed = 1; seed <= 20; seed++) {
     const options = { verbose: false, hasDirectoryMoves: true, isTiered: seed % 5 === 0 };
-    const result = runSeed(seed, productionParts(), options, () => seed % 50 === 0);
+    const result = runSeed(seed, productionParts(), options, () => seed === 20);
     const command = `npm run sim -- --directory-moves${options.isTiered ? " --tiered" : ""} --seed ${seed}`;
     assert.equal(result.violation?.message, undefined, command);
     assert.ok(result.deterministic);

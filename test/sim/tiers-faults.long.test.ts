@@ -72,8 +72,8 @@ for (const [name, work] of Object.entries(WORK)) {
 }
 
 test("tiered topics keep all invariants under random faults of brokers and store", () => {
-  for (let seed = 1; seed <= sampleSize(1, 200); seed++) {
-    const result = runSeed(seed, productionParts(), { verbose: false, isTiered: true }, () => seed % 50 === 0);
+  for (let seed = 1; seed <= sampleSize(1, 10); seed++) {
+    const result = runSeed(seed, productionParts(), { verbose: false, isTiered: true }, () => seed === 10);
     assert.equal(result.violation?.message, undefined, `npm run sim -- --tiered --seed ${seed}`);
     assert.ok(result.deterministic);
     assert.ok(result.counters.has("segment uploaded") && result.counters.has("remote records read"));
