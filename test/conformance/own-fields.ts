@@ -5,6 +5,8 @@ import type { Schema } from "../../src/core/protocol/schema.js";
  * tags.
  */
 export const OWN_FIELDS: readonly string[] = [
+  "ApiVersionsRequest.incarnationId",
+  "ApiVersionsResponse.isOtherIncarnation",
   "BrokerHeartbeatRequest.silentBrokers",
   "BrokerHeartbeatRequest.replicaReports",
   "BrokerHeartbeatRequest.timeMs",

@@ -18,6 +18,7 @@ test("a new cluster without settings survives power losses, and its nodes know t
   for (let round = 0; round < 2; round++) {
     cluster.untilInSync();
     assert.equal(cluster.produce(), "NONE");
+    cluster.disconnect();
     for (const id of cluster.ids) cluster.kill(id, true);
     cluster.startAll();
     for (const id of cluster.ids) assert.notEqual(cluster.node(id).logs?.previousBrokerEpoch, -1);

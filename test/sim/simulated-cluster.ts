@@ -413,6 +413,11 @@ export class SimulatedCluster {
     this.link(id, clientId).call(api, version, body as RequestOf<A>, { onResponse, onNoResponse }, 10_000);
   }
 
+  /** Closes the connections of `request` and `call`, which would not notice a power loss. */
+  disconnect(): void {
+    for (const link of this.links.values()) link.close();
+  }
+
   private link(id: number, clientId = "test"): PeerLink {
     const key = `${id} ${clientId}`;
     let link = this.links.get(key);

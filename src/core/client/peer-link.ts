@@ -41,6 +41,11 @@ export interface PeerLinkOptions {
    */
   readonly negotiateVersions?: boolean;
   /**
+   * The registered process that must be at this address. No request is sent before it has confirmed that. A copy of
+   * the cluster has the same ids and epochs, and one outdated `advertised.listeners` would lead it to the original.
+   */
+  readonly incarnationId?: string;
+  /**
    * Whether to abandon a connection attempt after 1 s and let the next call try again, because the
    * operating system retries only rarely after a network partition. On such a link, a call does not
    * time out while its response is arriving.
@@ -99,6 +104,8 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
   private receivedMs = 0;
   /** Time of the first failed attempt to connect since the last successful one; null if there is none. */
   private failingSinceMs: number | null = null;
+  /** Whether the last connection led to another process than `options.incarnationId`. */
+  private isMisdirected = false;
   private timer: Timer | null = null;
   /** Time at which the timer is due. Like all times here, it excludes stalls of the event loop. */
   private timerDueMs = 0;
@@ -131,12 +138,18 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
    */
   connect(): void {
     if (this.session !== null) return;
-    const { clientId, maxResponseBytes = MAX_RESPONSE_BYTES, requestTimeoutMs, negotiateVersions } = this.options;
+    const {
+      clientId,
+      maxResponseBytes = MAX_RESPONSE_BYTES,
+      requestTimeoutMs,
+      negotiateVersions,
+      incarnationId,
+    } = this.options;
     const peer = { host: this.host, port: this.port, clientId, maxResponseBytes };
     this.session = new Session<PendingCall>(this.ports.network, peer, this);
     if (this.options.isUrgent === true) this.startConnectTimeout();
-    if (negotiateVersions === true) {
-      const body = { clientSoftwareName: OWN_SOFTWARE, clientSoftwareVersion: "0" };
+    if (negotiateVersions === true || incarnationId !== undefined) {
+      const body = { clientSoftwareName: OWN_SOFTWARE, clientSoftwareVersion: "0", incarnationId };
       this.send(Apis.ApiVersions, 3, body, new Negotiation(this), requestTimeoutMs);
     }
   }
@@ -150,7 +163,9 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
     timeoutMs = this.options.requestTimeoutMs,
   ): void {
     this.connect();
-    this.send(api, version, body, handler as CallHandler, timeoutMs);
+    if (this.options.incarnationId !== undefined && this.session?.knowsVersions !== true)
+      this.callNewest(api, body, handler, version, timeoutMs, version);
+    else this.send(api, version, body, handler as CallHandler, timeoutMs);
   }
 
   /**
@@ -238,6 +253,12 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
 
   /** Called by `Negotiation` with the versions that the peer supports. */
   onVersions(response: ResponseOf<typeof Apis.ApiVersions>, version: number): void {
+    this.isMisdirected = response.isOtherIncarnation;
+    this.failingSinceMs = this.isMisdirected ? (this.failingSinceMs ?? awakeMs(this.ports)) : null;
+    if (this.isMisdirected) {
+      this.drop("disconnected", null);
+      return;
+    }
     if (this.session?.learnVersions(response, version) === false) {
       this.send(Apis.ApiVersions, 0, {}, new Negotiation(this), this.options.requestTimeoutMs);
       return;
@@ -253,7 +274,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
    */
   onSessionOpen(session: Session<PendingCall>): void {
     if (session !== this.session) return;
-    this.failingSinceMs = null;
+    if (!this.isMisdirected) this.failingSinceMs = null;
     this.listener?.onLinkOpen(this);
   }
 

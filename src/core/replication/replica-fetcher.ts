@@ -1,6 +1,8 @@
 import { assert } from "../base/assert.js";
 import type { CallHandler, NoResponse } from "../client/peer-link.js";
 import { PeerLink } from "../client/peer-link.js";
+import type { HostPort } from "../config/node-config.js";
+import type { BrokerRegistration } from "../metadata/image.js";
 import type { Timer, TimerTask, TurnTask } from "../ports/index.js";
 import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.js";
 import { ErrorCode } from "../protocol/errors.js";
@@ -170,15 +172,13 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   constructor(
     manager: FetcherOwner,
     settings: FetcherSettings,
-    brokerId: number,
-    host: string,
-    port: number,
-    leaderBrokerEpoch: number,
+    { id: brokerId, epoch, incarnationId }: BrokerRegistration,
+    { host, port }: HostPort,
   ) {
     this.manager = manager;
     this.settings = settings;
     this.brokerId = brokerId;
-    this.leaderBrokerEpoch = leaderBrokerEpoch;
+    this.leaderBrokerEpoch = epoch;
     this.throttle = new FollowerThrottle(manager.throttles.follower);
     this.link = new PeerLink(manager.ports, {
       host,
@@ -186,6 +186,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       clientId: `broker-${manager.nodeId}-fetcher-${brokerId}`,
       requestTimeoutMs: settings.requestTimeoutMs,
       isUrgent: !settings.isTimeoutSet,
+      incarnationId,
     });
   }
 

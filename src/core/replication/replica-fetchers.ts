@@ -71,7 +71,7 @@ export class ReplicaFetchers {
     const broker = this.manager.image.cluster.brokers.get(id);
     const endpoint = broker?.listeners.get(this.manager.interBrokerListener);
     if (broker === undefined || endpoint === undefined) return null;
-    fetcher = new ReplicaFetcher(this.manager, this.settings, id, endpoint.host, endpoint.port, broker.epoch);
+    fetcher = new ReplicaFetcher(this.manager, this.settings, broker, endpoint);
     this.fetchers.set(id, fetcher);
     return fetcher;
   }

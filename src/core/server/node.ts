@@ -472,6 +472,7 @@ export class HoldfastNode
       ports,
       config,
       clusterId,
+      incarnationId,
       events,
       get image() {
         return loader.image;

@@ -71,7 +71,8 @@ export class BrokerLinks {
     if (existing?.brokerEpoch === broker.epoch && existing.link.host === host && existing.link.port === port)
       return existing.link;
     const { clientId, requestTimeoutMs } = this.options;
-    const link = new PeerLink(this.ports, { host, port, clientId, requestTimeoutMs, negotiateVersions: true });
+    const { incarnationId } = broker;
+    const link = new PeerLink(this.ports, { host, port, clientId, requestTimeoutMs, incarnationId });
     this.links.set(brokerId, { link, brokerEpoch: broker.epoch });
     existing?.link.close();
     return link;

@@ -10,7 +10,7 @@
  *   (tagged), finalizedFeatures (tagged) and zkMigrationReady (tagged; KIP-511, KIP-584)
  * - 4: includes features whose lowest level is 0
  */
-import { array, bool, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, bool, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
 
 /** The `clientSoftwareName` of Holdfast's nodes and commands. */
 export const OWN_SOFTWARE = "holdfast";
@@ -18,6 +18,8 @@ export const OWN_SOFTWARE = "holdfast";
 export const ApiVersionsRequest = message("ApiVersionsRequest", "0-4", "3+", {
   clientSoftwareName: string("3+", { ignorable: true }),
   clientSoftwareVersion: string("3+", { ignorable: true }),
+  /** Holdfast's own: the process that another broker means to reach, as it is registered. */
+  incarnationId: uuid("3+", { tag: 10_000, ignorable: true }),
 });
 export type ApiVersionsRequest = Value<typeof ApiVersionsRequest>;
 
@@ -41,5 +43,7 @@ export const ApiVersionsResponse = message("ApiVersionsResponse", "0-4", "3+", {
     minVersionLevel: int16("3+"),
   }),
   zkMigrationReady: bool("3+", { tag: 3, ignorable: true }),
+  /** Holdfast's own: whether this is not the process that the request names. */
+  isOtherIncarnation: bool("3+", { tag: 10_000, ignorable: true }),
 });
 export type ApiVersionsResponse = Value<typeof ApiVersionsResponse>;

@@ -25,6 +25,8 @@ export interface ServerScope {
   readonly ports: Ports;
   readonly config: NodeConfig;
   readonly clusterId: string;
+  /** Random id of this process. */
+  readonly incarnationId: string;
   readonly events: EventFeed;
   /** The latest published metadata image. */
   readonly image: MetadataImage;

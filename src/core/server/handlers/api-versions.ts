@@ -1,3 +1,4 @@
+import { ZERO_UUID } from "../../base/uuid.js";
 import { KRAFT_VERSION, METADATA_VERSION, SUPPORTED_FEATURES } from "../../metadata/feature-levels.js";
 import type { FeaturesImage } from "../../metadata/image.js";
 import { type Api, Apis, type ResponseOf } from "../../protocol/apis.js";
@@ -46,6 +47,7 @@ export const apiVersions = sharedHandler({
       supportedFeatures: supported,
       finalizedFeatures: finalizedFeatures(features),
       finalizedFeaturesEpoch: offset,
+      isOtherIncarnation: body.incarnationId !== ZERO_UUID && body.incarnationId !== scope.incarnationId,
     });
   },
 });
