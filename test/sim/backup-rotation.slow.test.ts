@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeManifest, type Manifest, parseManifest } from "../../src/admin/backup/manifest.js";
+import { applyRecovery, surveyCluster } from "../../src/admin/recovery/recovery.js";
 import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
 import { manifestName } from "../../src/cluster/backup/repository.js";
 import { planRotation } from "../../src/cluster/backup/rotation.js";
+import { SeededRandom } from "../../src/core/base/random.js";
 import { Apis } from "../../src/core/protocol/apis.js";
+import { DiskDamage } from "../../src/sim/disk/damage.js";
 import type { SimStore } from "../../src/sim/tiers/sim-store.js";
 import { Scene } from "./backup-scene.js";
 import { TIERED } from "./tiered-cluster.js";
@@ -249,5 +252,25 @@ for (const [what, breakStore] of Object.entries(OUTAGES)) {
     await scene.simulated.pass(600_000);
     assert.deepEqual(rangesIn((await scene.backUp()).manifest), ["archive 0-65", "orders 0-4"]);
     assert.deepEqual(await scene.intact(), [4]);
+  });
+}
+
+for (const full of [false, true]) {
+  test(`the last backup of a batch that was given up is kept${full ? ", also by --full" : ""}`, async () => {
+    const scene = await Scene.start();
+    await scene.backUp();
+    const { simulated } = scene;
+    const broker = simulated.cluster.broker(1);
+    broker.kill();
+    const path = `${broker.plan.dataDir}/orders-0/${"0".repeat(20)}.log`;
+    for (const position of [1200, 1300]) new DiskDamage(broker.node.disk, new SeededRandom(1)).flip(path, position);
+    broker.start();
+    await simulated.pass(10_000);
+    const scope = { topics: ["orders"], without: [] };
+    await simulated.admin(async (admin) => applyRecovery(admin, scope, (await surveyCluster(admin, scope)).partitions));
+    await scene.send("orders", 1);
+    assert.deepEqual((await scene.backUp({ keep: 1, full })).kept, ["1 loss"]);
+    await scene.remove(1);
+    assert.deepEqual([(await scene.backUp({ keep: 1, full })).kept, await scene.intact()], [[], [3]]);
   });
 }

@@ -86,6 +86,15 @@ export class LogCopy {
     }
   }
 
+  /** Returns the ids of the earlier backups with fewer gaps. Without compaction, these have records that were given up. */
+  moreCompleteBackups(): number[] {
+    const gapsIn = (chunks: readonly Chunk[]): number =>
+      chunks.reduce((sum, { end, gaps = 0 }) => sum + (end > this.start ? gaps : 0), 0);
+    return this.earlier
+      .filter(({ end, chunks }) => end > this.start && gapsIn(chunks) < gapsIn(this.chunks))
+      .map(({ backupId }) => backupId);
+  }
+
   private moveStart({ topic, partition, logStartOffset: from }: CutLog): void {
     const { omission: reason } = this;
     const start = reason === null ? from : this.localStart;
@@ -157,10 +166,11 @@ export class LogCopy {
   private async copy(log: CutLog): Promise<void> {
     const { buffer } = this.context;
     let end = this.chunks.at(-1)?.end ?? this.start;
-    let [length, lastEpoch, lastCrc] = [0, -1, 0];
+    let [length, lastEpoch, lastCrc, gaps] = [0, -1, 0, 0];
     const store = async (bytes: Uint8Array): Promise<void> => {
-      if (bytes.length > 0) this.chunks.push({ ...(await this.context.write(bytes)), end, lastEpoch, lastCrc });
-      length = 0;
+      if (bytes.length === 0) return;
+      this.chunks.push({ ...(await this.context.write(bytes)), end, lastEpoch, lastCrc, ...(gaps > 0 && { gaps }) });
+      [length, gaps] = [0, 0];
     };
     for (let isDone = end >= log.highWatermark; !isDone; ) {
       const from = end;
@@ -176,6 +186,7 @@ export class LogCopy {
           break;
         }
         if (length + batch.length > buffer.length) await store(buffer.subarray(0, length));
+        gaps += next - Math.min(first, end) - recordCount(batch, 0);
         end = next;
         lastEpoch = partitionLeaderEpoch(batch, 0);
         lastCrc = crc(batch, 0);

@@ -15,6 +15,8 @@ export interface Chunk extends StoredObject {
   /** Leader epoch and CRC of the last batch. They show whether the cluster still has the same log. */
   readonly lastEpoch: number;
   readonly lastCrc: number;
+  /** Number of offsets since the previous chunk that have no record; absent if there are none. */
+  readonly gaps?: number;
 }
 
 export interface SavedLog {

@@ -5,6 +5,7 @@ import { LogReader } from "../../admin/backup/log-reader.js";
 import { keyOf, type Manifest, type SavedLog } from "../../admin/backup/manifest.js";
 import { Failure, NoResponseFailure } from "../../admin/failure.js";
 import { nameOf } from "../../core/base/topic-partition.js";
+import { ConfigResource } from "../../core/metadata/image.js";
 import { loadDigest } from "../../runtime/codecs/digest.js";
 import { RELEASE } from "../../runtime/release.js";
 import { newUuid } from "../engines/meta-properties.js";
@@ -89,11 +90,15 @@ async function addBackup(
   };
   const { cut, copies } = await copyLogs(context, firstCut, await history.logs(options.full !== true));
   await history.requireSameCluster(cut);
-  const contradicted = new Map<number, string[]>();
+  const lost = new Map<number, string[]>();
+  const addLost = (id: number, what: string): void => void lost.set(id, [...(lost.get(id) ?? []), what]);
   const logs = cut.logs.map((log, at): SavedLog => {
     const { topic, topicId, partition, highWatermark: end, retentionMs: ms, retentionBytes: bytes } = log;
     const retention = ms >= -1 && { retention: { ms, bytes } };
-    for (const id of copies[at].contradicted) contradicted.set(id, [...(contradicted.get(id) ?? []), nameOf(log)]);
+    for (const id of copies[at].contradicted) addLost(id, `the last records of ${nameOf(log)}`);
+    const policy = cut.image.configs.of(ConfigResource.topic, topic).get("cleanup.policy") ?? "";
+    if (log.cleanedOffset <= 0 && !policy.includes("compact"))
+      for (const id of copies[at].moreCompleteBackups()) addLost(id, `records that ${nameOf(log)} has given up`);
     return { topic, topicId, partition, start: copies[at].start, end, chunks: copies[at].chunks, ...retention };
   });
   const manifest = {
@@ -108,7 +113,7 @@ async function addBackup(
     hasUsers: cut.image.scram.size > 0,
     isLocalOnly: context.isLocalOnly,
     missing: copies.flatMap(({ missing }) => missing ?? []),
-    losses: await history.losses({ ...cut, logs }, contradicted),
+    losses: await history.losses({ ...cut, logs }, lost),
     deletions: await history.deletions(cut, logs),
   };
   await writer.commit(manifest);

@@ -81,10 +81,10 @@ export class History {
   }
 
   /**
-   * Returns the known losses, and those that the new backup shows. `contradicted` has the names of the partitions
-   * whose records were replaced, by the id of the backup that has the former ones.
+   * Returns the known losses, and those that the new backup shows. `lostRecords` describes the records
+   * that the cluster has replaced or given up, by the id of the backup that has them.
    */
-  async losses(current: State, contradicted: ReadonlyMap<number, readonly string[]>): Promise<Loss[]> {
+  async losses(current: State, lostRecords: ReadonlyMap<number, readonly string[]>): Promise<Loss[]> {
     const { manifests } = this;
     const known = manifests.flatMap((each) => each.losses ?? []).filter(({ id }) => this.ids.includes(id));
     const losses = new Map(known.map((loss) => [loss.id, loss]));
@@ -96,7 +96,7 @@ export class History {
     for (const [at, manifest] of manifests.entries()) {
       const { id } = manifest;
       if (losses.has(id)) continue;
-      const lost = (contradicted.get(id) ?? []).map((name) => `the last records of ${name}`);
+      const lost = [...(lostRecords.get(id) ?? [])];
       if (at >= firstUnchecked) {
         const next = at + 1 < manifests.length ? await this.stateOf(manifests[at + 1]) : current;
         lost.push(...lostBetween(await this.stateOf(manifest), next));
