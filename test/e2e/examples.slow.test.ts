@@ -46,6 +46,9 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   "npx holdfast acl create --principal User:backup --operation cluster-action --on-cluster":
     "test/e2e/backup-nodes.long.test.ts",
   "npx holdfast backup restore backups --id 1 --config server.properties": "test/e2e/backup-nodes.long.test.ts",
+  'npx holdfast recover --from-bucket --set rsm.config.dir="$PWD/remote" --data-dir recovered':
+    "test/e2e/recover-bucket.slow.test.ts",
+  "npx holdfast recover --from-bucket --config server.properties": "test/e2e/recover-bucket.slow.test.ts",
   "npx holdfast snapshot save bug.snapshot": "test/e2e/snapshot.slow.test.ts",
   "npx holdfast config alter broker/1 listener.name.clients.ssl.keystore.location=broker.pem":
     "test/mixed/both-engines-secured.long.test.ts",
@@ -62,6 +65,7 @@ const PREPARATIONS: Readonly<Record<string, string>> = {
   "README.md": "npx holdfast up",
   "docs/guide/backup.md": "npx holdfast up --topic orders:3:3\nnpx holdfast produce orders hello",
   "docs/guide/cli.md": "npx holdfast up",
+  "docs/guide/client-metrics.md": "npx holdfast up",
   "docs/guide/disk-faults.md": "npx holdfast up --topic orders:1:3\nnpx holdfast produce orders hello",
   "docs/guide/operations.md":
     "npx holdfast up --data-dir kafka-data --topic orders:3:3\nnpx holdfast produce orders hello",

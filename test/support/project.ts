@@ -145,9 +145,10 @@ export class Program {
    * everything that was printed before that line.
    */
   async line(): Promise<string> {
-    await until(`a line of ${this.child.spawnargs.join(" ")}: ${this.stderr}`, TIMEOUT_MS, async () =>
-      this.stdout.includes("\n"),
-    );
+    await until(`a line of ${this.child.spawnargs.join(" ")}`, TIMEOUT_MS, async () => {
+      assert.ok(this.stdout.includes("\n") || this.child.exitCode === null || this.stderr === "", this.stderr);
+      return this.stdout.includes("\n");
+    });
     await setImmediate();
     return this.stdout.split("\n")[0];
   }
