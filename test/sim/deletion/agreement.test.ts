@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Apis } from "../../../src/core/protocol/apis.js";
+import { AgreedClock } from "../../../src/core/server/broker/agreed-clock.js";
 import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
 import { ALL_OFFSETS, HOUR_MS, MINUTE_MS, RECORDS, RetentionCluster } from "./retention-cluster.js";
 
@@ -94,6 +95,14 @@ test("a leader whose clock falls ten days behind does not make its records look 
   cluster.disk(3).machine.wallOffsetMs -= 240 * HOUR_MS;
   cluster.fill({ "message.timestamp.type": "LogAppendTime" }, 0);
   assertWhole(cluster);
+});
+
+test("a broker whose clock is behind keeps the majority's time while it hears of no other clock", () => {
+  const own = { wallMs: () => 0, monotonicMs: () => 0, skippedMs: () => 0, clusterTimeOf: (ms: number) => ms };
+  const clock = new AgreedClock(own);
+  clock.compareWith([HOUR_MS, HOUR_MS]);
+  clock.compareWith([]);
+  assert.equal(clock.wallMs(), HOUR_MS);
 });
 
 test("records without timestamps do not age by one broker's clock, even after its restart", () => {

@@ -19,6 +19,8 @@ export class AgreedClock implements Clock {
 
   /** Takes the times that the other brokers' clocks have reached. */
   compareWith(othersMs: readonly number[]): void {
+    // While the others are down, the earlier majority still counts.
+    if (othersMs.length === 0) return;
     const nowMs = this.own.monotonicMs();
     const offsets = [comparableTimeMs(this.own), ...othersMs].map((ms) => ms - nowMs).sort((a, b) => a - b);
     const [low, high] = [offsets[(offsets.length - 1) >> 1], offsets[offsets.length >> 1]];
