@@ -24,6 +24,8 @@ const DUE_WORK_TIMEOUT_MS = 15_000;
 const WRONG_CONFIGS: readonly Record<string, string>[] = [{ "log.retention.ms": "1" }, { "log.retention.bytes": "1" }];
 /** Errors of one node's clock. Four minutes are too little for the controller to distrust it. */
 const WRONG_CLOCKS_MS = [4, 4, -4, -30, 8 * 24 * 60].map((minutes) => minutes * 60_000);
+/** A broker that is an hour behind rejects the producers' timestamps until it has learned the others' time. */
+const MAX_CLOCK_LAG_MS = 50 * 60_000;
 
 /** Injects a scenario's faults, skipping those that Holdfast is not guaranteed to survive. */
 export class FaultInjector {
@@ -244,6 +246,7 @@ export class FaultInjector {
 
   private setWrongClock({ machine }: SimNode, errorMs: number, durationMs: number): boolean {
     const { scenario, simulation } = this.world;
+    if (machine.wallOffsetMs + errorMs < -MAX_CLOCK_LAG_MS) return false;
     machine.wallOffsetMs += errorMs;
     this.world.later(Math.min(durationMs * 1000, scenario.chaosToMs * 1000 - simulation.nowUs), () => {
       machine.wallOffsetMs -= errorMs;

@@ -60,12 +60,16 @@ export class Restorer {
     world.nodes.forEach(({ disk, machine }, index) => {
       disk.replaceFiles(snapshot.disks[index]);
       disk.removeTree(METADATA_FOLDER);
+      // A full disk is a fault of the nodes, and must not fail the restore itself.
+      const { capacityBytes } = disk.behaviour;
+      disk.behaviour.capacityBytes = Number.POSITIVE_INFINITY;
       const restorer = world.simulation.startProcess(machine, "restore");
       const port = disk.portFor(restorer);
       port.writeFileAtomicallySync(`${DATA_DIRECTORIES[0]}/${BOOTSTRAP_FILE}`, bootstrap);
       for (const path of DATA_DIRECTORIES) if (port.exists(path)) adoptCopy(port, path);
       disk.root.sync();
       world.simulation.killProcess(restorer, false);
+      disk.behaviour.capacityBytes = capacityBytes;
     });
     world.startAgain(snapshot.partitions, snapshot.history);
     this.checkEpochs(newest);
