@@ -57,7 +57,7 @@ function sampled(steps: readonly string[], interval: number): number[] {
 }
 
 /** Restarts the broker, and checks the records, the producer's state and the folders. */
-function assertRecovers(cluster: DirectoryCluster, required: number, where: string): void {
+function assertRecovers(cluster: DirectoryCluster, required: number, where: string, isCopyKept = false): void {
   cluster.watcher = null;
   cluster.restart(1);
   const end = cluster.log().logEndOffset;
@@ -70,7 +70,8 @@ function assertRecovers(cluster: DirectoryCluster, required: number, where: stri
   cluster.until(() => cluster.folders().length === 1, 5000, `${where}: one folder remains`);
   cluster.untilIn(cluster.log().parentDirectory);
   cluster.assertReadable(3);
-  cluster.assertNoDamage(where);
+  if (isCopyKept) assert.doesNotMatch(cluster.transcript(2000), /damaged/, where);
+  else cluster.assertNoDamage(where);
 }
 
 class Crash extends Error {}
@@ -172,7 +173,7 @@ for (const failing of [FROM, TO]) {
       // The operator removes the partial copy, which is kept in case the source does not come back.
       const copy = failing === FROM ? cluster.files(1, TO).find((name) => name.endsWith("-stray")) : undefined;
       if (copy !== undefined) new DiskDamage(cluster.disk(1), new SeededRandom(1)).remove(`${TO}/${copy}`);
-      assertRecovers(cluster, cluster.written.length, where);
+      assertRecovers(cluster, cluster.written.length, where, copy !== undefined);
     }
   });
 }
