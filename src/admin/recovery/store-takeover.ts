@@ -40,9 +40,10 @@ export async function planTakeover(admin: Admin, acceptsLoss: boolean, store?: s
     if (health === undefined) throw new Failure(`${what}.`, "Run the command again.", ExitCode.notReady);
     if (typeof health === "number") throwIfError(health, null, what, onCluster("describe"));
   }
-  if (exclusionsIn(reports).length === 0) return null;
+  const excluded = exclusionsIn(reports);
+  if (excluded.length === 0) return null;
   requireOneStore(reports, store);
-  const exclusions = exclusionsIn(reports).filter((each) => store === undefined || each.store === store);
+  const exclusions = excluded.filter((each) => store === undefined || each.store === store);
   const behind = exclusions.find(({ laterRecords }) => laterRecords !== "");
   if (behind !== undefined && !acceptsLoss)
     throw new Failure(
