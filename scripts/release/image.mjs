@@ -44,7 +44,6 @@ const CONFIG = {
     "HOLDFAST_READY_FILE=/dev/shm/holdfast-ready",
     // Commands need a writable directory, even on a read-only root.
     "XDG_RUNTIME_DIR=/dev/shm",
-    "UV_THREADPOOL_SIZE=8",
   ],
   Healthcheck: {
     Test: ["CMD-SHELL", 'test -e "$HOLDFAST_READY_FILE"'],

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -223,4 +223,27 @@ test("`serve` exits with code 2 if the configuration file is missing, and with c
   otherServer.close();
   assert.equal(taken.code, 4, taken.stderr);
   assert.match(taken.stderr, new RegExp(`:${port} \\(EADDRINUSE\\)`));
+});
+
+test("a node that syncs gets 64 threads for its disk, unless the user sets their number", {
+  skip: skip || (process.platform !== "linux" && "threads are counted in /proc"),
+}, async () => {
+  const threadsWith = async (args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<number> => {
+    const serve = ["serve", `--config=${config}`, "--cluster-id", CLUSTER, ...args];
+    const { child, ended } = startMain(serve, { UV_THREADPOOL_SIZE: undefined, ...env });
+    try {
+      await untilServing();
+      return readdirSync(`/proc/${child.pid}/task`).length;
+    } finally {
+      child.kill("SIGKILL");
+      await ended;
+    }
+  };
+  // Node has about ten other threads.
+  assert.ok((await threadsWith([])) > 64);
+  assert.ok((await threadsWith([], { UV_THREADPOOL_SIZE: "2" })) < 32);
+  assert.ok((await threadsWith([], { KAFKA_HOLDFAST_SYNC: "false" })) < 32);
+  await writeFile(config, "\nholdfast.sync = false\n", { flag: "a" });
+  assert.ok((await threadsWith([])) < 32);
+  assert.ok((await threadsWith(["--set", "holdfast.ack.after=fsync"])) > 64);
 });

@@ -4,6 +4,9 @@ import type { BrokerPlan, ClusterPlan } from "../plan.js";
 import { brokerProgram } from "./broker-program.js";
 
 const LAST_LINES = 12;
+/** Sizes of libuv's thread pool, as in cjs/thread-pool.cjs. Each sync blocks a thread until the disk has finished. */
+const SYNCING_THREADS = 64;
+const OTHER_THREADS = 8;
 
 /**
  * Runs Holdfast's own brokers as processes. Each broker formats its empty directory when it first
@@ -16,6 +19,7 @@ export class HoldfastEngine implements Engine {
   private clusterId = "";
   /** Whether the user configures TLS, which may rely on Node's certificate authorities. */
   private hasCustomTls = false;
+  private syncs = false;
 
   async prepare(): Promise<void> {}
 
@@ -26,15 +30,15 @@ export class HoldfastEngine implements Engine {
       // Only monitoring needs the controller's no-op records, and an idle cluster should use almost
       // no CPU.
       "metadata.max.idle.interval.ms": "5000",
-      // Temporary data need not survive a power failure.
-      "holdfast.ack.after": plan.ephemeral ? "write" : "fsync",
-      "holdfast.sync": plan.ephemeral ? "false" : "true",
+      ...durabilityProperties(plan),
     };
   }
 
   async format(plan: ClusterPlan): Promise<void> {
     this.clusterId = plan.clusterId;
     this.hasCustomTls = Object.keys(plan.properties).some((name) => name.includes("ssl."));
+    const properties = { ...durabilityProperties(plan), ...plan.properties };
+    this.syncs = properties["holdfast.sync"] !== "false" || properties["holdfast.ack.after"] === "fsync";
   }
 
   command(broker: BrokerPlan): BrokerCommand {
@@ -42,9 +46,7 @@ export class HoldfastEngine implements Engine {
       file: process.execPath,
       args: [brokerProgram(), "--config", broker.configFile, "--cluster-id", this.clusterId],
       env: {
-        // Each fsync blocks a thread until the disk has finished, so reads and writes need
-        // additional threads.
-        UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? "8",
+        UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? String(this.syncs ? SYNCING_THREADS : OTHER_THREADS),
         // If this variable is set, Node parses all its CA certificates at startup, which takes
         // longer than loading the broker. Brokers do not need the variable, because they connect
         // only to each other.
@@ -60,4 +62,9 @@ export class HoldfastEngine implements Engine {
     const knownCode = [ExitCode.usage, ExitCode.portTaken].find((each) => exitStatus === `exit code ${each}`);
     return { text, exitCode: knownCode ?? ExitCode.failure };
   }
+}
+
+/** Temporary data need not survive a power failure. */
+function durabilityProperties({ ephemeral }: ClusterPlan): Record<string, string> {
+  return { "holdfast.ack.after": ephemeral ? "write" : "fsync", "holdfast.sync": ephemeral ? "false" : "true" };
 }

@@ -5,7 +5,7 @@ import { openFileLimit } from "./open-file-limit.js";
 
 /**
  * Maximum number of concurrent short tasks that open their own file, such as replacing a
- * checkpoint. More tasks would not be faster, because the thread pool has four threads.
+ * checkpoint. The limit leaves descriptors for connections, and threads for the syncs of logs.
  */
 const MAX_TASKS = 32;
 /**
