@@ -107,11 +107,13 @@ export class KafkaTools {
   }
 }
 
-const CLIENTS = ["Exchange.java", "LogDirs.java", "ShareRate.java", "Tools.java", "TransactionRate.java"];
+const CLIENTS = ["Exchange", "KeyedRate", "LogDirs", "ShareRate", "Tools", "TransactionRate"].map(
+  (name) => `${name}.java`,
+);
 const FRAMEWORKS = ["Attached.java", "WordCount.java"];
 
 /** Returns the `java` arguments that run a class from Apache Kafka or from this project. */
-async function toolArguments(
+export async function toolArguments(
   className: string,
   args: readonly string[],
   jvm: readonly string[] | null = null,

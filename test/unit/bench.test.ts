@@ -47,6 +47,13 @@ test("a failed benchmark row is reported with exit code 1 without discarding the
   assert.equal(failures[0].row, "second");
 });
 
+test("cells of the keyed rows are selected in ascending order, and unknown ones are rejected", () => {
+  const parsed = parseArguments(["--partitions", "1000,12", "--producers", "50"], [], []);
+  assert.ok(typeof parsed !== "string");
+  assert.deepEqual([parsed.partitions, parsed.producers], [[12, 1000], [50]]);
+  assert.equal(parseArguments(["--partitions", "13"], [], []), "--partitions 13 is not a selection from 12,100,1000");
+});
+
 test("a row that measures builds side by side runs once per round, and each build gets its own figures", async () => {
   let runs = 0;
   const measureBuilds = (roots: readonly string[]) => {
