@@ -162,12 +162,11 @@ function prepareConsumer(
     const isFollowing = partition.fetchState !== null && log.damage === null;
     if (operation.version < FOLLOWER_READS_FROM || !isFollowing) return failAsNotLeader(partition, part);
   }
-  if (offset < log.logStartOffset || offset > log.appendEndOffset) {
-    if (!servesForLeader || offset < log.logStartOffset) {
-      part.fail(ErrorCode.OFFSET_OUT_OF_RANGE);
-      return null;
-    }
+  if (offset < log.logStartOffset) {
+    part.fail(ErrorCode.OFFSET_OUT_OF_RANGE);
+    return null;
   }
+  // This check comes before that of the log end offset, so that a consumer learns of a truncation.
   if (partition.isLeader && part.lastFetchedEpoch >= 0) {
     const end = log.epochs.endOffsetFor(part.lastFetchedEpoch, log.appendEndOffset);
     if (end.epoch < 0 || end.endOffset < 0) {
@@ -180,6 +179,10 @@ function prepareConsumer(
       setLogOffsets(part, log);
       return null;
     }
+  }
+  if (offset > log.appendEndOffset && !servesForLeader) {
+    part.fail(ErrorCode.OFFSET_OUT_OF_RANGE);
+    return null;
   }
   setLogOffsets(part, log);
   if (partition.isLeader && operation.rackId !== "" && operation.version >= FOLLOWER_READS_FROM) {

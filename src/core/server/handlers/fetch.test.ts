@@ -114,8 +114,14 @@ function withRecords() {
     request: Partial<RequestOf<typeof Apis.Fetch>>,
     offsets: readonly number[],
     partitionMaxBytes = 1000,
+    lastFetchedEpoch = -1,
   ) => {
-    const partitions = offsets.map((fetchOffset) => ({ partition: 0, fetchOffset, partitionMaxBytes }));
+    const partitions = offsets.map((fetchOffset) => ({
+      partition: 0,
+      fetchOffset,
+      partitionMaxBytes,
+      lastFetchedEpoch,
+    }));
     const topics = [{ topic: "a", partitions }];
     client.send(Apis.Fetch, 12, { maxWaitMs: 0, minBytes: 1, maxBytes: 1000, sessionEpoch: -1, ...request, topics });
     bench.testPorts.settle();
@@ -123,6 +129,13 @@ function withRecords() {
   };
   return fetch;
 }
+
+test("a consumer beyond the end of the log learns where its epoch ends, if it names that epoch", () => {
+  const fetch = withRecords();
+  const { errorCode, divergingEpoch } = fetch({}, [9], 1000, 0).responses[0].partitions[0];
+  assert.deepEqual([errorCode, divergingEpoch.epoch, divergingEpoch.endOffset], [ErrorCode.NONE, 0, 2]);
+  assert.equal(fetch({}, [9]).responses[0].partitions[0].errorCode, ErrorCode.OFFSET_OUT_OF_RANGE);
+});
 
 test("a fetch with an unknown isolation level fails", () => {
   const fetch = withRecords();
