@@ -17,6 +17,7 @@ const REQUEST_NAMES: Readonly<Record<string, readonly string[]>> = {
   key: ["key"],
   user: ["user", "name"],
   resourceType: ["resourceType"],
+  producerId: ["producerId"],
 };
 /**
  * Field types whose values a response copies from the request. Fields of other types are copied

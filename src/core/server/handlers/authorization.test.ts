@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Acl, AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from "../../metadata/acls.js";
 import { ConfigResource } from "../../metadata/image.js";
-import { type Api, type ApiName, Apis } from "../../protocol/apis.js";
+import { type Api, type ApiName, Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { authorizerWith } from "../../security/authorizer.test.support.js";
 import { API_RULES, type Right, type Rule } from "../../security/authorizer-rules.js";
@@ -345,6 +345,25 @@ for (const api of Object.values(Apis) as Api[]) {
     });
   }
 }
+
+test("a denied WriteTxnMarkers names the producer of each marker", () => {
+  const bench = preparedBroker();
+  bench.authorizer = authorizerWith([BROKER_RIGHTS]);
+  const topics = [{ name: "orders", partitionIndexes: [0] }];
+  const markers = [41, 42].map((producerId) => ({ producerId, topics }));
+  const response = sendRequest(bench, Apis.WriteTxnMarkers, 1, { markers }) as ResponseOf<typeof Apis.WriteTxnMarkers>;
+  assert.deepEqual(
+    response.markers.map((marker) => [marker.producerId, marker.topics[0].partitions[0].errorCode]),
+    [41, 42].map((producerId) => [producerId, ErrorCode.CLUSTER_AUTHORIZATION_FAILED]),
+  );
+});
+
+test("Produce authorizes the empty topic name like any other", () => {
+  const bench = preparedBroker();
+  bench.authorizer = authorizerWith([BROKER_RIGHTS]);
+  const topicData = [{ name: "", partitionData: [{ index: 0, records: batchOf(["x"]) }] }];
+  assert.ok(hasError(sendRequest(bench, Apis.Produce, 12, { acks: 1, topicData }), TOPIC_AUTHORIZATION_FAILED));
+});
 
 test("without an authorizer, the ACL APIs return SECURITY_DISABLED", () => {
   const bench = new FrontBench();

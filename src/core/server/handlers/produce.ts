@@ -96,7 +96,8 @@ class ProduceOperation extends AppendOperation {
       const name = byId ? (scope.image.topics.byId.get(topicId)?.name ?? "") : topic.name;
       const isReserved = (isInternalTopic(name) || name === METADATA_TOPIC) && request.clientId !== ADMIN_CLIENT;
       // An unknown topic id is not denied here, because its append fails anyway.
-      const isDenied = scope.authorizer !== null && name !== "" && !authorize(request, scope, WRITE_TOPIC, name);
+      const isDenied =
+        scope.authorizer !== null && (name !== "" || !byId) && !authorize(request, scope, WRITE_TOPIC, name);
       for (const { index, records } of topic.partitionData) {
         const part = this.add(name, index, records ?? NOTHING, topicId);
         this.allParts.push(part);
