@@ -67,19 +67,19 @@ export class ClassicMembers {
     const { groupId } = group;
     const { groupInstanceId, sessionTimeoutMs } = request;
     const error = this.joinError(group, request);
-    if (error !== 0) return reject(reply, request.memberId, error);
-    const protocols = copyProtocols(request.protocols);
-    const subscription = readSubscription(protocols[0].metadata);
-    if (subscription === null) return reject(reply, request.memberId, ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+    if (error !== 0) return reject(reply, error);
     const isFirst = request.memberId === "";
     const memberId = isFirst
       ? newMemberId(groupInstanceId ?? client.clientId, this.context.ports.random)
       : request.memberId;
     if (isFirst && groupInstanceId === null && client.version >= MEMBER_ID_REQUIRED_VERSION) {
-      return reject(reply, memberId, ErrorCode.MEMBER_ID_REQUIRED);
+      return reject(reply, ErrorCode.MEMBER_ID_REQUIRED, memberId);
     }
     const sender = findJoiningMember(group, memberId, groupInstanceId, isFirst);
-    if (typeof sender === "number") return reject(reply, memberId, sender);
+    if (typeof sender === "number") return reject(reply, sender);
+    const protocols = copyProtocols(request.protocols);
+    const subscription = readSubscription(protocols[0].metadata);
+    if (subscription === null) return reject(reply, ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
 
     const { topics } = this.context.image;
     const before = memberBeforeHeartbeat(sender, memberId);
@@ -226,7 +226,8 @@ function isTargetFree(group: ConsumerGroup, { memberId, assigned }: ConsumerMemb
   return true;
 }
 
-function reject(reply: Reply<JoinResponse>, memberId: string, errorCode: number): CoordinatorResult {
+/** Unlike a classic group, a consumer group does not repeat the id of a member that it rejects. */
+function reject(reply: Reply<JoinResponse>, errorCode: number, memberId = ""): CoordinatorResult {
   reply(joinErrorResponse(memberId, errorCode));
   return EMPTY_RESULT;
 }

@@ -124,8 +124,8 @@ export function planHeartbeat(
   }
 
   let member = updated;
-  if (member.epoch !== assignmentEpoch || hasNewTopics) {
-    // An older target may contain topics that the member has given up since.
+  if (member.epoch !== assignmentEpoch || hasNewTopics || hasDeletedTopic(member, image)) {
+    // An older target may contain topics that have been deleted or given up since.
     const assigned = new Map([...target].filter(([id]) => topics.includes(image.byId.get(id)?.name ?? "")));
     const previousEpoch = member.epoch === assignmentEpoch ? member.previousEpoch : member.epoch;
     member = { ...member, epoch: assignmentEpoch, previousEpoch, assigned };
@@ -145,6 +145,11 @@ export function removalRecords(
   const hash = metadataHash(subscribedTopics(others), image);
   const tombstones = memberIds.flatMap((memberId) => memberTombstones(group.groupId, memberId));
   return [...tombstones, groupEpochRecord(group.groupId, group.epoch + 1, hash)];
+}
+
+function hasDeletedTopic({ assigned }: ShareMember, image: TopicsImage): boolean {
+  for (const topicId of assigned.keys()) if (image.byId.get(topicId) === undefined) return true;
+  return false;
 }
 
 function subscribedTopics(members: Iterable<ShareMember>): Set<string> {

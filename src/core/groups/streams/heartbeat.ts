@@ -106,7 +106,7 @@ export function planHeartbeat(
     member,
     hasNewTasks: request.memberEpoch === 0 || !haveSameTasks(before.assigned, member.assigned),
     reportsOtherTasks: owned !== null && !haveSameTasks(owned, member.assigned),
-    status: [staleTopologyStatus(member, topology), configured.problem, delay].filter((each) => each !== null),
+    status: [staleTopologyStatus(member, topology), delay, configured.problem].filter((each) => each !== null),
     missingTopics: configured.missingTopics,
   };
 }

@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { StatusCode } from "../../groups/streams/status.js";
+import { type Api, Apis, type ResponseOf } from "../../protocol/apis.js";
+import { ErrorCode } from "../../protocol/errors.js";
+import type { Input } from "../../protocol/schema.js";
+import { FrontBench } from "../front/front.test.support.js";
+
+/** Returns a broker with the topics "a" and "b" that coordinates all groups. */
+function withCoordinator(properties: Record<string, string> = {}) {
+  const onePartition = { "offsets.topic.num.partitions": "1", "share.coordinator.state.topic.num.partitions": "1" };
+  const bench = new FrontBench({ ...onePartition, ...properties });
+  bench.startReplicas();
+  for (const name of ["__consumer_offsets", "__share_group_state", "a", "b"])
+    bench.cluster.createTopicWithReplicas(name, [1]);
+  bench.testPorts.settle();
+  const client = bench.connect();
+  const call = <A extends Api>(api: A, version: number, body: Input<A["request"]>): ResponseOf<A> => {
+    client.send(api, version, body);
+    bench.testPorts.settle();
+    bench.forwardCalls();
+    bench.testPorts.advance(100);
+    return client.receive(api, version);
+  };
+  return { bench, call };
+}
+
+/** Returns a function that sends JoinGroup, with an empty subscription, to a group of the consumer protocol. */
+function withConsumerGroup() {
+  const { call } = withCoordinator();
+  const member = { memberId: "m", rebalanceTimeoutMs: 60_000, subscribedTopicNames: ["a"], topicPartitions: [] };
+  assert.equal(call(Apis.ConsumerGroupHeartbeat, 1, { groupId: "g", ...member }).errorCode, ErrorCode.NONE);
+  return (memberId: string, protocolType: string) => {
+    const protocols = [{ name: "range", metadata: new Uint8Array(0) }];
+    return call(Apis.JoinGroup, 9, { groupId: "g", sessionTimeoutMs: 30_000, memberId, protocolType, protocols });
+  };
+}
+
+test("a consumer group gives a classic member its id before it reads the subscription", () => {
+  const join = withConsumerGroup();
+  const { errorCode, memberId } = join("", "consumer");
+  assert.equal(errorCode, ErrorCode.MEMBER_ID_REQUIRED);
+  assert.equal(join(memberId, "consumer").errorCode, ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+});
+
+test("a consumer group rejects a classic member without repeating its id", () => {
+  const join = withConsumerGroup();
+  const { errorCode, memberId } = join("known", "connect");
+  assert.deepEqual([errorCode, memberId], [ErrorCode.INCONSISTENT_GROUP_PROTOCOL, ""]);
+});
+
+test("a share group member loses a deleted topic without waiting for the next assignment", () => {
+  const { bench, call } = withCoordinator({ "group.share.assignment.interval.ms": "10000" });
+  let memberEpoch = 0;
+  const heartbeat = () => {
+    const subscribedTopicNames = memberEpoch === 0 ? ["a", "b"] : null;
+    const response = call(Apis.ShareGroupHeartbeat, 1, {
+      groupId: "g",
+      memberId: "m",
+      memberEpoch,
+      subscribedTopicNames,
+    });
+    memberEpoch = response.memberEpoch;
+    return response.assignment?.topicPartitions.map(({ topicId }) => topicId);
+  };
+  heartbeat();
+  bench.testPorts.advance(10_000);
+  assert.equal(heartbeat()?.length, 2);
+  const epochBefore = memberEpoch;
+  call(Apis.DeleteTopics, 6, { topics: [{ name: "a" }], timeoutMs: 1000 });
+  assert.deepEqual([heartbeat(), memberEpoch], [[bench.cluster.topic("b").id], epochBefore]);
+});
+
+test("a streams group reports its delayed assignment before its missing topics", () => {
+  const { call } = withCoordinator({ "group.streams.initial.rebalance.delay.ms": "5000" });
+  const subtopologies = [{ subtopologyId: "0", sourceTopics: ["a"], stateChangelogTopics: [{ name: "changelog" }] }];
+  const { status } = call(Apis.StreamsGroupHeartbeat, 0, {
+    ...{ groupId: "g", memberId: "m", processId: "p", rebalanceTimeoutMs: 60_000, topology: { subtopologies } },
+    ...{ activeTasks: [], standbyTasks: [], warmupTasks: [] },
+  });
+  assert.deepEqual(
+    status?.map(({ statusCode }) => statusCode),
+    [StatusCode.assignmentDelayed, StatusCode.missingInternalTopics],
+  );
+});
