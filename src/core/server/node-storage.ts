@@ -20,6 +20,7 @@ export function storageConfig(config: NodeConfig, clusterId: string | null): Sto
     flushAfterWrite: config.ackAfter === "fsync",
     highWatermarkCheckpointMs: config.number("replica.high.watermark.checkpoint.interval.ms"),
     retentionCheckMs: config.number("log.retention.check.interval.ms"),
+    producerCheckMs: config.number("producer.id.expiration.check.interval.ms"),
     firstRetentionCheckMs: firstRetentionCheckMs(config),
     ...dynamicStorageConfig(config, config),
     scrubBytesPerSecond: config.number("holdfast.scrub.bytes.per.second"),

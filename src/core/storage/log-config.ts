@@ -128,6 +128,8 @@ export interface StorageConfig {
   readonly backgroundFlushBytes: number;
   /** Value of `log.retention.check.interval.ms`. */
   readonly retentionCheckMs: number;
+  /** Value of `producer.id.expiration.check.interval.ms`. */
+  readonly producerCheckMs: number;
   /** `log.initial.task.delay.ms`: delay between startup and the first retention check. */
   readonly firstRetentionCheckMs: number;
   /** Settings for cleaning the logs of compacted topics. */
@@ -170,6 +172,7 @@ export const DEFAULT_STORAGE_CONFIG: StorageConfig = {
   backgroundFlushMs: 30000,
   backgroundFlushBytes: 524288,
   retentionCheckMs: 300000,
+  producerCheckMs: 600000,
   firstRetentionCheckMs: 30000,
   cleaner: {
     isEnabled: true,

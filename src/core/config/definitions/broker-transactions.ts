@@ -66,12 +66,10 @@ export const brokerTransactions = [
     min: 1,
     updateMode: "cluster-wide",
   }),
-  ignored(
-    int("producer.id.expiration.check.interval.ms", 600000, "low", "How often producer ids are checked for expiry.", {
-      min: 1,
-      isInternal: true,
-    }),
-  ),
+  int("producer.id.expiration.check.interval.ms", 600000, "low", "How often producer ids are checked for expiry.", {
+    min: 1,
+    isInternal: true,
+  }),
   ignored(
     int(
       "add.partitions.to.txn.retry.backoff.ms",

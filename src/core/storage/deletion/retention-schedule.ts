@@ -1,9 +1,9 @@
 import type { Timer, TimerTask } from "../../ports/index.js";
 import type { Log } from "../log.js";
 import type { LogContext } from "../log-context.js";
+import { ProducerExpiry } from "../producers/producer-expiry.js";
 import type { SetAsideKeeper } from "./set-aside-keeper.js";
 
-const EXPIRATION_CHECK_MS = 600000;
 /** Interval between retention checks while a disk is nearly full, in ms. */
 const URGENT_RETENTION_MS = 5000;
 
@@ -12,9 +12,9 @@ export class RetentionSchedule implements TimerTask {
   private readonly context: LogContext;
   private readonly logs: () => Iterable<Log>;
   private readonly setAside: SetAsideKeeper;
+  private readonly producerExpiry: ProducerExpiry;
   private timer: Timer | null = null;
   private queue: Log[] = [];
-  private nextExpirationMs = 0;
   /** Time of the last check. Infinite before the first, when topic configs may be unknown. */
   private lastCheckMs: number = Number.POSITIVE_INFINITY;
   private isStopped = false;
@@ -23,20 +23,27 @@ export class RetentionSchedule implements TimerTask {
     this.context = context;
     this.logs = logs;
     this.setAside = setAside;
+    this.producerExpiry = new ProducerExpiry(context, logs);
   }
 
   start(): void {
     this.schedule(this.context.config.firstRetentionCheckMs);
+    this.producerExpiry.start();
   }
 
   stop(): void {
     this.isStopped = true;
     this.timer?.cancel();
+    this.producerExpiry.stop();
   }
 
   /** Applies retention to all logs immediately, instead of at the next check. */
   applyNow(): void {
-    if (!this.isStopped) for (const log of this.logs()) this.apply(log, true);
+    if (this.isStopped) return;
+    for (const log of this.logs()) {
+      this.apply(log);
+      this.producerExpiry.apply(log);
+    }
   }
 
   /** Brings the next check forward, because a disk is nearly full. */
@@ -56,10 +63,8 @@ export class RetentionSchedule implements TimerTask {
     }
     const now = ports.clock.monotonicMs();
     this.lastCheckMs = now;
-    const expiresProducers = now >= this.nextExpirationMs;
     while (this.queue.length > 0 && ports.clock.monotonicMs() <= now + config.loadSliceMs)
-      this.apply(this.queue.pop() as Log, expiresProducers);
-    if (this.queue.length === 0 && expiresProducers) this.nextExpirationMs = now + EXPIRATION_CHECK_MS;
+      this.apply(this.queue.pop() as Log);
     this.schedule(this.queue.length > 0 ? 0 : config.retentionCheckMs);
   }
 
@@ -67,10 +72,8 @@ export class RetentionSchedule implements TimerTask {
     this.timer = this.context.ports.timers.schedule(delayMs, this);
   }
 
-  private apply(log: Log, expiresProducers: boolean): void {
+  private apply(log: Log): void {
     if (log.failure !== null || !log.hasTopicConfig) return;
     log.guard(() => log.removeOldSegments());
-    const { isClockTrusted, ports, config } = this.context;
-    if (expiresProducers && isClockTrusted) log.producers.removeExpired(ports.clock, config.producerIdExpirationMs);
   }
 }

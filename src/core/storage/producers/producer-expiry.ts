@@ -1,0 +1,39 @@
+import type { Timer, TimerTask } from "../../ports/index.js";
+import type { Log } from "../log.js";
+import type { LogContext } from "../log-context.js";
+
+/** Removes idle producers from all logs, every `producer.id.expiration.check.interval.ms`. */
+export class ProducerExpiry implements TimerTask {
+  private readonly context: LogContext;
+  private readonly logs: () => Iterable<Log>;
+  private timer: Timer | null = null;
+  private queue: Log[] = [];
+
+  constructor(context: LogContext, logs: () => Iterable<Log>) {
+    this.context = context;
+    this.logs = logs;
+  }
+
+  start(): void {
+    this.timer = this.context.ports.timers.schedule(this.context.config.producerCheckMs, this);
+  }
+
+  stop(): void {
+    this.timer?.cancel();
+  }
+
+  /** Checks all logs, spread over several turns. */
+  onTimer(): void {
+    const { config, ports } = this.context;
+    if (this.queue.length === 0) this.queue = [...this.logs()];
+    const endMs = ports.clock.monotonicMs() + config.loadSliceMs;
+    while (this.queue.length > 0 && ports.clock.monotonicMs() <= endMs) this.apply(this.queue.pop() as Log);
+    this.timer = ports.timers.schedule(this.queue.length > 0 ? 0 : config.producerCheckMs, this);
+  }
+
+  apply(log: Log): void {
+    const { isClockTrusted, ports, config } = this.context;
+    if (log.failure === null && log.hasTopicConfig && isClockTrusted)
+      log.producers.removeExpired(ports.clock, config.producerIdExpirationMs);
+  }
+}
