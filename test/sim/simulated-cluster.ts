@@ -144,7 +144,8 @@ export class SimulatedCluster extends SimCluster {
     this.prepare(id, (ports) => {
       const directories = { directories: ["/data"], metadataDirectory: "/data" };
       const meta = { clusterId: this.clusterId, nodeId: id, release: "test", timestamp: ports.clock.wallMs() };
-      formatNode({ ...meta, ...directories, ignoreFormatted: false, features }, ports);
+      const metadataVersion = features.get("metadata.version");
+      formatNode({ ...meta, ...directories, ignoreFormatted: false, metadataVersion, features }, ports);
     });
   }
 

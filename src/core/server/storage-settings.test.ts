@@ -56,7 +56,10 @@ test("setting or deleting cleaner and producer expiry configs takes effect witho
   assert.deepEqual(event, { kind: "compacted", topic: "t", partition: 0, offset: 10 });
   assert.ok(Number(detail.bytesAfter) < Number(detail.bytesBefore), JSON.stringify(detail));
   assert.equal(manager.context.config.producerIdExpirationMs, 5000);
-  alter("1", { "cordoned.log.dirs": "*" });
+  const configs = [{ name: "cordoned.log.dirs", value: "*", configOperation: SET }];
+  const resources = [{ resourceType: BROKER, resourceName: "1", configs }];
+  bench.connect().send(Apis.IncrementalAlterConfigs, 1, { resources });
+  bench.forwardCalls();
   assert.equal(manager.directories()[0].cordoned, true);
   alter("", { "log.cleaner.backoff.ms": null, "producer.id.expiration.ms": null });
   assert.equal(manager.context.config.cleaner.backoffMs, 3600000);

@@ -7,7 +7,7 @@ import type { Coordinator } from "../../coordinator/coordinator.js";
 import { GroupCoordinator } from "../../groups/group-coordinator.js";
 import type { ReplicaReport } from "../../metadata/controller/replica-evidence.js";
 import type { MetadataDelta } from "../../metadata/delta.js";
-import type { MetadataImage } from "../../metadata/image.js";
+import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
 import type { MetadataLoader, MetadataPublisher } from "../../metadata/loader.js";
 import type { Ports, Timer, TimerTask } from "../../ports/index.js";
@@ -238,9 +238,12 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
       for (const coordinator of this.coordinators) coordinator.onMetadata(delta, image);
     }
     // Report this change immediately, because the controller waits for all brokers to apply another
-    // broker's shutdown, and for a joining broker to apply its own registration.
-    const isJoining = this.lifecycle.state === "catching-up" && delta.brokersChanged.has(this.parts.config.nodeId);
-    if (isJoining || hasLeavingBroker(delta, image)) this.lifecycle.sendImmediately();
+    // broker's shutdown, and for a joining broker to apply its own registration. It also learns of
+    // cordoned directories only from heartbeats.
+    const { nodeId } = this.parts.config;
+    const isJoining = this.lifecycle.state === "catching-up" && delta.brokersChanged.has(nodeId);
+    const hasNewCordons = delta.configsChanged.size > 0 && cordonsOf(nodeId, delta.image) !== cordonsOf(nodeId, image);
+    if (isJoining || hasNewCordons || hasLeavingBroker(delta, image)) this.lifecycle.sendImmediately();
     this.notifyReady();
   }
 
@@ -332,4 +335,8 @@ function hasLeavingBroker(delta: MetadataDelta, image: MetadataImage): boolean {
     if (broker?.inControlledShutdown === true && !broker.fenced) return true;
   }
   return false;
+}
+
+function cordonsOf(nodeId: number, image: MetadataImage): string | undefined {
+  return image.configs.of(ConfigResource.broker, String(nodeId)).get("cordoned.log.dirs");
 }

@@ -81,6 +81,7 @@ export interface RequestOrigin {
 
 /** Destination of a response: a connection, or the envelope that contained the request. */
 export interface Responder {
+  readonly isEnvelope?: boolean;
   /** Encodes and sends the response, in the order of the connection's requests. */
   respond(request: Request, response: unknown): void;
   /** Completes a request that has no response (Produce with acks=0). */
@@ -142,6 +143,11 @@ export class Request<A extends Api = Api> implements RequestOrigin {
     this.receivedMs = arrival.receivedMs;
     this.size = arrival.size;
     this.responder = responder;
+  }
+
+  /** Whether a broker forwarded this request to the controller. */
+  get isForwarded(): boolean {
+    return this.responder.isEnvelope === true;
   }
 
   /** Counts the request's memory until `release` is called. */

@@ -55,6 +55,21 @@ test("only a broker's own directories can be cordoned", () => {
   assert.equal(code("cordoned.log.dirs", "*"), 0);
 });
 
+test("a request sent directly to the controller can only uncordon directories", () => {
+  const { bench, client } = withTopic();
+  const change = (value: string) => ({ resources: [set(broker, "1", "cordoned.log.dirs", value)] });
+  const direct = (value: string, api: typeof Apis.AlterConfigs | typeof Apis.IncrementalAlterConfigs) =>
+    bench.connect("controller").call(api, 1, change(value)).responses[0].errorCode;
+  const cordoned = () => bench.cluster.image.configs.of(broker, "1").get("cordoned.log.dirs");
+  assert.deepEqual([direct("/nowhere", Apis.IncrementalAlterConfigs), direct("*", Apis.AlterConfigs)], [40, 40]);
+  assert.equal(cordoned(), undefined);
+  client.send(Apis.IncrementalAlterConfigs, 1, change("*"));
+  bench.forwardCalls();
+  assert.equal(cordoned(), "*");
+  assert.deepEqual([direct("*", Apis.IncrementalAlterConfigs), direct("", Apis.IncrementalAlterConfigs)], [0, 0]);
+  assert.equal(cordoned(), "");
+});
+
 test("one request can at most halve or double a thread count", () => {
   const { bench, client } = withTopic();
   const alter = (resource: string, name: string, value: string) => {

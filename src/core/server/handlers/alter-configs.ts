@@ -30,6 +30,8 @@ interface Outcome {
 const { topic, broker, brokerLogger, clientMetrics, group } = ConfigResource;
 const PERSISTENT: ReadonlySet<number> = new Set([topic, broker, clientMetrics, group]);
 const DELETE = 1;
+const SUBTRACT = 3;
+const CORDONED_LOG_DIRS = "cordoned.log.dirs";
 const SUCCESS: Outcome = { code: ErrorCode.NONE, message: null };
 
 const LEGACY = controllerApi({ api: Apis.AlterConfigs, decide: decideLegacy, isSplittable: true });
@@ -116,7 +118,8 @@ function localOutcomes(
     if (denial !== null) return denial;
     // The forwarding broker has already checked these resources, and a controller may change the
     // configs of any broker.
-    if (isController && resource.resourceType !== brokerLogger) return null;
+    if (isController && resource.resourceType !== brokerLogger)
+      return request.isForwarded ? null : uncheckedCordonError(resource, scope);
     const isDuplicate = (counts.get(`${resource.resourceType}:${resource.resourceName}`) as number) > 1;
     if (isDuplicate) return invalid("Each resource must appear at most once.");
     return processResourceLocally(resource, request.api.key !== LEGACY.api.key, validateOnly, scope);
@@ -203,13 +206,31 @@ function tlsStoreError(configs: Resource["configs"], after: Overrides, { tlsStor
  */
 function cordonError(configs: Resource["configs"], logDirs: readonly string[]): string | null {
   for (const config of configs) {
-    if (config.name !== "cordoned.log.dirs" || config.value === null || operationOf(config) === DELETE) continue;
-    const items = config.value.split(",").map((item) => item.trim());
-    const unknown = items.find((item) => item !== "" && item !== "*" && !logDirs.includes(item));
+    if (config.name !== CORDONED_LOG_DIRS || config.value === null || operationOf(config) === DELETE) continue;
+    const unknown = itemsOf(config.value).find((item) => item !== "*" && !logDirs.includes(item));
     if (unknown === undefined) continue;
     return `Invalid value ${config.value} for configuration ${config.name}: ${unknown} is not one of this broker's log directories (${logDirs.join(", ")}).`;
   }
   return null;
+}
+
+/** Returns an error if a request that bypassed the broker cordons a further directory, or else null. */
+function uncheckedCordonError({ resourceType, resourceName, configs }: Resource, scope: ServerScope): Outcome | null {
+  if (resourceType !== broker) return null;
+  const current = itemsOf(scope.image.configs.of(broker, resourceName).get(CORDONED_LOG_DIRS) ?? "");
+  for (const config of configs) {
+    const operation = operationOf(config);
+    if (config.name !== CORDONED_LOG_DIRS || operation === DELETE || operation === SUBTRACT) continue;
+    const added = itemsOf(config.value ?? "").find((item) => !current.includes(item));
+    if (added === undefined) continue;
+    const message = `When updating ${CORDONED_LOG_DIRS} via controllers, entries can only be removed, because a controller cannot check paths. To add ${added}, send the request to the broker.`;
+    return { code: ErrorCode.INVALID_CONFIG, message };
+  }
+  return null;
+}
+
+function itemsOf(list: string): string[] {
+  return list.split(",").flatMap((item) => item.trim() || []);
 }
 
 /**

@@ -1,3 +1,4 @@
+import { supportsCordonedDirectories } from "../../metadata/feature-levels.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describe-log-dirs.js";
@@ -42,7 +43,9 @@ export const describeLogDirs = handler({
       if (isRequested(log.topic, log.partition))
         add(log, future.folder.directory.path, future.sizeInBytes, log.logEndOffset - future.endOffset, true);
     }
-    const results = replicas.options.logs.directories().map(({ path, online, cordoned: isCordoned }): Directory => {
+    const hasCordons = supportsCordonedDirectories(scope.image.features.metadataVersion);
+    const results = replicas.options.logs.directories().map(({ path, online, cordoned }): Directory => {
+      const isCordoned = cordoned && hasCordons;
       if (!online) return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, logDir: path, topics: [], isCordoned };
       const topics = [...(byDirectory.get(path) ?? [])].map(([name, partitions]) => ({ name, partitions }));
       return { errorCode: ErrorCode.NONE, logDir: path, topics, isCordoned, ...replicas.options.logs.spaceOf(path) };

@@ -92,6 +92,7 @@ function decodeOrNull<T>(decodeValue: () => T): T | null {
 
 /** A responder that wraps the response to the embedded request in the Envelope response. */
 class EnvelopeResponder implements Responder {
+  readonly isEnvelope = true;
   private readonly envelope: Request<EnvelopeApi>;
   private readonly scope: ControllerScope;
   private readonly dispatcher: Dispatcher;
