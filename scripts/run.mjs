@@ -9,6 +9,7 @@
 //   check                    format, lint, types, house rules, quick tests
 //   bench [arguments]        benchmarks, compared with Apache Kafka
 //   proof [arguments]        faults on real processes, with real clients and a checker
+//   kafka-tests CLASS…       Apache Kafka's own integration tests, on Holdfast's processes
 //   sim [arguments]          the simulator
 //   site [--into folder]     the console with simulated brokers, as files for any static host
 import { spawn } from "node:child_process";
@@ -74,6 +75,10 @@ switch (verb) {
     await prepare();
     await runInThisProcess("dist/proof/main.js", words);
     break;
+  case "kafka-tests":
+    await prepare();
+    await runInThisProcess("dist/test/kafka-tests/main.js", words);
+    break;
   case "sim":
     await prepare();
     process.exitCode = await node(simulatorArguments(words));
@@ -84,7 +89,7 @@ switch (verb) {
     break;
   default:
     process.stderr.write(
-      "usage: node scripts/run.mjs start|build|prepare|test|check|bench|proof|sim|site [arguments]\n",
+      "usage: node scripts/run.mjs start|build|prepare|test|check|bench|proof|kafka-tests|sim|site [arguments]\n",
     );
     process.exitCode = 2;
 }

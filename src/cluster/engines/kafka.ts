@@ -167,8 +167,7 @@ async function downloadJars(cache: string, cancel: AbortSignal | null): Promise<
   }
 }
 
-/** Group id, artifact id and version. */
-export type Artifact = readonly [string, string, string];
+export type Artifact = readonly [group: string, name: string, version: string, classifier?: string];
 
 const BROKER_ARTIFACTS: readonly Artifact[] = [
   ["org.apache.kafka", "kafka_2.13", KAFKA_VERSION],
@@ -210,8 +209,8 @@ export async function copyWithMaven(
 
 function mavenPom(artifacts: readonly Artifact[]): string {
   const dependencies = artifacts.map(
-    ([group, artifact, version]) =>
-      `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version></dependency>`,
+    ([group, artifact, version, classifier = ""]) =>
+      `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version><classifier>${classifier}</classifier></dependency>`,
   );
   return `<project xmlns="http://maven.apache.org/POM/4.0.0"><modelVersion>4.0.0</modelVersion>
 <groupId>holdfast</groupId><artifactId>kafka</artifactId><version>1</version>

@@ -1,0 +1,138 @@
+package holdfast;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import kafka.server.KafkaConfig;
+import org.apache.kafka.common.metadata.FeatureLevelRecord;
+import org.apache.kafka.metadata.bootstrap.BootstrapDirectory;
+import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
+import org.apache.kafka.metadata.properties.MetaPropertiesEnsemble;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.server.common.MetadataVersion;
+
+/** One `holdfast serve` process, on the directories that the test formatted with Kafka's formatter. */
+public final class Node {
+  private static final AtomicInteger STARTED = new AtomicInteger();
+  private static final String JAAS_PROPERTY = "java.security.auth.login.config";
+  private static final long START_TIMEOUT_MS = 90_000;
+
+  public final KafkaConfig config;
+  public final MetadataLog metadata;
+  /** The cluster's first records; null unless the node is a controller. */
+  public volatile BootstrapMetadata bootstrap;
+  final NodeProperties properties;
+  final Path log = Path.of("node-" + STARTED.incrementAndGet() + ".log").toAbsolutePath();
+  private final Scope scope = Scope.current();
+  private final String jaasFile = System.getProperty(JAAS_PROPERTY);
+  private final MetaPropertiesEnsemble ensemble;
+  private volatile Process process;
+
+  public Node(
+      KafkaConfig config,
+      MetaPropertiesEnsemble ensemble,
+      CompletableFuture<Map<Integer, InetSocketAddress>> voters,
+      Ports ports) {
+    this.config = config;
+    this.ensemble = ensemble;
+    metadata = new MetadataLog(config);
+    properties = new NodeProperties(config, voters, ports);
+    scope.add(this);
+  }
+
+  public boolean isRunning() {
+    return process != null;
+  }
+
+  public boolean isCombined() {
+    return config.processRoles().size() == 2;
+  }
+
+  public int port(String listener) {
+    return properties.port(listener);
+  }
+
+  /** Starts the process unless it runs, and waits until the node is ready. */
+  public synchronized void start() {
+    if (process != null && process.isAlive()) return;
+    try {
+      if (!Files.exists(log)) {
+        if (bootstrap != null) writeBootstrap();
+        writeDirectoryIds();
+        Files.createFile(log);
+      }
+      Path file = Path.of(log.toString().replaceAll("log$", "properties"));
+      store(properties.get(), file);
+      String node = System.getProperty("holdfast.node");
+      var builder = new ProcessBuilder(node, System.getProperty("holdfast.bin"), "serve", "--config", file.toString());
+      builder.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+      if (jaasFile != null) builder.environment().put("KAFKA_OPTS", "-D" + JAAS_PROPERTY + "=" + jaasFile);
+      int logged = Files.readString(log).length();
+      process = builder.start();
+      awaitReady(logged);
+    } catch (IOException | InterruptedException error) {
+      throw new IllegalStateException(error);
+    }
+  }
+
+  /** Stops the process. It is killed if the test has its result, which saves time. */
+  public void stop() {
+    Process running = process;
+    if (running == null) return;
+    if (scope.isEnding) running.destroyForcibly();
+    else running.destroy();
+    running.onExit().join();
+    process = null;
+  }
+
+  void dispose() {
+    stop();
+    properties.close();
+  }
+
+  /** Writes the test's bootstrap records. Tests default to an unreleased metadata version, which is lowered. */
+  private void writeBootstrap() throws IOException {
+    short latest = MetadataVersion.LATEST_PRODUCTION.featureLevel();
+    var records = new ArrayList<ApiMessageAndVersion>();
+    for (var each : bootstrap.records()) {
+      if (each.message() instanceof FeatureLevelRecord feature
+          && feature.name().equals(MetadataVersion.FEATURE_NAME)
+          && feature.featureLevel() > latest) {
+        records.add(new ApiMessageAndVersion(feature.duplicate().setFeatureLevel(latest), each.version()));
+      } else {
+        records.add(each);
+      }
+    }
+    new BootstrapDirectory(config.metadataLogDir()).writeBinaryFile(BootstrapMetadata.fromRecords(records, "test"));
+  }
+
+  /** Kafka's test kit keeps the directories' ids in memory, and formats the directories with other ids. */
+  private void writeDirectoryIds() throws IOException {
+    for (var directory : ensemble.logDirProps().entrySet()) {
+      store(directory.getValue().toProperties(), Path.of(directory.getKey(), "meta.properties"));
+    }
+  }
+
+  private void awaitReady(int logged) throws IOException, InterruptedException {
+    for (long deadline = System.currentTimeMillis() + START_TIMEOUT_MS; ; Thread.sleep(50)) {
+      boolean isAlive = process.isAlive();
+      String text = Files.readString(log).substring(logged);
+      if (text.contains("The node is ready.")) return;
+      if (!isAlive || System.currentTimeMillis() > deadline) {
+        throw new IllegalStateException("Holdfast did not start: " + text.substring(Math.max(0, text.length() - 500)));
+      }
+    }
+  }
+
+  private static void store(Properties properties, Path file) throws IOException {
+    try (var out = Files.newOutputStream(file)) {
+      properties.store(out, null);
+    }
+  }
+}

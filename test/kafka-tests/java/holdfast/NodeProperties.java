@@ -1,0 +1,192 @@
+package holdfast;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Properties;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import kafka.server.KafkaConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.types.Password;
+import org.apache.kafka.common.security.auth.KafkaPrincipalBuilder;
+import org.apache.kafka.common.security.auth.PlaintextAuthenticationContext;
+import org.apache.kafka.common.test.JaasUtils;
+
+/** Turns the configuration that a test gave to Kafka into Holdfast's properties. */
+final class NodeProperties {
+  private static final String PROTOCOL_MAP = "listener.security.protocol.map";
+  private static final String VOTERS = "controller.quorum.voters";
+
+  private final KafkaConfig config;
+  private final CompletableFuture<Map<Integer, InetSocketAddress>> voters;
+  private final Ports ports;
+  private final Properties properties = new Properties();
+  private final Map<String, Object> controllerLogin = new HashMap<>();
+  private final List<LoginProxy> proxies = new ArrayList<>();
+
+  NodeProperties(KafkaConfig config, CompletableFuture<Map<Integer, InetSocketAddress>> voters, Ports ports) {
+    this.config = config;
+    this.voters = voters;
+    this.ports = ports;
+  }
+
+  /** Returns the properties. They are built on first use, when the test has completed `voters`. */
+  synchronized Properties get() {
+    if (!properties.isEmpty()) return properties;
+    config.originals().forEach((name, value) -> {
+      if (value != null) properties.put(name, textOf(value));
+    });
+    if (!properties.containsKey("log.dir")) properties.putIfAbsent("log.dirs", config.metadataLogDir());
+    properties.remove("unstable.api.versions.enable");
+    properties.remove("unstable.feature.versions.enable");
+    properties.put("holdfast.sync", "false");
+    properties.put("holdfast.strict", System.getProperty("holdfast.strict"));
+    assignPorts();
+    addKafkaDefaults();
+    String protocols = properties.getProperty(PROTOCOL_MAP, "");
+    if (protocols.contains("CONTROLLER:SASL_PLAINTEXT")) {
+      logInToController(JaasUtils.KAFKA_PLAIN_ADMIN, JaasUtils.KAFKA_PLAIN_ADMIN_PASSWORD);
+    }
+    if (properties.containsKey("principal.builder.class") && !protocols.matches("|.*(SSL|SASL).*")) {
+      replacePrincipalBuilder();
+    }
+    return properties;
+  }
+
+  int port(String listener) {
+    get();
+    return ports.of(listener);
+  }
+
+  /** Returns the properties of an Admin client that talks to the controllers as a super user. */
+  Map<String, Object> controllerClient() {
+    String addresses = get().getProperty(VOTERS).replaceAll("\\d+@", "");
+    var client = new HashMap<>(controllerLogin);
+    client.put("bootstrap.controllers", addresses);
+    return client;
+  }
+
+  void close() {
+    proxies.forEach(LoginProxy::close);
+  }
+
+  private static String textOf(Object value) {
+    if (value instanceof Password password) return password.value();
+    if (value instanceof Class<?> type) return type.getName();
+    if (value instanceof List<?> list) return ConfigDef.convertToString(list, ConfigDef.Type.LIST);
+    return value.toString();
+  }
+
+  /** Moves every listener to localhost, and replaces each port 0. */
+  private void assignPorts() {
+    for (String key : List.of("listeners", "advertised.listeners")) {
+      if (!properties.containsKey(key)) continue;
+      var listeners = new ArrayList<String>();
+      for (String listener : properties.getProperty(key).split(",")) {
+        String name = listener.substring(0, listener.indexOf(':')).trim();
+        int given = Integer.parseInt(listener.substring(listener.lastIndexOf(':') + 1).trim());
+        int assigned = ports.assign(name, given);
+        listeners.add(address(name, given == 0 ? assigned : given));
+      }
+      properties.put(key, String.join(",", listeners));
+    }
+    String quorum = properties.getProperty(VOTERS, "");
+    if (!quorum.endsWith(":0")) return;
+    int port = voters.isDone() ? voters.join().values().iterator().next().getPort() : ports.of(controllerListener());
+    properties.put(VOTERS, quorum.replaceAll(":0$", ":" + port));
+  }
+
+  /** Sets Kafka's defaults where docs/differences.md says that Holdfast has others. */
+  private void addKafkaDefaults() {
+    if (properties.getProperty("process.roles").contains("controller")) {
+      properties.putIfAbsent("default.replication.factor", "1");
+    }
+    properties.putIfAbsent("min.insync.replicas", "1");
+    properties.putIfAbsent("broker.session.timeout.ms", "9000");
+    properties.putIfAbsent("replica.lag.time.max.ms", "30000");
+    properties.putIfAbsent("controller.quorum.fetch.timeout.ms", "2000");
+    // Holdfast ignores Kafka's no-op persister, so its state topic must fit the cluster.
+    if (!properties.getProperty("group.share.persister.class.name", "Default").contains("Default")) {
+      for (String name : List.of("replication.factor", "min.isr", "num.partitions")) {
+        properties.putIfAbsent("share.coordinator.state.topic." + name, "1");
+      }
+    }
+  }
+
+  /** Replaces a Java class that maps listeners to users by SASL listeners, behind proxies that log in as them. */
+  private void replacePrincipalBuilder() {
+    String builder = (String) properties.remove("principal.builder.class");
+    String self = userOf(builder, controllerListener());
+    Map<String, String> users = new TreeMap<>();
+    List<String> listeners = new ArrayList<>();
+    List<String> advertised = new ArrayList<>();
+    users.put(controllerListener(), self);
+    ports.all().forEach((name, port) -> {
+      if (name.equals(controllerListener())) {
+        listeners.add(address(name, port));
+        return;
+      }
+      int hidden = Ports.next();
+      users.put(name, userOf(builder, name));
+      listeners.add(address(name, hidden));
+      advertised.add(address(name, port));
+      try {
+        proxies.add(new LoginProxy(port, hidden, users.get(name)));
+      } catch (IOException error) {
+        throw new IllegalStateException(error);
+      }
+    });
+    if (!advertised.isEmpty()) {
+      String inner = address("INNER", Ports.next());
+      users.put("INNER", self);
+      listeners.add(inner);
+      advertised.add(inner);
+      properties.put("inter.broker.listener.name", "INNER");
+      properties.remove("security.inter.broker.protocol");
+      properties.put("advertised.listeners", String.join(",", advertised));
+    }
+    properties.put("listeners", String.join(",", listeners));
+    properties.put(PROTOCOL_MAP, String.join(":SASL_PLAINTEXT,", users.keySet()) + ":SASL_PLAINTEXT");
+    users.forEach((listener, user) -> properties.put(
+        "listener.name." + listener.toLowerCase(Locale.ROOT) + ".plain.sasl.jaas.config",
+        plainLogin(user, LoginProxy.PASSWORD) + " user_" + user + "=\"" + LoginProxy.PASSWORD + "\";"));
+    properties.put("sasl.enabled.mechanisms", "PLAIN");
+    properties.put("sasl.mechanism.inter.broker.protocol", "PLAIN");
+    properties.put("sasl.mechanism.controller.protocol", "PLAIN");
+    logInToController(self, LoginProxy.PASSWORD);
+  }
+
+  private static String userOf(String builderClass, String listener) {
+    try {
+      var builder = (KafkaPrincipalBuilder) Class.forName(builderClass).getConstructor().newInstance();
+      return builder.build(new PlaintextAuthenticationContext(InetAddress.getLoopbackAddress(), listener)).getName();
+    } catch (ReflectiveOperationException | RuntimeException error) {
+      throw new NeedsJava("principal builder (" + error + ")");
+    }
+  }
+
+  private void logInToController(String user, String password) {
+    controllerLogin.put("security.protocol", "SASL_PLAINTEXT");
+    controllerLogin.put("sasl.mechanism", "PLAIN");
+    controllerLogin.put("sasl.jaas.config", plainLogin(user, password) + ";");
+  }
+
+  private String controllerListener() {
+    return config.controllerListenerNames().get(0);
+  }
+
+  private static String plainLogin(String user, String password) {
+    return "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"%s\" password=\"%s\""
+        .formatted(user, password);
+  }
+
+  private static String address(String listener, int port) {
+    return listener + "://localhost:" + port;
+  }
+}

@@ -1,0 +1,100 @@
+package holdfast;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.Map;
+import org.junit.platform.engine.FilterResult;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.TestSource;
+import org.junit.platform.engine.UniqueId;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.engine.support.descriptor.ClassSource;
+import org.junit.platform.engine.support.descriptor.MethodSource;
+import org.junit.platform.launcher.PostDiscoveryFilter;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
+import org.junit.platform.launcher.core.LauncherConfig;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+
+/**
+ * Runs the tests that its arguments name, each CLASS or CLASS#METHOD. Prints one line of JSON for each result (see
+ * results.ts); what the tests print goes to standard error.
+ */
+public final class Runner implements TestExecutionListener {
+  private static final PrintStream RESULTS = System.out;
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  public static void main(String[] selections) {
+    System.setOut(System.err);
+    for (String selection : selections) run(selection.split("#"));
+    // Some tests leave threads behind.
+    Runtime.getRuntime().halt(0);
+  }
+
+  private static void run(String[] selection) {
+    PostDiscoveryFilter byMethod = test -> FilterResult.includedIf(selection.length == 1
+        || !(test.getSource().orElse(null) instanceof MethodSource method)
+        || method.getMethodName().equals(selection[1]));
+    var request = LauncherDiscoveryRequestBuilder.request()
+        .selectors(DiscoverySelectors.selectClass(selection[0]))
+        .filters(byMethod)
+        .configurationParameter("junit.jupiter.extensions.autodetection.enabled", "true")
+        // Kafka's Scala tests read their parameters from the display name.
+        .configurationParameter("junit.jupiter.params.displayname.default", "{displayName}.{argumentsWithNames}")
+        .configurationParameter("junit.jupiter.execution.timeout.default", "240s");
+    // Kafka's own filter would leave out the tests that it has marked as flaky.
+    var config = LauncherConfig.builder().enablePostDiscoveryFilterAutoRegistration(false).build();
+    LauncherFactory.create(config).execute(request.build(), new Runner());
+  }
+
+  @Override
+  public void executionSkipped(TestIdentifier test, String reason) {
+    print(test, "skipped", reason, List.of());
+  }
+
+  @Override
+  public void executionStarted(TestIdentifier test) {
+    Scope.enter();
+  }
+
+  @Override
+  public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+    // A timeout leaves the thread interrupted.
+    Thread.interrupted();
+    List<String> logs = Scope.current().logs();
+    Scope.leave();
+    String outcome = switch (result.getStatus()) {
+      case SUCCESSFUL -> "passed";
+      case ABORTED -> "skipped";
+      case FAILED -> "failed";
+    };
+    if (!test.isTest() && outcome.equals("passed")) return;
+    var trace = new StringWriter();
+    result.getThrowable().ifPresent(error -> error.printStackTrace(new PrintWriter(trace)));
+    print(test, outcome, trace.toString().replaceAll("\tat (org.junit|java.base|scala|org.mockito).*\n", ""), logs);
+  }
+
+  private static void print(TestIdentifier test, String outcome, String detail, List<String> logs) {
+    try {
+      var result = Map.of("name", nameOf(test), "outcome", outcome, "detail", detail, "logs", logs);
+      RESULTS.println(JSON.writeValueAsString(result));
+    } catch (IOException error) {
+      throw new IllegalStateException(error);
+    }
+  }
+
+  /** Returns CLASS, CLASS#METHOD, or CLASS#METHOD[N] for the Nth invocation of a method. */
+  private static String nameOf(TestIdentifier test) {
+    TestSource source = test.getSource().orElse(null);
+    if (source instanceof ClassSource type) return type.getClassName();
+    if (!(source instanceof MethodSource method)) return test.getDisplayName();
+    UniqueId.Segment last = test.getUniqueIdObject().getLastSegment();
+    String invocation = last.getType().endsWith("invocation") ? "[" + last.getValue().substring(1) + "]" : "";
+    return method.getClassName() + "#" + method.getMethodName() + invocation;
+  }
+}

@@ -1,0 +1,44 @@
+package holdfast;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** The nodes of the running test, or of its class. Tests run one at a time. */
+final class Scope {
+  private static volatile Scope current = new Scope(null);
+  private final Scope parent;
+  private final List<Node> nodes = new CopyOnWriteArrayList<>();
+  /** Whether the test has its result, so that nodes need not shut down cleanly. */
+  volatile boolean isEnding;
+
+  private Scope(Scope parent) {
+    this.parent = parent;
+  }
+
+  static Scope current() {
+    return current;
+  }
+
+  static void enter() {
+    current = new Scope(current);
+  }
+
+  /** Ends the current scope, and kills the nodes that it left running. */
+  static void leave() {
+    current.isEnding = true;
+    current.nodes.forEach(Node::dispose);
+    current = current.parent;
+  }
+
+  void add(Node node) {
+    nodes.add(node);
+  }
+
+  /** Returns the log files of the nodes of this scope and of those around it. */
+  List<String> logs() {
+    List<String> logs = new ArrayList<>(parent == null ? List.of() : parent.logs());
+    nodes.forEach(node -> logs.add(node.log.toString()));
+    return logs;
+  }
+}

@@ -1,0 +1,206 @@
+package holdfast;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import kafka.cluster.Partition;
+import kafka.log.LogManager;
+import kafka.network.SocketServer;
+import kafka.raft.KafkaRaftManager;
+import kafka.server.KafkaApis;
+import kafka.server.ReplicaManager;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.internals.Plugin;
+import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.controller.Controller;
+import org.apache.kafka.controller.ResultOrError;
+import org.apache.kafka.coordinator.group.GroupCoordinator;
+import org.apache.kafka.image.loader.MetadataLoader;
+import org.apache.kafka.metadata.KRaftMetadataCache;
+import org.apache.kafka.metadata.LeaderAndIsr;
+import org.apache.kafka.metadata.authorizer.StandardAcl;
+import org.apache.kafka.raft.LogOffsetMetadata;
+import org.apache.kafka.raft.RaftLog;
+import org.apache.kafka.server.authorizer.AclCreateResult;
+import org.apache.kafka.server.authorizer.AclDeleteResult;
+import org.apache.kafka.server.authorizer.Authorizer;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
+import org.apache.kafka.test.TestUtils;
+import org.mockito.MockMakers;
+import org.mockito.Mockito;
+import scala.Option;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * Stand-ins for the objects of a Java broker that Kafka's test utilities wait on. They answer from the node's files.
+ * Any other method throws {@link NeedsJava}.
+ */
+@SuppressWarnings("unchecked")
+public final class StandIns {
+  private final Node node;
+
+  private interface Answer {
+    Object to(Object[] arguments) throws Exception;
+  }
+
+  public StandIns(Node node) {
+    this.node = node;
+  }
+
+  public SocketServer socketServer() {
+    return standIn(SocketServer.class, Map.of(
+        "boundPort", args -> node.port(((ListenerName) args[0]).value()),
+        "config", args -> node.config));
+  }
+
+  public MetadataLoader loader() {
+    return standIn(MetadataLoader.class, Map.of("lastAppliedOffset", args -> node.metadata.endOffset() - 1));
+  }
+
+  public KafkaRaftManager<?> raftManager() {
+    var log = standIn(RaftLog.class, Map.of("endOffset", args -> new LogOffsetMetadata(node.metadata.endOffset())));
+    return standIn(KafkaRaftManager.class, Map.of("raftLog", args -> log));
+  }
+
+  public KafkaApis apis() {
+    return standIn(KafkaApis.class, Map.of(
+        "authorizerPlugin", args -> authorizer(),
+        "metadataCache", args -> cache(),
+        "brokerId", args -> node.config.nodeId(),
+        "isConsumerGroupProtocolEnabled", args ->
+            node.config.getList("group.coordinator.rebalance.protocols").contains("consumer")
+                && cache().features().finalizedFeatures().getOrDefault("group.version", (short) 0) > 0));
+  }
+
+  public GroupCoordinator groupCoordinator() {
+    var configs = new Properties();
+    configs.put("cleanup.policy", "compact");
+    configs.put("compression.type", "producer");
+    configs.put("segment.bytes", node.config.getInt("offsets.topic.segment.bytes").toString());
+    return standIn(GroupCoordinator.class, Map.of("groupMetadataTopicConfigs", args -> configs));
+  }
+
+  public Controller controller() {
+    return standIn(Controller.class, Map.of(
+        "isActive", args -> true,
+        "findAllTopicIds", args -> CompletableFuture.completedFuture(new HashMap<>(cache().topicNamesToIds())),
+        "findTopicIds", args -> {
+          var ids = new HashMap<String, ResultOrError<Uuid>>();
+          for (String name : (Collection<String>) args[1]) ids.put(name, new ResultOrError<>(cache().getTopicId(name)));
+          return CompletableFuture.completedFuture(ids);
+        },
+        "waitForReadyBrokers", args -> {
+          TestUtils.waitForCondition(() -> unfencedBrokers() >= (Integer) args[0], 60_000, "The brokers are not ready");
+          return CompletableFuture.completedFuture(null);
+        }));
+  }
+
+  public Option<Plugin<Authorizer>> authorizer() {
+    if (node.properties.get().getProperty("authorizer.class.name", "").isEmpty()) return Option.empty();
+    var authorizer = standIn(Authorizer.class, Map.of(
+        "acls", args -> cache().currentImage().acls().acls().values().stream()
+            .map(StandardAcl::toBinding).filter(((AclBindingFilter) args[0])::matches).toList(),
+        "createAcls", args -> {
+          try (var admin = Admin.create(node.properties.controllerClient())) {
+            admin.createAcls((List<AclBinding>) args[1]).all().get();
+          }
+          return completedForEach(args[1], AclCreateResult.SUCCESS);
+        },
+        "deleteAcls", args -> {
+          try (var admin = Admin.create(node.properties.controllerClient())) {
+            admin.deleteAcls((List<AclBindingFilter>) args[1]).all().get();
+          }
+          return completedForEach(args[1], new AclDeleteResult(List.of()));
+        }));
+    return Option.apply(Plugin.wrapInstance(authorizer, null, "authorizer.class.name"));
+  }
+
+  public LogManager logManager() {
+    return standIn(LogManager.class, Map.of(
+        "getLog", args -> {
+          if (args.length > 1 && (Boolean) args[1]) throw new NeedsJava("future log");
+          return log(args[0]);
+        },
+        "liveLogDirs", args -> CollectionConverters.asScala(node.config.logDirs().stream().map(File::new).toList())));
+  }
+
+  public ReplicaManager replicaManager() {
+    return standIn(ReplicaManager.class, Map.of(
+        "localLog", args -> log(args[0]),
+        "getLog", args -> log(args[0]),
+        "localLogOrException", args -> log(args[0]).get(),
+        "logManager", args -> logManager(),
+        "metadataCache", args -> cache(),
+        "onlinePartition", args -> partition((TopicPartition) args[0])));
+  }
+
+  private Option<Partition> partition(TopicPartition id) {
+    if (log(id).isEmpty()) return Option.empty();
+    var state = cache().getLeaderAndIsr(id.topic(), id.partition());
+    int self = node.config.nodeId();
+    boolean leads = node.isRunning() && state.filter(each -> each.leader() == self).isPresent();
+    return Option.apply(standIn(Partition.class, Map.of(
+        "isLeader", args -> leads,
+        "getLeaderEpoch", args -> state.map(LeaderAndIsr::leaderEpoch).orElseThrow(),
+        "leaderReplicaIdOpt", args ->
+            Option.apply(state.map(LeaderAndIsr::leader).filter(leader -> leader >= 0).orElse(null)),
+        "leaderIdIfLocal", args -> leads ? Option.apply(self) : Option.empty(),
+        "leaderLogIfLocal", args -> leads ? log(id) : Option.empty())));
+  }
+
+  private Option<UnifiedLog> log(Object partition) {
+    for (String logDir : node.config.logDirs()) {
+      File directory = new File(logDir, partition.toString()).getAbsoluteFile();
+      if (!directory.exists()) continue;
+      return Option.apply(standIn(UnifiedLog.class, Map.of(
+          "dir", args -> directory,
+          "parentDir", args -> directory.getParent(),
+          "logEndOffset", args -> logEndOffset(directory))));
+    }
+    return Option.empty();
+  }
+
+  private static long logEndOffset(File directory) throws IOException {
+    File last = Collections.max(List.of(directory.listFiles((parent, name) -> name.endsWith(".log"))));
+    long end = Long.parseLong(last.getName().replace(".log", ""));
+    var records = MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(last.toPath())));
+    for (var batch : records.batches()) end = batch.nextOffset();
+    return end;
+  }
+
+  private long unfencedBrokers() {
+    return cache().currentImage().cluster().brokers().values().stream().filter(broker -> !broker.fenced()).count();
+  }
+
+  private KRaftMetadataCache cache() {
+    return node.metadata.cache();
+  }
+
+  private static List<?> completedForEach(Object requests, Object result) {
+    return Collections.nCopies(((List<?>) requests).size(), CompletableFuture.completedFuture(result));
+  }
+
+  private static <T> T standIn(Class<T> type, Map<String, Answer> answers) {
+    return Mockito.mock(type, Mockito.withSettings().stubOnly().mockMaker(MockMakers.SUBCLASS).defaultAnswer(call -> {
+      String name = call.getMethod().getName();
+      if (answers.containsKey(name)) return answers.get(name).to(call.getArguments());
+      if (name.equals("toString")) return type.getSimpleName();
+      // Scala compiles default arguments to such methods.
+      if (name.contains("$default$")) return call.callRealMethod();
+      throw new NeedsJava(type.getSimpleName() + "." + name);
+    }));
+  }
+}

@@ -1,0 +1,69 @@
+package kafka.server;
+
+import holdfast.NeedsJava;
+import java.time.Duration;
+import kafka.log.LogManager;
+import kafka.network.SocketServer;
+import org.apache.kafka.common.internals.Plugin;
+import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.security.scram.ScramCredential;
+import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.apache.kafka.coordinator.group.GroupCoordinator;
+import org.apache.kafka.metadata.BrokerState;
+import org.apache.kafka.metadata.KRaftMetadataCache;
+import org.apache.kafka.security.CredentialProvider;
+import org.apache.kafka.server.authorizer.Authorizer;
+import scala.Option;
+
+/**
+ * Shadows Kafka's class. A test that calls any other method fails with NoSuchMethodError or AbstractMethodError,
+ * because this class is compiled against the `KafkaBroker` in ../../../stubs/.
+ */
+public class BrokerServer implements KafkaBroker {
+  private final SharedServer shared;
+  private volatile boolean isRunning;
+
+  public BrokerServer(SharedServer shared) {
+    this.shared = shared;
+  }
+
+  public void startup() {
+    shared.node.start();
+    isRunning = true;
+  }
+
+  public void shutdown(Duration timeout) {
+    // When the test kit closes a combined node, it stops the controller next.
+    boolean isClosing = Thread.currentThread().getName().startsWith("kafka-cluster-test-kit");
+    if (!shared.node.isCombined()) shared.node.stop();
+    else if (!isClosing) throw new NeedsJava("ability to stop without the controller of the same node");
+    isRunning = false;
+  }
+
+  /** Returns a copy of the SCRAM credentials. Callers wait for a user in that copy, so the node gets a head start. */
+  public CredentialProvider credentialProvider() throws InterruptedException {
+    Thread.sleep(1000);
+    var provider = new CredentialProvider(ScramMechanism.mechanismNames(), null);
+    metadataCache().currentImage().scram().mechanisms().forEach((mechanism, users) -> {
+      var cache = provider.credentialCache.cache(mechanism.mechanismName(), ScramCredential.class);
+      users.forEach((user, data) -> cache.put(user, data.toCredential()));
+    });
+    return provider;
+  }
+
+  public void shutdown() { shutdown(null); }
+  public void awaitShutdown() {}
+  public boolean isShutdown() { return !isRunning; }
+  public BrokerState brokerState() { return isRunning ? BrokerState.RUNNING : BrokerState.NOT_RUNNING; }
+  public SharedServer sharedServer() { return shared; }
+  public KafkaConfig config() { return shared.node.config; }
+  public String clusterId() { return shared.clusterId(); }
+  public int boundPort(ListenerName listener) { return shared.node.port(listener.value()); }
+  public KRaftMetadataCache metadataCache() { return shared.node.metadata.cache(); }
+  public SocketServer socketServer() { return shared.standIns.socketServer(); }
+  public KafkaApis dataPlaneRequestProcessor() { return shared.standIns.apis(); }
+  public Option<Plugin<Authorizer>> authorizerPlugin() { return shared.standIns.authorizer(); }
+  public LogManager logManager() { return shared.standIns.logManager(); }
+  public ReplicaManager replicaManager() { return shared.standIns.replicaManager(); }
+  public GroupCoordinator groupCoordinator() { return shared.standIns.groupCoordinator(); }
+}

@@ -1,0 +1,82 @@
+// Selects Apache Kafka's tests, and judges their results by reasons.txt.
+
+/** One line of the output of Runner.java. */
+export interface Result {
+  /** CLASS#METHOD, with [N] for the Nth invocation. Only CLASS if the class's setup failed. */
+  readonly name: string;
+  readonly outcome: "passed" | "failed" | "skipped";
+  /** The stack trace, or the reason for a skip. */
+  readonly detail: string;
+  /** The log files of the test's nodes. */
+  readonly logs: readonly string[];
+}
+
+export type Verdict = "passed" | "skipped" | "failed as listed" | "FAILED" | "PASSED, BUT IS LISTED";
+
+const REASON = /^(java|difference): \S/;
+const TEST_NAME = /^ {2}([\w.$]+(#\w+(\[\d+\])?)?)$/;
+
+/** Returns the reason for each test in the text of reasons.txt. Throws if a line is malformed. */
+export function parseReasons(text: string): Map<string, string> {
+  const reasons = new Map<string, string>();
+  let reason: string | null = null;
+  for (const [index, line] of text.split("\n").entries()) {
+    if (line.startsWith("#")) continue;
+    const name = TEST_NAME.exec(line)?.[1];
+    if (line === "") reason = null;
+    else if (REASON.test(line)) reason = line;
+    else if (name !== undefined && reason !== null && !reasons.has(name)) reasons.set(name, reason);
+    else {
+      throw new Error(
+        `reasons.txt:${index + 1}: expected "java: …", "difference: …", or below these an indented test that is not listed yet, but found: ${line}`,
+      );
+    }
+  }
+  return reasons;
+}
+
+export function verdictOf({ name, outcome }: Result, reasons: ReadonlyMap<string, string>): Verdict {
+  if (outcome === "skipped") return outcome;
+  const isListed = reasons.has(name) || reasons.has(methodOf(name));
+  if (outcome === "passed") return isListed ? "PASSED, BUT IS LISTED" : "passed";
+  return isListed ? "failed as listed" : "FAILED";
+}
+
+/** Returns why a run of these selections fails, or nothing if it passes. */
+export function problemsOf(
+  selections: readonly string[],
+  results: readonly Result[],
+  reasons: ReadonlyMap<string, string>,
+): string[] {
+  const problems: string[] = [];
+  for (const result of results) {
+    const verdict = verdictOf(result, reasons);
+    if (verdict === "FAILED") problems.push(`${result.name} failed, and reasons.txt has no reason for that.`);
+    if (verdict === "PASSED, BUT IS LISTED") problems.push(`${result.name} passed. Remove it from reasons.txt.`);
+  }
+  const hasResult = (selection: string) => results.some(({ name }) => isSelected(name, selection));
+  for (const selection of selections) if (!hasResult(selection)) problems.push(`${selection} has no tests.`);
+  for (const listed of reasons.keys()) {
+    if (selections.some((selection) => isSelected(listed, selection)) && !hasResult(listed))
+      problems.push(`${listed} is in reasons.txt, but there is no such test.`);
+  }
+  return problems;
+}
+
+/** Returns CLASS or CLASS#METHOD with the class's full name. Throws if `word` names no class, or several. */
+export function resolveSelection(word: string, classes: readonly string[]): string {
+  const [, name, method = ""] = /^([\w.$]+)(#\w+)?$/.exec(word) ?? [];
+  if (name === undefined) throw new Error(`Invalid selection: ${word}. Expected CLASS or CLASS#METHOD.`);
+  const matches = classes.includes(name) ? [name] : classes.filter((each) => each.endsWith(`.${name}`));
+  if (matches.length === 0) throw new Error(`Apache Kafka has no test class ${name}.`);
+  if (matches.length > 1) throw new Error(`${name} is ambiguous. Use one of: ${matches.join(", ")}`);
+  return `${matches[0]}${method}`;
+}
+
+function methodOf(name: string): string {
+  return name.replace(/\[\d+\]$/, "");
+}
+
+function isSelected(name: string, selection: string): boolean {
+  return name === selection || methodOf(name) === selection || name.startsWith(`${selection}#`);
+}
