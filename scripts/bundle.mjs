@@ -116,7 +116,7 @@ async function writeBundle(
           // bytes for every character.
           minify: {
             compress: false,
-            mangle: { toplevel: false, keepNames: true },
+            mangle: { toplevel: true, keepNames: true },
             codegen: { removeWhitespace: true, asciiOnly: true },
           },
         },

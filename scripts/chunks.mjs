@@ -4,8 +4,8 @@ import { dirname, join } from "node:path";
 
 /**
  * Root modules of each use case. By default, the bundler writes hundreds of small files, and Node
- * takes a millisecond to load each. Modules share a file only if the same use cases need them, so
- * that no program loads unnecessary code.
+ * takes a millisecond to load each. Modules share a file if the same use cases need them, so that
+ * programs load little unnecessary code.
  */
 const USE_CASES = {
   // Modules that `holdfast up` needs before it starts its brokers.
@@ -18,6 +18,12 @@ const USE_CASES = {
   codecs: ["schemas/codec"],
   protocol: ["core/protocol/index"],
 };
+
+/**
+ * The other use cases share the modules of `Holdfast.start()` in over thirty combinations. To save
+ * files, each of these modules goes into the file of the first use case in this list that needs it.
+ */
+const START_FILES = ["protocol", "console", "registry", "commands", "library", "embedded"];
 
 /**
  * Returns the groups for the bundler's option `codeSplitting`. `entries` are the modules that the
@@ -39,13 +45,23 @@ export function chunkGroups(root, entries) {
   // Each entry point gets its own file. In a shared file, it would gain extra exports or be run by
   // other importers.
   for (const entry of entries) useCasesByModule.delete(path(entry));
-  const names = new Map([...useCasesByModule].map(([module, found]) => [module, found.join("-")]));
-  return [...new Set(names.values())].map((name) => ({
-    name,
-    test: (id) => names.get(id) === name,
-    // Widely used modules are dependencies of less widely used ones, so they must be grouped first.
-    priority: name.split("-").length,
-  }));
+  const chunks = new Map([...useCasesByModule].map(([module, found]) => [module, chunkFor(found)]));
+  const priorities = new Map([...chunks.values()].map(({ name, priority }) => [name, priority]));
+  return [...priorities].map(([name, priority]) => ({ name, priority, test: (id) => chunks.get(id)?.name === name }));
+}
+
+/**
+ * Returns the name and priority of the file for a module that the given use cases need. A group also
+ * takes the dependencies of its modules, so more widely used modules must have a higher priority.
+ */
+function chunkFor(useCases) {
+  if (!useCases.includes("library") && !useCases.includes("embedded"))
+    return { name: useCases.join("-"), priority: useCases.length };
+  const first = START_FILES.findIndex((each) => useCases.includes(each));
+  // `up` keeps its own files, because it must load as little as possible before it starts its brokers.
+  return useCases.includes("up")
+    ? { name: `start-up-${START_FILES[first]}`, priority: 200 - first }
+    : { name: `start-${START_FILES[first]}`, priority: 100 - first };
 }
 
 /**

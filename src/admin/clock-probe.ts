@@ -1,5 +1,6 @@
 import type { Agent } from "node:http";
 import { type ClockSample, combineSamples } from "../core/base/clock-bounds.js";
+import { nodeHttp } from "../runtime/http/node-http.js";
 import { monotonicNs } from "../runtime/time/real-time.js";
 import type { Address } from "./client/broker-link.js";
 
@@ -13,9 +14,6 @@ export interface ClockReading extends ClockSample {
   readonly clock: string;
 }
 
-/** The module is loaded on first use, because a browser tab has this file too. */
-const http = (): typeof import("node:http") => process.getBuiltinModule("node:http");
-
 const ROUNDS = 8;
 const TIMEOUT_MS = 1_000;
 
@@ -24,7 +22,7 @@ const TIMEOUT_MS = 1_000;
  * most precise reading. Returns null if there is no valid response.
  */
 export async function probeClock(address: Address, rounds = ROUNDS): Promise<ClockReading | null> {
-  const agent = new (http().Agent)({ keepAlive: true, maxSockets: 1 });
+  const agent = new (nodeHttp().Agent)({ keepAlive: true, maxSockets: 1 });
   try {
     const readings: ClockReading[] = [];
     for (let round = 0; round < rounds; round++) {
@@ -44,7 +42,7 @@ export async function probeClock(address: Address, rounds = ROUNDS): Promise<Clo
 function readClockOnce({ host, port }: Address, agent: Agent): Promise<ClockReading | null> {
   return new Promise((resolve) => {
     const fromNs = monotonicNs();
-    const request = http().get({ host, port, path: "/clock", agent, timeout: TIMEOUT_MS }, (response) => {
+    const request = nodeHttp().get({ host, port, path: "/clock", agent, timeout: TIMEOUT_MS }, (response) => {
       const toNs = monotonicNs();
       let text = "";
       response.setEncoding("utf8");

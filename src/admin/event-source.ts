@@ -1,6 +1,7 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { EventScope } from "../core/base/events.js";
 import { Failure, messageOf } from "../runtime/failure.js";
+import { nodeHttp } from "../runtime/http/node-http.js";
 import { clearTimeout, setTimeout } from "../runtime/time/real-time.js";
 import type { Address } from "./client/broker-link.js";
 
@@ -83,8 +84,7 @@ export class EventSource {
     this.process = process;
     const headers = this.lastId === "" ? {} : { "Last-Event-ID": this.lastId };
     const { host, port } = this.address;
-    // Loading the module at the top would slow down the start of clusters that do not need it.
-    const { get } = globalThis.process.getBuiltinModule("node:http");
+    const { get } = nodeHttp();
     const path = this.traffic === "all" ? "/events" : `/events?traffic=${this.traffic}`;
     const request = get({ host, port, path, headers, agent: false }, (response) => this.onResponse(request, response));
     request.on("error", (error) => this.onConnectionLost(request, messageOf(error)));

@@ -1,7 +1,5 @@
 import type { Address } from "../admin/client/broker-link.js";
-
-/** Loading the module would slow down every start. */
-const http = () => process.getBuiltinModule("node:http");
+import { nodeHttp } from "../runtime/http/node-http.js";
 
 /**
  * Sends `body` to a broker's HTTP server. Resolves with the response's status and text; rejects if
@@ -16,7 +14,7 @@ export function sendPut(
   return new Promise((resolve, reject) => {
     // Use a separate connection, which is closed after the response, so that it does not keep the
     // process running.
-    const sent = http().request({ host, port, path, method: "PUT", headers, agent: false }, (response) => {
+    const sent = nodeHttp().request({ host, port, path, method: "PUT", headers, agent: false }, (response) => {
       let text = "";
       response.setEncoding("utf8");
       response.on("data", (chunk: string) => {
@@ -39,7 +37,8 @@ const TIMEOUT_MS = 2_000;
 export function serverNameOf({ host, port }: Address): Promise<string | null> {
   return new Promise((resolve) => {
     const path = "/healthz";
-    const sent = http().request({ host, port, path, method: "HEAD", agent: false, timeout: TIMEOUT_MS }, (response) => {
+    const { request } = nodeHttp();
+    const sent = request({ host, port, path, method: "HEAD", agent: false, timeout: TIMEOUT_MS }, (response) => {
       response.resume();
       const { server = null } = response.headers;
       resolve(Array.isArray(server) ? server.join() : server);

@@ -4,6 +4,7 @@ import type { HoldfastNode } from "../../core/server/node.js";
 import type { IssuedSchemas } from "../../registry/issued-schemas.js";
 import { LOOPBACK_ADVICE, namesLoopback } from "../../runtime/http/host-header.js";
 import { LazyRegistry } from "../../runtime/http/lazy-registry.js";
+import { nodeHttp } from "../../runtime/http/node-http.js";
 import type { TlsContexts } from "../../runtime/network/tls-contexts.js";
 import type { ProcessGate } from "./process-gate.js";
 
@@ -38,7 +39,7 @@ export class GatedRegistry {
 }
 
 function serverFor(registry: LazyRegistry): Server {
-  const server = process.getBuiltinModule("node:http").createServer((request, response) => {
+  const server = nodeHttp().createServer((request, response) => {
     if (namesLoopback(request)) registry.handle(request, response);
     else response.writeHead(403).end(LOOPBACK_ADVICE);
   });
