@@ -373,9 +373,9 @@ export class Log implements LocalLog {
   }
 
   /** Records that the log has been written up to `end`. Called by `LogWriter` after each write. */
-  onWritten(end: number): void {
+  onWritten(end: number, isJournaled: boolean): void {
     this.offsets.onWritten(end);
-    this.noteEnd();
+    this.noteEnd(true);
     if (this.failure !== null) return;
     this.listener?.onLogWritten();
     if (this.failure !== null) return;
@@ -383,11 +383,11 @@ export class Log implements LocalLog {
   }
 
   /** Notes `logEndOffset` outside of the log's own files. See `WrittenEnds`. */
-  noteEnd(): void {
+  noteEnd(atTurnEnd = false): void {
     // While a log is being emptied to restart at a higher offset, its files still end below that.
     const { isTruncating } = this;
     const isRestarting = isTruncating && this.logEndOffset <= this.segments.first.baseOffset;
-    this.endSlot?.note(isRestarting ? 0 : this.logEndOffset, this.epochs.latestEpoch, this.offsets.gapsEnd);
+    this.endSlot?.note(isRestarting ? 0 : this.logEndOffset, this.epochs.latestEpoch, this.offsets.gapsEnd, atTurnEnd);
     const { baseOffset, firstCrc } = this.activeSegment;
     this.endSlot?.noteFirstBatch(baseOffset, isTruncating || this.logEndOffset <= baseOffset ? -1 : firstCrc);
   }

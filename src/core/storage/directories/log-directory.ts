@@ -334,7 +334,7 @@ export class LogDirectory {
    */
   beginRun(done: () => void): void {
     const { disk } = this.ports;
-    this.endsFile.open();
+    this.endsFile.open(this.ports.loop);
     if (this.previousBrokerEpoch < 0 && this.brokerEpoch >= 0) {
       // The marker would let the next run claim the broker epoch that this run has given up.
       this.removeCleanMarker();

@@ -79,10 +79,10 @@ test("an inventory reads back as it was written, and a damaged one is rejected",
 test("a damaged file of written ends gives the right end or none, and a reboot voids it", () => {
   for (let seed = 0; seed < 200; seed++) {
     const random = new SeededRandom(seed);
-    const { disk } = new TestPorts();
+    const { disk, loop } = new TestPorts();
     disk.makeDirectory("/data");
     const written = new WrittenEnds(disk, "/data");
-    written.open();
+    written.open(loop);
     written.activate();
     const topicId = randomUuid(random);
     const ends = [0, 1, 2].map(() => ({ offset: 1 + random.below(2 ** 50), epoch: random.below(9), gapsEnd: seed }));

@@ -1,6 +1,6 @@
 import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from "../../base/bytes.js";
 import type { Uuid } from "../../base/uuid.js";
-import { type Disk, DiskError, type DiskFile } from "../../ports/index.js";
+import { type Disk, DiskError, type DiskFile, type Loop, type TurnTask } from "../../ports/index.js";
 import { removeFile } from "../deletion/files.js";
 import { readBytes } from "../directories/meta-properties.js";
 import { asciiBytes } from "../files/checkpoint-file.js";
@@ -15,6 +15,8 @@ export const WRITTEN_ENDS_FILE = "holdfast.ends";
  * CRC of its active segment.
  */
 const SLOT_BYTES = 32;
+/** The changes of one turn within this many bytes are written together. */
+const PAGE_BYTES = 32768;
 
 /** How far a log was written when its process ended. */
 export interface WrittenEnd {
@@ -30,11 +32,11 @@ export interface WrittenEnd {
 }
 
 /**
- * The file in which a log directory notes the end of each log after every write. The inventory lags
+ * The file in which a log directory notes the end of each log in every turn that writes it. The inventory lags
  * by seconds, so without this file a killed broker would not notice that its last records were
  * lost. The file is never synced, and is valid only until the operating system restarts.
  */
-export class WrittenEnds {
+export class WrittenEnds implements TurnTask {
   /** Whether the file was written during this boot. */
   isCurrent = false;
   /** Whether the file was cut or had a bad slot, so that a missing slot means nothing. */
@@ -45,6 +47,11 @@ export class WrittenEnds {
   private readonly freePositions: number[] = [];
   private size: number = SLOT_BYTES;
   private file: DiskFile | null = null;
+  private loop: Loop | null = null;
+  /** What the file contains once the changed ranges are written. */
+  private contents: Uint8Array = new Uint8Array(0);
+  /** The range that has changed in each page, by the page's number. */
+  private readonly changed = new Map<number, { from: number; to: number }>();
 
   constructor(disk: Disk, directory: string) {
     this.disk = disk;
@@ -59,6 +66,7 @@ export class WrittenEnds {
     const names = [this.headName(identityOf(this.disk, this.path)), this.disk.bootId()];
     if (!names.some((name) => keyAt(bytes, 0) === keyOf(name))) return;
     this.isCurrent = true;
+    this.contents = Uint8Array.from(bytes);
     this.size = bytes.length - (bytes.length % SLOT_BYTES);
     this.isFlawed = this.size < bytes.length;
     for (let at = SLOT_BYTES; at < this.size; at += SLOT_BYTES) {
@@ -71,7 +79,8 @@ export class WrittenEnds {
   }
 
   /** Opens the file for writing, and starts it anew unless it is current. Throws DiskError. */
-  open(): void {
+  open(loop: Loop): void {
+    this.loop = loop;
     if (!this.isCurrent) removeFile(this.disk, this.path, "marker");
     this.file = this.disk.open(this.path, true);
   }
@@ -126,9 +135,34 @@ export class WrittenEnds {
     }
   }
 
-  write(bytes: Uint8Array, position: number): void {
+  write(slot: Uint8Array, position: number, atTurnEnd = false): void {
+    const end = position + SLOT_BYTES;
+    if (end > this.contents.length) {
+      const larger = new Uint8Array(2 * end);
+      larger.set(this.contents);
+      this.contents = larger;
+    }
+    this.contents.set(slot, position);
+    const page = Math.floor(position / PAGE_BYTES);
+    const range = this.changed.get(page);
+    if (!atTurnEnd) this.writeRange(position, end);
+    else if (range !== undefined) {
+      range.from = Math.min(range.from, position);
+      range.to = Math.max(range.to, end);
+    } else {
+      if (this.changed.size === 0) this.loop?.atTurnEnd(this);
+      this.changed.set(page, { from: position, to: end });
+    }
+  }
+
+  onTurnEnd(): void {
+    for (const { from, to } of this.changed.values()) this.writeRange(from, to);
+    this.changed.clear();
+  }
+
+  private writeRange(from: number, to: number): void {
     try {
-      this.file?.writeSync(bytes, position);
+      this.file?.writeSync(this.contents.subarray(from, to), from);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.giveUp();
@@ -176,13 +210,13 @@ export class LogSlots {
     this.first = first;
   }
 
-  note(offset: number, epoch: number, gapsEnd: number): void {
-    this.end.note(offset, epoch, gapsEnd);
+  note(offset: number, epoch: number, gapsEnd: number, atTurnEnd = false): void {
+    this.end.note(offset, epoch, gapsEnd, atTurnEnd);
   }
 
   /** Notes the first CRC of the active segment; −1 if it is not settled. */
   noteFirstBatch(segment: number, crc: number): void {
-    this.first.note(crc < 0 ? 0 : segment + 1, crc | 0, 0);
+    this.first.note(crc < 0 ? 0 : segment + 1, crc | 0, 0, false);
   }
 }
 
@@ -202,14 +236,14 @@ class EndSlot {
   }
 
   /** Notes the log's end. */
-  note(offset: number, epoch: number, gapsEnd: number): void {
+  note(offset: number, epoch: number, gapsEnd: number, atTurnEnd: boolean): void {
     const { bytes } = this;
     if (offset === readInt64(bytes, 16)) return;
     writeInt32(bytes, 12, epoch);
     writeInt64(bytes, 16, offset);
     writeInt64(bytes, 24, gapsEnd);
     writeInt32(bytes, 0, checksum(bytes, 4));
-    this.file.write(bytes, this.position);
+    this.file.write(bytes, this.position, atTurnEnd);
   }
 }
 
