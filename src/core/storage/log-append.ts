@@ -192,6 +192,7 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
   log.tail.push(entry);
   context.tail.add(entry);
   log.reserve.onAdded(records.length);
+  log.snapshots.onAppended(records.length);
   if (!log.flushAfterWrite) context.hasUnflushedAppends = true;
   observer?.onAppend?.(log, entry.bytes, asLeader);
   log.writer.add(entry);

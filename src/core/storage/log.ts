@@ -325,6 +325,7 @@ export class Log implements LocalLog {
     announceDeletion(this.context.ports, this, this.logStartOffset, offset, reason);
     this.offsets.advanceStart(offset);
     this.epochs.truncateFromStart(offset);
+    if (this.snapshots.isDue) this.checkpoint.invalidate();
     if (this.highWatermark < offset) this.setHighWatermark(offset);
     this.listener?.onLogStartMoved?.();
   }

@@ -17,8 +17,8 @@ export interface CheckpointerOwner {
 const FLUSHES_PER_TICK = 8;
 
 /**
- * Keeps restarts fast by saving checkpoints. Every few seconds, it saves the indexes, epochs and
- * producer snapshots of changed logs. It also saves two offsets of each log: everything below the
+ * Keeps restarts fast by saving checkpoints. Every few seconds, it saves the indexes and epochs of
+ * changed logs, and the producer snapshots that are due. It also saves two offsets of each log: everything below the
  * written point has been written, and everything below the recovery point has been synced. High
  * watermarks are saved at a separate interval. The work is spread over several turns.
  */
@@ -261,8 +261,10 @@ export class LogCheckpointer implements TimerTask {
       const end = log.appendEndOffset;
       if (log.checkpoint.checkpointedOffset !== end) {
         for (const segment of log.segments.all) segment.saveIndexes();
-        if (log.snapshots.latestOffset !== end) log.snapshots.take(log.producers);
-        log.snapshots.removeStrays([...log.segments.baseOffsets(), log.checkpoint.writtenPoint]);
+        if (log.snapshots.isDue && log.snapshots.latestOffset !== end) {
+          log.snapshots.take(log.producers);
+          log.snapshots.removeStrays(log.segments.baseOffsets(), log.checkpoint.writtenPoint);
+        }
         log.checkpoint.checkpointedOffset = end;
       }
     });

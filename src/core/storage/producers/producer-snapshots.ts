@@ -17,9 +17,13 @@ interface SnapshotsOwner extends LogIdentity {
   readonly logStartOffset: number;
 }
 
+/** A snapshot within a segment only shortens the next start, so it must cost far less than the records that it covers. */
+const MIN_COVERED_BYTES = 262144;
+const COVERED_PER_SNAPSHOT_BYTE = 8;
+
 /**
  * The `.snapshot` files of a log. There is one at the base offset of each segment, plus a more
- * recent one that is replaced every few seconds. Each snapshot has a companion file with the
+ * recent one that is replaced as the log grows. Each snapshot has a companion file with the
  * producers' older batches.
  */
 export class ProducerSnapshots {
@@ -34,12 +38,28 @@ export class ProducerSnapshots {
   readonly owner: number;
   /** End offsets of the existing snapshots, in increasing order. */
   private offsets: number[] = [];
+  /** Number of bytes to append until the next snapshot is worth its cost. */
+  private dueInBytes: number;
 
   constructor(context: LogContext, log: SnapshotsOwner) {
     this.ports = context.ports;
     this.log = log;
     this.context = context;
     this.owner = checksum(asciiBytes(`${log.topic} ${log.partition}`));
+    this.dueInBytes = this.minCoveredBytes;
+  }
+
+  private get minCoveredBytes(): number {
+    return Math.min(MIN_COVERED_BYTES, (this.ports.smallSizes?.segmentBytes ?? Number.POSITIVE_INFINITY) / 8);
+  }
+
+  onAppended(bytes: number): void {
+    this.dueInBytes -= bytes;
+  }
+
+  /** Whether the next checkpoint should take a snapshot. One below the log's start is of no use. */
+  get isDue(): boolean {
+    return this.dueInBytes <= 0 || Math.max(this.latestOffset, 0) < this.log.logStartOffset;
   }
 
   /** Finds the existing snapshots in a directory listing. */
@@ -83,21 +103,19 @@ export class ProducerSnapshots {
     if (this.isSuspended || this.missingAt > this.log.logStartOffset) return;
     const offset = state.endOffset;
     const bytes = encodeProducerSnapshot(this.ports.digest, state);
-    writeFileWithoutSync(
-      this.ports,
-      this.windowsPath(offset),
-      encodeProducerWindows(this.ports.digest, state, bytes, this.owner),
-    );
+    const windows = encodeProducerWindows(this.ports.digest, state, bytes, this.owner);
+    writeFileWithoutSync(this.ports, this.windowsPath(offset), windows);
     writeFileWithoutSync(this.ports, this.path(offset), bytes);
+    this.dueInBytes = Math.max(this.minCoveredBytes, COVERED_PER_SNAPSHOT_BYTE * (bytes.length + windows.length));
     if (this.offsets.includes(offset)) return;
     this.offsets.push(offset);
     this.offsets.sort((a, b) => a - b);
   }
 
-  /** Removes all snapshots except the latest one and those at a segment's base offset. */
-  removeStrays(segmentBases: readonly number[]): void {
-    const latest = this.latestOffset;
-    this.removeWhere((offset) => offset !== latest && !segmentBases.includes(offset));
+  /** Removes all snapshots except the latest one, the latest one up to `writtenPoint`, and those at a segment's base. */
+  removeStrays(segmentBases: readonly number[], writtenPoint = -1): void {
+    const kept = new Set([...segmentBases, this.latestOffset, this.offsets.findLast((at) => at <= writtenPoint)]);
+    this.removeWhere((offset) => !kept.has(offset));
   }
 
   removeAbove(offset: number): void {
@@ -128,6 +146,8 @@ export class ProducerSnapshots {
    */
   load(state: ProducerState, offset: number, localLogStartOffset: number): void {
     this.missingAt = -1;
+    // The caller replays an unknown amount, which the next start should be spared.
+    this.dueInBytes = 0;
     for (let i = this.offsets.length - 1; i >= 0; i--) {
       const at = this.offsets[i];
       if (at > offset) continue;
