@@ -159,7 +159,7 @@ function store(log: Log, records: Uint8Array, newestTimestamp: number, nowMs: nu
 
 function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, nowMs: number, asLeader: boolean): void {
   const { context, config } = log;
-  log.makeDirectory();
+  if (!log.hasDirectory) context.newFolders.add(log);
   const first = baseOffset(records, 0);
   let segment = log.activeSegment;
   const end = lastOffsetOf(records) + 1;

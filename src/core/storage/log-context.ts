@@ -6,6 +6,7 @@ import { BatchValidator } from "../protocol/records/validate.js";
 import { RepairStats } from "./damage/repair-stats.js";
 import { ownRetention, type RetentionSource } from "./deletion/retention-limits.js";
 import { DiskReserve } from "./directories/disk-reserve.js";
+import { NewFolders } from "./directories/new-folders.js";
 import { EarlySyncs } from "./early-syncs.js";
 import { FilePool } from "./files/file-pool.js";
 import { ReadBuffers } from "./files/read-buffers.js";
@@ -22,6 +23,7 @@ export class LogContext {
   readonly tail: MemoryTail;
   readonly readBuffers: ReadBuffers;
   readonly earlySyncs: EarlySyncs;
+  readonly newFolders: NewFolders;
   readonly validator: BatchValidator;
   readonly cursor: RecordCursor;
   /** Queue for jobs that process large batches in a worker thread. */
@@ -69,6 +71,7 @@ export class LogContext {
     this.retention = ownRetention(ports.clock);
     this.files = new FilePool(ports.disk, config.maxOpenFiles);
     this.earlySyncs = new EarlySyncs(ports.clock);
+    this.newFolders = new NewFolders(ports);
     this.tail = new MemoryTail(config.memoryTailBytes, ports);
     this.readBuffers = new ReadBuffers(ports.observer);
     this.validator = new BatchValidator(ports, config.decompressedBatchBytes);

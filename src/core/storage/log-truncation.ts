@@ -31,6 +31,7 @@ export function truncateLog(log: Log, offset: number, reason: DeletionReason): v
     truncateFully(log, log.remote === null ? offset : Math.min(offset, log.logStartOffset));
     return;
   }
+  log.makeDirectory();
   const index = log.segments.indexFor(offset);
   const segment = log.segments.all[index];
   log.guard(() => {

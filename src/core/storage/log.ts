@@ -454,7 +454,7 @@ export class Log implements LocalLog {
    * `partition.metadata` are durable.
    */
   makeDirectory(): void {
-    if (this.hasDirectory) return;
+    if (this.hasDirectory || this.failure !== null) return;
     this.hasDirectory = true;
     this.guard(() => {
       this.context.ports.disk.makeDirectory(this.directory);

@@ -16,6 +16,7 @@ export function rollLog(log: Log, nowMs: number, baseOffset: number): Segment {
   const old = log.activeSegment;
   // A second segment with this offset would share the empty one's file, and lose it when that is removed.
   if (old.baseOffset === baseOffset) return old;
+  log.makeDirectory();
   log.guard(() => {
     log.restoreLostDirectory();
     old.completeTimeIndex();

@@ -27,6 +27,8 @@ export class CloseTask implements LogCompletion, TimerTask {
   }
 
   start(): void {
+    this.manager.context.newFolders.finish();
+    for (const journal of this.manager.context.journals.values()) journal.close();
     const logs = this.manager.logsToClose();
     this.waiting = logs.length;
     for (const log of logs) {
