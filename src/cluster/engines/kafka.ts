@@ -3,6 +3,7 @@ import { copyFile, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promis
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import spawn from "cross-spawn";
+import { JOURNAL_FOLDER } from "../../core/storage/journal/journal-format.js";
 import { renameWhenReleased } from "../../runtime/disk/held-files.js";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
 import type { BrokerCommand, Engine, LogExcerpt } from "../engine.js";
@@ -12,6 +13,8 @@ import { KAFKA_VERSION } from "./kafka-version.js";
 import { metaProperties, newUuid } from "./meta-properties.js";
 
 const MAX_LINES = 12;
+const JOURNAL_ADVICE =
+  "Holdfast did not stop cleanly, so its journal may have records that the segments lack. Start and stop the cluster with Holdfast first.";
 
 /**
  * Runs Apache Kafka's own brokers as processes. This requires Java. The jars come from KAFKA_HOME,
@@ -81,6 +84,7 @@ export class KafkaEngine implements Engine {
     const error = lines.findLastIndex((line) => /^\S+ \S+ (ERROR|FATAL) /.test(line));
     const excerpt = error < 0 ? lines.slice(-MAX_LINES) : lines.slice(error, error + MAX_LINES);
     const exitCode = excerpt.some((line) => line.includes("failed to bind")) ? ExitCode.portTaken : ExitCode.failure;
+    if (excerpt.some((line) => line.includes(JOURNAL_FOLDER))) excerpt.push(JOURNAL_ADVICE);
     return { text: excerpt.join("\n"), exitCode };
   }
 

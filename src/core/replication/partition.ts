@@ -144,7 +144,7 @@ export class Partition implements LogListener {
   get localEndOffset(): number {
     const log = this.log;
     if (log === null) return 0;
-    return log.flushAfterWrite ? log.flushedOffset : log.logEndOffset;
+    return log.flushAfterWrite ? log.durableOffset : log.logEndOffset;
   }
 
   /** Whether the log is available for reads and appends. */

@@ -18,6 +18,7 @@ export function storageConfig(config: NodeConfig, clusterId: string | null): Sto
     clusterId,
     logConfig: topicSettings(NONE, { cluster: NONE, broker: NONE }, config).log,
     flushAfterWrite: config.ackAfter === "fsync",
+    journalBytes: config.number("holdfast.journal.bytes"),
     highWatermarkCheckpointMs: config.number("replica.high.watermark.checkpoint.interval.ms"),
     retentionCheckMs: config.number("log.retention.check.interval.ms"),
     producerCheckMs: config.number("producer.id.expiration.check.interval.ms"),

@@ -25,6 +25,8 @@ export interface LogRecovery {
   readonly clean: boolean;
   readonly truncatedBytes: number;
   readonly truncatedFrom: number;
+  /** Size of the records that were restored from the journal. */
+  readonly journalBytes: number;
   /**
    * Whether a truncation from this run or the previous one may not be durable yet. If so, it must
    * be synced before anything is written.

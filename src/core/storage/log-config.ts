@@ -110,6 +110,8 @@ export interface StorageConfig {
    * share one sync.
    */
   readonly flushAfterWrite: boolean;
+  /** Value of `holdfast.journal.bytes`. */
+  readonly journalBytes: number;
   /** Maximum total size of the records that all logs keep in memory, in bytes. */
   readonly memoryTailBytes: number;
   /** Value of `replica.high.watermark.checkpoint.interval.ms`. */
@@ -166,6 +168,7 @@ export const DEFAULT_STORAGE_CONFIG: StorageConfig = {
   clusterId: null,
   logConfig: DEFAULT_LOG_CONFIG,
   flushAfterWrite: false,
+  journalBytes: 536870912,
   memoryTailBytes: 33554432,
   highWatermarkCheckpointMs: 5000,
   recoveryPointCheckpointMs: 2000,

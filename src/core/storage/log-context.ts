@@ -11,6 +11,7 @@ import { EarlySyncs } from "./early-syncs.js";
 import { FilePool } from "./files/file-pool.js";
 import { ReadBuffers } from "./files/read-buffers.js";
 import { JobQueue } from "./jobs/job-queue.js";
+import type { Journal } from "./journal/journal.js";
 import type { StorageConfig } from "./log-config.js";
 import { MemoryTail } from "./memory-tail.js";
 
@@ -63,6 +64,8 @@ export class LogContext {
   onTruncated: ((log: LogIdentity, done: () => void) => void) | null = null;
   /** Called whenever a disk is found to be nearly full. */
   onLowSpace: (() => void) | null = null;
+  /** The journals, by the path of their log directory. */
+  readonly journals = new Map<string, Journal>();
   private readonly reserves = new Map<string, DiskReserve>();
 
   constructor(ports: Ports, config: StorageConfig) {

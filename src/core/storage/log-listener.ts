@@ -11,7 +11,7 @@ export interface LogListener {
    */
   onLogWritten(): void;
   /**
-   * Called when `flushedOffset` has advanced. All records below that offset survive a power
+   * Called when `durableOffset` has advanced. All records below that offset survive a power
    * failure.
    */
   onLogFlushed(): void;

@@ -41,7 +41,7 @@ test("an unusable data directory is rejected with an error that names the direct
     [
       "LATER_RELEASE",
       (ports) => {
-        writeFile(ports, "/data/holdfast.version", "format=2\nrelease=9.0.0\n");
+        writeFile(ports, "/data/holdfast.version", "format=3\nrelease=9.0.0\n");
         return openingError(ports);
       },
     ],

@@ -18,6 +18,7 @@ import { openDirectories } from "./directories/open-directories.js";
 import { METADATA_TOPIC, PARTITION_METADATA, partitionDirectoryName, setAsideName } from "./files/file-names.js";
 import { RecoverySync } from "./first-syncs.js";
 import type { WrittenEnd } from "./inventory/written-ends.js";
+import { Journal } from "./journal/journal.js";
 import { LoadTask } from "./loading/load-task.js";
 import { loadLogNow } from "./loading/log-loader.js";
 import { Log } from "./log.js";
@@ -113,6 +114,10 @@ export class LogManager implements CheckpointerOwner {
     this.nodeId = first.nodeId;
     this.context = context;
     this.byDirectory = new Map(directories.map((directory) => [directory, new Map()]));
+    for (const directory of directories) {
+      const onFailed = (error: DiskError, duringSync: boolean): void => this.fail(directory, error, duringSync);
+      context.journals.set(directory.path, new Journal(context, directory, onFailed));
+    }
     this.checkpointer = new LogCheckpointer(this, context);
     this.cleaner = new LogCleaner(this, context);
     this.scrubber = new Scrubber(context, () => [...this.logs(), ...this.metadataLogs]);
@@ -230,6 +235,7 @@ export class LogManager implements CheckpointerOwner {
   onLoaded(): void {
     this.isLoaded = true;
     this.loadTask = null;
+    for (const each of this.onlineDirectories) this.context.journals.get(each.path)?.start(this.logsIn(each));
     this.checkpointer.saveInventories();
     this.checkpointer.start();
     this.scrubber.start();
@@ -317,7 +323,7 @@ export class LogManager implements CheckpointerOwner {
       );
       const listedEnd =
         listed === undefined || listed.topicId === topicId
-          ? Math.max(recoveryPoint, writtenPoint, listed?.lostEnd ?? 0)
+          ? Math.max(recoveryPoint, writtenPoint, listed?.lostEnd ?? 0, listed?.durablePoint ?? 0)
           : 0;
       const known = Math.max(listedEnd, knownEnd?.offset ?? 0);
       if (known > logStartOffset) end = Math.max(end, known);
@@ -433,6 +439,7 @@ export class LogManager implements CheckpointerOwner {
     try {
       directory.ends.forget(log.topicId, partition);
       if (!log.hasDirectory) return null;
+      if (ending === "stray" && log.flushAfterWrite) log.activeSegment.syncBeforeLeaving();
       this.ports.disk.rename(log.directory, path);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -497,6 +504,7 @@ export class LogManager implements CheckpointerOwner {
     if (directory.error !== null) return;
     directory.error = error;
     directory.syncFailed = duringSync;
+    this.context.journals.get(directory.path)?.abandon();
     this.ports.logger.error("A data directory failed and is now offline.", {
       path: directory.path,
       code: error.code,
@@ -559,6 +567,7 @@ export class LogManager implements CheckpointerOwner {
   /** Stops immediately, like a killed process. Used when the node must not write anything more, or has written everything. */
   abandon(): void {
     this.stopMaintenance();
+    for (const journal of this.context.journals.values()) journal.abandon();
     for (const log of this.healthyLogs()) log.dispose("the broker stopped");
     for (const directory of this.openDirectories) directory.release();
   }

@@ -1,6 +1,6 @@
 /**
  * The offsets of a log. They are ordered: `logStartOffset` ≤ `highWatermark` ≤ `appendEndOffset`,
- * and `flushedOffset` ≤ `logEndOffset` ≤ `appendEndOffset`. Only this class assigns them.
+ * and `flushedOffset` ≤ `durableOffset` ≤ `logEndOffset` ≤ `appendEndOffset`. Only this class assigns them.
  */
 export class LogOffsets {
   /** First offset that clients can read. */
@@ -9,8 +9,13 @@ export class LogOffsets {
   appendEndOffset = 0;
   /** End offset of the written records. */
   logEndOffset = 0;
-  /** End offset of the synced records. */
+  /** End offset of the records that are synced in their segments. */
   flushedOffset = 0;
+  /** End offset of the records that survive a power failure, in their segments or in the journal. */
+  durableOffset = 0;
+  /** The last consecutive records that the journal has committed. A sync of earlier ones may still be running. */
+  private journaledFrom = 0;
+  private journaledEnd = 0;
   highWatermark = 0;
   /** Offset up to which the log has been compacted. */
   cleanedOffset = 0;
@@ -60,6 +65,7 @@ export class LogOffsets {
     this.appendEndOffset = end;
     this.logEndOffset = end;
     this.flushedOffset = flushedOffset;
+    this.durableOffset = flushedOffset;
     this.forgetGapsFrom(end);
   }
 
@@ -71,9 +77,21 @@ export class LogOffsets {
     if (end > this.logEndOffset) this.logEndOffset = end;
   }
 
-  /** Records that everything below `offset` is durable. */
+  /** Records that everything below `offset` is synced. */
   onFlushed(offset: number): void {
     if (offset > this.flushedOffset) this.flushedOffset = Math.min(offset, this.logEndOffset);
+    this.raiseDurableOffset();
+  }
+
+  onJournaled(from: number, to: number): void {
+    if (from !== this.journaledEnd) this.journaledFrom = from;
+    this.journaledEnd = to;
+    this.raiseDurableOffset();
+  }
+
+  private raiseDurableOffset(): void {
+    const durable = Math.max(this.durableOffset, this.flushedOffset);
+    this.durableOffset = this.journaledFrom <= durable ? Math.max(durable, this.journaledEnd) : durable;
   }
 
   onCleaned(offset: number): void {
@@ -112,6 +130,9 @@ export class LogOffsets {
     this.appendEndOffset = end;
     this.logEndOffset = Math.min(this.logEndOffset, end);
     this.flushedOffset = Math.min(this.flushedOffset, end);
+    this.durableOffset = Math.min(this.durableOffset, end);
+    this.journaledFrom = 0;
+    this.journaledEnd = 0;
     this.highWatermark = Math.min(this.highWatermark, end);
   }
 
@@ -121,6 +142,9 @@ export class LogOffsets {
     this.appendEndOffset = offset;
     this.logEndOffset = offset;
     this.flushedOffset = offset;
+    this.durableOffset = offset;
+    this.journaledFrom = 0;
+    this.journaledEnd = 0;
     this.highWatermark = offset;
   }
 }

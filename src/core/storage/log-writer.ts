@@ -1,17 +1,17 @@
 import { type DiskCompletion, DiskError, type TurnTask } from "../ports/index.js";
 import { TRUNCATION_FILE } from "./files/file-names.js";
 import type { LogSlots } from "./inventory/written-ends.js";
-import type { LocalLog } from "./local-log.js";
+import { type JournalUser, JournalWriter } from "./journal/journal-writer.js";
 import type { LogContext } from "./log-context.js";
 import type { LogSyncer } from "./log-syncer.js";
 import type { TailEntry } from "./memory-tail.js";
 import type { Segment } from "./segment.js";
 
 /** The part of `Log` that the writer uses. */
-export interface WriterOwner extends LocalLog {
+export interface WriterOwner extends JournalUser {
   readonly syncer: LogSyncer;
   readonly endSlot: LogSlots | null;
-  onWritten(end: number): void;
+  onWritten(end: number, isJournaled: boolean): void;
 }
 
 /** Limits on a single write. The operating system accepts at most 1024 chunks. */
@@ -27,7 +27,11 @@ export class LogWriter implements TurnTask, DiskCompletion {
   private readonly context: LogContext;
   private waiting: TailEntry[] = [];
   private writing: TailEntry[] = [];
+  private writingChunks: Uint8Array[] = [];
   private writingBytes = 0;
+  /** Value of `Log.truncations` when the current write began. */
+  private writingTruncations = 0;
+  private readonly journal: JournalWriter;
   private segment: Segment | null = null;
   private isScheduled = false;
   /**
@@ -41,6 +45,7 @@ export class LogWriter implements TurnTask, DiskCompletion {
   constructor(log: WriterOwner, context: LogContext) {
     this.log = log;
     this.context = context;
+    this.journal = new JournalWriter(log);
   }
 
   get isIdle(): boolean {
@@ -117,7 +122,9 @@ export class LogWriter implements TurnTask, DiskCompletion {
       this.writing = this.waiting.splice(0, count);
     }
     this.segment = segment;
+    this.writingChunks = chunks;
     this.writingBytes = bytes;
+    this.writingTruncations = this.log.truncations;
     try {
       segment.truncateExcess();
       if (segment.writtenBytes === 0) this.log.endSlot?.noteFirstBatch(segment.baseOffset, segment.firstCrc);
@@ -137,6 +144,11 @@ export class LogWriter implements TurnTask, DiskCompletion {
     this.segment = null;
     const entries = this.writing;
     this.writing = [];
+    // The journal copies the bytes, whose memory may be reused from here on.
+    const isJournaled =
+      this.log.failure === null &&
+      this.journal.offer(segment.writtenBytes, this.writingChunks, this.writingBytes, this.writingTruncations);
+    this.writingChunks.length = 0;
     let end = -1;
     for (const entry of entries) {
       if (!entry.isDropped) end = entry.endOffset;
@@ -156,7 +168,7 @@ export class LogWriter implements TurnTask, DiskCompletion {
       for (const task of tasks) task();
     }
     this.schedule();
-    if (end >= 0) this.log.onWritten(end);
+    if (end >= 0) this.log.onWritten(end, isJournaled);
   }
 
   /**

@@ -11,6 +11,7 @@ import { LogCheckpoint } from "./directories/log-checkpoint.js";
 import { removeDamageFile, writeDamageFile } from "./files/damage-file.js";
 import { PartitionMetadataTask } from "./first-syncs.js";
 import type { LogSlots } from "./inventory/written-ends.js";
+import type { Journal } from "./journal/journal.js";
 import { LeaderEpochs } from "./leader-epochs.js";
 import type { LocalLog, LogRecovery } from "./local-log.js";
 import { type AppendOrigin, appendAsFollower, appendAsLeader } from "./log-append.js";
@@ -67,7 +68,7 @@ export class Log implements LocalLog {
   readonly epochs = new LeaderEpochs();
   readonly producers = new ProducerState();
   readonly snapshots: ProducerSnapshots;
-  recovery: LogRecovery = { clean: true, truncatedBytes: 0, truncatedFrom: -1, needsSync: false };
+  recovery: LogRecovery = { clean: true, truncatedBytes: 0, truncatedFrom: -1, journalBytes: 0, needsSync: false };
   /**
    * Damage that was found on load or by a read; null if there is none. `clearDamage` resets this
    * field after the data has been refetched.
@@ -81,7 +82,7 @@ export class Log implements LocalLog {
   isUnverified = false;
   /** Error that made the log fail, such as a failed write; null if the log has not failed. */
   failure: DiskError | null = null;
-  /** Whether every write is followed by a sync. Several writes can share a sync. */
+  /** Whether every write is followed by a sync of its segment or of the journal. Several writes can share a sync. */
   flushAfterWrite: boolean;
 
   readonly offsets = new LogOffsets();
@@ -148,8 +149,27 @@ export class Log implements LocalLog {
     return this.offsets.flushedOffset;
   }
 
+  get durableOffset(): number {
+    return this.offsets.durableOffset;
+  }
+
   get highWatermark(): number {
     return this.offsets.highWatermark;
+  }
+
+  /**
+   * The high watermark for the checkpoint files. If a power failure takes the first records after a truncation,
+   * the journal may bring back the truncated ones, which must not count as committed.
+   */
+  get storedHighWatermark(): number {
+    if (this.context.journals.get(this.parentDirectory)?.hasEntries !== true) return this.highWatermark;
+    return Math.min(this.highWatermark, Math.max(this.durableOffset, this.checkpoint.durablePoint));
+  }
+
+  /** The metadata log, which has no end slot, is always synced directly. */
+  get journal(): Journal | null {
+    if (!this.flushAfterWrite || this.endSlot === null) return null;
+    return this.context.journals.get(this.parentDirectory) ?? null;
   }
 
   get isTruncating(): boolean {
@@ -380,7 +400,14 @@ export class Log implements LocalLog {
     if (this.failure !== null) return;
     this.listener?.onLogWritten();
     if (this.failure !== null) return;
-    this.syncer.request(this.flushAfterWrite || this.syncer.isEarlySyncDue() ? this.logEndOffset : 0);
+    const mustSync = this.flushAfterWrite ? !isJournaled : this.syncer.isEarlySyncDue();
+    this.syncer.request(mustSync ? this.logEndOffset : 0);
+  }
+
+  /** Records that the journal has committed the records from `from` to `to`. */
+  onJournaled(from: number, to: number): void {
+    this.offsets.onJournaled(from, to);
+    this.listener?.onLogFlushed();
   }
 
   /** Notes `logEndOffset` outside of the log's own files. See `WrittenEnds`. */

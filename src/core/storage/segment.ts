@@ -299,6 +299,13 @@ export class Segment {
     this.dirty = true;
   }
 
+  /** Syncs the file before it leaves its log, which is the only place that the journal can restore. Throws DiskError. */
+  syncBeforeLeaving(): void {
+    if (!this.dirty || this.writtenBytes === 0 || !this.pool.disk.exists(this.path)) return;
+    this.file.open(false).syncSync();
+    this.closeFile();
+  }
+
   closeFile(): void {
     this.file.close();
   }

@@ -377,7 +377,7 @@ export class ClusterChecker {
       );
     }
     shadow.written = log.logEndOffset;
-    shadow.onFlushed(log.flushedOffset);
+    shadow.onFlushed(log.durableOffset);
     if (shadow.written > shadow.end)
       checker.fail(12, `node ${id} has written ${shadow.written}, beyond its end ${shadow.end}`);
     if (shadow.flushed > shadow.written) {

@@ -19,6 +19,7 @@ export function reconcileLoadedLog(
   }
   const { end, flushed } = shadow;
   if (shadow.batches.length > 0) world.count("log recovered");
+  if (log.recovery.journalBytes > 0) world.count("records restored from the journal");
   // After a failed sync, the page cache may lose any page that was not durable yet.
   const [hole] = log.holes.all;
   if (hole !== undefined && state.node.damaged && hole.from >= flushed) state.damage.onDamaged([log.directory]);
@@ -35,7 +36,7 @@ export function reconcileLoadedLog(
   shadow.start = log.localLogStartOffset;
   shadow.end = log.logEndOffset;
   shadow.written = shadow.end;
-  shadow.flushed = Math.min(Math.max(log.flushedOffset, isHit ? 0 : flushed), shadow.end);
+  shadow.flushed = Math.min(Math.max(log.durableOffset, isHit ? 0 : flushed), shadow.end);
   if (shadow.end < end) world.count("log tail lost in a restart");
 }
 

@@ -55,7 +55,7 @@ export class MetadataChecker {
         this.log.fail(12, `node ${node.id}'s log ends at ${log.appendEndOffset}, but its appends end at ${shadow.end}`);
       }
       shadow.written = log.logEndOffset;
-      shadow.onFlushed(log.flushedOffset);
+      shadow.onFlushed(log.durableOffset);
       if (log.logStartOffset > shadow.start && this.endsBeforeDamage[node.index] < 0)
         this.checkSnapshot(node, log.logStartOffset);
       shadow.start = log.logStartOffset;

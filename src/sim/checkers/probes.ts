@@ -23,7 +23,8 @@ export interface LogProbe {
   readonly highWatermark: number;
   readonly appendEndOffset: number;
   readonly logEndOffset: number;
-  readonly flushedOffset: number;
+  readonly durableOffset: number;
+  readonly recovery: { readonly journalBytes: number };
   /** First offset at which durable records are damaged or missing; null if there is none. */
   readonly damage: { readonly offset: number } | null;
   /** Ranges inside the log that the broker knows to be damaged, and has not repaired yet. */

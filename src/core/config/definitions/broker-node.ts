@@ -223,6 +223,13 @@ export const brokerNode = [
     "Maximum decompressed size of a batch. Brokers decompress batches to validate them, to find a timestamp and to compact a topic. A larger batch is rejected with MESSAGE_TOO_LARGE.",
     { min: 1048576 },
   ),
+  long(
+    "holdfast.journal.bytes",
+    536870912,
+    "low",
+    "Size up to which the journal of a log directory may grow, but at most a sixteenth of its disk. With `holdfast.ack.after=fsync`, the journal makes small writes to many partitions durable with one sync. 0 turns it off, so that each partition is synced on its own.",
+    { min: 0 },
+  ),
   int(
     "holdfast.scrub.bytes.per.second",
     4194304,

@@ -76,5 +76,5 @@ export function appendFetchedRecords(partition: Partition, log: Log, records: Ui
 
 /** Returns whether appended data is still being written (or synced, if `ack.after=fsync`). */
 export function hasUnwrittenData(log: Log): boolean {
-  return (log.flushAfterWrite ? log.flushedOffset : log.logEndOffset) < log.appendEndOffset;
+  return (log.flushAfterWrite ? log.durableOffset : log.logEndOffset) < log.appendEndOffset;
 }

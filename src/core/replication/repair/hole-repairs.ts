@@ -216,7 +216,7 @@ export class HoleRepairs implements TimerTask {
     if (isUncommitted || ofLeader?.kind === "lacks" || answers.some(([, { kind }]) => kind === "other")) {
       if (log.damage === null || log.damage.reason === "holes" || from < log.damage.offset) {
         const detail = flaw.holes[0]?.detail ?? segment.path;
-        log.markDamaged({ offset: from, reason: "bad bytes", expectedEnd: log.flushedOffset, detail });
+        log.markDamaged({ offset: from, reason: "bad bytes", expectedEnd: log.durableOffset, detail });
       }
     } else if (isAnswered && !flaw.isIrreparable) {
       const message = 'No replica has an intact copy of some records. "holdfast recover" shows the choices.';

@@ -1,5 +1,6 @@
 import { assert } from "../../base/assert.js";
 import type { Disk, DiskCompletion, Ports } from "../../ports/index.js";
+import { JOURNAL_FILES, JOURNAL_FOLDER } from "../journal/journal-format.js";
 
 /**
  * The kinds of files that the broker deletes, and the paths that each kind can have. A segment or
@@ -41,6 +42,15 @@ export function removeFolder({ disk, logger }: Ports, path: string): void {
     },
   };
   disk.removeTree(path, completion);
+}
+
+/** Deletes a journal whose logs are all synced. A folder with other files in it stays. Throws DiskError. */
+export function removeJournal(disk: Disk, path: string, completion: DiskCompletion): void {
+  assert(path.endsWith(`/${JOURNAL_FOLDER}`), `the folder ${path} must not be deleted as a journal`);
+  if (disk.exists(path) && disk.list(path).some(({ name }) => !JOURNAL_FILES.includes(name))) {
+    for (const name of JOURNAL_FILES) disk.remove(`${path}/${name}`);
+    completion.onDiskDone(null);
+  } else disk.removeTree(path, completion);
 }
 
 export function removeFolderLater(ports: Ports, path: string, delayMs: number): void {

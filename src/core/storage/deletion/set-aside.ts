@@ -96,6 +96,7 @@ export class SetAsideFolder {
   move(segment: Segment): void {
     const { context } = this.log;
     const { disk } = context.ports;
+    if (context.flushAfterWrite) segment.syncBeforeLeaving();
     if (disk.exists(segment.path)) {
       disk.rename(segment.path, this.pathOf(segment.baseOffset));
       disk.syncDirectorySync(this.path);

@@ -98,6 +98,9 @@ export class CloseTask implements LogCompletion, TimerTask {
       for (const file of files) {
         if (directory.online && !file.isIdle) return true;
       }
+      const journal = directory.online ? this.manager.context.journals.get(directory.path) : undefined;
+      if (journal?.isIdle === true) journal.removeIfOpen();
+      if (journal?.isIdle === false) return true;
     }
     return false;
   }

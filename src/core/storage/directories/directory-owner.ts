@@ -1,12 +1,14 @@
 import { isUuid, randomUuid } from "../../base/uuid.js";
 import { type Disk, DiskError, type Ports } from "../../ports/index.js";
+import { asciiBytes } from "../files/checkpoint-file.js";
 import { isUsableDirectoryId } from "../files/file-names.js";
 import type { Inventory } from "../inventory/inventory.js";
 import { readInventory } from "../inventory/inventory-file.js";
+import { JOURNAL_FOLDER } from "../journal/journal-format.js";
 import { StorageError } from "../storage-error.js";
 import {
   encodeMetaProperties,
-  encodeVersionStamp,
+  formatVersionStamp,
   META_PROPERTIES,
   type MetaProperties,
   readMetaProperties,
@@ -36,7 +38,7 @@ type StoredMeta = ReturnType<typeof readMetaProperties>;
 /** Formats a directory for a cluster and node. Throws DiskError. */
 export function formatDirectory(disk: Disk, path: string, meta: MetaProperties, release: string): void {
   disk.makeDirectory(path);
-  disk.writeFileAtomicallySync(`${path}/${VERSION_STAMP}`, encodeVersionStamp(release));
+  disk.writeFileAtomicallySync(`${path}/${VERSION_STAMP}`, asciiBytes(formatVersionStamp(release, false, false)));
   disk.writeFileAtomicallySync(`${path}/${META_PROPERTIES}`, encodeMetaProperties(meta));
 }
 
@@ -71,8 +73,11 @@ export function readOwner(
   const wasListed = listed !== null || stamp?.isListed === true;
   // If the first run on Apache Kafka's logs ends early, the next one must not miss an inventory.
   const isStamped = wasListed || !hasRun;
-  if (stamp?.isListed !== isStamped || Number.isNaN(stamp.format))
-    disk.writeFileAtomicallySync(`${path}/${VERSION_STAMP}`, encodeVersionStamp(user.release, isStamped));
+  const hasJournal = disk.exists(`${path}/${JOURNAL_FOLDER}`);
+  if (stamp?.isListed !== isStamped || Number.isNaN(stamp.format) || hasJournal !== (stamp.format === STORAGE_FORMAT)) {
+    const text = formatVersionStamp(user.release, isStamped, hasJournal);
+    disk.writeFileAtomicallySync(`${path}/${VERSION_STAMP}`, asciiBytes(text));
+  }
   if (isRestored || stored?.directoryId !== meta.directoryId) {
     disk.writeFileAtomicallySync(`${path}/${META_PROPERTIES}`, encodeMetaProperties(meta));
   }

@@ -8,6 +8,8 @@ export class LogCheckpoint {
   /** Offsets for the checkpoint files. */
   recoveryPoint = 0;
   writtenPoint = 0;
+  /** Offset below which the records are in synced segments or in the journal. */
+  durablePoint = 0;
   /** Offset below which the leader epoch checkpoint file is complete. */
   epochsSavedOffset = 0;
   /**
@@ -17,7 +19,8 @@ export class LogCheckpoint {
   unflushedSinceMs = -1;
 
   /** Restores the stored points of a log that ends at `end`. `isSaved` means a clean, intact log. */
-  onLoaded(recoveryPoint: number, writtenPoint: number, end: number, isSaved: boolean): void {
+  onLoaded(recoveryPoint: number, writtenPoint: number, durablePoint: number, end: number, isSaved: boolean): void {
+    this.durablePoint = Math.min(durablePoint, end);
     if (isSaved) this.checkpointedOffset = end;
     this.recoveryPoint = Math.min(recoveryPoint, end);
     this.epochsSavedOffset = this.recoveryPoint;
@@ -35,7 +38,8 @@ export class LogCheckpoint {
    */
   lowerTo(end: number): boolean {
     this.epochsSavedOffset = Math.min(this.epochsSavedOffset, end);
-    if (this.recoveryPoint <= end && this.writtenPoint <= end) return false;
+    if (this.recoveryPoint <= end && this.writtenPoint <= end && this.durablePoint <= end) return false;
+    this.durablePoint = Math.min(this.durablePoint, end);
     this.recoveryPoint = Math.min(this.recoveryPoint, end);
     this.writtenPoint = Math.min(this.writtenPoint, end);
     return true;

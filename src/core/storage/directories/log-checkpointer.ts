@@ -56,6 +56,7 @@ export class LogCheckpointer implements TimerTask {
     this.context.tail.tick();
     this.context.readBuffers.shrink();
     for (const { online, path } of this.logs.openDirectories) if (online) this.context.reserveOf(path).measureIfDue();
+    for (const journal of this.context.journals.values()) journal.endLapIfDue();
     const now = this.ports.clock.monotonicMs();
     this.saveRecoveryPoints(now);
     if (now >= this.highWatermarksDueMs) {
@@ -177,6 +178,7 @@ export class LogCheckpointer implements TimerTask {
       for (const log of this.logs.logsIn(directory)) {
         if (log.failure !== null || !log.hasDirectory) continue;
         raiseRecoveryPoint(log);
+        if (log.durableOffset > log.flushedOffset) log.checkpoint.durablePoint = log.durableOffset;
         if (
           !log.snapshots.isSuspended &&
           log.checkpoint.checkpointedOffset <= Math.min(log.logEndOffset, log.checkpoint.epochsSavedOffset)
@@ -206,7 +208,7 @@ export class LogCheckpointer implements TimerTask {
 
   private writeHighWatermarks(directory: LogDirectory, done: (() => void) | null): void {
     directory.highWatermarkFile.writeLines(
-      this.checkpointLines(directory, (log) => log.highWatermark),
+      this.checkpointLines(directory, (log) => log.storedHighWatermark),
       done,
     );
   }

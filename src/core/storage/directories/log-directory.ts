@@ -15,10 +15,11 @@ import {
 } from "../inventory/inventory.js";
 import { isCopied, readInventory, replaceInventory } from "../inventory/inventory-file.js";
 import { WrittenEnds } from "../inventory/written-ends.js";
+import { JOURNAL_FOLDER } from "../journal/journal-format.js";
 import type { InventoryLoss, LoadOptions } from "../loading/load-plan.js";
 import { StorageError } from "../storage-error.js";
 import { notFormattedError, readOwner, readOwnInventory } from "./directory-owner.js";
-import { encodeVersionStamp, readText, VERSION_STAMP } from "./meta-properties.js";
+import { formatVersionStamp, readText, VERSION_STAMP } from "./meta-properties.js";
 
 export const RECOVERY_POINTS = "recovery-point-offset-checkpoint";
 export const START_OFFSETS = "log-start-offset-checkpoint";
@@ -112,8 +113,9 @@ export class LogDirectory {
   isListed = false;
   private isSameBoot = false;
   private inventoryLoss: InventoryLoss | undefined;
-  /** The release to stamp the directory with once it has its first inventory; null if it is stamped. */
-  private pendingStamp: string | null = null;
+  /** What `holdfast.version` says. It names the inventory only once the first one is durable. */
+  private stamp = { release: "", isListed: false, hasJournal: false };
+  private readonly stampFile: CheckpointWriter;
   /** Offsets in the checkpoint files at startup. Empty if the inventory was usable. */
   private recoveryPoints: OffsetCheckpoint = new Map();
   private startOffsets: OffsetCheckpoint = new Map();
@@ -156,6 +158,7 @@ export class LogDirectory {
     this.endsFile = new WrittenEnds(ports.disk, path);
     this.ends = this.endsFile;
     const failed = (error: DiskError): void => onError(this, error);
+    this.stampFile = new CheckpointWriter(ports.disk, `${path}/${VERSION_STAMP}`, failed);
     this.recoveryPointFile = new CheckpointWriter(ports.disk, `${path}/${RECOVERY_POINTS}`, failed);
     this.startOffsetFile = new CheckpointWriter(ports.disk, `${path}/${START_OFFSETS}`, failed);
     this.highWatermarkFile = new CheckpointWriter(ports.disk, `${path}/${HIGH_WATERMARKS}`, failed);
@@ -190,7 +193,7 @@ export class LogDirectory {
       this.nodeId = owner.nodeId;
       this.id = owner.directoryId;
       this.wasListed = owner.wasListed;
-      this.pendingStamp = owner.isStamped ? null : release;
+      this.stamp = { release, isListed: owner.isStamped, hasJournal: disk.exists(`${this.path}/${JOURNAL_FOLDER}`) };
       this.readCheckpoints(inventory);
     } catch (error) {
       this.release();
@@ -291,7 +294,7 @@ export class LogDirectory {
     const writtenPoint = this.isSameBoot && !isClean ? listed.writtenPoint : -1;
     const isEmpty =
       !listed.isUnverified &&
-      Math.max(listed.recoveryPoint, writtenPoint) <= 0 &&
+      Math.max(listed.recoveryPoint, writtenPoint, listed.durablePoint ?? 0) <= 0 &&
       this.ends.isUnwritten(topicId, partition);
     return { ...listed, clean: isClean, mustRewrite, knownEnd, writtenPoint, listed, isEmpty };
   }
@@ -365,16 +368,22 @@ export class LogDirectory {
   }
 
   private stamping(completion: DiskCompletion): DiskCompletion {
-    const release = this.pendingStamp;
-    if (release === null) return completion;
-    this.pendingStamp = null;
-    const stamp = encodeVersionStamp(release, true);
+    if (this.stamp.isListed) return completion;
     return {
       onDiskDone: (error) => {
-        if (error === null) this.ports.disk.writeFileAtomically(`${this.path}/${VERSION_STAMP}`, stamp, completion);
+        if (error === null) this.writeStamp({ isListed: true }, () => completion.onDiskDone(null));
         else completion.onDiskDone(error);
       },
     };
+  }
+
+  stampJournal(hasJournal: boolean, done: () => void): void {
+    this.writeStamp({ hasJournal }, done);
+  }
+
+  private writeStamp(change: Partial<LogDirectory["stamp"]>, done: () => void): void {
+    const { release, isListed, hasJournal } = Object.assign(this.stamp, change);
+    this.stampFile.write(formatVersionStamp(release, isListed, hasJournal), done);
   }
 
   /** Writes the inventory of a clean shutdown, after the marker. Throws DiskError. */

@@ -10,7 +10,9 @@ export const VERSION_STAMP = "holdfast.version";
  * Format version of the files that Holdfast adds to Kafka's layout. Directories with a later
  * version are rejected.
  */
-export const STORAGE_FORMAT = 1;
+export const STORAGE_FORMAT = 2;
+/** The format of a directory without a journal, as after a clean stop. */
+const PLAIN_FORMAT = 1;
 
 /** The contents of a log directory's `meta.properties`. */
 export interface MetaProperties {
@@ -57,9 +59,9 @@ export interface VersionStamp {
   readonly isListed: boolean;
 }
 
-/** Encodes `holdfast.version`: `format=<n>`, `release=<text>` and, if listed, `inventory=1`. */
-export function encodeVersionStamp(release: string, isListed = false): Uint8Array {
-  return asciiBytes(`format=${STORAGE_FORMAT}\nrelease=${release}\n${isListed ? "inventory=1\n" : ""}`);
+/** Formats `holdfast.version`: `format=<n>`, `release=<text>` and, if listed, `inventory=1`. */
+export function formatVersionStamp(release: string, isListed: boolean, hasJournal: boolean): string {
+  return `format=${hasJournal ? STORAGE_FORMAT : PLAIN_FORMAT}\nrelease=${release}\n${isListed ? "inventory=1\n" : ""}`;
 }
 
 /**

@@ -34,6 +34,8 @@ export interface ListedLog {
   readonly logStartOffset: number;
   readonly recoveryPoint: number;
   readonly writtenPoint: number;
+  /** Absent unless it is above the recovery point, which means that the journal has the records in between. */
+  readonly durablePoint?: number;
   readonly highWatermark: number;
   readonly cleanedOffset: number;
   readonly gapsEnd: number;
@@ -73,13 +75,14 @@ export const UNLISTED_GAP = -2;
 const VERSION = "1";
 const SEAL_NUMBERS = 10;
 
-/** Formats the lines of a log: `log …`, `epochs …`, then `segment …`, `landmark …` and `modified …` for each segment. */
+/** Formats the lines of a log: `log …`, `epochs …`, `durable …`, then `segment …`, `landmark …` and `modified …` for each segment. */
 export function formatListedLog(log: ListedLog): string {
   let text =
     `log ${log.topic} ${log.partition} ${log.topicId} ${log.logStartOffset} ${log.recoveryPoint} ${log.writtenPoint} ` +
     `${log.highWatermark} ${log.cleanedOffset} ${log.gapsEnd} ${log.checkedFrom} ${log.isUnverified ? 1 : 0}` +
     `${log.lostEnd === undefined ? "" : ` ${log.lostEnd}`}\nepochs`;
   for (const { epoch, startOffset } of log.epochs) text += ` ${epoch} ${startOffset}`;
+  if (log.durablePoint !== undefined) text += `\ndurable ${log.durablePoint}`;
   for (const { baseOffset, seal, swap, landmark, modifiedMs } of log.segments) {
     text += `\nsegment ${baseOffset} ${formatSeal(seal)}`;
     if (swap !== undefined) text += ` ${swap.mergedCount} ${formatSeal(swap.seal)}`;
@@ -124,13 +127,17 @@ export function decodeInventory(bytes: Uint8Array): Inventory | null {
   const logs = new Map<string, ListedLog>();
   let epochs: EpochEntry[] = [];
   let segments: ListedSegment[] = [];
+  let name = "";
   for (let i = 1; i < lines.length; i++) {
     const words = lines[i].split(" ");
     if (words[0] === "log") {
       epochs = [];
       segments = [];
       const log = parseLog(words, epochs, segments);
-      logs.set(partitionDirectoryName(log.topic, log.partition), log);
+      name = partitionDirectoryName(log.topic, log.partition);
+      logs.set(name, log);
+    } else if (words[0] === "durable") {
+      logs.set(name, { ...(logs.get(name) as ListedLog), durablePoint: Number(words[1]) });
     } else if (words[0] === "epochs") {
       for (let at = 1; at < words.length; at += 2) {
         epochs.push({ epoch: Number(words[at]), startOffset: Number(words[at + 1]) });

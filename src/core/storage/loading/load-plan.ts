@@ -12,6 +12,7 @@ import {
 import { isOthersFolder, ownsFolder, takeOverFolder } from "../inventory/folder-owner.js";
 import type { ListedLog } from "../inventory/inventory.js";
 import type { WrittenEnd } from "../inventory/written-ends.js";
+import type { StoredJournal } from "../journal/stored-journal.js";
 import type { Log } from "../log.js";
 import type { Segment } from "../segment.js";
 import { ListedSegments } from "./listed-segments.js";
@@ -49,6 +50,8 @@ export interface LoadOptions {
   readonly knownEnd?: WrittenEnd;
   /** Whether the previous run is known to have written nothing to the log. */
   readonly isEmpty?: boolean;
+  /** The journal of the log's directory, which may have records that a power failure took from the segments. */
+  readonly journal?: StoredJournal;
   /** Whether this is the metadata log, which is never compacted and is always read in full. */
   readonly isMetadata?: boolean;
 }
@@ -90,7 +93,8 @@ export class LoadPlan {
   constructor(log: Log, options: LoadOptions) {
     this.log = log;
     this.options = options;
-    this.durableEnd = Math.max(options.recoveryPoint, options.writtenPoint, options.knownEnd?.offset ?? 0);
+    const { recoveryPoint, writtenPoint, knownEnd, listed } = options;
+    this.durableEnd = Math.max(recoveryPoint, writtenPoint, knownEnd?.offset ?? 0, listed?.durablePoint ?? 0);
     // After a failed sync, any page above the recovery point may revert to the version on disk.
     this.savedEnd = Math.max(options.recoveryPoint, options.mustRewrite ? 0 : options.writtenPoint);
     this.exactEnd = options.isEmpty === true ? 0 : -1;

@@ -10,6 +10,8 @@ import {
   PARTITION_METADATA,
   parsePartitionDirectoryName,
 } from "../files/file-names.js";
+import { JOURNAL_FOLDER } from "../journal/journal-format.js";
+import { StoredJournal } from "../journal/stored-journal.js";
 import type { LogConfig } from "../log-config.js";
 import type { LogContext, LogIdentity } from "../log-context.js";
 import type { LoadCompletion, LogManager } from "../log-manager.js";
@@ -37,6 +39,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
   private readonly configOf: ((topic: string, topicId: Uuid) => LogConfig) | null;
   private current: { readonly directory: LogDirectory; readonly loader: LogLoader; readonly record: LogRecord } | null =
     null;
+  private readonly journals = new Map<LogDirectory, StoredJournal>();
   private pendingSyncs = 0;
   /** Directories whose first inventory is being written. */
   private readonly beginning = new Set<LogDirectory>();
@@ -92,7 +95,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
       if (!entry.isDirectory) continue;
       if (isDeletedDirectoryName(entry.name)) {
         removeFolderLater(this.context.ports, `${directory.path}/${entry.name}`, 0);
-      } else if (!isStrayDirectoryName(entry.name)) {
+      } else if (!isStrayDirectoryName(entry.name) && entry.name !== JOURNAL_FOLDER) {
         const partition = parsePartitionDirectoryName(entry.name);
         if (partition?.topic !== METADATA_TOPIC)
           (partition === null ? this.otherFolders : this.folders).push({ directory, name: entry.name });
@@ -119,12 +122,18 @@ export class LoadTask implements TimerTask, DiskCompletion {
 
   onTimer(): void {
     // A shutdown does not flush logs that are loaded after it has begun.
-    if (this.manager.isClosed) return;
+    if (this.manager.isClosed) {
+      this.closeJournals();
+      return;
+    }
     const { clock } = this.context.ports;
     const until = clock.monotonicMs() + this.context.config.loadSliceMs;
     do {
       if (!this.step()) {
         this.context.scanBuffer = new Uint8Array(0);
+        this.closeJournals();
+        const bytes = [...this.manager.logs()].reduce((sum, log) => sum + log.recovery.journalBytes, 0);
+        if (bytes > 0) this.context.ports.logger.info("Records were restored from the journal.", { bytes });
         for (const directory of this.manager.openDirectories) {
           if (directory.online) this.guard(directory, () => directory.createSyncMarker());
           if (directory.online) this.guard(directory, () => directory.removeWrittenPoints());
@@ -151,13 +160,30 @@ export class LoadTask implements TimerTask, DiskCompletion {
       });
       return true;
     }
-    const next = this.folders.pop();
+    const next = this.folders.at(-1);
     if (next === undefined) return false;
-    if (next.directory.online) this.guard(next.directory, () => this.begin(next));
+    if (!next.directory.online) this.folders.pop();
+    else {
+      this.guard(next.directory, () => {
+        const journal = this.journalOf(next.directory);
+        if (journal.step()) this.begin(this.folders.pop() as FoundFolder, journal);
+      });
+    }
     return true;
   }
 
-  private begin({ directory, name, record: given }: FoundFolder): void {
+  private journalOf(directory: LogDirectory): StoredJournal {
+    const journal = this.journals.get(directory) ?? new StoredJournal(this.context.ports, directory.path);
+    this.journals.set(directory, journal);
+    return journal;
+  }
+
+  private closeJournals(): void {
+    for (const journal of this.journals.values()) journal.close();
+    this.journals.clear();
+  }
+
+  private begin({ directory, name, record: given }: FoundFolder, journal: StoredJournal): void {
     const partition = parsePartitionDirectoryName(name) as { topic: string; partition: number };
     const path = `${directory.path}/${name}`;
     const topicId = this.readTopicId(directory, name);
@@ -171,7 +197,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
     };
     const config = this.configOf?.(identity.topic, identity.topicId) ?? this.context.config.logConfig;
     const record = given ?? directory.recordOf(name, identity.topicId, identity.partition);
-    this.current = { directory, loader: new LogLoader(this.context, identity, config, record), record };
+    this.current = { directory, loader: new LogLoader(this.context, identity, config, { ...record, journal }), record };
   }
 
   /** Returns the topic id of a log; null if unknown. Restores a `partition.metadata` that is wrong. */

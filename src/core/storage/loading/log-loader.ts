@@ -14,6 +14,7 @@ import { checksum } from "../files/checksum.js";
 import { removeDamageFile, writeDamageFile } from "../files/damage-file.js";
 import { DELETED_FILE_SUFFIX, TRUNCATION_FILE } from "../files/file-names.js";
 import { BAD_CRC, type Flaw } from "../flaw.js";
+import type { JournalTail } from "../journal/stored-journal.js";
 import { Log } from "../log.js";
 import type { LogConfig } from "../log-config.js";
 import type { LogContext, LogIdentity } from "../log-context.js";
@@ -31,7 +32,7 @@ const STEP_BYTES = 2097152;
 /**
  * Loads a log from its directory. After a clean shutdown, the loader reads only the end of the last
  * segment. Otherwise it checks every batch above the recovery point, rebuilds the indexes and the
- * producer state, and truncates an incomplete tail. Damaged data that was durable is not truncated.
+ * producer state, truncates an incomplete tail, and appends what the journal has beyond it. Damaged data that was durable is not truncated.
  * It becomes a hole if intact batches follow it, and otherwise the log is marked as damaged. Call
  * `step()` until it returns true. Throws DiskError.
  */
@@ -59,6 +60,10 @@ export class LogLoader implements LoadPosition {
   private truncatedFrom = -1;
   private needsSync = false;
   private damage: LogDamage | null = null;
+  /** The batches that are being appended from the journal; null before that begins. */
+  private journalTail: JournalTail | null = null;
+  private journalBytes = 0;
+  private hasRejectedJournal = false;
 
   constructor(context: LogContext, identity: LogIdentity, config: LogConfig, options: LoadOptions) {
     this.log = new Log(context, identity, config);
@@ -79,7 +84,40 @@ export class LogLoader implements LoadPosition {
       else this.recover();
       return false;
     }
+    if (this.appendFromJournal()) return false;
     this.finish();
+    return true;
+  }
+
+  /** Returns what the journal has beyond the checked batches; null if it has nothing, or must not be used. */
+  private findJournalTail(): JournalTail | null {
+    const { log, options, nextOffset: offset, lastEpoch: epoch } = this;
+    // Only a power failure or a failed sync takes unsynced records. Anything else is damage, which replicas repair.
+    const mayHaveLostWrites = !this.plan.isClean && (options.knownEnd === undefined || options.mustRewrite);
+    if (!mayHaveLostWrites || offset < options.recoveryPoint || this.journalTail !== null) return null;
+    return options.journal?.tailAfter(log.topicId, log.partition, { offset, epoch }) ?? null;
+  }
+
+  /** Returns whether the journal has every durable record that follows, so that the rest of the files is not needed. */
+  private isRestInJournal(): boolean {
+    return (this.findJournalTail()?.endOffset ?? -1) >= this.plan.durableEnd;
+  }
+
+  /** Writes the journal's next batches, which are then checked like any others. Returns false if there are none. */
+  private appendFromJournal(): boolean {
+    // After a flaw among the journal's own batches, the log ends there.
+    if (this.damage !== null || this.hasRejectedJournal) return false;
+    this.journalTail ??= this.findJournalTail();
+    const batches = this.journalTail?.next() ?? null;
+    if (batches === null) return false;
+    const segment = this.log.activeSegment;
+    segment.file.open(false).writeSync(batches, segment.size);
+    segment.writtenBytes = segment.size + batches.length;
+    this.journalBytes += batches.length;
+    this.fileBytes = segment.writtenBytes;
+    this.scan = new SegmentScan(this.context, segment, segment.size, segment.writtenBytes);
+    this.startPosition = -1;
+    this.index = this.log.segments.all.length - 1;
     return true;
   }
 
@@ -203,7 +241,7 @@ export class LogLoader implements LoadPosition {
   private skipHole(segment: Segment, flaw: Flaw): boolean {
     const { log, nextOffset: from } = this;
     const { durableEnd } = this.plan;
-    if (from >= durableEnd) return false;
+    if (from >= durableEnd || this.isRestInJournal()) return false;
     const nextBase = log.segments.all[this.index + 1]?.baseOffset ?? Number.MAX_SAFE_INTEGER;
     const position = segment.size;
     const search = {
@@ -349,7 +387,7 @@ export class LogLoader implements LoadPosition {
   private crossGap(segment: Segment, to: number): void {
     const { log, nextOffset: from } = this;
     const flaw: Flaw = { kind: "missing-segment", text: "a segment is missing or ends too early" };
-    if (from >= this.plan.durableEnd) this.endAt(segment, flaw);
+    if (from >= this.plan.durableEnd || this.isRestInJournal()) this.endAt(segment, flaw);
     else if (mayHaveGap(this.plan, from, to)) log.offsets.allowGapsBelow(from < log.offsets.checkedFrom ? 0 : to);
     else if (to > this.plan.durableEnd) this.endAt(segment, flaw);
     else log.holes.add(segment, { from, to, detail: `${flaw.text}, in ${segment.path}` }, true);
@@ -365,6 +403,7 @@ export class LogLoader implements LoadPosition {
     const later = log.segments.removeFrom(at + 1);
     const lost = this.fileBytes - position;
     const isDamage = this.isDamage(flaw);
+    this.hasRejectedJournal = this.journalTail !== null;
     const header = isDamage ? readHeader(segment, position) : null;
     this.rejectedHeader = header === null ? -1 : checksum(header);
     const kept = isDamage ? later.filter(({ size }) => size > 0) : [];
@@ -407,14 +446,17 @@ export class LogLoader implements LoadPosition {
       this.truncatedBytes += lost;
       this.truncatedFrom = this.nextOffset;
       segment.file.open(false).truncate(position);
-      logger.warn("A log's incomplete end was truncated; it was never durable.", {
-        topic: log.topic,
-        partition: log.partition,
+      const { topic, partition } = log;
+      const fields = {
+        topic,
+        partition,
         offset: this.nextOffset,
         bytes: lost,
         segments: later.length,
         flaw: flaw.text,
-      });
+      };
+      if (this.findJournalTail() === null)
+        logger.warn("A log's incomplete end was truncated; it was never durable.", fields);
     }
     this.scan = null;
     this.index = log.segments.all.length;
@@ -423,7 +465,9 @@ export class LogLoader implements LoadPosition {
   /** Returns whether a flaw at the current end is damage, rather than a torn write. */
   private isDamage({ kind }: Flaw): boolean {
     const { provesDamage } = FLAW_RULES[kind];
-    if (this.nextOffset < this.plan.durableEnd || provesDamage === "always") return true;
+    if (provesDamage === "always") return true;
+    if (this.isRestInJournal()) return false;
+    if (this.nextOffset < this.plan.durableEnd) return true;
     const { knownEnd, isMetadata } = this.options;
     return provesDamage === "unless the end is known" && knownEnd === undefined && isMetadata !== true;
   }
@@ -463,8 +507,8 @@ export class LogLoader implements LoadPosition {
     this.damage ??= holeDamage;
     if (this.damage !== null) this.context.repairStats.logsDamaged++;
     const clean = this.plan.isClean;
-    const { truncatedBytes, truncatedFrom, needsSync } = this;
-    log.onLoaded({ clean, truncatedBytes, truncatedFrom, needsSync }, this.damage);
+    const { truncatedBytes, truncatedFrom, journalBytes, needsSync } = this;
+    log.onLoaded({ clean, truncatedBytes, truncatedFrom, journalBytes, needsSync }, this.damage);
     log.epochs.truncateFromEnd(end);
     log.activeSegment.forgetLandmarkFrom(end);
     // The index may be from before the log lost its end.
@@ -481,7 +525,8 @@ export class LogLoader implements LoadPosition {
       segment.releaseIndexes();
       segment.closeFile();
     }
-    log.checkpoint.onLoaded(options.recoveryPoint, options.writtenPoint, end, clean && log.damage === null);
+    const { recoveryPoint, writtenPoint, listed } = options;
+    log.checkpoint.onLoaded(recoveryPoint, writtenPoint, listed?.durablePoint ?? 0, end, clean && log.damage === null);
   }
 }
 

@@ -12,12 +12,12 @@ import {
   parseOffsetName,
 } from "../files/file-names.js";
 import { PooledFile } from "../files/file-pool.js";
+import { onDisk } from "../files/on-disk.js";
 import { claimFolder } from "../inventory/folder-owner.js";
 import type { Log } from "../log.js";
 import type { LogFolder } from "../log-context.js";
 import type { Segment } from "../segment.js";
 import type { FutureFolder } from "./future-folder.js";
-import { onDisk } from "./on-disk.js";
 import { SideFiles } from "./side-files.js";
 
 /** Waits until bytes may be copied or, if `isCompared`, compared. Returns how many: 1 to `wanted`. */

@@ -5,10 +5,10 @@ import { removeFolderLater } from "../deletion/files.js";
 import { announceDeletion } from "../deletion/records.js";
 import type { LogDirectory } from "../directories/log-directory.js";
 import { partitionDirectoryName, setAsideName } from "../files/file-names.js";
+import { onDisk } from "../files/on-disk.js";
 import type { Log } from "../log.js";
 import type { LogManager } from "../log-manager.js";
 import type { FutureLog, Pace } from "./future-log.js";
-import { onDisk } from "./on-disk.js";
 
 const POLL_MS = 2;
 /** Errors with which Windows refuses to rename a folder while one of its files is being read. */

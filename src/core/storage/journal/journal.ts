@@ -1,0 +1,271 @@
+import { assert } from "../../base/assert.js";
+import { type Task, TaskRunner, wait } from "../../base/tasks.js";
+import { type DiskCompletion, DiskError, type DiskFile, type Ports, type TurnTask } from "../../ports/index.js";
+import { removeJournal } from "../deletion/files.js";
+import { type DiskReserve, spaceOf } from "../directories/disk-reserve.js";
+import { identityOf } from "../files/identified-write.js";
+import { onDisk } from "../files/on-disk.js";
+import type { StorageConfig } from "../log-config.js";
+import { type BatchEnd, BLOCK_BYTES, FrameBuilder, JOURNAL_FILES, JOURNAL_FOLDER } from "./journal-format.js";
+
+/** The part of `LogContext` that a journal uses. */
+export interface JournalContext {
+  readonly ports: Ports;
+  readonly config: StorageConfig;
+  reserveOf(path: string): DiskReserve;
+}
+
+/** The part of `LogDirectory` that its journal uses. */
+export interface JournalDirectory {
+  readonly path: string;
+  /** Stamps the directory so that releases without a journal refuse it, or accept it again. */
+  stampJournal(hasJournal: boolean, done: () => void): void;
+}
+
+/** The part of `Log` that a journal uses. */
+export interface JournaledLog {
+  flush(completion: { onLogDone(): void }): void;
+}
+
+/** One write to a segment. */
+export interface JournalEntry {
+  readonly log: JournaledLog;
+  readonly previous: BatchEnd;
+  onCommitted(): void;
+}
+
+/** Larger writes are synced directly, because writing them twice would cost a typical cloud disk more than a sync. */
+const MAX_ENTRY_BYTES = 32768;
+/** While a commit hangs, further writes are synced directly rather than kept in memory. */
+const MAX_FRAME_BYTES = 8388608;
+/** A journal takes at most this part of its disk. */
+const DISK_SHARE = 1 / 16;
+/** Number of logs that are synced at once to retire a lap, so that commits get most of the disk. */
+const RETIREMENT_SYNCS = 4;
+
+/** One pass over a journal file. */
+interface Lap {
+  readonly file: DiskFile;
+  number: number;
+  startedMs: number;
+  /** Position of the next frame; 0 if the file is free. */
+  position: number;
+  /** The logs that must be synced before the file is free again. */
+  readonly logs: Set<JournaledLog>;
+}
+
+/**
+ * Makes small writes to many logs of a directory durable with one sync (decision 65). A commit starts
+ * when the previous one ends. The journal writes to one of two files until that is full or old. It
+ * then changes to the other one, and retires the lap by syncing its logs. Whenever the journal cannot
+ * take a write, the log syncs its segment instead.
+ */
+export class Journal implements TurnTask, DiskCompletion {
+  commits = 0;
+  private readonly context: JournalContext;
+  private readonly directory: JournalDirectory;
+  private readonly onFailed: (error: DiskError, duringSync: boolean) => void;
+  private readonly folder: string;
+  private readonly runner = new TaskRunner(DiskError);
+  /** `unread` until the logs are loaded. The folder may exist in every state but `absent`. */
+  private state: "unread" | "absent" | "creating" | "open" | "removing" = "unread";
+  private isClosing = false;
+  /** The current lap, and then the other one. Empty unless the journal is open. */
+  private laps: Lap[] = [];
+  private lapBytes = 0;
+  private frame = new FrameBuilder();
+  private spareFrame = new FrameBuilder();
+  private waiting: JournalEntry[] = [];
+  private committing: JournalEntry[] = [];
+  private isSyncing = false;
+  private taskCount = 0;
+
+  constructor(context: JournalContext, directory: JournalDirectory, onFailed: Journal["onFailed"]) {
+    this.context = context;
+    this.directory = directory;
+    this.onFailed = onFailed;
+    this.folder = `${directory.path}/${JOURNAL_FOLDER}`;
+  }
+
+  /** Whether the next start could find entries. */
+  get hasEntries(): boolean {
+    return this.state === "removing" || this.laps.some(({ position }) => position > 0);
+  }
+
+  get isIdle(): boolean {
+    return this.taskCount === 0 && this.waiting.length === 0 && this.committing.length === 0;
+  }
+
+  /** Removes the previous run's journal once `logs`, which have replayed it, are synced. */
+  start(logs: Iterable<JournaledLog>): void {
+    if (this.context.ports.disk.exists(this.folder)) this.run(this.remove([...logs]));
+    else this.state = "absent";
+  }
+
+  /** Queues a write of `length` bytes for the next commit. Returns false if the log must sync it itself. */
+  add(entry: JournalEntry, name: Uint8Array, chunks: readonly Uint8Array[], length: number): boolean {
+    if (length > MAX_ENTRY_BYTES || this.isClosing || this.context.config.journalBytes === 0) return false;
+    if (this.state === "absent" && !this.reserve.isLow) this.run(this.create());
+    if (this.state !== "open" || this.frame.length > MAX_FRAME_BYTES) return false;
+    if (this.laps[0].position >= this.lapBytes && this.laps[1].position > 0) return false;
+    if (this.waiting.length === 0 && this.reserve.isLow) return false;
+    this.frame.add(name, entry.previous, chunks, length);
+    this.waiting.push(entry);
+    if (this.waiting.length === 1 && this.committing.length === 0) this.context.ports.loop.atTurnEnd(this);
+    return true;
+  }
+
+  private get reserve(): DiskReserve {
+    return this.context.reserveOf(this.directory.path);
+  }
+
+  /** Starts the next commit. */
+  onTurnEnd(): void {
+    if (this.runner.isStopped || this.committing.length > 0 || this.waiting.length === 0) return;
+    this.endLapIfDue();
+    if (this.state !== "open") return;
+    const [lap] = this.laps;
+    const { ports } = this.context;
+    if (lap.position === 0) lap.startedMs = ports.clock.monotonicMs();
+    const bytes = this.frame.finish(ports.digest, lap.number);
+    [this.frame, this.spareFrame] = [this.spareFrame, this.frame];
+    this.committing = this.waiting;
+    this.waiting = [];
+    for (const { log } of this.committing) lap.logs.add(log);
+    this.reserve.onAdded(bytes.length);
+    lap.position += bytes.length;
+    lap.file.write(lap.position - bytes.length, [bytes], this);
+  }
+
+  /** Called when the commit is written, and again when it is synced. */
+  onDiskDone(error: DiskError | null): void {
+    if (this.runner.isStopped) return;
+    if (error !== null) {
+      this.onFailed(error, this.isSyncing);
+      return;
+    }
+    this.isSyncing = !this.isSyncing;
+    if (this.isSyncing) {
+      this.laps[0].file.sync(this);
+      return;
+    }
+    const entries = this.committing;
+    this.committing = [];
+    this.commits++;
+    if (this.waiting.length > 0) this.context.ports.loop.atTurnEnd(this);
+    for (const entry of entries) entry.onCommitted();
+  }
+
+  /** Changes to the other file if the current lap is full or old. Also called every few seconds. */
+  endLapIfDue(): void {
+    if (this.state !== "open" || this.committing.length > 0 || this.isClosing) return;
+    const [lap, next] = this.laps;
+    if (lap.position === 0 || next.position > 0) return;
+    const { ports, config } = this.context;
+    const isOld = ports.clock.monotonicMs() - lap.startedMs >= config.backgroundFlushMs;
+    if (lap.position < this.lapBytes && !isOld && !this.reserve.isLow) return;
+    this.run(this.endLap(lap, next));
+  }
+
+  /** Takes no more writes. Once all logs are synced and the journal is idle, call `removeIfOpen`. */
+  close(): void {
+    this.isClosing = true;
+  }
+
+  removeIfOpen(): void {
+    assert(this.isClosing && this.isIdle, "a journal must be at rest before it is removed");
+    if (this.state === "open") this.run(this.remove(this.unsyncedLogs()));
+  }
+
+  /** Stops at once, and leaves the files for the next start. */
+  abandon(): void {
+    this.isClosing = true;
+    this.runner.stop();
+    this.closeFiles();
+    this.state = "unread";
+  }
+
+  private run(task: Task): void {
+    this.taskCount++;
+    this.runner.run(task, (error) => {
+      this.taskCount--;
+      if (error instanceof DiskError) this.onFailed(error, false);
+    });
+  }
+
+  private *create(): Task {
+    const { ports, config } = this.context;
+    const { disk } = ports;
+    this.state = "creating";
+    const diskBytes = spaceOf(ports, this.directory.path)?.totalBytes || Number.POSITIVE_INFINITY;
+    this.lapBytes = Math.min(config.journalBytes, diskBytes * DISK_SHARE) / JOURNAL_FILES.length;
+    yield* wait((resume) => this.directory.stampJournal(true, resume));
+    disk.makeDirectory(this.folder);
+    for (const name of JOURNAL_FILES) {
+      const file = disk.open(`${this.folder}/${name}`, true);
+      this.laps.push({ file, number: 1, startedMs: 0, position: 0, logs: new Set() });
+    }
+    yield* onDisk(
+      (done) => disk.syncDirectory(this.folder, done),
+      (done) => disk.syncDirectory(this.directory.path, done),
+    );
+    this.state = "open";
+  }
+
+  /** The file keeps its size, because a sync is cheaper if the file does not grow. */
+  private *endLap(lap: Lap, next: Lap): Task {
+    if (!this.laps.every(({ file }) => this.isInPlace(file))) {
+      this.context.ports.logger.warn("The journal was removed or replaced, and will be created again.", {
+        path: this.folder,
+      });
+      return yield* this.remove(this.unsyncedLogs());
+    }
+    next.number = lap.number + 1;
+    this.laps.reverse();
+    yield* flushAll([...lap.logs]);
+    lap.logs.clear();
+    if (this.reserve.isLow) lap.file.truncate(0);
+    else yield* onDisk((done) => lap.file.write(0, [new Uint8Array(BLOCK_BYTES)], done));
+    yield* onDisk((done) => lap.file.sync(done));
+    lap.position = 0;
+  }
+
+  private *remove(logs: JournaledLog[]): Task {
+    const { disk } = this.context.ports;
+    this.state = "removing";
+    this.closeFiles();
+    yield* flushAll(logs);
+    yield* onDisk((done) => removeJournal(disk, this.folder, done));
+    yield* onDisk((done) => disk.syncDirectory(this.directory.path, done));
+    yield* wait((resume) => this.directory.stampJournal(false, resume));
+    this.state = "absent";
+  }
+
+  private isInPlace(file: DiskFile): boolean {
+    const { disk } = this.context.ports;
+    return disk.exists(file.path) && identityOf(disk, file.path) === (file.identity?.() ?? "");
+  }
+
+  /** Returns the logs that rely on the journal, and gives up the writes that wait for a commit. */
+  private unsyncedLogs(): JournaledLog[] {
+    this.frame = new FrameBuilder();
+    return [...this.laps.flatMap(({ logs }) => [...logs]), ...this.waiting.splice(0).map(({ log }) => log)];
+  }
+
+  private closeFiles(): void {
+    for (const { file } of this.laps.splice(0)) file.close();
+  }
+}
+
+/** Syncs the logs, a few at a time. A log can fail only with its directory, which stops the journal, or by its removal. */
+function flushAll(logs: JournaledLog[]): Task {
+  return wait((resume) => {
+    let running = RETIREMENT_SYNCS;
+    const onLogDone = (): void => {
+      const log = logs.pop();
+      if (log !== undefined) log.flush({ onLogDone });
+      else if (--running === 0) resume();
+    };
+    for (let i = 0; i < RETIREMENT_SYNCS; i++) onLogDone();
+  });
+}
