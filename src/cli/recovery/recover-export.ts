@@ -5,9 +5,11 @@ import { countOffsets, offsetsText } from "../../admin/records/offset-ranges.js"
 import type { OffsetRange } from "../../admin/reports.js";
 import type { TopicPartition } from "../../core/base/topic-partition.js";
 import type { Disk } from "../../core/ports/index.js";
+import { readJournal, tailFinder } from "../../core/server/recovery/journal-walk.js";
 import { segmentFiles } from "../../core/server/recovery/log-walk.js";
 import { storedRecords } from "../../core/server/recovery/stored-records.js";
-import { parsePartitionDirectoryName } from "../../core/storage/files/file-names.js";
+import { readPartitionMetadata } from "../../core/storage/directories/meta-properties.js";
+import { PARTITION_METADATA, parsePartitionDirectoryName } from "../../core/storage/files/file-names.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { printable } from "../output/damage-text.js";
 import { fileDamageText } from "../output/node-text.js";
@@ -24,12 +26,18 @@ export function exportRecords(given: string, options: ExportOptions): Promise<vo
   return withFileFailures(async () => {
     const ports = await readOnlyPorts();
     const { files, place } = findSegments(ports.disk, given);
+    const folder = corePath(given);
+    // Only a log's own folder can be continued by the journal next to it.
+    const isLog = parsePartitionDirectoryName(basename(folder)) !== null;
+    const journal = isLog ? readJournal(ports, dirname(folder)) : null;
+    const topicId = isLog ? readPartitionMetadata(ports.disk, `${folder}/${PARTITION_METADATA}`) : null;
+    const findTail = tailFinder(journal, topicId, place.partition);
     const format = recordFormatter(options);
     const output = new BufferedOutput();
     const gaps = { count: 0, offsets: 0, first: null as OffsetRange | null };
     let records = 0;
     let damaged = 0;
-    for (const part of storedRecords(ports, files, options.isolation === "read_committed")) {
+    for (const part of storedRecords(ports, files, options.isolation === "read_committed", findTail)) {
       if (part.kind === "record") {
         const { offset, timestamp, exactTimestamp, key, value, headers } = part.cursor;
         records++;
@@ -46,6 +54,7 @@ export function exportRecords(given: string, options: ExportOptions): Promise<vo
         else note(`Damaged: ${offsetsText([part])} cannot be decoded: ${printable(part.detail)}`);
       }
     }
+    journal?.close();
     await output.flush();
     if (gaps.first !== null) {
       const others = gaps.count === 1 ? "" : ` and ${gaps.offsets - countOffsets([gaps.first])} later ones`;

@@ -2,7 +2,7 @@ import type { SetAsideReport } from "../../admin/reports.js";
 import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
 import type { Ports } from "../../core/ports/index.js";
 import { type NodeFiles, readNode } from "../../core/server/recovery/node-contents.js";
-import { type CheckedLog, checkLog, listStoredLogs } from "../../core/server/recovery/stored-logs.js";
+import { type CheckedLog, checkLogs } from "../../core/server/recovery/stored-logs.js";
 import { listSetAside } from "../../core/storage/deletion/set-aside.js";
 import { ExitCode } from "../../runtime/failure.js";
 import { withCommandPrefix } from "../invocation.js";
@@ -48,12 +48,11 @@ function inspect(ports: Ports, files: NodeFiles): NodeReport {
   const { topics } = contents.metadata.image;
   const readable = contents.directories.filter(({ isReadable }) => isReadable).map(({ path }) => path);
   const logs = readable
-    .flatMap((path) => listStoredLogs(ports.disk, path))
+    .flatMap((path) => checkLogs(ports, path))
     .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
-    .map((log): LogReport => {
-      const { topic, partition, path, topicId } = log;
+    .map(({ topic, partition, path, topicId, listed: _, ...checked }): LogReport => {
       const isInMetadata = topicId === null ? topics.byName.has(topic) : topics.byId.has(topicId);
-      return { topic, partition, path, isInMetadata, ...checkLog(ports, log) };
+      return { topic, partition, path, isInMetadata, ...checked };
     });
   return {
     id: files.id,

@@ -5,6 +5,7 @@ import { readPartitionMetadata } from "../../storage/directories/meta-properties
 import { METADATA_TOPIC, PARTITION_METADATA, parsePartitionDirectoryName } from "../../storage/files/file-names.js";
 import type { ListedLog } from "../../storage/inventory/inventory.js";
 import { readInventory } from "../../storage/inventory/inventory-file.js";
+import { readJournal, type TailFinder, tailFinder, withJournal } from "./journal-walk.js";
 import { type FileDamage, offsetOfFile, segmentFiles, walkLog } from "./log-walk.js";
 
 /** A partition's log that a log directory contains or, according to its inventory, should contain. */
@@ -40,8 +41,20 @@ export function listStoredLogs(disk: Disk, directory: string): StoredLog[] {
   });
 }
 
-/** Reads every batch of a log, and compares the log with the inventory. Throws DiskError. */
-export function checkLog(ports: Ports, { path, listed }: StoredLog): CheckedLog {
+/** Reads every batch of a directory's logs, and compares them with the inventory. Throws DiskError. */
+export function checkLogs(ports: Ports, directory: string): (StoredLog & CheckedLog)[] {
+  const journal = readJournal(ports, directory);
+  try {
+    return listStoredLogs(ports.disk, directory).map((log) => ({
+      ...log,
+      ...checkLog(ports, log, tailFinder(journal, log.topicId, log.partition)),
+    }));
+  } finally {
+    journal?.close();
+  }
+}
+
+function checkLog(ports: Ports, { path, listed }: StoredLog, findTail: TailFinder): CheckedLog {
   const files = ports.disk.exists(path) ? segmentFiles(ports.disk, path) : [];
   // The first listed segment of a tiered log may be above its start.
   const firstListed = listed?.segments[0]?.baseOffset ?? 0;
@@ -55,7 +68,7 @@ export function checkLog(ports: Ports, { path, listed }: StoredLog): CheckedLog 
     if (listed !== null && to > Math.max(start, listed.gapsEnd))
       damage.push({ file, position: -1, from: Math.max(from, start), to, detail: "records are missing" });
   };
-  for (const part of walkLog(ports, files, false)) {
+  for (const part of withJournal(walkLog(ports, files, false), findTail)) {
     if (part.kind === "damage") damage.push(part.damage);
     else if (part.kind === "gap") addGap(part.file, part.from, part.to);
     else {
@@ -67,7 +80,8 @@ export function checkLog(ports: Ports, { path, listed }: StoredLog): CheckedLog 
   }
   if (listed !== null && files.length > 0)
     end = Math.max(end, Math.min(listed.gapsEnd, offsetOfFile(files[files.length - 1])));
-  return { start, end, lastEpoch, bytes, damage: withExpectedEnd(damage, path, end, listed?.recoveryPoint ?? null) };
+  const durableEnd = listed?.durablePoint ?? listed?.recoveryPoint ?? null;
+  return { start, end, lastEpoch, bytes, damage: withExpectedEnd(damage, path, end, durableEnd) };
 }
 
 /**

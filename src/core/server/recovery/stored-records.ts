@@ -9,6 +9,7 @@ import {
 } from "../../protocol/records/batch.js";
 import { ControlType, parseControlType } from "../../protocol/records/control.js";
 import { RecordCursor } from "../../protocol/records/cursor.js";
+import { type TailFinder, withJournal } from "./journal-walk.js";
 import { type LogPart, walkLog } from "./log-walk.js";
 
 export type StoredPart =
@@ -29,10 +30,12 @@ export function* storedRecords(
   ports: ReadPorts,
   files: readonly string[],
   onlyCommitted: boolean,
+  findTail: TailFinder = () => null,
 ): Generator<StoredPart> {
+  const walk = (): Iterable<LogPart> => withJournal(walkLog(ports, files, false), findTail);
   const cursor = new RecordCursor(ports.compression);
-  const uncommitted = onlyCommitted ? uncommittedBatches(ports, files) : new Set<number>();
-  for (const part of walkLog(ports, files, false)) {
+  const uncommitted = onlyCommitted ? uncommittedBatches(ports, walk()) : new Set<number>();
+  for (const part of walk()) {
     if (part.kind !== "batch") {
       yield part;
       continue;
@@ -51,11 +54,11 @@ export function* storedRecords(
 }
 
 /** Returns the base offsets of the batches in aborted and unfinished transactions. */
-function uncommittedBatches(ports: ReadPorts, files: readonly string[]): Set<number> {
+function uncommittedBatches(ports: ReadPorts, parts: Iterable<LogPart>): Set<number> {
   const cursor = new RecordCursor(ports.compression);
   const found = new Set<number>();
   const open = new Map<number, number[]>();
-  for (const part of walkLog(ports, files, false)) {
+  for (const part of parts) {
     // A damaged batch may have been an abort marker, so a later commit says nothing about the
     // batches before it.
     if (part.kind === "damage" && part.damage.from !== part.damage.to) open.clear();
