@@ -15,9 +15,11 @@ export class BatchSummary {
   readonly failures: SeedResult[] = [];
   readonly notDeterministic: number[] = [];
   readonly notCounted: number[] = [];
+  private allHaveJournalFaults = true;
 
   add(result: SeedResult & { deterministic: boolean }): void {
     this.seeds++;
+    this.allHaveJournalFaults &&= result.scenario.hasJournalFaults === true;
     this.simulatedMs += result.simulatedMs;
     this.acknowledged += result.acknowledged;
     this.faults += result.faults;
@@ -38,8 +40,11 @@ export class BatchSummary {
    */
   neverMet(): string[] {
     if (this.seeds < 200) return [];
-    // Scenarios with tiers or with moves between log directories have no restore.
-    const hasNoRestore = this.counters.has("segment uploaded") || this.counters.has("log directory requested");
+    // Scenarios with tiers, moves between log directories or journal faults have no restore.
+    const hasNoRestore =
+      this.counters.has("segment uploaded") ||
+      this.counters.has("log directory requested") ||
+      this.allHaveJournalFaults;
     const isExempt = (name: string): boolean => name === "cluster restored" && hasNoRestore;
     return REQUIRED_EVENTS.filter((name) => !this.counters.has(name) && !isExempt(name));
   }
@@ -110,6 +115,9 @@ export const REQUIRED_EVENTS: readonly string[] = [
   "cluster restored",
   "produce to several partitions",
   "fault: outage",
+  "fault: power-loss-in-replay",
+  "fault: damage-after-power-loss",
+  "records restored from the journal",
   "files damaged while running",
   "files damaged while stopped",
   "corruption found",
@@ -133,13 +141,14 @@ export function runBatch(
   onSeed: (result: SeedResult & { deterministic: boolean }) => boolean,
   isTiered = false,
   hasDirectoryMoves = false,
+  hasJournalFaults = false,
 ): BatchSummary {
   const summary = new BatchSummary();
   for (let seed = from; seed < from + count; seed++) {
     const result = runSeed(
       seed,
       parts,
-      { verbose: false, isTiered, hasDirectoryMoves },
+      { verbose: false, isTiered, hasDirectoryMoves, hasJournalFaults },
       ({ violation }) => violation !== null || seed % REPEAT_INTERVAL === 0,
     );
     summary.add(result);

@@ -7,6 +7,7 @@ import { DATA_DIRECTORIES } from "./data-directories.js";
 import { observerFor } from "./observer.js";
 import type { Recorder } from "./recorder.js";
 import type { Scenario } from "./scenario.js";
+import { journalBytesOf } from "./scenario-journal.js";
 import { TieredRun } from "./tiers/tiered-run.js";
 import { SHARE_PROPERTIES } from "./workload/share-group.js";
 import { STREAMS_PROPERTIES } from "./workload/streams-group.js";
@@ -93,6 +94,7 @@ function brokerProperties(scenario: Scenario): Record<string, string> {
   return {
     "log.dirs": DATA_DIRECTORIES.slice(0, scenario.logDirectories ?? 1).join(","),
     "holdfast.ack.after": scenario.ackAfter,
+    "holdfast.journal.bytes": String(journalBytesOf(scenario)),
     // Without a reserve, the fault `full-disk` makes writes fail halfway.
     "holdfast.disk.reserve.bytes": scenario.seed % 2 === 0 ? "-1" : "0",
     ...(skipsAtLeastOneDay(scenario) ? LONG_LIVED : {}),

@@ -17,6 +17,10 @@ const LATE_FAILURE_MS = 6000;
 /** Maximum time that one follower stays paused while the other is elected leader, in ms. */
 const SUCCESSION_MS = 6000;
 const POLL_INTERVAL_MS = 20;
+/** Minimum time that a machine stays without power, in ms. */
+const POWER_OFF_MS = 200;
+/** A start takes about this many syncs until its journal is replayed and removed. */
+const REPLAY_SYNCS = 20;
 /** Time limit for the work that becomes due when time is skipped, in ms. */
 const DUE_WORK_TIMEOUT_MS = 15_000;
 
@@ -118,6 +122,9 @@ export class FaultInjector {
         for (const each of world.nodes) this.losePower(each, random.below(fault.durationMs + 1));
         return true;
       }
+      case "power-loss-in-replay":
+      case "damage-after-power-loss":
+        return this.losePowerAroundReplay(fault, node, random);
       case "pause":
         return this.pause(node, fault.durationMs);
       case "pause-all":
@@ -268,8 +275,22 @@ export class FaultInjector {
       this.damage.mark(node);
     }
     this.world.stopNode(node, "lost power", true);
-    this.restartAfter(node, downMs + 200);
+    this.restartAfter(node, downMs + POWER_OFF_MS);
     return true;
+  }
+
+  /** One node or all lose power. Then the victim's journal is damaged, or power fails again during the start. */
+  private losePowerAroundReplay(fault: Fault, victim: SimNode, random: SeededRandom): boolean {
+    const { world } = this;
+    if (world.scenario.ackAfter !== "fsync") return false;
+    for (const node of fault.a % 3 === 0 ? [victim] : world.nodes) {
+      const downMs = random.below(fault.durationMs + 1);
+      if (!this.losePower(node, downMs) || fault.kind !== "power-loss-in-replay") continue;
+      world.later((downMs + POWER_OFF_MS) * 1000 + random.below(REPLAY_SYNCS * world.scenario.disk.syncUs), () => {
+        if (!this.isHealed) this.losePower(node, 0);
+      });
+    }
+    return fault.kind === "power-loss-in-replay" || (!victim.running && this.damage.damageFiles(fault, victim, random));
   }
 
   private restartAfter(node: SimNode, downMs: number): void {

@@ -1,4 +1,5 @@
 import type { SeededRandom } from "../core/base/random.js";
+import { JOURNAL_FOLDER } from "../core/storage/journal/journal-format.js";
 import { DATA_DIRECTORIES, METADATA_FOLDER } from "./data-directories.js";
 import { DiskDamage } from "./disk/damage.js";
 import type { Directory } from "./disk/directory.js";
@@ -92,5 +93,6 @@ function groupPaths(disk: SimDisk): string[][] {
     segments.filter(isMetadata),
     otherFiles,
     otherFiles.filter(isMetadata),
+    otherFiles.filter((path) => path.includes(JOURNAL_FOLDER)),
   ];
 }

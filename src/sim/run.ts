@@ -1,6 +1,7 @@
 import type { Violation } from "./checkers/violation.js";
 import { formatLine } from "./log-ring.js";
 import { type Scenario, scenarioFromSeed } from "./scenario.js";
+import { withJournalFaults } from "./scenario-journal.js";
 import { withTiers } from "./tiers/tier-plan.js";
 import { withDirectoryMoves } from "./workload/directory-moves.js";
 import { World, type WorldParts } from "./world.js";
@@ -26,6 +27,8 @@ export interface RunOptions {
   readonly isTiered?: boolean;
   /** Whether `runSeed` moves replicas between log directories. */
   readonly hasDirectoryMoves?: boolean;
+  /** Whether `runSeed` gives every run durable acknowledgement and the journal's faults. */
+  readonly hasJournalFaults?: boolean;
 }
 
 export function runScenario(scenario: Scenario, parts: WorldParts, options: RunOptions): SeedResult {
@@ -55,6 +58,7 @@ export function runSeed(
   repeats: (first: SeedResult) => boolean = () => true,
 ): SeedResult & { deterministic: boolean } {
   let scenario = scenarioFromSeed(seed);
+  if (options.hasJournalFaults && !scenario.hasJournalFaults) scenario = withJournalFaults(scenario);
   if (options.isTiered) scenario = withTiers(scenario);
   if (options.hasDirectoryMoves) scenario = withDirectoryMoves(scenario);
   const first = runScenario(scenario, parts, options);

@@ -3,6 +3,7 @@ import type { NetworkBehaviour } from "./network/sim-network.js";
 import type { ChosenDamage } from "./random-damage.js";
 import { drawDamage } from "./scenario-damage.js";
 import { withGrayDisks } from "./scenario-gray-disks.js";
+import { withJournalFaults } from "./scenario-journal.js";
 import { withRetention } from "./scenario-retention.js";
 import { PLAIN_WORKER, type WorkerPlan } from "./sim-worker.js";
 
@@ -66,6 +67,8 @@ export interface Scenario {
   readonly hasDirectoryMoves?: boolean;
   /** Whether records expire during the run. Only `withRetention` sets it. */
   readonly hasRetention?: boolean;
+  /** Whether power fails around the journal's replay. Only `withJournalFaults` sets it. */
+  readonly hasJournalFaults?: boolean;
   /** Times at which a snapshot is taken and restored; undefined if there is no restore. */
   readonly restore?: { readonly takenAtMs: number; readonly atMs: number };
   /** Behaviour of the brokers' worker threads. */
@@ -159,6 +162,8 @@ export type FaultKind =
   | "crash-all"
   | "power-loss"
   | "power-loss-all"
+  | "power-loss-in-replay"
+  | "damage-after-power-loss"
   | "pause"
   | "pause-all"
   | "isolate"
@@ -267,8 +272,9 @@ export function scenarioFromSeed(seed: number): Scenario {
   const hasOwnTimeline = scenario.restore !== undefined || scenario.faults.some(({ kind }) => kind === "skip-time");
   const draws = (salt: number, probability: number): boolean =>
     !hasOwnTimeline && new SeededRandom(seed + salt).fork().chance(probability);
-  const drawn = draws(25_000_009, 0.3) ? withGrayDisks(scenario) : scenario;
-  if (hasMoves) return withMoves(drawn);
+  const gray = draws(25_000_009, 0.3) ? withGrayDisks(scenario) : scenario;
+  if (hasMoves) return withMoves(gray);
+  const drawn = gray.ackAfter === "fsync" && draws(28_000_001, 0.5) ? withJournalFaults(gray) : gray;
   return draws(22_000_001, 0.6) ? withRetention(drawn) : drawn;
 }
 
@@ -534,6 +540,8 @@ const DAMAGING: ReadonlySet<FaultKind> = new Set([
   "disk-errors",
   "power-loss",
   "power-loss-all",
+  "power-loss-in-replay",
+  "damage-after-power-loss",
 ]);
 
 /**

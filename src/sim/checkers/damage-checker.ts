@@ -1,6 +1,7 @@
 import { isStrayDirectoryName } from "../../core/storage/files/file-names.js";
 import { INVENTORY_FILE } from "../../core/storage/inventory/inventory.js";
 import { WRITTEN_ENDS_FILE } from "../../core/storage/inventory/written-ends.js";
+import { JOURNAL_FOLDER } from "../../core/storage/journal/journal-format.js";
 import { DATA_DIRECTORIES } from "../data-directories.js";
 import type { SimNode } from "../sim-node.js";
 import { readIntactBatches } from "./disk-log.js";
@@ -39,7 +40,7 @@ export class DamageChecker {
     this.wasEverHit = true;
     for (const path of paths) {
       const [, directory, name] = path.split("/");
-      if (name === undefined) this.isEverythingHit = true;
+      if (name === undefined || name === JOURNAL_FOLDER) this.isEverythingHit = true;
       else if (name === WRITTEN_ENDS_FILE) this.areEndsHit = true;
       else if (name === INVENTORY_FILE) this.hitSwitchedLogs(`/${directory}`);
       else this.hitFolders.add(name.replace(FUTURE_SUFFIX, ""));

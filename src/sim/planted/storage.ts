@@ -1,6 +1,7 @@
 import type { DiskError, Ports } from "../../core/ports/index.js";
 import { LogDirectory } from "../../core/storage/directories/log-directory.js";
 import { readText } from "../../core/storage/directories/meta-properties.js";
+import { Journal } from "../../core/storage/journal/journal.js";
 import { LogLoader } from "../../core/storage/loading/log-loader.js";
 import { Log } from "../../core/storage/log.js";
 import type { LogDamage } from "../../core/storage/log-listener.js";
@@ -69,6 +70,22 @@ export const FSYNC_RETRIED: PlantedBug = {
     replaceMethod(LogSyncer, "onDiskDone", (original) => {
       return function onDiskDone(this: unknown, _error: DiskError | null): unknown {
         return original.call(this, null as never);
+      };
+    }),
+};
+
+/** With this bug, a lap is overwritten while its records are only in the page cache. */
+export const JOURNAL_FREED_EARLY: PlantedBug = {
+  name: "journal-freed-before-its-logs-are-synced",
+  what: "a file of the journal is freed although its logs have not been synced",
+  invariants: [14, 1, 2],
+  within: 5,
+  focus: again(4000, (atMs) => [fault(atMs, "power-loss-all")], { ackAfter: "fsync", hasJournalFaults: true }),
+  plant: () =>
+    replaceMethod(Journal, "endLap", (original) => {
+      return function endLap(this: unknown, ...args: never[]): unknown {
+        (args[0] as { logs: Set<unknown> }).logs.clear();
+        return original.apply(this, args);
       };
     }),
 };

@@ -66,7 +66,7 @@ class Story {
     this.random = random;
     this.stopKind = stop === "running" ? random.pick(["clean", "kill"] as const) : stop;
     const setup: Setup = {
-      syncs: (random.chance(0.25) && stop !== "reboot") || stop === "power-loss",
+      syncs: (random.chance(0.25) && stop !== "reboot") || stop === "power-loss" || needs === "syncs",
       hasSnapshots: random.chance(0.4) || needs === "snapshots",
       hasTwoDirectories:
         random.chance(0.3) || needs === "two-directories" || `${target}/${damage}` === "directory/swap",

@@ -14,7 +14,7 @@ export interface Target {
   /** Whether the target is newer than the backup. */
   readonly isRecent?: boolean;
   /** Feature that the cluster needs in order to have this target. */
-  readonly needs?: "snapshots" | "two-directories";
+  readonly needs?: "snapshots" | "two-directories" | "syncs";
   /** Returns the paths of this kind. */
   find(disk: SimDisk): string[];
 }
@@ -56,6 +56,12 @@ function topFiles(disk: SimDisk): string[] {
   return DATA_DIRECTORIES.flatMap((directory) => entries(disk, directory, false));
 }
 
+function journalsOf(disk: SimDisk): string[] {
+  return DATA_DIRECTORIES.map((directory) => `${directory}/holdfast.journal`).filter(
+    (path) => disk.find(path) !== null,
+  );
+}
+
 function topFile(name: string, isConstant = false): Target {
   return { shape: "file", isConstant, find: (disk) => topFiles(disk).filter((path) => path.endsWith(`/${name}`)) };
 }
@@ -92,6 +98,13 @@ const NAMED_TARGETS: Readonly<Record<string, Target>> = {
   bootstrap: topFile("bootstrap.checkpoint", true),
   inventory: topFile("holdfast.inventory"),
   ends: topFile("holdfast.ends"),
+  "journal-folder": { shape: "folder", isRecent: true, needs: "syncs", find: journalsOf },
+  journal: {
+    shape: "file",
+    isRecent: true,
+    needs: "syncs",
+    find: (disk) => journalsOf(disk).flatMap((folder) => entries(disk, folder, false)),
+  },
   voter: topFile("holdfast.voter"),
   "broker-epoch": topFile("holdfast.broker-epoch"),
   "recovery-points": topFile("recovery-point-offset-checkpoint"),
