@@ -43,7 +43,7 @@ function avroCodec(text: string, references: readonly Reference[]): Codec {
   return {
     decode: (bytes) => ({ name: typeName(root), value: decodeAvro(root, bytes) }),
     encode: (json) => encodeAvro(root, parseValue(json)),
-    validate: (bytes) => void decodeAvro(root, bytes),
+    validate: (bytes) => void decodeAvro(root, bytes, true),
   };
 }
 

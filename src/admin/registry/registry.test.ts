@@ -489,7 +489,7 @@ test("a schema validation error names the field, the invalid value and the allow
       { ...ORDER_VALUE, total: 1.234 },
       "total is 1.234; expected a number with at most 9 digits, 2 of them after the decimal point.",
     ],
-    [avro, { ...ORDER_VALUE, next: { id: 1 } }, "next.note is missing; expected null or a string."],
+    [avro, { ...ORDER_VALUE, next: { note: "" } }, "next.id is missing; expected a 64-bit integer."],
     [avro, { ...ORDER_VALUE, more: 1 }, "Unknown field: more; the fields are id, note, lines, total, next."],
     [
       proto,

@@ -1,6 +1,6 @@
 import { counted } from "../../core/base/text.js";
 import { ByteSource } from "../byte-source.js";
-import { type Json, JsonNumber } from "../json-tree.js";
+import { describeJson, type Json, JsonNumber, printJson } from "../json-tree.js";
 import {
   DecodingError,
   MAX_ELEMENTS,
@@ -15,13 +15,18 @@ import {
   toShownText,
 } from "../shown-value.js";
 import { isObject } from "../typed-value.js";
-import { type AvroType, type AvroUnion, typeName } from "./avro-types.js";
-import { decimalOf, readingsOf } from "./avro-values.js";
+import { logicalTypeOf } from "./avro-logical-types.js";
+import { type AvroField, type AvroType, type AvroUnion, typeName } from "./avro-types.js";
+import { decimalOf, describeAllowed, readingsOf, simpleValue } from "./avro-values.js";
 
-/** Decodes a value. Throws a `DecodingError` if the bytes do not match the type. */
-export function decodeAvro(root: AvroType, bytes: Uint8Array): ShownValue {
+/**
+ * Decodes a value. Throws a `DecodingError` if the bytes do not match the type or, if `isStrict`, its
+ * logical types.
+ */
+export function decodeAvro(root: AvroType, bytes: Uint8Array, isStrict = false): ShownValue {
   // If the whole schema is `bytes`, serializers write the value without its length.
-  if (root.kind === "bytes") return showBytes(root, bytes);
+  if (root.kind === "bytes")
+    return isStrict ? checked(root, showBytes(root, bytes), undefined) : showBytes(root, bytes);
   const source = new ByteSource(bytes);
   const maxElements = MAX_ELEMENTS + bytes.length;
   let elements = 0;
@@ -41,7 +46,13 @@ export function decodeAvro(root: AvroType, bytes: Uint8Array): ShownValue {
     }
   }
 
-  function read(type: AvroType, depth: number): ShownValue {
+  /** Reads a value that is, or is part of, the value of `field`. */
+  function read(type: AvroType, depth: number, field?: AvroField): ShownValue {
+    const value = readUnchecked(type, depth, field);
+    return isStrict ? checked(type, value, field) : value;
+  }
+
+  function readUnchecked(type: AvroType, depth: number, field: AvroField | undefined): ShownValue {
     switch (type.kind) {
       case "null":
         return null;
@@ -68,25 +79,25 @@ export function decodeAvro(root: AvroType, bytes: Uint8Array): ShownValue {
         return pick(type.symbols, source.zigzag(), "symbols");
       case "union": {
         const branch = pick(type.branches, source.zigzag(), "branches");
-        const value = read(branch, depth);
+        const value = read(branch, depth, field);
         return isUnambiguous(type, branch, value) ? value : { [typeName(branch)]: value };
       }
       case "array": {
         const items: ShownValue[] = [];
-        readBlocks(() => items.push(read(type.element, nextDepth(depth))));
+        readBlocks(() => items.push(read(type.element, nextDepth(depth), field)));
         return items;
       }
       case "map": {
         const entries = newObject();
         readBlocks(() => {
-          entries[toShownText(readBytes())] = read(type.element, nextDepth(depth));
+          entries[toShownText(readBytes())] = read(type.element, nextDepth(depth), field);
         });
         return entries;
       }
       case "record": {
         const fields = newObject();
         countElements(type.fields.size);
-        for (const field of type.fields.values()) fields[field.name] = read(field.type, nextDepth(depth));
+        for (const each of type.fields.values()) fields[each.name] = read(each.type, nextDepth(depth), each);
         return fields;
       }
     }
@@ -95,6 +106,15 @@ export function decodeAvro(root: AvroType, bytes: Uint8Array): ShownValue {
   const value = read(root, 0);
   if (source.left > 0) throw new DecodingError(`data remains after the value (${counted(source.left, "byte")})`);
   return value;
+}
+
+/** Returns the value. Throws a `DecodingError` if its logical type does not allow it, unless it is the default. */
+function checked(type: AvroType, value: ShownValue, field: AvroField | undefined): ShownValue {
+  if (logicalTypeOf(type)?.allows === undefined && decimalOf(type) === null) return value;
+  const json = outlineOf(value, 0);
+  const isDefault = field?.default !== undefined && printJson(field.default) === printJson(json);
+  if (isDefault || simpleValue(type, json, false) !== undefined) return value;
+  throw new DecodingError(`${field?.name ?? "the value"} is ${describeJson(json)}; expected ${describeAllowed(type)}`);
 }
 
 /** Returns whether the encoder would choose `branch` for the value without being given its name. */

@@ -4,7 +4,7 @@ import { Budget } from "../limits.js";
 import { EncodingError, fieldPath, notAllowed, unknownField } from "../typed-value.js";
 import { normalizedDefault } from "./avro-defaults.js";
 import type { AvroRecord, AvroType, AvroUnion } from "./avro-types.js";
-import { decimalOf, readingsOf, simpleValue } from "./avro-values.js";
+import { describeAllowed, isNullable, type Reading, readingsOf, simpleValue, underlyingValue } from "./avro-values.js";
 
 const STRING: AvroType = { kind: "string", properties: new Map() };
 /** Steps that a failed attempt at a branch costs. Nested unions could otherwise take exponential time. */
@@ -21,6 +21,8 @@ export function encodeAvro(root: AvroType, value: Json): Uint8Array {
 class AvroEncoder {
   readonly chunks: Uint8Array[] = [];
   private readonly budget = new Budget();
+  /** Whether a value may omit nullable fields, and give logical types in their written form. */
+  private isLenient = true;
 
   /** Writes a value. In a schema's default, bytes are written as Latin-1 text and unions have no names. */
   write(type: AvroType, value: Json | undefined, place: string, isDefault = false): void {
@@ -38,7 +40,9 @@ class AvroEncoder {
         isDefault &&
         typeof value === "string" &&
         (type.kind === "bytes" || (type.kind === "fixed" && type.size === value.length));
-      const simple = isLatin1 ? Buffer.from(value, "latin1") : simpleValue(type, value);
+      // Avro does not check defaults against logical types, and "" is a common default for a UUID.
+      const given = isDefault ? underlyingValue(type, value) : simpleValue(type, value, this.isLenient);
+      const simple = isLatin1 ? Buffer.from(value, "latin1") : given;
       if (simple === undefined) throw notAllowed(place, value, describeAllowed(type));
       if (simple !== null) this.writeSimple(type.kind, simple);
     }
@@ -58,7 +62,9 @@ class AvroEncoder {
 
   private writeRecord({ fields }: AvroRecord, value: JsonObject, place: string, isDefault: boolean): void {
     for (const { name, type, default: fallback } of fields.values()) {
-      if (value.has(name)) this.write(type, value.get(name), fieldPath(place, name), isDefault);
+      const repeatsDefault = type.kind === "string" && value.get(name) === fallback;
+      if (value.has(name)) this.write(type, value.get(name), fieldPath(place, name), isDefault || repeatsDefault);
+      else if (fallback === undefined && this.isLenient && isNullable(type)) this.write(type, null, place);
       else this.budget.descend(() => this.write(type, fallback, fieldPath(place, name), true));
     }
     const unknown = [...value.keys()].find((name) => !fields.has(name));
@@ -66,26 +72,43 @@ class AvroEncoder {
   }
 
   private writeUnion(union: AvroUnion, value: Json, place: string, isDefault: boolean): void {
-    const { chunks, budget } = this;
     const readings = isDefault
       ? union.branches
-          .filter((each) => normalizedDefault(each, value, budget) !== undefined)
+          .filter((each) => normalizedDefault(each, value, this.budget) !== undefined)
           .map((branch) => ({ branch, value }))
-      : readingsOf(union, value);
-    const start = chunks.length;
+      : readingsOf(union, value, this.isLenient);
+    if (this.isLenient && !isDefault && readings.length > 1) {
+      // A branch that takes the value as it is shown comes first, so that a shown value keeps its branch.
+      this.isLenient = false;
+      const outcome = this.writeFirst(union, readingsOf(union, value), place, false);
+      this.isLenient = true;
+      if (outcome === true) return;
+    }
+    const outcome = this.writeFirst(union, readings, place, isDefault);
+    if (outcome !== true) throw outcome ?? notAllowed(place, value, describeAllowed(union));
+  }
+
+  /** Writes the first valid reading and returns true. Otherwise returns the first error, if there are readings. */
+  private writeFirst(
+    { branches }: AvroUnion,
+    readings: readonly Omit<Reading, "fit">[],
+    place: string,
+    isDefault: boolean,
+  ): true | EncodingError | undefined {
+    const start = this.chunks.length;
     let firstError: EncodingError | undefined;
-    for (const reading of readings) {
+    for (const { branch, value } of readings) {
       try {
-        this.writeLong(union.branches.indexOf(reading.branch));
-        this.write(reading.branch, reading.value, place, isDefault);
-        return;
+        this.writeLong(branches.indexOf(branch));
+        this.write(branch, value, place, isDefault);
+        return true;
       } catch (error) {
         if (!(error instanceof EncodingError)) throw error;
-        budget.spend(FAILED_BRANCH_STEPS + chunks.splice(start).length);
+        this.budget.spend(FAILED_BRANCH_STEPS + this.chunks.splice(start).length);
         firstError ??= error;
       }
     }
-    throw firstError ?? notAllowed(place, value, describeAllowed(union));
+    return firstError;
   }
 
   private writeBlock<T>(items: readonly T[], writeItem: (item: T, at: number) => void): void {
@@ -100,28 +123,4 @@ class AvroEncoder {
     for (; rest > 0x7fn; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
     this.chunks.push(Uint8Array.of(...bytes, Number(rest)));
   }
-}
-
-const ALLOWED = {
-  null: "null",
-  boolean: "true or false",
-  int: "a 32-bit integer",
-  long: "a 64-bit integer",
-  float: "a number",
-  double: "a number",
-  string: "a string",
-  bytes: "bytes like 0x00ff",
-  array: "a list",
-  map: "an object",
-};
-
-function describeAllowed(type: AvroType): string {
-  const decimal = decimalOf(type);
-  if (decimal !== null)
-    return `a number with at most ${decimal.precision} digits, ${decimal.scale} of them after the decimal point`;
-  if (type.kind === "enum") return `one of ${type.symbols.join(", ")}`;
-  if (type.kind === "fixed") return `${type.size} ${ALLOWED.bytes}`;
-  if (type.kind === "union") return type.branches.map(describeAllowed).join(" or ");
-  if (type.kind === "record") return `an object with the fields ${[...type.fields.keys()].join(", ")}`;
-  return ALLOWED[type.kind];
 }

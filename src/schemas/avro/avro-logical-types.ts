@@ -1,0 +1,128 @@
+// The logical types of Avro 1.12 other than `decimal`. As the specification demands, a logical type
+// that is unknown or annotates the wrong type has no effect.
+import { BinaryWriter } from "@bufbuild/protobuf/wire";
+import { ByteSource } from "../byte-source.js";
+import { NANOS_PER_DAY, parseIsoDate, parseIsoInstant, parseIsoLocal, parseIsoTime } from "../iso-times.js";
+import { type Json, JsonNumber } from "../json-tree.js";
+import { DecodingError } from "../shown-value.js";
+import { parseDecimal, twosComplement } from "../typed-value.js";
+import type { AvroType } from "./avro-types.js";
+
+/** A value of the type that a logical type annotates. A string is given as its UTF-8. */
+export type Underlying = bigint | Uint8Array;
+
+export interface LogicalType {
+  readonly kind: "date" | "time" | "instant" | "local" | "number" | "other";
+  /** Description of the allowed values, for errors. */
+  readonly expected: string;
+  /** Converts the form in which people write a value, such as 2026-01-31. Returns undefined for any other. */
+  parse?(text: string): Underlying | undefined;
+  /** Returns whether a value of the underlying type is valid. Default: all are. */
+  allows?(value: Underlying): boolean;
+}
+
+const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
+const UUID_EXAMPLE = "a UUID like 123e4567-e89b-12d3-a456-426614174000";
+const DURATION =
+  /^P(?!$)(?:(\d+)Y)?(?:(\d+)M)?(?:(\d+)W)?(?:(\d+)D)?(?:T(?!$)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d{1,3})?)S)?)?$/;
+const UNITS = {
+  millis: { nanos: 1_000_000n, name: "milliseconds", fraction: ".250" },
+  micros: { nanos: 1000n, name: "microseconds", fraction: ".250000" },
+  nanos: { nanos: 1n, name: "nanoseconds", fraction: ".250000000" },
+};
+type Unit = (typeof UNITS)[keyof typeof UNITS];
+
+/** Logical types by their name and the type that they annotate. */
+const LOGICAL_TYPES = new Map<string, LogicalType>([
+  ["date int", { kind: "date", expected: "a date like 2026-01-31, or the days since 1970", parse: parseIsoDate }],
+  ["time-millis int", timeOfDay(UNITS.millis)],
+  ["time-micros long", timeOfDay(UNITS.micros)],
+  ...Object.entries(UNITS).flatMap(([suffix, unit]): [string, LogicalType][] => [
+    [`timestamp-${suffix} long`, timestamp("instant", unit)],
+    [`local-timestamp-${suffix} long`, timestamp("local", unit)],
+  ]),
+  ["uuid string", { kind: "other", expected: UUID_EXAMPLE, allows: (value) => UUID.test(textOf(value)) }],
+  ["uuid fixed 16", { kind: "other", expected: `${UUID_EXAMPLE}, or 16 bytes like 0x00ff`, parse: parseUuid }],
+  [
+    "duration fixed 12",
+    { kind: "other", expected: "a duration like P1M2DT3.5S, or 12 bytes like 0x00ff", parse: parseDuration },
+  ],
+  ["big-decimal bytes", { kind: "number", expected: "a number", parse: parseBigDecimal, allows: isBigDecimal }],
+]);
+
+export function logicalTypeOf(type: AvroType): LogicalType | undefined {
+  const name = type.kind === "union" ? undefined : type.properties.get("logicalType");
+  if (typeof name !== "string") return undefined;
+  return LOGICAL_TYPES.get(`${name} ${type.kind}${type.kind === "fixed" ? ` ${type.size}` : ""}`);
+}
+
+/** Converts a value in the written form of its logical type. Returns undefined if it has another form. */
+export function parseWritten(type: AvroType, value: Json | undefined): Underlying | undefined {
+  const text = value instanceof JsonNumber ? value.text : value;
+  return typeof text === "string" ? logicalTypeOf(type)?.parse?.(text) : undefined;
+}
+
+function timeOfDay(unit: Unit): LogicalType {
+  const end = NANOS_PER_DAY / unit.nanos;
+  return {
+    kind: "time",
+    expected: `a time like 09:30:00${unit.fraction}, or 0 to ${end - 1n} ${unit.name}`,
+    parse: (text) => inUnit(parseIsoTime(text), unit),
+    allows: (value) => (value as bigint) >= 0n && (value as bigint) < end,
+  };
+}
+
+function timestamp(kind: "instant" | "local", unit: Unit): LogicalType {
+  const [parse, zone, suffix] = kind === "instant" ? [parseIsoInstant, "with", "Z"] : [parseIsoLocal, "without", ""];
+  return {
+    kind,
+    expected: `a time ${zone} a time zone, like 2026-01-31T09:30:00${unit.fraction}${suffix}, or the ${unit.name} since 1970`,
+    parse: (text) => inUnit(parse(text), unit),
+  };
+}
+
+/** Returns undefined if digits would be lost, or if the result does not fit into a long. */
+function inUnit(nanos: bigint | undefined, unit: Unit): bigint | undefined {
+  if (nanos === undefined || nanos % unit.nanos !== 0n) return undefined;
+  const count = nanos / unit.nanos;
+  return BigInt.asIntN(64, count) === count ? count : undefined;
+}
+
+function textOf(value: Underlying): string {
+  return Buffer.from(value as Uint8Array).toString();
+}
+
+function parseUuid(text: string): Uint8Array | undefined {
+  return UUID.test(text) ? Buffer.from(text.replaceAll("-", ""), "hex") : undefined;
+}
+
+function parseDuration(text: string): Uint8Array | undefined {
+  const found = DURATION.exec(text);
+  if (found === null) return undefined;
+  const [years, months, weeks, days, hours, minutes, seconds] = found.slice(1).map((each) => Number(each ?? 0));
+  const counts = [years * 12 + months, weeks * 7 + days, (hours * 60 + minutes) * 60_000 + Math.round(seconds * 1000)];
+  if (counts.some((count) => count >= 2 ** 32)) return undefined;
+  const bytes = Buffer.alloc(12);
+  for (const [at, count] of counts.entries()) bytes.writeUInt32LE(count, 4 * at);
+  return bytes;
+}
+
+/** Returns the unscaled value as Avro's `bytes`, followed by the scale as an `int`. */
+function parseBigDecimal(text: string): Uint8Array | undefined {
+  const decimal = parseDecimal(text);
+  if (decimal === undefined) return undefined;
+  const unscaled = twosComplement(decimal.unscaled) as Buffer;
+  return new BinaryWriter().sint32(unscaled.length).raw(unscaled).sint32(decimal.scale).finish();
+}
+
+function isBigDecimal(value: Underlying): boolean {
+  const source = new ByteSource(value as Uint8Array);
+  try {
+    const unscaled = source.take(source.checkedLength(source.zigzag()));
+    const scale = source.zigzag();
+    return unscaled.length > 0 && BigInt.asIntN(32, scale) === scale && source.left === 0;
+  } catch (error) {
+    if (!(error instanceof DecodingError)) throw error;
+    return false;
+  }
+}
