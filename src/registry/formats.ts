@@ -48,7 +48,7 @@ const JSON_SCHEMA: Format<JsonSchemaFile> = {
   print: ({ json }, isNormalized) =>
     printJson(isNormalized ? withSortedKeys(json) : json, ({ text }) => javaDecimal(text)),
   conflicts: (reader, writer, patterns, isLenient) =>
-    new JsonComparison(patterns, isLenient).compare(reader.root, writer.root),
+    new JsonComparison(patterns, isLenient ? "lenient" : "confluent").compare(reader.root, writer.root),
   fieldNames: ({ root }) => (root.kind === "object" ? [...root.properties.keys()] : []),
 };
 

@@ -2,7 +2,8 @@ import { decodeAvro } from "./avro/avro-decoder.js";
 import { encodeAvro } from "./avro/avro-encoder.js";
 import { parseAvro } from "./avro/avro-parser.js";
 import { typeName } from "./avro/avro-types.js";
-import { jsonValidator } from "./json/json-validator.js";
+import { parseNodes, type Subschema } from "./json/json-nodes.js";
+import { JsonValidator } from "./json/json-validator.js";
 import { quoteLongNumbers } from "./json-text.js";
 import { type Json, parseJsonTree } from "./json-tree.js";
 import { SchemaError } from "./limits.js";
@@ -57,11 +58,16 @@ function protobufCodec(text: string, references: readonly Reference[]): Codec {
 }
 
 function jsonCodec(text: string, references: readonly Reference[]): Codec {
-  let validator: ((value: unknown) => void) | undefined;
+  const validator = new JsonValidator();
+  let root: Subschema | undefined;
+  // Decoding does not need the schema, so it is parsed on first use.
+  const schema = (): Subschema => {
+    root ??= parseNodes(text, references).root;
+    return root;
+  };
   const check = (json: string): void => {
     parseValue(json);
-    validator ??= jsonValidator(text, references);
-    validator(JSON.parse(json));
+    validator.check(schema(), JSON.parse(json));
   };
   return {
     decode(bytes) {

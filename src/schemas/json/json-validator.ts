@@ -1,91 +1,123 @@
-import { type OutputUnit, type Schema, type SchemaDraft, validate } from "@cfworker/json-schema";
-import { type Json, JsonNumber, type JsonObject } from "../json-tree.js";
-import { Budget } from "../limits.js";
-import { abbreviatedJson, EncodingError, isObject, type Reference } from "../typed-value.js";
-import { JsonDocuments } from "./json-documents.js";
+import { format, type OutputUnit, type Schema, validate } from "@cfworker/json-schema";
+import { type Json, JsonNumber } from "../json-tree.js";
+import { EncodingError } from "../typed-value.js";
+import { toEncodingError } from "./json-errors.js";
+import { REFERENCE_KEYWORDS, type SchemaNode, type Subschema, UnsupportedError } from "./json-nodes.js";
+import { BOUNDS, boundsOf } from "./json-shapes.js";
 import { unicodePattern } from "./unicode-pattern.js";
 
-/**
- * Drafts of JSON Schema, by the text that identifies them in `$schema`. Confluent's serializers use
- * draft 7 if `$schema` is missing.
- */
-const DRAFTS: readonly (readonly [named: string, draft: SchemaDraft])[] = [
-  ["2020-12", "2020-12"],
-  ["2019-09", "2019-09"],
-  ["draft-04", "4"],
+const DATA_KEYWORDS = ["type", "const", "enum", "required", "dependentRequired", "uniqueItems", "format"];
+const NUMBER_KEYWORDS = [...Object.values(BOUNDS).flat(), "minContains", "maxContains"];
+const SCHEMA_KEYWORDS = [
+  ...["not", "propertyNames", "additionalProperties", "unevaluatedProperties"],
+  ...["contains", "additionalItems", "unevaluatedItems"],
 ];
-/** The hidden properties in which the library expects the resolved address of a reference. */
-const ADDRESS_PROPERTIES = { $ref: "__absolute_ref__", $recursiveRef: "__absolute_recursive_ref__" };
 
-/** Returns a function that throws an `EncodingError` if a value does not match the JSON Schema in `text`. */
-export function jsonValidator(text: string, references: readonly Reference[]): (value: unknown) => void {
-  const documents = new JsonDocuments(text, references, new Budget());
-  const converted = new Map<JsonObject, object>();
-  const targets: Record<string, Schema> = {};
+// The library lacks the international formats, which also allow characters beyond ASCII.
+for (const [name, plain] of Object.entries({
+  iri: "uri",
+  "iri-reference": "uri-reference",
+  "idn-email": "email",
+  "idn-hostname": "hostname",
+}))
+  format[name] = (text) => format[plain](text.replace(/[\u{a0}-\u{10ffff}]/gu, "x"));
 
-  /** Converts a schema for the library. Its references resolve as they do in the registry. */
-  function convert(json: Json, isData = false): unknown {
-    if (json instanceof JsonNumber) return json.value;
-    if (Array.isArray(json)) return json.map((each) => convert(each, isData));
-    if (!(json instanceof Map)) return json;
-    if (converted.has(json)) return converted.get(json);
-    const object = Object.fromEntries(
-      Array.from(json, ([name, each]) => [name, convert(each, isData || name === "const" || name === "enum")]),
-    );
-    converted.set(json, object);
-    if (!isData) convertPatterns(object);
-    for (const [keyword, property] of Object.entries(ADDRESS_PROPERTIES)) {
-      const [ref, address] = [json.get(keyword), keyword + converted.size];
-      if (typeof ref !== "string") continue;
-      const get = (): string => {
-        targets[address] ??= convert(documents.resolve(json, ref)) as Schema;
-        return address;
-      };
-      Object.defineProperty(object, property, { get });
-    }
-    return object;
+/** Checks values against a JSON Schema and its parts. */
+export class JsonValidator {
+  private readonly converted = new Map<SchemaNode, Schema>();
+  private readonly targets: Record<string, Schema> = {};
+  private references = 0;
+
+  /** Throws an `EncodingError` if the value does not match, or if it reaches a part that cannot be checked. */
+  check(schema: Subschema, value: unknown): void {
+    const errors = this.errorsOf(schema, value);
+    if (errors.length > 0) throw toEncodingError(errors, value);
   }
 
-  const schema = convert(documents.root) as Schema;
-  const draft = DRAFTS.find(([each]) => String(schema?.$schema).includes(each))?.[1] ?? "7";
-  return (value) => {
-    let errors: readonly OutputUnit[];
+  /** Returns whether the value matches; false also if that cannot be checked, for which `check` gives the reason. */
+  accepts(schema: Subschema, value: unknown): boolean {
     try {
-      ({ errors } = validate(value, schema, draft, targets, false));
+      return this.errorsOf(schema, value).length === 0;
+    } catch (error) {
+      if (!(error instanceof EncodingError)) throw error;
+      return false;
+    }
+  }
+
+  private errorsOf(schema: Subschema, value: unknown): OutputUnit[] {
+    try {
+      return validate(value, this.convert(schema), "2020-12", this.targets, false).errors;
     } catch (error) {
       // For example, the schema contains a reference that cannot be resolved.
-      throw new EncodingError(`The schema cannot be used: ${(error as Error).message.split("\n", 1)[0]}`);
+      throw new EncodingError(`The schema cannot be used: ${(error as Error).message.split("\n", 1)[0]}.`);
     }
-    if (errors.length > 0) throw toEncodingError(errors, value);
-  };
-}
-
-function convertPatterns(schema: Record<string, unknown>): void {
-  const { pattern, patternProperties } = schema;
-  if (typeof pattern === "string") schema.pattern = unicodePattern(pattern);
-  if (!isObject(patternProperties)) return;
-  const members = Object.entries(patternProperties).map(([name, each]) => [unicodePattern(name), each]);
-  schema.patternProperties = Object.fromEntries(members);
-}
-
-/**
- * Returns the error for the innermost invalid value. The validator also reports all enclosing
- * values.
- */
-function toEncodingError(errors: readonly OutputUnit[], value: unknown): EncodingError {
-  const depth = ({ instanceLocation }: OutputUnit): number => instanceLocation.split("/").length;
-  const deepest = errors.reduce((max, each) => Math.max(max, depth(each)), 0);
-  const { error, instanceLocation } = errors.findLast((each) => depth(each) === deepest) as OutputUnit;
-  const names = instanceLocation
-    .split("/")
-    .slice(1)
-    .map((each) => decodeURIComponent(each).replaceAll("~1", "/").replaceAll("~0", "~"));
-  let found = value;
-  let place = "";
-  for (const name of names) {
-    place += Array.isArray(found) ? `[${name}]` : place === "" ? name : `.${name}`;
-    found = (found as Record<string, unknown>)?.[name];
   }
-  const shown = found === undefined ? "missing" : abbreviatedJson(found);
-  return new EncodingError(`${place === "" ? "The value" : place} is ${shown}. ${error}`);
+
+  /** Converts a schema of any draft to draft 2020-12 without dynamic references, which the library lacks. */
+  private convert(node: Subschema): Schema {
+    // The library reports no location for the schema `false`.
+    if (typeof node === "boolean") return node ? {} : { enum: [] };
+    let schema = this.converted.get(node);
+    if (schema !== undefined) return schema;
+    if (node.dialectProblem !== undefined) throw new UnsupportedError(node.dialectProblem);
+    schema = Object.fromEntries(boundsOf(node, NUMBER_KEYWORDS)) as Schema;
+    for (const key of DATA_KEYWORDS) if (node.has(key)) schema[key] = plainValue(node.keywords.get(key) as Json);
+    for (const key of SCHEMA_KEYWORDS) if (node.has(key)) schema[key] = this.convert(node.schema(key));
+    if (node.has("pattern")) schema.pattern = unicodePattern(node.text("pattern") as string);
+    if (node.has("prefixItems")) schema.prefixItems = this.convertList(node, "prefixItems");
+    if (Array.isArray(node.keywords.get("items"))) schema.items = this.convertList(node, "items");
+    else if (node.has("items")) schema.items = this.convert(node.schema("items"));
+    if (node.has("properties")) schema.properties = this.convertMembers(node, "properties");
+    if (node.has("patternProperties"))
+      schema.patternProperties = this.convertMembers(node, "patternProperties", unicodePattern);
+    if (node.has("dependencies")) {
+      const lists = node.members("dependencies").filter(([, value]) => Array.isArray(value));
+      schema.dependencies = { ...(plainValue(new Map(lists)) as object), ...this.convertMembers(node, "dependencies") };
+    }
+    // Only within `allOf` does the library hide from a schema's `unevaluated…` what its neighbours have evaluated.
+    const allOf = [...this.inPlaceSchemas(node)];
+    if (allOf.length > 0) schema.allOf = allOf;
+    this.converted.set(node, schema);
+    return schema;
+  }
+
+  /** Yields a schema for each keyword that applies other schemas to the same value. */
+  private *inPlaceSchemas(node: SchemaNode): Iterable<Schema> {
+    for (const keyword of REFERENCE_KEYWORDS) if (node.has(keyword)) yield this.reference(() => node.target(keyword));
+    yield* this.convertList(node, "allOf");
+    for (const key of ["anyOf", "oneOf"]) if (node.has(key)) yield { [key]: this.convertList(node, key) };
+    for (const [name, each] of node.namedSchemas("dependentSchemas"))
+      yield { dependentSchemas: { [name]: this.convert(each) } };
+    if (!node.has("if")) return;
+    const condition = this.convert(node.schema("if"));
+    const outcomes = Object.fromEntries(["then", "else"].map((key) => [key, this.convert(node.schema(key))]));
+    yield { if: condition };
+    // The double negation hides from `then` what the condition has evaluated.
+    yield { if: { not: { not: condition } }, ...outcomes };
+  }
+
+  /** Returns a reference whose target is converted on first use, because references may form cycles. */
+  private reference(target: () => Subschema): Schema {
+    const address = String(this.references++);
+    const get = (): string => {
+      this.targets[address] ??= this.convert(target());
+      return address;
+    };
+    // The library expects the resolved address in this hidden property.
+    return Object.defineProperty({ $ref: address }, "__absolute_ref__", { get });
+  }
+
+  private convertList(node: SchemaNode, keyword: string): Schema[] {
+    return node.schemas(keyword).map((each) => this.convert(each));
+  }
+
+  private convertMembers(node: SchemaNode, keyword: string, rename = (name: string) => name): Record<string, Schema> {
+    return Object.fromEntries(node.namedSchemas(keyword).map(([name, each]) => [rename(name), this.convert(each)]));
+  }
+}
+
+function plainValue(json: Json): unknown {
+  if (json instanceof JsonNumber) return json.value;
+  if (Array.isArray(json)) return json.map(plainValue);
+  return json instanceof Map ? Object.fromEntries(Array.from(json, ([name, each]) => [name, plainValue(each)])) : json;
 }

@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createCodec } from "../codec.js";
+
+const LATEST = "https://json-schema.org/draft/2020-12/schema";
+
+/** Returns the error for a value, or "" if it is valid. */
+function problem(schema: object, value: unknown, references: Record<string, object> = {}): string {
+  const texts = Object.entries(references).map(([name, each]) => ({ name, text: JSON.stringify(each) }));
+  try {
+    createCodec("JSON", JSON.stringify({ $schema: LATEST, ...schema }), texts).encode(JSON.stringify(value));
+    return "";
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+test("$dynamicRef points to the outermost anchor on the way to it", () => {
+  const list = { items: { $dynamicRef: "#item" }, $defs: { any: { $dynamicAnchor: "item" } } };
+  const listOf = (type: string) => ({
+    $id: `${type}s`,
+    $ref: "list",
+    $defs: { item: { $dynamicAnchor: "item", type } },
+  });
+  const schema = { properties: { tags: listOf("string"), sizes: listOf("number"), other: { $ref: "list" } } };
+  assert.equal(problem(schema, { tags: ["a"], sizes: [1], other: [null] }, { list }), "");
+  assert.match(problem(schema, { tags: ["a", 5] }, { list }), /^tags\[1\] is 5\. .*Expected "string"/);
+  assert.match(problem(schema, { sizes: ["a"] }, { list }), /^sizes\[0\] is "a"/);
+});
+
+test("unevaluatedProperties sees what its own schema evaluates, but not what a neighbour does", () => {
+  const [base, sealed] = [{ properties: { a: true } }, { unevaluatedProperties: false }];
+  assert.equal(problem({ $ref: "base", ...sealed }, { a: 1 }, { base }), "");
+  assert.equal(problem({ $ref: "base", ...sealed }, { a: 1, b: 2 }, { base }), "b is 2. The schema does not allow it.");
+  for (const schema of [
+    { $ref: "base", anyOf: [sealed] },
+    JSON.parse(`{"if":{"$ref":"base"},"then":${JSON.stringify(sealed)}}`),
+  ])
+    assert.match(problem(schema, { a: 1 }, { base }), /^a is 1/);
+});
+
+test("keywords count in the form of any draft", () => {
+  assert.match(problem({ $schema: undefined, minimum: 5, exclusiveMinimum: true }, 5), /^The value is 5/);
+  assert.match(problem({ $schema: "http://json-schema.org/draft-04/schema#", exclusiveMinimum: 5 }, 5), /equal to 5/);
+  assert.match(problem({ contains: { type: "number" }, minContains: 2 }, ["a", 1]), /^The value .* at least 2/);
+  assert.equal(problem({ format: "idn-email" }, "zoë@köln.example"), "");
+  assert.match(problem({ format: "iri" }, "no scheme"), /format "iri"/);
+});
+
+test("what cannot be checked is refused by name", () => {
+  const meta = { $vocabulary: { "https://example.com/units": true } };
+  assert.match(problem({ $ref: LATEST }, {}), /cannot be used: \$ref ".*2020-12\/schema" points to a meta-schema/);
+  assert.match(
+    problem({ $schema: "http://json-schema.org/draft-03/schema#" }, 1),
+    /\$schema ".*draft-03.*not supported/,
+  );
+  assert.match(
+    problem({ $schema: "meta" }, 1, { meta }),
+    /\$vocabulary "https:\/\/example.com\/units" is not supported/,
+  );
+  assert.match(problem({ contains: true, minContains: "2" }, [1]), /cannot be used: minContains is "2"/);
+});
+
+test("an error is about the alternative that the value resembles", () => {
+  const timed = { properties: { kind: { const: "timed" }, due: { format: "date-time" } } };
+  const open = { properties: { kind: { const: "open" } } };
+  for (const oneOf of [
+    [timed, open],
+    [{ type: "null" }, open, timed],
+  ]) {
+    const schema = { items: { oneOf } };
+    assert.match(problem(schema, [{ kind: "timed", due: "soon" }]), /^\[0\]\.due is "soon"\. .*"date-time"/);
+    assert.match(problem(schema, [{ kind: "late" }]), /^\[0\]\.kind is "late"\.(?=.*"timed")(?=.*"open")/);
+  }
+});
