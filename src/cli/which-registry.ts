@@ -1,4 +1,4 @@
-import { ownRegistry, registryUrlFromEnvironment } from "../admin/registry/own-registry.js";
+import { ownRegistry, READ_TIMEOUT_MS, registryUrlFromEnvironment } from "../admin/registry/own-registry.js";
 import type { RegistryAccess } from "../admin/registry/registry-access.js";
 import { ExitCode, Failure } from "../runtime/failure.js";
 import type { ClusterChoice } from "./options.js";
@@ -17,8 +17,14 @@ export async function chosenRegistry(choice: RegistryChoice, own = ownRegistry):
   return own(known?.registryUrls ?? registryUrlFromEnvironment(bootstrapServers).split(","), runtime);
 }
 
-export async function requireRegistry(choice: RegistryChoice): Promise<RegistryAccess> {
+/** Like `chosenRegistry`, for a command, which can wait longer for a response than a page of the console. */
+export async function patientRegistry(choice: RegistryChoice): Promise<RegistryAccess | undefined> {
   const access = await chosenRegistry(choice);
+  return access && { readTimeoutMs: READ_TIMEOUT_MS, ...access };
+}
+
+export async function requireRegistry(choice: RegistryChoice): Promise<RegistryAccess> {
+  const access = await patientRegistry(choice);
   if (access !== undefined) return access;
   throw new Failure(
     "No schema registry is known for this cluster.",

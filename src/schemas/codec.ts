@@ -1,15 +1,19 @@
 import { decodeAvro } from "./avro/avro-decoder.js";
 import { encodeAvro } from "./avro/avro-encoder.js";
+import { avroOutline } from "./avro/avro-outline.js";
 import { parseAvro } from "./avro/avro-parser.js";
 import { typeName } from "./avro/avro-types.js";
 import { parseNodes, type Subschema } from "./json/json-nodes.js";
+import { jsonOutline } from "./json/json-outline.js";
 import { JsonValidator } from "./json/json-validator.js";
 import { quoteLongNumbers } from "./json-text.js";
 import { type Json, parseJsonTree } from "./json-tree.js";
 import { SchemaError } from "./limits.js";
+import type { Outline } from "./outline.js";
 import { decodeProtobuf } from "./protobuf/proto-decoder.js";
 import { encodeProtobuf } from "./protobuf/proto-encoder.js";
 import { ProtoLayouts } from "./protobuf/proto-layouts.js";
+import { protoOutline } from "./protobuf/proto-outline.js";
 import { ProtoSchema } from "./protobuf/proto-schema.js";
 import { DecodingError, type ShownValue, toShownText } from "./shown-value.js";
 import { EncodingError, type Reference } from "./typed-value.js";
@@ -28,6 +32,8 @@ export interface Codec {
    * lenient, so that such a value can still be inspected.
    */
   validate(bytes: Uint8Array): void;
+  /** Describes the values that `encode` takes. */
+  outline(message?: string | null): Outline;
 }
 
 /** Returns the codec of a schema. Throws a `SchemaError` if the schema is invalid. */
@@ -45,6 +51,7 @@ function avroCodec(text: string, references: readonly Reference[]): Codec {
     decode: (bytes) => ({ name: typeName(root), value: decodeAvro(root, bytes) }),
     encode: (json) => encodeAvro(root, parseValue(json)),
     validate: (bytes) => void decodeAvro(root, bytes, true),
+    outline: () => avroOutline(root),
   };
 }
 
@@ -54,6 +61,7 @@ function protobufCodec(text: string, references: readonly Reference[]): Codec {
     decode: (bytes) => decodeProtobuf(layouts, bytes),
     encode: (json, message = null) => encodeProtobuf(layouts, message, parseValue(json)),
     validate: (bytes) => void decodeProtobuf(layouts, bytes, true),
+    outline: (message = null) => protoOutline(layouts, message),
   };
 }
 
@@ -85,6 +93,7 @@ function jsonCodec(text: string, references: readonly Reference[]): Codec {
       return new TextEncoder().encode(json);
     },
     validate: (bytes) => check(toShownText(bytes)),
+    outline: () => jsonOutline(schema(), validator),
   };
 }
 

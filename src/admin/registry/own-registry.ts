@@ -7,7 +7,7 @@ import type { RegistryAccess } from "./registry-access.js";
 export const REGISTRY_VARIABLE = "HOLDFAST_REGISTRY_URL";
 
 /** A broker retries for 15 s while the registry's topic changes its leader. */
-const READ_TIMEOUT_MS = 20_000;
+export const READ_TIMEOUT_MS = 20_000;
 const CONSOLE_CACHE_MS = 2000;
 
 /** Returns the access to a cluster's built-in registry, with the cluster's login; undefined without an address. */

@@ -1,3 +1,4 @@
+import { Failure } from "../../runtime/failure.js";
 import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "../../schemas/schema-id.js";
 import type { ReadRecord } from "../records/record-reader.js";
 import type { RegistryAccess } from "./registry-access.js";
@@ -12,24 +13,31 @@ const MAX_FRUITLESS_LOOKUPS = 100;
 /** The JSON of a record's key and value, as far as they have a schema, and why decoding failed. */
 export type DecodedRecord = { [part in SchemaPart | "problem"]?: string };
 
+export interface DecoderOptions {
+  /** Default: keys and values. */
+  readonly parts?: readonly SchemaPart[];
+  readonly onProblem?: (problem: string) => void;
+  /**
+   * Makes `prepare` retry for `patienceMs` while the registry is unavailable, and then fail with this
+   * advice. By default, `decode` reports a problem instead.
+   */
+  readonly whenUnavailable?: { readonly patienceMs: number; readonly advice: string };
+}
+
 /** Decodes the keys and values that a `RecordReader` reads. */
 export class RecordDecoder {
   private readonly access: RegistryAccess;
   private readonly parts: readonly SchemaPart[];
-  private readonly onProblem: ((problem: string) => void) | undefined;
+  private readonly options: DecoderOptions;
   private readonly fruitlessLookups = { key: 0, value: 0 };
   private registry: SchemaRegistry | null = null;
   /** The record for which schemas were loaded last. It is not delayed again, even if that failed. */
   private prepared = "";
 
-  constructor(
-    access: RegistryAccess,
-    parts: readonly SchemaPart[] = ["key", "value"],
-    onProblem?: (problem: string) => void,
-  ) {
+  constructor(access: RegistryAccess, options: DecoderOptions = {}) {
     this.access = access;
-    this.parts = parts;
-    this.onProblem = onProblem;
+    this.parts = options.parts ?? ["key", "value"];
+    this.options = options;
   }
 
   /** Loads the schemas that `decode` needs for a record. Returns null if there is nothing to wait for. */
@@ -42,10 +50,16 @@ export class RecordDecoder {
         : key;
     });
     if (keys.length === 0 || this.prepared === placeOf(record)) return null;
-    this.prepared = placeOf(record);
+    const place = placeOf(record);
+    this.prepared = place;
     return import("./schema-registry.js").then(({ SchemaRegistry }) => {
       this.registry ??= new SchemaRegistry(this.access);
-      return this.registry.load(keys);
+      const { whenUnavailable } = this.options;
+      if (whenUnavailable === undefined) return this.registry.load(keys);
+      return this.registry.loadOrFail(keys, whenUnavailable.patienceMs).catch((error: unknown) => {
+        if (!(error instanceof Failure)) throw error;
+        throw new Failure(`The record at ${place} cannot be decoded. ${error.message}`, whenUnavailable.advice);
+      });
     });
   };
 
@@ -60,7 +74,7 @@ export class RecordDecoder {
         this.fruitlessLookups[part] = 0;
       } else if (!isGuess(named) || type !== "") {
         decoded.problem = `The ${part} at ${placeOf(record)}: ${problem}`;
-        this.onProblem?.(decoded.problem);
+        this.options.onProblem?.(decoded.problem);
       }
     }
     return decoded;

@@ -1,49 +1,86 @@
 import { isUtf8 } from "node:buffer";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { SchemaPart } from "../../schemas/schema-id.js";
+import type { Outline } from "../../schemas/outline.js";
+import { DecodingError } from "../../schemas/shown-value.js";
 import { EncodingError } from "../../schemas/typed-value.js";
 import type { RegistryAccess } from "./registry-access.js";
 import { parseSchemaChoice } from "./schema-choice.js";
-import { SchemaRegistry } from "./schema-registry.js";
+import { type SchemaEncoder, SchemaRegistry } from "./schema-registry.js";
+
+const UTF8 = new TextDecoder();
 
 /** Encodes the JSON in a record's key and value. Throws a `Failure` that names the record as `place`. */
 export type RecordEncoder = <R extends RecordInput>(record: R, place: string) => R;
 
+interface SchemaChoices {
+  readonly schema?: string;
+  readonly keySchema?: string;
+}
+
+export interface RecordSchemas {
+  readonly encode: RecordEncoder;
+  /** Returns the outline of the values' schema; undefined if they have none. Throws a `Failure` if it is invalid. */
+  outline(): Outline | undefined;
+  /** Returns whether the keys have a schema, and the JSON matches it. */
+  takesKey(json: string): boolean;
+}
+
 /** Loads the chosen schemas. Throws a `Failure` if one cannot be used. */
-export async function recordEncoder(
+export async function recordSchemas(
   access: RegistryAccess,
-  { schema, keySchema }: { readonly schema?: string; readonly keySchema?: string },
-): Promise<RecordEncoder> {
+  { schema, keySchema }: SchemaChoices,
+): Promise<RecordSchemas> {
   const registry = new SchemaRegistry(access);
-  const [key, value] = await Promise.all([
-    partEncoder(registry, "key", keySchema),
-    partEncoder(registry, "value", schema),
-  ]);
-  return (record, place) => ({
-    ...record,
-    key: record.key && key(record.key, place),
-    value: record.value && value(record.value, place),
+  const [key, value] = await Promise.all([keySchema, schema].map((choice) => loadEncoder(registry, choice)));
+  return {
+    encode: (record, place) => ({
+      ...record,
+      key:
+        key && record.key
+          ? encodePart(key, record.key, `The key of ${place} does not match ${keySchema}.`)
+          : record.key,
+      value:
+        value && record.value
+          ? encodePart(value, record.value, `The value of ${place} does not match ${schema}.`)
+          : record.value,
+    }),
+    outline() {
+      try {
+        return value?.outline();
+      } catch (error) {
+        throw error instanceof DecodingError ? new Failure(`${schema} cannot be used: ${error.message}.`) : error;
+      }
+    },
+    takesKey(json) {
+      try {
+        return key?.encode(json) !== undefined;
+      } catch (error) {
+        if (!(error instanceof EncodingError)) throw error;
+        return false;
+      }
+    },
+  };
+}
+
+/** Like `recordSchemas`, for callers that have JSON already. */
+export async function recordEncoder(access: RegistryAccess, choices: SchemaChoices): Promise<RecordEncoder> {
+  return (await recordSchemas(access, choices)).encode;
+}
+
+async function loadEncoder(registry: SchemaRegistry, choice: string | undefined): Promise<SchemaEncoder | undefined> {
+  if (choice === undefined) return undefined;
+  return registry.encoder(parseSchemaChoice(choice)).catch((error: unknown) => {
+    throw error instanceof EncodingError ? new Failure(error.message) : error;
   });
 }
 
-async function partEncoder(
-  registry: SchemaRegistry,
-  part: SchemaPart,
-  choice: string | undefined,
-): Promise<(json: Uint8Array, place: string) => Uint8Array> {
-  if (choice === undefined) return (bytes) => bytes;
-  const encode = await registry.encoder(parseSchemaChoice(choice)).catch((error: unknown) => {
-    throw error instanceof EncodingError ? new Failure(error.message) : error;
-  });
-  const decoder = new TextDecoder();
-  return (json, place) => {
-    try {
-      if (!isUtf8(json)) throw new EncodingError("It is not UTF-8.");
-      return encode(decoder.decode(json));
-    } catch (error) {
-      if (!(error instanceof EncodingError)) throw error;
-      throw new Failure(`The ${part} of ${place} does not match ${choice}. ${error.message}`, "", ExitCode.usage);
-    }
-  };
+function encodePart({ encode }: SchemaEncoder, json: Uint8Array, mismatch: string): Uint8Array {
+  try {
+    if (!isUtf8(json)) throw new EncodingError("It is not UTF-8.");
+    return encode(UTF8.decode(json));
+  } catch (error) {
+    if (!(error instanceof EncodingError)) throw error;
+    throw new Failure(`${mismatch} ${error.message}`, "", ExitCode.usage);
+  }
 }

@@ -41,6 +41,14 @@ export class RegistryFailure extends Failure {
   }
 }
 
+/** Returns whether a request failed because the registry was slow, unreachable or overloaded. */
+export function isUnavailable(failure: Failure): boolean {
+  if (failure instanceof RegistryFailure)
+    return failure.status >= 500 || failure.status === 408 || failure.status === 429;
+  // Without a status, either the registry or the issuer of its tokens has not served the request.
+  return true;
+}
+
 /** Sends requests to a schema registry through Confluent's REST API. */
 export class RegistryHttp {
   private readonly access: RegistryAccess;

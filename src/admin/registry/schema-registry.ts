@@ -1,14 +1,15 @@
 import { contextOf } from "../../registry/subject-names.js";
 import { Failure } from "../../runtime/failure.js";
-import { wallMs } from "../../runtime/time/real-time.js";
+import { setTimeout, wallMs } from "../../runtime/time/real-time.js";
 import type { Codec } from "../../schemas/codec.js";
 import { compactJson } from "../../schemas/json-text.js";
 import { MAX_REFERENCES } from "../../schemas/limits.js";
+import type { Outline } from "../../schemas/outline.js";
 import { type DataWithSchemaId, prependSchemaId, protobufBody } from "../../schemas/schema-id.js";
 import { DecodingError, type ShownValue } from "../../schemas/shown-value.js";
 import { EncodingError, type Reference } from "../../schemas/typed-value.js";
 import type { RegistryAccess } from "./registry-access.js";
-import { RegistryFailure, RegistryHttp } from "./registry-http.js";
+import { isUnavailable, RegistryFailure, RegistryHttp } from "./registry-http.js";
 import type { SchemaChoice } from "./registry-reports.js";
 import { Subjects } from "./subjects.js";
 
@@ -17,6 +18,8 @@ import { Subjects } from "./subjects.js";
  * page would repeat the request.
  */
 const RETRY_MS = 5_000;
+/** Delay before the first retry of `loadOrFail`, in ms. It doubles with each retry. */
+const FIRST_PAUSE_MS = 200;
 /** Delay before an unknown schema is requested again, in ms. */
 const UNKNOWN_RETRY_MS = 300_000;
 /**
@@ -39,6 +42,13 @@ export interface Decoded {
   readonly value: ShownValue;
   /** Reason why decoding failed; null if it succeeded. */
   readonly problem: string | null;
+}
+
+export interface SchemaEncoder {
+  /** Throws an `EncodingError` if the JSON does not match the schema. */
+  encode(json: string): Uint8Array;
+  /** Throws a `DecodingError` if the schema is invalid. */
+  outline(): Outline;
 }
 
 interface Schema {
@@ -79,10 +89,14 @@ interface Rule {
   readonly disabled?: boolean;
 }
 
-type CacheEntry = ({ readonly schema: Schema } | { readonly problem: string }) & { readonly until: number };
+type CacheEntry = ({ readonly schema: Schema } | { readonly problem: string; readonly isTemporary: boolean }) & {
+  readonly until: number;
+};
 
 /** Thrown if the registry does not have the schema. */
 class UnknownSchemaError extends DecodingError {}
+/** Thrown if the registry cannot serve the schema now. */
+class UnavailableError extends DecodingError {}
 
 /**
  * Loads schemas from a registry through Confluent's REST API, which Karapace, Apicurio and Redpanda
@@ -131,13 +145,35 @@ export class SchemaRegistry {
     }
   }
 
+  /**
+   * Like `load`, but retries for `patienceMs` while the registry is unavailable, and then throws a
+   * `Failure`.
+   */
+  async loadOrFail(keys: readonly SchemaKey[], patienceMs: number): Promise<void> {
+    const deadlineMs = wallMs() + patienceMs;
+    for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs *= 2) {
+      await this.load(keys);
+      let problem: string | undefined;
+      for (const name of keys.map(cacheKey)) {
+        const entry = this.known.get(name);
+        if (entry === undefined || "schema" in entry || !entry.isTemporary) continue;
+        problem = entry.problem;
+        this.known.delete(name);
+      }
+      if (problem === undefined) return;
+      if (wallMs() + pauseMs > deadlineMs) throw new Failure(problem);
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    }
+  }
+
   private async loadEntry(key: SchemaKey): Promise<CacheEntry> {
     try {
       return { schema: await this.loadSchema(key), until: wallMs() + this.cacheMs };
     } catch (error) {
       if (!(error instanceof DecodingError)) throw error;
       const pause = error instanceof UnknownSchemaError ? UNKNOWN_RETRY_MS : RETRY_MS;
-      return { problem: error.message, until: wallMs() + Math.min(pause, this.cacheMs) };
+      const isTemporary = error instanceof UnavailableError;
+      return { problem: error.message, isTemporary, until: wallMs() + Math.min(pause, this.cacheMs) };
     }
   }
 
@@ -171,11 +207,11 @@ export class SchemaRegistry {
    * the JSON does not match the schema or the schema cannot be used.
    */
   async encode(choice: SchemaChoice, json: string): Promise<Uint8Array> {
-    return (await this.encoder(choice))(json);
+    return (await this.encoder(choice)).encode(json);
   }
 
   /** Like `encode`, but loads the schema once for many values. */
-  async encoder({ subject, version, message = null }: SchemaChoice): Promise<(json: string) => Uint8Array> {
+  async encoder({ subject, version, message = null }: SchemaChoice): Promise<SchemaEncoder> {
     try {
       const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}`;
       const stored = await this.request(
@@ -190,13 +226,14 @@ export class SchemaRegistry {
         stored.ruleSet?.domainRules?.find((each) => !each.disabled && each.type === "ENCRYPT");
       if (rule !== undefined) throw new EncodingError(`The schema cannot be used: ${unsupportedRule(rule)}.`);
       const codec = await loadCodec(schemaType, schema, await this.loadReferences(stored));
-      return (json) => {
+      const encode = (json: string): Uint8Array => {
         try {
           return prependSchemaId(id, codec.encode(json, message));
         } catch (error) {
           throw asEncodingError(error);
         }
       };
+      return { encode, outline: () => codec.outline(message) };
     } catch (error) {
       throw asEncodingError(error);
     }
@@ -214,7 +251,7 @@ export class SchemaRegistry {
       const { decode } = await loadCodec(type, text, type === "JSON" ? [] : await this.loadReferences(stored));
       return { type, decode: (named) => decode(type === "PROTOBUF" ? protobufBody(named) : named.body) };
     } catch (error) {
-      if (!(error instanceof DecodingError)) throw error;
+      if (!(error instanceof DecodingError) || error instanceof UnavailableError) throw error;
       throw new DecodingError(`Schema ${id} (${type}) cannot be used: ${error.message}.`);
     }
   }
@@ -272,6 +309,7 @@ export class SchemaRegistry {
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       const text = `${error.message} ${error.advice}`.trim();
+      if (isUnavailable(error)) throw new UnavailableError(text);
       throw error instanceof RegistryFailure && error.isUnknown
         ? new UnknownSchemaError(text)
         : new DecodingError(text);

@@ -15,6 +15,9 @@ import { keyFormatOption, keySeparatorOption, type RecordFormat, recordFormatter
 import type { RegistryChoice } from "../which-registry.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
 
+/** Time for which failed requests to the registry are retried, in ms. */
+const REGISTRY_PATIENCE_MS = 5_000;
+
 interface ConsumeOptions extends CommonOptions, RecordFormat, RegistryChoice {
   readonly raw?: boolean;
   readonly follow?: boolean;
@@ -135,13 +138,17 @@ async function run(topic: string, options: ConsumeOptions): Promise<void> {
 }
 
 async function decoderFor(options: ConsumeOptions): Promise<RecordDecoder | null> {
-  const access = await (await import("../which-registry.js")).chosenRegistry(options);
+  const access = await (await import("../which-registry.js")).patientRegistry(options);
   if (access === undefined) return null;
   const showsKeys = options.keyFormat === "text" && (options.json || options.keySeparator !== undefined);
   let isReported = false;
-  return new RecordDecoder(access, showsKeys ? ["key", "value"] : ["value"], (problem) => {
-    if (!isReported) note(`Data that cannot be decoded is printed as it is. ${problem}`);
-    isReported = true;
+  return new RecordDecoder(access, {
+    parts: showsKeys ? ["key", "value"] : ["value"],
+    whenUnavailable: { patienceMs: REGISTRY_PATIENCE_MS, advice: "Try again, or use --raw to print the bytes." },
+    onProblem(problem) {
+      if (!isReported) note(`Data that cannot be decoded is printed as it is. ${problem}`);
+      isReported = true;
+    },
   });
 }
 
@@ -228,14 +235,20 @@ async function readAsGroup(
   ]);
   // A member that may not read would take partitions from the others until its session timed out.
   await requireTopicRight(admin, "read", topic);
-  const reader = new GroupReader(admin, group, topic, await recordPorts(), {
+  let failure: unknown;
+  // A clean stop commits the offsets of the records that were printed before the registry failed.
+  const stopWith = (error: unknown): void => {
+    failure = error;
+    reader.stop();
+  };
+  const reader: InstanceType<typeof GroupReader> = new GroupReader(admin, group, topic, await recordPorts(), {
     fromBeginning: fromBeginning === true,
     follow: follow === true || fromBeginning !== true,
     assignors: assignor.length === 0 ? ASSIGNORS : assignor,
     isolation,
     onGap,
     onStorageError: note,
-    prepare,
+    prepare: (record) => prepare?.(record)?.catch(stopWith) ?? null,
   });
   // On Ctrl-C, the reader commits the offsets of printed records and leaves the group. Otherwise,
   // its partitions would not be reassigned until the session timed out.
@@ -244,6 +257,7 @@ async function readAsGroup(
     if (error instanceof Failure && !(error instanceof NoResponseFailure)) await rejectShareGroup(admin, group);
     throw error;
   });
+  if (failure !== undefined) throw failure;
 }
 
 /** A share group rejects other members as if their assignors did not fit. */
