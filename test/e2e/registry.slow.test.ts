@@ -1,19 +1,26 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { writeFile } from "node:fs/promises";
+import { open, writeFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { mockService, ok } from "../../src/console/server/mock-service.test.support.js";
 import { CommandLine } from "../support/command-line.js";
-import type { Running } from "../support/main-process.js";
+import { MAIN, type Running } from "../support/main-process.js";
 import { askRegistry, ORDER_SCHEMA } from "../support/registry-requests.js";
 import { unlessAllVariants } from "../support/variants.js";
 import { unlessOnWindows } from "../support/windows.js";
 
 let cli: CommandLine;
 let up: Running;
-let ready: { registryUrl: string; registryUrls: string[]; console: string; brokers: { httpPort: number }[] };
+let ready: {
+  bootstrapServers: string;
+  registryUrl: string;
+  registryUrls: string[];
+  console: string;
+  brokers: { httpPort: number }[];
+};
 
 before(async () => {
   cli = await CommandLine.open();
@@ -64,6 +71,55 @@ test("consume prints data with an unknown schema unchanged, and gives the reason
   const { stdout, stderr } = await cli.run(["consume", "unknown", "--from-beginning"]);
   assert.equal(stdout, input);
   assert.match(stderr, /^Data that cannot be decoded .* has no schema 120.\n$/);
+});
+
+test("produce checks a file before it sends the first record, from the position at which it gets the file", async () => {
+  await cli.out("schema", "register", "files-value", await file("file.avsc", ORDER_SCHEMA));
+  async function produce(rows: string) {
+    const handle = await open(await file("rows.csv", `junkID,remark\n${rows}`));
+    try {
+      await handle.read(Buffer.alloc(4), 0, 4, null);
+      const where = ["--bootstrap-server", ready.bootstrapServers, "--schema-registry", ready.registryUrl];
+      const args = [MAIN, "produce", "files", "--input", "csv", "--schema", "files-value", ...where];
+      return spawnSync(process.execPath, args, { stdio: [handle.fd, "pipe", "pipe"], encoding: "utf8" });
+    } finally {
+      await handle.close();
+    }
+  }
+  // A file of this size is read twice.
+  const large = `7,${"x".repeat(1000)}\n`.repeat(1100);
+  const invalid = await produce(`${large}eight,x\n`);
+  assert.equal(invalid.status, 2);
+  assert.match(invalid.stderr, /line 1102: .* id is "eight"; expected a 64-bit integer.\s+0 records/);
+  const { stderr } = await produce(large);
+  assert.equal(stderr.match(/Columns from line 1.*: ID, remark/g)?.length, 1, stderr);
+  assert.match((await produce("8,x\n")).stderr, /1 record acknowledged/);
+  assert.equal(await cli.out("consume", "files", "--from-beginning"), `${'{"id":7}\n'.repeat(1100)}{"id":8}\n`);
+});
+
+test("produce encodes the cell of a key with the key's schema", async () => {
+  await cli.out("schema", "register", "named-key", await file("key.avsc", '"string"'));
+  await cli.run(
+    ["produce", "named", "--input", "csv", "--key", "id", "--key-schema", "named-key"],
+    "id,n\nab,1\n7,2\n",
+  );
+  const printed = await cli.out("consume", "named", "--from-beginning", "--key-separator", " ");
+  assert.equal(printed, '"ab" {"id":"ab","n":"1"}\n"7" {"id":"7","n":"2"}\n');
+});
+
+test("consume retries while the registry is unavailable, and then fails, having committed only what it printed", async (t) => {
+  await cli.run(["produce", "delayed"], "plain\n\0\0\0\0x\x02\n");
+  let failures = Number.POSITIVE_INFINITY;
+  const registry = await mockService(() =>
+    failures-- > 0 ? { status: 504, answer: {} } : ok({ schema: ORDER_SCHEMA }),
+  );
+  t.after(() => registry.close());
+  const args = ["consume", "delayed", "--from-beginning", "--group", "patient", "--schema-registry", registry.url.href];
+  const failed = await cli.run(args);
+  assert.deepEqual([failed.code, failed.stdout], [1, "plain\n"]);
+  assert.match(failed.stderr, /record at delayed-0@1 cannot be decoded.*HTTP 504.*--raw/s);
+  failures = 1;
+  assert.equal(await cli.out(...args), '{"id":1}\n');
 });
 
 test("consume accepts a pipe as --command-config", {

@@ -31,7 +31,7 @@ export function parseJsonRecord(bytes: Uint8Array, ignored: IgnoredInput): Recor
   if (typeof found !== "object" || found === null || Array.isArray(found) || !("value" in found))
     throw new Failure(
       'invalid record, because "value" is missing. `consume --json` shows the format.',
-      "Without --input json, each line is sent unchanged.",
+      "To send each JSON value as a whole, use --input json-values.",
     );
   const { key = null, value, headers = null, timestamp } = found as Record<string, unknown>;
   if (timestamp !== undefined && !Number.isInteger(timestamp)) throw new Failure('"timestamp" must be a whole number.');
@@ -45,6 +45,12 @@ export function parseJsonRecord(bytes: Uint8Array, ignored: IgnoredInput): Recor
     headers: parseHeaders(headers, originalText("headers")),
     ...(hasTime ? { timestamp: timestamp as number } : {}),
   };
+}
+
+/** Returns whether JSON is meant as a record rather than as its value, even if it lacks "value". */
+export function resemblesJsonRecord(bytes: Uint8Array): boolean {
+  const found: object = Object(parseJson(decodeText(bytes)));
+  return ["key", "value", "headers", "payload"].some((name) => name in found);
 }
 
 /** Returns the partition that a JSON record names. Throws a `Failure` if it names none. */

@@ -1,5 +1,8 @@
 import { Command, Option } from "commander";
 import { ExitCode, Failure } from "../../runtime/failure.js";
+import type { CellOptions } from "../input/csv-fields.js";
+import { DECIMAL_MARKS } from "../input/csv-numbers.js";
+import { DATE_ORDERS } from "../input/csv-times.js";
 import type { InputFormat } from "../input/input-encoding.js";
 import { KEY_FORMATS, type KeyFormat } from "../input/number-keys.js";
 import {
@@ -15,12 +18,13 @@ import {
 import type { RegistryChoice } from "../which-registry.js";
 import { addCommonOptions, type CommonOptions } from "../with-admin.js";
 
-export interface ProduceOptions extends CommonOptions, RegistryChoice {
+export interface ProduceOptions extends CommonOptions, RegistryChoice, CellOptions {
   readonly schema?: string;
   readonly keySchema?: string;
   readonly key?: string;
   readonly keySeparator?: string;
   readonly separator?: string;
+  readonly skipColumn: string[];
   readonly encoding?: string;
   readonly header: string[];
   readonly partition?: number;
@@ -45,8 +49,11 @@ export function define(): Command {
       .argument("[value...]", "values to send instead of reading standard input"),
   )
     .addOption(
-      new Option("--input <format>", "format of standard input: lines of text, JSON records, or a CSV table")
-        .choices(["text", "json", "csv"])
+      new Option(
+        "--input <format>",
+        "format of standard input: lines of text, JSON records, plain JSON values, or a CSV table",
+      )
+        .choices(["text", "json", "json-values", "csv"])
         .default("text"),
     )
     .option("--key <key>", "key of every record; with --input csv, the name of the column with the keys")
@@ -59,6 +66,27 @@ export function define(): Command {
       "--separator <text>",
       "text between the columns of --input csv; \\t is a tab (default: detected)",
       separator("--separator"),
+    )
+    .option(
+      "--skip-column <name>",
+      "leave this column of --input csv out of the values; repeatable",
+      each(nonEmpty("--skip-column")),
+      [],
+    )
+    .addOption(
+      new Option("--decimal-mark <mark>", "decimal mark of a table with --schema (default: detected)").choices(
+        DECIMAL_MARKS,
+      ),
+    )
+    .addOption(
+      new Option("--date-order <order>", "order of day and month in a table with --schema (default: detected)").choices(
+        DATE_ORDERS,
+      ),
+    )
+    .option(
+      "--time-zone <name>",
+      "time zone of times without one in a table with --schema, such as UTC or Europe/Berlin",
+      timeZoneName,
     )
     .option(
       "--encoding <name>",
@@ -103,8 +131,10 @@ export function define(): Command {
 Text: each line is a value, and its bytes stay unchanged. Lines end with LF or CR LF, or all with CR. UTF-16 becomes UTF-8. Blank lines at the end are ignored.
 JSON: objects with "value" and optionally "key", "headers" and "timestamp", one after the other or in one array. \`consume --json\`, \`kcat -J\`
 and the console's export write them. Keys, values and headers that are not strings become JSON text.
-CSV: each row becomes a JSON object with the names from the header, and all its values are strings. Separator, encoding, and a title above the
-header are recognized.
+JSON values: each value, or each item of an array, is the value of a record. It may be indented. With --schema, text is read in this way too.
+CSV: each row becomes a JSON object with the names from the header. Its values are strings or, with --schema, have the types of the fields.
+Separator, encoding, and a title above the header are recognized.
+A file (< FILE) is checked before its first record is sent.
 --json prints {"topic","partition","offset","records"} for each batch. With --acks 0, offset is null.
 
 Examples:
@@ -121,6 +151,14 @@ Examples:
       const { produce } = await import("../input/produce-run.js");
       await produce(topic, values, options);
     });
+}
+
+function timeZoneName(timeZone: string): string {
+  try {
+    return new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone;
+  } catch {
+    throw new Failure(`Unknown --time-zone: ${timeZone}. Use a name such as UTC or Europe/Berlin.`, "", ExitCode.usage);
+  }
 }
 
 function checkCombinations(values: readonly string[], options: ProduceOptions): void {
@@ -140,6 +178,11 @@ function checkCombinations(values: readonly string[], options: ProduceOptions): 
     problem = "--encoding applies to standard input, so it cannot be combined with values or --tombstone.";
   else if (options.separator !== undefined && input !== "csv")
     problem = "--separator applies to the columns of --input csv. For key and value in a line, use --key-separator.";
+  else if (options.skipColumn.length > 0 && input !== "csv") problem = "--skip-column needs --input csv.";
+  else if ((options.decimalMark ?? options.dateOrder ?? options.timeZone) && (input !== "csv" || !options.schema))
+    problem = "--decimal-mark, --date-order and --time-zone need --input csv and --schema.";
+  else if (input === "json-values" && options.keySeparator !== undefined)
+    problem = "--input json-values and --key-separator cannot be combined.";
   else if (input === "csv" && options.keySeparator !== undefined)
     problem = "--input csv reads the keys from a column, so use --key COLUMN instead of --key-separator.";
   else if (input === "json") {

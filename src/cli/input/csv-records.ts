@@ -1,12 +1,27 @@
 import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { Failure } from "../../runtime/failure.js";
+import type { Outline } from "../../schemas/outline.js";
+import { type CellOptions, CsvFields } from "./csv-fields.js";
 import { type CsvLayout, detectLayout, separatorName } from "./csv-layout.js";
 import { type CsvRow, CsvTable } from "./csv-table.js";
 import { withEnd } from "./input-encoding.js";
 import { type KeyFormat, keyBytes } from "./number-keys.js";
 
-export interface CsvFormat {
+/** How cells become records. Other formats of input use only `outline`, `encode` and `onNote`. */
+export interface CsvOptions extends CellOptions {
+  /** Names of the columns to leave out of the values. */
+  readonly skippedColumns?: readonly string[];
+  /** Outline of the values' schema, if they have one. */
+  readonly outline?: Outline;
+  /** Returns whether the keys have a schema that takes this JSON. */
+  readonly takesKey?: (json: string) => boolean;
+  /** Applies the schemas to a record. Throws a `Failure` if it does not match. */
+  readonly encode?: (record: RecordInput) => RecordInput;
+  onNote(text: string): void;
+}
+
+export interface CsvFormat extends CsvOptions {
   /** Cell separator; null to detect it. */
   readonly separator: string | null;
   /** Name of the column that contains the keys; null for records without keys. */
@@ -15,12 +30,11 @@ export interface CsvFormat {
   readonly headers: NonNullable<RecordInput["headers"]>;
   /** Maximum length of a row, in bytes. */
   readonly maxBytes: number;
-  onNote(text: string): void;
 }
 
 /**
  * Yields a record for each row of a table. The record's value is a JSON object that maps column
- * names to the unchanged text of the cells. `input` must be UTF-8. If a row is invalid, yields the
+ * names to the unchanged text of the cells or, with a schema, fields to values of their types. `input` must be UTF-8. If a row is invalid, yields the
  * records before it and then throws a `Failure` that names the line.
  */
 export async function* recordsOfCsv(
@@ -62,8 +76,8 @@ class Columns {
   private readonly layout: CsvLayout;
   private readonly format: CsvFormat;
   private names: readonly string[] | null = null;
-  /** Text before each value in the JSON object, including the column's name. */
-  private fieldPrefixes: readonly string[] = [];
+  /** Converts the cells of a row to the record's value. */
+  private toJson: (cells: readonly string[]) => string = () => "";
   private keyIndex = -1;
 
   constructor(layout: CsvLayout, format: CsvFormat) {
@@ -82,7 +96,7 @@ class Columns {
         else if (cells.some((cell) => cell.trim() !== "")) records.push(this.toRecord(cells, this.names));
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
-        return new Failure(`line ${line}: ${error.message}`, error.advice);
+        return new Failure(`line ${line}: ${error.message}`, error.advice, error.exitCode);
       }
     }
     return null;
@@ -108,11 +122,21 @@ class Columns {
         "Add a line with the column names above the rows.",
       );
     const { keyColumn } = format;
-    this.keyIndex = keyColumn === null ? -1 : columnIndex(keyColumn, names);
+    this.keyIndex = keyColumn === null ? -1 : columnIndex("--key", keyColumn, names);
     this.names = names;
-    this.fieldPrefixes = names.map((name, at) => `${at === 0 ? "{" : ","}${JSON.stringify(name)}:`);
     const split = names.length === 1 ? "" : `, separated by ${separatorName(layout.separator)}`;
     format.onNote(`Columns from line ${layout.headerLine}${split}: ${names.join(", ")}.`);
+    const skipped = (format.skippedColumns ?? []).map((name) => columnIndex("--skip-column", name, names));
+    const kept = names.map((name, at) => (skipped.includes(at) ? null : name));
+    if (format.outline === undefined) this.toJson = textObjects(kept);
+    else {
+      const fields = new CsvFields(kept, format.outline, {
+        ...format,
+        separator: layout.separator,
+        keyIndex: this.keyIndex,
+      });
+      this.toJson = (row) => fields.toJson(row);
+    }
   }
 
   private toRecord(cells: readonly string[], names: readonly string[]): RecordInput {
@@ -124,27 +148,34 @@ class Columns {
         `Put values that contain ${separator} in quotation marks, or choose another --separator.`,
       );
     }
-    let json = "";
-    for (let at = 0; at < names.length; at++) json += this.fieldPrefixes[at] + JSON.stringify(cells[at]);
     let key: Uint8Array | null = null;
     if (keyIndex >= 0) {
       if (cells[keyIndex] === "") throw new Failure(`the key is missing, because column ${names[keyIndex]} is empty.`);
-      key = keyBytes(Buffer.from(cells[keyIndex]), format.keyFormat);
+      const [cell, quoted] = [cells[keyIndex], JSON.stringify(cells[keyIndex])];
+      const isString = format.takesKey?.(cell) === false && format.takesKey(quoted);
+      key = keyBytes(Buffer.from(isString ? quoted : cell), format.keyFormat);
     }
-    return { key, value: Buffer.from(`${json}}`), headers: format.headers };
+    const record = { key, value: Buffer.from(this.toJson(cells)), headers: format.headers };
+    return format.encode?.(record) ?? record;
   }
+}
+
+/** Returns a function that converts a row to an object of strings. It omits the columns whose name is null. */
+function textObjects(names: readonly (string | null)[]): (cells: readonly string[]) => string {
+  const members = names.flatMap((name, at) => (name === null ? [] : { prefix: `${JSON.stringify(name)}:`, at }));
+  return (cells) => `{${members.map(({ prefix, at }) => prefix + JSON.stringify(cells[at])).join(",")}}`;
 }
 
 /**
  * Returns the index of a column by its name. Falls back to a case-insensitive match if that match
  * is unique.
  */
-function columnIndex(column: string, names: readonly string[]): number {
+function columnIndex(option: string, column: string, names: readonly string[]): number {
   const exact = names.indexOf(column);
   if (exact >= 0) return exact;
   const matches = names.filter((name) => name.toLowerCase() === column.trim().toLowerCase());
   if (matches.length === 1) return names.indexOf(matches[0]);
-  throw new Failure(`--key ${column}: no such column.`, `The columns are ${names.join(", ")}.`);
+  throw new Failure(`${option} ${column}: no such column.`, `The columns are ${names.join(", ")}.`);
 }
 
 const SHOWN_CHARACTERS = 200;

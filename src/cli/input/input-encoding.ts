@@ -2,8 +2,8 @@ import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.js";
 import { Failure } from "../../runtime/failure.js";
 import { Utf8OrWindows1252, windows1252Text } from "./utf8-or-windows1252.js";
 
-/** Format of the input: lines of arbitrary bytes, JSON values, or a table. */
-export type InputFormat = "text" | "json" | "csv";
+/** Format of the input: lines of arbitrary bytes, JSON records, plain JSON values, or a table. */
+export type InputFormat = "text" | "json" | "json-values" | "csv";
 
 export interface EncodingOptions {
   readonly form: InputFormat;

@@ -27,10 +27,14 @@ const OBJECT_END = 125;
  * Yields the JSON values of an input. The input is either a sequence of values, each on one or more
  * lines, or a single array. This function only finds where each value ends, so it never buffers
  * more than one incomplete value. The caller parses the values with `JSON.parse`, which detects
- * errors.
+ * errors. Unless `splitsArrays`, an array is one value.
  */
-export async function* jsonValuesOf(input: AsyncIterable<Uint8Array>, maxBytes: number): AsyncGenerator<JsonValue[]> {
-  const splitter = new JsonSplitter(maxBytes);
+export async function* jsonValuesOf(
+  input: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  maxBytes: number,
+  splitsArrays = true,
+): AsyncGenerator<JsonValue[]> {
+  const splitter = new JsonSplitter(maxBytes, splitsArrays);
   for await (const chunk of input) {
     const values = splitter.split(chunk);
     if (values.length > 0) yield values;
@@ -43,6 +47,7 @@ export async function* jsonValuesOf(input: AsyncIterable<Uint8Array>, maxBytes: 
 
 class JsonSplitter {
   private readonly maxBytes: number;
+  private readonly splitsArrays: boolean;
   private line = 1;
   private isAfterCarriageReturn = false;
   /** Number of the line on which the array of values begins; 0 if there is none. */
@@ -58,7 +63,14 @@ class JsonSplitter {
   /** Last non-whitespace byte of the incomplete value. */
   private lastByte = 0;
 
-  constructor(maxBytes: number) {
+  /**
+   * Whether the current or last value extends to the end of its line. Outside an array, that applies
+   * to all but objects and arrays, so that 1,5 is not taken for two values.
+   */
+  private isWholeLine = true;
+
+  constructor(maxBytes: number, splitsArrays: boolean) {
+    this.splitsArrays = splitsArrays;
     this.maxBytes = maxBytes;
   }
 
@@ -75,6 +87,7 @@ class JsonSplitter {
       if (this.valueLine === 0) {
         if (this.isBetweenValues(byte)) continue;
         this.valueLine = this.line;
+        this.isWholeLine = this.arrayLine === 0 && byte !== OBJECT && byte !== ARRAY;
         from = at;
       }
       const end = this.endAfter(byte, at);
@@ -112,9 +125,9 @@ class JsonSplitter {
   }
 
   private isBetweenValues(byte: number): boolean {
-    if (byte === ARRAY && this.arrayLine === 0) this.arrayLine = this.line;
+    if (byte === ARRAY && this.arrayLine === 0 && this.splitsArrays) this.arrayLine = this.line;
     else if (byte === ARRAY_END && this.arrayLine !== 0) this.arrayLine = 0;
-    else return byte === COMMA || isWhitespace(byte);
+    else return (byte === COMMA && (this.arrayLine !== 0 || !this.isWholeLine)) || isWhitespace(byte);
     return true;
   }
 
@@ -122,6 +135,7 @@ class JsonSplitter {
    * Returns the position after the value's last byte, or −1 if the value continues after `byte`.
    */
   private endAfter(byte: number, at: number): number {
+    if (this.isWholeLine) return byte === LINE_FEED || byte === CARRIAGE_RETURN ? at : -1;
     if (this.isInString) {
       if (this.isEscaped) this.isEscaped = false;
       else if (byte === BACKSLASH) this.isEscaped = true;

@@ -4,6 +4,7 @@ import { recordPorts } from "../../admin/client/record-ports.js";
 import { describeConfigs, type Resource } from "../../admin/configs.js";
 import type { ProducerTransaction } from "../../admin/records/producer-transaction.js";
 import { RecordSender, type SentBatch } from "../../admin/records/record-sender.js";
+import type { RecordSchemas } from "../../admin/registry/record-encoder.js";
 import { parseAssignment } from "../../admin/topics/assignments.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
@@ -12,6 +13,7 @@ import { ACKS, CODECS, type ProduceOptions } from "../commands/produce.js";
 import { counted, note, printJson } from "../output/output.js";
 import { textOrBase64 } from "../output/record-text.js";
 import { withAdmin } from "../with-admin.js";
+import { readChecked } from "./checked-input.js";
 import type { LineLimits } from "./input-lines.js";
 import { keyBytes } from "./number-keys.js";
 import { recordsOf } from "./record-input.js";
@@ -31,13 +33,12 @@ const OUTCOME_BY_ACKS = {
 
 /** Sends the values on the command line or, if there are none, the records from standard input. */
 export async function produce(topic: string, values: readonly string[], options: ProduceOptions): Promise<void> {
-  const encode = await batchEncoder(options);
-  if (options.dryRun) return printRecords(encode(readBatches(values, options, REQUEST_LIMIT)));
+  const schemas = await loadSchemas(options);
+  if (options.dryRun) return printRecords(readBatches(values, options, schemas, REQUEST_LIMIT));
   await withAdmin(options, async (admin) => {
     const isInput = values.length === 0 && options.tombstone !== true;
-    const batches = encode(
-      readBatches(values, options, isInput ? await lineLimit(admin, topic, options) : REQUEST_LIMIT),
-    );
+    const limits = isInput ? await lineLimit(admin, topic, options) : REQUEST_LIMIT;
+    const batches = readBatches(values, options, schemas, limits);
     const { transactionalId } = options;
     if (transactionalId !== undefined) return sendInTransaction(admin, topic, options, transactionalId, batches);
     const run = new ProduceRun(admin, topic, options, undefined);
@@ -54,25 +55,14 @@ export async function produce(topic: string, values: readonly string[], options:
   });
 }
 
-/** Returns a function that applies --schema and --key-schema. It passes on the records before an invalid one. */
-async function batchEncoder(options: ProduceOptions): Promise<(batches: Batches) => Batches> {
-  if (options.schema === undefined && options.keySchema === undefined) return (batches) => batches;
-  const [{ requireRegistry }, { recordEncoder }] = await Promise.all([
+/** Returns the schemas in --schema and --key-schema; undefined if there are none. */
+async function loadSchemas(options: ProduceOptions): Promise<RecordSchemas | undefined> {
+  if (options.schema === undefined && options.keySchema === undefined) return undefined;
+  const [{ requireRegistry }, { recordSchemas }] = await Promise.all([
     import("../which-registry.js"),
     import("../../admin/registry/record-encoder.js"),
   ]);
-  const encode = await recordEncoder(await requireRegistry(options), options);
-  return async function* (batches) {
-    let count = 0;
-    for await (const records of batches) {
-      const encoded: RecordInput[] = [];
-      try {
-        for (const record of records) encoded.push({ ...record, ...encode(record, `record ${++count}`) });
-      } finally {
-        if (encoded.length > 0) yield encoded;
-      }
-    }
-  };
+  return recordSchemas(await requireRegistry(options), options);
 }
 
 async function sendInTransaction(
@@ -217,21 +207,40 @@ class ProduceRun {
   }
 }
 
-function readBatches(values: readonly string[], options: ProduceOptions, limits: LineLimits): Batches {
+function readBatches(
+  values: readonly string[],
+  options: ProduceOptions,
+  schemas: RecordSchemas | undefined,
+  limits: LineLimits,
+): Batches {
   const format = toLineFormat(options);
-  if (options.tombstone) return [[{ key: format.key, value: null, headers: format.headers }]];
+  const newEncoder = (): ((record: RecordInput) => RecordInput) => {
+    let count = 0;
+    return (record) => schemas?.encode(record, `record ${++count}`) ?? record;
+  };
+  if (options.tombstone) return [[newEncoder()({ key: format.key, value: null, headers: format.headers })]];
   const encoder = new TextEncoder();
-  if (values.length > 0) return [values.map((value) => parseLineRecord(encoder.encode(value), format))];
-  return recordsOf(process.stdin, {
-    form: options.input,
-    encoding: options.encoding ?? null,
-    format,
-    limits,
-    separator: options.separator ?? null,
-    keyColumn: options.key ?? null,
-    keepsPartitions: options.keepPartitions === true,
-    onNote: note,
-  });
+  if (values.length > 0)
+    return [values.map((value) => parseLineRecord(encoder.encode(value), format)).map(newEncoder())];
+  const read = (input: AsyncIterable<Uint8Array>, isRepeat: boolean): AsyncIterable<RecordInput[]> =>
+    recordsOf(input, {
+      form: options.input,
+      encoding: options.encoding ?? null,
+      format,
+      limits,
+      separator: options.separator ?? null,
+      keyColumn: options.key ?? null,
+      skippedColumns: options.skipColumn,
+      decimalMark: options.decimalMark,
+      dateOrder: options.dateOrder,
+      timeZone: options.timeZone,
+      keepsPartitions: options.keepPartitions === true,
+      outline: schemas?.outline(),
+      takesKey: schemas?.takesKey,
+      encode: newEncoder(),
+      onNote: isRepeat ? () => undefined : note,
+    });
+  return options.dryRun ? read(process.stdin, false) : readChecked(read);
 }
 
 function toLineFormat({ input, key, keySeparator, keyFormat, header }: ProduceOptions): LineFormat {

@@ -1,14 +1,21 @@
-import { type IgnoredInput, parseJsonPartition, parseJsonRecord } from "../../admin/records/json-record.js";
+import {
+  type IgnoredInput,
+  parseJsonPartition,
+  parseJsonRecord,
+  resemblesJsonRecord,
+} from "../../admin/records/json-record.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { Failure } from "../../runtime/failure.js";
 import { counted } from "../output/output.js";
 import { withLineFeeds } from "./carriage-returns.js";
+import type { CsvOptions } from "./csv-records.js";
 import { type InputFormat, toUtf8 } from "./input-encoding.js";
 import { type LineLimits, linesOf } from "./input-lines.js";
 import { jsonValuesOf } from "./json-values.js";
+import { onOneLine, plainValuesOf } from "./plain-json.js";
 import { type LineFormat, parseLineRecord } from "./record-lines.js";
 
-export interface RecordInputOptions {
+export interface RecordInputOptions extends CsvOptions {
   readonly form: InputFormat;
   /** Encoding of the input; null to detect it. */
   readonly encoding: string | null;
@@ -19,7 +26,6 @@ export interface RecordInputOptions {
   readonly keyColumn: string | null;
   /** Whether JSON records keep their `partition`. */
   readonly keepsPartitions?: boolean;
-  onNote(text: string): void;
 }
 
 /**
@@ -30,15 +36,18 @@ export async function* recordsOf(
   input: AsyncIterable<Uint8Array>,
   options: RecordInputOptions,
 ): AsyncGenerator<RecordInput[]> {
-  const { form, format, limits } = options;
-  const text = toUtf8(input, options);
-  if (form === "text")
-    yield* recordsOfParts(
-      withoutLastBlanks(linesOf(withLineFeeds(text, limits.maxBytes, options.onNote), limits), format),
-      (line) => parseLineRecord(line, format),
-    );
+  const { format, limits, outline, onNote } = options;
+  // With a schema, values are JSON, which need not be on one line.
+  const isJsonText = options.form === "text" && outline !== undefined && format.keySeparator === null;
+  const form = isJsonText ? "json-values" : options.form;
+  const text = toUtf8(input, { ...options, form });
+  if (form === "text") yield* recordsOfLines(text, options);
   else if (form === "json") yield* recordsOfJson(text, options);
-  else {
+  else if (form === "json-values") {
+    const takesLists = outline?.takesLists === "yes" || isJsonText ? outline?.takesLists : undefined;
+    const values = plainValuesOf(text, limits.maxBytes, takesLists ?? "no", onNote);
+    yield* recordsOfParts(values, options, (value) => parseLineRecord(onOneLine(value), format));
+  } else {
     const { recordsOfCsv } = await import("./csv-records.js");
     yield* recordsOfCsv(text, { ...options, ...format, maxBytes: limits.maxBytes });
   }
@@ -53,23 +62,36 @@ interface Part {
 
 async function* recordsOfParts(
   parts: AsyncIterable<readonly Part[]>,
-  recordOf: (bytes: Uint8Array) => RecordInput,
+  { encode = (record) => record }: RecordInputOptions,
+  recordOf: (part: Part) => RecordInput | null,
 ): AsyncGenerator<RecordInput[]> {
   for await (const batch of parts) {
     const records: RecordInput[] = [];
     let problem: Failure | null = null;
-    for (const { bytes, line } of batch) {
+    for (const part of batch) {
       try {
-        records.push(recordOf(bytes));
+        const record = recordOf(part);
+        if (record !== null) records.push(encode(record));
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
-        problem = new Failure(`line ${line}: ${error.message}`, error.advice);
+        problem = new Failure(`line ${part.line}: ${error.message}`, error.advice, error.exitCode);
         break;
       }
     }
     if (records.length > 0) yield records;
     if (problem !== null) throw problem;
   }
+}
+
+function recordsOfLines(text: AsyncIterable<Uint8Array>, options: RecordInputOptions): AsyncGenerator<RecordInput[]> {
+  const { format, limits, outline, onNote } = options;
+  const lines = withoutLastBlanks(linesOf(withLineFeeds(text, limits.maxBytes, onNote), limits), format);
+  return recordsOfParts(lines, options, ({ bytes, line }) => {
+    if (outline !== undefined && format.keySeparator !== null && isBlank(bytes, format.keySeparator)) return null;
+    if (line === 1 && /^(\[|\[? ?\{) *$/.test(String.fromCharCode(...bytes.subarray(0, 8))))
+      onNote("Each line is a record. For indented JSON or the items of an array, use --input json-values.");
+    return parseLineRecord(bytes, format);
+  });
 }
 
 /** Yields the lines with their line numbers, omitting blank lines at the end of the input. */
@@ -104,10 +126,18 @@ const SPACE = 32;
 
 async function* recordsOfJson(
   text: AsyncIterable<Uint8Array>,
-  { limits, keepsPartitions, onNote }: RecordInputOptions,
+  options: RecordInputOptions,
 ): AsyncGenerator<RecordInput[]> {
+  const { limits, keepsPartitions, format, onNote } = options;
+  let hasRecords: boolean | undefined;
   const ignored: IgnoredInput = { timestamps: 0, fields: new Set() };
-  yield* recordsOfParts(jsonValuesOf(text, limits.maxBytes), (value) => {
+  yield* recordsOfParts(jsonValuesOf(text, limits.maxBytes), options, (part) => {
+    const value = part.bytes;
+    if (hasRecords === undefined) {
+      hasRecords = keepsPartitions === true || resemblesJsonRecord(value);
+      if (!hasRecords) onNote('The first JSON value has no "value", so each is sent as a whole.');
+    }
+    if (!hasRecords) return parseLineRecord(onOneLine(part), format);
     const record = parseJsonRecord(value, ignored);
     return keepsPartitions ? { ...record, partition: parseJsonPartition(value) } : record;
   });

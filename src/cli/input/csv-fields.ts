@@ -1,0 +1,135 @@
+import { ExitCode, Failure } from "../../runtime/failure.js";
+import { isJson } from "../../schemas/json-text.js";
+import type { FieldOutline, Outline } from "../../schemas/outline.js";
+import { CsvNumbers, type DecimalMark } from "./csv-numbers.js";
+import { CsvTimes, type DateOrder } from "./csv-times.js";
+
+/** The options that say how a table writes its values. */
+export interface CellOptions {
+  readonly decimalMark?: DecimalMark;
+  readonly dateOrder?: DateOrder;
+  readonly timeZone?: string;
+}
+
+export interface TableContext extends CellOptions {
+  readonly separator: string;
+  /** Index of the column with the keys, which need not be a field; −1 if there is none. */
+  readonly keyIndex: number;
+  onNote(text: string): void;
+}
+
+/** Spreadsheets write booleans in their user's language. */
+const TRUE = /^(true|t|yes|y|1|wahr|vrai|verdadero|vero|verdadeiro|waar)$/i;
+const FALSE = /^(false|f|no|n|0|falsch|faux|falso|onwaar)$/i;
+const NO_VALUE = /^(|null|\\N|#?N\/A|NA)$/i;
+const DATE_KINDS = ["date", "instant", "local"] as const;
+const TIME_KINDS = [...DATE_KINDS, "time"] as const;
+
+/** Converts the rows of a table to the JSON that a schema expects. */
+export class CsvFields {
+  /** The field of each column; undefined if the column is left out. */
+  private readonly fields: readonly (FieldOutline | undefined)[];
+  private readonly quotesNumbers: boolean;
+  private readonly numbers: CsvNumbers;
+  private readonly times: CsvTimes;
+  private readonly onNote: (text: string) => void;
+  private isSerialNoted = false;
+
+  /** Throws a `Failure` if the columns do not fit the fields. A name is null if its column is skipped. */
+  constructor(names: readonly (string | null)[], outline: Outline, context: TableContext) {
+    this.fields = fieldsOf(names, outline, context);
+    this.onNote = context.onNote;
+    this.quotesNumbers = outline.takesQuotedNumbers;
+    // Where the comma is the decimal mark, spreadsheets use another separator.
+    this.numbers = new CsvNumbers(context.decimalMark, (text) => context.separator !== "," && context.onNote(text));
+    this.times = new CsvTimes(context.dateOrder, context.timeZone);
+  }
+
+  /** Throws a `Failure` if a cell is ambiguous. An invalid cell stays a string, which the schema then rejects. */
+  toJson(cells: readonly string[]): string {
+    const members: string[] = [];
+    for (const [at, field] of this.fields.entries()) {
+      const json = field && this.convert(cells[at], field);
+      if (field !== undefined && json !== undefined) members.push(`${JSON.stringify(field.name)}:${json}`);
+    }
+    return `{${members.join(",")}}`;
+  }
+
+  /** Returns a cell as JSON; undefined to omit the field. */
+  private convert(cell: string, field: FieldOutline): string | undefined {
+    if (field.takesText(cell)) return JSON.stringify(cell);
+    const { name, kinds } = field;
+    const text = cell.trim();
+    if (text !== "" && text !== cell && field.takesText(text)) return JSON.stringify(text);
+    const symbols = [...new Set(field.symbols)].filter((each) => each.toLowerCase() === text.toLowerCase());
+    if (symbols.length === 1) return JSON.stringify(symbols[0]);
+    if (NO_VALUE.test(text) && kinds.has("null")) return "null";
+    if (NO_VALUE.test(text) && field.isOptional && (text === "" || /^(null|\\N)$/i.test(text))) return undefined;
+    for (const kind of TIME_KINDS) {
+      const time = kinds.has(kind) ? this.times.read(text, name, kind) : undefined;
+      if (time !== undefined) return JSON.stringify(time);
+    }
+    if (!this.isSerialNoted && /^\d{5}$/.test(text) && DATE_KINDS.some((kind) => kinds.has(kind))) {
+      this.isSerialNoted = true;
+      this.onNote(
+        `${name} is ${text}, which counts from 1970. If it is a spreadsheet's serial number, save it as a date.`,
+      );
+    }
+    if (kinds.has("number") && /^-?inf$/i.test(text) && this.quotesNumbers) return `"${text.slice(0, -3)}Infinity"`;
+    const isNumeric = kinds.has("number") || kinds.has("integer");
+    const number = isNumeric ? this.numbers.read(text, name, !kinds.has("number")) : undefined;
+    if (number !== undefined) return this.quotesNumbers ? `"${number}"` : number;
+    if (kinds.has("boolean") && (TRUE.test(text) || FALSE.test(text))) return String(TRUE.test(text));
+    const isNested = (kinds.has("list") && text.startsWith("[")) || (kinds.has("object") && text.startsWith("{"));
+    return isNested && isJson(text) ? text : JSON.stringify(text === "" ? cell : text);
+  }
+}
+
+function fieldsOf(
+  names: readonly (string | null)[],
+  outline: Outline,
+  { keyIndex, onNote }: TableContext,
+): (FieldOutline | undefined)[] {
+  const fields = names.map((name) => (name === null ? undefined : fieldFor(name, names, outline)));
+  for (const [at, field] of fields.entries())
+    if (field !== undefined && fields.indexOf(field) < at)
+      throw new Failure(
+        `the columns ${names[fields.indexOf(field)]} and ${names[at]} both stand for the field ${field.name}.`,
+        "Leave one out with --skip-column.",
+        ExitCode.usage,
+      );
+  const unknown = names.filter((name, at) => name !== null && fields[at] === undefined && at !== keyIndex);
+  if (unknown.length === 0) return fields;
+  const unfilled = outline.fields.filter((each) => !fields.includes(each)).map(({ name }) => name);
+  // The column may be meant for a field that has none, whose value would then be lost.
+  if (unfilled.length > 0 || outline.fields.length === 0)
+    throw new Failure(
+      `the schema has no field for the column ${unknown[0]}${unfilled.length > 0 ? `, and the table has no column for ${unfilled.join(", ")}` : ""}.`,
+      `Rename the column, or leave it out with --skip-column ${JSON.stringify(unknown[0])}.`,
+      ExitCode.usage,
+    );
+  onNote(`Left out, because the schema has no such field: ${unknown.join(", ")}.`);
+  return fields;
+}
+
+/** Finds a field by its name or an alias. Failing that, letter case, spaces, hyphens and underscores do not count. */
+function fieldFor(name: string, names: readonly (string | null)[], outline: Outline): FieldOutline | undefined {
+  const exact = outline.fields.find((each) => each.name === name);
+  if (exact !== undefined) return exact;
+  const form = outline.otherField(name);
+  const plain = (text: string): string =>
+    text
+      .normalize()
+      .toLowerCase()
+      .replace(/[\s_-]/g, "");
+  const similar = outline.fields.filter(
+    (each) => !names.includes(each.name) && [each.name, ...each.aliases].some((known) => plain(known) === plain(name)),
+  );
+  if (similar.length > 1)
+    throw new Failure(
+      `the column ${name} may stand for the field ${similar.map((each) => each.name).join(" or ")}.`,
+      "Rename the column.",
+      ExitCode.usage,
+    );
+  return similar[0] ?? (form && { ...form, name, aliases: [], isOptional: true });
+}

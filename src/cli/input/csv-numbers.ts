@@ -1,0 +1,68 @@
+import { ExitCode, Failure } from "../../runtime/failure.js";
+
+export const DECIMAL_MARKS = [".", ","] as const;
+export type DecimalMark = (typeof DECIMAL_MARKS)[number];
+
+/** Numbers by their decimal mark. The other mark, a space or an apostrophe may separate the thousands. */
+const FORMS = {
+  ".": /^(\d*|[1-9]\d{0,2}([,\s'’])\d{3}(?:\2\d{3})*)(?:\.(\d*))?(e[+-]?\d+)?$/i,
+  ",": /^(\d*|[1-9]\d{0,2}([.\s'’])\d{3}(?:\2\d{3})*)(?:,(\d*))?(e[+-]?\d+)?$/i,
+};
+const CURRENCY = /\s?\p{Sc}\s?/u;
+const ADVICE = "Name the table's decimal mark: --decimal-mark . or --decimal-mark ,";
+
+/** Reads the numbers of a table. Cells such as 12,5 reveal the decimal mark, which cells such as 1,234 need. */
+export class CsvNumbers {
+  private readonly given: DecimalMark | undefined;
+  private readonly onAssumption: (text: string) => void;
+  private readonly seen = new Set<DecimalMark>();
+  /** The first cell that was read with a decimal point although nothing had revealed the mark. */
+  private assumed: string | undefined;
+  /** The first currency symbol of each column. */
+  private readonly currencies = new Map<string, string>();
+
+  constructor(given: DecimalMark | undefined, onAssumption: (text: string) => void) {
+    this.given = given;
+    this.onAssumption = onAssumption;
+  }
+
+  /** Returns the cell as a JSON number; undefined if it is not a number. Throws a `Failure` if it is ambiguous. */
+  read(text: string, column: string, isInteger: boolean): string | undefined {
+    const [withPoint, withComma] = DECIMAL_MARKS.map((mark) => readWith(mark, text.replace(CURRENCY, "")));
+    if (withPoint === undefined && withComma === undefined) return undefined;
+    const what = `${column} is ${JSON.stringify(text)}`;
+    const currency = CURRENCY.exec(text)?.[0].trim();
+    if (currency !== undefined) {
+      const first = this.currencies.get(column) ?? currency;
+      if (first !== currency) throw new Failure(`${what}, but earlier values are in ${first}.`, "", ExitCode.usage);
+      this.currencies.set(column, currency);
+    }
+    if (withPoint === withComma) return withPoint;
+    if (this.given !== undefined) {
+      const number = this.given === "." ? withPoint : withComma;
+      if (number !== undefined) return number;
+      throw new Failure(`${what}; expected a number with the decimal mark "${this.given}".`, "", ExitCode.usage);
+    }
+    if (withPoint === undefined || withComma === undefined) {
+      this.seen.add(withComma === undefined ? "." : ",");
+      if (withComma === undefined || this.assumed === undefined) return withPoint ?? withComma;
+      const earlier = `${JSON.stringify(this.assumed)} was read with a decimal point`;
+      throw new Failure(`${what}, but the earlier value ${earlier}.`, ADVICE, ExitCode.usage);
+    }
+    if (this.seen.size === 1) return this.seen.has(".") ? withPoint : withComma;
+    if (this.seen.size > 0 || isInteger || text.includes(","))
+      throw new Failure(`${what}, which may be ${withPoint} or ${withComma}.`, ADVICE, ExitCode.usage);
+    if (this.assumed === undefined) this.onAssumption(`${what}. If that means ${withComma}, use --decimal-mark ,`);
+    this.assumed ??= text;
+    return withPoint;
+  }
+}
+
+function readWith(mark: DecimalMark, cell: string): string | undefined {
+  // Accountants write a negative number in brackets, or with the sign at its end.
+  const text = cell.replace(/^\((.*)\)$|^(.*\d)-$/, "-$1$2");
+  const [, whole = "", , fraction = "", exponent = ""] = FORMS[mark].exec(text.replace(/^[+−-]/, "")) ?? [];
+  if (whole === "" && fraction === "") return undefined;
+  const digits = whole.replace(/\D/g, "").replace(/^0+/, "") || "0";
+  return `${/^[−-]/.test(text) ? "-" : ""}${digits}${fraction === "" ? "" : "."}${fraction}${exponent}`;
+}

@@ -1,0 +1,202 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Failure } from "../../runtime/failure.js";
+import { type Codec, createCodec } from "../../schemas/codec.js";
+import { inputOf } from "./input.test.support.js";
+import { type RecordInputOptions, recordsOf } from "./record-input.js";
+
+/** Returns the values before the first error, decoded if there is a schema, then the error and the notes. */
+async function read(text: string, codec: Codec | null, given: Partial<RecordInputOptions> = {}) {
+  const [values, notes]: string[][] = [[], []];
+  const options: RecordInputOptions = {
+    form: "text",
+    encoding: null,
+    format: { key: null, keySeparator: null, keyFormat: "text", headers: [] },
+    limits: { maxBytes: 100_000, limitName: "the limit" },
+    separator: null,
+    keyColumn: null,
+    outline: codec?.outline(),
+    onNote: (note) => notes.push(note),
+    encode(record) {
+      if (codec === null) return record;
+      try {
+        const { value } = codec.decode(codec.encode(Buffer.from(record.value as Uint8Array).toString()));
+        return { value: Buffer.from(JSON.stringify(value)), key: null };
+      } catch (error) {
+        throw new Failure((error as Error).message);
+      }
+    },
+    ...given,
+  };
+  let error = "";
+  try {
+    for await (const batch of recordsOf(inputOf(text), options))
+      for (const { value } of batch) values.push(Buffer.from(value as Uint8Array).toString());
+  } catch (problem) {
+    assert.ok(problem instanceof Failure, String(problem));
+    error = `${problem.message} ${problem.advice}`;
+  }
+  return { values, error, notes: notes.join("\n") };
+}
+
+function avro(fields: Record<string, unknown>): Codec {
+  const list = Object.entries(fields).map(([name, type]) => ({ name, type }));
+  return createCodec("AVRO", JSON.stringify({ type: "record", name: "R", fields: list }));
+}
+const json = (schema: object): Codec => createCodec("JSON", JSON.stringify(schema));
+const csv = (text: string, codec: Codec | null, given = {}) => read(text, codec, { form: "csv", ...given });
+const ITEM = avro({ id: "int" });
+const LAYOUTS = [
+  '{"id":1}\n\n \n{"id":2}\n',
+  '{\r\n  "id": 1\r\n}\r\n{\r\n  "id": 2\r\n}',
+  '[{"id":1},{"id":2}]',
+  '\ufeff[\n\t{ "id": 1\n},\n\t{"id":2}\n]\n',
+];
+
+test("JSON may be indented, in an array or between blank lines, with or without a schema", async () => {
+  const readers = [
+    [ITEM, "text"],
+    [ITEM, "json"],
+    [null, "json"],
+    [null, "json-values"],
+  ] as const;
+  for (const text of LAYOUTS)
+    for (const [codec, form] of readers) {
+      const { values, error } = await read(text, codec, { form });
+      assert.deepEqual([values, error], [['{"id":1}', '{"id":2}'], ""], `${form}: ${text}`);
+    }
+  assert.deepEqual((await read('{"value":1}', null, { form: "json-values" })).values, ['{"value":1}']);
+});
+
+test("without a schema or --input, each line stays a record, and a note points out indented JSON", async () => {
+  const { values, notes } = await read('{\n"id":1\n}\n', null);
+  assert.deepEqual(values, ["{", '"id":1', "}"]);
+  assert.match(notes, /--input json-values/);
+});
+
+test("an array is one value if the schema takes it as such", async () => {
+  const list = createCodec("AVRO", '{"type":"array","items":"int"}');
+  assert.deepEqual((await read("[1,2]\n[\n3\n]\n", list)).values, ["[1,2]", "[3]"]);
+  const untyped = json({ properties: { id: { type: "integer" } } });
+  const { values, notes } = await read(LAYOUTS[2], untyped);
+  assert.deepEqual(values, [LAYOUTS[2]]);
+  assert.match(notes, /array in line 1 is one record/);
+  assert.match((await read('\n[\n{"id":1},\n{"id":"x"}]', untyped)).error, /^line 4: id is "x"/);
+});
+
+test("invalid JSON is reported with its line in the file", async () => {
+  assert.match(
+    (await read('{"id":1}\n{\n  "id": 2,\n}\n', ITEM)).error,
+    /^line 2: invalid JSON: .* at line 4, column 1/,
+  );
+  const { values, error } = await read("1.5\n1,5\n", createCodec("AVRO", '"double"'));
+  assert.deepEqual(values, ["1.5"]);
+  assert.match(error, /^line 2: invalid JSON/);
+});
+
+test("cells get the types of their fields in all formats, whatever the header's letter case", async () => {
+  const table =
+    'ID;Is Active;price;State;tags;age;code\n1;TRUE;"1.234,5";new;"[""a""]";;007\n2; no ;-0,25;SENT;[];31;\n';
+  const state = { type: "enum", name: "State", symbols: ["NEW", "SENT"] };
+  const tags = { type: "array", items: "string" };
+  const properties = {
+    id: { type: "integer" },
+    is_active: { $ref: "#/definitions/flag" },
+    price: { type: "number" },
+    state: { enum: state.symbols },
+    tags: { type: "array" },
+    age: { type: ["integer", "null"] },
+    code: { type: "string" },
+  };
+  for (const codec of [
+    avro({ id: "int", is_active: "boolean", price: "double", state, tags, age: ["null", "int"], code: "string" }),
+    json({ allOf: [{ type: "object", properties }], definitions: { flag: { type: "boolean" } } }),
+    createCodec(
+      "PROTOBUF",
+      `syntax = "proto3"; enum State { NEW = 0; SENT = 1; } message M { int32 id = 1; optional bool is_active = 2;
+       double price = 3; optional State state = 4; repeated string tags = 5; optional int32 age = 6; optional string code = 7; }`,
+    ),
+  ]) {
+    const { values, error } = await csv(table, codec);
+    assert.equal(error, "");
+    assert.deepEqual(
+      values.map((each) => ({ age: null, tags: [], ...JSON.parse(each) })),
+      [
+        { id: 1, is_active: true, price: 1234.5, state: "NEW", tags: ["a"], age: null, code: "007" },
+        { id: 2, is_active: false, price: -0.25, state: "SENT", tags: [], age: 31, code: "" },
+      ],
+    );
+    assert.match((await csv(table.replace(" no ", "maybe"), codec)).error, /^line 3: is_active is "maybe"/);
+  }
+});
+
+test("a cell stays a string if its field takes strings", async () => {
+  const { values } = await csv("a,b\n5,\n", avro({ a: ["int", "string"], b: ["null", "string"] }));
+  assert.deepEqual(values, ['{"a":"5","b":""}']);
+});
+
+test("a column without a field is left out only if it cannot be meant for another field", async () => {
+  const codec = avro({ id: "int", name: ["null", "string"] });
+  const extra = await csv("id,name,remark\n1,a,b\n", codec);
+  assert.deepEqual(extra.values, ['{"id":1,"name":"a"}']);
+  assert.match(extra.notes, /Left out.*remark/);
+  assert.match(
+    (await csv("id,nmae\n1,a\n", codec)).error,
+    /^line 1: .* column nmae, .* no column for name.*--skip-column/,
+  );
+  assert.deepEqual((await csv("id,x\n1,a\n", codec, { skippedColumns: ["x"] })).values, ['{"id":1,"name":null}']);
+  assert.deepEqual((await csv("id,x\n1,a\n", null, { skippedColumns: ["id"] })).values, ['{"x":"a"}']);
+  assert.match((await csv("Id,ID\n1,2\n", codec)).error, /Id and ID both stand for the field id/);
+});
+
+/** Asserts the values or the error for the cells of one column. */
+async function assertCells(type: unknown, cells: string[], expected: unknown[] | RegExp, given = {}): Promise<void> {
+  const { values, error } = await csv(`f;g\n${cells.map((cell) => `${cell};x\n`).join("")}`, avro({ f: type }), given);
+  if (expected instanceof RegExp) assert.match(error, expected);
+  else assert.deepEqual([values.map((each) => JSON.parse(each).f), error], [expected, ""]);
+}
+
+test("a number is read with the decimal mark that the table or the option reveals", async () => {
+  await assertCells(
+    "double",
+    ["12,5", "1.234", "1,234", "1 234 567,8", "+,5", "−1E3"],
+    [12.5, 1234, 1.234, 1234567.8, 0.5, -1000],
+  );
+  await assertCells("double", ["1.234", "1,234.5", "1,234"], [1.234, 1234.5, 1234]);
+  await assertCells("int", ["1.000"], [1000], { decimalMark: "," });
+  await assertCells("double", ["1", "1,234"], /^line 3: f is "1,234", which may be 1234 or 1.234.*--decimal-mark/);
+  await assertCells("int", ["1.000"], /^line 2: f is "1.000", which may be/);
+  await assertCells("double", ["1.234", "12,5"], /^line 3: f is "12,5", but the earlier value "1.234"/);
+  await assertCells("double", ["1.5"], /decimal mark ","/, { decimalMark: "," });
+  await assertCells("double", ["1,23,4"], /^line 2: f is "1,23,4"; expected a number/);
+  await assertCells("double", ["$1,234.50", "($18.75)", "7-", "-inf"], [1234.5, -18.75, -7, "-Infinity"]);
+  await assertCells("double", ["12,50 €", "$3"], /^line 3: f is "\$3", but earlier values are in €/);
+  await assertCells("int", [""], /^line 2: f is ""; expected a 32-bit integer/);
+});
+
+test("dates and times are read as spreadsheets write them, unless they are ambiguous", async () => {
+  const date = { type: "int", logicalType: "date" };
+  const days = ["1970-02-01", "1.2.1970", "1970/2/1 0:00", "Feb 1, 1970", "01-Feb-1970", "1/13/1970", "2/1/1970"];
+  await assertCells(date, days, [31, 31, 31, 31, 31, 12, 31]);
+  await assertCells(date, ["2/1/1970"], /may be 1970-01-02 or 1970-02-01.*--date-order/);
+  await assertCells(date, ["2/1/1970"], [1], { dateOrder: "dmy" });
+  assert.match((await csv("f,g\n46000,x\n", avro({ f: date }))).notes, /f is 46000, which counts from 1970/);
+  await assertCells(date, ["1970-01-01 09:00"], /expected a date/);
+  await assertCells({ type: "int", logicalType: "time-millis" }, ["12:01 AM", "1:00:00 pm"], [60_000, 46_800_000]);
+  const instant = { type: "long", logicalType: "timestamp-millis" };
+  const berlin = { timeZone: "Europe/Berlin" };
+  const noon = (month: number): number => Date.UTC(2026, month, 1, 12);
+  await assertCells(
+    instant,
+    ["2026-01-01 13:00", "1.7.2026 14:00", "2026-01-01 14:00:00+02"],
+    [noon(0), noon(6), noon(0)],
+    berlin,
+  );
+  await assertCells(
+    instant,
+    ["2026-01-01 13:00"],
+    /^line 2: f is "2026-01-01 13:00", which has no time zone.*--time-zone/,
+  );
+  await assertCells(instant, ["2026-10-25 02:30"], /occurs twice/, berlin);
+  await assertCells(instant, ["2026-03-29 02:30"], /does not exist/, berlin);
+});
