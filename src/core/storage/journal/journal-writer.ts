@@ -32,6 +32,7 @@ export class JournalWriter {
     const { journal } = log;
     this.last = null;
     if (journal === null || log.topicId === ZERO_UUID || truncations !== log.truncations) return false;
+    journal.prepare();
     const end = endOf(chunks[chunks.length - 1]);
     const continues = last !== null && last.truncations === truncations && position > 0;
     this.last = new Write(log, continues ? last.end : end, end);

@@ -102,11 +102,16 @@ export class Journal implements TurnTask, DiskCompletion {
     else this.state = "absent";
   }
 
+  /** Creates the files if they do not exist. A log calls this from its first write on, so they are ready for its second. */
+  prepare(): void {
+    if (this.state === "absent" && !this.isClosing && this.context.config.journalBytes > 0 && !this.reserve.isLow)
+      this.run(this.create());
+  }
+
   /** Queues a write of `length` bytes for the next commit. Returns false if the log must sync it itself. */
   add(entry: JournalEntry, name: Uint8Array, chunks: readonly Uint8Array[], length: number): boolean {
-    if (length > MAX_ENTRY_BYTES || this.isClosing || this.context.config.journalBytes === 0) return false;
-    if (this.state === "absent" && !this.reserve.isLow) this.run(this.create());
-    if (this.state !== "open" || this.frame.length > MAX_FRAME_BYTES) return false;
+    if (this.state !== "open" || this.isClosing) return false;
+    if (length > MAX_ENTRY_BYTES || this.frame.length > MAX_FRAME_BYTES) return false;
     if (this.laps[0].position >= this.lapBytes && this.laps[1].position > 0) return false;
     if (this.waiting.length === 0 && this.reserve.isLow) return false;
     this.frame.add(name, entry.previous, chunks, length);
