@@ -25,9 +25,10 @@ const MAX_WRITE_BYTES = 8388608;
 export class LogWriter implements TurnTask, DiskCompletion {
   private readonly log: WriterOwner;
   private readonly context: LogContext;
+  // These arrays are reused. With many logs, a new one would live long enough to burden the garbage collector.
   private waiting: TailEntry[] = [];
   private writing: TailEntry[] = [];
-  private writingChunks: Uint8Array[] = [];
+  private readonly chunks: Uint8Array[] = [];
   private writingBytes = 0;
   /** Value of `Log.truncations` when the current write began. */
   private writingTruncations = 0;
@@ -104,7 +105,7 @@ export class LogWriter implements TurnTask, DiskCompletion {
     this.isScheduled = false;
     if (this.segment !== null || this.holdCount > 0 || this.waiting.length === 0 || this.log.failure !== null) return;
     const segment = this.waiting[0].segment;
-    const chunks: Uint8Array[] = [];
+    const { chunks, writing } = this;
     let bytes = 0;
     let count = 0;
     while (count < this.waiting.length && count < MAX_CHUNKS && bytes < MAX_WRITE_BYTES) {
@@ -117,12 +118,11 @@ export class LogWriter implements TurnTask, DiskCompletion {
     }
     if (count === this.waiting.length) {
       this.writing = this.waiting;
-      this.waiting = [];
+      this.waiting = writing;
     } else {
       this.writing = this.waiting.splice(0, count);
     }
     this.segment = segment;
-    this.writingChunks = chunks;
     this.writingBytes = bytes;
     this.writingTruncations = this.log.truncations;
     try {
@@ -142,18 +142,17 @@ export class LogWriter implements TurnTask, DiskCompletion {
       return;
     }
     this.segment = null;
-    const entries = this.writing;
-    this.writing = [];
     // The journal copies the bytes, whose memory may be reused from here on.
     const isJournaled =
       this.log.failure === null &&
-      this.journal.offer(segment.writtenBytes, this.writingChunks, this.writingBytes, this.writingTruncations);
-    this.writingChunks.length = 0;
+      this.journal.offer(segment.writtenBytes, this.chunks, this.writingBytes, this.writingTruncations);
+    this.chunks.length = 0;
     let end = -1;
-    for (const entry of entries) {
+    for (const entry of this.writing) {
       if (!entry.isDropped) end = entry.endOffset;
       this.context.tail.onWritten(entry);
     }
+    this.writing.length = 0;
     if (this.log.failure !== null) return;
     if (!segment.isRemoved) {
       segment.writtenBytes += this.writingBytes;
@@ -191,7 +190,8 @@ export class LogWriter implements TurnTask, DiskCompletion {
     const segment = this.segment as Segment;
     this.segment = null;
     for (const entry of this.writing) this.context.tail.onWritten(entry);
-    this.writing = [];
+    this.writing.length = 0;
+    this.chunks.length = 0;
     if (!segment.isRemoved) {
       try {
         const marker = `${this.log.directory}/${TRUNCATION_FILE}`;

@@ -399,9 +399,8 @@ export class Log implements LocalLog {
     this.noteEnd(true);
     if (this.failure !== null) return;
     this.listener?.onLogWritten();
-    if (this.failure !== null) return;
-    const mustSync = this.flushAfterWrite ? !isJournaled : this.syncer.isEarlySyncDue();
-    this.syncer.request(mustSync ? this.logEndOffset : 0);
+    if (this.failure !== null || isJournaled) return;
+    this.syncer.request(this.flushAfterWrite || this.syncer.isEarlySyncDue() ? this.logEndOffset : 0);
   }
 
   /** Records that the journal has committed the records from `from` to `to`. */

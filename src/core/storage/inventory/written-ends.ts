@@ -204,6 +204,8 @@ export class WrittenEnds implements TurnTask {
 export class LogSlots {
   private readonly end: EndSlot;
   private readonly first: EndSlot;
+  /** What `first` was last given, which spares most writes a look at it. */
+  private notedFirst = -1;
 
   constructor(end: EndSlot, first: EndSlot) {
     this.end = end;
@@ -216,7 +218,9 @@ export class LogSlots {
 
   /** Notes the first CRC of the active segment; −1 if it is not settled. */
   noteFirstBatch(segment: number, crc: number): void {
-    this.first.note(crc < 0 ? 0 : segment + 1, crc | 0, 0, false);
+    const noted = crc < 0 ? 0 : segment + 1;
+    if (noted !== this.notedFirst) this.first.note(noted, crc | 0, 0, false);
+    this.notedFirst = noted;
   }
 }
 

@@ -19,8 +19,10 @@ export interface JournalUser extends LocalLog, JournaledLog {
 export class JournalWriter {
   private readonly log: JournalUser;
   private name: Uint8Array | null = null;
-  /** The previous write; null if it was not offered. */
-  private last: Write | null = null;
+  /** The end of the previous write, and the value of `Log.truncations` then; −1 if it was not offered. */
+  private lastOffset = 0;
+  private lastEpoch = 0;
+  private lastTruncations = -1;
 
   constructor(log: JournalUser) {
     this.log = log;
@@ -28,29 +30,36 @@ export class JournalWriter {
 
   /** Returns whether the journal takes the batches that were just written at `position` of a segment. */
   offer(position: number, chunks: readonly Uint8Array[], length: number, truncations: number): boolean {
-    const { log, last } = this;
+    const { log } = this;
     const { journal } = log;
-    this.last = null;
-    if (journal === null || log.topicId === ZERO_UUID || truncations !== log.truncations) return false;
+    if (journal === null || log.topicId === ZERO_UUID || truncations !== log.truncations) {
+      this.lastTruncations = -1;
+      return false;
+    }
     journal.prepare();
-    const end = endOf(chunks[chunks.length - 1]);
-    const continues = last !== null && last.truncations === truncations && position > 0;
-    this.last = new Write(log, continues ? last.end : end, end);
+    const continues = this.lastTruncations === truncations && position > 0;
+    const previous = { offset: this.lastOffset, epoch: this.lastEpoch };
+    const batches = chunks[chunks.length - 1];
+    let at = 0;
+    while (at + batchBytes(batches, at) < batches.length) at += batchBytes(batches, at);
+    this.lastOffset = lastOffset(batches, at) + 1;
+    this.lastEpoch = partitionLeaderEpoch(batches, at);
+    this.lastTruncations = truncations;
     this.name ??= encodeLogName(log.topicId, log.partition);
-    return continues && journal.add(this.last, this.name, chunks, length);
+    return continues && journal.add(new Write(log, previous, this.lastOffset), this.name, chunks, length);
   }
 }
 
 class Write implements JournalEntry {
   readonly log: JournalUser;
   readonly previous: BatchEnd;
-  readonly end: BatchEnd;
-  readonly truncations: number;
+  private readonly endOffset: number;
+  private readonly truncations: number;
 
-  constructor(log: JournalUser, previous: BatchEnd, end: BatchEnd) {
+  constructor(log: JournalUser, previous: BatchEnd, endOffset: number) {
     this.log = log;
     this.previous = previous;
-    this.end = end;
+    this.endOffset = endOffset;
     this.truncations = log.truncations;
   }
 
@@ -58,12 +67,6 @@ class Write implements JournalEntry {
     const { log } = this;
     // After a truncation, these offsets may belong to other records. The truncation syncs what remains.
     if (log.failure === null && log.truncations === this.truncations)
-      log.onJournaled(this.previous.offset, this.end.offset);
+      log.onJournaled(this.previous.offset, this.endOffset);
   }
-}
-
-function endOf(batches: Uint8Array): BatchEnd {
-  let at = 0;
-  while (at + batchBytes(batches, at) < batches.length) at += batchBytes(batches, at);
-  return { offset: lastOffset(batches, at) + 1, epoch: partitionLeaderEpoch(batches, at) };
 }
