@@ -70,7 +70,7 @@ test("the listener is notified of writes and flushes", () => {
   const calls: string[] = [];
   const listener: LogListener = {
     onLogWritten: () => calls.push(`written ${log.logEndOffset}`),
-    onLogFlushed: () => calls.push(`flushed ${log.flushedOffset}`),
+    onLogFlushed: () => calls.push(`flushed ${log.durableOffset}`),
     onLogFailed: () => calls.push("failed"),
     onLogDamaged: () => calls.push("damaged"),
   };

@@ -17,8 +17,9 @@ export function asciiBytes(text: string): Uint8Array {
 /** Decodes ASCII. Other bytes are decoded as Latin-1. */
 export function asciiText(bytes: Uint8Array): string {
   let text = "";
+  // Spreading the bytes would use their iterator, which is several times slower.
   for (let at = 0; at < bytes.length; at += 8192) {
-    text += String.fromCharCode(...bytes.subarray(at, Math.min(at + 8192, bytes.length)));
+    text += Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + 8192));
   }
   return text;
 }

@@ -77,27 +77,30 @@ const SEAL_NUMBERS = 10;
 
 /** Formats the lines of a log: `log …`, `epochs …`, `durable …`, then `segment …`, `landmark …` and `modified …` for each segment. */
 export function formatListedLog(log: ListedLog): string {
-  let text =
+  // Joining gives one flat string. Thousands of concatenated ones would keep the garbage collector busy.
+  const lines = [
     `log ${log.topic} ${log.partition} ${log.topicId} ${log.logStartOffset} ${log.recoveryPoint} ${log.writtenPoint} ` +
-    `${log.highWatermark} ${log.cleanedOffset} ${log.gapsEnd} ${log.checkedFrom} ${log.isUnverified ? 1 : 0}` +
-    `${log.lostEnd === undefined ? "" : ` ${log.lostEnd}`}\nepochs`;
-  for (const { epoch, startOffset } of log.epochs) text += ` ${epoch} ${startOffset}`;
-  if (log.durablePoint !== undefined) text += `\ndurable ${log.durablePoint}`;
+      `${log.highWatermark} ${log.cleanedOffset} ${log.gapsEnd} ${log.checkedFrom} ${log.isUnverified ? 1 : 0}` +
+      `${log.lostEnd === undefined ? "" : ` ${log.lostEnd}`}`,
+    `epochs${log.epochs.map(({ epoch, startOffset }) => ` ${epoch} ${startOffset}`).join("")}`,
+  ];
+  if (log.durablePoint !== undefined) lines.push(`durable ${log.durablePoint}`);
   for (const { baseOffset, seal, swap, landmark, modifiedMs } of log.segments) {
-    text += `\nsegment ${baseOffset} ${formatSeal(seal)}`;
-    if (swap !== undefined) text += ` ${swap.mergedCount} ${formatSeal(swap.seal)}`;
-    if (landmark !== undefined) text += `\nlandmark ${landmark.offset} ${landmark.crc}`;
-    if (modifiedMs !== undefined) text += `\nmodified ${modifiedMs}`;
+    const swapped = swap === undefined ? "" : ` ${swap.mergedCount} ${formatSeal(swap.seal)}`;
+    lines.push(`segment ${baseOffset} ${formatSeal(seal)}${swapped}`);
+    if (landmark !== undefined) lines.push(`landmark ${landmark.offset} ${landmark.crc}`);
+    if (modifiedMs !== undefined) lines.push(`modified ${modifiedMs}`);
   }
-  return `${text}\n`;
+  lines.push("");
+  return lines.join("\n");
 }
 
 function formatSeal(seal: SegmentSeal): string {
-  let text = `${seal.size} ${seal.firstCrc} ${seal.maxTimestamp} ${seal.offsetOfMaxTimestamp}`;
-  for (const index of [seal.offsetIndex, seal.timeIndex, seal.transactionIndex]) {
-    text += ` ${index.count} ${index.checksum}`;
-  }
-  return text;
+  const { offsetIndex, timeIndex, transactionIndex } = seal;
+  return (
+    `${seal.size} ${seal.firstCrc} ${seal.maxTimestamp} ${seal.offsetOfMaxTimestamp} ${offsetIndex.count} ` +
+    `${offsetIndex.checksum} ${timeIndex.count} ${timeIndex.checksum} ${transactionIndex.count} ${transactionIndex.checksum}`
+  );
 }
 
 /** Encodes the file. `logs` holds the lines from `formatListedLog`. */
@@ -143,7 +146,7 @@ export function decodeInventory(bytes: Uint8Array): Inventory | null {
         epochs.push({ epoch: Number(words[at]), startOffset: Number(words[at + 1]) });
       }
     } else if (words[0] === "segment") {
-      segments.push(parseSegment(words.slice(1).map(Number)));
+      segments.push(parseSegment(words));
     } else if (words[0] === "landmark") {
       const landmark = { offset: Number(words[1]), crc: Number(words[2]) };
       segments.push({ ...(segments.pop() as ListedSegment), landmark });
@@ -155,40 +158,42 @@ export function decodeInventory(bytes: Uint8Array): Inventory | null {
   return { head: { clusterId, directoryId, isStopped: state === "stopped", bootId, identity, ...numbers }, logs };
 }
 
+// A node parses thousands of lines before its code is optimized, so these functions avoid iterators.
+
 function parseLog(words: readonly string[], epochs: EpochEntry[], segments: ListedSegment[]): ListedLog {
-  const [logStartOffset, recoveryPoint, writtenPoint, highWatermark, cleanedOffset, gapsEnd, checkedFrom, unverified] =
-    words.slice(4).map(Number);
-  return {
+  const log = {
     topic: words[1],
     partition: Number(words[2]),
     topicId: words[3],
-    logStartOffset,
-    recoveryPoint,
-    writtenPoint,
-    highWatermark,
-    cleanedOffset,
-    gapsEnd,
-    checkedFrom,
-    isUnverified: unverified === 1,
-    ...(words.length > 12 && { lostEnd: Number(words[12]) }),
+    logStartOffset: Number(words[4]),
+    recoveryPoint: Number(words[5]),
+    writtenPoint: Number(words[6]),
+    highWatermark: Number(words[7]),
+    cleanedOffset: Number(words[8]),
+    gapsEnd: Number(words[9]),
+    checkedFrom: Number(words[10]),
+    isUnverified: words[11] === "1",
     epochs,
     segments,
   };
+  return words.length > 12 ? { ...log, lostEnd: Number(words[12]) } : log;
 }
 
-function parseSegment([baseOffset, ...numbers]: readonly number[]): ListedSegment {
-  const seal = parseSeal(numbers);
-  const [mergedCount, ...swapped] = numbers.slice(SEAL_NUMBERS);
-  return swapped.length === 0
-    ? { baseOffset, seal }
-    : { baseOffset, seal, swap: { mergedCount, seal: parseSeal(swapped) } };
+function parseSegment(words: readonly string[]): ListedSegment {
+  const segment = { baseOffset: Number(words[1]), seal: parseSeal(words, 2) };
+  const swapAt = 2 + SEAL_NUMBERS;
+  if (words.length <= swapAt + 1) return segment;
+  return { ...segment, swap: { mergedCount: Number(words[swapAt]), seal: parseSeal(words, swapAt + 1) } };
 }
 
-function parseSeal(numbers: readonly number[]): SegmentSeal {
-  const [size, firstCrc, maxTimestamp, offsetOfMaxTimestamp] = numbers;
-  const [offsetIndex, timeIndex, transactionIndex] = [4, 6, 8].map((at) => ({
-    count: numbers[at],
-    checksum: numbers[at + 1],
-  }));
-  return { size, firstCrc, maxTimestamp, offsetOfMaxTimestamp, offsetIndex, timeIndex, transactionIndex };
+function parseSeal(words: readonly string[], at: number): SegmentSeal {
+  return {
+    size: Number(words[at]),
+    firstCrc: Number(words[at + 1]),
+    maxTimestamp: Number(words[at + 2]),
+    offsetOfMaxTimestamp: Number(words[at + 3]),
+    offsetIndex: { count: Number(words[at + 4]), checksum: Number(words[at + 5]) },
+    timeIndex: { count: Number(words[at + 6]), checksum: Number(words[at + 7]) },
+    transactionIndex: { count: Number(words[at + 8]), checksum: Number(words[at + 9]) },
+  };
 }
