@@ -6,12 +6,13 @@ import type { SegmentFlaw } from "./log-holes.js";
 // Compaction can leave a gap between two segments. So does a segment that is lost, or cut after a batch, and only the
 // inventory tells them apart. Without it, each such gap is a hole until the other replicas have been asked.
 
-/** Records the gaps between the segments of a log that was loaded without its inventory. Throws DiskError. */
-export function addUnlistedGaps(log: Log): void {
+/** Records the gaps between the segments of a log that was loaded without its inventory. Yields after each. Throws DiskError. */
+export function* addUnlistedGaps(log: Log): Generator<void> {
   for (const segment of log.segments.all.slice(log.segments.indexFor(log.localLogStartOffset), -1)) {
     if (log.holes.of(segment) !== undefined) continue;
     const [end, to] = [scannedEndOffset(log, segment), log.segments.endOffsetOf(segment)];
     segment.closeFile();
+    yield;
     if (end >= to) continue;
     const detail = `no inventory explains the gap after ${segment.path}`;
     log.holes.add(segment, { from: end, to, detail }, true, true);

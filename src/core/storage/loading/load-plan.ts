@@ -102,11 +102,12 @@ export class LoadPlan {
     this.needsSync = options.mustRewrite && !options.clean;
   }
 
-  /** Attaches the segments to the log, and completes the plan. Throws DiskError. */
-  make(): void {
+  /** Attaches the segments to the log, and completes the plan. Yields after each segment. Throws DiskError. */
+  *make(): Generator<void> {
     const { log, options } = this;
     const { disk, clock } = log.context.ports;
     const names = removeLeftovers(log);
+    yield;
     let bases = names.map((name) => parseOffsetName(name, LOG_SUFFIX)).filter((base) => base >= 0);
     bases.sort((a, b) => a - b);
     const present = new Set(names);
@@ -134,10 +135,13 @@ export class LoadPlan {
       bases.unshift(log.localLogStartOffset);
       disk.open(log.newSegment(bases[0], 0).path, true).close();
     }
-    const unindexed = new Set(
-      bases.map((base) => attachSegment(log, base, this.isClean)).filter((segment) => segment !== null),
-    );
+    const unindexed = new Set<Segment | null>();
+    for (const base of bases) {
+      unindexed.add(attachSegment(log, base, this.isClean));
+      yield;
+    }
     removeOrphans(log, present, bases);
+    yield;
     // The inventory of a clean stop is exact, so anything beyond it is not this log's, unless the
     // inventory is old.
     if (this.isClean && listed?.isExceeded() === true) {

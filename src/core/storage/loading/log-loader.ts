@@ -46,7 +46,7 @@ export class LogLoader implements LoadPosition {
   /** Leader epoch of the last checked batch; −1 if there is none. */
   lastEpoch = -1;
   private mustRebuildEpochs = false;
-  private isOpen = false;
+  private readonly steps: Generator<void> = this.load();
   /** Index of the current segment. The fields below track the progress of reading it. */
   private index = 0;
   private scan: SegmentScan | null = null;
@@ -74,19 +74,17 @@ export class LogLoader implements LoadPosition {
 
   /** Runs the next few milliseconds of loading. Returns true once the log is loaded. */
   step(): boolean {
-    if (!this.isOpen) {
-      this.open();
-      this.isOpen = true;
-      return false;
-    }
-    if (this.index < this.log.segments.all.length) {
+    return this.steps.next().done === true;
+  }
+
+  private *load(): Generator<void> {
+    yield* this.open();
+    while (this.index < this.log.segments.all.length || this.appendFromJournal()) {
       if (this.index < this.plan.recoverIndex) this.replay();
       else this.recover();
-      return false;
+      yield;
     }
-    if (this.appendFromJournal()) return false;
-    this.finish();
-    return true;
+    yield* this.finish();
   }
 
   /** Returns what the journal has beyond the checked batches; null if it has nothing, or must not be used. */
@@ -121,9 +119,9 @@ export class LogLoader implements LoadPosition {
     return true;
   }
 
-  private open(): void {
+  private *open(): Generator<void> {
     const { log, plan } = this;
-    plan.make();
+    yield* plan.make();
     this.rejectedHeader = plan.rejectedHeader;
     this.isPartial = plan.isPartial;
     this.needsSync = plan.needsSync;
@@ -478,7 +476,7 @@ export class LogLoader implements LoadPosition {
     writeDamageFile(this.log, { offset, expectedEnd: this.plan.durableEnd, rejectedHeader: this.rejectedHeader });
   }
 
-  private finish(): void {
+  private *finish(): Generator<void> {
     const { log, options } = this;
     if (options.mustRewrite) rewriteFrom(log, options.recoveryPoint);
     const end = this.nextOffset;
@@ -502,7 +500,7 @@ export class LogLoader implements LoadPosition {
       );
     }
     if (this.plan.damagedFrom >= 0 && this.damage === null) removeDamageFile(log);
-    if (options.inventoryLoss !== undefined) addUnlistedGaps(log);
+    if (options.inventoryLoss !== undefined) yield* addUnlistedGaps(log);
     const holeDamage = requireReplayAfterHoles(log, this.plan.replayFrom, this.plan.durableEnd);
     this.damage ??= holeDamage;
     if (this.damage !== null) this.context.repairStats.logsDamaged++;
