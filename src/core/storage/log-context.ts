@@ -7,6 +7,7 @@ import { RepairStats } from "./damage/repair-stats.js";
 import { ownRetention, type RetentionSource } from "./deletion/retention-limits.js";
 import { DiskReserve } from "./directories/disk-reserve.js";
 import { NewFolders } from "./directories/new-folders.js";
+import { WriteTurns } from "./directories/write-turns.js";
 import { EarlySyncs } from "./early-syncs.js";
 import { FilePool } from "./files/file-pool.js";
 import { ReadBuffers } from "./files/read-buffers.js";
@@ -25,6 +26,7 @@ export class LogContext {
   readonly readBuffers: ReadBuffers;
   readonly earlySyncs: EarlySyncs;
   readonly newFolders: NewFolders;
+  readonly writeTurns: WriteTurns;
   readonly validator: BatchValidator;
   readonly cursor: RecordCursor;
   /** Queue for jobs that process large batches in a worker thread. */
@@ -75,6 +77,7 @@ export class LogContext {
     this.files = new FilePool(ports.disk, config.maxOpenFiles);
     this.earlySyncs = new EarlySyncs(ports.clock);
     this.newFolders = new NewFolders(ports);
+    this.writeTurns = new WriteTurns(ports);
     this.tail = new MemoryTail(config.memoryTailBytes, ports);
     this.readBuffers = new ReadBuffers(ports.observer);
     this.validator = new BatchValidator(ports, config.decompressedBatchBytes);

@@ -236,7 +236,6 @@ export class LogManager implements CheckpointerOwner {
     this.isLoaded = true;
     this.loadTask = null;
     for (const each of this.onlineDirectories) this.context.journals.get(each.path)?.start(this.logsIn(each));
-    this.checkpointer.saveInventories();
     this.checkpointer.start();
     this.scrubber.start();
     this.cleaner.start();

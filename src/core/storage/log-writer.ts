@@ -98,11 +98,12 @@ export class LogWriter implements TurnTask, DiskCompletion {
   private schedule(): void {
     if (this.isScheduled || this.segment !== null || this.holdCount > 0 || this.waiting.length === 0) return;
     this.isScheduled = true;
-    this.context.ports.loop.atTurnEnd(this);
+    this.context.writeTurns.schedule(this);
   }
 
   onTurnEnd(): void {
     this.isScheduled = false;
+    this.context.writeTurns.onStarted();
     if (this.segment !== null || this.holdCount > 0 || this.waiting.length === 0 || this.log.failure !== null) return;
     const segment = this.waiting[0].segment;
     const { chunks, writing } = this;

@@ -1,11 +1,11 @@
-import type { DiskCompletion, DiskError, Ports, Timer, TimerTask, TurnTask } from "../../ports/index.js";
+import { type Task, TaskRunner, wait } from "../../base/tasks.js";
+import type { DiskCompletion, DiskError, Ports, Timer, TurnTask } from "../../ports/index.js";
 import { encodeEpochs } from "../files/checkpoint-file.js";
 import { LEADER_EPOCH_CHECKPOINT } from "../files/file-names.js";
-import { formatListedLog } from "../inventory/inventory.js";
-import { listLog } from "../inventory/log-listing.js";
 import type { Log } from "../log.js";
 import type { LogContext } from "../log-context.js";
 import type { LogDirectory } from "./log-directory.js";
+import { RecoveryLines } from "./recovery-lines.js";
 
 /** The part of `LogManager` that the checkpointer uses. */
 export interface CheckpointerOwner {
@@ -15,6 +15,11 @@ export interface CheckpointerOwner {
 
 /** Maximum number of background flushes per tick. */
 const FLUSHES_PER_TICK = 8;
+/** A directory with more segments than this has its inventory written in every second tick, and so on up to a limit. */
+const SEGMENTS_PER_TICK = 2000;
+const MAX_TICKS_PER_WRITE = 15;
+/** Number of logs that are listed in one turn. */
+const LOGS_PER_SLICE = 1000;
 
 /**
  * Keeps restarts fast by saving checkpoints. Every few seconds, it saves the indexes and epochs of
@@ -22,15 +27,15 @@ const FLUSHES_PER_TICK = 8;
  * written point has been written, and everything below the recovery point has been synced. High
  * watermarks are saved at a separate interval. The work is spread over several turns.
  */
-export class LogCheckpointer implements TimerTask {
+export class LogCheckpointer {
   /** Changes that wait for the checkpoint files. */
   private readonly unrecorded = new Set<TruncatedLog>();
   private readonly logs: CheckpointerOwner;
   private readonly context: LogContext;
   private readonly ports: Ports;
-  private readonly sliceTask: SliceTask;
-  private timer: Timer | null = null;
-  private changed: Log[] = [];
+  private readonly runner = new TaskRunner(null);
+  /** Directories whose inventories are being built over several turns. */
+  private readonly unfinished = new Set<LogDirectory>();
   private highWatermarksDueMs = 0;
   private readonly truncations: PendingTruncations;
 
@@ -38,33 +43,55 @@ export class LogCheckpointer implements TimerTask {
     this.logs = logs;
     this.context = context;
     this.ports = context.ports;
-    this.sliceTask = new SliceTask(this);
     this.truncations = new PendingTruncations(this);
   }
 
+  /** Writes the inventories of the loaded logs, and starts the periodic work. */
   start(): void {
-    this.timer = this.ports.timers.schedule(this.context.config.recoveryPointCheckpointMs, this);
+    this.runner.run(this.run(), () => {});
   }
 
   stop(): void {
-    this.timer?.cancel();
-    this.timer = null;
-    this.changed = [];
+    this.runner.stop();
   }
 
-  onTimer(): void {
-    this.context.tail.tick();
-    this.context.readBuffers.shrink();
-    for (const { online, path } of this.logs.openDirectories) if (online) this.context.reserveOf(path).measureIfDue();
-    for (const journal of this.context.journals.values()) journal.endLapIfDue();
-    const now = this.ports.clock.monotonicMs();
-    this.saveRecoveryPoints(now);
-    if (now >= this.highWatermarksDueMs) {
-      this.highWatermarksDueMs = now + this.context.config.highWatermarkCheckpointMs;
-      this.saveHighWatermarks();
+  private *run(): Task {
+    const { context } = this;
+    for (const directory of this.logs.openDirectories) yield* this.writeRecoveryPointsInSlices(directory);
+    for (let tick = 1; ; tick++) {
+      yield* this.sleep(context.config.recoveryPointCheckpointMs);
+      context.tail.tick();
+      context.readBuffers.shrink();
+      for (const { online, path } of this.logs.openDirectories) if (online) context.reserveOf(path).measureIfDue();
+      for (const journal of context.journals.values()) journal.endLapIfDue();
+      const changed = this.raisePoints();
+      for (const directory of this.logs.openDirectories) {
+        if (tick % this.ticksPerWrite(directory) !== 0) continue;
+        yield* this.writeRecoveryPointsInSlices(directory);
+        this.writeLogStartOffsets(directory, null);
+        this.writeCleanedOffsets(directory, null);
+      }
+      this.saveHighWatermarksIfDue();
+      yield* this.saveInSlices(changed);
     }
-    if (this.changed.length > 0) this.saveSlice();
-    else this.start();
+  }
+
+  /** Unlike `sleep`, leaves no timer behind when the checkpointer stops. */
+  private *sleep(ms: number): Task {
+    let timer = null as Timer | null;
+    try {
+      yield* wait((resume) => (timer = this.ports.timers.schedule(ms, { onTimer: resume })));
+      timer = null;
+    } finally {
+      timer?.cancel();
+    }
+  }
+
+  /** A large inventory is written less often, so that one record does not cost megabytes. */
+  private ticksPerWrite(directory: LogDirectory): number {
+    let segments = 0;
+    for (const log of this.logs.logsIn(directory)) segments += log.segments.all.length;
+    return Math.min(MAX_TICKS_PER_WRITE, 1 + Math.floor(segments / SEGMENTS_PER_TICK));
   }
 
   /**
@@ -107,8 +134,13 @@ export class LogCheckpointer implements TimerTask {
    * recovery points and written points until a later call.
    */
   checkpointNow(): void {
-    this.saveRecoveryPoints(this.ports.clock.monotonicMs());
-    for (const log of this.changed.splice(0)) this.save(log);
+    const changed = this.raisePoints();
+    for (const directory of this.logs.openDirectories) {
+      this.writeRecoveryPoints(directory, null);
+      this.writeLogStartOffsets(directory, null);
+      this.writeCleanedOffsets(directory, null);
+    }
+    for (const log of changed) this.save(log);
   }
 
   private queueTruncation(change: TruncatedLog): void {
@@ -149,30 +181,30 @@ export class LogCheckpointer implements TimerTask {
   }
 
   private writeRecoveryPoints(directory: LogDirectory, done: (() => void) | null): void {
-    if (!directory.online) return;
-    const recovery: string[] = [];
-    let listing = "";
-    for (const log of this.logs.logsIn(directory)) {
-      if (log.failure !== null || !log.hasDirectory) continue;
-      recovery.push(
-        `${log.topic} ${log.partition} ${Math.max(log.checkpoint.recoveryPoint, log.damage?.expectedEnd ?? 0)}`,
-      );
-      listing += formatListedLog(listLog(log, false));
+    const lines = new RecoveryLines();
+    for (const log of this.logs.logsIn(directory)) lines.add(log);
+    lines.writeTo(directory, done);
+    this.unfinished.delete(directory);
+  }
+
+  /** Gives up if the files are written meanwhile, because its first lines would then be outdated. */
+  private *writeRecoveryPointsInSlices(directory: LogDirectory): Task {
+    const lines = new RecoveryLines();
+    const logsPerSlice = this.ports.smallSizes === undefined ? LOGS_PER_SLICE : 8;
+    this.unfinished.add(directory);
+    for (const [index, log] of [...this.logs.logsIn(directory)].entries()) {
+      if (index > 0 && index % logsPerSlice === 0) yield* this.sleep(0);
+      if (!this.unfinished.has(directory)) return;
+      lines.add(log);
     }
-    directory.recoveryPointFile.writeLines(recovery, done);
-    directory.writeInventory(listing, done);
+    this.unfinished.delete(directory);
+    lines.writeTo(directory, null);
   }
 
-  /** Writes the inventories of all directories. */
-  saveInventories(): void {
-    for (const directory of this.logs.openDirectories) this.writeRecoveryPoints(directory, null);
-  }
-
-  /**
-   * Updates and writes the recovery points and written points, and collects the logs with unsaved
-   * changes.
-   */
-  private saveRecoveryPoints(now: number): void {
+  /** Raises the points of all logs, and returns the logs with unsaved changes. */
+  private raisePoints(): Log[] {
+    const now = this.ports.clock.monotonicMs();
+    const changed: Log[] = [];
     let flushes = FLUSHES_PER_TICK;
     for (const directory of this.logs.openDirectories) {
       for (const log of this.logs.logsIn(directory)) {
@@ -185,14 +217,12 @@ export class LogCheckpointer implements TimerTask {
         ) {
           log.checkpoint.writtenPoint = Math.max(log.checkpoint.writtenPoint, log.checkpoint.checkpointedOffset);
         }
-        if (log.checkpoint.checkpointedOffset !== log.appendEndOffset || log.epochs.dirty) this.changed.push(log);
+        if (log.checkpoint.checkpointedOffset !== log.appendEndOffset || log.epochs.dirty) changed.push(log);
         else log.activeSegment.releaseIndexes();
         if (this.isFlushDue(log, now) && flushes-- > 0) log.flush();
       }
-      this.writeRecoveryPoints(directory, null);
-      this.writeLogStartOffsets(directory, null);
-      this.writeCleanedOffsets(directory, null);
     }
+    return changed;
   }
 
   private writeLogStartOffsets(directory: LogDirectory, done: (() => void) | null): void {
@@ -238,22 +268,23 @@ export class LogCheckpointer implements TimerTask {
     return true;
   }
 
-  private saveHighWatermarks(): void {
+  private saveHighWatermarksIfDue(): void {
+    const now = this.ports.clock.monotonicMs();
+    if (now < this.highWatermarksDueMs) return;
+    this.highWatermarksDueMs = now + this.context.config.highWatermarkCheckpointMs;
     for (const directory of this.logs.openDirectories) this.writeHighWatermarks(directory, null);
   }
 
-  /** Saves changed logs for a few milliseconds, then continues in the next turn. */
-  saveSlice(): void {
-    const until = this.ports.clock.monotonicMs() + this.context.config.loadSliceMs;
-    do {
-      const log = this.changed.pop();
-      if (log === undefined) {
-        if (this.timer !== null) this.start();
-        return;
-      }
+  /** Saves logs for a few milliseconds, then continues in the next turn. */
+  private *saveInSlices(logs: readonly Log[]): Task {
+    const { clock } = this.ports;
+    let sliceStartMs = clock.monotonicMs();
+    for (const log of logs) {
       this.save(log);
-    } while (this.ports.clock.monotonicMs() < until);
-    this.ports.timers.schedule(0, this.sliceTask);
+      if (clock.monotonicMs() - sliceStartMs < this.context.config.loadSliceMs) continue;
+      yield* this.sleep(0);
+      sliceStartMs = clock.monotonicMs();
+    }
   }
 
   private save(log: Log): void {
@@ -353,17 +384,5 @@ class PendingTruncations implements TurnTask {
     const waiting = this.waiting;
     this.waiting = [];
     this.checkpointer.recordTruncations(waiting);
-  }
-}
-
-class SliceTask implements TimerTask {
-  private readonly checkpointer: LogCheckpointer;
-
-  constructor(checkpointer: LogCheckpointer) {
-    this.checkpointer = checkpointer;
-  }
-
-  onTimer(): void {
-    this.checkpointer.saveSlice();
   }
 }

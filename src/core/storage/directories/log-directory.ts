@@ -350,11 +350,15 @@ export class LogDirectory {
       return;
     }
     const { isUnverified, isSameBoot } = this;
-    for (const [name, log] of this.listedLogs) {
+    for (const [name, log] of isSameBoot && !isUnverified ? [] : this.listedLogs) {
       const writtenPoint = isSameBoot ? log.writtenPoint : log.recoveryPoint;
       this.listedLogs.set(name, { ...log, writtenPoint, isUnverified: log.isUnverified || isUnverified });
     }
-    this.writeInventory("", done);
+    // This turn has already read the inventory, which is slow if it is large.
+    const onTimer = (): void => {
+      if (this.lock !== null && this.online) this.writeInventory("", done);
+    };
+    this.ports.timers.schedule(0, { onTimer });
   }
 
   /** Removes the clean shutdown marker, which is valid for only one startup. */

@@ -7,7 +7,7 @@ export interface NewLog {
 }
 
 /** Number of folders that are created in one turn. Each takes several system calls. */
-const FOLDERS_PER_TURN = 64;
+const FOLDERS_PER_TURN = 32;
 
 /** Creates the folders of logs that get their first records. If there are thousands, most wait for a later turn. */
 export class NewFolders implements TimerTask {

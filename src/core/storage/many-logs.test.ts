@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { readInventory } from "./inventory/inventory-file.js";
+import { DEFAULT_LOG_CONFIG } from "./log-config.js";
+import { batchOf } from "./testing/batches.js";
+import { appendTexts, closeCleanly, openLog, openManager, reopenAfterCrash, TEST_TOPIC_ID } from "./testing/opened.js";
+import { TestPorts } from "./testing/ports.js";
+
+function manyLogs(count: number) {
+  const ports = new TestPorts();
+  const manager = openManager(ports);
+  const logs = Array.from({ length: count }, (_, i) =>
+    manager.create("t", TEST_TOPIC_ID, i, { config: DEFAULT_LOG_CONFIG }),
+  );
+  for (const log of logs) appendTexts(log, "first");
+  return { ports, manager, logs };
+}
+
+function run(ports: TestPorts, ms: number, stepMs: number): void {
+  for (let at = 0; at < ms; at += stepMs) ports.advance(stepMs);
+}
+
+test("the first records of many logs create few folders in one turn, and a stop keeps them all", () => {
+  const { ports, manager, logs } = manyLogs(300);
+  assert.ok(logs.filter((log) => log.hasDirectory).length < 100);
+  closeCleanly({ ports, manager });
+  const ends = [...openManager(ports.afterCrash()).logs()].map((log) => log.logEndOffset);
+  assert.deepEqual(ends, new Array(300).fill(1));
+});
+
+test("thousands of logs are all written and listed, but one record a tick rewrites their inventory less often", () => {
+  const { ports, logs } = manyLogs(2100);
+  run(ports, 200, 1);
+  assert.ok(logs.every((log) => log.logEndOffset === 1));
+  run(ports, 12_000, 100);
+  assert.equal(readInventory(ports.disk, "/data")?.logs.size, 2100);
+  let rewrites = 0;
+  ports.disk.fail = (name, path) => {
+    if (name === "rename" && path.includes("holdfast.inventory")) rewrites++;
+    return null;
+  };
+  for (let tick = 0; tick < 10; tick++) {
+    appendTexts(logs[0], "more");
+    run(ports, 2000, 100);
+  }
+  assert.ok(rewrites >= 3 && rewrites <= 5, `${rewrites}`);
+});
+
+test("a trickle of records does not rewrite a log's idle producers, which a restart still knows", () => {
+  const opened = openLog();
+  const { ports, log } = opened;
+  const sendAs = (producerId: number) => batchOf(["x"], { producerId, producerEpoch: 0, baseSequence: 0 });
+  for (let producerId = 0; producerId < 5000; producerId++) log.appendAsLeader(sendAs(producerId), 0);
+  run(ports, 6000, 500);
+  const snapshots = () => [...ports.disk.files.keys()].filter((path) => path.endsWith(".snapshot"));
+  const before = snapshots();
+  for (let producerId = 5000; producerId < 5010; producerId++) {
+    log.appendAsLeader(sendAs(producerId), 0);
+    run(ports, 2000, 500);
+  }
+  assert.deepEqual([before.length, snapshots()], [1, before]);
+  const reopened = reopenAfterCrash(opened).log;
+  for (const producerId of [0, 5009]) assert.equal(reopened.appendAsLeader(sendAs(producerId), 0).isDuplicate, true);
+});
