@@ -19,7 +19,7 @@ import { makeTopic, startCluster, until, untilInSync, withAdmin } from "../suppo
 import { allRecords } from "../support/records.js";
 
 // Tests what docs/guide/to-apache-kafka.md describes: Apache Kafka opens the data directory of a
-// cluster that was stopped cleanly.
+// cluster that was stopped cleanly, and refuses that of a killed one.
 
 const GROUP = "movers";
 const LIMIT_MS = 10_000;
@@ -154,7 +154,12 @@ test("records, topics, offsets and transactions survive a migration to Apache Ka
   await commitOffsetInTransaction(ours, "third", 3);
   await transact(ours, "first", "behind it", true);
   await untilPaid(ours, ["committed by Holdfast"]);
-  await ours.stop();
+  await ours.stopNow();
+  await assert.rejects(
+    startWithEngine("kafka"),
+    /holdfast\.journal[\s\S]*Start and stop the cluster with Holdfast first/,
+  );
+  await (await startWithEngine("holdfast")).stop();
 
   const theirs = await startWithEngine("kafka");
   assert.deepEqual(await valuesIn(theirs), ["one", "two", "three"]);

@@ -386,9 +386,9 @@ export class Log implements LocalLog {
     return this.segments.abortedTransactions(from, to);
   }
 
-  /** Syncs all records appended so far. `completion` is called in a later turn. */
-  flush(completion: LogCompletion | null = null): void {
-    const target = this.appendEndOffset;
+  /** Syncs the records appended so far, or those below `endOffset`. `completion` is called in a later turn. */
+  flush(completion: LogCompletion | null = null, endOffset: number = this.appendEndOffset): void {
+    const target = Math.min(endOffset, this.appendEndOffset);
     if (completion !== null) this.pendingFlushes.add(target, completion);
     this.syncer.request(target);
   }

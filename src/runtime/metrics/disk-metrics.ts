@@ -15,5 +15,7 @@ export function exposeDisks({ logs, config, acksAfterSync }: HoldfastNode, into:
   const full = config.isBroker ? logs.fullDirectories() : [];
   into.family("holdfast_disk_nearly_full", "gauge", "1 while a data directory takes no records from producers.");
   for (const { directory } of disks) into.sample(Number(full.includes(directory)), { directory });
+  into.family("holdfast_journal_commits_total", "counter", "Syncs of a log directory's journal.");
+  for (const [directory, { commits }] of logs.context.journals) into.sample(commits, { directory });
   into.gauge("holdfast_ack_after_fsync", "1 if acknowledgements wait for fsync.", Number(acksAfterSync));
 }

@@ -84,7 +84,7 @@ export const JOURNAL_FREED_EARLY: PlantedBug = {
   plant: () =>
     replaceMethod(Journal, "endLap", (original) => {
       return function endLap(this: unknown, ...args: never[]): unknown {
-        (args[0] as { logs: Set<unknown> }).logs.clear();
+        (args[0] as { logs: Map<unknown, number> }).logs.clear();
         return original.apply(this, args);
       };
     }),

@@ -53,7 +53,7 @@ export class JournalWriter {
 class Write implements JournalEntry {
   readonly log: JournalUser;
   readonly previous: BatchEnd;
-  private readonly endOffset: number;
+  readonly endOffset: number;
   private readonly truncations: number;
 
   constructor(log: JournalUser, previous: BatchEnd, endOffset: number) {

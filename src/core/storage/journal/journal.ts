@@ -24,13 +24,18 @@ export interface JournalDirectory {
 
 /** The part of `Log` that a journal uses. */
 export interface JournaledLog {
-  flush(completion: { onLogDone(): void }): void;
+  readonly logEndOffset: number;
+  flush(completion: { onLogDone(): void }, endOffset: number): void;
 }
+
+/** A log, and the offset up to which it relies on the journal. */
+type Reliance = readonly [JournaledLog, number];
 
 /** One write to a segment. */
 export interface JournalEntry {
   readonly log: JournaledLog;
   readonly previous: BatchEnd;
+  readonly endOffset: number;
   onCommitted(): void;
 }
 
@@ -50,8 +55,8 @@ interface Lap {
   startedMs: number;
   /** Position of the next frame; 0 if the file is free. */
   position: number;
-  /** The logs that must be synced before the file is free again. */
-  readonly logs: Set<JournaledLog>;
+  /** The offsets up to which logs must be synced before the file is free again. */
+  readonly logs: Map<JournaledLog, number>;
 }
 
 /**
@@ -98,8 +103,8 @@ export class Journal implements TurnTask, DiskCompletion {
 
   /** Removes the previous run's journal once `logs`, which have replayed it, are synced. */
   start(logs: Iterable<JournaledLog>): void {
-    if (this.context.ports.disk.exists(this.folder)) this.run(this.remove([...logs]));
-    else this.state = "absent";
+    if (!this.context.ports.disk.exists(this.folder)) this.state = "absent";
+    else this.run(this.remove([...logs].map((log) => [log, log.logEndOffset])));
   }
 
   /** Creates the files if they do not exist. A log calls this from its first write on, so they are ready for its second. */
@@ -136,7 +141,7 @@ export class Journal implements TurnTask, DiskCompletion {
     [this.frame, this.spareFrame] = [this.spareFrame, this.frame];
     this.committing = this.waiting;
     this.waiting = [];
-    for (const { log } of this.committing) lap.logs.add(log);
+    for (const { log, endOffset } of this.committing) lap.logs.set(log, endOffset);
     this.reserve.onAdded(bytes.length);
     lap.position += bytes.length;
     lap.file.write(lap.position - bytes.length, [bytes], this);
@@ -208,7 +213,7 @@ export class Journal implements TurnTask, DiskCompletion {
     disk.makeDirectory(this.folder);
     for (const name of JOURNAL_FILES) {
       const file = disk.open(`${this.folder}/${name}`, true);
-      this.laps.push({ file, number: 1, startedMs: 0, position: 0, logs: new Set() });
+      this.laps.push({ file, number: 1, startedMs: 0, position: 0, logs: new Map() });
     }
     yield* onDisk(
       (done) => disk.syncDirectory(this.folder, done),
@@ -235,7 +240,7 @@ export class Journal implements TurnTask, DiskCompletion {
     lap.position = 0;
   }
 
-  private *remove(logs: JournaledLog[]): Task {
+  private *remove(logs: Reliance[]): Task {
     const { disk } = this.context.ports;
     this.state = "removing";
     this.closeFiles();
@@ -252,9 +257,10 @@ export class Journal implements TurnTask, DiskCompletion {
   }
 
   /** Returns the logs that rely on the journal, and gives up the writes that wait for a commit. */
-  private unsyncedLogs(): JournaledLog[] {
+  private unsyncedLogs(): Reliance[] {
     this.frame = new FrameBuilder();
-    return [...this.laps.flatMap(({ logs }) => [...logs]), ...this.waiting.splice(0).map(({ log }) => log)];
+    const waiting = this.waiting.splice(0).map(({ log, endOffset }): Reliance => [log, endOffset]);
+    return [...this.laps.flatMap(({ logs }) => [...logs]), ...waiting];
   }
 
   private closeFiles(): void {
@@ -263,12 +269,12 @@ export class Journal implements TurnTask, DiskCompletion {
 }
 
 /** Syncs the logs, a few at a time. A log can fail only with its directory, which stops the journal, or by its removal. */
-function flushAll(logs: JournaledLog[]): Task {
+function flushAll(logs: Reliance[]): Task {
   return wait((resume) => {
     let running = RETIREMENT_SYNCS;
     const onLogDone = (): void => {
-      const log = logs.pop();
-      if (log !== undefined) log.flush({ onLogDone });
+      const next = logs.pop();
+      if (next !== undefined) next[0].flush({ onLogDone }, next[1]);
       else if (--running === 0) resume();
     };
     for (let i = 0; i < RETIREMENT_SYNCS; i++) onLogDone();
