@@ -10,6 +10,7 @@ import { printJson, withSortedKeys } from "../schemas/json-tree.js";
 import { SchemaError } from "../schemas/limits.js";
 import { toDescriptor } from "../schemas/protobuf/descriptor-writer.js";
 import { protoConflicts } from "../schemas/protobuf/proto-compatibility.js";
+import { protoMatcher, type Search } from "../schemas/protobuf/proto-lookup.js";
 import { normalizeProto } from "../schemas/protobuf/proto-normalizer.js";
 import { printProto } from "../schemas/protobuf/proto-printer.js";
 import { ProtoSchema } from "../schemas/protobuf/proto-schema.js";
@@ -22,6 +23,8 @@ export interface Format<Parsed = unknown> {
   print(schema: Parsed, isNormalized: boolean): string;
   /** The other form that a request can select with `?format=`. */
   readonly alternative?: { readonly name: string; print(schema: Parsed): string };
+  /** Returns a function that tests whether a stored text is another form of a request's schema. */
+  matcher?(search: Search): (stored: string) => boolean;
   conflicts(reader: Parsed, writer: Parsed, patterns: Patterns, isLenient: boolean): Iterable<Conflict>;
   /** Returns the names of the outermost fields. */
   fieldNames(schema: Parsed): string[];
@@ -36,9 +39,10 @@ const AVRO: Format<AvroFile> = {
 };
 
 const PROTOBUF: Format<ProtoSchema> = {
-  parse: (text, references, isStrict) => new ProtoSchema(text, references, isStrict),
+  parse: (text, references, isStrict) => new ProtoSchema(text, references, isStrict ? "strict" : "lenient"),
   print: (schema, isNormalized) => printProto(isNormalized ? normalizeProto(schema) : schema.file),
   alternative: { name: "serialized", print: toDescriptor },
+  matcher: protoMatcher,
   conflicts: protoConflicts,
   fieldNames: ({ file }) => file.messages.flatMap(({ fields }) => fields.map(({ name }) => name)),
 };

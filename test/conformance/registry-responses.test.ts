@@ -3,6 +3,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { Holdfast } from "../../src/index.js";
+import { meaningOf } from "../../src/schemas/protobuf/proto-lookup.js";
+import { ProtoSchema } from "../../src/schemas/protobuf/proto-schema.js";
 import { askRegistry, registerSchema } from "../support/registry-requests.js";
 import { repositoryRoot } from "../support/repository.js";
 import { sampleSize } from "../support/variants.js";
@@ -28,7 +30,11 @@ interface Pair {
   readonly status: number;
 }
 
+/** `instead` has the reason and the result if Holdfast differs on purpose. */
+type Step = (Request | Pair) & { readonly instead?: object };
+
 const FOLDER = join(repositoryRoot(), "test", "conformance", "registry-responses");
+const IMPORTS = [{ name: "money.proto", text: "package shop; message Money {}" }];
 let cluster: Holdfast;
 
 before(async () => {
@@ -41,10 +47,8 @@ for (const [index, file] of readdirSync(FOLDER)
   .entries()) {
   test(`the registry responds as Confluent's does: ${file}`, async () => {
     const prefix = `p${index}q`;
-    const steps = JSON.parse(readFileSync(join(FOLDER, file), "utf8").replaceAll("{{p}}", prefix)) as (
-      | Request
-      | Pair
-    )[];
+    const recorded = JSON.parse(readFileSync(join(FOLDER, file), "utf8").replaceAll("{{p}}", prefix)) as Step[];
+    const steps = recorded.map((step) => ({ ...step, ...step.instead }) as Step);
     const variables = new Map<string, unknown>();
     for (const [at, step] of steps.entries()) {
       const actual = "compatible" in step ? await tryPair(step, `${prefix}-${at}`) : await send(step, variables);
@@ -57,13 +61,14 @@ async function send({ method, path, body, contentType, response }: Request, vari
   const line = `${method} ${path.replace(/\{\{\w+\}\}/g, (name) => String(variables.get(name)))}`;
   const headers = { "Content-Type": contentType ?? "application/vnd.schemaregistry.v1+json" };
   const { status, text, json } = await askRegistry(cluster.registryUrl, line, body, { headers });
-  return { status, response: typeof response === "string" ? text : generalize(json, response, "", variables) };
+  return { status, response: generalize(typeof response === "string" ? text : json, response, "", variables) };
 }
 
 /** Replaces the parts of a response that may differ with the recorded ones, if they are acceptable. */
 function generalize(actual: unknown, recorded: unknown, key: string, variables: Map<string, unknown>): unknown {
   if (key === "message" && typeof recorded === "string" && typeof actual === "string") return recorded;
   if (key === "messages" && [actual, recorded].every((each) => Array.isArray(each) && each.length > 0)) return recorded;
+  if (isSameDescriptor(actual, recorded)) return recorded;
   if (recorded === "{{ts}}" && typeof actual === "number") return recorded;
   if (typeof recorded === "string" && /^\{\{(id|guid)\d+\}\}$/.test(recorded)) {
     if (!variables.has(recorded) && ![...variables.values()].includes(actual)) variables.set(recorded, actual);
@@ -75,6 +80,15 @@ function generalize(actual: unknown, recorded: unknown, key: string, variables: 
     generalize(each, Object(recorded)[name], name, variables),
   ]);
   return Array.isArray(actual) ? entries.map(([, each]) => each) : Object.fromEntries(entries);
+}
+
+/** Holdfast's descriptors are protoc's, so only their meaning equals that of Confluent's. */
+function isSameDescriptor(actual: unknown, recorded: unknown): boolean {
+  const [ours, theirs] = [actual, recorded].map((each) =>
+    // These are the first bytes of a descriptor with the name "default".
+    typeof each === "string" && each.startsWith("CgdkZWZhdWx0") ? meaningOf(new ProtoSchema(each, IMPORTS)) : undefined,
+  );
+  return ours !== undefined && ours === theirs;
 }
 
 async function tryPair(pair: Pair, subject: string) {

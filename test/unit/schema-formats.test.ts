@@ -101,6 +101,11 @@ test("a schema beyond a limit is rejected with the reason", () => {
     ["JSON", /more than 50000 values/, { enum: times(50_000, () => 1) }],
     ["PROTOBUF", /more than 50000 values/, ";".repeat(50_000)],
     ["PROTOBUF", /more than 50000 values/, btoa("\x22\0".repeat(20_000))],
+    [
+      "PROTOBUF",
+      /more than 500000 steps/,
+      `message M { extensions ${times(999, String)} [a = "${"x".repeat(999)}"]; }`,
+    ],
     ["AVRO", /nested more than 400 levels/, chain],
     [
       "JSON",

@@ -498,7 +498,7 @@ test("a schema validation error names the field, the invalid value and the allow
     ],
     [proto, { state: "LOST" }, 'state is "LOST"; expected one of NEW, SENT, ALSO_SENT.'],
     [proto, { at: "now" }, 'at is "now"; expected a time like 2026-01-31T12:00:00Z.'],
-    [proto, { raw: "ff" }, 'raw is "ff"; expected bytes like 0x00ff.'],
+    [proto, { raw: "ff" }, 'raw is "ff"; expected bytes like 0x00ff, or base64.'],
     [proto, { text: "a", raw: "0x00" }, "text and raw are both set; expected only one of them."],
     [json, { total: "x" }, 'total is "x". Instance type "string" is invalid. Expected "number".'],
     [json, { total: -1 }, "total is -1. -1 is less than 0."],

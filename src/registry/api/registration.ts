@@ -1,4 +1,5 @@
 import type { Task } from "../../core/base/tasks.js";
+import { SchemaError } from "../../schemas/limits.js";
 import { Code, RegistryError } from "../errors.js";
 import { contextRecord, tombstone, type Version, versionRecord } from "../records.js";
 import { parseSchema, type SubjectSchema } from "../references.js";
@@ -23,17 +24,28 @@ export function* lookUp(call: Call): Task<object> {
   const given = readContent(call.body());
   const versionsOf = (subject: string) =>
     call.state.versions(subject, call.flag("deleted")).filter((each) => call.mayRead(each));
-  const subject = searchedSubjects(call, call.subject).find((each) => versionsOf(each).length > 0);
-  if (subject === undefined) {
+  const subjects = searchedSubjects(call, call.subject).filter((each) => versionsOf(each).length > 0);
+  if (subjects.length === 0) {
     call.require("Describe", call.subject);
     throw unknownSubject(call.subject);
   }
   if (given.schema === "") throw unknownSchema();
-  const candidate = yield* prepare(call, subject, given);
-  const same = yield* withSameSchema(call, candidate, versionsOf(subject));
-  const found = withSameMetadata(call, candidate, same) ?? (given.metadata === undefined ? same.at(-1) : undefined);
-  if (found === undefined) throw unknownSchema();
-  return present(call, found, "ts", "deleted");
+  const errors: SchemaError[] = [];
+  for (const subject of subjects) {
+    let candidate: SubjectSchema;
+    try {
+      candidate = yield* prepare(call, subject, given);
+    } catch (error) {
+      if (!(error instanceof SchemaError)) throw error;
+      // The schema's references may exist in another of the contexts.
+      errors.push(error);
+      continue;
+    }
+    const same = yield* withSameSchema(call, candidate, versionsOf(subject), { given: given.schema, isLookup: true });
+    const found = withSameMetadata(call, candidate, same) ?? (given.metadata === undefined ? same.at(-1) : undefined);
+    if (found !== undefined) return present(call, found, "ts", "deleted");
+  }
+  throw errors.length === subjects.length ? errors[0] : unknownSchema();
 }
 
 /** Adds a version to a subject, unless the subject already has the request's schema. */
@@ -44,17 +56,19 @@ export function* register(call: Call): Task<object> {
   // Serializers register the schemas that they import, which often belong to another team.
   if (!state.versions(subject).some((each) => call.mayRead(each))) call.require("Write", subject);
   const body = call.body();
-  // Some clients send 0 or −1 for a missing id. The version −1 asks for the next one.
+  // Some clients send 0 or −1 for a missing id. The version −1 asks for the schema to be the latest one.
   const [id, version] = [Math.max(0, body.integer("id") ?? 0), body.integer("version") ?? 0];
   let given = readContent(body);
   const latest = state.version(subject, -1);
   if (given.schema === "" && latest !== undefined && call.mayRead(latest))
     given = { ...contentOf(latest), metadata: given.metadata };
   const candidate = yield* prepare(call, subject, given);
+  const wanted = version === -1 ? latest?.version : version;
   const eligible = state
     .versions(subject)
-    .filter((each) => (id === 0 || each.id === id) && (version <= 0 || each.version === version));
-  const existing = withSameMetadata(call, candidate, yield* withSameSchema(call, candidate, eligible));
+    .filter((each) => (id === 0 || each.id === id) && ((wanted ?? 0) <= 0 || each.version === wanted));
+  const same = yield* withSameSchema(call, candidate, eligible, { given: given.schema, isLookup: false });
+  const existing = withSameMetadata(call, candidate, same);
   if (existing !== undefined && call.mayRead(existing))
     return existing.schema === candidate.schema
       ? present(call, existing, "subject", "ts", "deleted")

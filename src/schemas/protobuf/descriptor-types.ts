@@ -61,7 +61,8 @@ message ServiceOptions { bool deprecated = 33; FeatureSet features = 34; repeate
 message MethodOptions { bool deprecated = 33; IdempotencyLevel idempotency_level = 34; FeatureSet features = 35;
   repeated UninterpretedOption uninterpreted_option = 999;
   enum IdempotencyLevel { IDEMPOTENCY_UNKNOWN = 0; NO_SIDE_EFFECTS = 1; IDEMPOTENT = 2; } }
-message ExtensionRangeOptions { repeated Declaration declaration = 2; VerificationState verification = 3; FeatureSet features = 50;
+message ExtensionRangeOptions { repeated Declaration declaration = 2 [retention = RETENTION_SOURCE];
+  VerificationState verification = 3 [retention = RETENTION_SOURCE]; FeatureSet features = 50;
   repeated UninterpretedOption uninterpreted_option = 999; enum VerificationState { DECLARATION = 0; UNVERIFIED = 1; }
   message Declaration { int32 number = 1; string full_name = 2; string type = 3; bool reserved = 5; bool repeated = 6; } }
 message UninterpretedOption { repeated NamePart name = 2; string identifier_value = 3; uint64 positive_int_value = 4;
@@ -69,7 +70,8 @@ message UninterpretedOption { repeated NamePart name = 2; string identifier_valu
   message NamePart { string name_part = 1; bool is_extension = 2; } }
 message FeatureSet { FieldPresence field_presence = 1; EnumType enum_type = 2; RepeatedFieldEncoding repeated_field_encoding = 3;
   Utf8Validation utf8_validation = 4; MessageEncoding message_encoding = 5; JsonFormat json_format = 6;
-  EnforceNamingStyle enforce_naming_style = 7; VisibilityFeature.DefaultSymbolVisibility default_symbol_visibility = 8;
+  EnforceNamingStyle enforce_naming_style = 7 [retention = RETENTION_SOURCE];
+  VisibilityFeature.DefaultSymbolVisibility default_symbol_visibility = 8 [retention = RETENTION_SOURCE];
   enum FieldPresence { FIELD_PRESENCE_UNKNOWN = 0; EXPLICIT = 1; IMPLICIT = 2; LEGACY_REQUIRED = 3; }
   enum EnumType { ENUM_TYPE_UNKNOWN = 0; OPEN = 1; CLOSED = 2; }
   enum RepeatedFieldEncoding { REPEATED_FIELD_ENCODING_UNKNOWN = 0; PACKED = 1; EXPANDED = 2; }

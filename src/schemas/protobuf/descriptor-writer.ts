@@ -1,124 +1,184 @@
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import * as wkt from "@bufbuild/protobuf/wkt";
 import { qualifiedName } from "../limits.js";
-import { writeOptions } from "./descriptor-options.js";
-import { nestedMessages, type ProtoSchema } from "./proto-schema.js";
+import { descriptorDefault } from "./descriptor-defaults.js";
+import { OptionWriter } from "./option-writer.js";
 import {
   type Container,
+  camelCase,
+  compiledMessages,
   type Enum,
-  entryMessage,
   entryName,
   type Field,
+  type Import,
+  MAX_ENUM_NUMBER,
   MAX_FIELD_NUMBER,
   type Message,
   optionText,
+  type ProtoFile,
   type Range,
   SCALAR_TYPES,
   type Service,
 } from "./proto-tree.js";
+import type { ProtoTypes } from "./proto-types.js";
 
 const { FieldDescriptorProto_Label: Label, FieldDescriptorProto_Type: Type } = wkt;
-const LABELS = { "": undefined, optional: Label.OPTIONAL, required: Label.REQUIRED, repeated: Label.REPEATED };
+const LABELS = { "": Label.OPTIONAL, optional: Label.OPTIONAL, required: Label.REQUIRED, repeated: Label.REPEATED };
+const VISIBILITIES = { export: wkt.SymbolVisibility.VISIBILITY_EXPORT, local: wkt.SymbolVisibility.VISIBILITY_LOCAL };
+
+/** The name of every descriptor that a registry serves, because it does not store the names of files. */
+export const SERVED_NAME = "default";
 
 type FieldInit = Partial<Omit<wkt.FieldDescriptorProto, "$typeName" | "$unknown">>;
 
 /**
- * Returns a schema as a base64 `FileDescriptorProto`, like Confluent's `format=serialized`. Names of
- * types stay as they are written.
+ * Returns a schema as the base64 `FileDescriptorProto` that protoc would write. If `isForComparison`,
+ * extensions are sorted, and options without a declaration are left out.
  */
-export function toDescriptor(schema: ProtoSchema): string {
-  const { file } = schema;
-  const descriptor = create(wkt.FileDescriptorProtoSchema, {
-    name: "default",
-    package: file.package || undefined,
-    syntax: file.syntax || undefined,
-    dependency: [...file.imports, ...file.publicImports],
-    publicDependency: file.publicImports.map((_, at) => file.imports.length + at),
-    options: writeOptions(wkt.FileOptionsSchema, file.options),
-    messageType: nestedMessages(file).map((each) => writeMessage(schema, file.package, each)),
-    enumType: file.enums.map(writeEnum),
-    extension: writeExtensions(schema, file.package, file),
-    service: file.services.map(writeService),
-  });
+export function toDescriptor(types: ProtoTypes, isForComparison = false): string {
+  const descriptor = new DescriptorWriter(types, isForComparison).writeFile(types.file);
   return Buffer.from(toBinary(wkt.FileDescriptorProtoSchema, descriptor)).toString("base64");
 }
 
-function writeMessage(
-  schema: ProtoSchema,
-  outer: string,
-  message: Message,
-): MessageInitShape<typeof wkt.DescriptorProtoSchema> {
-  const scope = qualifiedName(outer, message.name);
-  const oneofs = message.oneofs.map(({ name }) => name);
-  const oneofIndexes = new Map(oneofs.map((name, at) => [name, at]));
-  const oneofsFirst = message.fields.toSorted((a, b) => Number(!a.oneof) - Number(!b.oneof));
-  const fields = oneofsFirst.map((each): FieldInit => {
-    const field = writeField(schema, scope, each);
-    if (each.oneof !== undefined) return { ...field, label: Label.OPTIONAL, oneofIndex: oneofIndexes.get(each.oneof) };
-    if (each.label !== "optional" || schema.file.syntax !== "proto3") return field;
-    return { ...field, proto3Optional: true, oneofIndex: oneofs.push(`_${each.name}`) - 1 };
-  });
-  const entries = message.fields.filter(({ keyType }) => keyType !== undefined).map(entryMessage);
-  const range = ([start, last]: Range) => ({ start, end: Math.min(last, MAX_FIELD_NUMBER) + 1 });
-  const reserved = message.reserved.flat();
-  return {
-    name: message.name,
-    options: writeOptions(wkt.MessageOptionsSchema, message.options),
-    field: fields,
-    oneofDecl: oneofs.map((name) => ({ name, options: {} })),
-    nestedType: [...nestedMessages(message), ...entries].map((each) => writeMessage(schema, scope, each)),
-    enumType: message.enums.map(writeEnum),
-    extension: writeExtensions(schema, scope, message),
-    extensionRange: message.extensions.flat().map((each) => ({ ...range(each), options: {} })),
-    reservedRange: reserved.filter((each) => typeof each !== "string").map(range),
-    reservedName: reserved.filter((each) => typeof each === "string"),
-  };
-}
+class DescriptorWriter {
+  private readonly types: ProtoTypes;
+  private readonly options: OptionWriter;
+  private readonly isForComparison: boolean;
 
-function writeField(schema: ProtoSchema, scope: string, field: Field): FieldInit {
-  const { name, number, type } = field;
-  const common = {
-    name,
-    number,
-    label: LABELS[field.label],
-    defaultValue: optionText(field, "default"),
-    jsonName: optionText(field, "json_name"),
-    options: writeOptions(wkt.FieldOptionsSchema, field.options),
-  };
-  if (field.keyType !== undefined) return { ...common, label: Label.REPEATED, typeName: entryName(name) };
-  if (field.group !== undefined) return { ...common, type: Type.GROUP, typeName: type };
-  if (SCALAR_TYPES.has(type)) return { ...common, type: Type[type.toUpperCase() as keyof typeof Type] };
-  return { ...common, type: "message" in schema.resolve(scope, type) ? Type.MESSAGE : Type.ENUM, typeName: type };
-}
+  constructor(types: ProtoTypes, isForComparison: boolean) {
+    this.types = types;
+    this.options = new OptionWriter(types, isForComparison);
+    this.isForComparison = isForComparison;
+  }
 
-function writeExtensions(schema: ProtoSchema, scope: string, container: Container): FieldInit[] {
-  return container.extends.flatMap(({ type, fields }) =>
-    fields.map((each) => ({ ...writeField(schema, scope, each), extendee: type })),
-  );
-}
+  writeFile(file: ProtoFile): wkt.FileDescriptorProto {
+    const scope = file.package;
+    const imports = file.imports.filter(({ kind }) => kind !== "option");
+    const positions = (wanted: Import["kind"]): number[] =>
+      imports.flatMap(({ kind }, at) => (kind === wanted ? at : []));
+    const syntax = file.edition === "" ? file.syntax : "editions";
+    return create(wkt.FileDescriptorProtoSchema, {
+      name: SERVED_NAME,
+      package: scope || undefined,
+      syntax: syntax === "" || syntax === "proto2" ? undefined : syntax,
+      edition: wkt.Edition[`EDITION_${file.edition}` as keyof typeof wkt.Edition],
+      dependency: imports.map(({ path }) => path),
+      publicDependency: positions("public"),
+      weakDependency: positions("weak"),
+      optionDependency: file.imports.filter(({ kind }) => kind === "option").map(({ path }) => path),
+      options: this.options.write(wkt.FileOptionsSchema, scope, file.options),
+      messageType: compiledMessages(file).map((each) => this.writeMessage(scope, each)),
+      enumType: file.enums.map((each) => this.writeEnum(scope, each)),
+      extension: this.writeExtensions(scope, file),
+      service: file.services.map((each) => this.writeService(scope, each)),
+    });
+  }
 
-function writeEnum(from: Enum): MessageInitShape<typeof wkt.EnumDescriptorProtoSchema> {
-  const reserved = from.reserved.flat();
-  return {
-    name: from.name,
-    options: writeOptions(wkt.EnumOptionsSchema, from.options),
-    value: from.values.map((each) => ({ ...each, options: writeOptions(wkt.EnumValueOptionsSchema, each.options) })),
-    reservedRange: reserved.filter((each) => typeof each !== "string").map(([start, end]) => ({ start, end })),
-    reservedName: reserved.filter((each) => typeof each === "string"),
-  };
-}
+  private writeMessage(outer: string, message: Message): MessageInitShape<typeof wkt.DescriptorProtoSchema> {
+    const scope = qualifiedName(outer, message.name);
+    const oneofs = [...message.oneofs];
+    const oneofIndexes = new Map(oneofs.map(({ name }, at) => [name, at]));
+    const taken = new Set([...message.fields, ...oneofs].map(({ name }) => name));
+    const fields = message.fields.map((each): FieldInit => {
+      const field = this.writeField(scope, each);
+      if (each.oneof !== undefined) return { ...field, oneofIndex: oneofIndexes.get(each.oneof) };
+      if (!field.proto3Optional) return field;
+      let name = each.name.replace(/^_?/, "_");
+      // A repeated field name is invalid, and must not make this loop quadratic.
+      for (let tries = 0; taken.has(name) && tries < 10; tries++) name = `X${name}`;
+      taken.add(name);
+      return { ...field, oneofIndex: oneofs.push({ name, options: [] }) - 1 };
+    });
+    const isMessageSet = optionText(message, "message_set_wire_format") === "true";
+    const range = ([start, last]: Range) => ({
+      start,
+      end: isMessageSet && last === MAX_FIELD_NUMBER ? MAX_ENUM_NUMBER : Math.min(last + 1, MAX_ENUM_NUMBER),
+    });
+    const reserved = message.reserved.flat();
+    return {
+      name: message.name,
+      visibility: message.visibility && VISIBILITIES[message.visibility],
+      options: this.options.write(wkt.MessageOptionsSchema, outer, message.options),
+      field: fields,
+      oneofDecl: oneofs.map(({ name, options }) => ({
+        name,
+        options: this.options.write(wkt.OneofOptionsSchema, scope, options),
+      })),
+      nestedType: compiledMessages(message).map((each) => this.writeMessage(scope, each)),
+      enumType: message.enums.map((each) => this.writeEnum(scope, each)),
+      extension: this.writeExtensions(scope, message),
+      extensionRange: message.extensions.flatMap(({ ranges, options }) => {
+        const written = this.options.write(wkt.ExtensionRangeOptionsSchema, outer, options);
+        return ranges.map((each) => ({ ...range(each), options: written }));
+      }),
+      reservedRange: reserved.filter((each) => typeof each !== "string").map(range),
+      reservedName: reserved.filter((each) => typeof each === "string"),
+    };
+  }
 
-function writeService(from: Service): MessageInitShape<typeof wkt.ServiceDescriptorProtoSchema> {
-  return {
-    name: from.name,
-    options: writeOptions(wkt.ServiceOptionsSchema, from.options),
-    method: from.methods.map(({ name, input, output, options }) => ({
+  private writeField(scope: string, field: Field): FieldInit {
+    const { name, number, type } = field;
+    const defaultText = optionText(field, "default");
+    const options = field.options.filter((each) => each.name !== "default" && each.name !== "json_name");
+    const common = {
       name,
-      inputType: input.type,
-      outputType: output.type,
-      clientStreaming: input.isStream,
-      serverStreaming: output.isStream,
-      options: writeOptions(wkt.MethodOptionsSchema, options),
-    })),
-  };
+      number,
+      label: LABELS[field.label],
+      proto3Optional: (field.label === "optional" && this.types.file.syntax === "proto3") || undefined,
+      defaultValue: defaultText === undefined ? undefined : descriptorDefault(type, defaultText),
+      jsonName: optionText(field, "json_name") ?? camelCase(name),
+      options: this.options.write(wkt.FieldOptionsSchema, scope, options),
+    };
+    if (field.keyType !== undefined)
+      return { ...common, label: Label.REPEATED, type: Type.MESSAGE, typeName: `.${scope}.${entryName(name)}` };
+    if (SCALAR_TYPES.has(type)) return { ...common, type: Type[type.toUpperCase() as keyof typeof Type] };
+    const target = this.types.resolve(scope, type);
+    const kind = field.group !== undefined ? Type.GROUP : "message" in target ? Type.MESSAGE : Type.ENUM;
+    return { ...common, type: kind, typeName: `.${target.name}` };
+  }
+
+  private writeExtensions(scope: string, container: Container): FieldInit[] {
+    const all = container.extends.flatMap(({ type, fields }) =>
+      fields.map((each) => ({
+        ...this.writeField(scope, each),
+        name: each.name,
+        extendee: this.absolute(scope, type),
+      })),
+    );
+    return this.isForComparison ? all.sort((a, b) => (a.name < b.name ? -1 : 1)) : all;
+  }
+
+  private writeEnum(scope: string, from: Enum): MessageInitShape<typeof wkt.EnumDescriptorProtoSchema> {
+    const reserved = from.reserved.flat();
+    return {
+      name: from.name,
+      visibility: from.visibility && VISIBILITIES[from.visibility],
+      options: this.options.write(wkt.EnumOptionsSchema, scope, from.options),
+      value: from.values.map((each) => ({
+        ...each,
+        options: this.options.write(wkt.EnumValueOptionsSchema, scope, each.options),
+      })),
+      reservedRange: reserved.filter((each) => typeof each !== "string").map(([start, end]) => ({ start, end })),
+      reservedName: reserved.filter((each) => typeof each === "string"),
+    };
+  }
+
+  private writeService(scope: string, from: Service): MessageInitShape<typeof wkt.ServiceDescriptorProtoSchema> {
+    return {
+      name: from.name,
+      options: this.options.write(wkt.ServiceOptionsSchema, scope, from.options),
+      method: from.methods.map(({ name, input, output, options }) => ({
+        name,
+        inputType: this.absolute(scope, input.type),
+        outputType: this.absolute(scope, output.type),
+        clientStreaming: input.isStream || undefined,
+        serverStreaming: output.isStream || undefined,
+        options: this.options.write(wkt.MethodOptionsSchema, scope, options),
+      })),
+    };
+  }
+
+  private absolute(scope: string, type: string): string {
+    return `.${this.types.resolve(scope, type).name}`;
+  }
 }

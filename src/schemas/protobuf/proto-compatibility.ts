@@ -1,6 +1,8 @@
 import { type Conflict, conflict } from "../comparison.js";
-import { containersOf, isMapEntry, type MessageType, type ProtoSchema } from "./proto-schema.js";
-import { type Field, fieldsByOneof, SCALAR_TYPES } from "./proto-tree.js";
+import { Budget, scopeOf } from "../limits.js";
+import { type FieldFeatures, fieldFeatures, isClosedEnum } from "./proto-features.js";
+import { containersOf, type Field, fieldsByOneof, isMapEntry, type ProtoFile, SCALAR_TYPES } from "./proto-tree.js";
+import type { EnumType, MessageType, ProtoTypes } from "./proto-types.js";
 
 /** For each scalar type that shares its encoding with another, the first type of that group. */
 const SAME_ENCODING: Readonly<Record<string, string>> = {
@@ -14,63 +16,102 @@ const SAME_ENCODING: Readonly<Record<string, string>> = {
   bytes: "string",
 };
 
-/** A field and its encoding: a scalar type, or the absolute name of a message. */
-type EncodedField = Field & { readonly encoding: string };
+interface EncodedField extends Field, FieldFeatures {
+  /** A scalar type, or a message's name without its package, after a dot. */
+  readonly encoding: string;
+  readonly messageType: MessageType | undefined;
+  readonly enumType: EnumType | undefined;
+}
+
+type Fields = ReadonlyMap<number, EncodedField>;
 
 /** Yields the reasons why `reader` cannot read the messages of `writer`. Fields are matched by number. */
-export function* protoConflicts(reader: ProtoSchema, writer: ProtoSchema): Iterable<Conflict> {
+export function* protoConflicts(reader: ProtoTypes, writer: ProtoTypes): Iterable<Conflict> {
   if (reader.file.package !== writer.file.package) {
     yield conflict(
       `the package is "${reader.file.package}" for the reader, but "${writer.file.package}" for the writer`,
     );
     return;
   }
+  const budget = new Budget();
   const declared = containersOf(writer.file).filter(([, each]) => "fields" in each && !isMapEntry(each));
-  // The set grows by the imported messages that both schemas use.
-  const names = new Set(declared.map(([name]) => name));
-  for (const name of names) {
-    const [read, written] = [reader.find(name), writer.find(name)];
+  // The map grows by the imported messages that both schemas use.
+  const pairs = new Map(declared.map(([name]) => [`${name} ${name}`, [reader.find(name), writer.find(name)]]));
+  for (const [read, written] of pairs.values()) {
     if (read === written || written === undefined || !("message" in written)) continue;
-    if (read === undefined || !("message" in read)) yield conflict("the reader lacks this message", name);
-    else
-      for (const { reason, path } of fieldConflicts(fieldsOf(reader, read), fieldsOf(writer, written), names))
-        yield conflict(reason, name, ...path);
+    if (read === undefined || !("message" in read)) {
+      yield conflict("the reader lacks this message", written.name);
+      continue;
+    }
+    const [readFields, writtenFields] = [fieldsOf(reader, read), fieldsOf(writer, written)];
+    budget.spend(1 + readFields.size + writtenFields.size);
+    const onUse = (...types: MessageType[]): void => void pairs.set(types.map(({ name }) => name).join(" "), types);
+    for (const { reason, path } of fieldConflicts(readFields, writtenFields, onUse))
+      yield conflict(reason, written.name, ...path);
   }
 }
 
-function fieldsOf(schema: ProtoSchema, { name, message }: MessageType): Map<number, EncodedField> {
-  const encodingOf = (type: string): string => {
-    if (SCALAR_TYPES.has(type)) return scalarEncoding(type);
-    const found = schema.resolve(name, type);
-    return "message" in found ? `.${found.name}` : "int32";
+/** Returns the fields and extensions of a message by number. */
+function fieldsOf(schema: ProtoTypes, type: MessageType): Fields {
+  const encoded = (scope: string, file: ProtoFile, declared: Field): [number, EncodedField] => {
+    const field = schema.asMap(scope, declared);
+    const target = SCALAR_TYPES.has(field.type) ? undefined : schema.resolve(scope, field.type);
+    const [messageType, enumType] =
+      target !== undefined && "message" in target ? [target, undefined] : [undefined, target];
+    const encoding = messageType ? localName(messageType) : scalarEncoding(enumType ? "int32" : field.type);
+    return [field.number, { ...field, ...fieldFeatures(file, field), encoding, messageType, enumType }];
   };
-  const fields = message.fields.map((each) => schema.asMap(name, each));
-  return new Map(fields.map((each) => [each.number, { ...each, encoding: encodingOf(each.type) }]));
+  return new Map([
+    ...schema.extensionsOf(type.name).map(({ name, file, field }) => encoded(scopeOf(name), file, field)),
+    ...type.message.fields.map((each) => encoded(type.name, type.file, each)),
+  ]);
 }
 
+/** An imported message may move to another package. A built-in message keeps its full name. */
+function localName({ name, file }: MessageType): string {
+  return file.package !== "" && !/^(google|confluent)\./.test(name) ? name.slice(file.package.length) : `.${name}`;
+}
+
+/** Calls `onUse` for each pair of messages that must be compared too. */
 function* fieldConflicts(
-  reader: ReadonlyMap<number, EncodedField>,
-  writer: ReadonlyMap<number, EncodedField>,
-  usedMessages: Set<string>,
+  reader: Fields,
+  writer: Fields,
+  onUse: (read: MessageType, written: MessageType) => void,
 ): Iterable<Conflict> {
-  const [readOneofs, writtenOneofs] = [reader, writer].map((each) => fieldsByOneof([...each.values()]));
   for (const [number, written] of writer) {
     const read = reader.get(number);
-    if (read !== undefined && read.oneof === written.oneof) {
-      const reason = changeOf(read, written);
-      if (reason !== null) yield conflict(reason, read.name);
-      else if (read.encoding.startsWith(".")) usedMessages.add(read.encoding.slice(1));
-    } else if (written.label === "required") yield conflict("only the writer requires this field", written.name);
-    else if (written.oneof !== undefined && readOneofs.has(written.oneof))
-      yield conflict(`the reader's oneof ${written.oneof} lacks this field`, written.name);
+    if (written.isRequired && (read === undefined || read.oneof !== undefined))
+      yield conflict("only the writer requires this field", written.name);
+    if (read === undefined) continue;
+    const reason = changeOf(read, written);
+    if (reason !== null) yield conflict(reason, read.name);
+    else if (read.messageType && written.messageType) onUse(read.messageType, written.messageType);
   }
-  const wasPlain = ({ number }: Field): boolean => writer.has(number) && writer.get(number)?.oneof === undefined;
-  for (const read of reader.values())
-    if (read.label === "required" && !wasPlain(read)) yield conflict("only the reader requires this field", read.name);
+  for (const [number, read] of reader)
+    if (read.isRequired && !writer.get(number)?.isRequired)
+      yield conflict("only the reader requires this field", read.name);
+  yield* oneofConflicts(reader, writer);
+}
+
+/** The names of oneofs are not in the data, so their fields are followed by number. */
+function* oneofConflicts(reader: Fields, writer: Fields): Iterable<Conflict> {
+  const [readOneofs, writtenOneofs] = [reader, writer].map((each) => fieldsByOneof([...each.values()]));
+  for (const [oneof, fields] of writtenOneofs) {
+    if (oneof === undefined) continue;
+    const isKept = readOneofs.has(oneof);
+    const lost = fields.find(({ number }) => (isKept ? reader.get(number)?.oneof !== oneof : !reader.has(number)));
+    // A oneof may be removed or dissolved. Otherwise, the reader would take a lost field for an unset oneof.
+    if (lost !== undefined && (isKept || fields.some(({ number }) => reader.get(number)?.oneof !== undefined)))
+      yield conflict(`the reader lacks this field of the oneof ${oneof}`, lost.name);
+  }
   for (const [oneof, fields] of readOneofs) {
-    const moved = fields.filter(wasPlain);
-    if (oneof !== undefined && moved.length > (writtenOneofs.has(oneof) ? 0 : 1))
-      yield conflict(`the writer may set it together with another field of the reader's oneof ${oneof}`, moved[0].name);
+    const [first, ...others] = fields.flatMap(({ number }) => writer.get(number) ?? []);
+    const rival = others.find((each) => each.oneof === undefined || each.oneof !== first.oneof);
+    if (oneof !== undefined && rival !== undefined)
+      yield conflict(
+        `the writer may set it together with ${first.name}, but the reader has both in the oneof ${oneof}`,
+        rival.name,
+      );
   }
 }
 
@@ -79,9 +120,25 @@ function changeOf(read: EncodedField, written: EncodedField): string | null {
   const shown = ({ keyType, type }: Field): string => (keyType === undefined ? type : `map<${keyType}, ${type}>`);
   if (read.encoding !== written.encoding || scalarEncoding(read.keyType) !== scalarEncoding(written.keyType))
     return `${shown(written)} cannot be read as ${shown(read)}`;
-  const isNumeric = read.encoding !== "string" && !read.encoding.startsWith(".");
+  if (read.encoding.startsWith(".") && read.isDelimited !== written.isDelimited)
+    return `it is encoded as a group only for the ${read.isDelimited ? "reader" : "writer"}`;
+  if (read.encoding === "string" || read.encoding.startsWith(".")) return null;
+  if (written.isPacked && read.label !== "repeated") return "a packed list cannot be read as a single value";
+  if (read.isRequired && read.enumType !== undefined && lacksValues(read.enumType, written.enumType))
+    return `it is required, and the reader's closed enum ${read.type} lacks values that the writer has`;
   const isRelabelled = read.label !== "" && written.label !== "" && read.label !== written.label;
-  return isNumeric && isRelabelled ? `it is ${read.label} for the reader, but ${written.label} for the writer` : null;
+  return isRelabelled ? `it is ${read.label} for the reader, but ${written.label} for the writer` : null;
+}
+
+/** `written` is undefined if the writer's field is a plain number. */
+function lacksValues(read: EnumType, written: EnumType | undefined): boolean {
+  if (!isClosedEnum(read.file, read)) return false;
+  const known = new Set(read.values.map(({ number }) => number));
+  return (
+    written === undefined ||
+    !isClosedEnum(written.file, written) ||
+    written.values.some(({ number }) => !known.has(number))
+  );
 }
 
 function scalarEncoding(type = ""): string {

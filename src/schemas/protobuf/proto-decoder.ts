@@ -14,8 +14,15 @@ import {
   toShownText,
 } from "../shown-value.js";
 import { parseBytes } from "../typed-value.js";
-import { type FieldLayout, isMessage, isPackable, type ProtoLayouts, type ScalarType } from "./proto-layouts.js";
-import type { EnumType, MessageType } from "./proto-schema.js";
+import {
+  type FieldLayout,
+  isMessage,
+  isPackable,
+  type ProtoLayouts,
+  readGroup,
+  type ScalarType,
+} from "./proto-layouts.js";
+import type { EnumType, MessageType } from "./proto-types.js";
 import { ANY, hasInlineFields, SHORT_FORMS } from "./short-forms.js";
 
 type Fields = Record<string, ShownValue>;
@@ -42,25 +49,31 @@ export function decodeProtobuf(
   const source = new ByteSource(bytes);
   const length = source.checkedLength(source.zigzag());
   const indexes = length === 0 ? [0] : Array.from({ length }, () => Number(source.zigzag()));
-  const type = layouts.messageAt(indexes);
-  if (type === undefined)
+  const types = layouts.messagesAt(indexes);
+  if (types.length === 0)
     throw new DecodingError(
       `it refers to message ${indexes.slice(0, 10).join(".")} of the schema, which does not exist`,
     );
-  const decoder = new ProtoDecoder(layouts, MAX_ELEMENTS + 10 * bytes.length, isStrict);
-  try {
-    return { name: type.name, value: decoder.readMessage(type, new BinaryReader(source.take(source.left)), 0) };
-  } catch (error) {
-    // The library reports malformed data with plain errors.
-    throw error instanceof DecodingError ? error : new DecodingError((error as Error).message);
+  const data = source.take(source.left);
+  let first: Outcome | undefined;
+  // If the indexes are ambiguous, the first message that has all the record's fields is meant.
+  for (const type of types) {
+    const outcome = new ProtoDecoder(layouts, MAX_ELEMENTS + 10 * bytes.length, isStrict).tryMessage(type, data);
+    if ("value" in outcome && !outcome.hasUnknownFields) return { name: type.name, value: outcome.value };
+    first ??= outcome;
   }
+  if (first !== undefined && "value" in first) return { name: types[0].name, value: first.value };
+  throw first;
 }
+
+type Outcome = { readonly value: ShownValue; readonly hasUnknownFields: boolean } | DecodingError;
 
 class ProtoDecoder {
   private readonly layouts: ProtoLayouts;
   private readonly maxFields: number;
   private readonly isStrict: boolean;
   private fieldCount = 0;
+  private hasUnknownFields = false;
 
   constructor(layouts: ProtoLayouts, maxFields: number, isStrict: boolean) {
     this.layouts = layouts;
@@ -68,7 +81,16 @@ class ProtoDecoder {
     this.isStrict = isStrict;
   }
 
-  readMessage(type: MessageType, reader: BinaryReader, depth: number, group?: number): ShownValue {
+  tryMessage(type: MessageType, data: Uint8Array): Outcome {
+    try {
+      return { value: this.readMessage(type, new BinaryReader(data), 0), hasUnknownFields: this.hasUnknownFields };
+    } catch (error) {
+      // The library reports malformed data with plain errors.
+      return error instanceof DecodingError ? error : new DecodingError((error as Error).message);
+    }
+  }
+
+  private readMessage(type: MessageType, reader: BinaryReader, depth: number, group?: number): ShownValue {
     const fields = this.readFields(type, reader, depth, group);
     if (hasInlineFields(type.name) || Object.keys(fields).length > type.message.fields.length) return fields;
     return (type.name === ANY ? this.unpack(fields, depth) : SHORT_FORMS.get(type.name)?.show?.(fields)) ?? fields;
@@ -77,7 +99,9 @@ class ProtoDecoder {
   /** Reads fields up to the end of the data, or of the group with this number. */
   private readFields(type: MessageType | null, reader: BinaryReader, outer: number, group?: number): Fields {
     const depth = nextDepth(outer);
-    const byNumber = type === null ? new Map<number, FieldLayout>() : this.layouts.of(type).byNumber;
+    const layout = type === null ? undefined : this.layouts.of(type);
+    if (layout?.problem !== undefined) throw new DecodingError(layout.problem);
+    const byNumber = layout?.byNumber ?? new Map<number, FieldLayout>();
     const found = this.defaults(byNumber);
     const chosen = new Map<string, FieldLayout>();
     // The parts of a message that occurs several times are merged.
@@ -91,8 +115,12 @@ class ProtoDecoder {
       const field = byNumber.get(number);
       if (field === undefined) {
         const shownAs = UNKNOWN_TYPES[wireType];
-        found[number] =
+        const value =
           shownAs === undefined ? this.readFields(null, reader, depth, number) : readSimple(shownAs, reader);
+        const earlier = found[number];
+        if (Array.isArray(earlier)) earlier.push(value);
+        else found[number] = earlier === undefined ? value : [earlier, value];
+        this.hasUnknownFields ||= !layout?.extensions.has(number);
         continue;
       }
       if (field.oneof !== undefined) {
@@ -103,9 +131,9 @@ class ProtoDecoder {
           delete found[rival.name];
         }
       }
-      if (field.kind === "single" && isMessage(field.target) && wireType === WireType.LengthDelimited) {
+      if (field.kind === "single" && isMessage(field.target) && !isPackable(wireType)) {
         if (!parts.has(field)) parts.set(field, []);
-        parts.get(field)?.push(reader.bytes());
+        parts.get(field)?.push(wireType === WireType.StartGroup ? readGroup(reader, number) : reader.bytes());
         found[field.name] = null;
       } else this.readField(found, field, wireType, reader, depth);
     }

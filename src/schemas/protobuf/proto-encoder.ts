@@ -5,15 +5,14 @@ import {
   EncodingError,
   fieldPath,
   notAllowed,
-  parseBytes,
   parseFloatValue,
   parseIntegerValue,
   parseText,
   unknownField,
 } from "../typed-value.js";
-import { type FieldLayout, type IntegerType, isMessage, type ProtoLayouts, type ScalarType } from "./proto-layouts.js";
-import type { EnumType, MessageType } from "./proto-schema.js";
-import { ANY, hasInlineFields, SHORT_FORMS, VALUE } from "./short-forms.js";
+import { type FieldLayout, isMessage, isWide, type ProtoLayouts, rangeOf, type ScalarType } from "./proto-layouts.js";
+import { type EnumType, isPair, type MessageType } from "./proto-types.js";
+import { ANY, hasInlineFields, parseHexOrBase64, SHORT_FORMS, VALUE } from "./short-forms.js";
 
 /**
  * Encodes the message `name`, or the first if `name` is null, after its indexes. Throws an
@@ -21,12 +20,12 @@ import { ANY, hasInlineFields, SHORT_FORMS, VALUE } from "./short-forms.js";
  */
 export function encodeProtobuf(layouts: ProtoLayouts, name: string | null, value: Json): Uint8Array {
   const all = layouts.indexesByName();
-  const indexes = name === null ? [0] : (all.get(name) ?? []);
-  const type = layouts.messageAt(indexes);
+  const type = layouts.messageNamed(name);
   if (type === undefined)
     throw new EncodingError(
       `The schema has no message type${name === null ? "" : ` named ${name}; it has ${[...all.keys()].join(", ")}`}.`,
     );
+  const indexes = all.get(type.name) ?? [];
   const encoder = new ProtoEncoder(layouts);
   for (const each of indexes.join() === "0" ? [0] : [indexes.length, ...indexes]) encoder.writer.sint32(each);
   encoder.writeMessage(type, value, "");
@@ -42,7 +41,8 @@ class ProtoEncoder {
   }
 
   writeMessage(type: MessageType, value: Json, place: string): void {
-    const { byName, byNumber } = this.layouts.of(type);
+    const { byName, byNumber, problem } = this.layouts.of(type);
+    if (problem !== undefined) throw new EncodingError(`${problem}.`);
     const names = (): string[] => type.message.fields.map(({ name }) => name);
     const form = SHORT_FORMS.get(type.name);
     const members = (type.name === ANY ? this.pack(value, place) : form?.parse(value)) ?? value;
@@ -71,8 +71,15 @@ class ProtoEncoder {
     const { writer } = this;
     const { kind, number, target } = field;
     if (kind === "single") this.writeValue(field, value, place, !field.hasPresence);
-    else if (kind === "map") this.writeMap(field, value, place);
-    else if (!Array.isArray(value)) throw notAllowed(place, value, "a list");
+    // A list of pairs has the same encoding as a map, so either may be written like the other.
+    else if (
+      value instanceof Map &&
+      isMessage(target) &&
+      isPair(target.message) &&
+      field.wireType !== WireType.StartGroup
+    )
+      this.writeMap(field, value, place);
+    else if (!Array.isArray(value)) throw notAllowed(place, value, kind === "map" ? "an object" : "a list");
     else if (field.isPacked && value.length > 0 && !isMessage(target)) {
       writer.tag(number, WireType.LengthDelimited).fork();
       for (const [at, each] of value.entries()) writeSimple(writer, target, each, `${place}[${at}]`);
@@ -80,15 +87,14 @@ class ProtoEncoder {
     } else for (const [at, each] of value.entries()) this.writeValue(field, each, `${place}[${at}]`);
   }
 
-  private writeMap({ number, target, keyType }: FieldLayout, entries: Json, place: string): void {
-    if (!(entries instanceof Map)) throw notAllowed(place, entries, "an object");
+  private writeMap({ number, target }: FieldLayout, entries: JsonObject, place: string): void {
     const [keyField, valueField] = this.layouts.of(target as MessageType).byNumber.values();
     const omitsNull = isMessage(valueField.target) && valueField.target.name !== VALUE;
     for (const [key, value] of entries) {
       this.writer.tag(number, WireType.LengthDelimited).fork();
       this.writeValue(
         keyField,
-        keyType === "bool" && /^(true|false)$/.test(key) ? key === "true" : key,
+        keyField.type === "bool" && /^(true|false)$/.test(key) ? key === "true" : key,
         `A key of ${place}`,
       );
       if (value !== null || !omitsNull) this.writeValue(valueField, value, fieldPath(place, key));
@@ -124,7 +130,11 @@ class ProtoEncoder {
     if (type === undefined)
       throw notAllowed(fieldPath(place, "@type"), url, "an address that ends with a message of the schema");
     const content = new Map([...value].filter(([name]) => name !== "@type"));
-    const isWrapped = !hasInlineFields(type.name) && content.size === 1 && content.has("value");
+    // Some libraries write an `Empty` like the types that have a short form.
+    const isWrapped =
+      (!hasInlineFields(type.name) || type.name === "google.protobuf.Empty") &&
+      content.size === 1 &&
+      content.has("value");
     const inner = new ProtoEncoder(this.layouts);
     inner.writeMessage(type, isWrapped ? (content.get("value") as Json) : content, place);
     return new Map(Object.entries({ type_url: url, value: toShownBytes(inner.writer.finish()) }));
@@ -136,24 +146,16 @@ function writeSimple(writer: BinaryWriter, type: ScalarType | EnumType, value: J
     throw notAllowed(place, value, allowed);
   };
   if (typeof type !== "string") {
+    if (value === null && type.name === "google.protobuf.NullValue") return writer.int32(0);
     const number = type.values.find(({ name }) => name === value)?.number ?? parseIntegerValue(value, rangeOf("int32"));
     return writer.int32(Number(number ?? reject(`one of ${type.values.map(({ name }) => name).join(", ")}`)));
   }
   if (type === "string") return writer.bytes(parseText(value) ?? reject("a string"));
-  if (type === "bytes") return writer.bytes(parseBytes(value) ?? reject("bytes like 0x00ff"));
+  if (type === "bytes") return writer.bytes(parseHexOrBase64(value) ?? reject("bytes like 0x00ff, or base64"));
   if (type === "bool") return writer.bool(typeof value === "boolean" ? value : reject("true or false"));
   if (type === "float") return writer.float(Math.fround(parseFloatValue(value, type) ?? reject("a number")));
   if (type === "double") return writer.double(parseFloatValue(value, type) ?? reject("a number"));
   const range = rangeOf(type);
   const integer = parseIntegerValue(value, range) ?? reject(`a whole number from ${range[0]} to ${range[1]}`);
   return isWide(type) ? writer[type](integer) : writer[type](Number(integer));
-}
-
-function isWide(type: IntegerType): type is IntegerType & `${string}64` {
-  return type.endsWith("64");
-}
-
-function rangeOf(type: IntegerType): [bigint, bigint] {
-  const size = isWide(type) ? 2n ** 64n : 2n ** 32n;
-  return /^(uint|fixed)/.test(type) ? [0n, size - 1n] : [-size / 2n, size / 2n - 1n];
 }

@@ -1,15 +1,21 @@
-import { WireType } from "@bufbuild/protobuf/wire";
-import { qualifiedName } from "../limits.js";
-import { type EnumType, isMapEntry, type MessageType, type ProtoSchema } from "./proto-schema.js";
+import { type BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import { qualifiedName, SchemaError, scopeOf } from "../limits.js";
+import { fieldFeatures } from "./proto-features.js";
 import {
   camelCase,
+  compiledMessages,
   entryMessage,
   type Field,
+  isMapEntry,
   type Message,
   optionText,
   type ProtoFile,
   SCALAR_TYPES,
 } from "./proto-tree.js";
+import type { EnumType, MessageType, ProtoTypes } from "./proto-types.js";
+
+/** Maximum number of messages that are tried for a record's indexes. */
+const MAX_CANDIDATES = 8;
 
 export type IntegerType = `${"int" | "uint" | "sint" | "fixed" | "sfixed"}${32 | 64}`;
 export type ScalarType = IntegerType | "float" | "double" | "bool" | "string" | "bytes";
@@ -27,19 +33,24 @@ export interface FieldLayout extends Field {
 
 export interface MessageLayout {
   readonly byNumber: ReadonlyMap<number, FieldLayout>;
-  /** Fields by their names in the schema and in Protobuf's JSON. */
+  /** The message's extensions by number. Their names are like `[acme.unit]`. */
+  readonly extensions: ReadonlyMap<number, FieldLayout>;
+  /** Fields and extensions by their names in the schema and in Protobuf's JSON. */
   readonly byName: ReadonlyMap<string, FieldLayout>;
+  /** The reason why records cannot have this message; undefined if they can. */
+  readonly problem: string | undefined;
 }
 
 /** The encoding of a schema's messages, which the decoder and the encoder share. */
 export class ProtoLayouts {
-  private readonly schema: ProtoSchema;
+  private readonly schema: ProtoTypes;
   /** The file whose messages records refer to by index. */
   private readonly file: ProtoFile;
   private readonly layouts = new Map<Message, MessageLayout>();
+  private readonly numberings = new Map<ProtoFile | Message, Message[][]>();
   private indexes: ReadonlyMap<string, readonly number[]> | undefined;
 
-  constructor(schema: ProtoSchema) {
+  constructor(schema: ProtoTypes) {
     this.schema = schema;
     // A file with a public import but no messages of its own stands for the imported file.
     this.file = schema.file.messages.length > 0 ? schema.file : (schema.imported.at(-1) ?? schema.file);
@@ -48,78 +59,154 @@ export class ProtoLayouts {
   of(type: MessageType): MessageLayout {
     let layout = this.layouts.get(type.message);
     if (layout === undefined) {
-      const fields = type.message.fields.map((each) => this.fieldLayout(type, each));
+      const fields = type.message.fields.map((each) => this.fieldLayout(type.name, type.file, each, type.message));
+      const extensions = this.extensionLayouts(type);
       const jsonNames = fields.map((each) => [optionText(each, "json_name") ?? camelCase(each.name), each] as const);
       layout = {
         byNumber: new Map(fields.map((each) => [each.number, each])),
-        byName: new Map([...jsonNames, ...fields.map((each) => [each.name, each] as const)]),
+        extensions: new Map(extensions.map((each) => [each.number, each])),
+        byName: new Map([...jsonNames, ...[...fields, ...extensions].map((each) => [each.name, each] as const)]),
+        problem: problemOf(type),
       };
       this.layouts.set(type.message, layout);
     }
     return layout;
   }
 
-  /** Returns the indexes of each message by its name, starting with the first message. */
+  /** Returns the indexes that protoc gives each message, by its name, starting with the first message. */
   indexesByName(): ReadonlyMap<string, readonly number[]> {
     if (this.indexes !== undefined) return this.indexes;
     const found = new Map<string, number[]>();
-    const visit = (scope: string, messages: readonly Message[], outer: readonly number[]): void => {
-      for (const [at, message] of messages.entries()) {
+    const visit = (scope: string, container: ProtoFile | Message, outer: readonly number[]): void => {
+      const declared = new Set(container.messages);
+      const numbered = [...compiledMessages(container).entries()].filter(([, each]) => !isMapEntry(each));
+      for (const [at, message] of numbered.sort(([, a], [, b]) => Number(declared.has(b)) - Number(declared.has(a)))) {
         const name = qualifiedName(scope, message.name);
-        if (!isMapEntry(message)) found.set(name, [...outer, at]);
-        visit(name, message.messages, [...outer, at]);
+        found.set(name, [...outer, at]);
+        visit(name, message, [...outer, at]);
       }
     };
-    visit(this.file.package, this.file.messages, []);
+    visit(this.file.package, this.file, []);
     this.indexes = found;
     return found;
   }
 
+  /** Returns the file's message with this full name, or its first message if `name` is null. */
+  messageNamed(name: string | null): MessageType | undefined {
+    const all = this.indexesByName();
+    const [wanted] = name === null ? all.keys() : [name];
+    return all.has(wanted) ? this.findMessage(wanted) : undefined;
+  }
+
   /**
-   * Returns the message that the indexes refer to. Java's serializer counts only the messages in the
-   * schema's text. Python's also counts map entries, so its numbering is tried second.
+   * Returns the messages that the indexes may refer to, starting with the one that protoc gives them.
+   * Serializers disagree on whether map entries and groups count (docs/decisions/0063-number-messages-as-protoc-does.md).
    */
-  messageAt([first, ...nested]: readonly number[]): MessageType | undefined {
-    const { package: scope, messages } = this.file;
-    const follow = (nameAt: (outer: Message, index: number) => string | undefined): MessageType | undefined =>
-      nested.reduce<MessageType | undefined>(
-        (outer, index) => outer && this.findMessage(outer.name, nameAt(outer.message, index)),
-        this.findMessage(scope, messages[first]?.name),
-      );
-    return (
-      follow((outer, index) => outer.messages[index]?.name) ?? follow((outer, index) => outer.compiledOrder[index])
-    );
+  messagesAt(indexes: readonly number[]): MessageType[] {
+    let found: { name: string; message: ProtoFile | Message }[] = [{ name: this.file.package, message: this.file }];
+    for (const index of indexes) {
+      found = found
+        .flatMap((outer) =>
+          this.nestedAt(outer.message, index).map((message) => ({
+            name: qualifiedName(outer.name, message.name),
+            message,
+          })),
+        )
+        .slice(0, MAX_CANDIDATES);
+      if (found.length === 0) break;
+    }
+    return found.flatMap(({ name }) => this.findMessage(name) ?? []);
+  }
+
+  /** Returns a message of descriptor.proto. */
+  builtIn(name: string): MessageType {
+    const found = this.findMessage(name);
+    if (found === undefined) throw new SchemaError(`${name} is not a message`);
+    return found;
   }
 
   /** Returns the message that the address in an `Any` names, if the schema has it. */
   messageOfUrl(url: string): MessageType | undefined {
-    return this.findMessage("", url.slice(url.lastIndexOf("/") + 1));
+    return this.findMessage(url.slice(url.lastIndexOf("/") + 1));
   }
 
-  private findMessage(scope: string, name: string | undefined): MessageType | undefined {
-    const found = name === undefined ? undefined : this.schema.find(qualifiedName(scope, name));
+  private nestedAt(outer: ProtoFile | Message, index: number): Message[] {
+    let numberings = this.numberings.get(outer);
+    if (numberings === undefined) {
+      const compiled = compiledMessages(outer);
+      const isOwn = (each: Message): boolean => !isMapEntry(each);
+      // These are the numberings of protoc, of Java without and with normalization, and of JavaScript.
+      numberings = [compiled, outer.messages, outer.messages.filter(isOwn), compiled.filter(isOwn)];
+      this.numberings.set(outer, numberings);
+    }
+    // Another registry may have moved the maps, any number of which came before the message.
+    const uncounted = Math.min(numberings[0].length - outer.messages.length, MAX_CANDIDATES);
+    const shifted = outer.messages.slice(Math.max(0, index - uncounted), Math.max(0, index));
+    return [...new Set([...numberings.flatMap((each) => each[index] ?? []), ...shifted])].filter(
+      (each) => !isMapEntry(each),
+    );
+  }
+
+  private findMessage(name: string): MessageType | undefined {
+    const found = this.schema.find(name);
     return found !== undefined && "message" in found ? found : undefined;
   }
 
-  private fieldLayout({ name: scope, file }: MessageType, declared: Field): FieldLayout {
+  private extensionLayouts({ name, message }: MessageType): FieldLayout[] {
+    // The entries of a map have the name of the message around them.
+    return (isMapEntry(message) ? [] : this.schema.extensionsOf(name)).map((each) => ({
+      ...this.fieldLayout(scopeOf(each.name), each.file, each.field),
+      name: `[${each.name}]`,
+      hasPresence: true,
+    }));
+  }
+
+  private fieldLayout(scope: string, file: ProtoFile, declared: Field, owner?: Message): FieldLayout {
     const field = this.schema.asMap(scope, declared, false);
     const kind = field.keyType !== undefined ? "map" : field.label === "repeated" ? "list" : "single";
     let target: FieldLayout["target"];
     if (kind === "map") target = { name: scope, file, message: entryMessage(field) };
     else target = SCALAR_TYPES.has(field.type) ? (field.type as ScalarType) : this.schema.resolve(scope, field.type);
-    const wireType = field.group === undefined ? wireTypeOf(target) : WireType.StartGroup;
-    const isProto3 = file.syntax === "proto3";
-    const isPacked =
-      kind === "list" && isPackable(wireType) && (optionText(field, "packed") ?? String(isProto3)) === "true";
+    const { isRequired, isPacked, isDelimited, hasPresence } = fieldFeatures(file, field);
+    const isGroup = isDelimited && isMessage(target) && !(owner !== undefined && isMapEntry(owner));
+    const wireType = isGroup ? WireType.StartGroup : wireTypeOf(target);
     return {
       ...field,
+      label: isRequired ? "required" : field.label,
       kind,
       target,
       wireType,
-      isPacked,
-      hasPresence: !isProto3 || field.label !== "" || field.oneof !== undefined,
+      isPacked: isPacked && isPackable(wireType),
+      hasPresence,
     };
   }
+}
+
+function problemOf({ name, message }: MessageType): string | undefined {
+  if (optionText(message, "message_set_wire_format") === "true")
+    return `${name} has the option message_set_wire_format, which is not supported`;
+  const seen = new Set<string | number>();
+  for (const key of message.fields.flatMap((each) => [each.number, each.name])) {
+    if (seen.has(key)) return `${name} has two fields with the ${typeof key === "string" ? "name" : "number"} ${key}`;
+    seen.add(key);
+  }
+  return undefined;
+}
+
+/** Reads the fields of a group whose start tag has been read, and its end tag. Returns the fields. */
+export function readGroup(reader: BinaryReader, number: number): Uint8Array {
+  const bytes = reader.skip(WireType.StartGroup, number);
+  // A tag has the number's bits and three more, seven in each byte.
+  return bytes.subarray(0, bytes.length - Math.ceil((35 - Math.clz32(number)) / 7));
+}
+
+export function isWide(type: IntegerType): type is IntegerType & `${string}64` {
+  return type.endsWith("64");
+}
+
+export function rangeOf(type: IntegerType): [bigint, bigint] {
+  const size = isWide(type) ? 2n ** 64n : 2n ** 32n;
+  return /^(uint|fixed)/.test(type) ? [0n, size - 1n] : [-size / 2n, size / 2n - 1n];
 }
 
 export function isMessage(target: FieldLayout["target"]): target is MessageType {

@@ -1,6 +1,6 @@
 import { qualifiedName } from "../limits.js";
+import { isClosedEnum } from "./proto-features.js";
 import { normalizedOptions } from "./proto-options.js";
-import type { ProtoSchema } from "./proto-schema.js";
 import {
   type Container,
   type Enum,
@@ -13,12 +13,14 @@ import {
   type Range,
   SCALAR_TYPES,
 } from "./proto-tree.js";
+import type { ProtoTypes } from "./proto-types.js";
 
 /**
  * Returns a file in its normal form: names are absolute, and everything whose order has no meaning
- * is sorted. Messages keep their order, because records refer to them by position.
+ * is sorted. Messages keep their order, because records refer to them by position. If `isExact`, an enum
+ * also keeps its first value, which is its default. Confluent's registry sorts that value too.
  */
-export function normalizeProto(schema: ProtoSchema): ProtoFile {
+export function normalizeProto(schema: ProtoTypes, isExact = true): ProtoFile {
   const absolute = (scope: string, type: string): string =>
     SCALAR_TYPES.has(type) ? type : `.${schema.resolve(scope, type).name}`;
 
@@ -26,9 +28,9 @@ export function normalizeProto(schema: ProtoSchema): ProtoFile {
     return { ...owner, options: normalizedOptions(owner.options, (name) => schema.extensionName(scope, name)) };
   }
 
-  function normalizeContainer<T extends Container>(scope: string, container: T): T {
+  function normalizeContainer<T extends Container>(scope: string, container: T, optionScope = scope): T {
     return {
-      ...withOptions(scope, container),
+      ...withOptions(optionScope, container),
       messages: container.messages.map((each) => normalizeMessage(scope, each)),
       enums: container.enums.map((each) => normalizeEnum(scope, each)),
       extends: container.extends.map(({ type, fields }) => ({
@@ -48,14 +50,20 @@ export function normalizeProto(schema: ProtoSchema): ProtoFile {
     const oneofs = new Map<string | undefined, Message["oneofs"][number]>(
       message.oneofs.map((each) => [each.name, withOptions(scope, each)]),
     );
-    return normalizeContainer(scope, {
-      ...message,
-      fields,
-      oneofs: [...new Set(fields.flatMap(({ oneof }) => oneofs.get(oneof) ?? []))],
-      messages: message.messages.filter(({ name }) => !entries.has(name)),
-      reserved: onePerStatement(message.reserved),
-      extensions: onePerStatement(message.extensions) as Range[][],
-    });
+    return normalizeContainer(
+      scope,
+      {
+        ...message,
+        fields,
+        oneofs: [...new Set(fields.flatMap(({ oneof }) => oneofs.get(oneof) ?? []))],
+        messages: message.messages.filter(({ name }) => !entries.has(name)),
+        reserved: onePerStatement(message.reserved),
+        extensions: message.extensions
+          .flatMap(({ ranges, options }) => ranges.map((range) => withOptions(outer, { ranges: [range], options })))
+          .sort((a, b) => a.ranges[0][0] - b.ranges[0][0]),
+      },
+      outer,
+    );
   }
 
   function normalizeFields(scope: string, fields: readonly Field[]): Field[] {
@@ -68,7 +76,12 @@ export function normalizeProto(schema: ProtoSchema): ProtoFile {
   }
 
   function normalizeEnum(scope: string, declared: Enum): Enum {
-    const values = declared.values.toSorted((a, b) => a.number - b.number || (a.name < b.name ? -1 : 1));
+    const [first] = declared.values;
+    const keepsFirst = isExact && (first?.number === 0 || isClosedEnum(schema.file, declared));
+    const rank = (value: Enum["values"][number]): number => (keepsFirst && value === first ? 0 : 1);
+    const values = declared.values.toSorted(
+      (a, b) => rank(a) - rank(b) || a.number - b.number || (a.name < b.name ? -1 : 1),
+    );
     return {
       ...withOptions(scope, declared),
       values: values.map((each) => withOptions(scope, each)),
@@ -82,8 +95,9 @@ export function normalizeProto(schema: ProtoSchema): ProtoFile {
   return {
     ...normalizeContainer(scope, file),
     syntax: file.syntax === "proto2" ? "" : file.syntax,
-    imports: [...new Set(file.imports)].sort(),
-    publicImports: [...new Set(file.publicImports)].sort(),
+    imports: [...new Map(file.imports.map((each) => [`${each.kind} ${each.path}`, each]))]
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([, each]) => each),
     services: file.services.map((service) => ({
       ...withOptions(scope, service),
       methods: service.methods.map((each) => ({

@@ -14,7 +14,7 @@ const MESSAGE_FORMS: readonly (readonly [names: RegExp, form: ValueForm])[] = [
 
 /** Returns the outline of the message `name`, or of the first if `name` is null. */
 export function protoOutline(layouts: ProtoLayouts, name: string | null): Outline {
-  const type = layouts.messageAt(name === null ? [0] : (layouts.indexesByName().get(name) ?? []));
+  const type = layouts.messageNamed(name);
   const named = type === undefined ? [] : [...layouts.of(type).byName];
   return {
     fields: Array.from(new Set(named.map(([, field]) => field)), (field) => ({

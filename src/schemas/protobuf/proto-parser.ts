@@ -1,14 +1,16 @@
-import { PartCount } from "../limits.js";
+import { PartCount, SchemaError } from "../limits.js";
+import { EDITIONS } from "./proto-features.js";
 import { ProtoTokens } from "./proto-tokens.js";
 import {
   addMember,
   type Container,
   type Enum,
   type Extend,
-  emptyContainer,
+  emptyFile,
   emptyMessage,
   entryName,
   type Field,
+  type Import,
   MAX_ENUM_NUMBER,
   MAX_FIELD_NUMBER,
   type Message,
@@ -18,45 +20,48 @@ import {
   type Payload,
   type ProtoFile,
   type Range,
+  type Reading,
   type Service,
 } from "./proto-tree.js";
 
 const LABELS = ["optional", "required", "repeated"] as const;
+const VISIBILITIES = ["export", "local"] as const;
 
-/**
- * Parses a .proto file. If `isStrict`, editions are rejected, and labels must suit the syntax. Throws
- * a `SchemaError` if the file is invalid.
- */
-export function parseProto(text: string, isStrict = false, parts = new PartCount()): ProtoFile {
-  return new ProtoParser(new ProtoTokens(text, parts), isStrict).readFile();
+/** Parses a .proto file. Throws a `SchemaError` if it is invalid. */
+export function parseProto(text: string, reading: Reading = "lenient", parts = new PartCount()): ProtoFile {
+  return new ProtoParser(text, reading, parts).readFile();
+}
+
+export function parseOptionValue(text: string, parts: PartCount): OptionValue {
+  return new ProtoParser(text, "lenient", parts).readOptionValue();
+}
+
+/** Returns `edition`. Throws a `SchemaError` if it is not implemented. */
+export function supportedEdition(edition: string): string {
+  if (EDITIONS.includes(edition)) return edition;
+  throw new SchemaError(`the edition "${edition.slice(0, 40)}" is not supported; expected ${EDITIONS.join(" or ")}`);
 }
 
 class ProtoParser {
   private readonly tokens: ProtoTokens;
   private readonly isStrict: boolean;
-  private readonly file: ProtoFile = {
-    syntax: "",
-    package: "",
-    imports: [],
-    publicImports: [],
-    services: [],
-    ...emptyContainer(),
-  };
+  private readonly isLossy: boolean;
+  private readonly file = emptyFile();
 
-  constructor(tokens: ProtoTokens, isStrict: boolean) {
-    this.tokens = tokens;
-    this.isStrict = isStrict;
+  constructor(text: string, reading: Reading, parts: PartCount) {
+    this.isStrict = reading === "strict";
+    this.isLossy = reading === "lossy";
+    this.tokens = new ProtoTokens(text, parts, this.isLossy);
   }
 
   readFile(): ProtoFile {
     const { tokens, file } = this;
+    if (this.isStrict && tokens.current === "") throw tokens.unexpected("a declaration");
     this.readSyntax();
     while (tokens.current !== "") {
       if (file.package === "" && tokens.accept("package")) file.package = this.terminated(tokens.dottedName());
-      else if (tokens.accept("import")) {
-        tokens.accept("weak");
-        (tokens.accept("public") ? file.publicImports : file.imports).push(this.terminated(tokens.string()));
-      } else if (tokens.accept("service")) file.services.push(this.readService());
+      else if (tokens.accept("import")) file.imports.push(this.terminated(this.readImport()));
+      else if (tokens.accept("service")) file.services.push(this.readService());
       else if (!tokens.accept(";") && !this.acceptDeclaration(file))
         throw tokens.unexpected("import, option, message, enum, extend or service");
     }
@@ -65,14 +70,20 @@ class ProtoParser {
 
   private readSyntax(): void {
     const { tokens } = this;
-    if (this.isStrict && tokens.current === "edition") throw tokens.unexpected('the syntax "proto2" or "proto3"');
     if (tokens.accept("edition")) {
       tokens.expect("=");
-      tokens.string();
+      this.file.edition = supportedEdition(this.terminated(tokens.string()));
     } else if (tokens.accept("syntax")) {
       tokens.expect("=");
       this.file.syntax = this.terminated(tokens.matching(/^["']proto[23].$/, '"proto2" or "proto3"')).slice(1, -1);
     }
+  }
+
+  private readImport(): Import {
+    const { tokens } = this;
+    const kinds = ["public", this.file.edition >= "2024" ? "option" : "weak"] as const;
+    const kind = kinds.find((each) => tokens.accept(each)) ?? "";
+    return { path: tokens.string(), kind: this.isLossy && kind === "weak" ? "" : kind };
   }
 
   /** Reads the semicolon after `value`. */
@@ -81,12 +92,15 @@ class ProtoParser {
     return value;
   }
 
-  private acceptDeclaration(into: Container, compiledOrder: string[] = []): boolean {
+  private acceptDeclaration(into: Container): boolean {
     const { tokens } = this;
+    const { compiledOrder } = into;
+    const visibility = this.file.edition >= "2024" ? VISIBILITIES.find((each) => tokens.accept(each)) : undefined;
     if (tokens.accept("message")) {
       compiledOrder.push(tokens.current);
-      into.messages.push(this.readMessage(tokens.name()));
-    } else if (tokens.accept("enum")) into.enums.push(this.readEnum());
+      into.messages.push({ ...this.readMessage(tokens.name()), visibility });
+    } else if (tokens.accept("enum")) into.enums.push({ ...this.readEnum(), visibility });
+    else if (visibility !== undefined) throw tokens.unexpected("message or enum");
     else if (tokens.accept("extend")) {
       const extend: Extend = { type: tokens.dottedName(), fields: [] };
       tokens.block(() => extend.fields.push(this.readField(compiledOrder)));
@@ -102,13 +116,14 @@ class ProtoParser {
     tokens.block(() => {
       if (tokens.accept("reserved")) message.reserved.push(this.readReserved(MAX_FIELD_NUMBER));
       else if (tokens.accept("extensions")) {
-        message.extensions.push(tokens.list(() => this.readRange(MAX_FIELD_NUMBER)));
-        this.terminated(this.readBracketOptions());
+        const ranges = tokens.list(() => this.readRange(MAX_FIELD_NUMBER));
+        const options = this.terminated(this.readBracketOptions());
+        message.extensions.push({ ranges, options: this.isLossy ? [] : options });
       } else if (tokens.accept("oneof")) {
         const oneof = { name: tokens.name(), options: [] };
         message.oneofs.push(oneof);
         tokens.block(() => this.acceptOption(oneof.options) || fields.push(this.readField(compiledOrder, oneof.name)));
-      } else if (!this.acceptDeclaration(message, compiledOrder)) fields.push(this.readField(compiledOrder));
+      } else if (!this.acceptDeclaration(message)) fields.push(this.readField(compiledOrder));
     });
     return message;
   }
@@ -127,17 +142,22 @@ class ProtoParser {
     }
     const field: Field = { label, type, oneof, ...this.readNumbered() };
     if (type !== "group" || tokens.current !== "{") return this.terminated(field);
+    if (this.file.edition !== "" || (this.isStrict && this.file.syntax === "proto3"))
+      throw new SchemaError(`${field.name} is a group, which only proto2 has`);
     // A group defines a message and a field. The field has the message's name in lower case.
     compiledOrder.push(field.name);
-    return { ...field, type: field.name, name: field.name.toLowerCase(), group: this.readMessage(field.name) };
+    const options = this.isLossy ? [] : field.options;
+    return { ...field, type: field.name, name: field.name.toLowerCase(), options, group: this.readMessage(field.name) };
   }
 
   private readLabel(): Field["label"] {
     const { tokens, isStrict } = this;
-    const isProto3 = this.file.syntax === "proto3";
-    if (isStrict && isProto3 && tokens.current === "required") throw tokens.unexpected("a field of proto3");
+    const { syntax, edition } = this.file;
+    if (edition !== "" && (tokens.current === "optional" || tokens.current === "required"))
+      throw tokens.unexpected("a type, because editions use features.field_presence instead of this label,");
+    if (isStrict && syntax === "proto3" && tokens.current === "required") throw tokens.unexpected("a field of proto3");
     const label = LABELS.find((each) => tokens.accept(each)) ?? "";
-    if (isStrict && !isProto3 && label === "" && tokens.current !== "map")
+    if (isStrict && syntax !== "proto3" && edition === "" && label === "" && tokens.current !== "map")
       throw tokens.unexpected("optional, required or repeated");
     return label;
   }
@@ -163,7 +183,8 @@ class ProtoParser {
     const readItem = (): Range | string => {
       if (tokens.isString) return tokens.string();
       // Editions write reserved names without quotes.
-      return !this.isStrict && /^[A-Za-z_]/.test(tokens.current) ? tokens.name() : this.readRange(max);
+      const allowsName = !this.isStrict || this.file.edition !== "";
+      return allowsName && /^[A-Za-z_]/.test(tokens.current) ? tokens.name() : this.readRange(max);
     };
     return this.terminated(tokens.list(readItem));
   }
@@ -214,11 +235,13 @@ class ProtoParser {
 
   private readOption(): Option {
     const { tokens } = this;
-    let name = this.readOptionName("()");
-    while (tokens.current.startsWith(".")) {
-      const part = tokens.next();
-      name += part.endsWith(".") ? part + this.readOptionName("()") : part;
+    let name = "";
+    let part = this.readOptionName("()");
+    while (part.endsWith(".") || tokens.current.startsWith(".")) {
+      name += part;
+      part = part.endsWith(".") ? this.readOptionName("()") : tokens.next();
     }
+    name += part;
     tokens.expect("=");
     return { name, value: this.readOptionValue() };
   }
@@ -226,14 +249,14 @@ class ProtoParser {
   /** Reads a name, which is in brackets if it names an extension. */
   private readOptionName([open, close]: string): string {
     const { tokens } = this;
-    if (!tokens.accept(open)) return tokens.dottedName();
+    if (!tokens.accept(open)) return tokens.matching(/^[A-Za-z_]/, "a name");
     let name = tokens.dottedName();
     if (tokens.accept("/")) name += `/${tokens.dottedName()}`;
     tokens.expect(close);
     return open + name + close;
   }
 
-  private readOptionValue(): OptionValue {
+  readOptionValue(): OptionValue {
     const { tokens } = this;
     if (tokens.isString) return { text: tokens.string(), isString: true };
     if (tokens.current === "[") {
@@ -241,14 +264,15 @@ class ProtoParser {
       tokens.block(() => tokens.accept(",") || items.push(this.readOptionValue()), "[]");
       return items;
     }
-    if (tokens.current !== "{") return { text: tokens.matching(/\w/, "a value"), isString: false };
+    const brackets = tokens.current === "<" ? "<>" : "{}";
+    if (tokens.current !== brackets[0]) return { text: tokens.signed("a value"), isString: false };
     const members = new Map<string, OptionValue>();
     tokens.block(() => {
       const name = this.readOptionName("[]");
       tokens.accept(":");
       addMember(members, name, this.readOptionValue());
       tokens.accept(",");
-    });
+    }, brackets);
     return members;
   }
 }

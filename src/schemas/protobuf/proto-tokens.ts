@@ -1,11 +1,11 @@
-import { describePosition, endOfComment } from "../json-tree.js";
+import { describePosition } from "../json-tree.js";
 import { checkNesting, type PartCount, SchemaError } from "../limits.js";
+import { unescaped } from "./proto-strings.js";
 import { parseInteger } from "./proto-tree.js";
 
-const SPACE = /\s*/y;
+/** White space, which includes a byte order mark, or one comment. */
+const SKIPPED = /\s+|\/\/[^\r\n]*|\/\*[\s\S]*?\*\//y;
 const TOKEN = /[+-]?[\d.]+[eE][+-]\d+|[+-]?[\w.]+|./sy;
-const ESCAPE = /\\(?:([0-7]{1,3})|[xX]([\da-fA-F]{1,2})|u([\da-fA-F]{4})|(.))/gs;
-const CONTROLS: Readonly<Record<string, string>> = { a: "\x07", b: "\b", f: "\f", n: "\n", r: "\r", t: "\t", v: "\v" };
 
 /** Reads the tokens of a .proto file. Its methods throw a `SchemaError` with the position. */
 export class ProtoTokens {
@@ -13,10 +13,12 @@ export class ProtoTokens {
   current = "";
   private readonly text: string;
   private readonly parts: PartCount;
+  private readonly isLossy: boolean;
   private at = 0;
   private depth = 0;
 
-  constructor(text: string, parts: PartCount) {
+  constructor(text: string, parts: PartCount, isLossy: boolean) {
+    this.isLossy = isLossy;
     this.parts = parts;
     this.text = text;
     this.next();
@@ -30,13 +32,10 @@ export class ProtoTokens {
     const { text, current } = this;
     this.parts.add();
     this.at += current.length;
-    for (let before = -1; before !== this.at; ) {
-      before = SPACE.lastIndex = this.at;
-      SPACE.test(text);
-      this.at = endOfComment(text, SPACE.lastIndex);
-    }
+    for (SKIPPED.lastIndex = this.at; SKIPPED.test(text); ) this.at = SKIPPED.lastIndex;
     TOKEN.lastIndex = this.at;
     this.current = TOKEN.exec(text)?.[0] ?? "";
+    if (text.startsWith("/*", this.at)) throw this.unexpected("a comment that ends");
     if (this.isString) {
       let end = this.at + 1;
       while (end < text.length && text[end] !== this.current) end += text[end] === "\\" ? 2 : 1;
@@ -66,12 +65,22 @@ export class ProtoTokens {
     return this.matching(/^[A-Za-z_]\w*$/, "a name");
   }
 
+  /** Reads a name with dots, around which there may be spaces or line breaks. */
   dottedName(): string {
-    return this.matching(/^\.?[A-Za-z_]/, "a name");
+    let name = this.accept(".") ? "." : "";
+    let part = this.matching(/^\.?[A-Za-z_]/, "a name");
+    for (; part.endsWith(".") || this.current.startsWith("."); part = this.matching(/^[.A-Za-z_]/, "a name"))
+      name += part;
+    return name + part;
+  }
+
+  /** Reads a number or a word, with its sign. */
+  signed(expected: string): string {
+    return (this.accept("-") ? "-" : "") + this.matching(/\w/, expected);
   }
 
   integer(): number {
-    const value = parseInteger(this.current);
+    const value = parseInteger((this.accept("-") ? "-" : "") + this.current);
     if (value === null || BigInt.asIntN(32, value) !== value) throw this.unexpected("a 32-bit integer");
     this.next();
     return Number(value);
@@ -80,9 +89,9 @@ export class ProtoTokens {
   /** Reads a string, which may consist of several adjacent parts. */
   string(): string {
     if (!this.isString) throw this.unexpected("a string");
-    let value = "";
-    while (this.isString) value += this.next().slice(1, -1).replace(ESCAPE, unescaped);
-    return value;
+    const parts: string[] = [];
+    while (this.isString) parts.push(this.next().slice(1, -1));
+    return unescaped(parts, this.isLossy);
   }
 
   /** Reads at least one item, and another after each comma. */
@@ -102,11 +111,7 @@ export class ProtoTokens {
 
   unexpected(expected: string): SchemaError {
     const found = this.current.slice(0, 40) || "the end";
-    return new SchemaError(`expected ${expected} at ${describePosition(this.text, this.at)}, but found ${found}`);
+    const before = this.text.slice(0, this.at).replace(/\r\n?/g, "\n");
+    return new SchemaError(`expected ${expected} at ${describePosition(before, before.length)}, but found ${found}`);
   }
-}
-
-function unescaped(_: string, octal?: string, hex?: string, unicode?: string, char?: string): string {
-  if (char !== undefined) return CONTROLS[char] ?? char;
-  return String.fromCharCode(Number.parseInt(octal ?? hex ?? unicode ?? "", octal === undefined ? 16 : 8));
 }

@@ -1,6 +1,5 @@
 // Some built-in messages, such as times, are shown as a single value. Their fields can always be
 // entered too, and are shown if the short form would lose something.
-import { base64Decode } from "@bufbuild/protobuf/wire";
 import { type Json, JsonNumber, type JsonObject } from "../json-tree.js";
 import { MAX_SCALE, type ShownValue, toShownBytes, toShownDecimal } from "../shown-value.js";
 import { parseBytes, parseDecimal, twosComplement } from "../typed-value.js";
@@ -84,13 +83,8 @@ const BYTES_WRAPPER: ShortForm = {
   ...WRAPPER,
   expected: "bytes like 0x00ff, or base64",
   parse(value) {
-    // Hex with a digit missing is a mistake, although it would pass as base64.
-    if (typeof value !== "string" || /^0x[\da-f]*$/i.test(value)) return WRAPPER.parse(value);
-    try {
-      return object({ value: toShownBytes(base64Decode(value)) });
-    } catch {
-      return undefined;
-    }
+    const bytes = parseHexOrBase64(value);
+    return bytes && object({ value: toShownBytes(bytes) });
   },
 };
 
@@ -152,6 +146,18 @@ export const ANY = "google.protobuf.Any";
 /** Returns whether a message is always an object of its fields, which an `Any` then shows next to `@type`. */
 export function hasInlineFields(name: string): boolean {
   return name !== ANY && !SHORT_FORMS.has(name);
+}
+
+/** Parses bytes as they are shown, or as Protobuf's JSON has them: base64 in either alphabet, padded or not. */
+export function parseHexOrBase64(value: Json): Buffer | undefined {
+  // Hex with a digit missing is a mistake, although it may pass as base64.
+  if (typeof value !== "string" || /^0x[\da-f]*$/i.test(value)) return parseBytes(value);
+  const [, digits, padding] = match(/^([\w+/-]*)(={0,2})$/, value.replace(/\r?\n/g, ""));
+  if (digits === undefined || digits.length % 4 === 1) return undefined;
+  if (padding !== "" && (digits.length + padding.length) % 4 !== 0) return undefined;
+  const bytes = Buffer.from(digits, "base64");
+  // If no encoder would write these digits, they are hex without its prefix.
+  return /^[\da-f]+$/i.test(value) && bytes.toString("base64url") !== value ? undefined : bytes;
 }
 
 /** Returns the values below the key "fields", provided that an object has no other key. */

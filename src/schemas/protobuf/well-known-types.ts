@@ -64,7 +64,24 @@ message Quaternion { double x = 1; double y = 2; double z = 3; double w = 4; }
 message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = 3; int32 nanos = 4; }`,
   `syntax = "proto3"; package confluent;
 message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; repeated Rule rules = 4; }
-message Rule { string name = 1; string doc = 2; string expr = 3; string sql = 4; }`,
+message Rule { string name = 1; string doc = 2; string expr = 3; string sql = 4; }
+extend google.protobuf.FileOptions { Meta file_meta = 1088; } extend google.protobuf.MessageOptions { Meta message_meta = 1088; }
+extend google.protobuf.FieldOptions { Meta field_meta = 1088; } extend google.protobuf.EnumOptions { Meta enum_meta = 1088; }
+extend google.protobuf.EnumValueOptions { Meta enum_value_meta = 1088; }`,
+  `syntax = "proto2"; package pb;
+extend google.protobuf.FeatureSet { CppFeatures cpp = 1000; JavaFeatures java = 1001; GoFeatures go = 1002; }
+message CppFeatures { bool legacy_closed_enum = 1; StringType string_type = 2; bool enum_name_uses_string_view = 3;
+  enum StringType { STRING_TYPE_UNKNOWN = 0; VIEW = 1; CORD = 2; STRING = 3; } }
+message JavaFeatures { bool legacy_closed_enum = 1; Utf8Validation utf8_validation = 2; bool large_enum = 3;
+  bool use_old_outer_classname_default = 4; NestInFileClassFeature.NestInFileClass nest_in_file_class = 5;
+  enum Utf8Validation { UTF8_VALIDATION_UNKNOWN = 0; DEFAULT = 1; VERIFY = 2; }
+  message NestInFileClassFeature { enum NestInFileClass { NEST_IN_FILE_CLASS_UNKNOWN = 0; NO = 1; YES = 2; LEGACY = 3; } } }
+message GoFeatures { bool legacy_unmarshal_json_enum = 1; APILevel api_level = 2; StripEnumPrefix strip_enum_prefix = 3;
+  OptimizeModeFeature.OptimizeMode optimize_mode = 4;
+  enum APILevel { API_LEVEL_UNSPECIFIED = 0; API_OPEN = 1; API_HYBRID = 2; API_OPAQUE = 3; }
+  enum StripEnumPrefix { STRIP_ENUM_PREFIX_UNSPECIFIED = 0; STRIP_ENUM_PREFIX_KEEP = 1; STRIP_ENUM_PREFIX_GENERATE_BOTH = 2;
+    STRIP_ENUM_PREFIX_STRIP = 3; }
+  message OptimizeModeFeature { enum OptimizeMode { OPTIMIZE_MODE_UNSPECIFIED = 0; SPEED = 1; CODE_SIZE = 2; } } }`,
   `syntax = "proto3"; package confluent.type;
 message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }
 message Variant { bytes metadata = 1; bytes value = 2; }`,

@@ -1,0 +1,15 @@
+import { join } from "node:path";
+import { test } from "node:test";
+import { testProtobufSerializer } from "../support/protobuf-serializers.js";
+import { withoutProtoc } from "../support/protoc.js";
+import { repositoryRoot } from "../support/repository.js";
+import { npmPackage } from "../support/tools.js";
+
+test("Confluent's Protobuf serializer for JavaScript agrees in both directions", { skip: withoutProtoc }, async () => {
+  const program = join(repositoryRoot(), "test", "interop", "javascript", "protobuf-serializer.mjs");
+  await testProtobufSerializer(
+    [process.execPath, program, await npmPackage("@confluentinc/schemaregistry@1.10.1")],
+    // Unlike protoc, this deserializer does not count map entries.
+    (sample, mode) => sample !== "mapFirst" || mode !== "read",
+  );
+});
