@@ -35,11 +35,15 @@ test("a variable may name the listener SASL_SSL with a single underscore", () =>
     KAFKA_LISTENER_NAME_SASL_SSL_PLAIN_SASL_JAAS_CONFIG: "a",
     KAFKA_LISTENER_NAME_SASL_SSL_SSL_CLIENT_AUTH: "b",
     KAFKA_LISTENER_NAME_SASL_SSL_CLIENT_AUTH: "c",
+    KAFKA_LISTENER_NAME_SASL_PLAINTEXT_OAUTHBEARER_SASL_OAUTHBEARER_JWKS_ENDPOINT_URL: "d",
+    KAFKA_LISTENER_NAME_SASL_SSL_NUM_NETWORK_THREADS: "e",
   };
   assert.deepEqual(read(environment), {
     "listener.name.sasl_ssl.plain.sasl.jaas.config": "a",
     "listener.name.sasl_ssl.ssl.client.auth": "b",
     "listener.name.sasl.ssl.client.auth": "c",
+    "listener.name.sasl_plaintext.oauthbearer.sasl.oauthbearer.jwks.endpoint.url": "d",
+    "listener.name.sasl_ssl.num.network.threads": "e",
   });
 });
 

@@ -32,7 +32,8 @@ const SEPARATORS = new Map([
   ["_", "."],
 ]);
 /** The listeners SASL_SSL and SASL_PLAINTEXT, which variables often name with a single underscore. */
-const SASL_LISTENER = /^listener\.name\.sasl\.(ssl|plaintext)\.(?=(ssl|sasl|plain|connections|max)\.|scram)/;
+const SASL_LISTENER =
+  /^listener\.name\.sasl\.(ssl|plaintext)\.(?=(ssl|sasl|plain|oauthbearer|gssapi|connections|max|num)\.|scram)/;
 
 export interface EnvironmentProperty {
   readonly value: string;

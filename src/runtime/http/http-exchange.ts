@@ -20,6 +20,8 @@ export interface HttpResponse {
   readonly json: unknown;
   /** Delay that the `Retry-After` header requests, in ms; null if there is no valid header. */
   readonly retryAfterMs: number | null;
+  /** The `Location` header of a response to a request with `maxBytes`, if it has one. */
+  readonly location?: string | undefined;
 }
 
 /** A response, or the reason why no response arrived. */
@@ -112,7 +114,8 @@ async function exchangeWithoutFetch(
       chunks.push(chunk);
     }
     const text = new TextDecoder().decode(Buffer.concat(chunks));
-    return toResponse(response.statusCode ?? 0, text, response.headers["retry-after"] ?? "");
+    const { location, "retry-after": retryAfter = "" } = response.headers;
+    return { ...toResponse(response.statusCode ?? 0, text, retryAfter), location };
   } finally {
     cancel?.removeEventListener("abort", abort);
   }

@@ -17,6 +17,9 @@ const MAX_BYTES = 1024 * 1024;
 const TOKEN = /^[\w.~+/-]+=*$/;
 /** Error codes of OAuth. Other text in a response is not shown, because it could repeat a secret. */
 const ERROR_CODE = /^[a-z_]{1,40}$/;
+const REDIRECTS = [300, 301, 302, 303, 307, 308];
+/** Java's limit. */
+const MAX_REDIRECTS = 20;
 
 /** How to reach an issuer. */
 export interface Endpoint {
@@ -120,12 +123,42 @@ export async function requestToken(
   return { token, lifetimeMs: Number.isFinite(seconds) ? seconds * 1000 : null };
 }
 
-/** Sends a request, through a proxy if the environment names one. `where` names the server and the proxy. */
-async function send(
-  url: string,
-  request: HttpRequest,
-  options: ExchangeOptions,
-): Promise<{ readonly outcome: HttpOutcome; readonly where: string }> {
+interface Sent {
+  readonly outcome: HttpOutcome;
+  /** The server and the proxy, for messages. */
+  readonly where: string;
+}
+
+/** Sends a request, and repeats it wherever a response redirects to. Throws an `IssuerError`. */
+async function send(first: string, request: HttpRequest, options: ExchangeOptions): Promise<Sent> {
+  let url = first;
+  for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+    const { outcome, where } = await sendOnce(url, request, options);
+    if ("reason" in outcome || !REDIRECTS.includes(outcome.status) || outcome.location === undefined)
+      return { outcome, where };
+    url = redirectTarget(new URL(url), outcome.location, request);
+  }
+  throw new IssuerError(`${shownUrl(first)} redirects more than ${MAX_REDIRECTS} times`);
+}
+
+/** Returns the URL that a redirect names. Throws an `IssuerError` if following it would be unsafe. */
+function redirectTarget(from: URL, location: string, { body }: HttpRequest): string {
+  const source = shownUrl(from.href);
+  if (!URL.canParse(location, from.href)) throw new IssuerError(`${source} redirects to an invalid URL`);
+  const target = new URL(location, from);
+  const redirect = `${source} redirects to ${shownUrl(target.href)}`;
+  if (target.protocol !== "https:" && target.protocol !== from.protocol)
+    throw new IssuerError(
+      `${redirect}, but only ${from.protocol === "http:" ? "HTTP and HTTPS are" : "HTTPS is"} followed`,
+    );
+  // Only token requests have a body, and they contain a secret.
+  if (body !== null && target.origin !== from.origin)
+    throw new IssuerError(`${redirect}, but credentials are sent only to the configured server`);
+  return target.href;
+}
+
+/** Sends a request, through a proxy if the environment names one. */
+async function sendOnce(url: string, request: HttpRequest, options: ExchangeOptions): Promise<Sent> {
   let proxy: HttpProxy | null;
   try {
     proxy = proxyFor(url, process.env);

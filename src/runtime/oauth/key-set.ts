@@ -1,4 +1,4 @@
-import { createLocalJWKSet, errors, type JWTVerifyGetKey } from "jose";
+import { createLocalJWKSet, errors, type JWK, type JWTVerifyGetKey } from "jose";
 import type { Logger, SignedTokenRules } from "../../core/ports/index.js";
 import { clearTimeout, performance, setTimeout } from "../time/real-time.js";
 import { type Endpoint, IssuerError, readDocument, shownUrl } from "./issuer-requests.js";
@@ -11,6 +11,11 @@ const MAX_KEY_ID_LENGTH = 1000;
 /** Minimum time between the starts of two requests, in ms. */
 const MIN_GAP_MS = 250;
 const MAX_TIMER_MS = 2 ** 31 - 1;
+/**
+ * The members of a key that are used. Web Crypto rejects a public key with private members or with
+ * further operations, and issuers name one `alg` but sign with another. Apache Kafka accepts all that.
+ */
+const KEY_MEMBERS = ["kty", "kid", "use", "n", "e", "crv", "x", "y"] as const;
 
 /**
  * An issuer's public keys (RFC 7517). They are loaded again periodically, and when a token names an
@@ -94,10 +99,12 @@ export class KeySet {
     try {
       const text = await readDocument(this.endpoint);
       if (text !== this.text) {
-        const { keys, count } = parseKeys(text, url);
-        this.keys = keys;
+        const keys = parseKeys(text, url);
+        this.keys = createLocalJWKSet({ keys: keys.filter(mayVerify).map(publicPart) });
         this.text = text;
-        this.logger.info("Loaded the issuer's keys.", { url, keys: count });
+        this.logger.info("Loaded the issuer's keys.", { url, keys: keys.length });
+        if (keys.some(({ d }) => d))
+          this.logger.warn("The key set contains a private key, so anyone who can read it can issue tokens.", { url });
       }
     } catch (error) {
       if (!(error instanceof IssuerError)) throw error;
@@ -120,14 +127,23 @@ export class KeySet {
   }
 }
 
-function parseKeys(text: string, url: string): { keys: JWTVerifyGetKey; count: number } {
+function parseKeys(text: string, url: string): JWK[] {
   try {
-    const set = JSON.parse(text);
-    return { keys: createLocalJWKSet(set), count: set.keys.length };
+    return (JSON.parse(text).keys as unknown[]).filter((key) => key instanceof Object) as JWK[];
   } catch {
     // The parser's message would quote the text, which may be a private key.
     throw new IssuerError(`${url} does not contain a JSON Web Key Set`);
   }
+}
+
+function mayVerify({ key_ops: operations }: JWK): boolean {
+  return !Array.isArray(operations) || operations.includes("verify");
+}
+
+function publicPart(key: JWK): JWK {
+  // The algorithm is part of a post-quantum key.
+  const members = key.kty === "AKP" ? ([...KEY_MEMBERS, "alg", "pub"] as const) : KEY_MEMBERS;
+  return Object.fromEntries(members.filter((name) => typeof key[name] === "string").map((name) => [name, key[name]]));
 }
 
 function pause(ms: number): Promise<void> {
