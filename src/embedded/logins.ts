@@ -66,7 +66,7 @@ export class Logins {
     issuer: TokenIssuer | undefined,
   ) {
     this.issuer = issuer;
-    for (const [user, password] of users) issuer?.addClient({ user }, password);
+    for (const [user, password] of users) issuer?.addUser(user, password);
     this.security = security;
     this.passwords = new Map([[security.username, security.password], ...users]);
     this.host = host;

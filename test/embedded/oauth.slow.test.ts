@@ -9,7 +9,8 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { SignJWT } from "jose";
-import { setPassword } from "../../src/admin/access/users.js";
+import { deleteUser, setPassword } from "../../src/admin/access/users.js";
+import { Admin } from "../../src/admin/admin.js";
 import { BrokerLink } from "../../src/admin/client/broker-link.js";
 import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
 import { securedRuntime } from "../../src/admin/client/client-security.js";
@@ -157,6 +158,45 @@ test("the issuer rejects a wrong secret, and accepts a user who was created late
     await topicsFor(runtimeWith({ "sasl.jaas.config": `${MODULE} clientId="late" clientSecret="secret";` })),
     "",
   );
+});
+
+test("the audit log reports a wrong client secret, not a SCRAM login", async () => {
+  const settings = { "sasl.jaas.config": `${MODULE} clientId="shop" clientSecret="mistyped";` };
+  await assert.rejects(topicsFor(runtimeWith(settings)), /invalid_client/);
+  let failures: { mechanism: string; reason: string }[] = [];
+  await until("the audit log has the failure", LIMIT_MS, async () => {
+    const lines = (await readFile(join(folder, "audit"), "utf8")).split("\n");
+    failures = lines.filter((line) => /login-failed.*User:shop.*}$/.test(line)).map((line) => JSON.parse(line));
+    return failures.length > 0;
+  });
+  assert.deepEqual(
+    failures.map(({ mechanism, reason }) => [mechanism, reason]),
+    [["client_credentials", "the token issuer was given a wrong OAuth client id or client secret"]],
+  );
+});
+
+test("a deleted user and a replaced password get no token, whichever brokers respond", async () => {
+  const users = { gone: "a", changed: "b", kept: "c" };
+  await using own = await Holdfast.start({ secure: { oauth: true, users } });
+  const generated = (await own.login({ user: "gone", lifetimeSeconds: 60 })).oauth?.clientSecret ?? "";
+  const statusOf = async ([client_id, client_secret]: readonly string[]): Promise<number> => {
+    const body = new URLSearchParams({ grant_type: "client_credentials", client_id, client_secret });
+    return (await fetch(own.clientSettings?.oauth?.tokenUrl ?? "", { method: "POST", body })).status;
+  };
+  const logins = [["gone", generated], ...Object.entries(users)];
+  const statuses = () => Promise.all(logins.map(statusOf));
+  assert.deepEqual(await statuses(), [200, 200, 200, 200]);
+  const admin = await Admin.connect(own.bootstrapServers, "test", undefined, runtimeWith({}, own));
+  await deleteUser(admin, "gone");
+  await setPassword(await admin.anyWithController(), "changed", "new", "SCRAM-SHA-512");
+  admin.close();
+  // This waits until all brokers have applied the earlier changes too.
+  await own.createAcl({ user: "kept", operation: "read", topic: "orders" });
+  await own.broker(1).pause();
+  assert.deepEqual(await statuses(), [401, 401, 401, 200]);
+  assert.equal(await statusOf(["changed", "new"]), 200);
+  for (const id of [1, 2, 3]) await own.broker(id).kill();
+  assert.deepEqual(await statuses(), [401, 401, 401, 200]);
 });
 
 test("while the issuer is down, known keys and cached tokens work, and a new key works after it has returned", async () => {

@@ -52,8 +52,8 @@ export function runtimeFromFile(path: string): ClientRuntime {
   return securedRuntime(parseClientProperties(text), path);
 }
 
-/** Like `runtimeFromFile`, with properties that come from `source`. */
-export function securedRuntime(given: ReadonlyMap<string, string>, source: string): ClientRuntime {
+/** Like `runtimeFromFile`, with properties that come from `source`. Logins carry the `clientId`, if any. */
+export function securedRuntime(given: ReadonlyMap<string, string>, source: string, clientId?: string): ClientRuntime {
   const invalidSetting = (text: string): Failure => new Failure(`${source}: ${text}`, "", ExitCode.usage);
   const properties = inJavaForm(given, PROCESS_FILES, invalidSetting);
   const protocol = properties.get("security.protocol")?.trim().toUpperCase() ?? PROTOCOLS[0];
@@ -74,7 +74,7 @@ export function securedRuntime(given: ReadonlyMap<string, string>, source: strin
   const inner = new NodeNetwork(new NodeLoop(clock), new NodeTimers(clock), settings);
   const oauth = new NodeOAuth({ load: () => import("../../runtime/oauth/tokens.js") });
   const ports = { clock, secrets: new NodeSecrets(), random: new NodeRandom(), oauth };
-  const network = new LoginNetwork(inner, ports, { tls: usesTls ? "client" : null, login });
+  const network = new LoginNetwork(inner, ports, { tls: usesTls ? "client" : null, login, clientId });
   const userInfo = login?.mechanism.loginOptions.map((name) => login.options.get(name)).join(":") || undefined;
   const tokens = login?.mechanism === OAUTHBEARER ? oauth.retriever(tokenSource(login) as TokenSource) : null;
   const httpLogin = { userInfo, tls: tls?.client("client") };

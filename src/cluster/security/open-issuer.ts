@@ -1,12 +1,7 @@
-import { BrokerLink } from "../../admin/client/broker-link.js";
-import { securedRuntime } from "../../admin/client/client-security.js";
-import { Failure } from "../../runtime/failure.js";
-import { awakeRuntime } from "../awake-runtime.js";
 import type { ClusterPlan } from "../plan.js";
-import { type ClusterSecurity, javaSettings, type SecurityOptions, saveSecurity } from "./cluster-security.js";
+import { type ClusterSecurity, type SecurityOptions, saveSecurity } from "./cluster-security.js";
+import { checkPassword } from "./password-checks.js";
 import { newPrivateKey, TokenIssuer } from "./token-issuer.js";
-
-const LOGIN_TIMEOUT_MS = 5_000;
 
 /**
  * Starts the token issuer of a secured cluster, with the key and the port that it had before, if
@@ -27,29 +22,12 @@ export async function withIssuer(plan: ClusterPlan, options: SecurityOptions): P
     // The files of a copy's original name the original's issuer, so the copy must not use or change them.
     const security = { ...before, ...(isCopy ? { directory: null } : {}), oauth: { issuer: issuer.url, privateKey } };
     if (security.directory !== null) await saveSecurity(security, options.isDurable);
-    issuer.addClient({ user: security.username }, security.password);
-    issuer.verifyUnknown = (username, password) => canLogIn(plan, { ...security, username, password });
+    issuer.addUser(security.username, security.password);
+    issuer.checkPassword = (username, password, wasValid) =>
+      checkPassword(plan, { ...security, username, password }, wasValid);
     return { ...plan, security, issuer };
   } catch (error) {
     await issuer.close();
     throw error;
   }
-}
-
-/** Returns whether a broker accepts a user's password, so that users who were created later get tokens too. */
-async function canLogIn({ host, brokers }: ClusterPlan, login: ClusterSecurity): Promise<boolean> {
-  const runtime = awakeRuntime(securedRuntime(new Map(Object.entries(javaSettings(login))), "The token issuer"));
-  for (const { port } of brokers) {
-    const link = new BrokerLink({ host, port }, LOGIN_TIMEOUT_MS, undefined, runtime);
-    try {
-      await link.opened;
-      return true;
-    } catch (error) {
-      // Another broker may be running, or may already know a new user.
-      if (!(error instanceof Failure)) throw error;
-    } finally {
-      link.close();
-    }
-  }
-  return false;
 }

@@ -39,18 +39,26 @@ interface SigningKey {
   readonly key: KeyObject;
 }
 
+interface Client {
+  /** The user's password; null if the client has only generated secrets. */
+  password: string | null;
+  /** Whether the brokers accepted the password when they last responded. */
+  isValid: boolean;
+  /** Generated secrets, with the tokens that they get. They work as long as the password does. */
+  readonly secrets: { readonly secret: string; readonly spec: TokenSpec }[];
+}
+
 /** An OAuth server for local clusters, on the loopback address. It knows only the grant `client_credentials`. */
 export class TokenIssuer {
-  /** Checks the secret of a client that was not added here. */
-  verifyUnknown: (id: string, secret: string) => Promise<boolean> = async () => false;
+  /** Returns whether the cluster has a user with this password; null if that is unknown. */
+  checkPassword: (user: string, password: string, wasValid: boolean) => Promise<boolean | null> = async () => null;
   private readonly server: Server;
   private address = "";
   /** The published keys. The last one signs. */
   private keys: SigningKey[];
   /** A key that is never published. */
   private readonly foreignKey = signingKey(newPrivateKey());
-  /** The secrets of each client, with the tokens that they get. */
-  private readonly clients = new Map<string, { readonly secret: string; readonly spec: TokenSpec }[]>();
+  private readonly clients = new Map<string, Client>();
   private readonly faults = new Set<IssuerFault>();
   /** Functions that end the delays of slow responses. */
   private readonly delays = new Set<() => void>();
@@ -78,14 +86,25 @@ export class TokenIssuer {
     return this.address;
   }
 
-  /** Lets a client get tokens as described by `spec`, with `spec.user` as its id. Returns the secret. */
-  addClient(spec: TokenSpec, secret?: string): string {
-    const known = this.clients.get(spec.user) ?? [];
-    const same = known.find((each) => JSON.stringify(each.spec) === JSON.stringify(spec));
-    if (same !== undefined && secret === undefined) return same.secret;
-    const added = { spec, secret: secret ?? randomBytes(SECRET_BYTES).toString("base64url") };
-    this.clients.set(spec.user, [...known, added]);
-    return added.secret;
+  /** Notes a user's password, so that the user gets tokens even while no broker responds. */
+  addUser(user: string, password: string): void {
+    Object.assign(this.clientOf(user), { password, isValid: true });
+  }
+
+  /** Lets a client get tokens as described by `spec`, with `spec.user` as its id. Returns its secret. */
+  addClient(spec: TokenSpec): string {
+    const { secrets } = this.clientOf(spec.user);
+    const same = secrets.find((each) => JSON.stringify(each.spec) === JSON.stringify(spec));
+    if (same !== undefined) return same.secret;
+    const secret = randomBytes(SECRET_BYTES).toString("base64url");
+    secrets.push({ spec, secret });
+    return secret;
+  }
+
+  private clientOf(user: string): Client {
+    const client = this.clients.get(user) ?? { password: null, isValid: true, secrets: [] };
+    this.clients.set(user, client);
+    return client;
   }
 
   async issue({ user, problem, lifetimeSeconds = DEFAULT_LIFETIME_S, claims }: TokenSpec): Promise<string> {
@@ -227,11 +246,21 @@ export class TokenIssuer {
     const decode = (part: string): string => decodePercent(part.replaceAll("+", " "));
     const isPlain = decode(id) === id && decode(secret) === secret;
     const readings = [[id, secret], ...(isPlain ? [] : [[decode(id), decode(secret)]])];
-    for (const [user, password] of readings) {
-      const found = this.clients.get(user)?.find((each) => constantTimeEquals(digest(each.secret), digest(password)));
-      if (found !== undefined) return found.spec;
+    for (const [user, given] of readings) {
+      const client = this.clients.get(user);
+      if (client === undefined) continue;
+      const matches = (known: string | null) => known !== null && constantTimeEquals(digest(known), digest(given));
+      const spec = matches(client.password) ? { user } : client.secrets.find((each) => matches(each.secret))?.spec;
+      if (spec === undefined) continue;
+      if (client.password !== null)
+        client.isValid = (await this.checkPassword(user, client.password, client.isValid)) ?? client.isValid;
+      return client.isValid ? spec : null;
     }
-    for (const [user, password] of readings) if (await this.verifyUnknown(user, password)) return { user };
+    for (const [user, password] of readings) {
+      if (!(await this.checkPassword(user, password, false))) continue;
+      this.addUser(user, password);
+      return { user };
+    }
     return null;
   }
 }

@@ -28,6 +28,7 @@ export class LoginConnection implements Connection, ConnectionHandler {
   private readonly login: { readonly mechanism: string; readonly username: string };
   private readonly newClient: () => SaslClient;
   private readonly clock: Clock;
+  private readonly clientId: string | null;
   private client: SaslClient;
   /** Reader for responses during authentication; null at other times. */
   private reader: FrameReader | null = new FrameReader(MAX_RESPONSE_BYTES);
@@ -56,11 +57,13 @@ export class LoginConnection implements Connection, ConnectionHandler {
     { mechanism, options }: SaslSettings,
     newClient: () => SaslClient,
     clock: Clock,
+    clientId: string | null = null,
   ) {
     this.handler = handler;
     this.login = { mechanism: mechanism.name, username: options.get(mechanism.loginOptions[0]) ?? "this client" };
     this.newClient = newClient;
     this.clock = clock;
+    this.clientId = clientId;
     this.client = newClient();
   }
 
@@ -156,7 +159,7 @@ export class LoginConnection implements Connection, ConnectionHandler {
 
   private sendHandshake(): void {
     const request = { mechanism: this.login.mechanism };
-    this.socket.send(encodeRequest(Apis.SaslHandshake, HANDSHAKE_VERSION, this.correlationId, null, request));
+    this.socket.send(encodeRequest(Apis.SaslHandshake, HANDSHAKE_VERSION, this.correlationId, this.clientId, request));
   }
 
   private onLoginData(bytes: Uint8Array): void {
@@ -210,8 +213,10 @@ export class LoginConnection implements Connection, ConnectionHandler {
       return;
     }
     this.correlationId--;
-    const { correlationId } = this;
-    this.socket.send(encodeRequest(Apis.SaslAuthenticate, AUTHENTICATE_VERSION, correlationId, null, { authBytes }));
+    const { correlationId, clientId } = this;
+    this.socket.send(
+      encodeRequest(Apis.SaslAuthenticate, AUTHENTICATE_VERSION, correlationId, clientId, { authBytes }),
+    );
   }
 
   private onLoggedIn(): void {

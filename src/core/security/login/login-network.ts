@@ -9,6 +9,8 @@ export interface PeerSecurity {
   readonly tls: string | null;
   /** Credentials for SASL; null if the listener does not use SASL. */
   readonly login: SaslSettings | null;
+  /** Client id of the requests that log in. Default: none. */
+  readonly clientId?: string | undefined;
 }
 
 /**
@@ -33,10 +35,10 @@ export class LoginNetwork implements Network {
   }
 
   connect(host: string, port: number, handler: ConnectionHandler): Connection {
-    const { login } = this.security;
+    const { login, clientId } = this.security;
     const tls = this.security.tls ?? undefined;
     if (login === null || this.newClient === null) return this.inner.connect(host, port, handler, tls);
-    const connection = new LoginConnection(handler, login, this.newClient, this.ports.clock);
+    const connection = new LoginConnection(handler, login, this.newClient, this.ports.clock, clientId);
     connection.socket = this.inner.connect(host, port, connection, tls);
     return connection;
   }

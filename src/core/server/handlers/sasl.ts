@@ -2,6 +2,7 @@ import { javaAddress } from "../../base/network-address.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { AuthenticateResult } from "../../security/authentication.js";
+import { ISSUER_CHECK, isIssuerCheck } from "../../security/issuer-check.js";
 import { userPrincipal } from "../../security/principal.js";
 import { sharedHandler } from "../front/handler.js";
 import type { ClientConnection } from "../front/request.js";
@@ -40,7 +41,7 @@ export const saslHandshake = sharedHandler({
 function onToken(received: Uint8Array, connection: ClientConnection, scope: ServerScope): void {
   const { onToken: onNextToken } = connection;
   connection.onToken = () => connection.reject("the client sent a SASL token before the response to the previous one");
-  authenticate(received, connection, scope, (result) => {
+  authenticate(received, connection, scope, false, (result) => {
     if (result.failure !== null) {
       connection.onToken = IGNORE_TOKEN;
       rejectLater(connection, scope, result.rejection ?? result.failure, () => undefined);
@@ -57,11 +58,12 @@ export const saslAuthenticate = sharedHandler({
   api: Apis.SaslAuthenticate,
   handle(request, scope) {
     const { connection, body } = request;
-    authenticate(body.authBytes, connection, scope, (result) => {
+    const isIssuer = isIssuerCheck(request.clientId, scope.config);
+    authenticate(body.authBytes, connection, scope, isIssuer, (result) => {
       const { errorCode, errorMessage, token: authBytes, sessionMs: sessionLifetimeMs, failure } = result;
       const respond = (): void => request.respond({ errorCode, errorMessage, authBytes, sessionLifetimeMs });
       if (failure === null) respond();
-      else rejectLater(connection, scope, result.rejection ?? failure, respond);
+      else rejectLater(connection, scope, isIssuer ? ISSUER_CHECK.failure : (result.rejection ?? failure), respond);
     });
   },
 });
@@ -71,6 +73,7 @@ function authenticate(
   token: Uint8Array,
   connection: ClientConnection,
   scope: ServerScope,
+  isIssuer: boolean,
   done: (result: AuthenticateResult) => void,
 ): void {
   const { authentication } = connection;
@@ -79,7 +82,7 @@ function authenticate(
     const result = authentication.authenticate(token, scope.ports.clock.monotonicMs());
     const { isLast, failure, rejection = null } = result;
     if (rejection === null) {
-      if (isLast || failure !== null) auditLogin(connection, scope, failure);
+      if (isLast || failure !== null) auditLogin(connection, scope, failure, isIssuer);
     } else if (failure === null) {
       // Some clients never acknowledge a rejection, so it is recorded when it is sent.
       auditLogin(connection, scope, rejection);
@@ -107,13 +110,13 @@ function rejectLater(connection: ClientConnection, scope: ServerScope, reason: s
   });
 }
 
-function auditLogin(connection: ClientConnection, scope: ServerScope, failure: string | null): void {
+function auditLogin(connection: ClientConnection, scope: ServerScope, failure: string | null, isIssuer = false): void {
   const { mechanism = null, user = "" } = connection.authentication.claim ?? {};
   scope.services.audit?.login({
     principal: user === "" ? null : userPrincipal(user),
     address: javaAddress(connection.remoteAddress),
     listener: connection.listener.name,
-    mechanism,
-    failure,
+    mechanism: isIssuer ? ISSUER_CHECK.mechanism : mechanism,
+    failure: isIssuer && failure !== null ? ISSUER_CHECK.failure : failure,
   });
 }
