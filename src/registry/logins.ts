@@ -107,10 +107,10 @@ export class Logins {
       );
     return {
       allows,
-      require(operation, topic) {
+      require(operation, topic, isSecret = false) {
         if (allows(operation, topic)) return;
         services.audit?.denial({ api: AUDITED_API, caller }, operation, topic || CLUSTER_NAME);
-        const resource = topic ? `the topic ${topic}` : "the cluster";
+        const resource = !topic ? "the cluster" : isSecret ? "the schema's topic" : `the topic ${topic}`;
         throw new RegistryError(
           Code.denied,
           `${principalText(caller.principal)} needs the right ${operation} on ${resource}.`,

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import kafkajs from "kafkajs";
 import { basicAuthorization } from "../../src/admin/client/service-address.js";
+import { subjectSegment } from "../../src/admin/registry/registry-http.js";
 import { Holdfast } from "../../src/index.js";
 import { askRegistry, ORDER_SCHEMA, type RequestOptions, registerSchema } from "../support/registry-requests.js";
 import { sample, unlessAllVariants } from "../support/variants.js";
@@ -102,6 +103,72 @@ test("after a restore, a user may read the removed schemas of its topics and wha
   const [{ subject, version }] = Object((await get("/schemas/ids/3")).json).references;
   assert.equal(Object((await get(`/subjects/${subject}/versions/${version}`)).json).schema, ORDER_SCHEMA);
   for (const path of ["/schemas/ids/1", `/subjects/${subject}/versions/1`]) assert.equal((await get(path)).status, 403);
+});
+
+test("no response names a topic, subject or context that the user may not describe", async () => {
+  await using cluster = await Holdfast.start({ brokers: 1, secure: { users: { shop: "a" } } });
+  for (const topic of ["orders", "short", "tea"]) await cluster.createAcl({ user: "shop", operation: "all", topic });
+  const url = cluster.registryUrl;
+  const { ssl, sasl } = cluster.clientSettings!.kafkajs;
+  const as = (login: string): RequestOptions => ({ ...ssl, headers: { Authorization: basicAuthorization(login) } });
+  const [admin, shop] = [`admin:${sasl.password}`, "shop:a"].map(as);
+  const schema = { schema: '"int"' };
+  for (const subject of ["secret-value", ":.secret:payroll-value", ":.open:orders-value"])
+    await registerSchema(url, subject, schema, admin);
+  await registerSchema(url, "orders-value", ORDER, admin);
+  const association = (resourceName: string, subject: string) => ({
+    ...{ resourceName, resourceNamespace: "n", resourceId: resourceName, resourceType: "topic" },
+    associations: [{ subject, associationType: "value", lifecycle: "WEAK" }],
+  });
+  for (const [line, body] of [
+    ["PUT /config/short", { alias: "secret-value" }],
+    ["POST /associations", association("secret", "orders-value")],
+    ["POST /associations", association("tea", "secret-value")],
+    ["PUT /mode/secret-value", { mode: "READONLY" }],
+  ] as const)
+    assert.equal((await askRegistry(url, line, body, admin)).status, 200, line);
+  const cases: [string, number, object?][] = [
+    ...["subjects", "schemas?aliases=true", "contexts"].map((path): [string, number] => [`GET /${path}`, 200]),
+    ["GET /schemas/ids/1", 403],
+    ["GET /schemas/ids/1/subjects", 403],
+    ["GET /subjects/short/versions", 403],
+    ["POST /subjects/short/versions", 403, schema],
+    ["POST /subjects/short", 403, schema],
+    ["POST /compatibility/subjects/short/versions", 403, schema],
+    ["DELETE /subjects/short", 403],
+    ["GET /config/short", 200],
+    ["GET /config/short?defaultToGlobal=true", 200],
+    ["PUT /config/short", 200, { compatibility: "NONE" }],
+    ["DELETE /config/short", 200],
+    ["DELETE /subjects/orders-value", 409],
+    ["GET /associations/resources/tea", 200],
+    ["DELETE /associations/resources/tea", 422],
+  ];
+  for (const [line, expected, body] of cases) {
+    const { status, text } = await askRegistry(url, line, body, shop);
+    assert.equal(status, expected, `${line}: ${text}`);
+    assert.doesNotMatch(text, /secret|payroll/, line);
+  }
+  const get = (path: string, login = shop) => askRegistry(url, `GET ${path}`, undefined, login);
+  assert.deepEqual((await get("/contexts")).json, [".", ".open"]);
+  assert.deepEqual((await get("/contexts", admin)).json, [".", ".open", ".secret"]);
+  assert.match((await get("/subjects/named-value/versions")).text, /Describe on the topic named/);
+  const guesses = await Promise.all(["payroll", "wrong"].map((name) => get(`/schemas/ids/1?subject=${name}-value`)));
+  assert.equal(guesses[0].text, guesses[1].text);
+});
+
+test("a subject cannot be named like a dot segment of a URL", async () => {
+  await using cluster = await Holdfast.start({ brokers: 1 });
+  for (const name of [".", ".."]) {
+    const { status, text } = await askRegistry(
+      cluster.registryUrl,
+      `POST /subjects/${subjectSegment(name)}/versions`,
+      ORDER,
+    );
+    assert.equal(status, 422);
+    assert.match(text, /URLs cannot contain these names/);
+  }
+  assert.equal(await registerSchema(cluster.registryUrl, "...", ORDER), 1);
 });
 
 test("requests that are too large, or that any web page could send, are rejected", async () => {

@@ -142,3 +142,8 @@ export class RegistryHttp {
     }
   }
 }
+
+/** Encodes a subject for a path. URLs drop the segments "." and "..", so these subjects get the default context's prefix. */
+export function subjectSegment(subject: string): string {
+  return encodeURIComponent(subject === "." || subject === ".." ? `:.:${subject}` : subject);
+}

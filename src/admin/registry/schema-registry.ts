@@ -9,7 +9,7 @@ import { type DataWithSchemaId, prependSchemaId, protobufBody } from "../../sche
 import { DecodingError, type ShownValue } from "../../schemas/shown-value.js";
 import { EncodingError, type Reference } from "../../schemas/typed-value.js";
 import type { RegistryAccess } from "./registry-access.js";
-import { isUnavailable, RegistryFailure, RegistryHttp } from "./registry-http.js";
+import { isUnavailable, RegistryFailure, RegistryHttp, subjectSegment } from "./registry-http.js";
 import type { SchemaChoice } from "./registry-reports.js";
 import { Subjects } from "./subjects.js";
 
@@ -213,7 +213,7 @@ export class SchemaRegistry {
   /** Like `encode`, but loads the schema once for many values. */
   async encoder({ subject, version, message = null }: SchemaChoice): Promise<SchemaEncoder> {
     try {
-      const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}`;
+      const path = `/subjects/${subjectSegment(subject)}/versions/${version}`;
       const stored = await this.request(
         path,
         version === "latest" ? `subject ${subject}` : `version ${version} of ${subject}`,
@@ -290,10 +290,7 @@ export class SchemaRegistry {
         // A reference without a context inherits the context of the referencing schema. A reference
         // may point to a deleted version.
         const whole = contextOf(subject) === "" ? context + subject : subject;
-        const part = await this.request(
-          `/subjects/${encodeURIComponent(whole)}/versions/${version}?deleted=true`,
-          name,
-        );
+        const part = await this.request(`/subjects/${subjectSegment(whole)}/versions/${version}?deleted=true`, name);
         await visit(part);
         found.delete(name);
         found.set(name, part.schema ?? "");

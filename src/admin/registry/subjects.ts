@@ -1,6 +1,6 @@
 import { Failure } from "../../runtime/failure.js";
 import { indentJson } from "../../schemas/json-text.js";
-import { RegistryFailure, type RegistryHttp } from "./registry-http.js";
+import { RegistryFailure, type RegistryHttp, subjectSegment } from "./registry-http.js";
 import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject, SubjectDetail } from "./registry-reports.js";
 
 /**
@@ -76,7 +76,7 @@ export class Subjects {
 
   /** Returns all versions of a subject, oldest first, and its compatibility level. */
   async versions(subject: string): Promise<SubjectDetail> {
-    const path = `/subjects/${encodeURIComponent(subject)}/versions`;
+    const path = `/subjects/${subjectSegment(subject)}/versions`;
     const numbers = await this.http.request<number[]>(`subject ${subject}`, path);
     const versions: SchemaVersion[] = [];
     for (const number of numbers) {
@@ -122,7 +122,7 @@ export class Subjects {
    * with references.
    */
   async check(subject: string, schema: NewSchema): Promise<CompatibilityCheck> {
-    const path = `/compatibility/subjects/${encodeURIComponent(subject)}/versions`;
+    const path = `/compatibility/subjects/${subjectSegment(subject)}/versions`;
     const request = (versions: string) =>
       this.http.request<CheckResponse>(`subject ${subject}`, `${versions}?verbose=true`, "POST", requestBody(schema));
     // Without a version, the registry checks all versions that the subject's level requires.
@@ -145,7 +145,7 @@ export class Subjects {
 
   /** Returns whether one of the subject's versions has this schema, even a deleted one. */
   async hasHad(subject: string, schema: NewSchema): Promise<boolean> {
-    const path = `/subjects/${encodeURIComponent(subject)}?deleted=true`;
+    const path = `/subjects/${subjectSegment(subject)}?deleted=true`;
     const lookup = this.http.request(`subject ${subject}`, path, "POST", requestBody(schema));
     return (await this.nullIfUnknown(lookup)) !== null;
   }
@@ -156,7 +156,7 @@ export class Subjects {
 
   /** Registers a schema as the subject's newest version. Returns its id. */
   async register(subject: string, schema: NewSchema): Promise<number> {
-    const path = `/subjects/${encodeURIComponent(subject)}/versions`;
+    const path = `/subjects/${subjectSegment(subject)}/versions`;
     return (await this.http.request<{ id: number }>(`a new version of ${subject}`, path, "POST", requestBody(schema)))
       .id;
   }
@@ -166,14 +166,14 @@ export class Subjects {
    * decoded, unless a second deletion is permanent.
    */
   async delete(subject: string, version: number | null, isPermanent = false): Promise<void> {
-    const all = `/subjects/${encodeURIComponent(subject)}`;
+    const all = `/subjects/${subjectSegment(subject)}`;
     const path = version === null ? all : `${all}/versions/${version}`;
     const what = version === null ? `subject ${subject}` : `version ${version} of ${subject}`;
     await this.http.request(what, isPermanent ? `${path}?permanent=true` : path, "DELETE");
   }
 
   fetchVersion(subject: string, version: string): Promise<StoredVersion> {
-    const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}`;
+    const path = `/subjects/${subjectSegment(subject)}/versions/${version}`;
     return this.http.request<StoredVersion>(`version ${version} of ${subject}`, path);
   }
 
@@ -188,7 +188,7 @@ export class Subjects {
 }
 
 function configPath(subject: string | null): string {
-  return subject === null ? "/config" : `/config/${encodeURIComponent(subject)}`;
+  return subject === null ? "/config" : `/config/${subjectSegment(subject)}`;
 }
 
 function incompatibilityReasons({ messages, reason }: CheckResponse): readonly string[] {

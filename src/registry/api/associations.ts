@@ -2,7 +2,7 @@ import { formatGuid } from "../../schemas/schema-id.js";
 import { Code, RegistryError } from "../errors.js";
 import { invalidField } from "../json-fields.js";
 import { type Association, associationRecord, readAssociation, tombstone } from "../records.js";
-import { qualify } from "../subject-names.js";
+import { qualify, topicOf } from "../subject-names.js";
 import type { Call } from "./call.js";
 import { purgeSubject } from "./deletes.js";
 
@@ -50,7 +50,7 @@ export function createAssociations(call: Call): object {
 function checkAssociation(call: Call, association: Association, others: readonly Association[]): void {
   const { subject, resourceId, resourceName, associationType, lifecycle, frozen } = association;
   call.request.rights.require("AlterConfigs", resourceName);
-  call.require("Write", subject);
+  call.request.rights.require("Write", topicOf(subject));
   call.requireWritable(subject);
   if (!["key", "value"].includes(associationType))
     throw invalidField('"associationType"', associationType, "key or value");

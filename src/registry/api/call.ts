@@ -4,7 +4,7 @@ import { Code, RegistryError } from "../errors.js";
 import { invalidField, JsonFields } from "../json-fields.js";
 import type { StoreRecord } from "../records.js";
 import type { RegistryState, StoredVersion } from "../state.js";
-import { qualify, topicOf } from "../subject-names.js";
+import { contextOf, qualify, topicOf, withoutContext } from "../subject-names.js";
 
 /** Maximum number of JSON values in a request, in which the schema is one. Metadata is sorted and hashed. */
 const MAX_BODY_VALUES = 10_000;
@@ -14,8 +14,8 @@ export type Operation = "Describe" | "Write" | "Delete" | "AlterConfigs";
 /** The rights of a request's sender on a topic, or on the cluster if the topic is "". */
 export interface Rights {
   allows(operation: Operation, topic: string): boolean;
-  /** Throws a `RegistryError` if the operation is not allowed. */
-  require(operation: Operation, topic: string): void;
+  /** Throws a `RegistryError` if the operation is not allowed. If `isSecret`, only the audit log names the topic. */
+  require(operation: Operation, topic: string, isSecret?: boolean): void;
 }
 
 export const ALL_RIGHTS: Rights = { allows: () => true, require: () => undefined };
@@ -90,7 +90,20 @@ export class Call {
   }
 
   require(operation: Operation, subject: string): void {
-    this.request.rights.require(operation, topicOf(subject));
+    this.request.rights.require(operation, topicOf(subject), !this.mayName(subject));
+  }
+
+  /** Returns whether an error may name a subject. An alias or an id may lead to a subject that the sender cannot see. */
+  private mayName(subject: string): boolean {
+    return subject === this.name || subject === "" || this.maySee(subject);
+  }
+
+  /** Returns the default context and those in which the sender may see a subject; with Describe on the cluster, all. */
+  visibleContexts(): ReadonlySet<string> {
+    const { state } = this;
+    if (this.maySee("")) return state.contexts;
+    const subjects = state.subjectNames().filter((each) => contextOf(each) !== "" && this.maySee(each));
+    return new Set(["", ...subjects.map(contextOf)]);
   }
 
   maySee(subject: string): boolean {
@@ -110,7 +123,7 @@ export class Call {
   requireWritable(subject: string): void {
     const mode = this.state.effectiveMode(subject);
     if (mode === "READWRITE" || mode === "IMPORT") return;
-    const what = subject === "" ? "The registry" : `Subject '${subject}'`;
+    const what = subject === "" ? "The registry" : this.mayName(subject) ? `Subject '${subject}'` : "The subject";
     throw new RegistryError(Code.notPermitted, `${what} is in read-only mode (${mode}).`);
   }
 }
@@ -142,4 +155,14 @@ export function requireValidName(name: string): void {
   if (name.length <= 1000 && !/\p{Cc}|^(:\.[^:]*:)?(__GLOBAL|__EMPTY)$|^:\*:|^:\.__GLOBAL:./u.test(name)) return;
   const rule = "It may have up to 1000 characters and no control characters; __GLOBAL and __EMPTY are reserved.";
   throw new RegistryError(Code.invalidSubject, `Invalid subject ${JSON.stringify(name.slice(0, 60))}. ${rule}`);
+}
+
+/** Throws a `RegistryError` if clients could not address a new subject, because URLs drop dot segments. */
+export function requireAddressable(subject: string): void {
+  const name = withoutContext(subject);
+  if (name === "." || name === "..")
+    throw new RegistryError(
+      Code.invalidSubject,
+      `Invalid subject "${name}". It cannot be "." or "..", because URLs cannot contain these names.`,
+    );
 }

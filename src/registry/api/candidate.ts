@@ -8,7 +8,7 @@ import { missingReference, parseSchema, referencedTexts, type SubjectSchema } fr
 import { giveWay } from "../scheduling.js";
 import { type Metadata, mergeMetadata, type SchemaContent, type SchemaReference } from "../schema-content.js";
 import type { StoredVersion } from "../state.js";
-import { contextOf, qualify } from "../subject-names.js";
+import { contextOf, qualify, topicOf } from "../subject-names.js";
 import type { Call } from "./call.js";
 
 /** The property of metadata in which the registry keeps the number of the version. */
@@ -40,7 +40,7 @@ function normalizedReferences(references: SchemaContent["references"]): SchemaCo
 function pinned(call: Call, owner: string, reference: SchemaReference): SchemaReference {
   const subject = qualify(reference.subject, contextOf(owner));
   const target = call.state.version(subject, reference.version, true);
-  if (target === undefined || !call.mayRead(target)) call.require("Describe", subject);
+  if (target === undefined || !call.mayRead(target)) call.request.rights.require("Describe", topicOf(subject));
   if (target === undefined) throw missingReference(subject, reference.version);
   return { ...reference, version: target.version };
 }

@@ -91,10 +91,11 @@ function requireUnreferenced({ state }: Call, versions: readonly StoredVersion[]
   }
 }
 
-function requireUnassociated({ state }: Call, subject: string): void {
+function requireUnassociated({ state, request }: Call, subject: string): void {
   const found = [...state.associations.values()].find((each) => each.subject === subject);
-  if (found !== undefined)
-    throw new RegistryError(Code.subjectAssociated, `Subject '${subject}' is associated with '${found.resourceName}'.`);
+  if (found === undefined) return;
+  const resource = request.rights.allows("Describe", found.resourceName) ? `'${found.resourceName}'` : "another topic";
+  throw new RegistryError(Code.subjectAssociated, `Subject '${subject}' is associated with ${resource}.`);
 }
 
 function notDeletedYet(code: number, what: string): RegistryError {

@@ -82,7 +82,7 @@ function subjectsWithPrefix(call: Call, fallback: string): string[] {
 }
 
 export function listContexts(call: Call): string[] {
-  const names = Array.from(call.state.contexts, contextName).sort();
+  const names = Array.from(call.visibleContexts(), contextName).sort();
   return call.page(names.filter((name) => name.startsWith(call.option("contextPrefix"))));
 }
 
@@ -134,8 +134,9 @@ export function findById(call: Call): StoredVersion[] {
   const { state, request } = call;
   const wanted = state.resolveAlias(qualify(call.option("subject"), request.context));
   const holders = (subject: string): StoredVersion[] => state.resolve(contextOf(subject), Number(request.params.id));
-  const owner =
-    searchedSubjects(call, wanted).find((each) => holders(each).some(({ subject }) => subject === each)) ?? wanted;
+  const hasId = (subject: string): boolean =>
+    holders(subject).some((each) => each.subject === subject && call.mayRead(each));
+  const owner = searchedSubjects(call, wanted).find(hasId) ?? wanted;
   const rank = ({ subject, deleted }: StoredVersion): number => (subject === owner ? 0 : 2) + Number(deleted);
   return readable(call, holders(owner), request.params.id).sort((a, b) => rank(a) - rank(b));
 }

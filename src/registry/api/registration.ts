@@ -5,7 +5,7 @@ import { contextRecord, tombstone, type Version, versionRecord } from "../record
 import { parseSchema, type SubjectSchema } from "../references.js";
 import { contentOf, guidOf, isSameContent, readContent } from "../schema-content.js";
 import { contextOf, withoutContext } from "../subject-names.js";
-import { type Call, requireValidName, unknownSchema, unknownSubject } from "./call.js";
+import { type Call, requireAddressable, requireValidName, unknownSchema, unknownSubject } from "./call.js";
 import {
   effectiveMetadata,
   prepare,
@@ -52,6 +52,7 @@ export function* lookUp(call: Call): Task<object> {
 export function* register(call: Call): Task<object> {
   const { state, subject } = call;
   requireValidName(subject);
+  if (state.versions(subject, true).length === 0) requireAddressable(subject);
   if (withoutContext(subject) === "") throw new RegistryError(Code.invalidSubject, `'${subject}' names no subject.`);
   // Serializers register the schemas that they import, which often belong to another team.
   if (!state.versions(subject).some((each) => call.mayRead(each))) call.require("Write", subject);

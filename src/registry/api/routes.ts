@@ -17,7 +17,8 @@ export type Handler = (call: Call) => unknown;
 const { present } = reads;
 const CONFIG = { GET: getConfig, PUT: putConfig, DELETE: deleteConfig };
 const MODE = { GET: getMode, PUT: putMode, DELETE: deleteMode };
-const listAssociations: Handler = (call) => call.page(findAssociations(call));
+const listAssociations: Handler = (call) =>
+  call.page(findAssociations(call).filter(({ subject }) => call.maySee(subject)));
 
 const HANDLERS: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   "": { GET: () => ({}), POST: () => ({}) },

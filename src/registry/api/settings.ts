@@ -3,7 +3,7 @@ import { COMPATIBILITY_LEVELS } from "../../schemas/levels.js";
 import { Code, RegistryError } from "../errors.js";
 import { JsonFields } from "../json-fields.js";
 import { type Config, readConfig, subjectRecord, tombstone } from "../records.js";
-import { withoutContext } from "../subject-names.js";
+import { contextOf, qualify, withoutContext } from "../subject-names.js";
 import { type Call, requireValidName, unknownSubject } from "./call.js";
 import { purge } from "./deletes.js";
 
@@ -11,7 +11,7 @@ const MODES = ["READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT"];
 
 export function getConfig(call: Call): Config {
   const { state, name } = call;
-  if (showsInherited(call)) return state.effectiveConfig(name);
+  if (showsInherited(call)) return shown(call, state.effectiveConfig(name));
   if (!state.configs.has(name)) throw new RegistryError(Code.noConfig, `Subject '${name}' has no config of its own.`);
   return ownConfig(call);
 }
@@ -22,7 +22,7 @@ export function putConfig(call: Call): object {
   const before = call.state.configs.get(name);
   const { compatibility = before?.compatibilityLevel, ...others } = call.body().values;
   const config = readConfig(new JsonFields({ ...before, ...others, compatibilityLevel: compatibility }, "The body"));
-  const { compatibilityLevel: level, ...rest } = config;
+  const { compatibilityLevel: level, ...rest } = shown(call, config);
   if (level !== undefined && !COMPATIBILITY_LEVELS.includes(level))
     throw new RegistryError(
       Code.invalidLevel,
@@ -77,8 +77,18 @@ function clearForImport(call: Call, name: string): void {
   call.records.push(subjectRecord("CLEAR_SUBJECT", name));
 }
 
-function ownConfig({ state, name }: Call): Config {
-  return { ...state.configs.get(name), compatibilityLevel: state.effectiveConfig(name).compatibilityLevel };
+function ownConfig(call: Call): Config {
+  const { state, name } = call;
+  return shown(call, {
+    ...state.configs.get(name),
+    compatibilityLevel: state.effectiveConfig(name).compatibilityLevel,
+  });
+}
+
+/** Returns a config without its alias if the sender may not see the subject that the alias names. */
+function shown(call: Call, config: Config): Config {
+  const isVisible = !config.alias || call.maySee(qualify(config.alias, contextOf(call.name)));
+  return isVisible ? config : { ...config, alias: undefined };
 }
 
 /** Authorizes a read, and returns whether it includes inherited settings. Everyone may read a context's. */
