@@ -292,3 +292,42 @@ test("`why` recognizes that kafkajs is stuck on a batch emptied by compaction", 
     await consumer.disconnect();
   }
 });
+
+test("`why` names kafkajs consumers of one group that subscribe to different topics", async (context) => {
+  const topics = ["tea", "coffee"];
+  for (const topic of topics) {
+    await cluster.createTopic(`${topic}:2:1`);
+    await cluster.produce(
+      topic,
+      [0, 1].map((partition) => ({ value: "cup", partition })),
+    );
+  }
+  for (const topic of topics) {
+    const consumer = kafkaJs(cluster.bootstrapServers).consumer({
+      groupId: "drinks",
+      heartbeatInterval: 100,
+      maxWaitTimeInMs: 100,
+    });
+    context.after(() => consumer.disconnect());
+    await consumer.connect();
+    await consumer.subscribe({ topic });
+    await consumer.run({ eachMessage: async () => undefined });
+  }
+  await cluster.waitFor("group", { group: "drinks", state: "Stable", members: 2 });
+  const ports = await recordPorts();
+  const questions = topics.flatMap((topic) =>
+    [0, 1].map((partition) => ({ topic, partition, offset: 0, group: "drinks" })),
+  );
+  const found = await Promise.all(questions.map((question) => why(admin, ports, question, 0)));
+  // The leader shares the partitions of its own topic with the other member, and assigns no others.
+  const named = found.filter(({ possible }) => possible[0]?.cause === "different-subscriptions");
+  assert.deepEqual(named.map((each) => each.reason).sort(), ["not-assigned", "not-assigned", "nothing-committed"]);
+  for (const { reason, message, evidence } of named) {
+    const pattern =
+      reason === "not-assigned"
+        ? /Only 1 of its 2 members subscribes to/
+        : /is assigned \S+, but does not subscribe to/;
+    assert.match(message, pattern);
+    assert.match(JSON.stringify(evidence), /subscribes to (tea|coffee)/);
+  }
+});

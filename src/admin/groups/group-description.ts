@@ -1,5 +1,5 @@
 import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { decodeAssignment } from "../../core/client/consumer-protocol.js";
+import { decodeAssignment, subscribedTopics } from "../../core/client/consumer-protocol.js";
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { ProtocolError } from "../../core/protocol/protocol-error.js";
@@ -40,6 +40,11 @@ export interface GroupDescription {
   readonly sourceTopics?: readonly string[];
   /** Topology and tasks of a streams group; undefined for other types. */
   readonly streams?: StreamsReport;
+  /**
+   * Subscribed topics by member id, for the members of a classic consumer group whose subscriptions
+   * are known; undefined for other types.
+   */
+  readonly subscriptions?: ReadonlyMap<string, readonly string[]>;
   readonly members: readonly (GroupMember & {
     /**
      * Size of an assignment that is not in the consumer protocol's format, in bytes; 0 if there is
@@ -165,7 +170,8 @@ async function describeClassic(link: BrokerLink, group: string) {
   // Before version 6, brokers return this state if the group does not exist or has another type.
   if (state === "Dead" && members.length === 0) return { errorCode: ErrorCode.GROUP_ID_NOT_FOUND, found: null };
   const found = members.map((member) => {
-    const partitions = protocolType === CONSUMER_PROTOCOL_TYPE ? parseAssignment(member.memberAssignment) : null;
+    const partitions =
+      protocolType === CONSUMER_PROTOCOL_TYPE ? nullIfMalformed(decodeAssignment, member.memberAssignment) : null;
     return {
       memberId: member.memberId,
       instanceId: member.groupInstanceId,
@@ -176,7 +182,13 @@ async function describeClassic(link: BrokerLink, group: string) {
       otherBytes: partitions === null ? member.memberAssignment.length : 0,
     };
   });
-  return { errorCode, found: { state, protocol, epoch: null, assignmentEpoch: null, members: found } };
+  const subscriptions = new Map<string, readonly string[]>();
+  for (const { memberId, memberMetadata } of protocolType === CONSUMER_PROTOCOL_TYPE ? members : []) {
+    // Brokers report the metadata only while the group is stable.
+    const topics = memberMetadata.length < 2 ? null : nullIfMalformed(subscribedTopics, memberMetadata);
+    if (topics !== null) subscriptions.set(memberId, topics);
+  }
+  return { errorCode, found: { state, protocol, epoch: null, assignmentEpoch: null, members: found, subscriptions } };
 }
 
 async function describeConsumer(link: BrokerLink, group: string) {
@@ -238,13 +250,10 @@ function partitionsOf(assignment: {
 
 const CONSUMER_PROTOCOL_TYPE = "consumer";
 
-/**
- * Decodes an assignment in the consumer protocol's format. Returns null if the bytes have a
- * different format.
- */
-function parseAssignment(bytes: Uint8Array): TopicPartition[] | null {
+/** Decodes a part of the consumer protocol. Returns null if the bytes have a different format. */
+function nullIfMalformed<T>(decode: (bytes: Uint8Array) => T, bytes: Uint8Array): T | null {
   try {
-    return decodeAssignment(bytes);
+    return decode(bytes);
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
     return null;

@@ -19,6 +19,8 @@ export const CAUSES = {
   "committed-unprocessed": "its offset was committed although its handler failed or had not finished",
   rebalancing: "the members are still taking over their partitions",
   "not-subscribed": "no member subscribes to the topic",
+  "different-subscriptions":
+    "the members subscribe to different topics, but their leader assigns as if all had its own, as kafkajs does",
   "stale-metadata": "the members have not noticed a new topic or partition, or may not describe the topic",
   "source-topic-missing": "a source topic of the Streams application does not exist",
   "wrong-partition-count": "topics that it joins, or its internal topics, have the wrong number of partitions",

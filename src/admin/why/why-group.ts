@@ -5,7 +5,7 @@ import { nameOf } from "../../core/base/topic-partition.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import type { Admin } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
-import { fetchMembers, type GroupDescription } from "../groups/group-description.js";
+import { fetchMembers, type GroupDescription, type GroupMember } from "../groups/group-description.js";
 import { callCoordinator, committedOffsets } from "../groups/groups.js";
 import { isRebalancing, missingTopics } from "../lookups.js";
 import type { Cause } from "./why-causes.js";
@@ -14,6 +14,7 @@ import type { Evidence, Finding, WhyQuestion } from "./why-report.js";
 import { explainShareGroup } from "./why-share.js";
 
 const POLL_MS = 200;
+const SAME_TOPICS = "Subscribe all members to the same topics, or give each application its own group id.";
 
 /** Causes for which a member keeps its partition without committing. Brokers cannot tell them apart. */
 const NO_PROGRESS: readonly Cause[] = [
@@ -115,7 +116,15 @@ export class GroupInquiry {
     if (isRebalancing(description) || this.ownerIn(description) !== undefined || hasOpaqueAssignments(description))
       return null;
     const message = `No member of ${group} is assigned ${nameOf(this.question)}.`;
-    return { reason: "not-assigned", message, causes: ["not-subscribed", "stale-metadata"] };
+    const subscribers = description.members.filter((each) => this.subscribes(description, each) === true);
+    if (subscribers.length === 0 || !description.members.some((each) => this.subscribes(description, each) === false))
+      return { reason: "not-assigned", message, causes: ["not-subscribed", "stale-metadata"] };
+    const mixed = `Only ${subscribers.length} of its ${description.members.length} members ${subscribers.length === 1 ? "subscribes" : "subscribe"} to ${this.question.topic}.`;
+    return {
+      reason: "not-assigned",
+      message: `${message} ${mixed} ${SAME_TOPICS}`,
+      causes: ["different-subscriptions", "stale-metadata"],
+    };
   }
 
   /** Explains why a streams group assigns no tasks. Only its members receive the coordinator's own reason. */
@@ -167,6 +176,15 @@ export class GroupInquiry {
       const message = `The members that read ${name} are unknown, and ${offsets}.`;
       return { reason: "undetermined", message, causes: [...causes, "not-subscribed", "rebalancing"] };
     }
+    if (known !== null && this.subscribes(known, owner) === false) {
+      const ignored = `${owner.clientId} is assigned ${name}, but does not subscribe to ${this.question.topic}`;
+      return {
+        reason: committed === null ? "nothing-committed" : "stuck",
+        message: `${ignored}, and ${offsets}. ${SAME_TOPICS}`,
+        // A Java consumer that subscribes to a pattern also reads assigned topics that it has not listed.
+        causes: ["different-subscriptions", ...causes],
+      };
+    }
     const hint = await this.log.describeEmptyBatch(committed ?? this.log.start);
     const message = `${owner.clientId} is assigned ${name}, but ${offsets}.${hint === null ? "" : ` ${hint}`}`;
     if (hint !== null) causes.unshift("empty-batch");
@@ -180,6 +198,11 @@ export class GroupInquiry {
   private ownerIn({ members }: GroupDescription): GroupDescription["members"][number] | undefined {
     const name = nameOf(this.question);
     return members.find(({ partitions }) => partitions.some((each) => nameOf(each) === name));
+  }
+
+  /** Returns whether a member subscribes to the topic; undefined if that is unknown. */
+  private subscribes({ subscriptions }: GroupDescription, { memberId }: GroupMember): boolean | undefined {
+    return subscriptions?.get(memberId)?.includes(this.question.topic);
   }
 
   private addOffset(committed: number | null, isFirst: boolean): void {
@@ -202,7 +225,16 @@ export class GroupInquiry {
         evidence.add("DescribeGroups", `${owner.clientId} on ${owner.host} is assigned ${nameOf(this.question)}`);
       else if (hasOpaqueAssignments(description))
         evidence.addUnavailable("DescribeGroups", "the assignments are not in the consumer protocol's format");
+      this.addOtherSubscriptions(description, owner);
     }
+  }
+
+  /** Adds the subscription of the owner, or of any member if there is none, unless it has the topic. */
+  private addOtherSubscriptions(description: GroupDescription, owner: GroupMember | undefined): void {
+    const other = (owner ? [owner] : description.members).find((each) => this.subscribes(description, each) === false);
+    if (other === undefined) return;
+    const topics = description.subscriptions?.get(other.memberId)?.join(", ") || "no topic";
+    this.evidence.add("DescribeGroups", `${other.clientId} on ${other.host} subscribes to ${topics}`);
   }
 }
 

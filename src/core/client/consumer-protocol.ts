@@ -36,6 +36,11 @@ export function decodeSubscription(bytes: Uint8Array): Subscription {
   return { topics, owned: partitionsIn(ownedPartitions), generation: generationId };
 }
 
+/** Returns only the topics of a subscription, which all versions begin with. Throws ProtocolError if it is malformed. */
+export function subscribedTopics(bytes: Uint8Array): readonly string[] {
+  return decode(ConsumerProtocolSubscription, 0, bytes, 2).topics;
+}
+
 /** Encodes an assignment. `userData` can be any bytes, because members ignore it. */
 export function encodeAssignment(partitions: Iterable<TopicPartition>, userData: Uint8Array | null = null): Uint8Array {
   return encodePrefixed(ASSIGNMENT_VERSION, ConsumerProtocolAssignment, ASSIGNMENT_VERSION, {
