@@ -64,14 +64,30 @@ export async function withHoldfastErrors<T>(work: () => Promise<T>, usageCode?: 
   }
 }
 
-/** Formats a value for an error message. */
+const MAX_VALUE_LENGTH = 500;
+
+/** Formats a value for an error message, and shortens a long one. */
 export function formatValue(value: unknown): string {
+  return shortened(valueText(value), MAX_VALUE_LENGTH);
+}
+
+/** Returns at most `length` characters from the ends of a text, with the number of omitted ones between them. */
+export function shortened(text: string, length: number): string {
+  if (text.length <= length) return text;
+  // Half of a surrogate pair cannot be encoded as UTF-8.
+  const head = text.slice(0, length / 2).replace(/[\ud800-\udbff]$/, "");
+  const tail = text.slice(-length / 2).replace(/^[\udc00-\udfff]/, "");
+  return `${head}… (${text.length - head.length - tail.length} more characters) …${tail}`;
+}
+
+function valueText(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(value);
   if (typeof value === "function") return "a function";
   if (typeof value === "bigint") return `${value}n`;
   try {
-    return typeof value === "object" && value !== null ? JSON.stringify(value) : String(value);
+    return typeof value === "object" && value !== null ? String(JSON.stringify(value)) : String(value);
   } catch (error) {
+    if (error instanceof RangeError) return "a value that is too large or too deeply nested to show";
     return `something that JSON cannot show (${messageOf(error)})`;
   }
 }

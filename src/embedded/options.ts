@@ -359,8 +359,9 @@ export function checkStrings(
 ): Readonly<Record<string, string>> {
   if (!isPlainObject(given)) throw invalidValue(subject, given, "an object with strings as values", code);
   for (const [name, value] of Object.entries(given)) {
-    if (typeof value !== "string")
-      throw invalidValue(`${subject}, for ${name},`, value, `a string, such as "${String(value)}"`, code);
+    if (typeof value === "string") continue;
+    const example = ["number", "bigint", "boolean"].includes(typeof value) ? `, such as "${value}"` : "";
+    throw invalidValue(`${subject}, for ${name},`, value, `a string${example}`, code);
   }
   return given as Record<string, string>;
 }

@@ -83,3 +83,40 @@ test("closing a session stops a cluster that is still starting", async () => {
   const [{ result }] = await Promise.all([call("start", { brokers: 1 }), session.close()]);
   await assert.rejects(Holdfast.connect(result.bootstrapServers), { name: "HoldfastError" });
 });
+
+test("a line that is too long is rejected with its id, and the next line is served", async () => {
+  const lines: string[] = [];
+  const session = new ControlSession((line) => lines.push(line), 100);
+  const long = "x".repeat(100);
+  for (const chunk of ['{"jsonrpc": "2.0", "id": 7, "params": "', long, long, `"}\n${long}x\n{"jsonrpc":"2.0",`])
+    await session.push(chunk);
+  await session.push('"id":8,"method":"next"}\n');
+  assert.deepEqual(
+    lines.map((line) => JSON.parse(line)).map(({ id, error }) => [id, error.message.split(".")[0]]),
+    [
+      [7, "The line has more than 100 characters"],
+      [null, "The line has more than 100 characters"],
+      [8, 'Unknown method "next"'],
+    ],
+  );
+});
+
+test("errors are short, even if a name or a value is huge or deeply nested", async (context) => {
+  const { session, send } = open();
+  context.after(() => session.close());
+  const huge = JSON.stringify("😀".repeat(100_000));
+  const deep = "[".repeat(50_000) + "]".repeat(50_000);
+  for (const [params, pattern] of [
+    [
+      `{"brokers":${huge}}`,
+      /^The option `brokers` is "😀+… \(\d+ more characters\) …😀+", but must be a whole number/u,
+    ],
+    [`{${huge}:1}`, /^Unknown option .* The options are brokers/],
+    [`{"target":${huge}}`, /but must be a handle/],
+    [`{"properties":{"a":${deep}}}`, /^The parameter "properties" has more than 100 levels/],
+  ] as const) {
+    const { error } = await send(`{"jsonrpc":"2.0","id":1,"method":"start","params":${params}}`);
+    assert.ok(JSON.stringify(error).length < 11_000);
+    assert.match(error.message, pattern);
+  }
+});

@@ -21,16 +21,9 @@ async function serve(): Promise<void> {
   const { ControlSession } = await import("../../embedded/control/session.js");
   const { stdin, stdout } = process;
   const session = new ControlSession((line) => stdout.write(`${line}\n`));
-  // Node's readline also splits at U+2028, which JSON allows within strings.
-  let unfinished = "";
-  stdin.setEncoding("utf8").on("data", (chunk: string) => {
-    const lines = chunk.split("\n");
-    lines[0] = unfinished + lines[0];
-    unfinished = lines.pop() as string;
-    for (const line of lines) void session.receive(line);
-  });
+  stdin.setEncoding("utf8").on("data", (chunk: string) => void session.push(chunk));
   await new Promise<unknown>((end) => {
-    stdin.on("error", end).on("end", () => end(void session.receive(unfinished)));
+    stdin.on("error", end).on("end", () => end(void session.push("\n")));
     // Other commands exit as soon as their reader is gone, but this one must stop its clusters.
     stdout.removeAllListeners("error").on("error", end);
     process.once("SIGTERM", end).once("SIGHUP", end);

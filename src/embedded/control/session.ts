@@ -1,5 +1,5 @@
 import { messageOf } from "../../runtime/failure.js";
-import { asHoldfastError, formatValue, HoldfastError } from "../error.js";
+import { asHoldfastError, formatValue, HoldfastError, shortened } from "../error.js";
 import { Holdfast } from "../holdfast.js";
 import { isPlainObject } from "../options.js";
 import { Handles } from "./handles.js";
@@ -8,6 +8,15 @@ import { withoutNulls } from "./wire-records.js";
 
 /** The error codes of JSON-RPC 2.0. */
 const RpcCode = { parse: -32700, request: -32600, method: -32601, params: -32602, internal: -32603, failed: -32000 };
+
+/** Maximum length of a line, in characters. A line of twice that length would exceed V8's limit for strings. */
+const MAX_LINE_LENGTH = 256 * 1024 * 1024;
+/** Maximum length of an error's message and stack, which may quote names from the request. */
+const MAX_ERROR_LENGTH = 10_000;
+/** Maximum nesting of parameters. Code that formats or converts a value is recursive. */
+const MAX_DEPTH = 100;
+/** The id of a request, if only `jsonrpc` and `method` precede it. */
+const LEADING_ID = /^\s*\{(?:\s*"(?:jsonrpc|method)"\s*:\s*"[\w.]*"\s*,)*\s*"id"\s*:\s*(0|[1-9]\d{0,14}|"[\w.-]*")\s*,/;
 
 type Id = string | number | null;
 
@@ -30,10 +39,37 @@ export class ControlSession {
   /** Callbacks for the responses to `where` requests, by id. */
   private readonly questions = new Map<unknown, (isMatch: boolean) => void>();
   private readonly closing = new AbortController();
+  private readonly maxLineLength: number;
   private questionCount = 0;
+  /** The start of a line whose end has not arrived; null if the line is too long and is being skipped. */
+  private unfinished: string | null = "";
 
-  constructor(send: (line: string) => void) {
+  constructor(send: (line: string) => void, maxLineLength: number = MAX_LINE_LENGTH) {
     this.send = send;
+    this.maxLineLength = maxLineLength;
+  }
+
+  /** Handles the next part of the input. Resolves once the lines that it completes have their responses. */
+  async push(chunk: string): Promise<void> {
+    const lines: string[] = [];
+    // Node's readline also splits at U+2028, which JSON allows within strings.
+    for (const [index, part] of chunk.split("\n").entries()) {
+      if (index > 0) {
+        lines.push(this.unfinished ?? "");
+        this.unfinished = "";
+      }
+      if (this.unfinished === null) continue;
+      this.unfinished += part;
+      if (this.unfinished.length > this.maxLineLength) this.skipLine(this.unfinished.slice(0, 200));
+    }
+    await Promise.all(lines.map((line) => this.receive(line)));
+  }
+
+  /** Rejects the line that begins with `start`. The response has its id if possible, because a caller waits for it. */
+  private skipLine(start: string): void {
+    this.unfinished = null;
+    const text = `The line has more than ${this.maxLineLength} characters. Send the records in several requests.`;
+    this.send(errorLine(JSON.parse(LEADING_ID.exec(start)?.[1] ?? "null"), new RpcError(RpcCode.request, text)));
   }
 
   /** Handles one line of input. Resolves once its response, if any, is sent. */
@@ -82,6 +118,9 @@ export class ControlSession {
 
   private async call(request: Id, name: string, given: unknown): Promise<unknown> {
     if (!isPlainObject(given)) throw new RpcError(RpcCode.params, "`params` must be an object with named parameters.");
+    const deep = Object.keys(given).find((each) => isDeeperThan(MAX_DEPTH, given[each]));
+    if (deep !== undefined)
+      throw new RpcError(RpcCode.params, `The parameter ${formatValue(deep)} has more than ${MAX_DEPTH} levels.`);
     const { target, ...params } = withoutNulls(given);
     const entry = target === undefined ? null : this.handles.get("`target`", target);
     const methods = (entry === null ? ROOT_METHODS : METHODS[entry.kind]) as Record<string, Method<unknown>>;
@@ -110,9 +149,18 @@ export class ControlSession {
   }
 }
 
+function isDeeperThan(levels: number, value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  return levels === 0 || Object.values(value).some((each) => isDeeperThan(levels - 1, each));
+}
+
 function errorLine(id: Id, cause: unknown): string {
   const isExpected = cause instanceof HoldfastError;
   const code = cause instanceof RpcError ? cause.rpcCode : isExpected ? RpcCode.failed : RpcCode.internal;
-  const data = isExpected ? { code: cause.code } : { code: "FAILED", stack: (cause as Error | null)?.stack };
-  return JSON.stringify({ jsonrpc: "2.0", id, error: { code, message: messageOf(cause), data } });
+  const stack = (cause as Error | null)?.stack;
+  const data = isExpected
+    ? { code: cause.code }
+    : { code: "FAILED", stack: stack && shortened(stack, MAX_ERROR_LENGTH) };
+  const message = shortened(messageOf(cause), MAX_ERROR_LENGTH);
+  return JSON.stringify({ jsonrpc: "2.0", id, error: { code, message, data } });
 }

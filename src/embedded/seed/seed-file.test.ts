@@ -27,6 +27,10 @@ test("the error for an invalid seed names the place, but no password", () => {
     ],
     [withRecord('"a",{"value":1,"headers":{"h":1,"h":2}}'), /"topics\[0\].records\[1\].headers.h" is given twice/],
     [withRecord('{"value":{"base64":"","base64":""}}'), /value.base64" is given twice/],
+    [
+      `{"topics":[{"name":"a","configs":{"b":${"[".repeat(20_000)}${"]".repeat(20_000)}}}]}`,
+      /^topics\[0\].configs, for b, is a value that is too large or too deeply nested to show, but must be a string/,
+    ],
     ['{"topics":"a"}', /^topics is "a", but must be an array/],
     ['{"topics":["a","a:2"]}', /^topics\[1\] is "a", but must be a topic that appears only once/],
     ['{"topics":[{"name":"a","partitions":0}]}', /topics\[0\].partitions`? is 0, but must be a whole number/],
