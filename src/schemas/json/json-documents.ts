@@ -74,6 +74,11 @@ export class JsonDocuments {
     return this.dynamicAnchors.get(this.surroundings.get(json)?.base ?? "");
   }
 
+  /** Returns whether `format` only describes a value, as draft 2020-12 demands. Earlier drafts allow checking it. */
+  annotatesFormat(json: JsonObject): boolean {
+    return /^https?:\/\/json-schema\.org\/draft\/2020-12\//.test(this.surroundings.get(json)?.dialect ?? "");
+  }
+
   /** Returns why the dialect of a schema cannot be checked; undefined if it can. */
   dialectProblem(json: JsonObject): string | undefined {
     const dialect = this.surroundings.get(json)?.dialect ?? "";

@@ -86,6 +86,10 @@ export class SchemaNode {
     return this.documents.dialectProblem(this.json);
   }
 
+  get annotatesFormat(): boolean {
+    return this.documents.annotatesFormat(this.json);
+  }
+
   has(keyword: string): boolean {
     return this.keywords.has(keyword);
   }

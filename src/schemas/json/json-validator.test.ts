@@ -43,8 +43,9 @@ test("keywords count in the form of any draft", () => {
   assert.match(problem({ $schema: undefined, minimum: 5, exclusiveMinimum: true }, 5), /^The value is 5/);
   assert.match(problem({ $schema: "http://json-schema.org/draft-04/schema#", exclusiveMinimum: 5 }, 5), /equal to 5/);
   assert.match(problem({ contains: { type: "number" }, minContains: 2 }, ["a", 1]), /^The value .* at least 2/);
-  assert.equal(problem({ format: "idn-email" }, "zoë@köln.example"), "");
-  assert.match(problem({ format: "iri" }, "no scheme"), /format "iri"/);
+  assert.equal(problem({ $schema: undefined, format: "idn-email" }, "zoë@köln.example"), "");
+  assert.match(problem({ $schema: undefined, format: "iri" }, "no scheme"), /format "iri"/);
+  assert.equal(problem({ format: "iri" }, "no scheme"), "", "draft 2020-12 only annotates");
 });
 
 test("what cannot be checked is refused by name", () => {
@@ -68,7 +69,7 @@ test("an error is about the alternative that the value resembles", () => {
     [timed, open],
     [{ type: "null" }, open, timed],
   ]) {
-    const schema = { items: { oneOf } };
+    const schema = { $schema: undefined, items: { oneOf } };
     assert.match(problem(schema, [{ kind: "timed", due: "soon" }]), /^\[0\]\.due is "soon"\. .*"date-time"/);
     assert.match(problem(schema, [{ kind: "late" }]), /^\[0\]\.kind is "late"\.(?=.*"timed")(?=.*"open")/);
   }

@@ -6,7 +6,7 @@ import { REFERENCE_KEYWORDS, type SchemaNode, type Subschema, UnsupportedError }
 import { BOUNDS, boundsOf } from "./json-shapes.js";
 import { unicodePattern } from "./unicode-pattern.js";
 
-const DATA_KEYWORDS = ["type", "const", "enum", "required", "dependentRequired", "uniqueItems", "format"];
+const DATA_KEYWORDS = ["type", "const", "enum", "required", "dependentRequired", "uniqueItems"];
 const NUMBER_KEYWORDS = [...Object.values(BOUNDS).flat(), "minContains", "maxContains"];
 const SCHEMA_KEYWORDS = [
   ...["not", "propertyNames", "additionalProperties", "unevaluatedProperties"],
@@ -63,6 +63,7 @@ export class JsonValidator {
     schema = Object.fromEntries(boundsOf(node, NUMBER_KEYWORDS)) as Schema;
     for (const key of DATA_KEYWORDS) if (node.has(key)) schema[key] = plainValue(node.keywords.get(key) as Json);
     for (const key of SCHEMA_KEYWORDS) if (node.has(key)) schema[key] = this.convert(node.schema(key));
+    if (node.has("format") && !node.annotatesFormat) schema.format = String(node.keywords.get("format"));
     if (node.has("pattern")) schema.pattern = unicodePattern(node.text("pattern") as string);
     if (node.has("prefixItems")) schema.prefixItems = this.convertList(node, "prefixItems");
     if (Array.isArray(node.keywords.get("items"))) schema.items = this.convertList(node, "items");
