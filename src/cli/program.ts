@@ -1,4 +1,5 @@
 import { Command, CommanderError, Help, type Option } from "commander";
+import { NewerReleaseError } from "../core/protocol/protocol-error.js";
 import { ExitCode, Failure } from "../runtime/failure.js";
 import { COMMANDS } from "./commands.js";
 import { withCommandPrefix } from "./invocation.js";
@@ -127,6 +128,7 @@ export async function describeError(error: unknown): Promise<ReportedError> {
     const advice = error.advice === "" ? "" : `\n${error.advice}`;
     return { text: withCommandPrefix(`holdfast: ${error.message}${advice}\n`), exitCode: error.exitCode };
   }
+  if (error instanceof NewerReleaseError) return { text: `holdfast: ${error.message}\n`, exitCode: ExitCode.failure };
   const { mapStackTrace } = await import("../runtime/process/source-positions.js");
   const stack = mapStackTrace((error as Error)?.stack ?? String(error));
   const text = `holdfast: this is a bug in Holdfast. Please report it.\n${stack}\n`;

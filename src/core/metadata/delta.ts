@@ -1,9 +1,10 @@
 import { assert } from "../base/assert.js";
 import type { Uuid } from "../base/uuid.js";
 import type { MetadataRecord } from "../protocol/metadata-records.js";
+import { NewerReleaseError } from "../protocol/protocol-error.js";
 import { changedQuotas, clientQuotaKey } from "./client-quotas.js";
 import { ClusterDelta } from "./cluster-delta.js";
-import { KRAFT_VERSION } from "./feature-levels.js";
+import { KRAFT_VERSION, unknownLevel } from "./feature-levels.js";
 import { ConfigsImage, configKey, type FeaturesImage, type MetadataImage } from "./image.js";
 import type { ClientQuotaRecord } from "./records.js";
 import { TopicsDelta } from "./topics-delta.js";
@@ -220,6 +221,9 @@ export class MetadataDelta {
     if (name === KRAFT_VERSION) return;
     this.featuresChanged = true;
     if (name === "metadata.version") {
+      // The records that follow may have fields or meanings that this release does not know.
+      const problem = unknownLevel(name, level);
+      if (problem !== null) throw new NewerReleaseError(problem);
       this.metadataVersion = level;
       return;
     }

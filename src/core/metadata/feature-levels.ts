@@ -1,4 +1,5 @@
-import type { VersionRange } from "./image.js";
+import type { MetadataRecord } from "../protocol/metadata-records.js";
+import type { FeaturesImage, VersionRange } from "./image.js";
 
 /** Names of the Kafka features that this release uses. */
 export const METADATA_VERSION = "metadata.version";
@@ -44,6 +45,32 @@ export const FINALIZED_AT_FORMAT: readonly { name: string; level: number; minMet
  * dependency rules of the Feature enums).
  */
 export const REQUIRED_METADATA_VERSIONS: ReadonlyMap<string, readonly number[]> = new Map([[ELR_VERSION, [0, 23]]]);
+
+/** Returns a sentence, without its period, that names the level if it is too high for this release; or else null. */
+export function unknownLevel(name: string, level: number): string | null {
+  const max = SUPPORTED_FEATURES.get(name)?.max;
+  if (level <= (max ?? 0)) return null;
+  const known = max === undefined ? "does not know this feature" : `supports it up to level ${max}`;
+  return `The feature ${name} has level ${level}, but Holdfast ${known}`;
+}
+
+/** Like `unknownLevel`, for the first such level among a cluster's initial records. */
+export function unknownLevelIn(records: readonly MetadataRecord[]): string | null {
+  for (const { kind, value } of records) {
+    const problem = kind === "FeatureLevelRecord" ? unknownLevel(value.name, value.featureLevel) : null;
+    if (problem !== null) return problem;
+  }
+  return null;
+}
+
+/** Returns why a node cannot take part in a cluster with these features, or null if it can. */
+export function unsupportedFeatures({ finalized }: FeaturesImage): string | null {
+  for (const [name, level] of finalized) {
+    const problem = unknownLevel(name, level);
+    if (problem !== null) return `${problem}. Lower the level with the release that has set it.`;
+  }
+  return null;
+}
 
 const LEVELS_WITH_NEW_METADATA = [7, 8, 11, 13, 14, 15, 17, 23, 30];
 

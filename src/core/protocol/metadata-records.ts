@@ -27,7 +27,7 @@ import { AbortTransactionRecord } from "./metadata/25-abort-transaction-record.j
 import { RemoveDelegationTokenRecord } from "./metadata/26-remove-delegation-token-record.js";
 import { RegisterControllerRecord } from "./metadata/27-register-controller-record.js";
 import { ClearElrRecord } from "./metadata/28-clear-elr-record.js";
-import { ProtocolError } from "./protocol-error.js";
+import { NewerReleaseError, ProtocolError } from "./protocol-error.js";
 import type { Schema, Value } from "./schema.js";
 import { readUvarint } from "./wire.js";
 
@@ -104,8 +104,8 @@ export function encodeMetadataRecord(record: MetadataRecord): Uint8Array {
 }
 
 /**
- * Decodes a metadata record. Throws ProtocolError if the type or version is unknown, or if the
- * bytes are not exactly one record.
+ * Decodes a metadata record. Throws NewerReleaseError if the type or version is unknown, and
+ * another ProtocolError if the bytes are not exactly one record.
  */
 export function decodeMetadataRecord(bytes: Uint8Array, at = 0, end = bytes.length): MetadataRecord {
   const header = [0, 0, 0];
@@ -117,7 +117,10 @@ export function decodeMetadataRecord(bytes: Uint8Array, at = 0, end = bytes.leng
   const [frame, type, version] = header;
   if (frame !== FRAME_VERSION) throw new ProtocolError(`metadata record: unsupported frame version ${frame}`);
   const kind = kindByType[type];
-  if (kind === undefined) throw new ProtocolError(`metadata record: unknown type ${type}`);
-  const value = decodeExact(SCHEMAS[kind].schema as Schema, version, bytes, at, end);
+  if (kind === undefined) throw new NewerReleaseError(`A metadata record has the unknown type ${type}`);
+  const schema: Schema = SCHEMAS[kind].schema;
+  if (version > schema.maxVersion)
+    throw new NewerReleaseError(`A ${kind} has version ${version}, but Holdfast reads up to ${schema.maxVersion}`);
+  const value = decodeExact(schema, version, bytes, at, end);
   return { kind, version, value } as MetadataRecord;
 }

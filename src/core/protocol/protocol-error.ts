@@ -9,3 +9,11 @@ export class ProtocolError extends Error {
     this.name = "ProtocolError";
   }
 }
+
+/** Thrown for metadata that is intact, but that only a newer Kafka or Holdfast can interpret. */
+export class NewerReleaseError extends ProtocolError {
+  constructor(what: string) {
+    super(`${what}. Use the newer release of Apache Kafka or Holdfast that wrote this metadata.`);
+    this.name = "NewerReleaseError";
+  }
+}

@@ -2,6 +2,7 @@ import { DiskError, type Ports } from "../ports/index.js";
 import { ProtocolError } from "../protocol/codec.js";
 import { errorName } from "../protocol/errors.js";
 import { decodeMetadataRecord, type MetadataRecord } from "../protocol/metadata-records.js";
+import { NewerReleaseError } from "../protocol/protocol-error.js";
 import {
   baseOffset,
   batchBytes,
@@ -152,7 +153,9 @@ export class CommitDelivery extends LogRead {
       } catch (error) {
         if (!(error instanceof ProtocolError)) throw error;
         this.owner.onDeliveryFailed(
-          new Error(`Cannot read the metadata log batch at offset ${first}: ${error.message}`),
+          error instanceof NewerReleaseError
+            ? error
+            : new Error(`Cannot read the metadata log batch at offset ${first}: ${error.message}`),
         );
         return false;
       }
@@ -168,13 +171,19 @@ export class CommitDelivery extends LogRead {
     this.nextDelivery = last + 1;
     this.deliveredBytes += size;
     if (isControlBatch) this.control.readBatch(bytes, at, this);
-    this.listener.onCommit({
-      baseOffset: first,
-      lastOffset: last,
-      epoch: partitionLeaderEpoch(bytes, at),
-      appendTimestamp: maxTimestamp(bytes, at),
-      records,
-    });
+    try {
+      this.listener.onCommit({
+        baseOffset: first,
+        lastOffset: last,
+        epoch: partitionLeaderEpoch(bytes, at),
+        appendTimestamp: maxTimestamp(bytes, at),
+        records,
+      });
+    } catch (error) {
+      if (!(error instanceof NewerReleaseError)) throw error;
+      this.owner.onDeliveryFailed(error);
+      return false;
+    }
     return true;
   }
 

@@ -1,4 +1,5 @@
 import type { Ports } from "../ports/index.js";
+import { NewerReleaseError } from "../protocol/protocol-error.js";
 import type { Log } from "../storage/log.js";
 import { CommitDelivery, type DeliveryOwner } from "./commit-delivery.js";
 import type { Quorum } from "./quorum.js";
@@ -57,7 +58,13 @@ export class QuorumReporter implements DeliveryOwner {
   loadSnapshot(content: SnapshotContent): void {
     const { offset, epoch } = content.id;
     const { lastContainedLogTimestamp: timestamp } = content;
-    this.listener.onLoadSnapshot({ offset, epoch, timestamp, records: content.records() });
+    try {
+      this.listener.onLoadSnapshot({ offset, epoch, timestamp, records: content.records() });
+    } catch (error) {
+      if (!(error instanceof NewerReleaseError)) throw error;
+      this.owner.fail(error);
+      return;
+    }
     this.delivery.startAt(offset, content.kraftVersion);
     this.onSnapshot();
   }

@@ -38,8 +38,8 @@ export interface RaftListener {
   /** End offset of the records that the listener has applied (exclusive). By default, it is never behind. */
   readonly appliedOffset?: number;
   /**
-   * Called when the metadata log or the election state can no longer be stored, so the node must
-   * stop. No other call follows.
+   * Called when the metadata log or the election state can no longer be stored or understood, so the
+   * node must stop. No other call follows.
    */
   onRaftFailed(error: DiskError | Error): void;
 }

@@ -257,6 +257,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.phase = "running";
     this.quorum.initialize(stored, this.raftLog.lastFetchedEpoch, this.clock.nowMs());
     if (content !== null && !isBootstrapSnapshot(content.id)) this.deliverSnapshot(content);
+    if (!this.isRunning) return;
     this.ports.logger.info("Joining the metadata quorum.", {
       state: this.quorum.state.name,
       epoch: this.quorum.epoch,

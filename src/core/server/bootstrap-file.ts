@@ -3,25 +3,30 @@ import { concatBytes } from "../base/bytes.js";
 import type { Uuid } from "../base/uuid.js";
 import type { HostPort } from "../config/node-config.js";
 import { bootstrapRecords } from "../metadata/bootstrap.js";
-import type { Ports } from "../ports/index.js";
-import { type Compression, type Digest, type Disk, DiskError } from "../ports/index.js";
+import { unknownLevelIn } from "../metadata/feature-levels.js";
+import type { Compression, Digest, Disk, Ports } from "../ports/index.js";
 import { encode } from "../protocol/codec.js";
 import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecord } from "../protocol/metadata-records.js";
-import { ProtocolError } from "../protocol/protocol-error.js";
+import { NewerReleaseError, ProtocolError } from "../protocol/protocol-error.js";
 import { KRaftVersionRecord } from "../protocol/raft/kraft-version.js";
 import { SnapshotFooterRecord } from "../protocol/raft/snapshot-footer.js";
 import { SnapshotHeaderRecord } from "../protocol/raft/snapshot-header.js";
 import { VotersRecord } from "../protocol/raft/voters.js";
-import { BATCH_HEADER_BYTES, batchBytes, isControl } from "../protocol/records/batch.js";
+import { BATCH_HEADER_BYTES, batchBytes, batchFlaw, computeCrc, crc, isControl } from "../protocol/records/batch.js";
 import { buildBatch, type RecordInput } from "../protocol/records/builder.js";
 import { ControlType, controlKey } from "../protocol/records/control.js";
 import { RecordCursor } from "../protocol/records/cursor.js";
+import { METADATA_TOPIC, partitionDirectoryName } from "../storage/files/file-names.js";
+import { StorageError } from "../storage/storage-error.js";
 
 /**
  * Name of the bootstrap file, which `format` writes to each log directory. The first active
  * controller copies the file's records into the metadata log.
  */
 export const BOOTSTRAP_FILE = "bootstrap.checkpoint";
+
+/** Path of the quorum's first snapshot, relative to the log directory. */
+export const FIRST_SNAPSHOT = `${partitionDirectoryName(METADATA_TOPIC, 0)}/00000000000000000000-0000000000.checkpoint`;
 
 export interface FilePorts {
   readonly disk: Disk;
@@ -75,23 +80,42 @@ export function encodeInitialVoters(
 }
 
 /**
- * Returns the records of bootstrap.checkpoint, or null if the file does not exist. Throws DiskError
- * if reading fails, and ProtocolError if the file is damaged.
+ * Returns the initial records that the directory was formatted with, or null if it has none. Since
+ * Kafka 4.4, they are in the quorum's first snapshot instead of the bootstrap file. Throws DiskError
+ * if reading fails, and ProtocolError if a file is damaged or from a newer release.
  */
 export function readBootstrap(directory: string, ports: FilePorts): MetadataRecord[] | null {
-  let bytes: Uint8Array;
-  try {
-    bytes = ports.disk.readFile(`${directory}/${BOOTSTRAP_FILE}`);
-  } catch (error) {
-    if (error instanceof DiskError && error.code === "ENOENT") return null;
-    throw error;
+  const [snapshot, file] = [FIRST_SNAPSHOT, BOOTSTRAP_FILE].map((name) =>
+    readIfExists(ports.disk, `${directory}/${name}`),
+  );
+  if (snapshot !== null) {
+    const flaw = snapshotFlaw(snapshot, ports);
+    if (flaw !== null && file === null) throw new ProtocolError(`${FIRST_SNAPSHOT} has ${flaw}`);
+    const records = flaw === null ? decodeBootstrap(snapshot, ports) : [];
+    if (records.length > 0) return records;
   }
-  return decodeBootstrap(bytes, ports);
+  return file === null ? null : decodeBootstrap(file, ports);
+}
+
+function readIfExists(disk: Disk, path: string): Uint8Array | null {
+  return disk.exists(path) ? disk.readFile(path) : null;
+}
+
+/** Returns what is wrong with the batches of a snapshot, or null if they are intact and complete. */
+function snapshotFlaw(bytes: Uint8Array, { digest }: FilePorts): string | null {
+  let controlBatches = 0;
+  for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
+    if (batchFlaw(bytes, at, bytes.length) !== null || crc(bytes, at) !== computeCrc(digest, bytes, at))
+      return `a damaged batch at ${at}`;
+    if (isControl(bytes, at)) controlBatches++;
+  }
+  return controlBatches < 2 ? "no footer" : null;
 }
 
 /**
- * Returns the initial records of the metadata log from the directory's bootstrap file. If the
- * file is missing, returns the defaults, and writes them to the file if `isNew` is true.
+ * Returns the initial records of the metadata log. If the directory has none, returns the defaults,
+ * and writes them to the bootstrap file if `isNew` is true. Throws StorageError if they are needed
+ * but unusable.
  */
 export function loadBootstrap(directory: string, ports: Ports, isNew: boolean): readonly MetadataRecord[] {
   const records = readNeededBootstrap(directory, ports, isNew);
@@ -108,15 +132,31 @@ export function loadBootstrap(directory: string, ports: Ports, isNew: boolean): 
   return defaults;
 }
 
-/** Reads the bootstrap file. Once the metadata log has begun, a damaged file does not matter. */
+/** Reads the initial records. Once the metadata log has begun, they do not matter. */
 function readNeededBootstrap(directory: string, ports: Ports, isNeeded: boolean): readonly MetadataRecord[] | null {
+  let records: MetadataRecord[] | null;
   try {
-    return readBootstrap(directory, ports);
+    records = readBootstrap(directory, ports);
   } catch (error) {
-    if (isNeeded || !(error instanceof ProtocolError)) throw error;
-    ports.logger.warn(`${BOOTSTRAP_FILE} is damaged, but is no longer needed.`, { error: error.message });
-    return null;
+    if (!(error instanceof ProtocolError)) throw error;
+    if (!isNeeded) {
+      ports.logger.warn(`${BOOTSTRAP_FILE} is damaged, but is no longer needed.`, { error: error.message });
+      return null;
+    }
+    if (error instanceof NewerReleaseError)
+      throw new StorageError(
+        "LATER_RELEASE",
+        directory,
+        `${directory} was formatted by a newer release. ${error.message}`,
+      );
+    const hasFile = ports.disk.exists(`${directory}/${BOOTSTRAP_FILE}`);
+    const message = `${hasFile ? `${directory}/${BOOTSTRAP_FILE}` : directory} cannot be read: ${error.message}. Restore the file, or format the node again into an empty directory.`;
+    throw new StorageError("DAMAGED", directory, message);
   }
+  const problem = isNeeded ? unknownLevelIn(records ?? []) : null;
+  if (problem === null) return records;
+  const message = `${directory} was formatted for a newer release. ${problem}. Format an empty directory with a lower level, using --feature or --release-version.`;
+  throw new StorageError("LATER_RELEASE", directory, message);
 }
 
 /** Decodes the metadata records of a bootstrap file. Throws ProtocolError if `bytes` is damaged. */

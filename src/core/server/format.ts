@@ -12,6 +12,7 @@ import {
   BOOTSTRAP_FILE,
   encodeBootstrap,
   encodeInitialVoters,
+  FIRST_SNAPSHOT,
   type FilePorts,
   type InitialVoter,
 } from "./bootstrap-file.js";
@@ -170,10 +171,9 @@ function writeInitialVoters(options: FormatOptions, directoryId: Uuid, ports: Fo
   if (initial === null) return;
   const { disk } = ports;
   const voters = initial.voters.map((voter) => (voter.id === options.nodeId ? { ...voter, directoryId } : voter));
-  const directory = `${options.metadataDirectory}/__cluster_metadata-0`;
-  disk.makeDirectory(directory);
+  disk.makeDirectory(`${options.metadataDirectory}/__cluster_metadata-0`);
   disk.writeFileAtomicallySync(
-    `${directory}/00000000000000000000-0000000000.checkpoint`,
+    `${options.metadataDirectory}/${FIRST_SNAPSHOT}`,
     encodeInitialVoters(voters, initial.listenerName, options.timestamp, ports),
   );
 }

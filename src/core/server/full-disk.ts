@@ -1,6 +1,7 @@
 import type { NodeConfig } from "../config/node-config.js";
 import { ImageConfigs } from "../metadata/image-configs.js";
 import { DiskError, type Ports } from "../ports/index.js";
+import { NewerReleaseError } from "../protocol/protocol-error.js";
 import { readVoterFile } from "../raft/voters/voter-file.js";
 import { isFull, RoomMaker, type RoomRule } from "../storage/directories/free-space.js";
 import type { ListedLog } from "../storage/inventory/inventory.js";
@@ -18,7 +19,7 @@ export function freeFullDisks(ports: Ports, config: NodeConfig): void {
       const outcome = freedBytes > 0 ? "so room was made before the start" : "and nothing on it may be removed";
       ports.logger.warn(`A disk is full, ${outcome}.`, { path: directory, freedBytes });
     } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
+      if (!(error instanceof DiskError || error instanceof NewerReleaseError)) throw error;
       // Opening the directory reports why it cannot be used.
       ports.logger.debug("No space could be freed in a directory.", { path: directory, error: error.message });
     }

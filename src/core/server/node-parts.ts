@@ -1,4 +1,4 @@
-import { randomUuid } from "../base/uuid.js";
+import { randomUuid, type Uuid } from "../base/uuid.js";
 import { ControllerChannel } from "../client/controller-channel.js";
 import type { ListenerConfig } from "../config/node-config.js";
 import type { MetadataLoader } from "../metadata/loader.js";
@@ -53,6 +53,7 @@ export interface NodeParts {
   readonly loader: MetadataLoader;
   readonly delay: MetadataDelay;
   readonly clusterId: string;
+  readonly incarnationId: Uuid;
   readonly logs: LogManager;
   /**
    * Manager of the metadata log. This is the same object as `logs`, unless the metadata log has its
@@ -181,6 +182,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
     loader,
     delay,
     clusterId,
+    incarnationId,
     logs,
     metadataLogs,
     raft,

@@ -3,17 +3,17 @@ import { describeDiskError } from "../base/system-error.js";
 import type { ListenerConfig, NodeConfig } from "../config/node-config.js";
 import type { GroupCoordinator } from "../groups/group-coordinator.js";
 import type { Controller } from "../metadata/controller.js";
+import { KRAFT_VERSION, unknownLevel, unsupportedFeatures } from "../metadata/feature-levels.js";
 import type { MetadataImage } from "../metadata/image.js";
 import { MetadataLoader } from "../metadata/loader.js";
 import { DiskError, type Ports, type TurnTask } from "../ports/index.js";
-import { ProtocolError } from "../protocol/protocol-error.js";
+import { NewerReleaseError } from "../protocol/protocol-error.js";
 import type { CommittedRecords, RaftListener, RaftSnapshot } from "../raft/raft-listener.js";
 import type { RaftNode, RaftStopListener } from "../raft/raft-node.js";
 import type { Partition } from "../replication/partition.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
 import type { CloseCompletion, LogManager } from "../storage/log-manager.js";
 import { StorageError } from "../storage/storage-error.js";
-import { BOOTSTRAP_FILE } from "./bootstrap-file.js";
 import type { BrokerService, BrokerServiceHost } from "./broker/broker-service.js";
 import { DirectoryFailures } from "./disks/directory-failures.js";
 import type { DiskTrouble } from "./disks/disk-watch.js";
@@ -90,7 +90,7 @@ export class HoldfastNode
       this.parts = null;
       logs.abandon();
       if (metadataLogs !== logs) metadataLogs.abandon();
-      throw asStorageError(error, config.metadataLogDir);
+      throw asStorageError(error);
     }
     this.phase = "started";
     parts.diskWatch.start();
@@ -262,6 +262,19 @@ export class HoldfastNode
     this.ports.loop.beginWork("", "metadata delta", null);
     this.replicas?.uncleanElections.onCommit(batch.records);
     this.loader.onCommit(batch);
+    const isOwnRegistration = ({ kind, value }: CommittedRecords["records"][number]): boolean =>
+      kind === "RegisterControllerRecord" && value.incarnationId === this.parts?.incarnationId;
+    if (batch.records.some(isOwnRegistration)) this.supportsFeatures();
+  }
+
+  /**
+   * Returns whether this release supports the cluster's feature levels, and stops the node if not.
+   * The image must be current, because a level may have been lowered later in the log.
+   */
+  private supportsFeatures(): boolean {
+    const problem = unsupportedFeatures(this.loader.image.features);
+    if (problem !== null) this.fail(problem);
+    return problem === null;
   }
 
   onLoadSnapshot(snapshot: RaftSnapshot): void {
@@ -275,12 +288,15 @@ export class HoldfastNode
 
   onKraftVersion(level: number): void {
     this.delay.flush();
-    this.loader.onKraftVersion(level);
+    const problem = unknownLevel(KRAFT_VERSION, level);
+    if (problem === null) this.loader.onKraftVersion(level);
+    else this.parts?.raft.fail(new NewerReleaseError(problem));
   }
 
   onLeading(epoch: number): void {
     this.delay.flush();
-    if (this.phase !== "closing" && this.phase !== "stopped") this.parts?.controllerService?.onLeading(epoch);
+    if (this.phase === "closing" || this.phase === "stopped") return;
+    if (this.supportsFeatures()) this.parts?.controllerService?.onLeading(epoch);
   }
 
   onResigned(_epoch: number): void {
@@ -304,7 +320,8 @@ export class HoldfastNode
 
   onRaftFailed(error: DiskError | Error): void {
     const why = error instanceof DiskError ? describeDiskError(error) : error.message;
-    this.fail(error instanceof StorageError ? why : `The metadata log cannot be written. ${why}`);
+    const isExplained = error instanceof StorageError || error instanceof NewerReleaseError;
+    this.fail(isExplained ? why : `The metadata log cannot be written. ${why}`);
   }
 
   // Callbacks from the listeners.
@@ -424,16 +441,9 @@ const NO_PARTITIONS: readonly Partition[] = [];
  * Converts an error that the user can act on into a StorageError. Returns any other error
  * unchanged, because it indicates a bug.
  */
-function asStorageError(error: unknown, path: string): unknown {
+function asStorageError(error: unknown): unknown {
   if (error instanceof DiskError) {
     return new StorageError("UNUSABLE", error.path, describeDiskError(error));
-  }
-  if (error instanceof ProtocolError) {
-    return new StorageError(
-      "DAMAGED",
-      path,
-      `${path}/${BOOTSTRAP_FILE} cannot be read: ${error.message}. Restore the file, or format the node again into an empty directory.`,
-    );
   }
   return error;
 }

@@ -2,7 +2,7 @@ import type { MetadataImage } from "../metadata/image.js";
 import { MetadataLoader } from "../metadata/loader.js";
 import type { Ports } from "../ports/index.js";
 import { decodeMetadataRecord, type MetadataRecord } from "../protocol/metadata-records.js";
-import { ProtocolError } from "../protocol/protocol-error.js";
+import { NewerReleaseError, ProtocolError } from "../protocol/protocol-error.js";
 import {
   baseOffset,
   batchBytes,
@@ -30,7 +30,8 @@ export interface StoredMetadata {
 /**
  * Reads the metadata log in `directory`, up to its end or the first incomplete or damaged batch.
  * Includes records that may not be committed yet, because the node with the most up-to-date log
- * would be elected leader and commit them. Returns null if there is no metadata.
+ * would be elected leader and commit them. Returns null if there is no metadata. Throws
+ * NewerReleaseError.
  */
 export function readStoredMetadata(ports: Ports, directory: string): StoredMetadata | null {
   const path = `${directory}/${partitionDirectoryName(METADATA_TOPIC, 0)}`;
@@ -93,7 +94,7 @@ function decodeRecords({ compression }: Ports, bytes: Uint8Array, at: number): M
       records.push(decodeMetadataRecord(cursor.bytes, cursor.valueAt, cursor.valueAt + cursor.valueLength));
     }
   } catch (error) {
-    if (!(error instanceof ProtocolError)) throw error;
+    if (!(error instanceof ProtocolError) || error instanceof NewerReleaseError) throw error;
     return null;
   }
   return records;

@@ -54,6 +54,7 @@ class Bench {
       onCaughtUp: () => this.notifications.push("caught up"),
       onFenced: (isFenced: boolean) => this.notifications.push(isFenced ? "fenced" : "unfenced"),
       onReadyToStop: () => this.notifications.push("gone"),
+      onUnsupportedFeature: (problem: string) => this.notifications.push(problem),
       onRegistrationTimeout: (reason: string) => this.notifications.push(`not registered: ${reason}`),
     };
     const channel = this.channel as unknown as ControllerChannel;
@@ -116,6 +117,15 @@ test("a broker requests unfencing only after it has registered, caught up and lo
   assert.equal(bench.calls.length, 0);
   bench.ports.advance(2000);
   assert.equal(bench.heartbeat().wantFence, false);
+});
+
+test("a broker that is rejected for a feature level names that level, and stops", () => {
+  const bench = new Bench();
+  bench.image = { ...bench.image, features: { ...bench.image.features, finalized: new Map([["future.version", 3]]) } };
+  bench.lifecycle.start();
+  bench.respond({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
+  assert.match(bench.notifications.join(), /^The feature future\.version has level 3/);
+  assert.equal(bench.lifecycle.state, "gone");
 });
 
 test("a fenced broker keeps requesting unfencing", () => {

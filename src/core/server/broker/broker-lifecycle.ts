@@ -3,7 +3,7 @@ import type { ControllerChannel } from "../../client/controller-channel.js";
 import type { NoResponse } from "../../client/peer-link.js";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
 import type { ReplicaReport } from "../../metadata/controller/replica-evidence.js";
-import { SUPPORTED_FEATURES, supportsCordonedDirectories } from "../../metadata/feature-levels.js";
+import { SUPPORTED_FEATURES, supportsCordonedDirectories, unsupportedFeatures } from "../../metadata/feature-levels.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import type { Ports, Timer, TimerTask } from "../../ports/index.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
@@ -66,6 +66,8 @@ export interface LifecycleHost {
   onReadyToStop(): void;
   /** Called when registration times out. The node must stop. */
   onRegistrationTimeout(reason: string): void;
+  /** Called when the cluster has a feature level that this release lacks. The node must stop. */
+  onUnsupportedFeature(problem: string): void;
 }
 
 /** Registers the broker, sends its heartbeats and performs its controlled shutdown. */
@@ -209,6 +211,14 @@ export class BrokerLifecycle implements TimerTask {
   private onRegistration(response: ResponseOf<typeof Apis.BrokerRegistration>): void {
     if (this.state !== "registering") {
       this.scheduleNext(EAGER_INTERVAL_MS);
+      return;
+    }
+    // The controller does not say which feature is the problem, but the metadata shows it once it has arrived.
+    const isUnsupported = response.errorCode === ErrorCode.UNSUPPORTED_VERSION;
+    const problem = isUnsupported ? unsupportedFeatures(this.host.image.features) : null;
+    if (problem !== null) {
+      this.stop();
+      this.host.onUnsupportedFeature(problem);
       return;
     }
     if (response.errorCode !== ErrorCode.NONE) {

@@ -301,6 +301,10 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     this.host.onLeft();
   }
 
+  onUnsupportedFeature(problem: string): void {
+    this.host.onJoinFailed(problem);
+  }
+
   onRegistrationTimeout(reason: string): void {
     this.host.onJoinFailed(`Broker registration with the controller failed: ${reason}.`);
   }
