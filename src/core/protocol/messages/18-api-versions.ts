@@ -9,21 +9,24 @@
  *   clientSoftwareVersion; response adds supportedFeatures (tagged), finalizedFeaturesEpoch
  *   (tagged), finalizedFeatures (tagged) and zkMigrationReady (tagged; KIP-511, KIP-584)
  * - 4: includes features whose lowest level is 0
+ * - 5: request adds clusterId and nodeId; may return REBOOTSTRAP_REQUIRED (KIP-1242)
  */
 import { array, bool, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
 
 /** The `clientSoftwareName` of Holdfast's nodes and commands. */
 export const OWN_SOFTWARE = "holdfast";
 
-export const ApiVersionsRequest = message("ApiVersionsRequest", "0-4", "3+", {
+export const ApiVersionsRequest = message("ApiVersionsRequest", "0-5", "3+", {
   clientSoftwareName: string("3+", { ignorable: true }),
   clientSoftwareVersion: string("3+", { ignorable: true }),
+  clusterId: string("5+", { nullable: "5+", default: null, ignorable: true }),
+  nodeId: int32("5+", { default: -1, ignorable: true }),
   /** Holdfast's own: the process that another broker means to reach, as it is registered. */
   incarnationId: uuid("3+", { tag: 10_000, ignorable: true }),
 });
 export type ApiVersionsRequest = Value<typeof ApiVersionsRequest>;
 
-export const ApiVersionsResponse = message("ApiVersionsResponse", "0-4", "3+", {
+export const ApiVersionsResponse = message("ApiVersionsResponse", "0-5", "3+", {
   errorCode: int16("0+"),
   apiKeys: array("0+").of({
     apiKey: int16("0+"),

@@ -200,7 +200,7 @@ test("an unknown ApiVersions version gets a version 0 UNSUPPORTED_VERSION respon
   const answer = client.nextFrame() as Uint8Array;
   assert.equal(readInt32(answer, 0), 7);
   assert.equal(readInt16(answer, 4), 35);
-  assert.deepEqual([...answer.subarray(6)], [0, 0, 0, 1, 0, 18, 0, 0, 0, 4], "it lists ApiVersions itself");
+  assert.deepEqual([...answer.subarray(6)], [0, 0, 0, 1, 0, 18, 0, 0, 0, 5], "it lists ApiVersions itself");
   assert.equal(client.call(Apis.ApiVersions, 0, {}).errorCode, 0);
 });
 

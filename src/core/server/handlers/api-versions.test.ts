@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Apis } from "../../protocol/apis.js";
+import { errorName } from "../../protocol/errors.js";
 import { FrontBench } from "../front/front.test.support.js";
 
 const SOFTWARE = { clientSoftwareName: "apache-kafka-java", clientSoftwareVersion: "4.3.1" };
@@ -12,13 +13,25 @@ test("a broker advertises its APIs in key order and omits controller APIs", () =
     return api === undefined ? null : [api.minVersion, api.maxVersion];
   };
   assert.deepEqual(range(3), [0, 13]);
-  assert.deepEqual(range(18), [0, 4]);
+  assert.deepEqual(range(18), [0, 5]);
   assert.deepEqual(range(19), [2, 7]);
   assert.deepEqual([range(52), range(58), range(62), range(63)], [null, null, null, null]);
   assert.deepEqual(
     apiKeys.map(({ apiKey }) => apiKey),
     apiKeys.map(({ apiKey }) => apiKey).sort((a, b) => a - b),
   );
+});
+
+test("a client that means another cluster or broker is told to bootstrap again", () => {
+  const bench = new FrontBench();
+  const { clusterId } = bench.connect().call(Apis.DescribeCluster, 0, {});
+  const error = (meant: { clusterId?: string; nodeId?: number }, kind?: "controller") =>
+    errorName(bench.connect(kind).call(Apis.ApiVersions, 5, { ...SOFTWARE, ...meant }).errorCode);
+  assert.deepEqual([error({}), error({ clusterId, nodeId: 1 })], ["NONE", "NONE"]);
+  assert.equal(error({ clusterId, nodeId: 2 }), "REBOOTSTRAP_REQUIRED");
+  assert.equal(error({ clusterId: "other", nodeId: 1 }), "REBOOTSTRAP_REQUIRED");
+  assert.deepEqual([error({ clusterId }), error({ nodeId: 1 })], ["INVALID_REQUEST", "INVALID_REQUEST"]);
+  assert.equal(error({ clusterId, nodeId: 2 }, "controller"), "NONE");
 });
 
 test("a controller advertises its own APIs", () => {

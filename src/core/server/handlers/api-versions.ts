@@ -1,12 +1,13 @@
 import { ZERO_UUID } from "../../base/uuid.js";
 import { KRAFT_VERSION, METADATA_VERSION, SUPPORTED_FEATURES } from "../../metadata/feature-levels.js";
 import type { FeaturesImage } from "../../metadata/image.js";
-import { type Api, Apis, type ResponseOf } from "../../protocol/apis.js";
+import { type Api, Apis, type ListenerKind, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
-import { OWN_SOFTWARE } from "../../protocol/messages/18-api-versions.js";
+import { type ApiVersionsRequest, OWN_SOFTWARE } from "../../protocol/messages/18-api-versions.js";
 import { STEPS_DOWN_FEATURES } from "../controller/silence-detector.js";
 import { toAdvertisedApi } from "../front/advertised.js";
 import { sharedHandler } from "../front/handler.js";
+import type { ServerScope } from "../front/scope.js";
 
 type Feature = ResponseOf<typeof Apis.ApiVersions>["finalizedFeatures"][number];
 
@@ -34,6 +35,11 @@ export const apiVersions = sharedHandler({
       connection.clientSoftwareName = clientSoftwareName;
       connection.clientSoftwareVersion = clientSoftwareVersion;
     }
+    const errorCode = destinationError(body, connection.listener.kind, scope);
+    if (errorCode !== ErrorCode.NONE) {
+      request.respond({ errorCode });
+      return;
+    }
     const { features, offset } = scope.image;
     const supported = supportedFeatures(version);
     if (body.clientSoftwareName === OWN_SOFTWARE) {
@@ -51,6 +57,18 @@ export const apiVersions = sharedHandler({
     });
   },
 });
+
+/**
+ * Returns an ErrorCode. A client that means another broker has outdated metadata, and must start
+ * again from its bootstrap servers. Like Apache Kafka's, controllers do not compare the ids.
+ */
+function destinationError({ clusterId, nodeId }: ApiVersionsRequest, kind: ListenerKind, scope: ServerScope): number {
+  if ((clusterId === null) !== (nodeId === -1)) return ErrorCode.INVALID_REQUEST;
+  if (clusterId === null || kind === "controller") return ErrorCode.NONE;
+  return clusterId === scope.clusterId && nodeId === scope.config.nodeId
+    ? ErrorCode.NONE
+    : ErrorCode.REBOOTSTRAP_REQUIRED;
+}
 
 function supportedFeatures(version: number): { name: string; minVersion: number; maxVersion: number }[] {
   const features: { name: string; minVersion: number; maxVersion: number }[] = [];
