@@ -139,6 +139,7 @@ export const ErrorCode = {
   STREAMS_INVALID_TOPOLOGY_EPOCH: 131,
   STREAMS_TOPOLOGY_FENCED: 132,
   SHARE_SESSION_LIMIT_REACHED: 133,
+  GROUP_DELETION_FAILED: 134,
 } as const;
 
 /** An error code as a number. Newer peers may send codes that this release does not recognize. */
@@ -281,6 +282,7 @@ const MESSAGES: { readonly [name in keyof typeof ErrorCode]: string } = {
   STREAMS_INVALID_TOPOLOGY_EPOCH: "The topology epoch is not valid.",
   STREAMS_TOPOLOGY_FENCED: "The topology epoch is stale.",
   SHARE_SESSION_LIMIT_REACHED: "The broker has reached its limit of share sessions.",
+  GROUP_DELETION_FAILED: "The group could not be deleted.",
 };
 
 const RETRIABLE: ReadonlySet<ErrorCode> = new Set([

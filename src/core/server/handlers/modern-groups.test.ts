@@ -83,3 +83,13 @@ test("a streams group reports its delayed assignment before its missing topics",
     [StatusCode.assignmentDelayed, StatusCode.missingInternalTopics],
   );
 });
+
+test("DeleteGroups 3 deletes an empty group, and reports the others", () => {
+  const { call } = withCoordinator();
+  const topics = [{ name: "a", partitions: [{ partitionIndex: 0, committedOffset: 1 }] }];
+  call(Apis.OffsetCommit, 9, { groupId: "empty", topics });
+  assert.deepEqual(call(Apis.DeleteGroups, 3, { groupsNames: ["empty", "unknown"] }).results, [
+    { groupId: "empty", errorCode: ErrorCode.NONE, errorMessage: null },
+    { groupId: "unknown", errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage: null },
+  ]);
+});
