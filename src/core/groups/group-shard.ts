@@ -189,13 +189,10 @@ export class GroupShard implements CoordinatorShard, GroupHost {
     return error;
   }
 
-  /**
-   * Returns an ErrorCode for the whole TxnOffsetCommit request. Unlike `commitError`, it returns
-   * the same code for an unknown group in all versions.
-   */
+  /** Returns an ErrorCode for the whole TxnOffsetCommit request, as its latest version defines it. */
   transactionalCommitError(request: CommitRequest): number {
     const group = this.groups.get(request.groupId);
-    if (group === undefined) return request.generationIdOrMemberEpoch < 0 ? 0 : ErrorCode.ILLEGAL_GENERATION;
+    if (group === undefined) return request.generationIdOrMemberEpoch < 0 ? 0 : ErrorCode.GROUP_ID_NOT_FOUND;
     return group.commitError(request, 0, true);
   }
 

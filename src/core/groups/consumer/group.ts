@@ -139,8 +139,8 @@ export class ConsumerGroup extends ModernGroup<ConsumerMember> implements Group 
     if (epoch < 0 && (this.isEmpty || isTransactional)) return 0;
     const member = this.members.get(memberId);
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
-    const isClassic = isTransactional || member.classic !== null;
-    if (!isClassic && version < MEMBER_EPOCH_VERSION) return ErrorCode.UNSUPPORTED_VERSION;
+    const isClassic = member.classic !== null;
+    if (!isClassic && !isTransactional && version < MEMBER_EPOCH_VERSION) return ErrorCode.UNSUPPORTED_VERSION;
     if (epoch === member.epoch || (epoch < member.epoch && hasOwnedSince(member, epoch, request))) return 0;
     return isClassic ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH;
   }

@@ -101,7 +101,7 @@ test("a new coordinator keeps open transactions open and applies completed trans
 
 test("commits from an unknown generation are rejected, even in a transaction", () => {
   const lab = new TransactionalLab();
-  assert.equal(lab.commitInTransaction(7, "s", 0, 9, 3), "ILLEGAL_GENERATION");
+  assert.equal(lab.commitInTransaction(7, "s", 0, 9, 3), "GROUP_ID_NOT_FOUND");
   lab.commit("s", "orders", { 1: 1 });
   assert.equal(lab.commitInTransaction(7, "s", 0, 9, 3), "UNKNOWN_MEMBER_ID");
   assert.equal(lab.fetchStable("s", 0), -1);

@@ -85,7 +85,7 @@ export class StreamsGroup extends ModernGroup<StreamsMember, Tasks> implements G
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
     if (!isTransactional && version < MEMBER_EPOCH_VERSION) return ErrorCode.UNSUPPORTED_VERSION;
     if (epoch === member.epoch || (epoch < member.epoch && this.hasOwnedSince(member, epoch, request))) return 0;
-    return isTransactional ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH;
+    return ErrorCode.STALE_MEMBER_EPOCH;
   }
 
   fetchError({ memberId, memberEpoch }: FetchRequest): number {

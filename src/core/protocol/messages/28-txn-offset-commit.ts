@@ -7,10 +7,11 @@
  * - 3: flexible; request adds generationId, memberId and groupInstanceId
  * - 4: may return TRANSACTION_ABORTABLE (KIP-890)
  * - 5: implicitly adds the partition of __consumer_offsets to the transaction (KIP-890)
+ * - 6: topicId replaces name; may return GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319)
  */
-import { array, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
 
-export const TxnOffsetCommitRequest = message("TxnOffsetCommitRequest", "0-5", "3+", {
+export const TxnOffsetCommitRequest = message("TxnOffsetCommitRequest", "0-6", "3+", {
   transactionalId: string("0+"),
   groupId: string("0+"),
   producerId: int64("0+"),
@@ -19,7 +20,8 @@ export const TxnOffsetCommitRequest = message("TxnOffsetCommitRequest", "0-5", "
   memberId: string("3+"),
   groupInstanceId: string("3+", { nullable: "3+", default: null }),
   topics: array("0+").of({
-    name: string("0+"),
+    name: string("0-5", { ignorable: true }),
+    topicId: uuid("6+", { ignorable: true }),
     partitions: array("0+").of({
       partitionIndex: int32("0+"),
       committedOffset: int64("0+"),
@@ -30,10 +32,11 @@ export const TxnOffsetCommitRequest = message("TxnOffsetCommitRequest", "0-5", "
 });
 export type TxnOffsetCommitRequest = Value<typeof TxnOffsetCommitRequest>;
 
-export const TxnOffsetCommitResponse = message("TxnOffsetCommitResponse", "0-5", "3+", {
+export const TxnOffsetCommitResponse = message("TxnOffsetCommitResponse", "0-6", "3+", {
   throttleTimeMs: int32("0+"),
   topics: array("0+").of({
-    name: string("0+"),
+    name: string("0-5", { ignorable: true }),
+    topicId: uuid("6+", { ignorable: true }),
     partitions: array("0+").of({
       partitionIndex: int32("0+"),
       errorCode: int16("0+"),

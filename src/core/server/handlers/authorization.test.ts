@@ -169,7 +169,7 @@ const CASES: { readonly [A in ApiName]?: { readonly [R in keyof (typeof API_RULE
   TxnOffsetCommit: {
     transaction: { body: { transactionalId: "payments", groupId: "billing", ...byName } },
     group: { body: { transactionalId: "payments", groupId: "billing", ...byName } },
-    topic: { body: { transactionalId: "payments", groupId: "billing", ...byName } },
+    topic: { body: (bench) => ({ transactionalId: "payments", ...topicOfGroup(bench) }) },
   },
   DescribeConfigs: { topic: topicConfigs, group: groupConfigs, cluster: clusterConfigs },
   AlterConfigs: { topic: topicConfigs, group: groupConfigs, cluster: clusterConfigs, logger: loggerOf1 },

@@ -22,6 +22,10 @@ const ADDS_PARTITIONS_FROM = 5;
 const ABORTABLE_FROM = 4;
 /** First version whose clients retry while a coordinator is loading. */
 const LOADING_FROM = 2;
+/** First version in which topics are identified by id, and whose clients support `NEWER_ERRORS`. */
+const TOPIC_IDS_FROM = 6;
+/** Errors that older clients get as ILLEGAL_GENERATION. */
+const NEWER_ERRORS: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.STALE_MEMBER_EPOCH];
 
 /**
  * TxnOffsetCommit (key 28): stores a group's offsets, which take effect when the transaction
@@ -34,7 +38,7 @@ export const txnOffsetCommit = handler({
     const { body } = request;
     const rejected: CommitTopicResult[] = [];
     const mayRead = (topic: string): boolean => authorize(request, scope, API_RULES.TxnOffsetCommit.topic, topic);
-    const topics = selectExisting(body.topics, scope.image, false, mayRead, rejected);
+    const topics = selectExisting(body.topics, scope.image, request.version >= TOPIC_IDS_FROM, mayRead, rejected);
     const respond = request.wrapCallback((error: number, results: readonly CommitTopicResult[]) => {
       request.respond({ topics: mergeResults(error === 0 ? results : failedTopics(topics, error), rejected) });
     });
@@ -54,7 +58,7 @@ export const txnOffsetCommit = handler({
 });
 
 function commit(
-  { body }: Request<TxnOffsetCommit>,
+  { body, version }: Request<TxnOffsetCommit>,
   groups: GroupCoordinator,
   topics: readonly CommitTopic[],
   guard: VerificationGuard | null,
@@ -68,7 +72,14 @@ function commit(
     generationIdOrMemberEpoch: generationId,
     retentionTimeMs: -1,
   };
-  groups.commitTransactionalOffsets({ producerId, producerEpoch, guard }, { ...commitRequest, topics }, respond);
+  groups.commitTransactionalOffsets(
+    { producerId, producerEpoch, guard },
+    { ...commitRequest, topics },
+    (error, results) => {
+      const isUnsupported = version < TOPIC_IDS_FROM && NEWER_ERRORS.includes(error);
+      respond(isUnsupported ? ErrorCode.ILLEGAL_GENERATION : error, results);
+    },
+  );
 }
 
 /** Verifies that the transaction is open, as for a produced batch (see `TransactionalAppends`). */
