@@ -132,6 +132,10 @@ import {
   DeleteShareGroupOffsetsRequest,
   DeleteShareGroupOffsetsResponse,
 } from "./messages/92-delete-share-group-offsets.js";
+import {
+  StreamsGroupTopologyDescriptionUpdateRequest,
+  StreamsGroupTopologyDescriptionUpdateResponse,
+} from "./messages/93-streams-group-topology-description-update.js";
 import { ProtocolError } from "./protocol-error.js";
 import { type Input, type Schema, type Value, versionRange } from "./schema.js";
 
@@ -474,6 +478,13 @@ export const Apis = {
     "DeleteShareGroupOffsets",
     DeleteShareGroupOffsetsRequest,
     DeleteShareGroupOffsetsResponse,
+    BROKER,
+  ),
+  StreamsGroupTopologyDescriptionUpdate: api(
+    93,
+    "StreamsGroupTopologyDescriptionUpdate",
+    StreamsGroupTopologyDescriptionUpdateRequest,
+    StreamsGroupTopologyDescriptionUpdateResponse,
     BROKER,
   ),
 } as const;

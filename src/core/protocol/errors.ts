@@ -140,6 +140,7 @@ export const ErrorCode = {
   STREAMS_TOPOLOGY_FENCED: 132,
   SHARE_SESSION_LIMIT_REACHED: 133,
   GROUP_DELETION_FAILED: 134,
+  STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED: 135,
 } as const;
 
 /** An error code as a number. Newer peers may send codes that this release does not recognize. */
@@ -283,6 +284,7 @@ const MESSAGES: { readonly [name in keyof typeof ErrorCode]: string } = {
   STREAMS_TOPOLOGY_FENCED: "The topology epoch is stale.",
   SHARE_SESSION_LIMIT_REACHED: "The broker has reached its limit of share sessions.",
   GROUP_DELETION_FAILED: "The group could not be deleted.",
+  STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED: "The topology's description could not be stored.",
 };
 
 const RETRIABLE: ReadonlySet<ErrorCode> = new Set([

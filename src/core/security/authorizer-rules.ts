@@ -258,4 +258,5 @@ export const API_RULES = {
   DescribeShareGroupOffsets: { group: perResource("Describe Group"), topic: perResource("Describe Topic") },
   AlterShareGroupOffsets: { ...READ_GROUP, topic: perResource("Read Topic") },
   DeleteShareGroupOffsets: { group: perRequest("Delete Group", GROUP), topic: perResource("Read Topic") },
+  StreamsGroupTopologyDescriptionUpdate: READ_GROUP,
 } as const satisfies Readonly<Record<ApiName, Readonly<Record<string, Rule>>>>;

@@ -33,6 +33,7 @@ export function describeStreamsGroup(
     groupState: group.state,
     groupEpoch: group.epoch,
     assignmentEpoch: group.assignmentEpoch,
+    assignorName: "sticky",
     topology: { epoch: group.topology.epoch, subtopologies },
     members: Array.from(group.members.values(), ({ memberId, epoch, metadata, assigned }) => ({
       ...metadata,

@@ -16,5 +16,7 @@ export const StreamsGroupMetadataValue = message("StreamsGroupMetadataValue", "0
   metadataHash: hash64("0+"),
   validatedTopologyEpoch: int32("0+", { default: -1, tag: 0 }),
   lastAssignmentConfigs: array("0+", { nullable: "0+", tag: 1 }).of(lastAssignmentConfig),
+  storedDescriptionTopologyEpoch: int32("0+", { default: -1, tag: 2 }),
+  failedDescriptionTopologyEpoch: int32("0+", { default: -1, tag: 3 }),
 });
 export type StreamsGroupMetadataValue = Value<typeof StreamsGroupMetadataValue>;

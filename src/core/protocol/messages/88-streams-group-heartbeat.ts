@@ -1,6 +1,10 @@
 /**
  * StreamsGroupHeartbeat (key 88): joins a streams group, keeps the membership alive, and returns
  * the tasks (KIP-1071).
+ *
+ * - 0: first version
+ * - 1: clients send task offsets; in the response, acceptableRecoveryLagOffsets replaces
+ *   acceptableRecoveryLag; response adds topologyDescriptionRequired (KIP-1331)
  */
 import { array, bool, int8, int16, int32, int64, message, string, struct, uint16, type Value } from "../schema.js";
 
@@ -32,7 +36,7 @@ const taskOffset = {
   offset: int64("0+"),
 };
 
-export const StreamsGroupHeartbeatRequest = message("StreamsGroupHeartbeatRequest", "0", "0+", {
+export const StreamsGroupHeartbeatRequest = message("StreamsGroupHeartbeatRequest", "0-1", "0+", {
   groupId: string("0+"),
   memberId: string("0+"),
   memberEpoch: int32("0+"),
@@ -78,19 +82,22 @@ const topicPartition = {
   partitions: array("0+").of("int32"),
 };
 
-export const StreamsGroupHeartbeatResponse = message("StreamsGroupHeartbeatResponse", "0", "0+", {
+export const StreamsGroupHeartbeatResponse = message("StreamsGroupHeartbeatResponse", "0-1", "0+", {
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   errorMessage: string("0+", { nullable: "0+", default: null }),
   memberId: string("0+"),
   memberEpoch: int32("0+"),
   heartbeatIntervalMs: int32("0+"),
-  acceptableRecoveryLag: int32("0+"),
+  acceptableRecoveryLag: int32("0"),
   taskOffsetIntervalMs: int32("0+"),
+  /** −1 if the broker assigns no warm-up tasks. */
+  acceptableRecoveryLagOffsets: int64("1+", { default: -1, ignorable: true }),
   status: array("0+", { nullable: "0+" }).of(status),
   activeTasks: array("0+", { nullable: "0+", default: null }).of(taskIds),
   standbyTasks: array("0+", { nullable: "0+", default: null }).of(taskIds),
   warmupTasks: array("0+", { nullable: "0+", default: null }).of(taskIds),
+  topologyDescriptionRequired: bool("1+"),
   endpointInformationEpoch: int32("0+"),
   partitionsByUserEndpoint: array("0+", { nullable: "0+", default: null }).of({
     userEndpoint: struct("0+").of(endpoint),

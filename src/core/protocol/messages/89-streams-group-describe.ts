@@ -1,9 +1,16 @@
-/** StreamsGroupDescribe (key 89): returns the state, topology and members of streams groups. */
-import { array, bool, int16, int32, int64, message, string, struct, uint16, type Value } from "../schema.js";
+/**
+ * StreamsGroupDescribe (key 89): returns the state, topology and members of streams groups.
+ *
+ * - 0: first version
+ * - 1: adds the topology's description (KIP-1331) and assignorName (KIP-1357)
+ */
+import { array, bool, int8, int16, int32, int64, message, string, struct, uint16, type Value } from "../schema.js";
+import { topologyDescription } from "./93-streams-group-topology-description-update.js";
 
-export const StreamsGroupDescribeRequest = message("StreamsGroupDescribeRequest", "0", "0+", {
+export const StreamsGroupDescribeRequest = message("StreamsGroupDescribeRequest", "0-1", "0+", {
   groupIds: array("0+").of("string"),
   includeAuthorizedOperations: bool("0+"),
+  includeTopologyDescription: bool("1+"),
 });
 export type StreamsGroupDescribeRequest = Value<typeof StreamsGroupDescribeRequest>;
 
@@ -41,7 +48,7 @@ const assignment = {
   warmupTasks: array("0+").of(taskIds),
 };
 
-export const StreamsGroupDescribeResponse = message("StreamsGroupDescribeResponse", "0", "0+", {
+export const StreamsGroupDescribeResponse = message("StreamsGroupDescribeResponse", "0-1", "0+", {
   throttleTimeMs: int32("0+"),
   groups: array("0+").of({
     errorCode: int16("0+"),
@@ -78,6 +85,10 @@ export const StreamsGroupDescribeResponse = message("StreamsGroupDescribeRespons
       isClassic: bool("0+"),
     }),
     authorizedOperations: int32("0+", { default: -2147483648 }),
+    topologyDescription: struct("1+", { nullable: "1+", default: null }).of(topologyDescription("1+")),
+    /** 0: not requested, 1: not stored, 2: error, 3: available. */
+    topologyDescriptionStatus: int8("1+"),
+    assignorName: string("1+", { nullable: "1+", default: null, ignorable: true }),
   }),
 });
 export type StreamsGroupDescribeResponse = Value<typeof StreamsGroupDescribeResponse>;

@@ -93,3 +93,26 @@ test("DeleteGroups 3 deletes an empty group, and reports the others", () => {
     { groupId: "unknown", errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage: null },
   ]);
 });
+
+test("a streams client of Kafka 4.4 joins with its task offsets, and is not asked for a description", () => {
+  const { call } = withCoordinator({ "group.streams.initial.rebalance.delay.ms": "0" });
+  const taskOffsets = [{ subtopologyId: "0", partition: 0, offset: 4 }];
+  const join = (version: number) =>
+    call(Apis.StreamsGroupHeartbeat, version, {
+      ...{ groupId: "g", memberId: "m", processId: "p", rebalanceTimeoutMs: 60_000 },
+      ...{ activeTasks: [], standbyTasks: [], warmupTasks: [], taskOffsets, taskEndOffsets: taskOffsets },
+      topology: { subtopologies: [{ subtopologyId: "0", sourceTopics: ["a"] }] },
+    });
+  assert.equal(join(0).errorCode, ErrorCode.INVALID_REQUEST);
+  const { activeTasks, topologyDescriptionRequired, taskOffsetIntervalMs } = join(1);
+  assert.deepEqual(activeTasks, [{ subtopologyId: "0", partitions: [0] }]);
+  assert.deepEqual([topologyDescriptionRequired, taskOffsetIntervalMs], [false, 60_000]);
+
+  const described = [false, true].map((includeTopologyDescription) => {
+    const [group] = call(Apis.StreamsGroupDescribe, 1, { groupIds: ["g"], includeTopologyDescription }).groups;
+    return `${group.assignorName} ${group.topologyDescriptionStatus}`;
+  });
+  assert.deepEqual(described, ["sticky 0", "sticky 1"]);
+  const update = call(Apis.StreamsGroupTopologyDescriptionUpdate, 0, { groupId: "g", memberId: "m" });
+  assert.equal(update.errorCode, ErrorCode.UNSUPPORTED_VERSION);
+});

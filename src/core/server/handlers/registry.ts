@@ -63,7 +63,11 @@ import { offsetForLeaderEpoch } from "./offset-for-leader-epoch.js";
 import { produce } from "./produce.js";
 import { saslAuthenticate, saslHandshake } from "./sasl.js";
 import { SHARE_HANDLERS } from "./shares/handlers.js";
-import { streamsGroupDescribe, streamsGroupHeartbeat } from "./streams/streams-group.js";
+import {
+  streamsGroupDescribe,
+  streamsGroupHeartbeat,
+  streamsGroupTopologyDescriptionUpdate,
+} from "./streams/streams-group.js";
 import { syncGroup } from "./sync-group.js";
 import { getTelemetrySubscriptions, pushTelemetry } from "./telemetry.js";
 import { txnOffsetCommit } from "./txn-offset-commit.js";
@@ -193,6 +197,7 @@ export const API_REGISTRY: Readonly<Record<ApiName, ServedApi>> = {
   DescribeShareGroupOffsets: servedForShareGroups(Apis.DescribeShareGroupOffsets),
   AlterShareGroupOffsets: servedForShareGroups(Apis.AlterShareGroupOffsets),
   DeleteShareGroupOffsets: servedForShareGroups(Apis.DeleteShareGroupOffsets),
+  StreamsGroupTopologyDescriptionUpdate: served(streamsGroupTopologyDescriptionUpdate),
 };
 
 function served(...handlers: readonly Handler[]): ServedApi {

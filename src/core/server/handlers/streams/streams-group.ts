@@ -23,11 +23,19 @@ import { groupClient } from "../group-client.js";
 
 type HeartbeatRequest = Request<typeof Apis.StreamsGroupHeartbeat>;
 
+/** First version of the heartbeat in which clients report the progress of their tasks. */
+const TASK_OFFSETS_FROM = 1;
+/** Apache Kafka's default for `group.streams.task.offset.interval.ms`. */
+const TASK_OFFSET_INTERVAL_MS = 60_000;
+const DESCRIPTION_NOT_STORED = 1;
+
 export const streamsGroupHeartbeat: Handler = handler({
   api: Apis.StreamsGroupHeartbeat,
   coordinator: GROUP_COORDINATOR,
   onBroker(request, scope) {
-    const { body } = request;
+    const hasOffsets = request.version >= TASK_OFFSETS_FROM;
+    const body = hasOffsets ? withoutWarmup(request.body) : request.body;
+    const taskOffsetIntervalMs = hasOffsets ? TASK_OFFSET_INTERVAL_MS : 0;
     const topics = body.topology === null ? [] : [...topicsOf(body.topology)];
     const mayDescribe = (topic: string) => authorize(request, scope, API_RULES.StreamsGroupHeartbeat.topic, topic);
     const rejection =
@@ -45,7 +53,9 @@ export const streamsGroupHeartbeat: Handler = handler({
         outcome = shard.manager(StreamsGroups).heartbeat(groupClient(request), body);
         return outcome.result;
       },
-      request.wrapCallback(() => request.respond(createMissingTopics(request, scope, outcome))),
+      request.wrapCallback(() =>
+        request.respond({ ...createMissingTopics(request, scope, outcome), taskOffsetIntervalMs }),
+      ),
       request.wrapCallback((errorCode: number) => request.respond({ errorCode })),
     );
   },
@@ -69,12 +79,31 @@ export const streamsGroupDescribe: Handler = handler({
         return { groupId, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage };
       }
       const group = describeStreamsGroup(found, groupId, scope.image.topics);
-      if (group.errorCode || !request.body.includeAuthorizedOperations) return group;
-      return { ...group, authorizedOperations: groupOperations(request, scope, groupId) };
+      if (group.errorCode) return group;
+      const { includeAuthorizedOperations, includeTopologyDescription } = request.body;
+      return {
+        ...group,
+        ...(includeAuthorizedOperations && { authorizedOperations: groupOperations(request, scope, groupId) }),
+        ...(includeTopologyDescription && { topologyDescriptionStatus: DESCRIPTION_NOT_STORED }),
+      };
     });
     request.respond({ groups });
   },
 });
+
+/** Responds like Apache Kafka without a plugin for the descriptions. No heartbeat asks a client to send one. */
+export const streamsGroupTopologyDescriptionUpdate: Handler = handler({
+  api: Apis.StreamsGroupTopologyDescriptionUpdate,
+  onBroker(request, scope) {
+    const message = "The broker has no streams group topology description plugin configured.";
+    request.respond(disabledRejection(scope) ?? new Rejection(ErrorCode.UNSUPPORTED_VERSION, message));
+  },
+});
+
+/** Drops the fields that serve only warm-up tasks, because the coordinator assigns none. */
+function withoutWarmup(body: HeartbeatRequest["body"]): HeartbeatRequest["body"] {
+  return { ...body, taskOffsets: null, taskEndOffsets: null, warmupTasks: body.warmupTasks && [] };
+}
 
 function disabledRejection({ image, config }: BrokerScope): Rejection | null {
   const disabled = (remedy: string) =>
