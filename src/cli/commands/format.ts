@@ -29,7 +29,7 @@ export function define(): Command {
     )
     .option("--set <name=value>", "set one property, overriding the file; repeatable", each(assignment("--set")), [])
     .option("-g, --ignore-formatted", "skip directories that are already formatted")
-    .option("-r, --release-version <version>", "use the features of an older Apache Kafka release, such as 4.2")
+    .option("-r, --release-version <version>", "use the features of another Apache Kafka release than 4.3")
     .option("-f, --feature <name=level>", "set the level of one feature; repeatable", each(assignment("--feature")), [])
     .option(
       "-S, --add-scram <mechanism=[…]>",

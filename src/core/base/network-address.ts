@@ -36,6 +36,27 @@ export function plainAddress(text: string): string {
   return text.startsWith("::ffff:") && text.includes(".") ? text.slice(7) : text;
 }
 
+/** The IP addresses whose first `bits` bits are those of `bytes`. */
+export interface AddressRange {
+  readonly bytes: Uint8Array;
+  readonly bits: number;
+}
+
+/** Parses CIDR notation, such as `10.0.0.0/8` or `2001:db8::/32`. Returns null for any other string. */
+export function parseAddressRange(text: string): AddressRange | null {
+  const [, address, bits] = /^([^/]+)\/(\d{1,3})$/.exec(text) ?? [];
+  if (address === undefined) return null;
+  const bytes = address.includes(":") ? ipv6ToBytes(address) : ipv4ToBytes(address);
+  if (bytes === null || (bytes.length === 16 && isIpv4Mapped(bytes))) return null;
+  return Number(bits) <= 8 * bytes.length ? { bytes, bits: Number(bits) } : null;
+}
+
+export function isInRange(address: string, { bytes, bits }: AddressRange): boolean {
+  const other = addressToBytes(address);
+  if (other?.length !== bytes.length) return false;
+  return bytes.every((byte, i) => (byte ^ other[i]) >> Math.max(0, Math.min(8, 8 * (i + 1) - bits)) === 0);
+}
+
 /** Returns whether a host name or IP address refers to the loopback interface. */
 export function isLoopback(host: string): boolean {
   return /^(127\.\d+\.\d+\.\d+|::1|localhost)$/i.test(host);

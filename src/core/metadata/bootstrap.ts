@@ -1,5 +1,5 @@
 import type { MetadataRecord } from "../protocol/metadata-records.js";
-import { FINALIZED_AT_FORMAT, LATEST_METADATA_VERSION, METADATA_VERSION } from "./feature-levels.js";
+import { DEFAULT_METADATA_VERSION, FINALIZED_AT_FORMAT, METADATA_VERSION } from "./feature-levels.js";
 
 /**
  * Returns a cluster's first records: `metadata.version`, followed by the initial features for that
@@ -8,7 +8,7 @@ import { FINALIZED_AT_FORMAT, LATEST_METADATA_VERSION, METADATA_VERSION } from "
  * feature.
  */
 export function bootstrapRecords(
-  metadataVersion: number = LATEST_METADATA_VERSION,
+  metadataVersion: number = DEFAULT_METADATA_VERSION,
   overrides: ReadonlyMap<string, number> = new Map(),
 ): MetadataRecord[] {
   const levels = new Map<string, number>();

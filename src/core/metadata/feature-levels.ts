@@ -10,13 +10,15 @@ export const SHARE_VERSION = "share.version";
 export const STREAMS_VERSION = "streams.version";
 export const ELR_VERSION = "eligible.leader.replicas.version";
 
-/** Level of `metadata.version` for a new cluster: 4.3-IV0. */
-export const LATEST_METADATA_VERSION = 30;
+/** Level of `metadata.version` for a new cluster: 4.3-IV0, so that Apache Kafka 4.3 can open it. */
+export const DEFAULT_METADATA_VERSION = 30;
+/** 4.4-IV1. */
+const LATEST_METADATA_VERSION = 32;
 export const MINIMUM_METADATA_VERSION = 7;
 
 /**
  * Feature levels that this release supports, as reported in registrations and ApiVersions. They are
- * the same as in Apache Kafka 4.3.1.
+ * the same as in Apache Kafka 4.4.0, except that `share.version` 2 is missing.
  */
 export const SUPPORTED_FEATURES: ReadonlyMap<string, VersionRange> = new Map([
   [METADATA_VERSION, { min: MINIMUM_METADATA_VERSION, max: LATEST_METADATA_VERSION }],
@@ -72,7 +74,7 @@ export function unsupportedFeatures({ finalized }: FeaturesImage): string | null
   return null;
 }
 
-const LEVELS_WITH_NEW_METADATA = [7, 8, 11, 13, 14, 15, 17, 23, 30];
+const LEVELS_WITH_NEW_METADATA = [7, 8, 11, 13, 14, 15, 17, 23, 30, 32];
 
 /**
  * Returns whether a downgrade from `high` to `low` could lose metadata, because records of version
@@ -104,6 +106,11 @@ function supportsElr(metadataVersion: number): boolean {
 
 export function supportsCordonedDirectories(metadataVersion: number): boolean {
   return metadataVersion >= 30;
+}
+
+/** Returns whether the host of an ACL may be a range of addresses. */
+export function supportsHostRanges(metadataVersion: number): boolean {
+  return metadataVersion >= 32;
 }
 
 /** Returns the version of PartitionRecord and PartitionChangeRecord for a `metadata.version`. */

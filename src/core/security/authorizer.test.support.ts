@@ -1,14 +1,20 @@
 import type { Acl } from "../metadata/acls.js";
 import { testUuid } from "../metadata/controller.test.support.js";
 import { MetadataDelta } from "../metadata/delta.js";
+import { DEFAULT_METADATA_VERSION, METADATA_VERSION } from "../metadata/feature-levels.js";
 import { emptyImage } from "../metadata/image.js";
 import { type AuthorizerOptions, StandardAuthorizer } from "./authorizer.js";
 
 /** Returns an authorizer with these ACLs. */
-export function authorizerWith(acls: readonly Acl[], options: Partial<AuthorizerOptions> = {}): StandardAuthorizer {
+export function authorizerWith(
+  acls: readonly Acl[],
+  options: Partial<AuthorizerOptions> = {},
+  featureLevel = DEFAULT_METADATA_VERSION,
+): StandardAuthorizer {
   const defaults = { superUsers: [], allowEveryoneIfNoAclFound: false, isComplete: () => true };
   const authorizer = new StandardAuthorizer({ ...defaults, ...options });
   const delta = new MetadataDelta(emptyImage());
+  delta.replay({ kind: "FeatureLevelRecord", version: 0, value: { name: METADATA_VERSION, featureLevel } });
   acls.forEach((acl, at) => {
     delta.replay({ kind: "AccessControlEntryRecord", version: 0, value: { id: testUuid("acl", at), ...acl } });
   });

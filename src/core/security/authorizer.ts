@@ -1,7 +1,9 @@
+import { isInRange, parseAddressRange } from "../base/network-address.js";
 import type { NodeConfig } from "../config/node-config.js";
 import { parseSuperUsers } from "../config/security/super-users.js";
 import { ACL_WILDCARD } from "../metadata/acls.js";
 import type { MetadataDelta } from "../metadata/delta.js";
+import { supportsHostRanges } from "../metadata/feature-levels.js";
 import type { MetadataImage } from "../metadata/image.js";
 import type { MetadataPublisher } from "../metadata/loader.js";
 import { type AclEntry, AclIndex, EVERY_OPERATION } from "./authorizer-index.js";
@@ -63,6 +65,8 @@ export class StandardAuthorizer implements MetadataPublisher {
   private readonly options: AuthorizerOptions;
   private readonly superUsers: ReadonlySet<string>;
   private isLoaded = false;
+  /** Ranges count only from their metadata version on, so that an upgrade of the program grants nothing. */
+  private hasHostRanges = false;
   private readonly index = new AclIndex();
   /** Cached decisions by principal and host. */
   private decisions = new Map<string, Decisions>();
@@ -80,6 +84,10 @@ export class StandardAuthorizer implements MetadataPublisher {
   onMetadata(delta: MetadataDelta, image: MetadataImage): void {
     if (!this.isLoaded && this.options.isComplete(image)) {
       this.isLoaded = true;
+      this.clearCache();
+    }
+    if (this.hasHostRanges !== supportsHostRanges(image.features.metadataVersion)) {
+      this.hasHostRanges = !this.hasHostRanges;
       this.clearCache();
     }
     if (delta.aclsChanged.size === 0) return;
@@ -145,7 +153,7 @@ export class StandardAuthorizer implements MetadataPublisher {
     const hasEntry = (isAllow: boolean, entries: readonly AclEntry[] = []): boolean =>
       entries.some(
         (entry) =>
-          entry.isAllow === isAllow && (entry.operations & bit) !== 0 && appliesTo(entry, principal, client.host),
+          entry.isAllow === isAllow && (entry.operations & bit) !== 0 && this.appliesTo(entry, principal, client.host),
       );
     const literal = this.index.literal(resourceType);
     const prefixed = this.index.prefixed(resourceType);
@@ -173,12 +181,19 @@ export class StandardAuthorizer implements MetadataPublisher {
     let denied = 0;
     for (const entries of matching) {
       for (const entry of entries) {
-        if (!appliesTo(entry, text, host)) continue;
+        if (!this.appliesTo(entry, text, host)) continue;
         if (entry.isAllow) allowed |= entry.operations | entry.implied;
         else denied |= entry.operations;
       }
     }
     return allowed & ~denied;
+  }
+
+  private appliesTo(entry: AclEntry, principal: string, host: string): boolean {
+    if (entry.principal !== principal && entry.principal !== EVERY_USER) return false;
+    if (entry.host === ACL_WILDCARD || entry.host === host) return true;
+    const range = this.hasHostRanges ? parseAddressRange(entry.host) : null;
+    return range !== null && isInRange(host, range);
   }
 
   private decisionsFor(client: AuthorizedClient): Decisions {
@@ -205,11 +220,4 @@ export class StandardAuthorizer implements MetadataPublisher {
     this.decisionsByResourceType = new Map();
     this.cacheBytes = 0;
   }
-}
-
-function appliesTo(entry: AclEntry, principal: string, host: string): boolean {
-  return (
-    (entry.principal === principal || entry.principal === EVERY_USER) &&
-    (entry.host === ACL_WILDCARD || entry.host === host)
-  );
 }

@@ -1,7 +1,7 @@
 import { describeDiskError } from "../base/system-error.js";
 import { randomUuid, type Uuid } from "../base/uuid.js";
 import { bootstrapRecords } from "../metadata/bootstrap.js";
-import { LATEST_METADATA_VERSION } from "../metadata/feature-levels.js";
+import { DEFAULT_METADATA_VERSION } from "../metadata/feature-levels.js";
 import { DiskError, type Random } from "../ports/index.js";
 import type { MetadataRecord } from "../protocol/metadata-records.js";
 import { formatDirectory } from "../storage/directories/directory-owner.js";
@@ -80,7 +80,8 @@ export function formatNode(options: FormatOptions, ports: FormatPorts): Formatte
     }
     const bootstrap = encodeBootstrap(
       [
-        ...(options.restored ?? bootstrapRecords(options.metadataVersion ?? LATEST_METADATA_VERSION, options.features)),
+        ...(options.restored ??
+          bootstrapRecords(options.metadataVersion ?? DEFAULT_METADATA_VERSION, options.features)),
         ...(options.records ?? []),
       ],
       options.timestamp,

@@ -1,6 +1,6 @@
 import {
+  DEFAULT_METADATA_VERSION,
   KRAFT_VERSION,
-  LATEST_METADATA_VERSION,
   METADATA_VERSION,
   REQUIRED_METADATA_VERSIONS,
   SUPPORTED_FEATURES,
@@ -14,7 +14,7 @@ import { ExitCode, StartFailure } from "./start-failure.js";
  */
 export interface FeatureChoice {
   /**
-   * Release whose features are used, such as `4.2` or `4.2-IV0`. Defaults to the latest release.
+   * Release whose features are used, such as `4.2` or `4.2-IV0`. Defaults to 4.3.
    */
   readonly releaseVersion?: string;
   /** Levels of individual features, each as NAME=LEVEL. */
@@ -37,7 +37,7 @@ export function chosenFeatures(choice: FeatureChoice, isDynamicQuorum: boolean):
     const [name, level] = parseFeatureLevel(pair);
     features.set(name, level);
   }
-  let metadataVersion = features.get(METADATA_VERSION) ?? LATEST_METADATA_VERSION;
+  let metadataVersion = features.get(METADATA_VERSION) ?? DEFAULT_METADATA_VERSION;
   if (choice.releaseVersion !== undefined) {
     if (features.has(METADATA_VERSION))
       throw usageFailure(
@@ -46,7 +46,7 @@ export function chosenFeatures(choice: FeatureChoice, isDynamicQuorum: boolean):
     const level = parseMetadataVersion(choice.releaseVersion);
     if (level === null) {
       throw usageFailure(
-        `--release-version ${choice.releaseVersion}: must be 3.3-IV3 to 4.3-IV0, or a release such as 4.2.`,
+        `--release-version ${choice.releaseVersion}: must be 3.3-IV3 to 4.4-IV1, or a release such as 4.2.`,
       );
     }
     metadataVersion = level;

@@ -1,3 +1,4 @@
+import { parseAddressRange } from "../../base/network-address.js";
 import type { Uuid } from "../../base/uuid.js";
 import { randomUuid } from "../../base/uuid.js";
 import { ErrorCode } from "../../protocol/errors.js";
@@ -17,6 +18,7 @@ import {
   isKnownId,
   matchesAcl,
 } from "../acls.js";
+import { supportsHostRanges } from "../feature-levels.js";
 import type { AccessControlEntryRecord } from "../records.js";
 import type { HandlerScope } from "./handler.js";
 import type { Input } from "./input.js";
@@ -61,7 +63,7 @@ export function createAcls(scope: HandlerScope, _version: number, request: Creat
   const results: CreationResult[] = [];
   const created = new Set<string>();
   for (const creation of request.creations) {
-    const errorMessage = creationError(creation);
+    const errorMessage = creationError(creation) ?? hostError(creation.host, scope.state.metadataVersion);
     if (errorMessage !== null) {
       results.push({ errorCode: ErrorCode.INVALID_REQUEST, errorMessage });
       continue;
@@ -106,6 +108,14 @@ function creationError(creation: Creation): string | null {
     return `Could not parse principal from \`${principal}\` (no colon is present separating the principal type from the principal name)`;
   }
   return null;
+}
+
+/** Returns why an ACL cannot have this host, or null if it can. Older metadata versions allow any text. */
+function hostError(host: string, metadataVersion: number): string | null {
+  if (!supportsHostRanges(metadataVersion)) return null;
+  if (host === "") return "Host pattern cannot be null or empty";
+  if (!host.includes("/") || parseAddressRange(host) !== null) return null;
+  return `Invalid CIDR notation '${host}': it must be like 10.0.0.0/8 or 2001:db8::/32`;
 }
 
 type FilterResult = NonNullable<Input<DeleteAclsResponse>["filterResults"]>[number];

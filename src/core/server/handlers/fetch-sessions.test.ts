@@ -128,7 +128,7 @@ test("a consumer that loses the right to read an idle topic gets none of its nex
     isComplete: () => true,
   });
   const publish = (before: object[], after: object[]) => {
-    const image = (acls: object[]) => ({ acls: new Map(acls.map((acl) => ["id", acl])) });
+    const image = (acls: object[]) => ({ features: {}, acls: new Map(acls.map((acl) => ["id", acl])) });
     authorizer.onMetadata({ aclsChanged: new Set(["id"]), image: image(before) } as never, image(after) as never);
   };
   publish([], []);
