@@ -49,10 +49,6 @@ export class ClusterDelta {
     this.controllersChanged.add(record.controllerId);
   }
 
-  /**
-   * Removes a controller that a snapshot no longer contains. There is no record type for this
-   * removal, because controllers do not unregister.
-   */
   removeController(id: number): void {
     this.controllers = this.controllers.delete(id);
     this.controllersChanged.add(id);

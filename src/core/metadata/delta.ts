@@ -93,6 +93,9 @@ export class MetadataDelta {
       case "RegisterControllerRecord":
         this.cluster.registerController(record.value);
         break;
+      case "UnregisterControllerRecord":
+        this.cluster.removeController(record.value.controllerId);
+        break;
       case "ConfigRecord": {
         const { resourceType, resourceName, name, value } = record.value;
         const key = configKey(resourceType, resourceName);

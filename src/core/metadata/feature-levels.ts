@@ -12,8 +12,8 @@ export const ELR_VERSION = "eligible.leader.replicas.version";
 
 /** Level of `metadata.version` for a new cluster: 4.3-IV0, so that Apache Kafka 4.3 can open it. */
 export const DEFAULT_METADATA_VERSION = 30;
-/** 4.4-IV1. */
-const LATEST_METADATA_VERSION = 32;
+/** 4.4-IV2. */
+const LATEST_METADATA_VERSION = 33;
 export const MINIMUM_METADATA_VERSION = 7;
 
 /**
@@ -74,7 +74,7 @@ export function unsupportedFeatures({ finalized }: FeaturesImage): string | null
   return null;
 }
 
-const LEVELS_WITH_NEW_METADATA = [7, 8, 11, 13, 14, 15, 17, 23, 30, 32];
+const LEVELS_WITH_NEW_METADATA = [7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33];
 
 /**
  * Returns whether a downgrade from `high` to `low` could lose metadata, because records of version
@@ -111,6 +111,10 @@ export function supportsCordonedDirectories(metadataVersion: number): boolean {
 /** Returns whether the host of an ACL may be a range of addresses. */
 export function supportsHostRanges(metadataVersion: number): boolean {
   return metadataVersion >= 32;
+}
+
+export function supportsControllerUnregistration(metadataVersion: number): boolean {
+  return metadataVersion >= 33;
 }
 
 /** Returns the version of PartitionRecord and PartitionChangeRecord for a `metadata.version`. */

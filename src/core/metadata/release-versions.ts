@@ -15,7 +15,7 @@ const RELEASES: ReadonlyMap<string, { readonly first: number; readonly count: nu
     ["4.1", { first: 26, count: 2, firstIv: 0 }],
     ["4.2", { first: 28, count: 2, firstIv: 0 }],
     ["4.3", { first: 30, count: 1, firstIv: 0 }],
-    ["4.4", { first: 31, count: 2, firstIv: 0 }],
+    ["4.4", { first: 31, count: 3, firstIv: 0 }],
   ]);
 
 /**

@@ -136,6 +136,7 @@ import {
   StreamsGroupTopologyDescriptionUpdateRequest,
   StreamsGroupTopologyDescriptionUpdateResponse,
 } from "./messages/93-streams-group-topology-description-update.js";
+import { UnregisterControllerRequest, UnregisterControllerResponse } from "./messages/94-unregister-controller.js";
 import { ProtocolError } from "./protocol-error.js";
 import { type Input, type Schema, type Value, versionRange } from "./schema.js";
 
@@ -486,6 +487,13 @@ export const Apis = {
     StreamsGroupTopologyDescriptionUpdateRequest,
     StreamsGroupTopologyDescriptionUpdateResponse,
     BROKER,
+  ),
+  UnregisterController: api(
+    94,
+    "UnregisterController",
+    UnregisterControllerRequest,
+    UnregisterControllerResponse,
+    BOTH,
   ),
 } as const;
 

@@ -141,6 +141,7 @@ export const ErrorCode = {
   SHARE_SESSION_LIMIT_REACHED: 133,
   GROUP_DELETION_FAILED: 134,
   STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED: 135,
+  CONTROLLER_ID_NOT_REGISTERED: 136,
 } as const;
 
 /** An error code as a number. Newer peers may send codes that this release does not recognize. */
@@ -285,6 +286,7 @@ const MESSAGES: { readonly [name in keyof typeof ErrorCode]: string } = {
   SHARE_SESSION_LIMIT_REACHED: "The broker has reached its limit of share sessions.",
   GROUP_DELETION_FAILED: "The group could not be deleted.",
   STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED: "The topology's description could not be stored.",
+  CONTROLLER_ID_NOT_REGISTERED: "No controller is registered with this id.",
 };
 
 const RETRIABLE: ReadonlySet<ErrorCode> = new Set([

@@ -27,6 +27,7 @@ import { AbortTransactionRecord } from "./metadata/25-abort-transaction-record.j
 import { RemoveDelegationTokenRecord } from "./metadata/26-remove-delegation-token-record.js";
 import { RegisterControllerRecord } from "./metadata/27-register-controller-record.js";
 import { ClearElrRecord } from "./metadata/28-clear-elr-record.js";
+import { UnregisterControllerRecord } from "./metadata/29-unregister-controller-record.js";
 import { NewerReleaseError, ProtocolError } from "./protocol-error.js";
 import type { Schema, Value } from "./schema.js";
 import { readUvarint } from "./wire.js";
@@ -62,6 +63,7 @@ const SCHEMAS = {
   RemoveDelegationTokenRecord: { type: 26, schema: RemoveDelegationTokenRecord },
   RegisterControllerRecord: { type: 27, schema: RegisterControllerRecord },
   ClearElrRecord: { type: 28, schema: ClearElrRecord },
+  UnregisterControllerRecord: { type: 29, schema: UnregisterControllerRecord },
 } as const;
 
 export type MetadataRecordKind = keyof typeof SCHEMAS;

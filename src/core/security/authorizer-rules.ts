@@ -259,4 +259,5 @@ export const API_RULES = {
   AlterShareGroupOffsets: { ...READ_GROUP, topic: perResource("Read Topic") },
   DeleteShareGroupOffsets: { group: perRequest("Delete Group", GROUP), topic: perResource("Read Topic") },
   StreamsGroupTopologyDescriptionUpdate: READ_GROUP,
+  UnregisterController: ALTER_CLUSTER,
 } as const satisfies Readonly<Record<ApiName, Readonly<Record<string, Rule>>>>;

@@ -12,10 +12,10 @@ function levels(choice: FeatureChoice, isDynamic = false): [number, ...[string, 
 test("metadata versions use Apache Kafka's release names", () => {
   const versions = ["3.3-IV3", "3.5", "3.6-IV1", "3.7-IV4", "3.9", "4.0", "4.0-IV0", "4.1.1", "4.2-IV0", "4.3"];
   assert.deepEqual(versions.map(parseMetadataVersion), [7, 11, 13, 19, 21, 25, 22, 27, 28, 30]);
-  for (let level = 7; level <= 32; level++) assert.equal(parseMetadataVersion(metadataVersionName(level) ?? ""), level);
+  for (let level = 7; level <= 33; level++) assert.equal(parseMetadataVersion(metadataVersionName(level) ?? ""), level);
   assert.equal(metadataVersionName(7), "3.3-IV3");
-  assert.equal(metadataVersionName(33), null);
-  for (const none of ["3.2", "3.3-IV2", "4.2-IV2", "4.4", "4", "latest"])
+  assert.equal(metadataVersionName(34), null);
+  for (const none of ["3.2", "3.3-IV2", "4.2-IV2", "4.5", "4", "latest"])
     assert.equal(parseMetadataVersion(none), null);
 });
 
@@ -32,11 +32,11 @@ test("the metadata version defaults to the latest but can be chosen by release o
 
 test("the error for an invalid feature lists the allowed values", () => {
   const cases: [FeatureChoice, RegExp][] = [
-    [{ releaseVersion: "9.9" }, /9\.9: must be 3\.3-IV3 to 4\.3-IV0/],
+    [{ releaseVersion: "9.9" }, /9\.9: must be 3\.3-IV3 to 4\.4-IV2/],
     [{ releaseVersion: "4.0", feature: ["metadata.version=29"] }, /set the same level/],
     [{ feature: ["metadata.version"] }, /NAME=LEVEL/],
     [{ feature: ["no.such=1"] }, /unknown feature no\.such\. Supported: metadata\.version/],
-    [{ feature: ["metadata.version=33"] }, /metadata\.version must be 7 to 32/],
+    [{ feature: ["metadata.version=34"] }, /metadata\.version must be 7 to 33/],
     [{ feature: ["kraft.version=1"] }, /voters is set, so it must be 0/],
     [
       { feature: ["eligible.leader.replicas.version=1"], releaseVersion: "3.9" },

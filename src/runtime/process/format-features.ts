@@ -46,7 +46,7 @@ export function chosenFeatures(choice: FeatureChoice, isDynamicQuorum: boolean):
     const level = parseMetadataVersion(choice.releaseVersion);
     if (level === null) {
       throw usageFailure(
-        `--release-version ${choice.releaseVersion}: must be 3.3-IV3 to 4.4-IV1, or a release such as 4.2.`,
+        `--release-version ${choice.releaseVersion}: must be 3.3-IV3 to 4.4-IV2, or a release such as 4.2.`,
       );
     }
     metadataVersion = level;

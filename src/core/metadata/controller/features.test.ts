@@ -127,6 +127,6 @@ test("a voter that has not registered prevents an upgrade", () => {
   assert.equal(update(c, METADATA_VERSION, 30), ErrorCode.INVALID_UPDATE_VERSION);
   const { features, listeners, incarnationId } = registration(3001);
   c.send(70, 0, { controllerId: 3001, incarnationId, zkMigrationReady: false, listeners, features });
-  assert.equal(c.image.cluster.controllers.get(3001)?.features.get(METADATA_VERSION)?.max, 30);
+  assert.equal(c.image.cluster.controllers.get(3001)?.features.get(METADATA_VERSION)?.max, 33);
   assert.equal(update(c, METADATA_VERSION, 30), ErrorCode.NONE);
 });

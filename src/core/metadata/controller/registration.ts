@@ -2,12 +2,14 @@ import { type Uuid, uuidToBytes } from "../../base/uuid.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { BrokerRegistrationRequest } from "../../protocol/messages/62-broker-registration.js";
 import type { ControllerRegistrationRequest } from "../../protocol/messages/70-controller-registration.js";
+import type { UnregisterControllerRequest } from "../../protocol/messages/94-unregister-controller.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import {
   KRAFT_VERSION,
   METADATA_VERSION,
   registerBrokerRecordVersion,
   supportsControllerRegistration,
+  supportsControllerUnregistration,
   supportsDirectories,
 } from "../feature-levels.js";
 import type { BrokerRegistration } from "../image.js";
@@ -197,5 +199,24 @@ export function registerController(
       })),
     },
   };
+  return { records: [record], response: { errorCode: ErrorCode.NONE, errorMessage: null } };
+}
+
+/** Removes the registration of a retired controller, whose features would otherwise limit every upgrade. */
+export function unregisterController(
+  { state, options }: HandlerScope,
+  _version: number,
+  { controllerId }: UnregisterControllerRequest,
+): ControllerDecision {
+  const reject = (errorCode: number, errorMessage: string) => ({ records: [], response: { errorCode, errorMessage } });
+  if (controllerId === options.nodeId)
+    return reject(ErrorCode.INVALID_REQUEST, "Controller cannot unregister itself while it is active.");
+  if (!supportsControllerUnregistration(state.metadataVersion)) {
+    const message = "The current MetadataVersion is too old to support controller unregistration.";
+    return reject(ErrorCode.UNSUPPORTED_VERSION, `${message} Upgrade it to 4.4-IV2.`);
+  }
+  if (!state.controllers.has(controllerId))
+    return reject(ErrorCode.CONTROLLER_ID_NOT_REGISTERED, `Controller ID ${controllerId} is not currently registered.`);
+  const record: MetadataRecord = { kind: "UnregisterControllerRecord", version: 0, value: { controllerId } };
   return { records: [record], response: { errorCode: ErrorCode.NONE, errorMessage: null } };
 }

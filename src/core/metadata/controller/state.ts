@@ -166,6 +166,9 @@ export class ControllerState {
         if (record.value.fenced === FENCE) this.fencingOffsets.set(brokerId, offset);
         break;
       }
+      case "UnregisterControllerRecord":
+        this.controllers.delete(record.value.controllerId);
+        break;
       case "RegisterControllerRecord":
         this.controllers.set(record.value.controllerId, controllerFromRecord(record.value));
         break;

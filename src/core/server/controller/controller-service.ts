@@ -169,6 +169,12 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
       this.silenceDetector.onMetadata(image);
       this.propagation.onBrokersChanged(image);
     }
+    const { nodeId } = this.options.config;
+    // A running controller registers again if an operator has unregistered it.
+    if (this.isRegistered && delta.image.cluster.controllers.has(nodeId) && !image.cluster.controllers.has(nodeId)) {
+      this.isRegistered = false;
+      this.isRegistering = false;
+    }
     this.registerIfNeeded(image);
   }
 

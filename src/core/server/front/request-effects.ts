@@ -26,6 +26,7 @@ const EFFECTS: ReadonlyMap<Api, EffectTest | null> = new Map<Api, EffectTest | n
   [Apis.AlterUserScramCredentials, writes("UserScramCredentialRecord", "RemoveUserScramCredentialRecord")],
   [Apis.UpdateFeatures, (records) => isControlBatch(records) || writes("FeatureLevelRecord")(records)],
   [Apis.UnregisterBroker, writes("UnregisterBrokerRecord")],
+  [Apis.UnregisterController, writes("UnregisterControllerRecord")],
   [Apis.AddRaftVoter, isControlBatch],
   [Apis.RemoveRaftVoter, isControlBatch],
   [Apis.ListPartitionReassignments, null],

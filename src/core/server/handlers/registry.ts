@@ -7,7 +7,7 @@ import { electLeaders } from "../../metadata/controller/elections.js";
 import { updateFeatures } from "../../metadata/controller/features.js";
 import { allocateProducerIds } from "../../metadata/controller/producer-ids.js";
 import { alterPartitionReassignments, listPartitionReassignments } from "../../metadata/controller/reassignments.js";
-import { registerBroker, registerController } from "../../metadata/controller/registration.js";
+import { registerBroker, registerController, unregisterController } from "../../metadata/controller/registration.js";
 import { alterUserScramCredentials } from "../../metadata/controller/scram.js";
 import { createTopics } from "../../metadata/controller/topics.js";
 import { type Api, type ApiName, Apis } from "../../protocol/apis.js";
@@ -198,6 +198,7 @@ export const API_REGISTRY: Readonly<Record<ApiName, ServedApi>> = {
   AlterShareGroupOffsets: servedForShareGroups(Apis.AlterShareGroupOffsets),
   DeleteShareGroupOffsets: servedForShareGroups(Apis.DeleteShareGroupOffsets),
   StreamsGroupTopologyDescriptionUpdate: served(streamsGroupTopologyDescriptionUpdate),
+  UnregisterController: forwarded(handledByController(Apis.UnregisterController, unregisterController)),
 };
 
 function served(...handlers: readonly Handler[]): ServedApi {

@@ -1,0 +1,7 @@
+/** UnregisterControllerRecord (type 29): removes a controller's registration. */
+import { int32, message, type Value } from "../schema.js";
+
+export const UnregisterControllerRecord = message("UnregisterControllerRecord", "0", "0+", {
+  controllerId: int32("0+"),
+});
+export type UnregisterControllerRecord = Value<typeof UnregisterControllerRecord>;
