@@ -410,15 +410,15 @@ test("Brokers: the page shows the directories and configs of each broker", async
   await page.getByPlaceholder("Find").fill("insync");
   await page.getByText("min.insync.replicas", { exact: true }).first().waitFor();
   await page.waitForURL(/q=insync/);
-  await page.getByRole("row", { name: "metadata.version 4.3-IV0 (30) 7 4.3-IV0 (30)" }).waitFor();
-  await page.getByRole("row", { name: "ApiVersions 18 0 – 4" }).waitFor();
+  await page.getByRole("row", { name: "metadata.version 4.3-IV0 (30) 7 4.4-IV2 (33)" }).waitFor();
+  await page.getByRole("row", { name: "ApiVersions 18 0 – 5" }).waitFor();
   const http = [{ broker: 2, host: "127.0.0.1", port: stage.cluster.broker(2).plan.httpPort as number }];
   const outside = await serveConsoleForCluster(stage.cluster.bootstrapServers, { host: "127.0.0.1", port: 0, http });
   const other = await stage.page("brokers", { server: outside });
   await other.locator("[data-broker='2'] [data-software]", { hasText: `Holdfast ${RELEASE} – reported by` }).waitFor();
   const software = other.locator("[data-broker='1'] [data-software]");
   await software
-    .getByText("Kafka's protocol does not include the release. This broker supports metadata.version up to 4.3-IV0")
+    .getByText("Kafka's protocol does not include the release. This broker supports metadata.version up to 4.4-IV2")
     .waitFor();
   await expect(software).toHaveText(/^Holdfast/);
   await other.getByText("Restart history unknown").first().waitFor();

@@ -20,8 +20,8 @@ export class KafkaClasses {
    * Starts the process. `source` is a file in the `java` folder, whose header comment describes the
    * requests.
    */
-  constructor(source = "Messages.java") {
-    const classPath = join(dirname(jarPath("kafka-clients")), "*");
+  constructor(source: string, version?: string) {
+    const classPath = join(dirname(jarPath("kafka-clients", version)), "*");
     const java = ["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classPath, sourcePath(source)];
     this.child = spawn("java", java, { stdio: ["pipe", "pipe", "pipe"] });
     this.child.stderr!.on("data", (chunk: Buffer) => {

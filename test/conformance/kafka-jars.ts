@@ -1,41 +1,44 @@
 import { spawnSync } from "node:child_process";
-import { existsSync, readdirSync } from "node:fs";
-import { homedir } from "node:os";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { kafkaJars as fetchedJars } from "../../src/cluster/engines/kafka.js";
+import { copyWithMaven, kafkaJars } from "../../src/cluster/engines/kafka.js";
+import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.js";
+import { CACHE, createOnce } from "../support/tools.js";
 
-const VERSION = "4.3.1";
+/** The release whose messages and records Holdfast implements. Everything else is compared with KAFKA_VERSION. */
+export const PROTOCOL_VERSION = "4.4.0";
 
-/**
- * Returns the folder with Apache Kafka's jars: KAFKA_HOME/libs, or the cache of jars downloaded
- * with Maven.
- */
-function kafkaJars(): { readonly folder: string } | { readonly missing: string } {
+/** Returns the folder for a release's jars: KAFKA_HOME/libs, or the cache of jars downloaded with Maven. */
+function folderOf(version: string): string {
   const home = process.env.KAFKA_HOME;
-  const folder =
-    home !== undefined && home !== ""
-      ? join(home, "libs")
-      : join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "holdfast", `kafka-${VERSION}`);
-  if (existsSync(folder) && readdirSync(folder).includes(`kafka-clients-${VERSION}.jar`)) return { folder };
-  return { missing: `the jars of Apache Kafka ${VERSION} are not in ${folder}` };
+  if (version !== KAFKA_VERSION) return join(CACHE, `kafka-protocol-${version}`);
+  return home !== undefined && home !== "" ? join(home, "libs") : join(CACHE, `kafka-${version}`);
+}
+
+export function downloadProtocolJars(): Promise<string> {
+  return createOnce(folderOf(PROTOCOL_VERSION), (folder) =>
+    copyWithMaven([["org.apache.kafka", "kafka_2.13", PROTOCOL_VERSION]], folder),
+  );
 }
 
 /**
  * Returns the reason to skip a test against Apache Kafka's jars, or false if the test can run. In
  * CI, the test must run, because Maven can fetch the jars there.
  */
-export async function skipReason(needs: { readonly java: boolean }): Promise<string | false> {
+export async function skipReason(needs: {
+  readonly java: boolean;
+  readonly version?: string;
+}): Promise<string | false> {
+  const { version = KAFKA_VERSION } = needs;
   const isCi = process.env.CI === "true";
-  if (isCi && "missing" in kafkaJars()) await fetchedJars();
-  const jars = kafkaJars();
-  if ("missing" in jars) return jars.missing;
+  const hasJars = () => existsSync(jarPath("kafka-clients", version));
+  if (isCi && !hasJars()) await (version === KAFKA_VERSION ? kafkaJars() : downloadProtocolJars());
+  if (!hasJars()) return `the jars of Apache Kafka ${version} are not in ${folderOf(version)}; CI=true downloads them`;
   if (!needs.java || spawnSync("java", ["-version"]).status === 0) return false;
   if (isCi) throw new Error("conformance cannot be tested: java is not installed");
   return "java is not installed";
 }
 
-export function jarPath(artifact: string): string {
-  const jars = kafkaJars();
-  if ("missing" in jars) throw new Error(jars.missing);
-  return join(jars.folder, `${artifact}-${VERSION}.jar`);
+export function jarPath(artifact: string, version: string = KAFKA_VERSION): string {
+  return join(folderOf(version), `${artifact}-${version}.jar`);
 }

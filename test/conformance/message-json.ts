@@ -1,4 +1,4 @@
-import { jarPath } from "./kafka-jars.js";
+import { jarPath, PROTOCOL_VERSION } from "./kafka-jars.js";
 import { readZip } from "./zip.js";
 
 /** The parts of Kafka's message descriptions that define the wire format. */
@@ -28,15 +28,18 @@ export interface FieldJson {
   readonly fields?: readonly FieldJson[];
 }
 
+/** An entry of the transaction index, which Holdfast reads and writes without a schema. */
+const INDEX_ENTRY = "AbortedTxn";
+
 /**
  * Returns the message descriptions in a jar, by name. Descriptions of removed messages still exist,
  * but have no valid versions, so they are omitted.
  */
 export function messagesInJar(artifact: string, folder: string): Map<string, MessageJson> {
   const messages = new Map<string, MessageJson>();
-  for (const bytes of readZip(jarPath(artifact), folder, ".json").values()) {
+  for (const bytes of readZip(jarPath(artifact, PROTOCOL_VERSION), folder, ".json").values()) {
     const message = JSON.parse(bytes.toString("utf8").replace(/^\s*\/\/.*$/gm, "")) as MessageJson;
-    if (message.validVersions !== "none") messages.set(message.name, message);
+    if (message.validVersions !== "none" && message.name !== INDEX_ENTRY) messages.set(message.name, message);
   }
   return messages;
 }

@@ -115,13 +115,23 @@ export const OWN_FIELDS: readonly string[] = EXTENSIONS.flatMap(({ message, fiel
   fields.map((field) => message + field),
 );
 
-/** Returns the schema as Apache Kafka defines it, without Holdfast's own fields. */
+/** Kafka's current names for fields that keep their released names in `holdfast/protocol`. */
+const KAFKA_NAMES: Readonly<Record<string, string>> = {
+  "TxnOffsetCommitRequest.generationId": "generationIdOrMemberEpoch",
+  "StreamsGroupHeartbeatResponse.acceptableRecoveryLag": "acceptableRecoveryLagLegacy",
+  "StreamsGroupHeartbeatResponse.acceptableRecoveryLagOffsets": "acceptableRecoveryLag",
+};
+
+/** Returns the schema as Apache Kafka defines it: with its names, and without Holdfast's own fields. */
 export function withoutOwnFields(schema: Schema): Schema {
   const kept = (fields: Schema["fields"]): Schema["fields"] =>
     Object.fromEntries(
       Object.entries(fields)
         .filter(([name]) => !OWN_FIELDS.includes(`${schema.name}.${name}`))
-        .map(([name, field]) => [name, field.fields ? { ...field, fields: kept(field.fields) } : field]),
+        .map(([name, field]) => [
+          KAFKA_NAMES[`${schema.name}.${name}`] ?? name,
+          field.fields ? { ...field, fields: kept(field.fields) } : field,
+        ]),
     );
-  return { ...schema, fields: kept(schema.fields) };
+  return { ...schema, fields: kept(schema.fields), codecs: [] };
 }

@@ -1,3 +1,4 @@
+import { downloadProtocolJars } from "../conformance/kafka-jars.js";
 import { frameworkJars } from "./java.js";
 import { kafkaJvm } from "./kafka-jvm.js";
 import { goProgram, pythonClients } from "./tools.js";
@@ -7,5 +8,6 @@ import { goProgram, pythonClients } from "./tools.js";
 
 await kafkaJvm();
 await frameworkJars();
+await downloadProtocolJars();
 await pythonClients();
 await goProgram();

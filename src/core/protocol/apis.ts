@@ -144,7 +144,7 @@ export type ListenerKind = "broker" | "controller";
 
 /**
  * A protocol API: its request and response schemas, and the versions released in Apache Kafka
- * 4.3.1.
+ * 4.4.0.
  */
 export interface Api<Request extends Schema = Schema, Response extends Schema = Schema> {
   readonly key: number;

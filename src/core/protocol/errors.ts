@@ -1,5 +1,5 @@
 /**
- * The error codes of Apache Kafka 4.3.1 (Kafka: Errors). The messages are Holdfast's own. If
+ * The error codes of Apache Kafka 4.4.0 (Kafka: Errors). The messages are Holdfast's own. If
  * `isRetriable` returns true for an error, a client may refresh its metadata and resend the same
  * request.
  */

@@ -1,5 +1,5 @@
 /**
- * The public module `holdfast/protocol`: every message of Apache Kafka 4.3.1, with codecs, frames
+ * The public module `holdfast/protocol`: every message of Apache Kafka 4.4.0, with codecs, frames
  * and error codes.
  */
 export { type Api, type ApiName, Apis, apiByKey, type ListenerKind, type RequestOf, type ResponseOf } from "./apis.js";

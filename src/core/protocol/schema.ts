@@ -137,7 +137,7 @@ export const INT64_MAX = 2 ** 63;
 const ZERO_UUID = "AAAAAAAAAAAAAAAAAAAAAA";
 
 /**
- * Defines a message. `versions` is its version range in Kafka 4.3.1. `flexible` is the range of
+ * Defines a message. `versions` is its version range in Kafka 4.4.0. `flexible` is the range of
  * versions that use compact lengths and tagged fields.
  */
 export function message<F extends Fields>(name: string, versions: string, flexible: string, fields: F): Schema<F> {

@@ -9,7 +9,7 @@
  * - 4: PRODUCER_FENCED instead of INVALID_PRODUCER_EPOCH (KIP-588)
  * - 5: may return TRANSACTION_ABORTABLE (KIP-890)
  * - 6: request adds enable2Pc and keepPreparedTxn; response adds ongoingTxnProducerId and
- *   ongoingTxnProducerEpoch; two-phase commit (KIP-939), not released in 4.3.1
+ *   ongoingTxnProducerEpoch; two-phase commit (KIP-939), not released in 4.4.0
  */
 import { bool, int16, int32, int64, message, string, type Value } from "../schema.js";
 
