@@ -65,6 +65,7 @@ const HOLDFAST_ONLY = [
   "holdfast.disk.reserve.bytes",
   "holdfast.disk.slow.ms",
   "holdfast.health.event.ms",
+  "holdfast.journal.bytes",
   "holdfast.log.level",
   "holdfast.remote.store.takeover",
   "holdfast.retention.hold",
