@@ -233,6 +233,8 @@ export interface Decoded {
   readonly inHeader: boolean;
   readonly type: string;
   readonly name: string;
+  /** Why the bytes may mean something else; absent if they cannot. */
+  readonly doubt?: string;
   /** Decoded value; null if it could not be decoded (see `problem`). */
   readonly json: string | null;
   readonly cut: boolean;

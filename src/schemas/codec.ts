@@ -15,13 +15,13 @@ import { encodeProtobuf } from "./protobuf/proto-encoder.js";
 import { ProtoLayouts } from "./protobuf/proto-layouts.js";
 import { protoOutline } from "./protobuf/proto-outline.js";
 import { ProtoSchema } from "./protobuf/proto-schema.js";
-import { DecodingError, type ShownValue, toShownText } from "./shown-value.js";
+import { type DecodedValue, DecodingError, type ShownValue, toShownText } from "./shown-value.js";
 import { EncodingError, type Reference } from "./typed-value.js";
 
 /** Converts between JSON and the bytes after a schema id. Encoding a decoded value gives the same data. */
 export interface Codec {
-  /** Returns a value and the name of its type. Throws a `DecodingError` if the bytes do not match. */
-  decode(bytes: Uint8Array): { readonly name: string; readonly value: ShownValue };
+  /** Throws a `DecodingError` if the bytes do not match. */
+  decode(bytes: Uint8Array): DecodedValue;
   /**
    * Throws an `EncodingError` if the JSON does not match. `message` selects a Protobuf message other
    * than the first.

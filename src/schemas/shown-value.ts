@@ -80,3 +80,11 @@ export function toShownDecimal(bytes: Uint8Array, scale: number): string {
   const point = text.length - Math.max(0, scale);
   return `${unscaled < 0n ? "-" : ""}${text.slice(0, point)}${scale <= 0 ? "" : `.${text.slice(point)}`}`;
 }
+
+/** A value, and the name of its type. */
+export interface DecodedValue {
+  readonly name: string;
+  readonly value: ShownValue;
+  /** Why the bytes may mean something else; absent if they cannot. */
+  readonly doubt?: string;
+}

@@ -73,6 +73,19 @@ test("consume prints data with an unknown schema unchanged, and gives the reason
   assert.match(stderr, /^Data that cannot be decoded .* has no schema 120.\n$/);
 });
 
+test("consume says once that a Protobuf record also fits the neighbour of its message", async () => {
+  const text = `syntax = "proto3"; message Door { map<string, string> tags = 1;
+    message Opened { int32 by = 1; } message Closed { int32 at = 1; } }`;
+  await cli.out("schema", "register", "doors-value", await file("door.proto", text));
+  await cli.run(["produce", "doors", "--schema", "doors-value#Door.Opened"], '{"by":1}\n{"by":2}\n');
+  const { stdout, stderr } = await cli.run(["consume", "doors", "--from-beginning"]);
+  assert.equal(stdout, '{"by":1}\n{"by":2}\n');
+  assert.match(
+    stderr,
+    /^The value at doors-\d+@0 is ambiguous. It is shown as Door.Opened, but is Door.Closed if.*\n$/,
+  );
+});
+
 test("produce checks a file before it sends the first record, from the position at which it gets the file", async () => {
   await cli.out("schema", "register", "files-value", await file("file.avsc", ORDER_SCHEMA));
   async function produce(rows: string) {

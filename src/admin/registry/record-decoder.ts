@@ -17,6 +17,8 @@ export interface DecoderOptions {
   /** Default: keys and values. */
   readonly parts?: readonly SchemaPart[];
   readonly onProblem?: (problem: string) => void;
+  /** Called for a record that was decoded, but may mean something else. */
+  readonly onDoubt?: (doubt: string) => void;
   /**
    * Makes `prepare` retry for `patienceMs` while the registry is unavailable, and then fail with this
    * advice. By default, `decode` reports a problem instead.
@@ -68,10 +70,11 @@ export class RecordDecoder {
     for (const part of this.parts) {
       const named = framed(record, part);
       if (named === null || this.registry === null) continue;
-      const { json, problem, type } = this.registry.decodeToJson(named, `${record.topic}-${part}`);
+      const { json, problem, type, doubt } = this.registry.decodeToJson(named, `${record.topic}-${part}`);
       if (problem === null) {
         decoded[part] = json;
         this.fruitlessLookups[part] = 0;
+        if (doubt !== undefined) this.options.onDoubt?.(`The ${part} at ${placeOf(record)} is ambiguous. ${doubt}`);
       } else if (!isGuess(named) || type !== "") {
         decoded.problem = `The ${part} at ${placeOf(record)}: ${problem}`;
         this.options.onProblem?.(decoded.problem);

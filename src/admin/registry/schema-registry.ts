@@ -6,7 +6,7 @@ import { compactJson } from "../../schemas/json-text.js";
 import { MAX_REFERENCES } from "../../schemas/limits.js";
 import type { Outline } from "../../schemas/outline.js";
 import { type DataWithSchemaId, prependSchemaId, protobufBody } from "../../schemas/schema-id.js";
-import { DecodingError, type ShownValue } from "../../schemas/shown-value.js";
+import { type DecodedValue, DecodingError, type ShownValue } from "../../schemas/shown-value.js";
 import { EncodingError, type Reference } from "../../schemas/typed-value.js";
 import type { RegistryAccess } from "./registry-access.js";
 import { isUnavailable, RegistryFailure, RegistryHttp, subjectSegment } from "./registry-http.js";
@@ -42,6 +42,8 @@ export interface Decoded {
   readonly value: ShownValue;
   /** Reason why decoding failed; null if it succeeded. */
   readonly problem: string | null;
+  /** Why the bytes may mean something else; absent if they cannot. */
+  readonly doubt?: string;
 }
 
 export interface SchemaEncoder {
@@ -53,7 +55,7 @@ export interface SchemaEncoder {
 
 interface Schema {
   readonly type: string;
-  decode(named: DataWithSchemaId): { readonly name: string; readonly value: ShownValue };
+  decode(named: DataWithSchemaId): DecodedValue;
 }
 
 /**

@@ -142,12 +142,17 @@ async function decoderFor(options: ConsumeOptions): Promise<RecordDecoder | null
   if (access === undefined) return null;
   const showsKeys = options.keyFormat === "text" && (options.json || options.keySeparator !== undefined);
   let isReported = false;
+  let isDoubted = false;
   return new RecordDecoder(access, {
     parts: showsKeys ? ["key", "value"] : ["value"],
     whenUnavailable: { patienceMs: REGISTRY_PATIENCE_MS, advice: "Try again, or use --raw to print the bytes." },
     onProblem(problem) {
       if (!isReported) note(`Data that cannot be decoded is printed as it is. ${problem}`);
       isReported = true;
+    },
+    onDoubt(doubt) {
+      if (!isDoubted) note(`${doubt} Later records may be too.`);
+      isDoubted = true;
     },
   });
 }

@@ -2,6 +2,7 @@ import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { concatBytes } from "../../core/base/bytes.js";
 import { ByteSource } from "../byte-source.js";
 import {
+  type DecodedValue,
   DecodingError,
   MAX_ELEMENTS,
   newObject,
@@ -41,11 +42,7 @@ const UNKNOWN_TYPES: Partial<Record<WireType, ScalarType>> = {
  * means the first, and then the message. Throws a `DecodingError` if the bytes do not match or, if
  * `isStrict`, lack a required field.
  */
-export function decodeProtobuf(
-  layouts: ProtoLayouts,
-  bytes: Uint8Array,
-  isStrict = false,
-): { name: string; value: ShownValue } {
+export function decodeProtobuf(layouts: ProtoLayouts, bytes: Uint8Array, isStrict = false): DecodedValue {
   const source = new ByteSource(bytes);
   const length = source.checkedLength(source.zigzag());
   const indexes = length === 0 ? [0] : Array.from({ length }, () => Number(source.zigzag()));
@@ -55,15 +52,21 @@ export function decodeProtobuf(
       `it refers to message ${indexes.slice(0, 10).join(".")} of the schema, which does not exist`,
     );
   const data = source.take(source.left);
-  let first: Outcome | undefined;
-  // If the indexes are ambiguous, the first message that has all the record's fields is meant.
-  for (const type of types) {
-    const outcome = new ProtoDecoder(layouts, MAX_ELEMENTS + 10 * bytes.length, isStrict).tryMessage(type, data);
-    if ("value" in outcome && !outcome.hasUnknownFields) return { name: type.name, value: outcome.value };
-    first ??= outcome;
+  const outcomes = types.map((type) =>
+    new ProtoDecoder(layouts, MAX_ELEMENTS + 10 * bytes.length, isStrict).tryMessage(type, data),
+  );
+  // If the indexes are ambiguous, the first message that has all the record's fields is taken.
+  const fitting = outcomes.flatMap((outcome, at) =>
+    "value" in outcome && !outcome.hasUnknownFields ? { name: types[at].name, value: outcome.value } : [],
+  );
+  const other = fitting.find(({ name }) => name !== fitting[0].name);
+  if (other !== undefined) {
+    const doubt = `It is shown as ${fitting[0].name}, but is ${other.name} if its serializer does not count maps as messages.`;
+    return { ...fitting[0], doubt };
   }
-  if (first !== undefined && "value" in first) return { name: types[0].name, value: first.value };
-  throw first;
+  if (fitting.length > 0) return fitting[0];
+  if ("value" in outcomes[0]) return { name: types[0].name, value: outcomes[0].value };
+  throw outcomes[0];
 }
 
 type Outcome = { readonly value: ShownValue; readonly hasUnknownFields: boolean } | DecodingError;

@@ -88,6 +88,14 @@ test("an index that skips map entries, as Java's and JavaScript's do, selects th
   assert.equal(shown(text, 4, 0, 4, 16, 1), '{"twice":true}');
 });
 
+test("a record that fits the messages of two numberings names both", () => {
+  const text = `syntax = "proto3"; message Door { map<string, string> tags = 1;
+    message Opened { int32 by = 1; } message Closed { int32 at = 1; } }`;
+  const doubtOf = (...bytes: number[]) => createCodec("PROTOBUF", text).decode(Uint8Array.from(bytes)).doubt;
+  assert.match(doubtOf(4, 0, 2, 8, 7) ?? "", /shown as Door\.Opened, but is Door\.Closed if/);
+  assert.equal(doubtOf(4, 0, 4, 8, 7), undefined);
+});
+
 test("no value is lost from a repeated unknown field or a list that resembles a map", () => {
   const text = `syntax = "proto3"; message M { repeated HeaderEntry all = 1; message HeaderEntry { int32 key = 1; int32 value = 2; } }`;
   const pair = (value: number): number[] => [10, 4, 8, 1, 16, value];

@@ -127,7 +127,7 @@ function formatValue(
 /** Shows which schema decoded a key or value, or why decoding failed. */
 export function SchemaNote({ what, decoded }: { what: "key" | "value"; decoded: Decoded | null }) {
   if (decoded === null) return null;
-  const { id, inHeader, type, name, problem } = decoded;
+  const { id, inHeader, type, name, problem, doubt } = decoded;
   if (problem !== null) {
     const claim = inHeader ? `has a header that names schema ${id}` : `starts like a value of schema ${id}`;
     return (
@@ -137,10 +137,10 @@ export function SchemaNote({ what, decoded }: { what: "key" | "value"; decoded: 
     );
   }
   return (
-    <p className="small muted">
+    <p className={doubt === undefined ? "small muted" : "note is-amber"}>
       The {what}: {SCHEMA_TYPES[type] ?? type}, schema {id}
       {name === "" ? "" : `, ${name}`}
-      {inHeader ? ", named by a header" : ""}.
+      {inHeader ? ", named by a header" : ""}.{doubt === undefined ? "" : ` ${doubt}`}
     </p>
   );
 }
