@@ -5,7 +5,7 @@ const TURN_MS = 8;
 
 interface Replay {
   /**
-   * Replays at least one batch and continues until `untilMs`. Returns whether everything has been
+   * Replays at least one record and continues until `untilMs`. Returns whether everything has been
    * replayed.
    */
   replayUntil(untilMs: number): boolean;

@@ -162,6 +162,35 @@ test("loading a shard from the log in several slices restores its state", () => 
   assert.deepEqual({ entries: lab.shard.entries, offsets: lab.shard.offsets }, before);
 });
 
+test("a batch with many records is replayed over several event loop turns, each record once", () => {
+  const lab = new Lab();
+  const { ports } = lab.logs;
+  const values = Array.from({ length: 2000 }, (_, value) => value);
+  const batch = buildBatch(
+    { timestamp: 1 },
+    values.map((value) => entry(value)),
+    ports,
+  );
+  lab.logs.logOf(0).appendAsLeader(batch, lab.epoch, "coordinator");
+  lab.logs.settle();
+  lab.logs.resign(0);
+  let replayed = 0;
+  const slow = class extends Ledger {
+    override replay(record: ReplayedRecord): void {
+      super.replay(record);
+      if (++replayed % 100 === 0) ports.clock.moveTo(ports.clock.monotonic + 5);
+    }
+  };
+  lab.runtime = lab.start((context) => new slow(context));
+  lab.logs.lead(0, ++lab.epoch);
+  for (let before = 0; lab.runtime.shard(0) === null; before = replayed) {
+    ports.timers.fireOne();
+    ports.settle();
+    assert.ok(replayed - before < 600, `${replayed - before} records were replayed at once`);
+  }
+  assert.deepEqual(lab.shard.entries, values);
+});
+
 test("concurrently loading shards share one time budget per event loop turn", () => {
   const lab = new Lab();
   const { ports } = lab.logs;

@@ -19,6 +19,8 @@ import type { CoordinatorShard, ReplayedRecord } from "./shard.js";
 /** Maximum size of one read, in bytes. This is enough for a few thousand records. */
 const SLICE_BYTES = 256 * 1024;
 const RETRY_MS = 500;
+/** Number of records of one batch after which the time is checked. */
+const RECORDS_PER_CHECK = 256;
 
 export interface LoaderListener {
   /** Called when all records up to the end of the log have been replayed. */
@@ -103,9 +105,9 @@ export class ShardLoader extends LogRead implements TimerTask {
     for (const chunk of [...this.chunks]) {
       while (this.batchAt < chunk.length) {
         const at = this.batchAt;
-        this.batchAt += batchBytes(chunk, at);
         // The first batch in a read may start before the requested offset.
-        if (lastOffset(chunk, at) >= this.startOffset) this.replayBatch(chunk, at);
+        if (lastOffset(chunk, at) >= this.startOffset && !this.replayBatch(chunk, at, untilMs)) return false;
+        this.batchAt += batchBytes(chunk, at);
         if (clock.monotonicMs() >= untilMs) return false;
       }
       this.chunks.shift();
@@ -124,14 +126,19 @@ export class ShardLoader extends LogRead implements TimerTask {
     this.readNext();
   }
 
-  private replayBatch(chunk: Uint8Array, at: number): void {
+  /** Returns false if the time was up before the batch's end. `startOffset` is then its next record. */
+  private replayBatch(chunk: Uint8Array, at: number, untilMs: number): boolean {
     const { cursor, record, shard } = this;
     cursor.reset(chunk, at);
     const control = isControl(chunk, at);
     record.producerId = isTransactional(chunk, at) ? producerId(chunk, at) : -1;
     record.producerEpoch = isTransactional(chunk, at) ? producerEpoch(chunk, at) : -1;
-    while (cursor.next()) {
+    for (let count = 0; cursor.next(); ) {
       if (cursor.offset < this.startOffset) continue;
+      if (++count % RECORDS_PER_CHECK === 0 && this.ports.clock.monotonicMs() >= untilMs) {
+        this.startOffset = cursor.offset;
+        return false;
+      }
       this.recordCount++;
       const key = cursor.key;
       if (control) {
@@ -147,6 +154,7 @@ export class ShardLoader extends LogRead implements TimerTask {
       this.replay(record);
     }
     if (cursor.flaw !== null) this.warn(lastOffset(chunk, at), cursor.flaw);
+    return true;
   }
 
   private replay(record: ReplayedRecord): void {

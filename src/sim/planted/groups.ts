@@ -29,7 +29,7 @@ export const BATCH_SKIPPED_AT_LOAD: PlantedBug = {
     replaceMethod(ShardLoader, "replayBatch", (original) => {
       let count = 0;
       return function replayBatch(this: unknown, ...args: never[]): unknown {
-        return ++count % 5 === 0 ? undefined : original.apply(this, args);
+        return ++count % 5 === 0 || original.apply(this, args);
       };
     }),
 };
