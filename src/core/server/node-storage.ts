@@ -1,5 +1,6 @@
 import type { ConfigValues, NodeConfig } from "../config/node-config.js";
 import { topicSettings } from "../config/settings.js";
+import { MAX_LOAD_FACTOR } from "../storage/compaction/offset-map.js";
 import {
   DEFAULT_LOG_CONFIG,
   DEFAULT_STORAGE_CONFIG,
@@ -51,7 +52,9 @@ export function dynamicStorageConfig(values: ConfigValues, config: NodeConfig): 
       bytesPerSecond: values.number("log.cleaner.io.max.bytes.per.second"),
       // Half of the configured size is for reading, the other half for writing.
       bufferBytes: Math.max(1, Math.floor(values.number("log.cleaner.io.buffer.size") / 2)),
-      keyBytes: values.number("log.cleaner.dedupe.buffer.size") * values.number("log.cleaner.io.buffer.load.factor"),
+      keyBytes:
+        values.number("log.cleaner.dedupe.buffer.size") *
+        Math.min(values.number("log.cleaner.io.buffer.load.factor"), MAX_LOAD_FACTOR),
     },
     diskReserveBytes: values.number("holdfast.disk.reserve.bytes"),
     producerIdExpirationMs: values.number("producer.id.expiration.ms"),

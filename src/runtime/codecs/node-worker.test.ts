@@ -99,7 +99,11 @@ test("compaction in the worker thread writes zstd from the first batch and uses 
   }));
   const batch = buildBatch({ timestamp: NOW, codec: 4 }, records, ports);
   const common = { bytes: [batch], maxDecompressedBytes: SETTINGS.maxDecompressedBytes };
-  const empty = OffsetMap.createMemory({ below: () => 7, fill: () => {} }, 1e6, worker);
+  const empty = OffsetMap.createMemory(
+    { below: () => 7, fill: () => {} },
+    { keyBytes: 1e6, records: 4000, spareBuffer: null },
+    worker,
+  );
   const batchPositions = [0];
   const [keys] = await run(worker, collectKeys, { ...common, batchPositions, map: empty, firstDirtyOffset: 0 });
   assert.equal(keys?.map.size[0], 2000);

@@ -229,7 +229,7 @@ export const brokerLog = [
     "log.cleaner.dedupe.buffer.size",
     134217728,
     "medium",
-    "Maximum memory for deduplicating keys during compaction.",
+    "Memory for deduplicating keys during compaction, at 24 bytes per key. It is allocated when a log first has many keys, and then kept. Smaller tables take up to a sixteenth more.",
     {
       updateMode: "cluster-wide",
     },
@@ -242,7 +242,7 @@ export const brokerLog = [
     "log.cleaner.io.buffer.load.factor",
     0.9,
     "medium",
-    "Maximum load factor of the hash table that deduplicates keys during compaction.",
+    "Maximum load factor of the hash table that deduplicates keys during compaction. Values above 0.9 count as 0.9.",
     {
       updateMode: "cluster-wide",
     },

@@ -254,6 +254,37 @@ test("a log whose keys do not fit into memory is compacted in several rounds", (
   for (let i = 10; i < 20; i++) assert.ok(remaining.includes(`${i}:k${i % 10}=${i}`), `${i}`);
 });
 
+test("all cleanings of logs with many keys share one buffer of the configured size", () => {
+  const bufferSize = 24 * 4000;
+  const cleaner = {
+    isEnabled: true,
+    backoffMs: 15000,
+    bytesPerSecond: 1e9,
+    bufferBytes: 1e4,
+    keyBytes: bufferSize * 0.9,
+  };
+  const opened = openLog({ ...COMPACT, segmentBytes: 1e6, minCleanableDirtyRatio: 0 }, { ...STORAGE, cleaner });
+  const { worker } = opened.ports;
+  const allocate = worker.allocate.bind(worker);
+  const sizes: number[] = [];
+  worker.allocate = (bytes) => {
+    sizes.push(bytes);
+    return allocate(bytes);
+  };
+  const keys = 5000;
+  for (let first = 0; first < 2 * keys; first += 100)
+    append(opened, Array.from({ length: 100 }, (_, i) => `k${(first + i) % keys}=${first + i}`).join(" "));
+  clean(opened);
+  opened.ports.advance(1000);
+  const latest = Array.from({ length: keys }, (_, i) => `${keys + i}:k${i}=${keys + i}`);
+  assert.deepEqual(contents(opened).split(" "), latest);
+  // Each cleaning starts with a table of 1,024 slots.
+  assert.deepEqual(
+    sizes.filter((bytes) => bytes > 24 * 1024),
+    [bufferSize],
+  );
+});
+
 test("nothing is compacted if log.cleaner.enable=false", () => {
   const cleaner = { isEnabled: false, backoffMs: 1, bytesPerSecond: 1e9, bufferBytes: 200, keyBytes: 1e6 };
   const opened = openLog(COMPACT, { ...STORAGE, cleaner });

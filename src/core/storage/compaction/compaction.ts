@@ -92,14 +92,27 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   private timer: Timer | null = null;
   private isSyncing = false;
   private isAborted = false;
+  /** Whether a job has ended without a result, so that its thread may still be running. */
+  private hasLostJob = false;
 
-  /** Creates a cleaning. `nowMs` is the time used to expire tombstones and set delete horizons. */
-  constructor(log: Log, plan: CleaningPlan, nowMs: number, owner: CompactionOwner) {
+  /**
+   * Creates a cleaning. `nowMs` is the time used to expire tombstones and set delete horizons.
+   * `spareBuffer` is the `keyBuffer` of the previous cleaning, or null.
+   */
+  constructor(
+    log: Log,
+    plan: CleaningPlan,
+    nowMs: number,
+    owner: CompactionOwner,
+    spareBuffer: ArrayBufferLike | null,
+  ) {
     const { ports, config } = log.context;
     this.log = log;
     this.plan = plan;
     this.owner = owner;
-    this.map = OffsetMap.createMemory(ports.random, config.cleaner.keyBytes, ports.worker);
+    const records = Math.max(0, plan.end - plan.firstDirtyOffset);
+    const limits = { keyBytes: config.cleaner.keyBytes, records, spareBuffer };
+    this.map = OffsetMap.createMemory(ports.random, limits, ports.worker);
     this.mapEndOffset = plan.end;
     this.nowMs = nowMs;
     this.walk = new SegmentWalk(log, this, log.segments.first, config.cleaner.bufferBytes);
@@ -119,6 +132,11 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     const last = log.segments.indexFor(plan.end);
     this.queue = log.segments.all.slice(first, last).reverse();
     this.startNextSegment();
+  }
+
+  /** The memory for many keys, unless a cancelled job may still write to it; otherwise null. */
+  get keyBuffer(): ArrayBufferLike | null {
+    return this.job === null && !this.hasLostJob ? this.map.buffer : null;
   }
 
   /** Whether files are being swapped, in which case no old or new segment may be removed. */
@@ -275,6 +293,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     }
     const onJobDone = (result: R | null, failure: string): void => {
       this.job = null;
+      if (result === null) this.hasLostJob = true;
       if (this.isFinished) return;
       if (result === null) this.interrupt(failure);
       else onDone(result);

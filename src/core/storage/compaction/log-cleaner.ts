@@ -36,6 +36,8 @@ export class LogCleaner implements CompactionOwner, TimerTask {
   private readonly postponed = new Set<Log>();
   private timer: Timer | null = null;
   private running: Compaction | null = null;
+  /** The memory for many keys, which all cleanings share once one of them has needed it. */
+  private keyBuffer: ArrayBufferLike | null = null;
   private isStopped = false;
 
   constructor(owner: CleanerOwner, context: LogContext) {
@@ -97,7 +99,7 @@ export class LogCleaner implements CompactionOwner, TimerTask {
   }
 
   private clean({ log, plan, atMs }: Cleaning): void {
-    this.running = new Compaction(log, plan, atMs, this);
+    this.running = new Compaction(log, plan, atMs, this, this.keyBuffer);
     this.running.start();
   }
 
@@ -137,6 +139,7 @@ export class LogCleaner implements CompactionOwner, TimerTask {
   onCompacted(log: Log, error: string | null): void {
     const { running } = this;
     this.running = null;
+    this.keyBuffer = running?.keyBuffer ?? null;
     const { logger } = this.context.ports;
     if (error !== null) {
       this.uncleanable.add(log);

@@ -8,6 +8,12 @@ const FIRST_CAPACITY = 1024;
  * would block the event loop for too long.
  */
 const LOOP_CAPACITY = 131072;
+/** Highest share of used slots. Beyond that, lookups become slow. */
+export const MAX_LOAD_FACTOR = 0.9;
+/** Share of used slots at which a table grows, if it can. */
+const GROWTH_LOAD_FACTOR = 0.75;
+/** Largest size of a temporary table, as a share of the buffer. Together, they take twice as much. */
+const MAX_TEMPORARY_SHARE = 1 / 32;
 
 type Allocator = Pick<Worker, "allocate">;
 
@@ -18,6 +24,10 @@ type Allocator = Pick<Worker, "allocate">;
 export interface OffsetMapMemory {
   readonly seed: number;
   readonly maxSize: number;
+  /** Capacity of the last table, in slots. */
+  readonly finalCapacity: number;
+  /** Memory for the last table; null until a map has needed it. The next map can reuse it. */
+  readonly buffer: ArrayBufferLike | null;
   /** Number of keys, including those that a worker thread added before it died. */
   readonly size: Int32Array;
   readonly hashes: Int32Array;
@@ -25,10 +35,20 @@ export interface OffsetMapMemory {
   readonly offsets: Float64Array;
 }
 
+export interface OffsetMapLimits {
+  /** Memory for the slots that are in use. */
+  readonly keyBytes: number;
+  /** Number of records, and so the most keys that there can be. */
+  readonly records: number;
+  /** The `buffer` of a map that is no longer in use, or null. */
+  readonly spareBuffer: ArrayBufferLike | null;
+}
+
 /**
  * The latest offset of each key (Kafka: SkimpyOffsetMap). A key is identified by a 128-bit hash
- * with a random seed, so it takes 24 bytes, regardless of its length. The map grows up to
- * `keyBytes`.
+ * with a random seed, so it takes 24 bytes, regardless of its length. A small map doubles. A larger
+ * one moves into the buffer in one step, because the tables that it would outgrow are freed only
+ * when all threads have collected their garbage.
  */
 export class OffsetMap {
   /** Memory of the map, which is replaced when the map grows. */
@@ -44,12 +64,21 @@ export class OffsetMap {
   }
 
   /** Returns the memory of an empty map. */
-  static createMemory(random: Random, keyBytes: number, allocator: Allocator): OffsetMapMemory {
+  static createMemory(random: Random, limits: OffsetMapLimits, allocator: Allocator): OffsetMapMemory {
+    const { keyBytes, records, spareBuffer } = limits;
+    const maxSize = Math.max(1, Math.floor(keyBytes / SLOT_BYTES));
+    const slots = bufferSlots(maxSize);
+    // A job that is repeated after its thread died may count its keys twice.
+    const finalCapacity = Math.min(slots, 2 * records + 2);
+    const capacity = Math.min(FIRST_CAPACITY, finalCapacity);
     return {
       seed: random.below(0x100000000) | 0,
-      maxSize: Math.max(1, Math.floor(keyBytes / SLOT_BYTES)),
+      maxSize,
+      finalCapacity,
+      // The buffer's size is a dynamic config.
+      buffer: spareBuffer?.byteLength === slots * SLOT_BYTES ? spareBuffer : null,
       size: new Int32Array(allocator.allocate(4)),
-      ...emptySlots(allocator, FIRST_CAPACITY),
+      ...emptySlots(allocator.allocate(capacity * SLOT_BYTES), capacity),
     };
   }
 
@@ -59,7 +88,9 @@ export class OffsetMap {
   }
 
   get isFull(): boolean {
-    return this.memory.size[0] >= this.memory.maxSize;
+    const { size, maxSize, finalCapacity } = this.memory;
+    // A lookup ends only at a free slot.
+    return size[0] >= Math.min(maxSize, finalCapacity - 1);
   }
 
   /**
@@ -67,7 +98,8 @@ export class OffsetMap {
    * added so far.
    */
   put(bytes: Uint8Array, at: number, length: number, offset: number): void {
-    if ((this.memory.size[0] + 1) * 4 > this.capacity * 3) this.grow();
+    const { capacity, memory } = this;
+    if (memory.size[0] >= capacity * GROWTH_LOAD_FACTOR && capacity < memory.finalCapacity) this.grow();
     const slot = this.find(bytes, at, length);
     const { size, hashes, offsets } = this.memory;
     if (offsets[slot] < 0) {
@@ -91,21 +123,29 @@ export class OffsetMap {
   /** Returns the slot that contains this hash, or the free slot where the hash belongs. */
   private findSlot(a: number, b: number, c: number, d: number): number {
     const { hashes, offsets } = this.memory;
-    const mask = this.capacity - 1;
-    let slot = a & mask;
+    const { capacity } = this;
+    let slot = (a & 0x7fffffff) % capacity;
     while (offsets[slot] >= 0) {
       const i = slot * 4;
       if (hashes[i] === a && hashes[i + 1] === b && hashes[i + 2] === c && hashes[i + 3] === d) break;
-      slot = (slot + 1) & mask;
+      if (++slot === capacity) slot = 0;
     }
     return slot;
   }
 
   private grow(): void {
-    const { hashes, offsets } = this.memory;
-    const { capacity } = this;
-    this.memory = { ...this.memory, ...emptySlots(this.allocator, capacity * 2) };
-    this.capacity = capacity * 2;
+    const { capacity, allocator, memory } = this;
+    const { hashes, offsets, maxSize, finalCapacity } = memory;
+    const slots = bufferSlots(maxSize);
+    this.capacity = Math.min(capacity * 2, finalCapacity);
+    if (this.capacity <= slots * MAX_TEMPORARY_SHARE)
+      this.memory = { ...memory, ...emptySlots(allocator.allocate(this.capacity * SLOT_BYTES), this.capacity) };
+    else {
+      // The operating system provides only the pages that a table uses.
+      const buffer = memory.buffer ?? allocator.allocate(slots * SLOT_BYTES);
+      this.capacity = finalCapacity;
+      this.memory = { ...memory, buffer, ...emptySlots(buffer, finalCapacity) };
+    }
     const to = this.memory;
     for (let i = 0; i < capacity; i++) {
       if (offsets[i] < 0) continue;
@@ -117,10 +157,14 @@ export class OffsetMap {
   }
 }
 
-function emptySlots(allocator: Allocator, capacity: number): Pick<OffsetMapMemory, "hashes" | "offsets"> {
+function bufferSlots(maxSize: number): number {
+  return Math.max(maxSize + 1, Math.floor(maxSize / MAX_LOAD_FACTOR));
+}
+
+function emptySlots(buffer: ArrayBufferLike, capacity: number): Pick<OffsetMapMemory, "hashes" | "offsets"> {
   return {
-    hashes: new Int32Array(allocator.allocate(capacity * 16)),
-    offsets: new Float64Array(allocator.allocate(capacity * 8)).fill(-1),
+    hashes: new Int32Array(buffer, 0, capacity * 4),
+    offsets: new Float64Array(buffer, capacity * 16, capacity).fill(-1),
   };
 }
 
