@@ -361,3 +361,82 @@ test("whenever all brokers are lost, a recovery has a prefix of the acknowledged
     assertUsable(cluster, start);
   }
 });
+
+/** Returns a broker whose log has a segment for each record. The list of the first 150 is long enough for deltas. */
+function withLongList(): TieredCluster {
+  const cluster = new TieredCluster();
+  cluster.createTopic({ ...TIERED, "internal.segment.bytes": "1100" });
+  // The last record is always in the active segment.
+  cluster.produce(1);
+  uploadSegments(cluster, 150);
+  // A new leader epoch starts with a base.
+  cluster.shutdown(1);
+  cluster.restart(1);
+  cluster.run(4 * ROUND_MS);
+  return cluster;
+}
+
+function uploadSegments(cluster: TieredCluster, count: number): void {
+  cluster.produce(count);
+  cluster.untilOffloaded(cluster.written.length - 1);
+  cluster.run(2 * ROUND_MS);
+}
+
+function statesOfT(cluster: TieredCluster): string[] {
+  return namesIn(cluster, new RegExp(`${cluster.clusterId}/logs/${cluster.log().topicId}`));
+}
+
+test("an upload saves a small part of a long segment list, and old versions do not pile up", () => {
+  const cluster = withLongList();
+  const sizes = new Map<string, number>();
+  const noteSizes = (): void => {
+    for (const name of statesOfT(cluster)) sizes.set(name, cluster.store.objects.get(name)?.length ?? 0);
+  };
+  noteSizes();
+  const wholeBytes = Math.max(...sizes.values());
+  const uploads = 50;
+  for (let i = 0; i < uploads; i++) {
+    uploadSegments(cluster, 1);
+    noteSizes();
+    assert.ok(statesOfT(cluster).length <= 4);
+  }
+  const savedBytes = [...sizes.values()].reduce((sum, size) => sum + size);
+  assert.ok(savedBytes < (uploads * wholeBytes) / 3, `${savedBytes} bytes were saved for a list of ${wholeBytes}`);
+  cluster.deleteTopic();
+  cluster.until(() => namesIn(cluster, /\/logs\//).length === 0, 60_000, "the saved states are removed");
+});
+
+test("a recovery applies the uploads and deletions in a delta, even if either copy of its base is damaged", async () => {
+  const lost = withLongList();
+  uploadSegments(lost, 2);
+  lost.deleteRecords(3);
+  lost.run(4 * ROUND_MS);
+  uploadSegments(lost, 1);
+  const [first, second, , newest] = statesOfT(lost);
+  assert.match(newest, /\.delta$/);
+  lost.shutdown(1);
+  const { objects } = lost.store;
+  const offsetsWithout = async (...names: string[]): Promise<string> => {
+    const intact = new Map(objects);
+    for (const name of names) objects.set(name, new Uint8Array(10));
+    const { plan } = await prepare(lost);
+    objects.clear();
+    for (const [name, bytes] of intact) objects.set(name, bytes);
+    return offsetsIn(plan);
+  };
+  assert.equal(await offsetsWithout(first), "3-153, not-uploaded 153-154");
+  assert.equal(await offsetsWithout(second), "3-153, not-uploaded 153-154");
+  assert.equal(await offsetsWithout(newest), "3-152, not-uploaded 152-154");
+  const { cluster, plan } = await recover(lost);
+  assert.equal(offsetsIn(plan), "3-153, not-uploaded 153-154");
+  assertUsable(cluster, 3);
+});
+
+test("a leader whose base has left the store saves the whole list again", async () => {
+  const lost = withLongList();
+  uploadSegments(lost, 1);
+  for (const name of statesOfT(lost)) if (!name.endsWith(".delta")) lost.store.objects.delete(name);
+  uploadSegments(lost, 1);
+  lost.shutdown(1);
+  assert.equal(offsetsIn((await prepare(lost)).plan), "0-152, not-uploaded 152-153");
+});

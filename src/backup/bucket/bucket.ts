@@ -1,6 +1,7 @@
 import type { Digest } from "../../core/ports/index.js";
 import type { RemoteStore, StoreCompletion } from "../../core/ports/remote-store.js";
 import {
+  applyDelta,
   type BrokerReport,
   clusterFolder,
   decodeClaim,
@@ -82,10 +83,24 @@ export class Bucket {
   /** Returns the newest intact version in a folder, or null. Adds the damaged ones to `problems`. */
   async state(folder: string, what: string, problems: string[]): Promise<SavedState | null> {
     for (const version of versionsIn(await this.list(folder))) {
-      const object = await this.get(`${folder}/${version}`);
-      const state = object && decodeState(this.digest, object);
+      const state = await this.wholeState(folder, version);
       if (state !== null) return state;
       problems.push(`${what}: ${folder}/${version} is damaged, so the changes that only it has are lost.`);
+    }
+    return null;
+  }
+
+  /** Returns null if the version is damaged, or is a delta without an intact base. */
+  private async wholeState(folder: string, version: string): Promise<SavedState | null> {
+    const read = async (name: string): Promise<SavedState | null> => {
+      const object = await this.get(`${folder}/${name}`);
+      return object && decodeState(this.digest, object);
+    };
+    const state = await read(version);
+    if (!state?.bases?.length) return state;
+    for (const name of state.bases) {
+      const base = await read(name);
+      if (base !== null) return applyDelta(base, state);
     }
     return null;
   }

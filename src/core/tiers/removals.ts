@@ -28,7 +28,7 @@ export type SegmentRemoval =
 
 /** Why a version of a saved state is removed. */
 export type StateRemoval =
-  /** `kept` are the version that was just written and the newest one before it. */
+  /** `kept` are the version that was just written, the newest one before it, and their bases. */
   | { readonly kind: "outdated"; readonly version: string; readonly kept: readonly string[] }
   /** The owner before a takeover wrote the version, and `copy` has its contents. */
   | { readonly kind: "superseded"; readonly claim: number; readonly copy: string }

@@ -1,4 +1,4 @@
-import { readUint32, writeInt32 } from "../../base/bytes.js";
+import { concatBytes, readUint32, writeInt32 } from "../../base/bytes.js";
 import type { Compression, Digest } from "../../ports/index.js";
 import { decode, encode } from "../../protocol/codec.js";
 import { ProtocolError } from "../../protocol/protocol-error.js";
@@ -13,7 +13,7 @@ import { asciiBytes, asciiText } from "../../storage/files/checkpoint-file.js";
 //   holdfast/CLUSTER/instance                         `Claim` of its instance
 //   holdfast/CLUSTER/brokers/ID                       `BrokerReport`
 //   holdfast/CLUSTER/metadata/VERSION                 `SavedState`
-//   holdfast/CLUSTER/logs/TOPIC_ID-PARTITION/VERSION  `SavedState`
+//   holdfast/CLUSTER/logs/TOPIC_ID-PARTITION/VERSION  `SavedState`; only the changes since its bases if the name ends in .delta
 //   holdfast/CLUSTER/superseded/…                     copies of versions that had more than their successors
 //   holdfast/CLUSTER/recovery                         the state from which the cluster began
 
@@ -21,7 +21,8 @@ export const OWNERS = "holdfast/owners";
 export const REPLACEMENT = "holdfast/replacement";
 const CLAIM = /^\d{10}$/;
 /** A leader epoch, a sequence number, and the offset of the writer's metadata image. */
-const VERSION = /^\d{10}-(\d{10})-(\d+)$/;
+const VERSION = /^\d{10}-(\d{10})-(\d+)(\.delta)?$/;
+export const DELTA_SUFFIX = ".delta";
 const MAX_CLAIM_BYTES = 300;
 const CRC_BYTES = 4;
 const RECORDS_PER_BATCH = 100;
@@ -63,9 +64,16 @@ const State = message("SavedState", "0", "0+", {
   /** Number of the writer's claim, and the epoch of its metadata image; 0 if unknown. */
   claim: int32("0+", { tag: 0 }),
   metadataEpoch: int32("0+", { tag: 1 }),
+  /** For a delta, the identical versions in its folder whose batches come before its own. Otherwise empty. */
+  bases: array("0+", { tag: 2 }).of("string"),
 });
-type Origin = "claim" | "metadataEpoch";
-export type SavedState = Omit<Value<typeof State>, Origin> & Partial<Pick<Value<typeof State>, Origin>>;
+type Tagged = "claim" | "metadataEpoch" | "bases";
+export type SavedState = Omit<Value<typeof State>, Tagged> & Partial<Pick<Value<typeof State>, Tagged>>;
+
+/** Returns the whole state that a delta and one of its bases describe. */
+export function applyDelta(base: SavedState, delta: SavedState): SavedState {
+  return { ...delta, bases: [], batches: concatBytes([base.batches, delta.batches]) };
+}
 
 const PermitFile = message("Permit", "0", "0+", {
   /** `DiskFile.identity` of the file itself. A copy has another identity. */
@@ -204,7 +212,7 @@ export function parseVersion(name: string): { readonly sequence: number; readonl
   return found === null ? null : { sequence: Number(found[1]), metadataOffset: Number(found[2]) };
 }
 
-/** Returns the versions in a folder's listing, newest first. */
+/** Returns the versions in a folder's listing, including the deltas, newest first. */
 export function versionsIn(listed: readonly string[]): string[] {
   return listed
     .filter((name) => VERSION.test(name))

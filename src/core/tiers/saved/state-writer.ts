@@ -5,7 +5,9 @@ import { removeState } from "../removals.js";
 import { inStore } from "../store-tasks.js";
 import type { TierContext } from "../tier-context.js";
 import {
+  applyDelta,
   clusterFolder,
+  DELTA_SUFFIX,
   decodeState,
   encodeState,
   parseVersion,
@@ -15,6 +17,8 @@ import {
 } from "./format.js";
 
 export const METADATA_FOLDER = "metadata";
+
+type Contents = Omit<SavedState, "savedAt">;
 
 /**
  * Writes to this cluster's folder in the store. A state never replaces an object, because a former
@@ -33,30 +37,47 @@ export class StateWriter {
   }
 
   /** Adds a version to a folder, and keeps the previous one in case of damage. Returns the new version's name. */
-  *save(folder: string, contents: Omit<SavedState, "savedAt">): Task<string> {
-    const { context } = this;
-    const { ports, host, owner } = context;
+  *save(folder: string, contents: Contents): Task<string> {
+    const { state, offset } = yield* this.stamp(folder, contents);
+    return yield* this.add(folder, state, offset, yield* this.list(folder));
+  }
+
+  /** Like `save`, for a delta. Returns false instead if a base is missing, or if the newest version is not its own. */
+  *saveDelta(folder: string, contents: Contents & { readonly bases: string[] }): Task<boolean> {
+    const { state, offset } = yield* this.stamp(folder, contents);
+    const listed = yield* this.list(folder);
+    const isNewest = versionsIn(listed)[0] === this.written.get(folder)?.name;
+    if (!isNewest || !contents.bases.every((base) => listed.includes(base))) return false;
+    yield* this.add(folder, state, offset, listed);
+    return true;
+  }
+
+  /** Returns the state with its origin, and the offset of the metadata image. */
+  private *stamp(folder: string, contents: Contents): Task<{ state: Required<SavedState>; offset: number }> {
+    const { ports, host, owner } = this.context;
     assert(contents.start <= contents.end, `the state of ${folder} must not end before its start`);
     const { offset, epoch: metadataEpoch } = host.replicas.image;
     yield* owner.confirm();
-    const state = {
-      ...contents,
-      savedAt: Math.round(ports.clock.wallMs()),
-      claim: owner.membership.claim,
-      metadataEpoch,
-    };
-    const listed = yield* this.list(folder);
-    const [previous = ""] = versionsIn(listed);
+    const savedAt = Math.round(ports.clock.wallMs());
+    return { state: { bases: [], ...contents, savedAt, claim: owner.membership.claim, metadataEpoch }, offset };
+  }
+
+  private *add(folder: string, state: Required<SavedState>, offset: number, listed: readonly string[]): Task<string> {
+    const { context } = this;
+    const { ports } = context;
+    const versions = versionsIn(listed);
+    const [previous = ""] = versions;
     this.sequence = Math.max(this.sequence, parseVersion(previous)?.sequence ?? 0) + 1;
-    const name = versionName(state.leaderEpoch, this.sequence, offset);
+    const name = versionName(state.leaderEpoch, this.sequence, offset) + (state.bases.length > 0 ? DELTA_SUFFIX : "");
     yield* this.put(`${folder}/${name}`, encodeState(ports.digest, state));
     const own = this.written.get(folder);
     if (own?.name !== previous || own.end > state.end)
-      for (const old of versionsIn(listed)) yield* this.preserve(folder, old, name, state);
+      for (const old of versions) yield* this.preserve(folder, old, name, state);
     this.written.set(folder, { name, end: state.end });
-    const kept = [previous, name];
+    // If the previous version is a delta, it needs the last whole one.
+    const kept = [previous, versions.find((each) => !each.endsWith(DELTA_SUFFIX)) ?? "", ...state.bases, name];
     for (const version of listed)
-      if (version !== previous && version < name)
+      if (!kept.includes(version) && version < name)
         yield* removeState(context, `${folder}/${version}`, { kind: "outdated", version, kept });
     return name;
   }
@@ -72,7 +93,7 @@ export class StateWriter {
     const hasMore = folder === METADATA_FOLDER ? isOtherHistory : old.end > state.end;
     if (!(version > successor ? isForeign : hasMore)) return;
     const copy = `superseded/${name}`;
-    yield* this.put(copy, encodeState(context.ports.digest, old));
+    yield* this.put(copy, encodeState(context.ports.digest, (yield* this.withBase(folder, old)) ?? old));
     context.logger.warn("A saved state may have more than its successor, so a copy of it is kept.", { copy });
     // The former owner's leader epochs may be higher, and would hide the new versions.
     if (version > successor) yield* removeState(context, name, { kind: "superseded", claim: old.claim ?? 0, copy });
@@ -86,13 +107,24 @@ export class StateWriter {
   /** Returns the newest intact version in a folder, or null. */
   *newest(folder: string): Task<SavedState | null> {
     for (const version of versionsIn(yield* this.list(folder))) {
-      const state = yield* this.read(`${folder}/${version}`);
+      const stored = yield* this.read(`${folder}/${version}`);
+      const state = stored && (yield* this.withBase(folder, stored));
       if (state !== null) return state;
     }
     return null;
   }
 
-  /** Returns null if the state is missing or damaged. */
+  /** Returns the whole state; null if it is a delta without an intact base. */
+  private *withBase(folder: string, state: SavedState): Task<SavedState | null> {
+    if (!state.bases?.length) return state;
+    for (const version of state.bases) {
+      const base = yield* this.read(`${folder}/${version}`);
+      if (base !== null) return applyDelta(base, state);
+    }
+    return null;
+  }
+
+  /** Returns a version as it is stored, which may be a delta; null if it is missing or damaged. */
   *read(name: string): Task<SavedState | null> {
     const { store, ports } = this.context;
     const object = yield* inStore<Uint8Array | null>((done) => store.objects.get(`${this.root}/${name}`, done));

@@ -1,5 +1,4 @@
 import { assert } from "../../base/assert.js";
-import { concatBytes } from "../../base/bytes.js";
 import type { Task } from "../../base/tasks.js";
 import type { RemotePartition } from "../../ports/remote-store.js";
 import { batchBytes } from "../../protocol/records/batch.js";
@@ -8,10 +7,11 @@ import type { Partition } from "../../replication/partition.js";
 import type { Log } from "../../storage/log.js";
 import type { MetadataTopic } from "../metadata-topic.js";
 import { type RemoteSegment, RemoteSegments } from "../remote-segments.js";
-import { decodeSegmentEvent, eventsOf, SegmentState } from "../segment-events.js";
+import { decodeSegmentEvent, SegmentState } from "../segment-events.js";
 import { TierError } from "../store-tasks.js";
 import type { TierContext } from "../tier-context.js";
-import { batchesOf, logFolder, type RecordCodecs, type SavedState } from "./format.js";
+import { logFolder, type RecordCodecs, type SavedState } from "./format.js";
+import { SegmentList } from "./segment-list.js";
 import type { StateWriter } from "./state-writer.js";
 
 /** Returns the finished segments that a tiered log's state lists. */
@@ -32,6 +32,7 @@ export class TieredState {
   private readonly context: TierContext;
   private readonly metadata: MetadataTopic;
   private readonly states: StateWriter;
+  private readonly list: SegmentList;
   private readonly partition: Partition;
   private readonly log: Log;
   /** Identifies the last state that this broker saved. */
@@ -43,6 +44,7 @@ export class TieredState {
     this.context = context;
     this.metadata = metadata;
     this.states = states;
+    this.list = new SegmentList(context, states);
     this.partition = partition;
     this.log = log;
   }
@@ -57,7 +59,7 @@ export class TieredState {
 
   /** Saves the state of a leader, if it has changed. Throws TierError. */
   *save(): Task {
-    const { log, partition, context, metadata, states } = this;
+    const { log, partition, context, metadata } = this;
     if (!partition.isActiveLeader) return;
     if (context.owner.term === null) yield* context.owner.confirm();
     const { term } = this;
@@ -71,10 +73,8 @@ export class TieredState {
     assert(end <= log.appendEndOffset, "a log's remote records must not end after the log");
     const key = [term, start, end, segments.byId.size, segments.deletedCount].join();
     if (key === this.saved || end < this.previous.end) return;
-    const first = { baseOffset: 0, leaderEpoch, timestamp: 0 };
-    const batches = concatBytes(batchesOf([...segments.byId.values()].flatMap(eventsOf), first, context.ports));
     const epochs = log.epochs.entries.filter(({ startOffset }) => startOffset < end);
-    yield* states.save(logFolder(log), { leaderEpoch, start, end, epochs, batches });
+    yield* this.list.save(logFolder(log), term, { leaderEpoch, start, end, epochs }, segments.byId.values());
     this.saved = key;
     this.previous = { end, term };
   }
