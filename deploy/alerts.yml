@@ -227,6 +227,12 @@ groups:
         annotations:
           summary: "Node {{ $labels.node_id }} is close to its limit of memory."
           runbook: docs/guide/three-machines.md#memorylow
+      - alert: HeapFull
+        expr: holdfast_health{job="holdfast", cause="heap-full"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The heap of node {{ $labels.node_id }} is nearly full, so it rejects new producers."
+          runbook: docs/guide/three-machines.md#heapfull
       - alert: FilesAndConnections
         expr: holdfast_health{job="holdfast", cause="descriptors-low"} > 0
         for: 5m

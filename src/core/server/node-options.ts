@@ -2,6 +2,7 @@ import type { EventFeed } from "../base/events.js";
 import type { NodeConfig } from "../config/node-config.js";
 import type { AuditSink, TlsStores } from "../ports/index.js";
 import type { RequestInterceptor } from "./front/request-faults.js";
+import type { HeapMeter } from "./health/heap-guard.js";
 import type { ProcessUsage } from "./health/resource-findings.js";
 import type { LogLevelName } from "./log-levels.js";
 
@@ -19,6 +20,8 @@ export interface NodeOptions {
   readonly tlsStores?: TlsStores;
   /** Measures the process. Absent if the node has no process of its own. */
   readonly processUsage?: () => ProcessUsage;
+  /** Absent if the node has no process of its own. */
+  readonly heapMeter?: HeapMeter;
   /** Destination of the audit log, if `holdfast.audit.log` is set. */
   readonly audit?: AuditSink;
   /** Interceptor that sees client requests before they reach their handlers. Used only in tests. */

@@ -25,6 +25,7 @@ import type { BrokerScope, ControllerScope, NodeScopes, ServerScope } from "./fr
 import { ServerFront } from "./front/server-front.js";
 import { FrontServices } from "./front-services.js";
 import { HANDLERS } from "./handlers/registry.js";
+import { HeapGuard } from "./health/heap-guard.js";
 import { NodeHealth, type WatchedNode } from "./health/node-health.js";
 import type { LogLevels } from "./log-levels.js";
 import type { MetadataDelay } from "./metadata-delay.js";
@@ -70,6 +71,8 @@ export interface NodeParts {
   readonly services: FrontServices;
   readonly electionCounter: ElectionCounter;
   readonly health: NodeHealth;
+  /** Null if the node has no process of its own. */
+  readonly heap: HeapGuard | null;
 }
 
 /** Throws StorageError. */
@@ -101,7 +104,7 @@ export function openLogs(
 /** Creates and connects the parts of a node, without starting any. */
 export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, metadataLogs: LogManager): NodeParts {
   const { options, ports, loader, delay, listeners } = base;
-  const { config, events, tlsStores = null, processUsage } = options;
+  const { config, events, tlsStores = null, processUsage, heapMeter } = options;
   const { clusterId } = logs;
   const incarnationId = randomUuid(ports.random);
   const { log, memory } = openMetadataLog(metadataLogs, config.metadataLogDir, metadataLogConfig(config));
@@ -131,11 +134,12 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
   loader.addPublisher(new StorageSettings(config, logs));
   if (tlsStores !== null) loader.addPublisher(new TlsStoreSettings(config, tlsStores, ports.logger));
   const producerIds = new ProducerIdPool(ports, config, channel);
+  const heap = heapMeter === undefined ? null : new HeapGuard(ports, heapMeter, () => countProducers(logs));
   let broker: BrokerService | null = null;
   if (config.isBroker) {
     const parts = { config, clusterId, events, incarnationId, logs, loader, raft, diskWatch, channel, producerIds };
     const createInternalTopic = (name: string): void => scope.services.topicCreation.createInternal(name);
-    broker = new BrokerService(portsToBrokers(ports, config), { ...parts, createInternalTopic }, node);
+    broker = new BrokerService(portsToBrokers(ports, config), { ...parts, heap, createInternalTopic }, node);
     loader.addPublisher(broker);
   }
   loader.addPublisher(new MetadataEvents(events, { nodeId: config.nodeId, incarnationId }));
@@ -152,7 +156,16 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
     loader.addPublisher(controllerService);
   }
   const services = new FrontServices(ports, config, channel, base.loggers, producerIds, options.audit);
-  const sources = { logs, metadataLogs, raft, broker, tlsStores, processUsage, clients: services.connectedSettings };
+  const sources = {
+    logs,
+    metadataLogs,
+    raft,
+    broker,
+    tlsStores,
+    processUsage,
+    heap,
+    clients: services.connectedSettings,
+  };
   const health = new NodeHealth(ports.clock, node, sources);
   const scope: ServerScope = {
     ports,
@@ -195,7 +208,14 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
     services,
     electionCounter,
     health,
+    heap,
   };
+}
+
+function countProducers(logs: LogManager): number {
+  let count = 0;
+  for (const log of logs.logs()) count += log.producers.size;
+  return count;
 }
 
 /** Adds the parts of each role to `server`. The scopes are one object, so shared code stays monomorphic. */

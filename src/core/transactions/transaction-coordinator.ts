@@ -170,6 +170,12 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
     if (transaction !== undefined) transaction.newestConnection = Math.max(transaction.newestConnection, connection);
   }
 
+  /** Returns whether this broker coordinates the transactional id, but has no state for it. */
+  isNew(id: string): boolean {
+    const shard = this.shardOf(id);
+    return typeof shard !== "number" && !shard.transactions.has(id);
+  }
+
   private transactionOf(id: string): Transaction | undefined {
     const shard = this.shardOf(id);
     return typeof shard === "number" ? undefined : shard.transactions.get(id);

@@ -3,7 +3,7 @@ import type { HoldfastNode } from "../../core/server/node.js";
 import type { Exposition } from "./exposition.js";
 
 /** Adds the findings of the health model, on which the alerts are based. */
-export function exposeHealth({ health }: HoldfastNode, into: Exposition): void {
+export function exposeHealth({ health, parts }: HoldfastNode, into: Exposition): void {
   if (health === null) return;
   const findings = [...health.findings(), ...health.clusterFindings()];
   into.family("holdfast_health", "gauge", "1 for each cause that this node reports, with the node at fault.");
@@ -20,5 +20,15 @@ export function exposeHealth({ health }: HoldfastNode, into: Exposition): void {
     "holdfast_retention_held",
     "1 while holdfast.retention.hold keeps everything from expiring.",
     Number(isHeld),
+  );
+  const heap = parts?.heap ?? null;
+  if (heap === null) return;
+  const { used, limit } = heap.update();
+  into.gauge("holdfast_heap_limit_bytes", "Heap in use at which the process would abort.", limit);
+  into.gauge("holdfast_heap_live_bytes", "Estimate of the heap in use, without garbage.", used);
+  into.counter(
+    "holdfast_heap_rejections_total",
+    "Batches and transactional ids of new producers that were rejected because the heap is nearly full.",
+    heap.rejections,
   );
 }

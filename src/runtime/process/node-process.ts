@@ -25,6 +25,7 @@ import { SkippingClock } from "../time/skipping-clock.js";
 import { AuditFile } from "./audit-file.js";
 import { machineProblem, reportEnd } from "./end-report.js";
 import { checkClusterId, formatDirectories } from "./format-command.js";
+import { HEAP_METER } from "./heap-meter.js";
 import { checkFormatOnServe } from "./initial-voters.js";
 import { LOG_LEVELS } from "./logger.js";
 import { createNodePorts, type NodePorts } from "./ports.js";
@@ -126,6 +127,7 @@ export class NodeProcess {
       events: this.events,
       tlsStores: network.tls,
       processUsage,
+      heapMeter: HEAP_METER,
       audit,
       ...(this.faults === null ? {} : { interceptor: this.faults.requests }),
       logLevel: resolveLogLevel(this.config),

@@ -4,9 +4,7 @@ import { processDescriptors } from "../disk/descriptors.js";
 /** Measures the memory and the descriptors of this process. */
 export function processUsage(): ProcessUsage {
   const descriptors = processDescriptors();
-  const heap = process.getBuiltinModule("node:v8").getHeapStatistics();
   return {
-    heap: { used: heap.used_heap_size, limit: heap.heap_size_limit },
     memory: measureMemory(),
     files: { used: descriptors.openCount, limit: descriptors.limit },
   };

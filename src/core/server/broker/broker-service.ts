@@ -58,6 +58,7 @@ export interface BrokerServiceDependencies {
   readonly loader: MetadataLoader;
   readonly raft: RaftNode;
   readonly diskWatch: { readonly isAside: boolean };
+  readonly heap: { admitProducer(): boolean } | null;
   readonly channel: ControllerChannel;
   readonly producerIds: ProducerIdPool;
   readonly createInternalTopic: (name: string) => void;
@@ -118,6 +119,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
       controllerSilentMs: () => raft.contact.silentMs,
       mayBeOutdated: () => raft.contact.mayBeOutdated,
       isInDoubt: () => raft.contact.isInDoubt,
+      admitProducer: () => parts.heap?.admitProducer() ?? true,
     });
     this.retention = new RetentionAgreement(ports, config, parts.loader);
     const stampingPorts = { ...ports, clock: this.retention.clock };

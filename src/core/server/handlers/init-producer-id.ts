@@ -65,6 +65,10 @@ function initTransactional(request: Request<InitProducerIdApi>, id: string, scop
   const { producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = request.body;
   const producer = { producerId, producerEpoch, timeoutMs };
   const begin = request.wrapCallback(() => {
+    if (transactions.coordinator.isNew(id) && scope.replicas.options.admitProducer?.() === false) {
+      respondWithError(request, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+      return;
+    }
     transactions.coordinator.initProducerId(
       id,
       producer,

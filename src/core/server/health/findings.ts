@@ -23,6 +23,7 @@ const RULES = {
   "replica-damaged": { level: "problem", alert: "DamagedReplica" },
   "metadata-damaged": { level: "problem", alert: "DamagedReplica" },
   "disk-full": { level: "problem", alert: "DiskNearlyFull", unfit: "has a nearly full disk" },
+  "heap-full": { level: "problem", alert: "HeapFull" },
   "no-controller": { level: "problem", alert: "NoController" },
   "no-leader": { level: "problem", alert: "OfflinePartitions" },
   "under-min-isr": { level: "problem", alert: "TooFewReplicas" },

@@ -19,6 +19,7 @@ import {
 import { type ClientUse, connectionFindings, memberFindings } from "./client-findings.js";
 import { assessCluster, laggingVoters, type PartitionFacts } from "./cluster-findings.js";
 import { durationText, type Finding, finding, ruleOf } from "./findings.js";
+import type { HeapGuard } from "./heap-guard.js";
 import {
   certificateFindings,
   type ProcessUsage,
@@ -50,6 +51,7 @@ export interface HealthSources {
   readonly clients: { uses(): readonly ClientUse[] };
   /** Absent if the node has no process of its own. */
   readonly processUsage: (() => ProcessUsage) | undefined;
+  readonly heap: HeapGuard | null;
 }
 
 /**
@@ -74,7 +76,7 @@ export class NodeHealth {
   /** Returns what this node knows at first hand. */
   findings(): Finding[] {
     const { config, image, serverMetrics } = this.node;
-    const { logs, raft, broker, tlsStores, processUsage } = this.sources;
+    const { logs, raft, broker, tlsStores, processUsage, heap } = this.sources;
     const id = config.nodeId;
     const tiers = broker?.replicas.tiers ?? null;
     const isKept = config.boolean("holdfast.sync");
@@ -92,6 +94,7 @@ export class NodeHealth {
       ...(tiers === null ? [] : tierFindings(id, tiers)),
       ...certificateFindings(id, tlsStores?.certificates() ?? [], comparableTimeMs(this.clock)),
       ...(processUsage === undefined ? [] : processFindings(id, processUsage(), serverMetrics?.connections ?? 0)),
+      ...(heap?.findings(id) ?? []),
       // A developer's disk is often this full, and a temporary cluster needs little of it.
       ...(isKept ? spaceFindings(id, logs, new Set([...config.logDirs, config.metadataLogDir])) : []),
       ...scrubberFindings(id, logs, sincePassMs),

@@ -4,18 +4,14 @@ import { type ProcessUsage, processFindings } from "./resource-findings.js";
 
 const MB = 2 ** 20;
 const IDLE: ProcessUsage = {
-  heap: { used: 80 * MB, limit: 100 * MB },
   memory: { used: 400 * MB, limit: 500 * MB },
   files: { used: 500, limit: 1000 },
 };
 
-test("a process is reported when it is close to the limit of its heap, its memory or its descriptors", () => {
+test("a process is reported when it is close to the limit of its memory or its descriptors", () => {
   const found = (usage: Partial<ProcessUsage>, connections = 300): string[] =>
     [...processFindings(2, { ...IDLE, ...usage }, connections)].map(({ cause, message }) => `${cause}: ${message}`);
   assert.deepEqual(found({}), []);
-  assert.deepEqual(found({ heap: { used: 95 * MB, limit: 100 * MB } }), [
-    "memory-low: Node 2 uses 95 MB of its 100 MB of heap.",
-  ]);
   assert.deepEqual(found({ memory: { used: 460 * MB, limit: 500 * MB } }), [
     "memory-low: Node 2 uses 460 MB of its 500 MB of memory.",
   ]);

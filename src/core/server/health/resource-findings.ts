@@ -13,8 +13,6 @@ export interface Usage {
 
 /** The resources of a node's process. */
 export interface ProcessUsage {
-  /** JavaScript's heap, in bytes. */
-  readonly heap: Usage;
   /** Resident memory, and the memory of the container or machine, in bytes. */
   readonly memory: Usage;
   /** Open files without the connections, and the limit for both. */
@@ -30,10 +28,10 @@ const CERTIFICATE_NOTICE_MS = 30 * DAY_MS;
 const MAX_SCRUB_MS = 14 * DAY_MS;
 
 export function* processFindings(id: number, usage: ProcessUsage, connections: number): Iterable<Finding> {
-  for (const kind of ["heap", "memory"] as const) {
-    const { used, limit } = usage[kind];
-    if (used > limit * MAX_MEMORY_SHARE)
-      yield finding("memory-low", id, `Node ${id} uses ${formatBytes(used)} of its ${formatBytes(limit)} of ${kind}.`);
+  const { memory } = usage;
+  if (memory.used > memory.limit * MAX_MEMORY_SHARE) {
+    const message = `Node ${id} uses ${formatBytes(memory.used)} of its ${formatBytes(memory.limit)} of memory.`;
+    yield finding("memory-low", id, message);
   }
   const { used, limit } = usage.files;
   if (used + connections <= limit * MAX_DESCRIPTOR_SHARE) return;
