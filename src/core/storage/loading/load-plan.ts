@@ -67,6 +67,8 @@ export class LoadPlan {
    * Offset below which all data was durable. Invalid data below it means that the log is damaged.
    */
   durableEnd: number;
+  /** Like `durableEnd`, but without the records that an earlier run already knew to be lost. */
+  readonly storedEnd: number;
   /** Offset below which the indexes, the epochs and a producer snapshot were saved. */
   readonly savedEnd: number;
   /**
@@ -94,7 +96,8 @@ export class LoadPlan {
     this.log = log;
     this.options = options;
     const { recoveryPoint, writtenPoint, knownEnd, listed } = options;
-    this.durableEnd = Math.max(recoveryPoint, writtenPoint, knownEnd?.offset ?? 0, listed?.durablePoint ?? 0);
+    this.storedEnd = Math.max(recoveryPoint, writtenPoint, knownEnd?.offset ?? 0, listed?.durablePoint ?? 0);
+    this.durableEnd = this.storedEnd;
     // After a failed sync, any page above the recovery point may revert to the version on disk.
     this.savedEnd = Math.max(options.recoveryPoint, options.mustRewrite ? 0 : options.writtenPoint);
     this.exactEnd = options.isEmpty === true ? 0 : -1;

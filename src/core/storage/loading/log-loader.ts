@@ -98,7 +98,9 @@ export class LogLoader implements LoadPosition {
 
   /** Returns whether the journal has every durable record that follows, so that the rest of the files is not needed. */
   private isRestInJournal(): boolean {
-    return (this.findJournalTail()?.endOffset ?? -1) >= this.plan.durableEnd;
+    const { damagedFrom, storedEnd, durableEnd } = this.plan;
+    // Intact records may follow the damage that an earlier run has found, although no checkpoint counts them.
+    return (this.findJournalTail()?.endOffset ?? -1) >= (this.nextOffset > damagedFrom ? storedEnd : durableEnd);
   }
 
   /** Writes the journal's next batches, which are then checked like any others. Returns false if there are none. */
