@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
 import { engine, makeTopic, startCluster, until } from "../support/cluster.js";
@@ -77,7 +77,9 @@ test("recover names a topic that a rebuild without the store forgot, and another
 }, async (t) => {
   const { dataDir, store, restart } = await withForgottenTopic(t, "second", ["known"]);
   renameSync(store, `${store}-away`);
-  assert.match(await rebuild(dataDir), /The remote store was not read/);
+  mkdirSync(store);
+  assert.match(await rebuild(dataDir), /The remote store was not read.*Check that it is mounted/);
+  rmdirSync(store);
   renameSync(`${store}-away`, store);
   const without = await restart();
   await without.untilPrinted("recover", /orders-0: offsets 0–2 .*holdfast recover quorum/s);
@@ -134,6 +136,32 @@ test("recover names a topic that a rebuild forgot to be tiered, and another rebu
   const { run, untilPrinted } = await restart();
   await untilPrinted("recover --yes", /Nothing needs doing/);
   assert.match((await run("consume orders --from-beginning")).stdout, /^early\na-+\nb-+\n$/);
+});
+
+test("retention is not released while a topic has remote records without being tiered", { skip }, async (t) => {
+  const [dataDir, store] = ["held", "held-store"].map((each) => join(cli.scratch, each));
+  mkdirSync(store);
+  const restart = () => start(t, dataDir, 1, { ...EAGER_TIERS, "rsm.config.dir": store });
+  const first = await restart();
+  await makeTopic(first.cluster, "known:1:1", TIERED);
+  await makeTopic(first.cluster, "orders:1:1", { "internal.segment.bytes": "2100" });
+  await first.untilPrinted("topic describe __remote_log_metadata", /leader/);
+  await first.cluster.stop();
+  const rollBack = saveMetadata(dataDir);
+  const second = await restart();
+  await second.run("config alter topic/orders remote.storage.enable=true local.retention.bytes=1");
+  for (const value of "abc") await second.run(`produce orders ${value.padEnd(2000, "-")}`);
+  await second.untilPrinted("topic describe orders", /0-1 +none +2/);
+  await second.cluster.stop();
+  rollBack();
+  await rebuild(dataDir, "--set", `rsm.config.dir=${store}-away`);
+
+  const { run, untilPrinted } = await restart();
+  await untilPrinted("recover --yes", /Forgotten topics in the remote store\n +orders-0/);
+  assert.match((await run("retention release --yes")).stderr, /would lose their remote records: orders/);
+  await run("topic alter orders --config remote.storage.enable=true");
+  await untilPrinted("retention release --yes", /Released/);
+  await untilPrinted("consume orders --from-beginning", /^a-+\nb-+\nc-+\n$/);
 });
 
 /** Returns a rebuilt cluster whose metadata lacks the move of `orders` from broker 1 to broker 2. */

@@ -113,6 +113,7 @@ function assertRefused(cluster: TieredCluster, expected: RegExp): void {
 
 test("a broker refuses another cluster's store, even if that cluster has no tiered topic yet", () => {
   const first = new TieredCluster();
+  first.run(ROUND_MS);
   const second = new TieredCluster({ nodes: 1, clusterId: OTHER_ID }, (fresh) => fresh.copyStore(first.store));
   assertRefused(second, new RegExp(`/remote belongs to cluster ${first.clusterId}, but .* to cluster ${OTHER_ID}\\.`));
   first.run(5000);

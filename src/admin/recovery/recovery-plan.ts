@@ -7,10 +7,15 @@ const NOTHING = { waitFor: [], elects: null, lostEnd: null, unreadable: [] } as 
 
 /**
  * Chooses the remedy for a partition. The plan loses nothing that an unavailable replica may have,
- * unless the replica's broker is in `without`, and nothing that the remote store may have.
+ * unless the replica's broker is in `without`, and nothing that the remote store may have. `isUntiered`
+ * means that the metadata has forgotten that the partition has remote records.
  */
-export function planRecovery(evidence: PartitionEvidence, without: readonly number[]): PartitionRecovery {
-  const plan = planFromReplicas(evidence, without);
+export function planRecovery(
+  evidence: PartitionEvidence,
+  without: readonly number[],
+  isUntiered = false,
+): PartitionRecovery {
+  const plan = planFromReplicas(evidence, without, isUntiered);
   const { remote } = evidence;
   if (remote === undefined || (plan.action !== "elect" && plan.action !== "give-up")) return plan;
   const otherwise = `If that is impossible, use --without-store: ${plan.says}`;
@@ -25,14 +30,18 @@ export function planRecovery(evidence: PartitionEvidence, without: readonly numb
   return { ...plan, action: "wait", says: `${has} Wait for the leader to remove it. ${otherwise}` };
 }
 
-function planFromReplicas(evidence: PartitionEvidence, without: readonly number[]): PartitionRecovery {
+function planFromReplicas(
+  evidence: PartitionEvidence,
+  without: readonly number[],
+  isUntiered: boolean,
+): PartitionRecovery {
   const { replicas } = evidence;
   const awaited = replicas.filter((each) => !isAvailable(each) && !without.includes(each.broker));
   const leader = replicas.find(({ broker }) => broker === evidence.leader);
   if (leader === undefined) return planElection(evidence, awaited);
   const unreadable = unreadableRanges(leader, replicas);
   if (unreadable.length === 0) {
-    const says = "The damaged replicas are being repaired from the others. Nothing is lost, and nothing needs doing.";
+    const says = repairText(evidence, isUntiered);
     if (isAvailable(leader)) return { ...evidence, ...NOTHING, action: "none", says };
     const waitFor = [leader.broker];
     return {
@@ -49,6 +58,13 @@ function planFromReplicas(evidence: PartitionEvidence, without: readonly number[
   const waitFor = awaited.map(({ broker }) => broker);
   const says = `${problem} Bring back ${brokersText(waitFor)}, which may have an intact copy. ${alternative(waitFor)} ${givingUp(unreadable, leader)}`;
   return { ...plan, action: "wait", waitFor, says };
+}
+
+function repairText({ remote }: PartitionEvidence, isUntiered: boolean): string {
+  if (isUntiered) return "The damaged replicas cannot catch up until the topic has remote.storage.enable=true again.";
+  if (remote?.problem != null)
+    return `The damaged replicas may not catch up while the remote store cannot be read: ${remote.problem}.`;
+  return "The damaged replicas are being repaired from the others. Nothing is lost, and nothing needs doing.";
 }
 
 function planElection(evidence: PartitionEvidence, awaited: readonly ReplicaEvidence[]): PartitionRecovery {

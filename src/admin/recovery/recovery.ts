@@ -53,13 +53,14 @@ export async function surveyCluster(admin: Admin, scope: RecoveryScope): Promise
   requireBrokers(scope.without, [...ids, ...evidence.flatMap(({ replicas }) => replicas.map(({ broker }) => broker))]);
   const unassigned = await findUnassignedRecords(admin, all, reports);
   const forgotten = usesStore && scope.topics === null ? await findForgottenTopics(admin, reports) : [];
+  const forgottenNames = new Set(forgotten.map(nameOf));
   const excludedFromStore = exclusionsIn(reports).map(({ broker, problem }) => ({ broker, problem }));
   const storeProblems = usesStore ? storeProblemsIn(reports) : [];
   return {
     reportsDamage: [...reports.values()].some((health) => typeof health !== "number"),
     controller: controller.id,
     voters: voterStates(reports, controller.quorum, ids),
-    partitions: evidence.map((each) => planRecovery(each, scope.without)),
+    partitions: evidence.map((each) => planRecovery(each, scope.without, forgottenNames.has(nameOf(each)))),
     setAside: setAside.filter(({ topic }) => scope.topics?.includes(topic) ?? true),
     silentBrokers: ids.filter((id) => !reports.has(id)).sort((a, b) => a - b),
     ...(excludedFromStore.length > 0 && { excludedFromStore }),

@@ -16,6 +16,7 @@ type Preview = NonNullable<DescribeClusterResponse["retention"]>;
 type Replica = Preview["replicas"][number];
 
 const GROUP_LIMIT = "offsets.retention.minutes";
+const TIERING = "remote.storage.enable";
 const KEYS = { topic: ["cleanup.policy", "retention.ms", "retention.bytes"], broker: [GROUP_LIMIT, RETENTION_HOLD] };
 /** Time for which a cluster that has just started may need to load its logs and groups, in ms. */
 const LOADING_MS = 10_000;
@@ -51,6 +52,8 @@ export interface RetentionReport {
   readonly groups: readonly { readonly group: string; readonly offsets: number }[];
   /** The parts of the cluster that the report lacks, as noun phrases. */
   readonly unknown: readonly string[];
+  /** The topics that have remote records without being tiered, because a rebuilt quorum has lost that config. */
+  readonly untiered: readonly string[];
 }
 
 /** Returns what would expire now without a hold. Where replicas disagree, it is the most that any would delete. */
@@ -73,9 +76,11 @@ export async function reportRetention(admin: Admin): Promise<RetentionReport> {
     ];
     if (pending.length > 0 && runtime.wallMs() < deadline) continue;
     const limits = new Limits();
+    const keys = { ...KEYS, topic: [...KEYS.topic, TIERING] };
     for (const [id, preview] of previews)
-      await limits.fetch(await admin.broker(id), id, [...new Set(preview.replicas.map(({ topic }) => topic))], KEYS);
+      await limits.fetch(await admin.broker(id), id, [...new Set(preview.replicas.map(({ topic }) => topic))], keys);
     const all = [...previews.values()];
+    const offloaded = [...replicas.values()].flat().filter((each) => each.localLogStartOffset > each.logStartOffset);
     return {
       isHeld: all.some(({ isHeld }) => isHeld),
       heldByBrokers: limits
@@ -89,6 +94,9 @@ export async function reportRetention(admin: Admin): Promise<RetentionReport> {
       unknown: all.some(({ hidesTopics }) => hidesTopics)
         ? ["the topics that this user may not describe", ...pending]
         : pending,
+      untiered: [...new Set(offloaded.map(({ topic }) => topic))]
+        .filter((topic) => limits.of(topic, TIERING).some(({ value }) => value === "false"))
+        .sort(),
     };
   }
 }

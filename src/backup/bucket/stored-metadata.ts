@@ -6,6 +6,7 @@ import {
   clusterFolder,
   decodeClaim,
   decodeState,
+  OWNERS,
   parseLogFolder,
   parseVersion,
   versionsIn,
@@ -32,10 +33,21 @@ export async function readStoredMetadata(store: RemoteStore, clusterId: string):
     return images;
   };
   const instance = await bucket.get(`${root}/instance`);
-  return {
+  const stored = {
     newest: (await imagesIn(`${root}/metadata`)).at(0) ?? null,
     superseded: await imagesIn(`${root}/superseded/metadata`),
     topicIds: new Set((await bucket.list(`${root}/logs`)).flatMap((name) => parseLogFolder(name)?.topicId ?? [])),
     indexId: (instance && decodeClaim(instance))?.id ?? null,
   };
+  // The first broker that starts with a store claims it.
+  if (
+    instance === null &&
+    stored.newest === null &&
+    stored.topicIds.size === 0 &&
+    (await bucket.list(OWNERS)).length === 0
+  )
+    throw new Failure(
+      `No cluster has used ${store.location}. Check that it is mounted, and that the configs name the right store.`,
+    );
+  return stored;
 }

@@ -150,6 +150,7 @@ function forgottenSections({ unassigned = [], forgotten = [] }: RecoveryReport):
       "Forgotten topics in the remote store",
       forgotten.map((each) => `${nameOf(each)}: ${offsetsText([each])} (topic id ${each.topicId})`),
       "To get them back, stop all nodes and run `holdfast recover quorum` again, with access to the store.\n" +
+        "If a topic exists and has only stopped being tiered, `holdfast topic alter NAME --config remote.storage.enable=true` is enough.\n" +
         "Do that before you release retention or produce to these partitions, because new records would get the same offsets.",
     ),
   ];

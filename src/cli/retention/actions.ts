@@ -45,6 +45,12 @@ export async function release(options: ReleaseOptions): Promise<void> {
         `Check \`holdfast status\` and try again. To release it regardless, run \`holdfast config delete broker ${RETENTION_HOLD}\`.`,
       );
     }
+    if (report.untiered.length > 0) {
+      throw new Failure(
+        `The hold stays, because these topics would lose their remote records: ${report.untiered.join(", ")}. The metadata has forgotten that they are tiered.`,
+        "Run `holdfast topic alter NAME --config remote.storage.enable=true` for each. To give the records up instead, set remote.log.delete.on.disable=true.",
+      );
+    }
     await confirmPlan(text, options);
     await withAdmin(options, (admin) => setRetentionHold(admin, false));
     released = true;

@@ -174,6 +174,7 @@ export class TestCluster {
       isDiskCaseInsensitive: false,
       hasTieredStorage: false,
       isFetching: () => true,
+      confirmsUncleanElections: () => true,
       configs: {
         validate: (type, _name, overrides) => {
           const value = overrides.get("retention.ms");

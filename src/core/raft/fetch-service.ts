@@ -1,4 +1,4 @@
-import { METADATA_TOPIC_ID } from "../base/uuid.js";
+import { METADATA_TOPIC_ID, ZERO_UUID } from "../base/uuid.js";
 import type { Ports } from "../ports/index.js";
 import type { Apis } from "../protocol/apis.js";
 import { ErrorCode } from "../protocol/errors.js";
@@ -16,6 +16,8 @@ import type { QuorumPeers } from "./quorum-peers.js";
 import type { RaftLog } from "./raft-log.js";
 import type { RaftOptions } from "./raft-options.js";
 import type { RaftRequest } from "./raft-request.js";
+import type { Standing } from "./standing.js";
+import type { VoterReports } from "./voters/voter-reports.js";
 
 type FetchRequest = RaftRequest<typeof Apis.Fetch>;
 type FetchPartition = FetchRequest["body"]["topics"][number]["partitions"][number];
@@ -43,6 +45,8 @@ export interface FetchServiceOwner {
   readonly raftLog: RaftLog;
   readonly peers: QuorumPeers;
   readonly election: DurableElection;
+  readonly standing: Standing;
+  readonly reports: VoterReports;
   readonly gate: MajorityGate;
   readonly contact: QuorumContact;
   /** Called with the end offset of the committed records (exclusive). */
@@ -93,6 +97,7 @@ export class FetchService {
       return;
     }
     this.contacts.onFetch(fetchingReplicaId(request));
+    node.reports.onFetch(fetchingReplicaId(request), body.voterReport);
     this.listener?.onHighWatermarkReported(fetchingReplicaId(request), partition.highWatermark);
     this.respondOrWait(
       { request, partition, deadlineMs: node.clock.nowMs() + Math.min(body.maxWaitMs, FETCH_WAIT_MS) },
@@ -220,7 +225,9 @@ export class FetchService {
       records: content.records ?? [],
     };
     this.contacts.onResponse(fetchingReplicaId(request));
+    const known = node.standing.knownDirectoryOf(fetchingReplicaId(request));
     node.election.reply(request, {
+      knownDirectoryId: known === request.body.topics[0].partitions[0].replicaDirectoryId ? ZERO_UUID : known,
       responses: [{ topic: METADATA_TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] }],
       nodeEndpoints: request.version >= MIN_NODE_ENDPOINTS_VERSION ? node.peers.nodeEndpoints(request) : [],
     });

@@ -16,6 +16,7 @@ import type { QuorumContact } from "./quorum-contact.js";
 import { SnapshotDownload, type SnapshotDownloadOwner } from "./snapshots/snapshot-download.js";
 import type { Follower } from "./states/follower.js";
 import { AutoJoin, type AutoJoinOwner } from "./voters/auto-join.js";
+import type { VoterReports } from "./voters/voter-reports.js";
 import { VoterUpdate, type VoterUpdateOwner } from "./voters/voter-update.js";
 
 /** First version of Fetch that has the replica's id in `replicaState`. */
@@ -43,6 +44,7 @@ export interface FollowerFetchOwner
   readonly clock: AwakeClock;
   readonly election: DurableElection;
   readonly contact: QuorumContact;
+  readonly reports: VoterReports;
   readonly retryBackoffMs: number;
   /** Called with the end offset of the committed records (exclusive). */
   onHighWatermark(offset: number): void;
@@ -184,6 +186,7 @@ export class FollowerFetch {
       minBytes: 0,
       maxBytes: isToLeader && checked === null ? this.maxFetchBytes : Math.min(SEARCH_BYTES, this.maxFetchBytes),
       topics: [{ topicId: METADATA_TOPIC_ID, topic: METADATA_TOPIC, partitions: [partition] }],
+      voterReport: node.options.config.isController ? node.reports.own : null,
     };
     const sentAt = currentAwakeMoment(node.ports);
     const call = new FetchCall(this, this.ticketInFlight, peer, state, fetchOffset, checked, sentAt);
@@ -266,6 +269,7 @@ export class FollowerFetch {
       this.onFetchError(peer, now, errorName(response.errorCode));
       return;
     }
+    if (node.standing.onKnownAs(response.knownDirectoryId)) return;
     const { leaderId, leaderEpoch } = partition.currentLeader;
     const { errorCode } = partition;
     const isUsable = node.election.observeResponse(errorCode, leaderId, leaderEpoch, response.nodeEndpoints);

@@ -92,8 +92,9 @@ export class HistoryCheck extends LogRead {
     const { directory } = this.node.log;
     const message =
       `The metadata in ${directory} is committed up to offset ${batch.offset}, but controller ${leaderId} leads the quorum with another history. ` +
-      "New disks have founded a second cluster: a majority of them, or one that took itself for the only voter. " +
-      "If this node's disk is such a new one, correct its voters, and empty and format the disk again. Otherwise this node may have the only copy of the cluster's metadata. " +
+      "Either a disk was rolled back to an earlier state, or restored twice, and formed a quorum without this node; " +
+      "or new disks have founded a second cluster: a majority of them, or one that took itself for the only voter. " +
+      "If this node's disk is such a new one, correct its voters, and empty and format the disk again. Otherwise this node may have the only copy of some metadata and records. " +
       'Nothing was changed. Run "holdfast recover" with this node\'s configuration.';
     this.node.onRaftLogFailed(new StorageError("DAMAGED", directory, message));
   }

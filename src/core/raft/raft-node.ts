@@ -33,6 +33,7 @@ import { QuorumAdmission } from "./voters/quorum-admission.js";
 import { VoterChanges } from "./voters/voter-changes.js";
 import { VoterHistory } from "./voters/voter-history.js";
 import { VoterPoll } from "./voters/voter-poll.js";
+import { VoterReports } from "./voters/voter-reports.js";
 import { KRAFT_VERSIONS, needsUpdate, type Voter, type VoterSet } from "./voters/voter-set.js";
 
 export interface RaftStopListener {
@@ -67,6 +68,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   readonly keeper: SnapshotKeeper;
   readonly voterChanges: VoterChanges;
   readonly fetches: FetchService;
+  readonly reports: VoterReports = new VoterReports(this);
   /** Holds back leader-only responses until a majority of the voters is in contact. */
   readonly gate: MajorityGate;
   readonly contact: QuorumContact;

@@ -1,7 +1,9 @@
+import { type Uuid, ZERO_UUID } from "../base/uuid.js";
 import type { DiskCompletion, DiskError, Ports } from "../ports/index.js";
 import { asciiBytes } from "../storage/files/checkpoint-file.js";
 import { checksum } from "../storage/files/checksum.js";
 import type { Log } from "../storage/log.js";
+import type { AwakeClock } from "./awake-clock.js";
 import type { ElectionState } from "./election/election-state.js";
 import type { Quorum } from "./quorum.js";
 import type { RaftLog } from "./raft-log.js";
@@ -29,14 +31,21 @@ import {
  * existing one. An amnesiac node becomes short once `VoterPoll` has learned what it may have
  * promised. A short node becomes whole when it has caught up.
  *
+ * A replaced disk is intact, but has missed what its successor promised. Every majority has a voter
+ * that the successor has polled, and that names the new directory. The old one then becomes amnesiac.
+ *
  * A restored cluster begins with empty logs too, but must not elect a new disk, whose first records
  * would be those of an empty cluster. So the empty log of a restored node counts as one record of epoch 0.
  */
 export type StandingState = "whole" | "blank" | "short" | "amnesiac";
 
+/** Number of other voters whose directories fit into the voter file. */
+const MAX_DIRECTORIES = 8;
+
 /** The part of `RaftNode` that `Standing` uses. */
 export interface StandingOwner {
   readonly ports: Ports;
+  readonly clock: AwakeClock;
   readonly log: Log;
   readonly raftLog: RaftLog;
   readonly quorum: Quorum;
@@ -62,6 +71,8 @@ export class Standing implements VoterFileOwner {
   private claim: LogPosition | null;
   /** Highest epoch in which this node may have cast a vote that it has forgotten. */
   private votedUpTo: number;
+  /** The directories with which other voters have joined, by node id. */
+  private directories: Readonly<Record<number, Uuid>>;
   private isSaving = false;
 
   constructor(node: StandingOwner, memory: VoterMemory) {
@@ -75,6 +86,7 @@ export class Standing implements VoterFileOwner {
     this.isAmnesiac = this.stored.isAmnesiac;
     this.claim = this.stored.claim;
     this.votedUpTo = this.stored.votedUpTo;
+    this.directories = this.stored.directories ?? {};
   }
 
   get state(): StandingState {
@@ -160,6 +172,40 @@ export class Standing implements VoterFileOwner {
     this.file.save(done);
   }
 
+  /** Returns the directory with which a voter has last joined, or ZERO_UUID. A dynamic quorum has that in its log. */
+  knownDirectoryOf(voterId: number): Uuid {
+    const isStatic = this.node.quorum.voters.find(voterId)?.directoryId === ZERO_UUID;
+    return isStatic && !this.isAmnesiac ? (this.directories[voterId] ?? ZERO_UUID) : ZERO_UUID;
+  }
+
+  /** Records the directory that a voter has named in a poll. Calls `done` once the voter file has it. */
+  noteDirectory(voterId: number, directoryId: Uuid, done: () => void): void {
+    const { voters } = this.node.quorum;
+    const known = Object.entries({ ...this.directories, [voterId]: directoryId }).filter(
+      ([id, directory]) => directory !== ZERO_UUID && voters.find(Number(id))?.directoryId === ZERO_UUID,
+    );
+    this.directories = Object.fromEntries(known.slice(0, MAX_DIRECTORIES));
+    if (this.file.durable.directories?.[voterId] === this.directories[voterId]) done();
+    else this.file.save(done);
+  }
+
+  /** Called with the directory that another voter knows for this node. Returns whether this one is outdated. */
+  onKnownAs(directoryId: Uuid): boolean {
+    const { quorum, clock, ports, log } = this.node;
+    if (directoryId === ZERO_UUID || directoryId === quorum.local.directoryId || this.isAmnesiac) return false;
+    if (!this.isBlank) {
+      const message =
+        "This node has run with another disk since it last used this one, so its metadata and votes are outdated.";
+      ports.logger.warn(message, { path: log.parentDirectory, laterDirectoryId: directoryId });
+    }
+    this.forget();
+    const { name, epoch, leaderId } = quorum.state;
+    if (name === "leader") quorum.becomeResigned(clock.nowMs());
+    else if (name === "prospective" || name === "candidate") quorum.becomeUnattached(epoch, leaderId, clock.nowMs());
+    this.save();
+    return true;
+  }
+
   private forget(): void {
     this.isBlank = false;
     this.isAmnesiac = true;
@@ -240,9 +286,9 @@ export class Standing implements VoterFileOwner {
   }
 
   currentRecord(): VoterRecord {
-    const { election, isBlank, isAmnesiac, claim, votedUpTo, stored } = this;
+    const { election, isBlank, isAmnesiac, claim, votedUpTo, directories, stored } = this;
     const { log, keeper, quorum, raftLog } = this.node;
-    const standing = { election, isBlank, isAmnesiac, claim, votedUpTo, isTrusted: false };
+    const standing = { election, isBlank, isAmnesiac, claim, votedUpTo, directories, isTrusted: false };
     if (this.isLogDamaged) return { ...stored, ...standing };
     const known = Math.max(raftLog.highWatermark, this.file.durable.highWatermark);
     // A loaded log counts as unsynced until it has been synced again, but its promises still hold.

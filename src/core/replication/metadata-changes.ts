@@ -140,7 +140,8 @@ export class MetadataChanges implements TimerTask {
     const known = this.partitionSet.findById(topicId, index);
     if (image === null || !image.replicas.includes(this.manager.nodeId)) {
       if (known?.log != null && image !== null) this.noteMove(known.log, image);
-      if (known !== null) this.remove(known, image === null ? "topic-deleted" : "replica-moved");
+      if (known !== null) this.remove(known, image);
+      if (image === null && index === 0) this.manager.options.logs.setAsideKeeper.removeSpares(topic);
       return;
     }
     const partition = known ?? this.create(topic, topicId, image);
@@ -184,6 +185,10 @@ export class MetadataChanges implements TimerTask {
     const move = this.forgottenMove(partition, image);
     if (found !== undefined) {
       this.unassigned.delete(found);
+      if (found.topicId === topicId && this.isOnReplacedDisk(found, image)) {
+        const detail = "the replica has since been on another disk of this broker, so this log may be outdated";
+        found.markDamaged({ offset: found.appendEndOffset, reason: "missing bytes", expectedEnd: 0, detail });
+      }
       if (found.topicId === topicId) return found.failure === null ? found : null;
       // The log belongs to a deleted topic with the same name.
       logs.setAside(topic, index);
@@ -225,17 +230,43 @@ export class MetadataChanges implements TimerTask {
     }
   }
 
-  private remove(partition: Partition, reason: "topic-deleted" | "replica-moved"): void {
+  /** Returns whether the metadata has the replica on a disk that this broker now lacks, while the log is on a used one. */
+  private isOnReplacedDisk(log: Log, image: PartitionImage): boolean {
+    const { logs } = this.manager.options;
+    const directory = directoryOf(image, this.manager.nodeId);
+    // During a hold, it may be the metadata that is outdated.
+    if (!this.isStarting || image.replicas.length === 1 || logs.context.retention.isHeld) return false;
+    if (isReservedDirectory(directory) || log.damage !== null || log.failure !== null) return false;
+    if (logs.directories().some(({ id }) => id === directory || id === "")) return false;
+    return logs.openDirectories.some(({ path, isListed }) => isListed && path === log.parentDirectory);
+  }
+
+  /** `next` is the partition's state without this replica; null if its topic was deleted. */
+  private remove(partition: Partition, next: PartitionImage | null): void {
     const { logs } = this.manager.options;
     const log = logs.log(partition.topic, partition.index);
     const exists = this.manager.image.topics.byId.has(partition.topicId);
-    assert(reason === "replica-moved" || !exists, "a topic that is in the metadata must not be deleted");
+    assert(next !== null || !exists, "a topic that is in the metadata must not be deleted");
     partition.remove();
     this.manager.fetchers.assignFetcher(partition);
     this.partitionSet.remove(partition);
     partition.log = null;
     this.manager.moves?.onWithoutLog(partition);
-    if (log?.topicId === partition.topicId) logs.delete(partition.topic, partition.index, reason);
+    if (log?.topicId !== partition.topicId) return;
+    const { localLogStartOffset: from, logEndOffset: to } = log;
+    // A nearly full disk must get its room back.
+    if (next !== null && from < to && this.mayHaveLastCopy(log, partition.image, next) && !log.reserve.isLow)
+      logs.setAside(partition.topic, partition.index, { from, to });
+    else logs.delete(partition.topic, partition.index, next === null ? "topic-deleted" : "replica-moved");
+  }
+
+  /**
+   * Returns whether a move ends without proof that other brokers can read the log's records. A new replica
+   * has fetched and checked them all, except those that are in the remote store.
+   */
+  private mayHaveLastCopy(log: Log, { replicas, addingReplicas }: PartitionImage, next: PartitionImage): boolean {
+    if (addingReplicas.includes(this.manager.nodeId)) return false;
+    return log.remote !== null || next.replicas.length < replicas.length - addingReplicas.length;
   }
 
   private noteMove({ topicId, partition, appendEndOffset: end }: Log, { replicas: brokers }: PartitionImage): void {

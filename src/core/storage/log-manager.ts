@@ -97,7 +97,7 @@ export class LogManager implements CheckpointerOwner {
   private readonly checkpointer: LogCheckpointer;
   readonly cleaner: LogCleaner;
   private readonly scrubber: Scrubber;
-  private readonly setAsideKeeper: SetAsideKeeper;
+  readonly setAsideKeeper: SetAsideKeeper;
   private loadTask: LoadTask | null = null;
   readonly retention: RetentionSchedule;
   readonly brokerEpochs: BrokerEpochs;
@@ -414,11 +414,11 @@ export class LogManager implements CheckpointerOwner {
   /**
    * Removes a log whose partition is not in the metadata, or has a different topic id there. Its
    * directory is renamed to `-stray` and kept, so that an operator can decide what to do with it.
+   * With `spare`, it is the log of a removed replica, which goes by itself.
    */
-  setAside(topic: string, partition: number): void {
+  setAside(topic: string, partition: number, spare?: { readonly from: number; readonly to: number }): void {
     const moved = this.removeLog(topic, partition, "stray");
-    this.setAsideKeeper.onChanged();
-    if (moved !== null) this.ports.logger.warn("A stray partition was set aside.", { path: moved.path });
+    if (moved !== null) this.setAsideKeeper.onLogSetAside(moved.path, spare);
   }
 
   private removeLog(

@@ -3,6 +3,7 @@ import type { RemoteSegmentName } from "../ports/remote-store.js";
 import type { Partition } from "../replication/partition.js";
 import type { Log } from "../storage/log.js";
 import type { MetadataTopic } from "./metadata-topic.js";
+import type { RemoteSegment } from "./remote-segments.js";
 import { type DoomedSegment, removeSegments } from "./removals.js";
 import type { SegmentCopier } from "./segment-copier.js";
 import { SegmentState } from "./segment-events.js";
@@ -23,6 +24,8 @@ export class LostSegments {
   private readonly partition: Partition;
   private readonly log: Log;
   private readonly ids = new Set<string>();
+  /** Id of the last segment that was found damaged. It counts as lost, although the store lists it. */
+  private damagedId: string | null = null;
   /** Identifies the store and the leader epoch for which `ids` were determined. */
   private listed = "";
   /** Offset from which the next probe looks, and the rounds since the last one. */
@@ -41,6 +44,7 @@ export class LostSegments {
   /** Deletes the lost segments that are covered, or else makes one more copy. Returns false if it did neither. */
   *replaceNext(copier: SegmentCopier): Task<boolean> {
     const { log, metadata } = this;
+    if (this.damagedId !== null) this.ids.add(this.damagedId);
     if (![...this.ids].some((id) => metadata.segmentsOf(log).byId.has(id))) return false;
     yield* this.context.owner.membership.requireSharedStore();
     if (!this.partition.isActiveLeader) return false;
@@ -68,6 +72,11 @@ export class LostSegments {
     // This replica may not have closed the segment that a former leader uploaded.
     if (from >= log.activeSegment.baseOffset) log.guard(() => log.roll());
     return yield* copier.copyFrom(from);
+  }
+
+  /** Has a segment uploaded again once this broker leads. */
+  onDamaged({ id }: RemoteSegment): void {
+    this.damagedId = id;
   }
 
   /** Makes the next `find` check all segments again, after one could not be read. */

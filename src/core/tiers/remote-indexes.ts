@@ -11,8 +11,11 @@ const ENTRY_BYTES = 256;
 
 /** Remote data that differs from what was uploaded. */
 export class RemoteDamage extends TierError {
-  constructor({ id, startOffset }: RemoteSegment, flaw: string) {
-    super(`the remote segment ${id} at offset ${startOffset} is damaged: ${flaw}`);
+  readonly segment: RemoteSegment;
+
+  constructor(segment: RemoteSegment, flaw: string) {
+    super(`the remote segment ${segment.id} at offset ${segment.startOffset} is damaged: ${flaw}`);
+    this.segment = segment;
   }
 }
 
@@ -52,7 +55,8 @@ export class RemoteIndexCache {
     }
   }
 
-  private *download(segment: RemoteSegment, index: RemoteIndex): Task<Uint8Array | null> {
+  /** Like `load`, but always asks the store. */
+  *download(segment: RemoteSegment, index: RemoteIndex): Task<Uint8Array | null> {
     const { store, ports } = this.context;
     const contents = yield* inStore<Uint8Array | null>((done) => store.readIndex(segment, index, done));
     const found = contents === null ? -1 : ports.digest.crc32c(contents, 0, contents.length);

@@ -21,6 +21,8 @@ import type { TierContext } from "./tier-context.js";
 
 /** Number of bytes in one read from the store, unless a single batch is larger. */
 const BLOCK_BYTES = 1048576;
+/** The same for a check of a whole segment, whose speed depends on the store's latency. */
+const CHECK_BLOCK_BYTES = 4194304;
 /** No request can contain a larger batch by default, so a larger size is damage. */
 const MAX_BATCH_BYTES = 104857600;
 const OFFSET_BYTES = 8;
@@ -55,8 +57,11 @@ export class RemoteReader {
   readonly indexes: RemoteIndexCache;
   private readonly context: TierContext;
   private readonly metadata: MetadataTopic;
+  private readonly isForClients: boolean;
 
-  constructor(context: TierContext, metadata: MetadataTopic) {
+  /** Reads for "checks" count neither against the fetch quota nor in its metrics. */
+  constructor(context: TierContext, metadata: MetadataTopic, purpose: "clients" | "checks" = "clients") {
+    this.isForClients = purpose === "clients";
     this.context = context;
     this.metadata = metadata;
     this.indexes = new RemoteIndexCache(context);
@@ -95,7 +100,7 @@ export class RemoteReader {
 
   private *scan(log: Log, { segment, from, to }: Span, start: Place): Task<Batches | null> {
     let place = start;
-    let wantedBytes = BLOCK_BYTES;
+    let wantedBytes = this.isForClients ? BLOCK_BYTES : CHECK_BLOCK_BYTES;
     while (place.position < segment.sizeBytes) {
       const length = Math.min(wantedBytes, segment.sizeBytes - place.position);
       const loan = log.context.readBuffers.take(length);
@@ -122,10 +127,10 @@ export class RemoteReader {
 
   private *download(segment: RemoteSegment, position: number, into: Uint8Array): Task {
     const { context } = this;
-    yield* context.throttle("fetch", into.length);
+    if (this.isForClients) yield* context.throttle("fetch", into.length);
     const count = yield* inStore<number>((done) => context.store.readRecords(segment, position, into, done));
     if (count < into.length) throw new RemoteDamage(segment, `it has fewer than ${segment.sizeBytes} bytes`);
-    context.stats.fetchedBytes += count;
+    if (this.isForClients) context.stats.fetchedBytes += count;
   }
 
   /**

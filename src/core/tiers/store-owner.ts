@@ -78,6 +78,12 @@ export class StoreOwner {
     return yield* this.requireClaim(yield* this.newestClaim());
   }
 
+  /** Waits until the broker serves, and claims the store unless the cluster has used one, which may not be mounted. */
+  *claimForNewCluster(): Task {
+    while (this.replicas.image.offset < 0) yield* sleep(this.ports.timers, POLL_MS);
+    if (this.instanceId === undefined) yield* this.claim();
+  }
+
   private *requireClaim(newest: string | null): Task<NumberedClaim> {
     const name = newest ?? nextClaim(null);
     const claim = (yield* this.read(name)) ?? (yield* this.create(name, this.clusterId));

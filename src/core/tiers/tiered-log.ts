@@ -8,6 +8,7 @@ import type { Log } from "../storage/log.js";
 import type { LogRead, OffsetLookup } from "../storage/log-read.js";
 import type { RemoteExtent, RemoteLog } from "../storage/remote-log.js";
 import { countRemovable } from "../storage/segment-lifecycle.js";
+import { CopyCheck } from "./copy-check.js";
 import { FollowerRestart } from "./follower-restart.js";
 import { LeaderCheck } from "./leader-check.js";
 import { coverLeadingGap, producersAt, requireHistory, saveProducers } from "./local-history.js";
@@ -33,6 +34,8 @@ export interface TierParts {
   readonly context: TierContext;
   readonly metadata: MetadataTopic;
   readonly reader: RemoteReader;
+  /** The reader for `CopyCheck`. */
+  readonly checker: RemoteReader;
   readonly cache: ReadCache;
   readonly states: StateWriter;
   readonly stored: StoredSegments;
@@ -47,7 +50,7 @@ export interface TierUsage {
   readonly pendingMs: number;
 }
 
-/** Number of segments that a partition copies before the other partitions get their turn. */
+/** Number of segments that a partition copies, or checks, before the other partitions get their turn. */
 const COPIES_PER_TURN = 8;
 
 /** A replica of a tiered topic, or of one whose remote segments remain to be deleted. */
@@ -58,6 +61,7 @@ export class TieredLog implements RemoteLog {
   private readonly parts: TierParts;
   private readonly copier: SegmentCopier;
   private readonly lost: LostSegments;
+  private readonly copyCheck: CopyCheck;
   private readonly state: TieredState;
   private readonly leaderCheck: LeaderCheck;
   /** Offset below which this broker has found the local records in the store, as of `log.truncations` and a term. */
@@ -78,6 +82,7 @@ export class TieredLog implements RemoteLog {
     this.values = values;
     this.copier = new SegmentCopier(parts.context, parts.metadata, partition, log);
     this.lost = new LostSegments(parts.context, parts.metadata, partition, log);
+    this.copyCheck = new CopyCheck(parts.checker, log);
     this.state = new TieredState(parts.context, parts.metadata, parts.states, partition, log);
     this.leaderCheck = new LeaderCheck(parts, partition, log, (result) =>
       this.report(result, "An elected replica does not lead yet, because remote storage may have more records."),
@@ -183,7 +188,7 @@ export class TieredLog implements RemoteLog {
 
   /**
    * Does the periodic work, with segment metadata from `sinceMs` or later. Returns whether more
-   * segments are ready to be copied. Throws TierError.
+   * segments are ready to be copied or removed. Throws TierError.
    */
   *maintain(sinceMs: number): Task<boolean> {
     const { log, partition } = this;
@@ -200,10 +205,11 @@ export class TieredLog implements RemoteLog {
     const saved = log.remote === this ? yield* attempt(this.state.save(), TierError) : null;
     if (partition.isActiveLeader) yield* removeSegments(context, metadata, retention().obsolete());
     const offloaded = log.remote === this ? yield* attempt(this.offload(), TierError) : null;
-    if (offloaded instanceof TierError) this.lost.onMissing();
+    if (offloaded instanceof RemoteDamage) this.lost.onDamaged(offloaded.segment);
+    else if (offloaded instanceof TierError) this.lost.onMissing();
     // These errors are thrown last, because deletions make room in a full store.
     for (const result of [copies, offloaded, saved]) if (result instanceof TierError) throw result;
-    return copies === COPIES_PER_TURN;
+    return copies === COPIES_PER_TURN || offloaded === true;
   }
 
   /** Returns the number of segments that were copied. */
@@ -254,15 +260,16 @@ export class TieredLog implements RemoteLog {
   }
 
   /**
-   * Applies the local retention limits. Each replica reads the end of a copy when it is new, and again
-   * right before the local records go, because the store may have lost it in between.
+   * Applies the local retention limits. Each replica reads the end of a copy when it is new, and all of it
+   * right before the local records go, because the store may have lost or damaged it in between.
+   * Returns whether more segments are due.
    */
-  private *offload(): Task {
+  private *offload(): Task<boolean> {
     const { log } = this;
     const { context, metadata } = this.parts;
     const { truncations } = log;
     const { term } = context.owner;
-    if (log.isTruncating || this.isBeyondOffloading) return;
+    if (log.isTruncating || this.isBeyondOffloading) return false;
     const { copiedEnd } = this;
     this.verified = { end: Math.min(this.verifiedEnd, copiedEnd), truncations, term };
     assert(copiedEnd <= log.appendEndOffset, "a log's copied records must not end after the log");
@@ -272,12 +279,20 @@ export class TieredLog implements RemoteLog {
     this.withFoundEnd(copiedEnd, () => {
       dueEnd = log.segments.all[countRemovable(log, log.highWatermark)]?.baseOffset ?? log.appendEndOffset;
     });
-    for (const { segment, from, to } of [...metadata.segmentsOf(log).spansFrom(log, log.localLogStartOffset)]) {
+    const localStart = log.localLogStartOffset;
+    let checks = 0;
+    for (const span of [...metadata.segmentsOf(log).spansFrom(log, log.localLogStartOffset)]) {
+      const { segment, from, to } = span;
       if (to > copiedEnd) break;
       if (to <= this.verified.end && from >= dueEnd) continue;
       // Any of these offsets may become the local start, where only a snapshot has the producers.
       for (const base of log.segments.baseOffsets().filter((each) => each > from && each <= to))
         if (log.snapshots.pathsOf(base).length === 0) saveProducers(log, yield* producersAt(log, base));
+      if (from < dueEnd) {
+        // A check that has made no room must not be repeated at once.
+        if (++checks > COPIES_PER_TURN && log.localLogStartOffset > localStart) return true;
+        yield* this.copyCheck.verify(span, term);
+      }
       const into = new Uint8Array(Math.min(1, segment.sizeBytes));
       const position = segment.sizeBytes - into.length;
       const count = yield* inStore<number>((done) => context.store.readRecords(segment, position, into, done));
@@ -285,6 +300,7 @@ export class TieredLog implements RemoteLog {
       this.verified = { end: Math.max(to, this.verified.end), truncations, term };
       if (from < dueEnd) this.withFoundEnd(Math.min(to, this.verifiedEnd), () => log.removeOldSegments());
     }
+    return false;
   }
 
   /** Runs `work` while the local records below `end` count as found in the store. */

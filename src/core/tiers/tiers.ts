@@ -67,7 +67,8 @@ export class Tiers implements TierManager, TimerTask {
     const states = new StateWriter(context);
     const stored = new StoredSegments(context, metadata, states);
     context.owner.membership.permit.load();
-    this.parts = { context, metadata, reader, states, stored, cache: new ReadCache(context, reader) };
+    const checker = new RemoteReader(context, metadata, "checks");
+    this.parts = { context, metadata, reader, checker, states, stored, cache: new ReadCache(context, reader) };
     this.saver = new StateSaver(context, states);
     this.orphans = new OrphanCleaner(context, metadata);
   }
@@ -98,9 +99,11 @@ export class Tiers implements TierManager, TimerTask {
       done(problem);
     };
     function* checkOwner(): Task {
-      if (host.isFirstUse || (yield* owner.isClaimed())) yield* owner.claim();
+      const isClaimed = yield* owner.isClaimed();
+      if (isClaimed) yield* owner.claim();
       decide(null);
       yield* owner.checkInstance();
+      if (host.isFirstUse && !isClaimed) yield* owner.claimForNewCluster();
     }
     store.check((result) => {
       if ("problem" in result) fail(result.problem);

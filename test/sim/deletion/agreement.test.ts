@@ -152,9 +152,9 @@ test("a leader whose clock falls ten days behind does not make its records look 
 
 test("a broker whose clock is behind keeps the majority's time while it hears of no other clock", () => {
   const own = { wallMs: () => 0, monotonicMs: () => 0, skippedMs: () => 0, clusterTimeOf: (ms: number) => ms };
-  const clock = new AgreedClock(own);
-  clock.compareWith([HOUR_MS, HOUR_MS]);
-  clock.compareWith([]);
+  const clock = new AgreedClock(own, "later");
+  clock.compareWith([HOUR_MS, HOUR_MS], -1);
+  clock.compareWith([], -1);
   assert.equal(clock.wallMs(), HOUR_MS);
 });
 

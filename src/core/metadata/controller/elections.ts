@@ -26,12 +26,14 @@ const UNCLEAN = 1;
  * topic, this node's dynamic config, the cluster-wide config and this node's config file.
  */
 function effectiveTopicValue(scope: HandlerScope, topic: string, key: string): string {
-  const { state, options } = scope;
+  return committedTopicValue(scope, topic, key) ?? scope.options.configs.staticTopicValue(key);
+}
+
+function committedTopicValue({ state, options }: HandlerScope, topic: string, key: string): string | undefined {
   return (
     state.configsOf(ConfigResource.topic, topic).get(key) ??
     state.configsOf(ConfigResource.broker, String(options.nodeId)).get(key) ??
-    state.configsOf(ConfigResource.broker, "").get(key) ??
-    options.configs.staticTopicValue(key)
+    state.configsOf(ConfigResource.broker, "").get(key)
   );
 }
 
@@ -41,7 +43,10 @@ export function effectiveMinIsr(scope: HandlerScope, topic: TopicState): number 
 }
 
 export function isUncleanElectionEnabled(scope: HandlerScope, topic: string): boolean {
-  return effectiveTopicValue(scope, topic, "unclean.leader.election.enable") === "true";
+  const key = "unclean.leader.election.enable";
+  if (effectiveTopicValue(scope, topic, key) !== "true") return false;
+  // One node's file must not decide that records are lost.
+  return committedTopicValue(scope, topic, key) !== undefined || scope.options.confirmsUncleanElections();
 }
 
 /**

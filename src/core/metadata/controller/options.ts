@@ -46,6 +46,8 @@ export interface ControllerOptions {
    * ms; 0 if `auto.leader.rebalance.enable` is false.
    */
   readonly leaderImbalanceCheckMs: number;
+  /** Returns whether a majority of the voters has `unclean.leader.election.enable` in its files, as this node does. */
+  confirmsUncleanElections(): boolean;
   /** Interval between unclean elections, in ms (`unclean.leader.election.interval.ms`). */
   readonly uncleanElectionIntervalMs: number;
   /**

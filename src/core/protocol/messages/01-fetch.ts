@@ -27,6 +27,7 @@
  * `isLowOnSpace` and `withoutRoom` are extensions too. They report that a follower's disk is nearly
  * full, and where it could not store the fetched records. With `mayLackTombstones`, a leader tells
  * a follower that compaction may have removed tombstones or transaction markers above its fetch offset.
+ * In the metadata quorum, `voterReport` has a voter's clock and configs, and `knownDirectoryId` is as in Vote.
  */
 import {
   array,
@@ -84,6 +85,10 @@ export const FetchRequest = message("FetchRequest", "4-18", "12+", {
     partition: int32("12+"),
     offset: int64("12+"),
   }),
+  voterReport: struct("12+", { nullable: "12+", default: null, tag: 10_003 }).of({
+    timeMs: int64("12+"),
+    allowsUncleanElections: bool("12+"),
+  }),
 });
 export type FetchRequest = Value<typeof FetchRequest>;
 
@@ -127,5 +132,6 @@ export const FetchResponse = message("FetchResponse", "4-18", "12+", {
     port: int32("16+"),
     rack: string("16+", { nullable: "16+", default: null }),
   }),
+  knownDirectoryId: uuid("12+", { tag: 10_000 }),
 });
 export type FetchResponse = Value<typeof FetchResponse>;

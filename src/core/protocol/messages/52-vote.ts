@@ -6,8 +6,9 @@
  *   (tagged)
  * - 2: request adds preVote
  *
- * `voterLog` is a Holdfast extension for a voter that has lost its state (see `VoterPoll`). Apache
- * Kafka ignores unknown tags.
+ * `voterLog` is a Holdfast extension for a voter that has lost its state (see `VoterPoll`). With
+ * `knownDirectoryId`, a voter names the directory with which it last saw the other one join (see
+ * `Standing`). Apache Kafka ignores unknown tags.
  */
 import { array, bool, int16, int32, int64, message, string, struct, uint16, uuid, type Value } from "../schema.js";
 
@@ -27,6 +28,7 @@ export const VoteRequest = message("VoteRequest", "0-2", "0+", {
       preVote: bool("2+"),
     }),
   }),
+  knownDirectoryId: uuid("0+", { tag: 10_000 }),
 });
 export type VoteRequest = Value<typeof VoteRequest>;
 
@@ -51,6 +53,8 @@ export const VoteResponse = message("VoteResponse", "0-2", "0+", {
     lastEpoch: int32("0+", { default: -1 }),
     endOffset: int64("0+", { default: -1 }),
     isReliable: bool("0+"),
+    directoryId: uuid("0+", { tag: 0 }),
   }),
+  knownDirectoryId: uuid("0+", { tag: 10_001 }),
 });
 export type VoteResponse = Value<typeof VoteResponse>;

@@ -15,6 +15,7 @@
  * - `retentionDefaults`: the broker's configs by which records and offsets expire, unless a topic has its own
  * - `witnesses` and `committedOffset`: the clocks and `retentionDefaults` of the other unfenced
  *   brokers, and the last committed offset of the metadata log
+ * - `quorumTimeMs`: the median of the voters' clocks, or the later of two
  */
 import { array, bool, int8, int16, int32, int64, message, struct, uuid, type Value } from "../schema.js";
 
@@ -71,6 +72,7 @@ export const BrokerHeartbeatResponse = message("BrokerHeartbeatResponse", "0-2",
     defaults: struct("0+", { nullable: "0+", default: null }).of(RETENTION_DEFAULTS),
   }),
   committedOffset: int64("0+", { default: -1, tag: 10_002 }),
+  quorumTimeMs: int64("0+", { default: -1, tag: 10_003 }),
 });
 export type BrokerHeartbeatResponse = Value<typeof BrokerHeartbeatResponse>;
 export type Witness = NonNullable<BrokerHeartbeatResponse["witnesses"]>[number];

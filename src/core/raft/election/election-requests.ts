@@ -71,18 +71,27 @@ export function serveVote(node: ElectionRequestsOwner, request: RaftRequest<type
   const { body } = request;
   const partition = validatePartition(node, request, body.topics);
   if (partition === null) return;
+  node.standing.onKnownAs(body.knownDirectoryId);
   const [errorCode, voteGranted] = decideVote(node, body.voterId, partition);
   node.election.storeChanges();
   const { leaderId, epoch } = node.quorum.state;
   const partitionResponse = { partitionIndex: 0, errorCode, leaderId: leaderId ?? -1, leaderEpoch: epoch, voteGranted };
   const { position, state } = node.standing;
   const isReliable = state === "whole" || state === "short";
-  node.election.reply(request, {
+  const response = {
     topics: [{ topicName: METADATA_TOPIC, partitions: [partitionResponse] }],
-    voterLog:
-      partition.lastOffset < 0 ? { lastEpoch: position.epoch, endOffset: position.offset, isReliable } : undefined,
     nodeEndpoints: request.version >= 1 ? node.peers.nodeEndpoints(request) : [],
-  });
+  };
+  const { replicaId, replicaDirectoryId, lastOffset } = partition;
+  if (lastOffset >= 0) {
+    node.election.reply(request, { ...response, knownDirectoryId: node.standing.knownDirectoryOf(replicaId) });
+    return;
+  }
+  const { directoryId } = node.localVoter;
+  const voterLog = { lastEpoch: position.epoch, endOffset: position.offset, isReliable, directoryId };
+  node.standing.noteDirectory(replicaId, replicaDirectoryId, () =>
+    node.election.reply(request, { ...response, voterLog }),
+  );
 }
 
 type VotePartition = RaftRequest<typeof Apis.Vote>["body"]["topics"][number]["partitions"][number];

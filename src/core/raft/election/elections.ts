@@ -118,7 +118,8 @@ export class Elections {
         preVote: isPreVote,
       };
       const topics = [{ topicName: METADATA_TOPIC, partitions: [partition] }];
-      const body = { clusterId: node.options.clusterId, voterId: id, topics };
+      const knownDirectoryId = node.standing.knownDirectoryOf(id);
+      const body = { clusterId: node.options.clusterId, voterId: id, topics, knownDirectoryId };
       const call = new VoteCall(node, peer, id, state);
       // Versions 0 and 1 have no pre-vote, so a voter would treat a pre-vote request as a real vote
       // request.
@@ -234,6 +235,7 @@ class VoteCall implements CallHandler<typeof Apis.Vote> {
       return;
     }
     const { leaderId, leaderEpoch, errorCode, voteGranted } = partition;
+    node.standing.onKnownAs(response.knownDirectoryId);
     if (node.election.observeResponse(errorCode, leaderId, leaderEpoch, response.nodeEndpoints)) {
       if (quorum.state === this.round) quorum.onVoteResponse(this.voterId, voteGranted, now);
     } else if (errorCode !== ErrorCode.NONE) {

@@ -1,3 +1,4 @@
+import type { Uuid } from "../../base/uuid.js";
 import { type Disk, type DiskCompletion, DiskError, type DiskFile, type Ports } from "../../ports/index.js";
 import { readBytes } from "../../storage/directories/meta-properties.js";
 import { decodeCheckedText, encodeCheckedText } from "../../storage/files/checked-text.js";
@@ -32,6 +33,8 @@ export interface VoterRecord {
   readonly votedUpTo: number;
   /** Whether an operator has vouched for the log since the last start. See `trustVoter`. */
   readonly isTrusted: boolean;
+  /** The directories with which other voters have joined, by node id. Absent for earlier releases. */
+  readonly directories?: Readonly<Record<number, Uuid>>;
 }
 
 export const EMPTY_VOTER_RECORD: VoterRecord = {

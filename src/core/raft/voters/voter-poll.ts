@@ -22,6 +22,7 @@ interface Answer {
  * and the ends of their logs. Every majority that included this node also includes one of those
  * that it waits for: with three voters, it needs both others. The question is a Vote request with
  * an invalid offset, which any voter rejects with its epoch and without changing its state.
+ * Both sides note the other's directory.
  */
 export class VoterPoll {
   private readonly node: ElectionsOwner;
@@ -66,6 +67,7 @@ export class VoterPoll {
       partitionIndex: 0,
       replicaEpoch: 0,
       replicaId: node.localVoter.id,
+      replicaDirectoryId: node.localVoter.directoryId,
       lastOffsetEpoch: 0,
       lastOffset: -1,
     };
@@ -96,7 +98,9 @@ export class VoterPoll {
     const partition = onlyPartition(response.topics);
     if (response.errorCode !== ErrorCode.NONE || partition === null) return false;
     const { leaderEpoch: epoch } = partition;
-    const { lastEpoch, endOffset, isReliable } = response.voterLog;
+    const { lastEpoch, endOffset, isReliable, directoryId } = response.voterLog;
+    // This node has forgotten which disks the others have replaced.
+    this.node.standing.noteDirectory(voterId, directoryId, () => {});
     // Apache Kafka does not report its log, which may therefore reach to the end of its epoch.
     const position =
       endOffset < 0 ? { epoch, offset: Number.MAX_SAFE_INTEGER } : { epoch: lastEpoch, offset: endOffset };

@@ -5,6 +5,7 @@ import type { Log } from "../../storage/log.js";
 import { hasRoomToFollow } from "../full-disks.js";
 import type { Partition } from "../partition.js";
 import type { FollowerThrottle } from "../throttles/follower-throttle.js";
+import { ContentCheck, predatesRebuild } from "./content-check.js";
 import { FetchOffsetReset } from "./fetch-offset-reset.js";
 import type { FetcherSettings } from "./fetcher-settings.js";
 import {
@@ -83,7 +84,10 @@ export class FetchedPartitions {
           );
         } else if (fetchState.witnessOffset >= 0) {
           this.truncate(fetchState, log, fetchState.witnessOffset);
+        } else if (!fetchState.isCompared && predatesRebuild(fetchState, log)) {
+          new ContentCheck(fetchState, log).start();
         } else {
+          fetchState.isCompared = true;
           fetchState.errors = 0;
           this.applyData(fetchState, log, data);
         }

@@ -22,6 +22,8 @@ export class PartitionFetchState implements ThrottledPart {
   isWriting = false;
   /** Whether the offset at which to continue is being requested from the leader or remote storage. */
   isResetting = false;
+  /** Whether the log needs no `ContentCheck` against this leader. */
+  isCompared = false;
   isCaughtUp = false;
   /** Whether the disk had no room for the last fetched records. */
   lacksRoom = false;

@@ -19,6 +19,7 @@ function request(
     isRepair: false,
     isLowOnSpace: false,
     withoutRoom: [],
+    voterReport: null,
     replicaId: -1,
     replicaState: { replicaId: -1, replicaEpoch: -1 },
     maxWaitMs: 0,

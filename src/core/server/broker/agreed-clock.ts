@@ -12,20 +12,25 @@ export class AgreedClock implements Clock {
   private readonly own: Clock;
   /** The majority's comparable time minus this broker's monotonic time. */
   private offsetMs: number = Number.NEGATIVE_INFINITY;
+  /** Whether the later of two clocks applies, which it may only until the brokers have had a majority. */
+  private prefersLater: boolean;
 
-  constructor(own: Clock) {
+  constructor(own: Clock, withoutMajority: "earlier" | "later") {
     this.own = own;
+    this.prefersLater = withoutMajority === "later";
   }
 
-  /** Takes the times that the other brokers' clocks have reached. */
-  compareWith(othersMs: readonly number[]): void {
-    // While the others are down, the earlier majority still counts.
-    if (othersMs.length === 0) return;
+  /** Takes the times that the other brokers' clocks and the quorum's have reached. The latter is −1 if unknown. */
+  compareWith(othersMs: readonly number[], quorumMs: number): void {
     const nowMs = this.own.monotonicMs();
     const offsets = [comparableTimeMs(this.own), ...othersMs].map((ms) => ms - nowMs).sort((a, b) => a - b);
     const [low, high] = [offsets[(offsets.length - 1) >> 1], offsets[offsets.length >> 1]];
-    // In a tie, the earlier majority still counts.
-    this.offsetMs = Math.min(Math.max(this.offsetMs, low), high);
+    if (othersMs.length > 0 && high - low <= CLOCK_SLACK_MS && this.prefersLater) {
+      this.prefersLater = false;
+      this.offsetMs = low;
+    } else if (this.prefersLater) this.offsetMs = Math.max(high, quorumMs - nowMs);
+    // In a tie, and while the others are down, the earlier majority still counts.
+    else if (othersMs.length > 0) this.offsetMs = Math.min(Math.max(this.offsetMs, low), high);
   }
 
   wallMs(): number {

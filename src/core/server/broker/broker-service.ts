@@ -126,7 +126,8 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     this.groups = new GroupCoordinator(stampingPorts, config, this.replicas.coordinatorPort, events);
     const takeProducerId = (receive: (producerId: number) => void) =>
       parts.producerIds.take({ onProducerId: receive, onNoProducerId: () => receive(-1) });
-    this.transactions = new Transactions(stampingPorts, config, this.replicas, this.groups, takeProducerId, events);
+    const timingPorts = { ...ports, clock: this.retention.majorityClock };
+    this.transactions = new Transactions(timingPorts, config, this.replicas, this.groups, takeProducerId, events);
     this.shares = new Shares(ports, config, this.replicas, this.groups, parts.createInternalTopic);
     this.coordinators = [this.groups, this.transactions, this.shares];
     this.lifecycle = new BrokerLifecycle(ports, config, channel, this, parts.incarnationId);

@@ -44,7 +44,10 @@ type Vote = Omit<RetentionLimits, "keepsTombstones">;
  * broker that misses a later config change deletes only what had expired before the change.
  */
 export class RetentionAgreement implements RetentionSource {
+  /** Stamps records and offsets. If in doubt, it is late, so that they do not expire early. */
   readonly clock: AgreedClock;
+  /** Moves ahead only with a majority. It stamps transactions, which a time in the future would keep open. */
+  readonly majorityClock: AgreedClock;
   private readonly ports: Ports;
   private readonly config: NodeConfig;
   private readonly configs: ImageConfigs;
@@ -63,7 +66,8 @@ export class RetentionAgreement implements RetentionSource {
 
   constructor(ports: Ports, config: NodeConfig, source: { readonly image: MetadataImage }) {
     const { clock } = ports;
-    this.clock = new AgreedClock(clock);
+    this.clock = new AgreedClock(clock, "later");
+    this.majorityClock = new AgreedClock(clock, "earlier");
     this.ports = ports;
     this.config = config;
     this.configs = new ImageConfigs(config);
@@ -102,7 +106,7 @@ export class RetentionAgreement implements RetentionSource {
 
   /** Time by which a majority of the brokers' clocks is ahead of this one, in ms; 0 if that is tolerable. */
   get clockLagMs(): number {
-    const lagMs = this.clock.wallMs() - this.ports.clock.wallMs();
+    const lagMs = this.majorityClock.wallMs() - this.ports.clock.wallMs();
     return lagMs > CLOCK_TOLERANCE_MS ? lagMs : 0;
   }
 
@@ -113,9 +117,10 @@ export class RetentionAgreement implements RetentionSource {
     return this.ownDefaults();
   }
 
-  onResponse({ witnesses, committedOffset, isFenced }: BrokerHeartbeatResponse): void {
+  onResponse({ witnesses, committedOffset, isFenced, quorumTimeMs }: BrokerHeartbeatResponse): void {
     if (this.question === null) return;
-    this.clock.compareWith((witnesses ?? []).flatMap(({ defaults, timeMs }) => (defaults === null ? [] : timeMs)));
+    const times = (witnesses ?? []).flatMap(({ defaults, timeMs }) => (defaults === null ? [] : timeMs));
+    for (const clock of [this.clock, this.majorityClock]) clock.compareWith(times, quorumTimeMs);
     this.adoptPending();
     // The older evidence stays, because a broker that always lags a little would never reach the newest.
     this.pending ??= { ...this.question, witnesses, committedOffset };

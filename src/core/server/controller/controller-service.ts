@@ -89,6 +89,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
         numPartitions: config.number("num.partitions"),
         defaultReplicationFactor: () => defaultReplicationFactor(config, this.controller.state?.brokers.size ?? 1),
         leaderImbalanceCheckMs: rebalances ? config.number("leader.imbalance.check.interval.seconds") * 1000 : 0,
+        confirmsUncleanElections: () => raft.reports.confirmsUncleanElections,
         uncleanElectionIntervalMs: config.number("unclean.leader.election.interval.ms"),
         maxIdleIntervalMs: config.number("metadata.max.idle.interval.ms"),
         hasTieredStorage: config.boolean("remote.log.storage.system.enable"),

@@ -26,7 +26,13 @@ export const brokerHeartbeat = handler({
           else if (response.errorCode !== ErrorCode.NONE) request.respond(response);
           else {
             const witnesses = scope.witnesses.listFor(body.brokerId, scope.image);
-            request.respond({ ...response, witnesses, committedOffset: scope.raft.highWatermark - 1 });
+            const { highWatermark, reports } = scope.raft;
+            request.respond({
+              ...response,
+              witnesses,
+              committedOffset: highWatermark - 1,
+              quorumTimeMs: reports.timeMs,
+            });
           }
         }),
       );

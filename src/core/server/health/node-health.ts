@@ -5,6 +5,7 @@ import type { MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
 import type { Clock, TlsStores } from "../../ports/index.js";
 import type { RaftNode } from "../../raft/raft-node.js";
+import { isSpare } from "../../storage/deletion/set-aside.js";
 import type { LogManager } from "../../storage/log-manager.js";
 import type { BrokerService } from "../broker/broker-service.js";
 import type { DiskTrouble } from "../disks/disk-watch.js";
@@ -155,7 +156,8 @@ export class NodeHealth {
       offlineDirectories: offline.map(({ path }) => path),
       fullDirectories: broker === null ? [] : logs.fullDirectories(),
       damaged: replicas.filter(({ damage, holes }) => damage !== null || holes.all.length > 0),
-      setAsideFolders: this.managers.flatMap(({ setAsideData }) => setAsideData).length,
+      setAsideFolders: this.managers.flatMap(({ setAsideData }) => setAsideData).filter((each) => !isSpare(each))
+        .length,
       isClockAhead: broker?.lifecycle.clockCheck.isAhead ?? false,
       // Before it has metadata, a broker knows neither of the cluster's settings.
       isUndurable: broker !== null && this.node.image !== null && isKept && !logs.context.flushAfterWrite,

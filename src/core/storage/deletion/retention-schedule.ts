@@ -57,12 +57,12 @@ export class RetentionSchedule implements TimerTask {
   onTimer(): void {
     if (this.isStopped) return;
     const { config, ports } = this.context;
+    const now = ports.clock.monotonicMs();
+    this.lastCheckMs = now;
     if (this.queue.length === 0) {
       this.queue = [...this.logs()];
       this.setAside.applyLimits();
     }
-    const now = ports.clock.monotonicMs();
-    this.lastCheckMs = now;
     while (this.queue.length > 0 && ports.clock.monotonicMs() <= now + config.loadSliceMs)
       this.apply(this.queue.pop() as Log);
     this.schedule(this.queue.length > 0 ? 0 : config.retentionCheckMs);

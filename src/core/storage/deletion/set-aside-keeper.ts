@@ -2,7 +2,7 @@ import { DiskError } from "../../ports/index.js";
 import type { LogContext } from "../log-context.js";
 import { removeFolder } from "./files.js";
 import { announceDeletion } from "./records.js";
-import { listSetAside, type SetAsideData } from "./set-aside.js";
+import { isSpare, listSetAside, markSpare, type SetAsideData } from "./set-aside.js";
 
 /** Knows the data that a broker has set aside, and keeps it within its limits of age and size. */
 export class SetAsideKeeper {
@@ -31,6 +31,26 @@ export class SetAsideKeeper {
     this.cached = null;
   }
 
+  /** Called when a whole log was moved to `path`. `spare` has the offsets of a removed replica's log. */
+  onLogSetAside(path: string, spare?: { readonly from: number; readonly to: number }): void {
+    const { ports, retention } = this.context;
+    this.cached = null;
+    if (spare === undefined) {
+      ports.logger.warn("A stray partition was set aside.", { path });
+      return;
+    }
+    try {
+      markSpare(ports.disk, path, spare.from, spare.to, retention.clock.wallMs());
+      ports.logger.info("The log of a removed replica is kept as a spare copy.", { path, ...spare });
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      ports.logger.warn("A spare copy could not be marked, so it stays until it is removed.", {
+        path,
+        error: error.message,
+      });
+    }
+  }
+
   private list(path: string): SetAsideData[] {
     const { disk, logger } = this.context.ports;
     try {
@@ -44,12 +64,28 @@ export class SetAsideKeeper {
 
   /**
    * Removes records that are too old, and the oldest ones if there are too many. The newest never
-   * go because of their size. Whole stray logs are left to the operator.
+   * go because of their size. Whole stray logs are left to the operator. Spare logs count
+   * separately, so that they do not displace an only copy, and they give way on a nearly full disk.
    */
   applyLimits(): void {
-    const { ports, config, isClockTrusted, retention } = this.context;
-    if (retention.isHeld) return;
+    const { context } = this;
+    for (const data of this.data.filter(isSpare)) {
+      const directory = data.path.slice(0, data.path.lastIndexOf("/"));
+      if (context.reserveOf(directory).isLow) this.remove(data, "holdfast.disk.reserve.bytes");
+    }
+    if (context.retention.isHeld) return;
     const limited = this.data.filter(({ fromOffset }) => fromOffset >= 0);
+    this.limit(limited.filter(isSpare));
+    this.limit(limited.filter((data) => !isSpare(data)));
+  }
+
+  /** Removes the spare logs of a deleted topic. */
+  removeSpares(topic: string): void {
+    for (const data of this.data) if (data.topic === topic && isSpare(data)) this.remove(data, null);
+  }
+
+  private limit(limited: readonly SetAsideData[]): void {
+    const { ports, config, isClockTrusted } = this.context;
     let bytes = limited.reduce((sum, each) => sum + each.bytes, 0);
     for (const data of limited) {
       const isTooOld =
@@ -57,12 +93,22 @@ export class SetAsideKeeper {
       const isTooMuch = config.setAsideBytes >= 0 && bytes > config.setAsideBytes && data !== limited.at(-1);
       if (!isTooOld && !isTooMuch) return;
       bytes -= data.bytes;
-      const limit = isTooOld ? "holdfast.set.aside.retention.ms" : "holdfast.set.aside.retention.bytes";
-      ports.logger.warn("Deleting records that were set aside.", { path: data.path, limit });
-      this.removed.add(data.path);
-      this.cached = null;
-      announceDeletion(ports, { ...data, highWatermark: 0 }, data.fromOffset, data.toOffset, "set-aside-limit");
-      removeFolder(ports, data.path);
+      this.remove(data, isTooOld ? "holdfast.set.aside.retention.ms" : "holdfast.set.aside.retention.bytes");
     }
+  }
+
+  /** `limit` names the config that the data exceeds; null if its topic was deleted. */
+  private remove(data: SetAsideData, limit: string | null): void {
+    const { ports } = this.context;
+    if (limit !== null)
+      ports.logger[isSpare(data) ? "info" : "warn"]("Deleting records that were set aside.", {
+        path: data.path,
+        limit,
+      });
+    this.removed.add(data.path);
+    this.cached = this.cached?.filter((each) => each !== data) ?? null;
+    const reason = limit === null ? "topic-deleted" : "set-aside-limit";
+    announceDeletion(ports, { ...data, highWatermark: 0 }, data.fromOffset, data.toOffset, reason);
+    removeFolder(ports, data.path);
   }
 }

@@ -17,6 +17,7 @@ import type { Segment } from "../segment.js";
 /** File that describes records that were set aside: `<from> <to> <time>`, then the reason. */
 const DESCRIPTION_FILE = "holdfast.set-aside";
 const COPY_BYTES = 1048576;
+const SPARE_REASON = "a spare copy, kept after the partition was moved";
 
 /** A `-stray` directory with segments that a broker removed from a log, or with a whole log. */
 export interface SetAsideData {
@@ -30,6 +31,20 @@ export interface SetAsideData {
   /** Time at which the records were set aside, or at which a whole log was last written. */
   readonly timeMs: number;
   readonly reason: string;
+}
+
+/** Returns whether the data is the log of a removed replica. Other brokers should have it, so it needs no attention. */
+export function isSpare({ reason }: { readonly reason: string }): boolean {
+  return reason === SPARE_REASON;
+}
+
+/** Marks the log that was moved to `path` as a spare one. Throws DiskError. */
+export function markSpare(disk: Disk, path: string, from: number, to: number, timeMs: number): void {
+  writeDescription(disk, path, `${from} ${to} ${timeMs}`, SPARE_REASON);
+}
+
+function writeDescription(disk: Disk, path: string, numbers: string, reason: string): void {
+  disk.writeFileAtomicallySync(`${path}/${DESCRIPTION_FILE}`, asciiBytes(`${numbers}\n${reason}\n`));
 }
 
 /** Returns the data that was set aside in a log directory, oldest first. Throws DiskError. */
@@ -77,8 +92,7 @@ export class SetAsideFolder {
     this.log = log;
     this.path = `${log.parentDirectory}/${setAsideName(topic, partition, random, "stray")}`;
     disk.makeDirectory(this.path);
-    const description = asciiBytes(`${from} ${to} ${context.retention.clock.wallMs()}\n${reason}\n`);
-    disk.writeFileAtomicallySync(`${this.path}/${DESCRIPTION_FILE}`, description);
+    writeDescription(disk, this.path, `${from} ${to} ${context.retention.clock.wallMs()}`, reason);
     disk.syncDirectorySync(log.parentDirectory);
     logger.error('Records were removed from a log and set aside; "holdfast recover" exports them.', {
       topic,

@@ -2,6 +2,7 @@ import { type Disk, DiskError, type DiskLock, type Ports } from "../../ports/ind
 import { type FileKind, removeFile } from "../deletion/files.js";
 import { announceDeletion } from "../deletion/records.js";
 import { exceedsRetention, sizeAndAgeOf } from "../deletion/retention-limits.js";
+import { isSpare, listSetAside } from "../deletion/set-aside.js";
 import {
   CLEANED_FILE_SUFFIX,
   DELETED_FILE_SUFFIX,
@@ -16,6 +17,8 @@ import { INVENTORY_FILE, type ListedLog } from "../inventory/inventory.js";
 import { readInventory, updateInventory } from "../inventory/inventory-file.js";
 import type { LogConfig } from "../log-config.js";
 import { leavesTooLittle } from "./disk-reserve.js";
+
+const SEGMENT_FILE = /^\d{20}\.[a-z.]+$/;
 
 export function isFull(disk: Disk, directory: string): boolean {
   const space = disk.space(directory);
@@ -43,8 +46,8 @@ export class RoomMaker {
   }
 
   /**
-   * Deletes files that await deletion and then, until there is room, closed segments that are past
-   * retention. `ruleOf` returns null for a log that must stay whole. Returns the number of freed
+   * Deletes files that await deletion and then, until there is room, spare logs and closed segments
+   * that are past retention. `ruleOf` returns null for a log that must stay whole. Returns the number of freed
    * bytes. Throws DiskError.
    */
   run(ruleOf: (log: ListedLog) => RoomRule | null): number {
@@ -52,7 +55,7 @@ export class RoomMaker {
     const { disk, clock } = ports;
     const lock = lockIfPossible(disk, directory);
     try {
-      const leftoverBytes = removeLeftovers(disk, directory);
+      const leftoverBytes = removeLeftovers(disk, directory) + this.removeSpares();
       const inventory = readInventory(disk, directory);
       if (inventory === null) return leftoverBytes;
       const stoppedMs = Math.min(clock.wallMs(), statOf(disk, `${directory}/${INVENTORY_FILE}`).modifiedMs);
@@ -73,12 +76,24 @@ export class RoomMaker {
     }
   }
 
+  /** Returns the number of freed bytes. The emptied folders go once the node runs. */
+  private removeSpares(): number {
+    const { ports, directory } = this;
+    let freed = 0;
+    for (const data of listSetAside(ports.disk, directory)) {
+      if (!isSpare(data) || data.bytes === 0 || !isFull(ports.disk, directory)) continue;
+      announceDeletion(ports, { ...data, highWatermark: 0 }, data.fromOffset, data.toOffset, "set-aside-limit");
+      freed += removeFiles(ports.disk, data.path, "announced-segment", (file) => SEGMENT_FILE.test(file));
+    }
+    return freed;
+  }
+
   /** Removes the files of the first `count` segments. Returns the log's new entry in the inventory. */
   private removeSegments(log: ListedLog, count: number, isReplicated: boolean): ListedLog {
     const [from, to] = [log.segments[0].baseOffset, log.segments[count].baseOffset];
     announceDeletion(this.ports, log, from, to, isReplicated ? "made-room" : "made-room-alone");
     const path = `${this.directory}/${partitionDirectoryName(log.topic, log.partition)}`;
-    const isOlder = (file: string): boolean => /^\d{20}\.[a-z.]+$/.test(file) && file < offsetName(to);
+    const isOlder = (file: string): boolean => SEGMENT_FILE.test(file) && file < offsetName(to);
     this.freedBytes += removeFiles(this.ports.disk, path, "announced-segment", isOlder);
     return isReplicated ? withMissingSegments(log, count) : withoutSegments(log, count);
   }

@@ -38,8 +38,9 @@ export function* findForgottenLogs(
     if (state === null || state.start === state.end || state.batches.length === 0) continue;
     const existed = states.isFormerOwners(state) ? null : { offset, epoch: state.metadataEpoch ?? 0 };
     const fate = deletedTopics.fateOf(topicId, existed);
-    const isBeforeRebuild = existed !== null && image.epoch - existed.epoch >= REBUILD_EPOCHS;
-    if (fate === "exists" ? !isBeforeRebuild : fate !== "forgotten") continue;
+    // A leader that has remote records goes on saving its state after the rebuild.
+    const isPast = existed !== null && (image.epoch - existed.epoch >= REBUILD_EPOCHS || image.offset >= offset);
+    if (fate === "exists" ? !isPast : fate !== "forgotten") continue;
     // Only the events of its segments have the topic's name.
     const cursor = new RecordCursor(ports.compression);
     cursor.reset(state.batches, 0);

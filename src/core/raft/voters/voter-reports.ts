@@ -1,0 +1,59 @@
+import { majorityOf } from "../../config/defaults.js";
+import type { Ports } from "../../ports/index.js";
+import type { FetchRequest } from "../../protocol/messages/01-fetch.js";
+import type { RaftOptions } from "../raft-options.js";
+
+type VoterReport = NonNullable<FetchRequest["voterReport"]>;
+
+/** The part of `RaftNode` that `VoterReports` uses. */
+export interface VoterReportsOwner {
+  readonly ports: Ports;
+  readonly options: RaftOptions;
+  readonly nodeId: number;
+  voterIds(): readonly number[];
+}
+
+/**
+ * The clocks and configs that the voters send with their fetches. A leader has them from a majority
+ * before it decides anything, so it need not rely on its own.
+ */
+export class VoterReports {
+  private readonly node: VoterReportsOwner;
+  /** Each voter's last report, with its time minus this node's monotonic time; null if it sends none. */
+  private readonly latest = new Map<number, VoterReport | null>();
+
+  constructor(node: VoterReportsOwner) {
+    this.node = node;
+  }
+
+  /** This node's report. Time that a test has skipped is left out. */
+  get own(): VoterReport {
+    const { clock } = this.node.ports;
+    const allowsUncleanElections = this.node.options.config.boolean("unclean.leader.election.enable");
+    return { timeMs: Math.floor(clock.wallMs() - clock.skippedMs()), allowsUncleanElections };
+  }
+
+  onFetch(replicaId: number, report: VoterReport | null): void {
+    if (!this.node.voterIds().includes(replicaId)) return;
+    this.latest.set(replicaId, report && { ...report, timeMs: report.timeMs - this.node.ports.clock.monotonicMs() });
+  }
+
+  private get others(): (VoterReport | null)[] {
+    const ids = this.node.voterIds();
+    return [...this.latest].flatMap(([id, report]) => (ids.includes(id) && id !== this.node.nodeId ? [report] : []));
+  }
+
+  /** Whether a majority of the voters' files allow unclean elections, if this one does. Voters that send no report agree. */
+  get confirmsUncleanElections(): boolean {
+    const agreeing = this.others.filter((report) => report?.allowsUncleanElections ?? true);
+    return agreeing.length + 1 >= majorityOf(this.node.voterIds().length);
+  }
+
+  /** The median of the voters' clocks, or the later of the two in the middle. */
+  get timeMs(): number {
+    const nowMs = this.node.ports.clock.monotonicMs();
+    const others = this.others.flatMap((report) => (report === null ? [] : Math.floor(report.timeMs + nowMs)));
+    const times = [this.own.timeMs, ...others].sort((a, b) => a - b);
+    return times[times.length >> 1];
+  }
+}

@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { SeededRandom } from "../../../src/core/base/random.js";
+import { DiskDamage } from "../../../src/sim/disk/damage.js";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
+import { IncidentCluster } from "./incident-cluster.js";
+
+const UNCLEAN = { "unclean.leader.election.enable": "true" };
+const DAY_MS = 86_400_000;
+
+/** Starts nodes 1 and 3, which both lack records that node 2 has. Node 1 becomes the active controller. */
+function withoutCompleteReplica(ofNode1: Record<string, string>, ofNode3: Record<string, string>): IncidentCluster {
+  const cluster = new IncidentCluster({ properties: { "unclean.leader.election.interval.ms": "1000" } });
+  cluster.createTopic({}, [1, 2, 3]);
+  cluster.produce(5);
+  cluster.kill(3);
+  cluster.untilIsr(2);
+  cluster.produce(5);
+  for (const id of [1, 2]) cluster.kill(id);
+  new DiskDamage(cluster.disk(1), new SeededRandom(1)).remove("/data/t-0");
+  cluster.startWith(1, ofNode1);
+  cluster.startWith(3, ofNode3);
+  cluster.run(30_000);
+  return cluster;
+}
+
+test("the active controller's own file does not allow an unclean election", () => {
+  const cluster = withoutCompleteReplica(UNCLEAN, {});
+  assert.equal(cluster.partition().leader, -1);
+  cluster.start(2);
+  cluster.untilIsr(3);
+  cluster.assertReadable();
+});
+
+test("the files of a majority of the controllers allow an unclean election", () => {
+  assert.equal(withoutCompleteReplica(UNCLEAN, UNCLEAN).partition().leader, 3);
+});
+
+for (const behind of [1, 2]) {
+  test(`records survive that node ${behind} stamps with a clock that is behind, while node 3 is down`, () => {
+    const cluster = new IncidentCluster();
+    const other = 3 - behind;
+    const configs = { "message.timestamp.type": "LogAppendTime", "min.insync.replicas": "1" };
+    cluster.createTopic(configs, [behind]);
+    cluster.run(1000);
+    for (const id of cluster.ids) cluster.kill(id);
+    cluster.nodes[behind - 1].machine.wallOffsetMs -= 30 * DAY_MS;
+    for (const id of [behind, other]) cluster.start(id);
+    const leads = (): boolean => cluster.node(behind).replicas?.partition("t", 0)?.isLeader === true;
+    cluster.until(() => leads() && cluster.node(behind).status.ready, 30_000, "the node leads");
+    cluster.run(5);
+    cluster.produce(1);
+    assert.ok(cluster.log().activeSegment.retentionTimestamp() > START_WALL_MS - DAY_MS);
+    cluster.run(10_000);
+    cluster.produce(1);
+    cluster.start(3);
+    cluster.run(20_000);
+    cluster.assertReadable();
+  });
+}

@@ -1,0 +1,101 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Apis } from "../../../src/core/protocol/apis.js";
+import { IncidentCluster } from "./incident-cluster.js";
+
+const NEW_DISK = { "log.dirs": "/new" };
+
+/** Returns a cluster in which these nodes have got new disks, one at a time. Their old ones are intact. */
+function withReplacedDisks(ids: readonly number[]): IncidentCluster {
+  const cluster = new IncidentCluster();
+  cluster.createTopic({}, [2, 1, 3]);
+  cluster.produce(5);
+  for (const id of ids) {
+    cluster.shutdown(id);
+    cluster.startWith(id, NEW_DISK);
+    cluster.untilReady(30_000);
+    cluster.untilIsr(3);
+  }
+  return cluster;
+}
+
+for (const replaced of [[1], [1, 3]]) {
+  test(`an old disk forms no quorum with a lagging node (replaced: ${replaced})`, () => {
+    const cluster = withReplacedDisks(replaced);
+    cluster.kill(3);
+    cluster.untilIsr(2);
+    cluster.produce(5);
+    for (const id of [1, 2]) cluster.kill(id);
+    cluster.start(1);
+    cluster.startWith(3, replaced.includes(3) ? NEW_DISK : {});
+    cluster.run(20_000);
+    assert.deepEqual([cluster.node(1).status.ready, cluster.node(3).status.ready], [false, false]);
+    assert.match(cluster.transcript(2000), /has run with another disk/);
+    cluster.start(2);
+    cluster.untilReady(30_000);
+    cluster.untilIsr(3);
+    cluster.produce(1);
+    cluster.assertReadable();
+  });
+}
+
+for (const down of [2, 3]) {
+  test(`an old disk that has rejoined a running quorum replaces node ${down}`, () => {
+    const cluster = withReplacedDisks([1]);
+    cluster.shutdown(1);
+    cluster.start(1);
+    cluster.untilReady(30_000);
+    cluster.untilIsr(3);
+    cluster.kill(down);
+    cluster.untilIsr(2);
+    cluster.produce(1);
+    cluster.assertReadable();
+  });
+}
+
+test("the log on a broker's old disk does not count as complete", () => {
+  const cluster = new IncidentCluster({ nodes: 4, controllers: 1, properties: { "min.insync.replicas": "1" } });
+  cluster.running = () => [4];
+  cluster.createTopic({}, [2, 3]);
+  cluster.produce(5);
+  cluster.shutdown(2);
+  cluster.startWith(2, NEW_DISK);
+  cluster.run(15_000);
+  cluster.kill(3);
+  cluster.untilIsr(1);
+  cluster.produce(5);
+  cluster.kill(2);
+  cluster.start(2);
+  cluster.start(3);
+  cluster.run(30_000);
+  assert.equal(cluster.partition().leader, -1);
+  cluster.shutdown(2);
+  cluster.startWith(2, NEW_DISK);
+  cluster.run(15_000);
+  cluster.request(4, Apis.ElectLeaders, 2, { electionType: 1, topicPartitions: null, timeoutMs: 5000 });
+  cluster.untilIsr(2);
+  cluster.assertReadable();
+});
+
+test("after a rebuild, a replica with other records in the same leader epoch sets them aside", () => {
+  // With the same seed, two clusters have the same ids, like two restores of one backup.
+  const [cluster, twin] = [13, 12].map((count) => {
+    const each = new IncidentCluster();
+    each.createTopic({}, [1, 2, 3]);
+    each.produce(7);
+    each.produce(count, { label: `one of ${count}` });
+    each.run(1000);
+    for (const id of each.ids) each.kill(id);
+    return each;
+  });
+  cluster.disk(3).replaceFiles(twin.disk(3).copyFiles());
+  cluster.rebuildQuorum(1);
+  cluster.startAll();
+  cluster.untilReady(30_000);
+  cluster.untilIsr(3);
+  assert.deepEqual(
+    cluster.ids.map((id) => cluster.setAside(id).map(({ fromOffset, toOffset }) => [fromOffset, toOffset])),
+    [[], [], [[7, 19]]],
+  );
+  cluster.assertReadable(0, 3);
+});
