@@ -100,19 +100,19 @@ describe("skipping time", () => {
     }
   });
 
-  test("consumers that stay silent during a time skip lose their committed offsets and rejoin", async () => {
+  test("consumers that stay silent during a time skip lose their committed offsets and rejoin", async (t) => {
     await produce(kafka, "left", ["1"]);
     const consumer = kafka.consumer({ groupId: "asleep", heartbeatInterval: 200 });
     const joined: number[] = [];
     consumer.on("consumer.group_join", () => joined.push(joined.length));
     await consumer.connect();
+    t.after(() => consumer.disconnect());
     await consumer.subscribe({ topics: ["left"], fromBeginning: true });
     await consumer.run({ eachMessage: async () => {} });
     await cluster.waitFor("caught-up", { group: "asleep" });
     await cluster.advance({ days: 8, clients: "silent" });
     assert.equal(await committedOffsetOf("asleep", "left"), "-1");
     await until("the consumer has rejoined", 30_000, async () => joined.length > 1);
-    await consumer.disconnect();
   });
 
   test("records are kept for retention.ms of cluster time, even if the clients' clocks do not skip time", async () => {
