@@ -33,7 +33,7 @@ export class CsvFields {
   private readonly numbers: CsvNumbers;
   private readonly times: CsvTimes;
   private readonly onNote: (text: string) => void;
-  private isSerialNoted = false;
+  private readonly noted = new Set<string>();
 
   /** Throws a `Failure` if the columns do not fit the fields. A name is null if its column is skipped. */
   constructor(names: readonly (string | null)[], outline: Outline, context: TableContext) {
@@ -42,7 +42,7 @@ export class CsvFields {
     this.quotesNumbers = outline.takesQuotedNumbers;
     // Where the comma is the decimal mark, spreadsheets use another separator.
     this.numbers = new CsvNumbers(context.decimalMark, (text) => context.separator !== "," && context.onNote(text));
-    this.times = new CsvTimes(context.dateOrder, context.timeZone);
+    this.times = new CsvTimes(context.dateOrder, context.timeZone, (text) => this.noteOnce("year", text));
   }
 
   /** Throws a `Failure` if a cell is ambiguous. An invalid cell stays a string, which the schema then rejects. */
@@ -53,6 +53,11 @@ export class CsvFields {
       if (field !== undefined && json !== undefined) members.push(`${JSON.stringify(field.name)}:${json}`);
     }
     return `{${members.join(",")}}`;
+  }
+
+  private noteOnce(subject: string, text: string): void {
+    if (!this.noted.has(subject)) this.onNote(text);
+    this.noted.add(subject);
   }
 
   /** Returns a cell as JSON; undefined to omit the field. */
@@ -69,12 +74,8 @@ export class CsvFields {
       const time = kinds.has(kind) ? this.times.read(text, name, kind) : undefined;
       if (time !== undefined) return JSON.stringify(time);
     }
-    if (!this.isSerialNoted && /^\d{5}$/.test(text) && DATE_KINDS.some((kind) => kinds.has(kind))) {
-      this.isSerialNoted = true;
-      this.onNote(
-        `${name} is ${text}, which counts from 1970. If it is a spreadsheet's serial number, save it as a date.`,
-      );
-    }
+    const doubt = doubtAboutCount(text, kinds);
+    if (doubt !== undefined) this.noteOnce(`count of ${name}`, `${name} is ${text}, which ${doubt}`);
     if (kinds.has("number") && /^-?inf$/i.test(text) && this.quotesNumbers) return `"${text.slice(0, -3)}Infinity"`;
     const isNumeric = kinds.has("number") || kinds.has("integer");
     const number = isNumeric ? this.numbers.read(text, name, !kinds.has("number")) : undefined;
@@ -83,6 +84,16 @@ export class CsvFields {
     const isNested = (kinds.has("list") && text.startsWith("[")) || (kinds.has("object") && text.startsWith("{"));
     return isNested && isJson(text) ? text : JSON.stringify(text === "" ? cell : text);
   }
+}
+
+/** A number in a field for dates or times is a count, as it always was. Says so if the number looks like something else. */
+function doubtAboutCount(text: string, kinds: FieldOutline["kinds"]): string | undefined {
+  if (kinds.has("time") && /^([01]\d|2[0-3])([0-5]\d){1,2}$/.test(text))
+    return "counts from midnight. If it is a time of day, write it with colons.";
+  if (!DATE_KINDS.some((kind) => kinds.has(kind))) return undefined;
+  if (/^\d{5}$/.test(text)) return "counts from 1970. If it is a spreadsheet's serial number, save it as a date.";
+  const isCompact = /^(19|20)\d\d(0[1-9]|1[0-2])[0-3]\d(\d{4}|\d{6})?$/.test(text);
+  return isCompact ? "counts from 1970. If it begins with a year, write it like 2026-01-31." : undefined;
 }
 
 function fieldsOf(
@@ -99,7 +110,10 @@ function fieldsOf(
         ExitCode.usage,
       );
   const unknown = names.filter((name, at) => name !== null && fields[at] === undefined && at !== keyIndex);
-  if (unknown.length === 0) return fields;
+  if (unknown.length === 0) {
+    noteUndeclared(fields, outline, onNote);
+    return fields;
+  }
   const unfilled = outline.fields.filter((each) => !fields.includes(each)).map(({ name }) => name);
   // The column may be meant for a field that has none, whose value would then be lost.
   if (unfilled.length > 0 || outline.fields.length === 0)
@@ -110,6 +124,18 @@ function fieldsOf(
     );
   onNote(`Left out, because the schema has no such field: ${unknown.join(", ")}.`);
   return fields;
+}
+
+/** An open JSON Schema takes any column, so a misspelled name or a missing header would go unnoticed. */
+function noteUndeclared(
+  fields: readonly (FieldOutline | undefined)[],
+  outline: Outline,
+  onNote: (text: string) => void,
+): void {
+  const others = fields.flatMap((each) => (each === undefined || outline.fields.includes(each) ? [] : each.name));
+  const unfilled = outline.fields.filter((each) => !fields.includes(each)).map(({ name }) => name);
+  if (others.length === 0 || unfilled.length === 0) return;
+  onNote(`The schema does not declare ${others.join(", ")}, and the table has no column for ${unfilled.join(", ")}.`);
 }
 
 /** Finds a field by its name or an alias. Failing that, letter case, spaces, hyphens and underscores do not count. */

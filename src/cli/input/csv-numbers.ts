@@ -9,6 +9,7 @@ const FORMS = {
   ",": /^(\d*|[1-9]\d{0,2}([.\s'’])\d{3}(?:\2\d{3})*)(?:,(\d*))?(e[+-]?\d+)?$/i,
 };
 const CURRENCY = /\s?\p{Sc}\s?/u;
+const ACCOUNTING_ZERO = /^(\p{Sc}\s*-|-\s*\p{Sc})$/u;
 const ADVICE = "Name the table's decimal mark: --decimal-mark . or --decimal-mark ,";
 
 /** Reads the numbers of a table. Cells such as 12,5 reveal the decimal mark, which cells such as 1,234 need. */
@@ -16,8 +17,8 @@ export class CsvNumbers {
   private readonly given: DecimalMark | undefined;
   private readonly onAssumption: (text: string) => void;
   private readonly seen = new Set<DecimalMark>();
-  /** The first cell that was read with a decimal point although nothing had revealed the mark. */
-  private assumed: string | undefined;
+  /** The first cell that either mark could have explained, and the mark with which it was read. */
+  private assumed: { readonly text: string; readonly mark: DecimalMark } | undefined;
   /** The first currency symbol of each column. */
   private readonly currencies = new Map<string, string>();
 
@@ -28,9 +29,16 @@ export class CsvNumbers {
 
   /** Returns the cell as a JSON number; undefined if it is not a number. Throws a `Failure` if it is ambiguous. */
   read(text: string, column: string, isInteger: boolean): string | undefined {
+    if (ACCOUNTING_ZERO.test(text)) return "0";
     const [withPoint, withComma] = DECIMAL_MARKS.map((mark) => readWith(mark, text.replace(CURRENCY, "")));
     if (withPoint === undefined && withComma === undefined) return undefined;
     const what = `${column} is ${JSON.stringify(text)}`;
+    if (isInteger && isRounded(text))
+      throw new Failure(
+        `${what}, which a spreadsheet has probably rounded.`,
+        "Format the column as text, or as a number without decimals, and save the table again.",
+        ExitCode.usage,
+      );
     const currency = CURRENCY.exec(text)?.[0].trim();
     if (currency !== undefined) {
       const first = this.currencies.get(column) ?? currency;
@@ -44,18 +52,28 @@ export class CsvNumbers {
       throw new Failure(`${what}; expected a number with the decimal mark "${this.given}".`, "", ExitCode.usage);
     }
     if (withPoint === undefined || withComma === undefined) {
-      this.seen.add(withComma === undefined ? "." : ",");
-      if (withComma === undefined || this.assumed === undefined) return withPoint ?? withComma;
-      const earlier = `${JSON.stringify(this.assumed)} was read with a decimal point`;
+      const mark = withComma === undefined ? "." : ",";
+      this.seen.add(mark);
+      if (this.assumed === undefined || this.assumed.mark === mark) return withPoint ?? withComma;
+      const earlier = `${JSON.stringify(this.assumed.text)} was read with a decimal ${mark === "," ? "point" : "comma"}`;
       throw new Failure(`${what}, but the earlier value ${earlier}.`, ADVICE, ExitCode.usage);
     }
-    if (this.seen.size === 1) return this.seen.has(".") ? withPoint : withComma;
+    if (this.seen.size === 1) {
+      this.assumed ??= { text, mark: this.seen.has(".") ? "." : "," };
+      return this.seen.has(".") ? withPoint : withComma;
+    }
     if (this.seen.size > 0 || isInteger || text.includes(","))
       throw new Failure(`${what}, which may be ${withPoint} or ${withComma}.`, ADVICE, ExitCode.usage);
     if (this.assumed === undefined) this.onAssumption(`${what}. If that means ${withComma}, use --decimal-mark ,`);
-    this.assumed ??= text;
+    this.assumed ??= { text, mark: "." };
     return withPoint;
   }
+}
+
+/** Spreadsheets save a number of twelve or more digits as they show it, such as 4.00638E+12. */
+function isRounded(text: string): boolean {
+  const [, fraction = "", exponent = "0"] = /^-?\d(?:[.,](\d+))?E\+(\d\d)$/.exec(text) ?? [];
+  return Number(exponent) >= 11 && fraction.length < Number(exponent);
 }
 
 function readWith(mark: DecimalMark, cell: string): string | undefined {

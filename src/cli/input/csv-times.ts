@@ -6,6 +6,7 @@ export type DateOrder = (typeof DATE_ORDERS)[number];
 
 const TIME = /(?:^|T|,? )(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?\s?([AP]M)? ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?$/i;
 const MONTHS = "january february march april may june july august september october november december".split(" ");
+const ORDER_ADVICE = "Use --date-order dmy or --date-order mdy.";
 const MS_PER_DAY = 86_400_000;
 
 /** Rewrites the dates and times of a table in ISO 8601. A date such as 25/01/2026 reveals the order of day and month. */
@@ -13,9 +14,13 @@ export class CsvTimes {
   private readonly given: DateOrder | undefined;
   private readonly zone: Intl.DateTimeFormat | undefined;
   private readonly seen = new Set<DateOrder>();
+  private readonly onShortYear: (text: string) => void;
+  /** The first date that was read in the order that earlier ones had revealed. */
+  private inferred: string | undefined;
 
-  constructor(given: DateOrder | undefined, timeZone: string | undefined) {
+  constructor(given: DateOrder | undefined, timeZone: string | undefined, onShortYear: (text: string) => void) {
     this.given = given;
+    this.onShortYear = onShortYear;
     this.zone =
       timeZone === undefined ? undefined : new Intl.DateTimeFormat("en", { timeZone, timeZoneName: "longOffset" });
   }
@@ -42,8 +47,13 @@ export class CsvTimes {
   private readDate(text: string, what: string): string | undefined {
     const parts = text.split(/[-/., ]+/);
     if (parts.length !== 3) return undefined;
-    const [first, second, third] = parts;
-    if (first.length === 4 && /^\d/.test(first)) return isoDate(first, second, third);
+    const [first, second, last] = parts;
+    if (first.length === 4 && /^\d/.test(first)) return isoDate(first, second, last);
+    // With hyphens, two digits at the start may be the year.
+    const isShort = /^\d\d$/.test(last) && !/^\d+-\d+-/.test(text);
+    const third = isShort ? `${Number(last) < 30 ? 20 : 19}${last}` : last;
+    if (isShort)
+      this.onShortYear(`${what}, which is read as a date in ${third}. Years with two digits are 1930 to 2029.`);
     const [dmy, mdy] = [isoDate(third, second, first), isoDate(third, first, second)];
     if (/[a-z]/i.test(text) || dmy === mdy) return dmy ?? mdy;
     // Only dates that begin with the day are written with dots.
@@ -51,14 +61,14 @@ export class CsvTimes {
     if (order !== undefined) return order === "dmy" ? dmy : mdy;
     if (dmy === undefined || mdy === undefined) {
       this.seen.add(dmy === undefined ? "mdy" : "dmy");
-      return dmy ?? mdy;
+      if (this.seen.size === 1 || this.inferred === undefined) return dmy ?? mdy;
+      const earlier = `${JSON.stringify(this.inferred)} was read in the other order`;
+      throw new Failure(`${what}, but the earlier date ${earlier}.`, ORDER_ADVICE, ExitCode.usage);
     }
-    if (this.seen.size === 1) return this.seen.has("dmy") ? dmy : mdy;
-    throw new Failure(
-      `${what}, which may be ${dmy} or ${mdy}.`,
-      "Use --date-order dmy or --date-order mdy.",
-      ExitCode.usage,
-    );
+    if (this.seen.size !== 1)
+      throw new Failure(`${what}, which may be ${dmy} or ${mdy}.`, ORDER_ADVICE, ExitCode.usage);
+    this.inferred ??= text;
+    return this.seen.has("dmy") ? dmy : mdy;
   }
 
   /** Adds the offset that the table's time zone has at a local time. */

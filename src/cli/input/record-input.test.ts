@@ -150,6 +150,12 @@ test("a column without a field is left out only if it cannot be meant for anothe
 });
 
 /** Asserts the values or the error for the cells of one column. */
+test("an open JSON Schema points out a misspelled column, and a table without a header", async () => {
+  const open = json({ type: "object", properties: { id: { type: "string" }, price: { type: "number" } } });
+  assert.match((await csv("id,pirce\na,1\n", open)).notes, /does not declare pirce, .* no column for price/);
+  assert.match((await csv("a,one\nb,two\n", open)).notes, /does not declare a, one, .* no column for id, price/);
+});
+
 async function assertCells(type: unknown, cells: string[], expected: unknown[] | RegExp, given = {}): Promise<void> {
   const { values, error } = await csv(`f;g\n${cells.map((cell) => `${cell};x\n`).join("")}`, avro({ f: type }), given);
   if (expected instanceof RegExp) assert.match(error, expected);
@@ -167,6 +173,13 @@ test("a number is read with the decimal mark that the table or the option reveal
   await assertCells("double", ["1", "1,234"], /^line 3: f is "1,234", which may be 1234 or 1.234.*--decimal-mark/);
   await assertCells("int", ["1.000"], /^line 2: f is "1.000", which may be/);
   await assertCells("double", ["1.234", "12,5"], /^line 3: f is "12,5", but the earlier value "1.234"/);
+  await assertCells(
+    "double",
+    ["1,5", "2.375", "2.37"],
+    /^line 4: .* earlier value "2.375" was read with a decimal comma/,
+  );
+  await assertCells("long", ["4,00638E+12"], /^line 2: f is "4,00638E\+12", which a spreadsheet has probably rounded/);
+  await assertCells("double", ["4.00638E+12", "-   €"], [4.00638e12, 0]);
   await assertCells("double", ["1.5"], /decimal mark ","/, { decimalMark: "," });
   await assertCells("double", ["1,23,4"], /^line 2: f is "1,23,4"; expected a number/);
   await assertCells("double", ["$1,234.50", "($18.75)", "7-", "-inf"], [1234.5, -18.75, -7, "-Infinity"]);
@@ -181,6 +194,15 @@ test("dates and times are read as spreadsheets write them, unless they are ambig
   await assertCells(date, ["2/1/1970"], /may be 1970-01-02 or 1970-02-01.*--date-order/);
   await assertCells(date, ["2/1/1970"], [1], { dateOrder: "dmy" });
   assert.match((await csv("f,g\n46000,x\n", avro({ f: date }))).notes, /f is 46000, which counts from 1970/);
+  assert.match((await csv("f,g\n20260131,x\n", avro({ f: date }))).notes, /f is 20260131, .* begins with a year/);
+  await assertCells(date, ["31.01.70", "1/31/70"], [30, 30]);
+  assert.match((await csv("f,g\n31.01.26,x\n", avro({ f: date }))).notes, /read as a date in 2026/);
+  await assertCells(date, ["26-01-31"], /expected a date/);
+  await assertCells(
+    date,
+    ["1/13/1970", "2/1/1970", "13/1/1970"],
+    /^line 4: .* "2\/1\/1970" was read in the other order/,
+  );
   await assertCells(date, ["1970-01-01 09:00"], /expected a date/);
   await assertCells({ type: "int", logicalType: "time-millis" }, ["12:01 AM", "1:00:00 pm"], [60_000, 46_800_000]);
   const instant = { type: "long", logicalType: "timestamp-millis" };
