@@ -41,7 +41,7 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
   },
   {
     message: "BrokerHeartbeat",
-    fields: ["Request.retentionDefaults", "Response.witnesses", "Response.committedOffset"],
+    fields: ["Request.retentionDefaults", "Response.witnesses", "Response.committedOffset", "Response.quorumTimeMs"],
     purpose: "agreeing on what expires",
     decision: 51,
   },
@@ -108,7 +108,20 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     purpose: "a follower that compaction has overtaken",
     decision: 51,
   },
+  { message: "Fetch", fields: ["Request.voterReport"], purpose: "a voter's clock and configs", decision: 51 },
+  {
+    message: "Fetch",
+    fields: ["Response.knownDirectoryId"],
+    purpose: "the disk that a voter joined with",
+    decision: 66,
+  },
   { message: "Vote", fields: ["Response.voterLog"], purpose: "the end of the responding voter's log", decision: 37 },
+  {
+    message: "Vote",
+    fields: ["Request.knownDirectoryId", "Response.knownDirectoryId"],
+    purpose: "the disk that a voter joined with",
+    decision: 66,
+  },
 ];
 
 export const OWN_FIELDS: readonly string[] = EXTENSIONS.flatMap(({ message, fields }) =>

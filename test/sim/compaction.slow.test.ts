@@ -316,7 +316,7 @@ class CompactedWorld {
 test("a compacted log keeps each key's last record despite random crashes, power losses, truncations and stops", () => {
   let cleanings = 0;
   let swapsFinished = 0;
-  for (let seed = 1; seed <= 60; seed++) {
+  for (let seed = 1; seed <= 90; seed++) {
     const world = new CompactedWorld(seed);
     const { random } = world;
     try {
