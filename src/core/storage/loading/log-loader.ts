@@ -404,7 +404,9 @@ export class LogLoader implements LoadPosition {
     const lost = this.fileBytes - position;
     const isDamage = this.isDamage(flaw);
     this.hasRejectedJournal = this.journalTail !== null;
-    const header = isDamage ? readHeader(segment, position) : null;
+    // Bad bytes show at the next start too, and the batch that replaces them has the same header.
+    const isEvident = flaw.kind === "bad-crc" || flaw.kind === "unreadable";
+    const header = isDamage && !isEvident ? readHeader(segment, position) : null;
     this.rejectedHeader = header === null ? -1 : checksum(header);
     const kept = isDamage ? later.filter(({ size }) => size > 0) : [];
     if (kept.length > 0) {
