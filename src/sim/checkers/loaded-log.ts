@@ -23,6 +23,7 @@ export function reconcileLoadedLog(
   // After a failed sync, the page cache may lose any page that was not durable yet.
   const [hole] = log.holes.all;
   if (hole !== undefined && state.node.damaged && hole.from >= flushed) state.damage.onDamaged([log.directory]);
+  if (hasRegainedDamage(state, log, shadow.start)) state.damage.onDamaged([log.directory]);
   state.damage.onLoaded(checker, log);
   const isHit = state.damage.isHit(checker);
   if (isHit) {
@@ -38,6 +39,17 @@ export function reconcileLoadedLog(
   shadow.written = shadow.end;
   shadow.flushed = Math.min(Math.max(log.durableOffset, isHit ? 0 : flushed), shadow.end);
   if (shadow.end < end) world.count("log tail lost in a restart");
+}
+
+/** A power loss can undo the removal of a segment, whose damage had counted as gone. */
+function hasRegainedDamage({ node, damage, lostPower }: NodeState, log: LogProbe, formerStart: number): boolean {
+  if (!damage.wasEverHit || !lostPower || log.localLogStartOffset >= formerStart) return false;
+  let offset = log.localLogStartOffset;
+  for (const { base, last } of readIntactBatches(node.disk, log.directory, offset)) {
+    if (base > offset) break;
+    offset = Math.max(offset, last + 1);
+  }
+  return offset < Math.min(formerStart, log.logEndOffset);
 }
 
 /** The log must contain every durable record, and no record that was never written. */
