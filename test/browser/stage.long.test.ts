@@ -262,9 +262,10 @@ const PLAYED = [
 
 for (const { id, choice } of sample(PLAYED)) {
   test(`the chapter “${id}” can be played to its end`, async () => {
-    const { steps, end } = await openChapter(id);
+    const { steps, end, difference } = await openChapter(id);
     for (const step of steps) await play(step, choice);
     await page.getByText(end).waitFor();
+    await expect(page.locator(".difference")).toContainText(difference === undefined ? [] : [difference]);
     if (id === "early" || id === "late") await expectReplaced("Ann paid 20", "Bob paid 50");
     await expect(page.locator(".failure")).toHaveCount(0);
     await checkEachLook(page, `chapter-${id}`, [{ width: 390, height: 844, colorScheme: "light" }]);

@@ -146,6 +146,8 @@ export interface Chapter {
   readonly needsStore?: true;
   readonly steps: readonly ChapterStep[];
   readonly end: string;
+  /** What Holdfast and Apache Kafka each do, if the chapter touches one of docs/differences.md. */
+  readonly difference?: string;
   /** Ids of the chapters that are offered after this chapter. */
   readonly next: readonly string[];
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsoleEvent } from "../../console/event.js";
+import { createGuess } from "../lessons/guesses.js";
 import { chapterTexts } from "../story/chapter-telling.js";
 import { Play } from "../story/play.js";
 import { type Cast, ChapterRun, matches, movesOf, movesUpTo } from "./chapter.js";
@@ -12,7 +13,7 @@ const CAST: Cast = { leader: 3, copy: 1, third: 2 };
 
 test("chapter steps have at most 40 words, in sentences of at most 16 words", () => {
   const words = (text: string): number => text.split(/\s+/).filter(Boolean).length;
-  for (const { id, scene, end, steps } of EVERY_CHAPTER) {
+  for (const { id, scene, end, steps, difference = "" } of EVERY_CHAPTER) {
     const texts = steps.flatMap(({ ask = "", answers = [], ...step }) => [
       ask,
       ...answers.flatMap(({ say, reply }) => [say, reply]),
@@ -21,7 +22,7 @@ test("chapter steps have at most 40 words, in sentences of at most 16 words", ()
     for (const { ask = "", ...step } of steps)
       for (const { button, say } of movesOf(step))
         assert.ok(words(`${ask} ${button} ${say}`) <= 40, `${id}: ${button}`);
-    for (const sentence of [scene, end, ...texts].flatMap((text) => text.split(/(?<=[.?!])\s/)))
+    for (const sentence of [scene, end, difference, ...texts].flatMap((text) => text.split(/(?<=[.?!])\s/)))
       assert.ok(words(sentence) <= 16, `${id}: ${sentence}`);
   }
 });
@@ -118,4 +119,22 @@ test("a question about the indicators gets its reply immediately", () => {
   run.completedSteps = 1;
   run.guess = lying.steps[1].answers?.[0] ?? null;
   assert.match(chapterTexts(run, new Play(CAST.leader)).question?.reply ?? "", /^It shows which replicas/);
+});
+
+test("a chapter that ends differently on Apache Kafka says so, and credits the answer that is right there", () => {
+  for (const [id, said] of [
+    ["empty", "They truncate to match it"],
+    ["bucket", "None"],
+  ]) {
+    const chapter = findChapter(id);
+    assert.ok(chapter);
+    const step = chapter.steps.findIndex(({ ask }) => ask !== undefined);
+    const { ask = "", answers = [] } = chapter.steps[step];
+    const answer = answers.find(({ say }) => say === said);
+    assert.ok(answer);
+    assert.equal(createGuess({ chapter: id, step, ask }, answer, answers).right, "", "it is not listed as wrong");
+    const run = new ChapterRun(chapter, CAST);
+    run.completedSteps = chapter.steps.length;
+    assert.match(chapterTexts(run, new Play(CAST.leader)).difference ?? "", /Holdfast.*Apache Kafka/);
+  }
 });

@@ -12,6 +12,7 @@ import {
   start,
   wipe,
 } from "./chapter.js";
+import { EMPTY_DISK } from "./differences.js";
 
 export const empty: Chapter = {
   id: "empty",
@@ -45,10 +46,15 @@ export const empty: Chapter = {
       answers: [
         {
           say: "They truncate to match it",
-          reply: "If you forced an incomplete replica to lead, you would be right.",
+          isRightOnKafka: true,
+          reply: "In Apache Kafka, the empty replica can lead. In Holdfast, you must force it.",
           see: "force",
         },
-        { say: "They keep the message", right: true, reply: "A replica that has lost messages may not lead." },
+        {
+          say: "They keep the message",
+          right: true,
+          reply: "In Holdfast, a replica that has lost messages may not lead.",
+        },
       ],
       button: "Start the other two",
       do: [start("copy"), start("third"), read(0)],
@@ -63,7 +69,9 @@ export const empty: Chapter = {
       say: "Broker {leader} noticed the loss and stepped down. It copied the message back.",
     },
   ],
-  end: "A starting broker checks whether it still has its logs. If not, the other replicas repair them.",
+  end: "A starting Holdfast broker checks whether it still has its logs. If not, the other replicas repair them.",
+  difference:
+    "Only Holdfast makes this check. In Apache Kafka, the empty replica can lead, and its followers then truncate.",
   next: ["destroy", "force"],
 };
 
@@ -95,6 +103,7 @@ export const wiped: Chapter = {
     },
   ],
   end: "Replicas help only if one of their disks survives. Keep them in different places.",
+  difference: EMPTY_DISK,
   next: ["bucket", "destroy", "mistake"],
 };
 
@@ -145,7 +154,12 @@ export const bucket: Chapter = {
       answers: [
         { say: "All four", reply: "If the disks survived, you would be right.", see: "all" },
         { say: "Soup and Rice", right: true, reply: "An acknowledgement waits for the replicas, not for the store." },
-        { say: "None", reply: "Without a remote store, you would be right.", see: "wiped" },
+        {
+          say: "None",
+          isRightOnKafka: true,
+          reply: "Apache Kafka cannot recover from the store alone. Holdfast can.",
+          see: "wiped",
+        },
       ],
       button: "Kill all three and wipe their disks",
       do: [wipe("all")],
@@ -154,7 +168,7 @@ export const bucket: Chapter = {
       danger: true,
     },
     {
-      text: "“holdfast recover --from-bucket” builds a new cluster from the store.",
+      text: "Apache Kafka cannot do this: “holdfast recover --from-bucket” builds a cluster from the store.",
       button: "Recover from the store",
       do: [recover(KITCHEN), read(0)],
       expect: [
@@ -180,5 +194,7 @@ export const bucket: Chapter = {
     },
   ],
   end: "A remote store outlives every broker, but lacks the newest messages. The shorter the upload delay, the less you lose.",
+  difference:
+    "Only Holdfast recovers a cluster from its store. Apache Kafka uploads messages too, but cannot read them without its disks.",
   next: ["mistake", "destroy"],
 };

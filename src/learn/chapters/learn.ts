@@ -1,4 +1,5 @@
 import { type Chapter, kill, send, start } from "./chapter.js";
+import { FAILOVER } from "./differences.js";
 
 /**
  * A chapter in which messages survive the failure of a follower and of the leader. Each step begins
@@ -90,5 +91,6 @@ export const learn: Chapter = {
     },
   ],
   end: "A message survives because it is replicated before it is acknowledged.",
+  difference: FAILOVER,
   next: ["early", "late"],
 };

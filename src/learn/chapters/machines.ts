@@ -11,6 +11,7 @@ import {
   start,
   wipe,
 } from "./chapter.js";
+import { EMPTY_DISK, FAILOVER, SILENT_FOLLOWER, UNCLEAN_ELECTION } from "./differences.js";
 
 // Chapters in which machines fail.
 
@@ -64,6 +65,7 @@ export const alone: Chapter = {
     },
   ],
   end: "Replicas protect against a broken disk. This topic had only one.",
+  difference: EMPTY_DISK,
   next: ["late", "all"],
 };
 
@@ -134,6 +136,7 @@ export const late: Chapter = {
     },
   ],
   end: "A safe leader has every acknowledged message. If you force another one, messages are lost.",
+  difference: UNCLEAN_ELECTION,
   next: ["refused", "quorum"],
 };
 
@@ -180,6 +183,8 @@ export const early: Chapter = {
     },
   ],
   end: "With acks=1, an acknowledged message can be lost. With acks=all, the in-sync replicas have it first.",
+  difference:
+    "A Holdfast leader stops acknowledging once it notices that it is cut off. Apache Kafka's goes on, and can lose more.",
   next: ["late", "refused"],
 };
 
@@ -217,7 +222,7 @@ export const quorum: Chapter = {
   id: "quorum",
   title: "Two of three are gone",
   copies: 3,
-  scene: "Only broker {leader} will be left. What can it still do?",
+  scene: "Only broker {leader} will be left. What can it still do? The producer uses acks=all.",
   steps: [
     firstMessage("Keep this safe."),
     {
@@ -246,6 +251,8 @@ export const quorum: Chapter = {
     },
   ],
   end: "One replica can still serve reads. Writes need min.insync.replicas, and a new leader needs a majority of the controllers.",
+  difference:
+    "With acks=1, the last Apache Kafka broker would still acknowledge writes. Holdfast does not, without a controller.",
   next: ["refused", "all"],
 };
 
@@ -279,6 +286,7 @@ export const refused: Chapter = {
     },
   ],
   end: "An error is useful: you know that the message was not accepted.",
+  difference: SILENT_FOLLOWER,
   next: ["early", "quorum"],
 };
 
@@ -315,6 +323,7 @@ export const slow: Chapter = {
     },
   ],
   end: "An acknowledgement waits for every in-sync replica. A slow one leaves the ISR.",
+  difference: SILENT_FOLLOWER,
   next: ["twice", "sleep"],
 };
 
@@ -363,6 +372,7 @@ export const force: Chapter = {
     },
   ],
   end: "The unclean election cost an acknowledged message.",
+  difference: UNCLEAN_ELECTION,
   next: ["late", "mistake"],
 };
 
@@ -396,6 +406,7 @@ export const sleep: Chapter = {
     },
   ],
   end: "Each new leader gets a higher epoch. Only the latest counts.",
+  difference: FAILOVER,
   next: ["slow", "late"],
 };
 

@@ -12,6 +12,7 @@ import {
   start,
   wipe,
 } from "./chapter.js";
+import { EMPTY_DISK, SILENT_FOLLOWER, UNCLEAN_ELECTION } from "./differences.js";
 
 // Chapters in which the learner must repair something or prevent a failure. A wrong move is played
 // to its end, and then the chapter starts over.
@@ -59,6 +60,7 @@ export const failingDisk: Chapter = {
     },
   ],
   end: "With a single replica, losing data is only a matter of time.",
+  difference: EMPTY_DISK,
   next: ["blocked"],
 };
 
@@ -99,6 +101,7 @@ export const blocked: Chapter = {
     },
   ],
   end: "The error says what is missing. acks=1 only hides it.",
+  difference: SILENT_FOLLOWER,
   next: ["leaderless"],
 };
 
@@ -144,6 +147,7 @@ export const leaderless: Chapter = {
     },
   ],
   end: "A replica that cannot become leader lacks messages. Find out which before you force it.",
+  difference: UNCLEAN_ELECTION,
   next: ["lying"],
 };
 
@@ -209,6 +213,7 @@ export const lying: Chapter = {
     },
   ],
   end: "An unclean election lost the piano, and the pencil got its offset. No light checks for that, so ask what each one compares.",
+  difference: UNCLEAN_ELECTION,
   next: ["destroy"],
 };
 
@@ -251,5 +256,6 @@ export const destroy: Chapter = {
     },
   ],
   end: "A message does not depend on a disk. It depends on its replicas.",
+  difference: EMPTY_DISK,
   next: ["learn"],
 };

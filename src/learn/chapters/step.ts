@@ -1,6 +1,8 @@
 export interface Answer {
   readonly say: string;
   readonly right?: boolean;
+  /** Whether the answer is right for Apache Kafka, although Holdfast does something else. It gets credit too. */
+  readonly isRightOnKafka?: true;
   /**
    * Feedback on the answer. It explains why a correct answer is correct, or when a wrong answer
    * would be.

@@ -25,10 +25,10 @@ const MAX_GUESSES = 200;
 
 export function createGuess(
   place: Pick<StoredGuess, "chapter" | "step" | "ask">,
-  { say: said, reply, right }: Answer,
+  { say: said, reply, right, isRightOnKafka }: Answer,
   answers: readonly Answer[],
 ): StoredGuess {
-  const best = right === true ? undefined : answers.find((each) => each.right === true);
+  const best = right === true || isRightOnKafka ? undefined : answers.find((each) => each.right === true);
   return { ...place, said, reply, right: best?.say ?? "", why: best?.reply ?? "" };
 }
 

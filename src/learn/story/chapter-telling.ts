@@ -46,6 +46,7 @@ export function chapterTexts(run: ChapterRun, play: Play, isSimulated = false): 
     return withDefaultTexts({
       heading,
       why: say(chapter.end),
+      difference: chapter.difference,
       highlight: loss,
       settledGuess,
       next: onwards ?? LEAVE_BUTTON,

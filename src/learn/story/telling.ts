@@ -1,4 +1,5 @@
 import type { StoryBase } from "../../console/event.js";
+import { FAILOVER } from "../chapters/differences.js";
 import type { Answer, Question } from "../chapters/step.js";
 import { brokerNames, formatIds, type Lane } from "./parts.js";
 import type { Death, Play, ReadResult, SentMessage } from "./play.js";
@@ -45,6 +46,8 @@ export interface PageTexts {
   readonly question: AskedQuestion | null;
   /** The learner's prediction for the move that has just ended; null or omitted if there was none. */
   readonly settledGuess?: Answer | null;
+  /** What Holdfast and Apache Kafka each do, where the learner has just seen them differ. */
+  readonly difference?: string | undefined;
 }
 
 export interface AskedQuestion extends Question {
@@ -413,6 +416,7 @@ function endTexts({ play, canBreak }: SceneFacts): SceneTexts {
   const message = play.lastRead;
   return {
     scene: "end",
+    difference: FAILOVER,
     heading:
       message?.reading?.isEqual === false
         ? "It came back changed."

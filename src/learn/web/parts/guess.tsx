@@ -24,11 +24,14 @@ interface VerdictProps {
 }
 
 /** Tells the learner whether a prediction came true. For a wrong one, says when it would have. */
-export function Verdict({ guess: { say, right = false, reply, see }, onDemonstrate }: VerdictProps) {
+export function Verdict({ guess, onDemonstrate }: VerdictProps) {
+  const { say, reply, see, isRightOnKafka = false } = guess;
+  const right = guess.right === true || isRightOnKafka;
   return (
     <p className="settled-guess">
       <b className={right ? "good" : ""}>
-        <Icon name={right ? "check" : "cross"} /> Your guess “{say}” was {right ? "right" : "wrong"}.
+        <Icon name={right ? "check" : "cross"} /> Your guess “{say}” was {right ? "right" : "wrong"}
+        {isRightOnKafka ? " for Apache Kafka" : ""}.
       </b>{" "}
       {reply}{" "}
       {see === undefined || onDemonstrate === undefined ? null : (

@@ -42,7 +42,7 @@ export function Stage(props: StageProps) {
   const isMotionReduced = useMedia("(prefers-reduced-motion: reduce)");
   const { chapter } = store;
   const telling = chapter === null ? buildPageTexts(play, story, base) : chapterTexts(chapter, play, backend.isInPage);
-  const { scene, heading, why, next, alternatives, highlight, question, settledGuess = null } = telling;
+  const { scene, heading, why, next, alternatives, highlight, question, settledGuess = null, difference } = telling;
   const [isWritingMore, setWritingMore] = useState(false);
   const isWriting = scene === "write" || isWritingMore;
   const isRunning =
@@ -112,6 +112,11 @@ export function Stage(props: StageProps) {
             <p className="lede">{why}</p>
             {settledGuess === null ? null : (
               <Verdict guess={settledGuess} onDemonstrate={() => press({ do: "see", label: "" })} />
+            )}
+            {difference === undefined ? null : (
+              <p className="difference">
+                <b>Apache Kafka differs.</b> {difference}
+              </p>
             )}
           </div>
           {isWriting || question !== null ? null : <Hint act={next} word={telling.termNote} />}
