@@ -6,6 +6,7 @@ import {
   batchFlaw,
   computeCrc,
   crc,
+  lastBatchAt,
   lastOffset,
   maxTimestamp,
   partitionLeaderEpoch,
@@ -162,7 +163,7 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
   if (!log.hasDirectory) context.newFolders.add(log);
   const first = baseOffset(records, 0);
   let segment = log.activeSegment;
-  const end = lastOffsetOf(records) + 1;
+  const end = lastOffset(records, lastBatchAt(records)) + 1;
   const { clock, observer, smallSizes } = context.ports;
   const isFull = smallSizes !== undefined && segment.size > smallSizes.segmentBytes - records.length;
   if (isFull || segment.shouldRoll(config, records.length, end - 1, newestTimestamp, clock))
@@ -202,13 +203,4 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
   result.maxTimestamp = newestTimestamp;
   // The log may have failed while rolling to a new segment.
   if (log.failure !== null) result.fail(ErrorCode.KAFKA_STORAGE_ERROR, "The log's directory went offline.");
-}
-
-function lastOffsetOf(bytes: Uint8Array): number {
-  let at = 0;
-  for (;;) {
-    const next = at + batchBytes(bytes, at);
-    if (next >= bytes.length) return lastOffset(bytes, at);
-    at = next;
-  }
 }

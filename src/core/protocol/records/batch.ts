@@ -42,6 +42,13 @@ export function batchBytes(b: Uint8Array, at: number): number {
   return LOG_OVERHEAD_BYTES + readInt32(b, at + 8);
 }
 
+/** Returns the position of the last batch in `b`, which must consist of whole batches. */
+export function lastBatchAt(b: Uint8Array): number {
+  let at = 0;
+  while (at + batchBytes(b, at) < b.length) at += batchBytes(b, at);
+  return at;
+}
+
 export function baseOffset(b: Uint8Array, at: number): number {
   return readInt64(b, at);
 }

@@ -1,5 +1,5 @@
 import { ZERO_UUID } from "../../base/uuid.js";
-import { batchBytes, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.js";
+import { lastBatchAt, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.js";
 import type { LocalLog } from "../local-log.js";
 import type { Journal, JournalEntry, JournaledLog } from "./journal.js";
 import { type BatchEnd, encodeLogName } from "./journal-format.js";
@@ -40,8 +40,7 @@ export class JournalWriter {
     const continues = this.lastTruncations === truncations && position > 0;
     const previous = { offset: this.lastOffset, epoch: this.lastEpoch };
     const batches = chunks[chunks.length - 1];
-    let at = 0;
-    while (at + batchBytes(batches, at) < batches.length) at += batchBytes(batches, at);
+    const at = lastBatchAt(batches);
     this.lastOffset = lastOffset(batches, at) + 1;
     this.lastEpoch = partitionLeaderEpoch(batches, at);
     this.lastTruncations = truncations;
