@@ -59,6 +59,21 @@ test("a damaged replica does not count towards the replicas that prove an electi
   assert.equal(report(c, 1, { endOffset: 100 }), 1);
 });
 
+test("after a power loss, the only eligible replica is compared with one that has lost its eligibility", () => {
+  for (const [endOffset, leader] of [
+    [90, 2],
+    [100, 3],
+  ]) {
+    const c = afterOutage();
+    const previousBrokerEpoch = c.image.cluster.brokers.get(3)?.epoch;
+    c.join(3, { incarnationId: testUuid("back", 3), unfence: false, previousBrokerEpoch });
+    register(c, 2);
+    assert.deepEqual(c.partition("t").elr, [3]);
+    assert.equal(report(c, 3, { endOffset }), -1);
+    assert.equal(report(c, 2, { endOffset: 100 }), leader);
+  }
+});
+
 test("a clock is confirmed only by a majority", () => {
   const c = new TestCluster();
   for (const id of [1, 2, 3]) c.join(id, { unfence: false });

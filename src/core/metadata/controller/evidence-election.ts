@@ -25,20 +25,32 @@ export function provenLeader(
   if (candidates.length === 0) return null;
   const intact = candidates.filter(({ lostEndOffset }) => lostEndOffset < 0);
   const eligible = [...partition.isr, ...partition.elr].filter((id) => directoryOf(partition, id) !== DIRECTORY_LOST);
-  if (eligible.length > 0) {
-    // Each eligible replica had every committed record, and only one of two can have a bad disk.
-    const compared = intact.filter(({ brokerId }) => eligible.includes(brokerId));
-    return compared.length >= Math.min(2, eligible.length) ? electionOf(partition, compared) : null;
-  }
+  // Each eligible replica had every committed record, and only one of two can have a bad disk.
+  const compared = intact.filter(({ brokerId }) => eligible.includes(brokerId));
+  if (compared.length < Math.min(2, eligible.length)) return null;
+  if (compared.length > 1 || compared.some((only) => !needsWitness(scope, partition, only, minIsr)))
+    return electionOf(partition, compared);
   const silent = partition.replicas.filter((id) => candidates.every(({ brokerId }) => brokerId !== id));
   // Every committed record is on `minIsr` replicas, so any larger set than the rest includes one.
   const isEnough = intact.length > partition.replicas.length - minIsr;
   const hasLastLeader = intact.some(({ brokerId }) => partition.lastKnownElr.includes(brokerId));
   if (isEnough || (hasLastLeader && (minIsr === 1 || silent.length === 0))) {
-    return silent.some((id) => isAboutToReport(scope, id, partition)) ? null : electionOf(partition, intact);
+    if (silent.some((id) => isAboutToReport(scope, id, partition))) return null;
+    // The eligible replica comes first, so that it wins a tie.
+    return electionOf(partition, [...new Set([...compared, ...intact])]);
   }
   const isAllEmpty = candidates.every(({ endOffset, lostEndOffset }) => endOffset === 0 && lostEndOffset <= 0);
   return silent.length === 0 && isAllEmpty ? electionOf(partition, candidates) : null;
+}
+
+/**
+ * Returns whether the only eligible replica may have lost its last records unnoticed, while another one that has
+ * lost its eligibility could show that. If another replica is damaged, this one has a good disk.
+ */
+function needsWitness({ state }: HandlerScope, partition: PartitionImage, only: Candidate, minIsr: number): boolean {
+  const isWitness = (id: number): boolean =>
+    state.evidence.isReporting(id) && directoryOf(partition, id) !== DIRECTORY_LOST;
+  return only.isUnverified && minIsr > 1 && partition.replicas.every(isWitness);
 }
 
 /**
