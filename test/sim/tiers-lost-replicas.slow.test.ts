@@ -1,9 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { SeededRandom } from "../../src/core/base/random.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { readNode } from "../../src/core/server/recovery/node-contents.js";
 import { followSurvivor, rebuildFrom } from "../../src/core/server/recovery/quorum-rebuild.js";
+import { DiskDamage } from "../../src/sim/disk/damage.js";
 import { PER_SEGMENT, ROUND_MS, TIERED, TieredCluster } from "./tiered-cluster.js";
+
+const INDEX = "__remote_log_metadata";
 
 function leads(cluster: TieredCluster): boolean {
   return cluster.running().some((id) => cluster.node(id).replicas?.partition("t", 0)?.isLeader === true);
@@ -69,6 +73,26 @@ test("a partition that has lost its only replica continues after its remote segm
   });
   cluster.restart(3);
   assertContinuesAt(cluster, 30, 13);
+});
+
+test("an only replica that returns from a copy waits for the index of its remote segments", () => {
+  const cluster = new TieredCluster({ nodes: 5, properties: { "offsets.topic.replication.factor": "1" } });
+  cluster.createTopic(TIERED, [2], "first");
+  cluster.until(() => cluster.node(2).image?.topics.byName.has(INDEX) === true, 30_000, "the index exists");
+  const indexBroker = cluster.partition(INDEX).leader;
+  const id = indexBroker === 3 ? 2 : 3;
+  cluster.createTopic(TIERED, [id]);
+  cluster.run(3000);
+  const older = cluster.disk(id).copyFiles();
+  upload(cluster, 30);
+  for (const each of [id, indexBroker]) cluster.kill(each);
+  new DiskDamage(cluster.disk(id), new SeededRandom(1)).restoreCopy("/data", older);
+  cluster.start(id);
+  cluster.run(30_000);
+  assert.deepEqual([cluster.node(id).replicas?.partition("t", 0)?.image.leader, leads(cluster)], [id, false]);
+  cluster.start(indexBroker);
+  cluster.until(() => leads(cluster), 30_000, "t has a leader");
+  assert.equal(cluster.offsetFor(-1), 30);
 });
 
 for (const nodes of [1, 3])

@@ -42,10 +42,13 @@ export class StoredSegments {
   /** Throws TierError if neither index can be read, or if the saved state is required and cannot be read. */
   *find(log: Log, requiresSaved: boolean): Task<StoredLog> {
     const { context, metadata } = this;
+    const { isCopy } = context.owner.membership.permit;
     const read = this.readSaved(log);
     const result = requiresSaved ? yield* read : yield* attempt(context.within(OPTIONAL_WAIT_MS, read), TierError);
     const indexError = yield* attempt(metadata.catchUp(metadata.indexOf(log)), TierError);
     if (result instanceof TierError && indexError instanceof TierError) throw result;
+    // A copy does not read the saved state, so the topic is its only index.
+    if (isCopy && indexError instanceof TierError) throw indexError;
     const saved = result instanceof TierError ? null : result;
     const { byId, deletedIds } = metadata.segmentsOf(log);
     const all = new Map(byId);
