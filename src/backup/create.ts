@@ -6,6 +6,7 @@ import { keyOf, type Manifest, type SavedLog } from "../admin/backup/manifest.js
 import { newUuid } from "../cluster/engines/meta-properties.js";
 import { nameOf } from "../core/base/topic-partition.js";
 import { ConfigResource } from "../core/metadata/image.js";
+import { hasClusterHold } from "../core/metadata/retention-hold.js";
 import { loadDigest } from "../runtime/codecs/digest.js";
 import { Failure, NoResponseFailure } from "../runtime/failure.js";
 import { RELEASE } from "../runtime/release.js";
@@ -92,9 +93,10 @@ async function addBackup(
   await history.requireSameCluster(cut);
   const lost = new Map<number, string[]>();
   const addLost = (id: number, what: string): void => void lost.set(id, [...(lost.get(id) ?? []), what]);
+  const hold = hasClusterHold(cut.image) && { isHeld: true as const };
   const logs = cut.logs.map((log, at): SavedLog => {
     const { topic, topicId, partition, highWatermark: end, retentionMs: ms, retentionBytes: bytes } = log;
-    const retention = ms >= -1 && { retention: { ms, bytes } };
+    const retention = ms >= -1 && { retention: { ms, bytes, ...hold } };
     for (const id of copies[at].contradicted) addLost(id, `the last records of ${nameOf(log)}`);
     const policy = cut.image.configs.of(ConfigResource.topic, topic).get("cleanup.policy") ?? "";
     if (log.cleanedOffset <= 0 && !policy.includes("compact"))

@@ -3,6 +3,7 @@ import type { Cut } from "../admin/backup/cut.js";
 import { keyOf, type Manifest, type SavedLog, sizeOf } from "../admin/backup/manifest.js";
 import { nameOf } from "../core/base/topic-partition.js";
 import { SHARE_COORDINATOR } from "../core/metadata/coordinator-types.js";
+import { hasClusterHold } from "../core/metadata/retention-hold.js";
 import { baseOffset, maxTimestamp } from "../core/protocol/records/batch.js";
 import { loadDigest } from "../runtime/codecs/digest.js";
 import { Failure } from "../runtime/failure.js";
@@ -30,7 +31,13 @@ export async function findEarlyDeletions(
     const now = current.get(keyOf(log));
     const to = Math.min(now?.first ?? log.end, log.end);
     const retention = log.retention ?? now?.retention;
-    if (to <= log.start || retention === undefined || isPurgedRoutinely(log.topic)) continue;
+    if (to <= log.start || retention === undefined || (now !== undefined && isPurgedRoutinely(log.topic))) continue;
+    const what = now === undefined ? `the topic ${log.topic}` : `${nameOf(log)} from offset ${log.start} to ${to - 1}`;
+    // Nothing expires during a hold, however old or large the log is.
+    if (log.retention?.isHeld && hasClusterHold(cut.image)) {
+      found.push({ what, until: Number.POSITIVE_INFINITY });
+      continue;
+    }
     const deleted = await deletedPart(repository, log, to);
     if (now !== undefined && retention.bytes >= 0) {
       const size = sizeOf(now.chunks) - (now.chunks[0]?.sha256 === deleted.sha256 ? deleted.bytes : 0);
@@ -38,7 +45,6 @@ export async function findEarlyDeletions(
       if (size >= retention.bytes || now.start > now.first) continue;
     }
     const until = retention.ms < 0 ? Number.POSITIVE_INFINITY : (deleted.newestMs ?? older.takenAt) + retention.ms;
-    const what = now === undefined ? `the topic ${log.topic}` : `${nameOf(log)} from offset ${log.start} to ${to - 1}`;
     if (until > cut.earliestMs) found.push({ what, until });
   }
   return found;

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeManifest, type Manifest, parseManifest } from "../../src/admin/backup/manifest.js";
 import { applyRecovery, surveyCluster } from "../../src/admin/recovery/recovery.js";
+import { setRetentionHold } from "../../src/admin/retention/retention.js";
 import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
 import { manifestName } from "../../src/backup/repository.js";
 import { planRotation } from "../../src/backup/rotation.js";
@@ -46,7 +47,28 @@ for (const [what, mistake] of Object.entries(MISTAKES)) {
     await scene.simulated.pass(RETENTION_MS + 1000);
     assert.deepEqual([(await scene.backUp()).kept, await scene.intact()], [[], [5]]);
   });
+
+  test(`during a hold, the last backup before a ${what} is kept although its records are past their limit`, async () => {
+    const scene = await Scene.start();
+    await scene.create("short", SHORT);
+    await scene.simulated.admin((admin) => setRetentionHold(admin, true));
+    await scene.send("short", 3);
+    await scene.simulated.pass(RETENTION_MS + 1000);
+    await scene.backUp();
+    await mistake(scene);
+    await scene.backUp();
+    assert.deepEqual([(await scene.backUp()).kept, await scene.intact()], [["1 deleted"], [1, 3]]);
+  });
 }
+
+test("the last backup of a deleted topic is kept, even if it is named like those that Kafka Streams purges", async () => {
+  const scene = await Scene.start();
+  await scene.create("orders-repartition");
+  await scene.send("orders-repartition", 2);
+  await scene.backUp();
+  await scene.simulated.admin((admin) => deleteTopicAndWait(admin, "orders-repartition"));
+  assert.deepEqual((await scene.backUp()).kept, ["1 deleted"]);
+});
 
 test("a clock that is ahead on the machine that takes the backups does not expire deleted records", async (context) => {
   const scene = await Scene.start();

@@ -27,7 +27,7 @@ export interface SavedLog {
   readonly end: number;
   readonly chunks: readonly Chunk[];
   /** The leader's limits; −1 for none, and absent in the backups of earlier releases. */
-  readonly retention?: { readonly ms: number; readonly bytes: number };
+  readonly retention?: { readonly ms: number; readonly bytes: number; readonly isHeld?: true };
 }
 
 /** The offsets `[from, to)` of a tiered partition that were only in remote storage, and that a backup lacks. */

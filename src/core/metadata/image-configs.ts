@@ -11,7 +11,7 @@ import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
 import { internalTopicSpec } from "./coordinator-types.js";
 import { ConfigResource, type MetadataImage } from "./image.js";
 import { KEEPS_EVERYTHING } from "./remote-index-guards.js";
-import { RETENTION_HOLD } from "./retention-hold.js";
+import { hasClusterHold, RETENTION_HOLD } from "./retention-hold.js";
 
 /**
  * The effective configs on this node: the overrides in an image, combined with the node's own
@@ -48,8 +48,7 @@ export class ImageConfigs {
 
   /** Returns whether this broker or the cluster has a hold. No config of one broker lifts the cluster's hold. */
   isRetentionHeld(image: MetadataImage): boolean {
-    const forCluster = this.overrides(image).cluster.get(RETENTION_HOLD);
-    return forCluster?.trim().toLowerCase() === "true" || this.brokerValues(image).boolean(RETENTION_HOLD);
+    return hasClusterHold(image) || this.brokerValues(image).boolean(RETENTION_HOLD);
   }
 
   brokerValues(image: MetadataImage): ReturnType<typeof brokerSettings> {

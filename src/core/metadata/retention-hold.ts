@@ -1,7 +1,12 @@
 import type { MetadataRecord } from "../protocol/metadata-records.js";
-import { ConfigResource } from "./image.js";
+import { ConfigResource, type MetadataImage } from "./image.js";
 
 export const RETENTION_HOLD = "holdfast.retention.hold";
+
+/** Returns whether retention is held for the whole cluster. A broker's own configs can hold it too. */
+export function hasClusterHold({ configs }: MetadataImage): boolean {
+  return configs.of(ConfigResource.broker, "").get(RETENTION_HOLD)?.trim().toLowerCase() === "true";
+}
 
 /**
  * Yields the records of a restored or rebuilt cluster, with retention held. Its configs may be outdated or lost, and

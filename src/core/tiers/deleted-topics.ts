@@ -1,5 +1,5 @@
 import { ConfigResource, type MetadataImage } from "../metadata/image.js";
-import { RETENTION_HOLD } from "../metadata/retention-hold.js";
+import { hasClusterHold } from "../metadata/retention-hold.js";
 
 /** The place of an image in the metadata log. The epoch is 0 if it is unknown, and the offset −1. */
 export type ImagePosition = Pick<MetadataImage, "offset" | "epoch">;
@@ -11,14 +11,10 @@ export type ImagePosition = Pick<MetadataImage, "offset" | "epoch">;
 export const REBUILD_EPOCHS = 500;
 
 /** Returns whether a topic is not tiered and was not made so on purpose, while a rebuild's hold on retention lasts. */
-export function mayHaveForgottenTiering({ configs }: MetadataImage, topic: string): boolean {
-  const isSet = (resource: number, name: string, key: string): boolean =>
-    configs.of(resource, name).get(key)?.trim().toLowerCase() === "true";
-  return (
-    isSet(ConfigResource.broker, "", RETENTION_HOLD) &&
-    !isSet(ConfigResource.topic, topic, "remote.storage.enable") &&
-    !isSet(ConfigResource.topic, topic, "remote.log.delete.on.disable")
-  );
+export function mayHaveForgottenTiering(image: MetadataImage, topic: string): boolean {
+  const isSet = (key: string): boolean =>
+    image.configs.of(ConfigResource.topic, topic).get(key)?.trim().toLowerCase() === "true";
+  return hasClusterHold(image) && !isSet("remote.storage.enable") && !isSet("remote.log.delete.on.disable");
 }
 
 /**
