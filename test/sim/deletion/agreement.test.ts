@@ -67,6 +67,22 @@ test("a leader that lacks the majority's compaction rejects records without keys
   assert.equal(produceOld(cluster).errorCode, ErrorCode.NONE);
 });
 
+for (const [name, usual, wrong, error] of [
+  ["log.message.timestamp.type", "LogAppendTime", "CreateTime", ErrorCode.INVALID_TIMESTAMP],
+  ["log.cleanup.policy", "compact", "delete", ErrorCode.INVALID_RECORD],
+] as const)
+  test(`a leader with ${name}=${wrong} that has seen no majority rejects what might expire at once`, () => {
+    const cluster = new RetentionCluster({ [name]: usual }).fill({}, 0);
+    cluster.kill(2);
+    cluster.run(20_000);
+    cluster.kill(3);
+    cluster.startWith(3, { [name]: wrong });
+    cluster.run(20_000);
+    const topicPartitions = [{ topic: "t", partitions: [0] }];
+    cluster.request(1, Apis.ElectLeaders, 2, { electionType: 0, timeoutMs: 3000, topicPartitions });
+    assert.equal(produceOld(cluster).errorCode, error);
+  });
+
 test("a cluster-wide change of the timestamp type applies at once", () => {
   const cluster = new RetentionCluster().fill({}, 0);
   for (const type of ["LogAppendTime", "CreateTime"]) {

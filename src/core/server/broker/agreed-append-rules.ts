@@ -1,4 +1,5 @@
 import type { Overrides } from "../../config/settings.js";
+import { CLOCK_TOLERANCE_MS } from "../../metadata/controller/broker-clocks.js";
 import type { RetentionDefaults } from "../../protocol/messages/63-broker-heartbeat.js";
 import type { ValidationRules } from "../../protocol/records/validate.js";
 
@@ -11,6 +12,9 @@ export const TIMESTAMP_TYPES = ["CreateTime", "LogAppendTime"] as const;
 export class AgreedAppendRules {
   private needsKeys = false;
   private timestampType: ValidationRules["messageTimestampType"] | null = null;
+  private hadMajority = false;
+  /** Whether as many brokers stamp records as do not, so that an old timestamp may not be meant to count. */
+  private doubtsTimestamps = false;
   private own: RetentionDefaults | null = null;
   /** Monotonic time at which this broker's own defaults last changed, in ms. */
   private changedMs = Number.NEGATIVE_INFINITY;
@@ -22,32 +26,40 @@ export class AgreedAppendRules {
   }
 
   get isOutvoted(): boolean {
-    return this.needsKeys || this.timestampType !== null;
+    return this.needsKeys || this.timestampType !== null || this.doubtsTimestamps;
   }
 
-  /** Compares the defaults. While there is no majority either way, the earlier result stays. */
-  compare(own: RetentionDefaults, others: readonly RetentionDefaults[], nowMs: number): void {
+  /**
+   * Compares the defaults. In a tie, the earlier majority counts. If there was none, and one of the `brokers` is
+   * missing to break the tie, the stricter rules apply.
+   */
+  compare(own: RetentionDefaults, others: readonly RetentionDefaults[], brokers: number, nowMs: number): void {
     const before = this.own ?? own;
     this.own = own;
     if (before.compact !== own.compact || before.timestampType !== own.timestampType) this.changedMs = nowMs;
     // A cluster-wide change reaches the brokers in turn.
     const witnesses = nowMs - this.changedMs < this.maxAgeMs ? [] : others;
-    const isOutvoted = (differs: (other: RetentionDefaults) => boolean, earlier: boolean): boolean => {
-      const margin = 2 * witnesses.filter(differs).length - (witnesses.length + 1);
-      return margin === 0 ? earlier : margin > 0;
-    };
+    const marginOf = (differs: (other: RetentionDefaults) => boolean): number =>
+      2 * witnesses.filter(differs).length - (witnesses.length + 1);
     const otherType = 1 - own.timestampType;
-    this.needsKeys = isOutvoted(({ compact }) => compact && !own.compact, this.needsKeys);
-    const adoptsType = isOutvoted(({ timestampType }) => timestampType === otherType, this.timestampType !== null);
-    this.timestampType = adoptsType ? TIMESTAMP_TYPES[otherType] : null;
+    const keys = marginOf(({ compact }) => compact && !own.compact);
+    const type = marginOf(({ timestampType }) => timestampType === otherType);
+    this.hadMajority ||= witnesses.length > 0 && keys !== 0 && type !== 0;
+    const isOpen = !this.hadMajority && witnesses.length + 1 < brokers;
+    if (keys !== 0 || isOpen) this.needsKeys = keys >= 0;
+    if (type !== 0) this.timestampType = type > 0 ? TIMESTAMP_TYPES[otherType] : null;
+    this.doubtsTimestamps = type === 0 && isOpen;
   }
 
   /** Applies the majority's defaults, except for those that the topic, or the metadata for this broker, sets. */
   apply(rules: ValidationRules, topic: Overrides, broker: Overrides): ValidationRules {
     const isDefault = (name: string): boolean => !topic.has(name) && !broker.has(`log.${name}`);
     const timestampType = isDefault("message.timestamp.type") ? this.timestampType : null;
+    const isDoubted = this.doubtsTimestamps && isDefault("message.timestamp.type");
+    const maxAgeMs = isDoubted ? CLOCK_TOLERANCE_MS : Number.POSITIVE_INFINITY;
     return {
       ...rules,
+      messageTimestampBeforeMaxMs: Math.min(rules.messageTimestampBeforeMaxMs, maxAgeMs),
       compact: rules.compact || (this.needsKeys && isDefault("cleanup.policy")),
       messageTimestampType: timestampType ?? rules.messageTimestampType,
     };

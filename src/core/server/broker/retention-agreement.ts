@@ -125,7 +125,8 @@ export class RetentionAgreement implements RetentionSource {
     // The older evidence stays, because a broker that always lags a little would never reach the newest.
     this.pending ??= { ...this.question, witnesses, committedOffset };
     if (witnesses === null) return;
-    this.appendRules.compare(this.ownDefaults(), defaultsOf(witnesses), this.ports.clock.monotonicMs());
+    const { brokers } = this.source.image.cluster;
+    this.appendRules.compare(this.ownDefaults(), defaultsOf(witnesses), brokers.size, this.ports.clock.monotonicMs());
     if (!isFenced && this.source.image.offset >= committedOffset) this.warnOfDifferences(witnesses);
   }
 
