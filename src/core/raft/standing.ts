@@ -59,6 +59,8 @@ export interface StandingOwner {
 export class Standing implements VoterFileOwner {
   /** Whether the log is damaged. It is replaced, and set aside, once a leader can send it again. */
   isLogDamaged = false;
+  /** Whether the log may be an old copy, and no leader has been seen since. If this node leads, all logs were such. */
+  mayHaveGoneBack = false;
   private readonly node: StandingOwner;
   private readonly file: VoterFile;
   private readonly memory: VoterMemory;
@@ -137,6 +139,7 @@ export class Standing implements VoterFileOwner {
       this.isAmnesiac = !this.isBlank && (memory.wasListed || found === null || this.isLogDamaged);
     }
     if (memory.isCopy && !this.isBlank && !stored.isTrusted) this.isAmnesiac = true;
+    this.mayHaveGoneBack = this.isAmnesiac;
     if (this.isLogDamaged) this.raiseClaim({ epoch: stored.lastEpoch, offset: stored.endOffset });
     this.election = newerElection(stored.election, found);
     // With a stored leader, the node would not notice that nobody can send its log again.
@@ -230,6 +233,7 @@ export class Standing implements VoterFileOwner {
   /** Called after a fetch. A leader that knows its high watermark has everything that was committed. */
   onFetched(leaderHighWatermark: number): void {
     const { quorum } = this.node;
+    if (leaderHighWatermark > 0) this.mayHaveGoneBack = false;
     if (this.state === "whole" || leaderHighWatermark <= 0 || this.durableOffset < leaderHighWatermark) return;
     // An observer has no promises to keep.
     if (!quorum.voters.isVoter(quorum.local)) this.isAmnesiac = false;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../../src/core/base/random.js";
+import { Apis } from "../../../src/core/protocol/apis.js";
 import { DiskDamage } from "../../../src/sim/disk/damage.js";
 import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
 import { IncidentCluster } from "./incident-cluster.js";
@@ -34,6 +35,29 @@ test("the active controller's own file does not allow an unclean election", () =
 
 test("the files of a majority of the controllers allow an unclean election", () => {
   assert.equal(withoutCompleteReplica(UNCLEAN, UNCLEAN).partition().leader, 3);
+});
+
+test("a topic gets the replication factor of the majority's files, whichever controller is active", () => {
+  const cluster = new IncidentCluster();
+  const active = (): number => cluster.running().find((id) => cluster.node(id).raft?.isLeader) ?? -1;
+  const wrong = cluster.ids.find((id) => id !== active()) ?? -1;
+  cluster.kill(wrong);
+  cluster.startWith(wrong, { "default.replication.factor": "1" });
+  for (let round = 0; active() !== wrong; round++) {
+    assert.ok(round < 20, "the node with the wrong file becomes the active controller");
+    cluster.untilReady(30_000);
+    const id = active();
+    if (id === wrong) break;
+    cluster.kill(id);
+    cluster.until(() => active() > 0, 30_000, "another controller is active");
+    cluster.start(id);
+  }
+  cluster.untilReady(30_000);
+  const topics = [{ name: "t", numPartitions: 1, replicationFactor: -1 }];
+  assert.equal(
+    cluster.request(wrong, Apis.CreateTopics, 7, { topics, timeoutMs: 5000 }).topics[0].replicationFactor,
+    3,
+  );
 });
 
 for (const behind of [1, 2]) {

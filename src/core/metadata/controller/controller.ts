@@ -12,6 +12,7 @@ import { electUncleanLeaders, rebalanceLeaders } from "./elections.js";
 import type { ControllerRequest, HandlerDecision, HandlerScope } from "./handler.js";
 import { UNLIMITED } from "./mutation-quota.js";
 import type { ControllerLog, ControllerOptions } from "./options.js";
+import { skipProducerIds } from "./producer-ids.js";
 import { ControllerState } from "./state.js";
 
 /**
@@ -34,6 +35,8 @@ const TOO_MANY_CHANGES = "The request changes too much at once. Split it into se
 export interface Activation {
   readonly bootstrap: readonly MetadataRecord[];
   readonly inTransaction: boolean;
+  /** Whether the cluster was started from a copy of its directories, so that it may have forgotten what it did later. */
+  readonly mayHaveGoneBack?: boolean;
 }
 
 /**
@@ -102,7 +105,9 @@ export class Controller implements TimerTask {
     this.nextNoOpMs = now + this.options.maxIdleIntervalMs;
     // In a restored cluster, the first broker to start is elected for all its partitions.
     this.spreadUntilMs = state.metadataVersion === 0 && isFromBackup(activation.bootstrap) ? now + SPREAD_MS : 0;
-    this.append(activationRecords(state, activation.bootstrap, activation.inTransaction, this.options));
+    const records = activationRecords(state, activation.bootstrap, activation.inTransaction, this.options);
+    if (activation.mayHaveGoneBack) records.push(skipProducerIds(state, this.ports.clock.wallMs()));
+    this.append(records);
     this.ports.logger.info("The controller is active.", { epoch, offset: image.offset });
   }
 

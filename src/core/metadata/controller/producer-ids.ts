@@ -4,8 +4,21 @@ import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import { brokerEpochError } from "./broker-registration.js";
 import type { HandlerScope } from "./handler.js";
 import type { ControllerDecision } from "./options.js";
+import type { ControllerState } from "./state.js";
 
 const PRODUCER_ID_BLOCK = 1000;
+const SKIPPED_IDS = 1_000_000_000;
+const IDS_PER_MS = 100;
+
+/**
+ * Returns a record that skips the producer ids which a cluster may have given out after it was copied. If two
+ * producers had one id, the records of one would be acknowledged as the other's retries. The time separates two
+ * starts from the same copy.
+ */
+export function skipProducerIds(state: ControllerState, nowMs: number): MetadataRecord {
+  const nextProducerId = Math.max(state.nextProducerId + SKIPPED_IDS, Math.floor(nowMs) * IDS_PER_MS);
+  return { kind: "ProducerIdsRecord", version: 0, value: { brokerId: -1, brokerEpoch: -1, nextProducerId } };
+}
 
 /** Handles AllocateProducerIds, which reserves a block of producer ids for a broker (KIP-730). */
 export function allocateProducerIds(

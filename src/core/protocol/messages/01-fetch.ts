@@ -88,6 +88,7 @@ export const FetchRequest = message("FetchRequest", "4-18", "12+", {
   voterReport: struct("12+", { nullable: "12+", default: null, tag: 10_003 }).of({
     timeMs: int64("12+"),
     allowsUncleanElections: bool("12+"),
+    defaultReplicationFactor: int16("12+", { default: 3, tag: 0 }),
   }),
 });
 export type FetchRequest = Value<typeof FetchRequest>;

@@ -1,4 +1,4 @@
-import { majorityOf } from "../../config/defaults.js";
+import { defaultReplicationFactor, majorityOf } from "../../config/defaults.js";
 import type { Ports } from "../../ports/index.js";
 import type { FetchRequest } from "../../protocol/messages/01-fetch.js";
 import type { RaftOptions } from "../raft-options.js";
@@ -29,8 +29,12 @@ export class VoterReports {
   /** This node's report. Time that a test has skipped is left out. */
   get own(): VoterReport {
     const { clock } = this.node.ports;
-    const allowsUncleanElections = this.node.options.config.boolean("unclean.leader.election.enable");
-    return { timeMs: Math.floor(clock.wallMs() - clock.skippedMs()), allowsUncleanElections };
+    const { config } = this.node.options;
+    return {
+      timeMs: Math.floor(clock.wallMs() - clock.skippedMs()),
+      allowsUncleanElections: config.boolean("unclean.leader.election.enable"),
+      defaultReplicationFactor: defaultReplicationFactor(config, Number.POSITIVE_INFINITY),
+    };
   }
 
   onFetch(replicaId: number, report: VoterReport | null): void {
@@ -49,11 +53,20 @@ export class VoterReports {
     return agreeing.length + 1 >= majorityOf(this.node.voterIds().length);
   }
 
+  /** Returns this node's default replication factor, unless the voters' median is higher and there are enough brokers. */
+  defaultReplicationFactor(brokers: number): number {
+    const agreed = upperMedian([this.own, ...this.others].flatMap((report) => report?.defaultReplicationFactor ?? []));
+    return Math.max(defaultReplicationFactor(this.node.options.config, brokers), Math.min(agreed, brokers));
+  }
+
   /** The median of the voters' clocks, or the later of the two in the middle. */
   get timeMs(): number {
     const nowMs = this.node.ports.clock.monotonicMs();
     const others = this.others.flatMap((report) => (report === null ? [] : Math.floor(report.timeMs + nowMs)));
-    const times = [this.own.timeMs, ...others].sort((a, b) => a - b);
-    return times[times.length >> 1];
+    return upperMedian([this.own.timeMs, ...others]);
   }
+}
+
+function upperMedian(values: number[]): number {
+  return values.sort((a, b) => a - b)[values.length >> 1];
 }

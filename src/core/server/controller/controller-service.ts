@@ -3,7 +3,6 @@ import type { EventFeed } from "../../base/events.js";
 import type { Uuid } from "../../base/uuid.js";
 import type { ControllerChannel } from "../../client/controller-channel.js";
 import { ConfigRules } from "../../config/config-rules.js";
-import { defaultReplicationFactor } from "../../config/defaults.js";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
 import { Controller } from "../../metadata/controller.js";
 import type { MetadataDelta } from "../../metadata/delta.js";
@@ -57,6 +56,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
   private readonly options: ControllerServiceOptions;
   private readonly loader: MetadataLoader;
   private readonly channel: ControllerChannel;
+  private readonly standing: RaftNode["standing"];
   private timer: Timer | null = null;
   private isStopped = false;
   private canRegister = false;
@@ -74,6 +74,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
     this.ports = ports;
     this.options = options;
     this.loader = loader;
+    this.standing = raft.standing;
     this.channel = channel;
     const rebalances = config.boolean("auto.leader.rebalance.enable");
     this.controller = new Controller(
@@ -87,7 +88,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
         upgradeKraftVersion: (level, validateOnly) => raft.voterChanges.upgrade(level, validateOnly),
         sessionTimeoutMs: config.number("broker.session.timeout.ms"),
         numPartitions: config.number("num.partitions"),
-        defaultReplicationFactor: () => defaultReplicationFactor(config, this.controller.state?.brokers.size ?? 1),
+        defaultReplicationFactor: () => raft.reports.defaultReplicationFactor(this.controller.state?.brokers.size ?? 1),
         leaderImbalanceCheckMs: rebalances ? config.number("leader.imbalance.check.interval.seconds") * 1000 : 0,
         confirmsUncleanElections: () => raft.reports.confirmsUncleanElections,
         uncleanElectionIntervalMs: config.number("unclean.leader.election.interval.ms"),
@@ -118,7 +119,8 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
 
   onLeading(epoch: number): void {
     const { inTransaction, image } = this.loader;
-    this.controller.activate(image, epoch, { bootstrap: this.options.bootstrap, inTransaction });
+    const { mayHaveGoneBack } = this.standing;
+    this.controller.activate(image, epoch, { bootstrap: this.options.bootstrap, inTransaction, mayHaveGoneBack });
     this.failureDetector.onActivated();
     this.silenceDetector.onActivated();
     this.tokenExpiry.onActivated();
