@@ -187,5 +187,12 @@ export const GROUPS: readonly Record<string, string>[] = [
   { "share.partition.max.record.locks": "4001" },
   { "share.isolation.level": "read_committed" },
   { "streams.num.standby.replicas": "3" },
+  { "streams.num.warmup.replicas": "21" },
+  { "streams.task.offset.interval.ms": "14999" },
+  { "streams.assignor.name": "sticky" },
+  { "streams.assignor.name": "other" },
+  { "streams.rack.aware.assignment.tags": "a, a" },
+  { "errors.deadletterqueue.topic.name": "__dlq" },
+  { "errors.deadletterqueue.topic.name": "without-prefix" },
   { "no.such.config": "3" },
 ];

@@ -1,5 +1,6 @@
 import { assert } from "../base/assert.js";
 import { REGEXP_PATTERNS } from "../base/regexp-patterns.js";
+import { repeatedValues } from "../base/repeats.js";
 import type { Patterns } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
 import {
@@ -68,6 +69,15 @@ const MATCH_NAMES = [
 ];
 const LISTENER_LIMITS = ["max.connections", "max.connection.creation.rate"];
 const ADDRESS_LIMITS = "max.connections.per.ip.overrides";
+const GROUP_TEXT_RULES: readonly (readonly [name: string, rule: string, isValid: (value: string) => boolean])[] = [
+  ["errors.deadletterqueue.topic.name", "it must not begin with __", (value) => !value.startsWith("__")],
+  ["streams.assignor.name", "the only assignor is sticky", (value) => value === "sticky"],
+  [
+    "streams.rack.aware.assignment.tags",
+    "it must not repeat a tag",
+    (value) => repeatedValues(value.split(/\s*,\s*/)).size === 0,
+  ],
+];
 const MIN_PUSH_MS = 100;
 const MAX_PUSH_MS = 3600000;
 
@@ -201,6 +211,10 @@ export class ConfigRules {
       if (heartbeat >= session) {
         return `${kind}.heartbeat.interval.ms (${heartbeat}) must be less than ${kind}.session.timeout.ms (${session}).`;
       }
+    }
+    for (const [name, rule, isValid] of GROUP_TEXT_RULES) {
+      const value = overrides.get(name)?.trim();
+      if (value !== undefined && !isValid(value)) return `Invalid value ${value} for configuration ${name}: ${rule}.`;
     }
     return null;
   }

@@ -59,7 +59,7 @@ test("a topic reports the broker's log.retention.hours as a default in milliseco
 test("internal configs are described only if they are set", () => {
   const names = (overrides: ReadonlyMap<string, string>) =>
     describeTopic(overrides, NO_BROKER_OVERRIDES, node, ALL).map((entry) => entry.name);
-  assert.equal(names(NO_OVERRIDES).length, 33);
+  assert.equal(names(NO_OVERRIDES).length, 37);
   assert.ok(names(new Map([["internal.segment.bytes", "100"]])).includes("internal.segment.bytes"));
 });
 

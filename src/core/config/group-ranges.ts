@@ -28,6 +28,14 @@ export const groupRanges: readonly GroupRange[] = [
     max: "group.streams.max.standby.replicas",
     onlyIfSet: false,
   },
+  {
+    name: "streams.num.warmup.replicas",
+    synonym: "group.streams.num.warmup.replicas",
+    min: null,
+    max: "group.streams.max.warmup.replicas",
+    onlyIfSet: false,
+  },
+  { ...range("streams", "task.offset.interval.ms"), max: null },
 ];
 
 function range<Kind extends string, Name extends string>(kind: Kind, name: Name) {

@@ -37,7 +37,17 @@ export const IGNORED_REASONS: readonly (readonly [names: RegExp, reason: string]
     "The request waits in the coordinator until the previous transaction has ended, so it is not retried.",
   ],
   [/^transaction\.two\.phase\./, "No released version of InitProducerId lets a client ask for two-phase commit."],
-  [/^group\.share\.assignors$/, "Apache Kafka has only the assignor `simple`, and any other would be a Java class."],
+  [
+    /^group\.(share|streams)\.assignors$|^streams\.assignor\.name$/,
+    "Apache Kafka has one assignor for each of these group types, and any other would be a Java class.",
+  ],
+  [/\.assignor\.offload\.enable$/, "Assignments are computed on the event loop."],
+  [/\.warmup\.replicas$/, "No warm-up tasks are assigned, as in Apache Kafka."],
+  [
+    /^sasl\.oauthbearer\.allow\.unverified\./,
+    "The expected issuer is always required, and the audience is checked if one is expected.",
+  ],
+  [/remote\.copy\.lag\./, "A segment is copied as soon as it is closed, because a recovery from the store needs it."],
   [
     /^(kafka\.)?metrics?\./,
     "These configure JMX and reporters written in Java. [/metrics](metrics.md) has counters, from which Prometheus computes rates.",
@@ -45,7 +55,7 @@ export const IGNORED_REASONS: readonly (readonly [names: RegExp, reason: string]
   [/^ssl\.(key|trust)store\.type$/, "A store's format is recognized from its content."],
   [/^ssl\.protocol$/, "A connection uses the highest version in `ssl.enabled.protocols` that both sides support."],
   [
-    /^ssl\.|^security\.providers$|^sasl\..*\.class$|\.class\.(name|path)$|\.impl\.prefix$/,
+    /^ssl\.|^security\.providers$|^sasl\..*\.class$|\.plugin\.class$|\.class\.(name|path)$|\.impl\.prefix$/,
     "These select Java classes or parts of Java's TLS, which Holdfast does not run.",
   ],
   [/^sasl\.kerberos\./, "GSSAPI is not supported, and enabling it is an error."],

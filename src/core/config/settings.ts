@@ -41,6 +41,7 @@ export interface LogSettings {
   readonly flushMessages: number;
   readonly flushMs: number;
   readonly maxMessageBytes: number;
+  readonly maxRecordBytes: number;
   readonly compact: boolean;
   readonly delete: boolean;
   readonly compressionType: "producer" | "uncompressed" | "gzip" | "snappy" | "lz4" | "zstd";
@@ -259,6 +260,7 @@ function logSettings(values: ConfigValues<TopicNames>): LogSettings {
     flushMessages: values.number("flush.messages"),
     flushMs: values.number("flush.ms"),
     maxMessageBytes: values.number("max.message.bytes"),
+    maxRecordBytes: values.number("max.decompressed.message.bytes"),
     compact: policy.includes("compact"),
     delete: policy.includes("delete"),
     compressionType,

@@ -161,6 +161,10 @@ export function validateTieredTopic(
   for (const unit of ["ms", "bytes"] as const) {
     const local = values.number(`local.retention.${unit}`);
     const total = values.number(`retention.${unit}`);
+    const lag = values.number(`remote.copy.lag.${unit}`);
+    const kept = local === SAME_AS_TOTAL ? total : local;
+    if (kept >= 0 && lag > kept)
+      return `Invalid value ${lag} for configuration remote.copy.lag.${unit}: it must not exceed the local retention (${kept}).`;
     if (local === SAME_AS_TOTAL || local === total) continue;
     const invalid = `Invalid value ${local} for configuration local.retention.${unit}`;
     if (values.boolean("remote.log.copy.disable"))

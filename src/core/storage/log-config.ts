@@ -23,6 +23,8 @@ export interface LogConfig {
   readonly flushMs: number;
   /** Value of `max.message.bytes`, which applies to a whole batch including its header. */
   readonly maxMessageBytes: number;
+  /** Value of `max.decompressed.message.bytes`. */
+  readonly maxRecordBytes: number;
   /** Whether `cleanup.policy` includes `compact`, and whether it includes `delete`. */
   readonly compact: boolean;
   readonly delete: boolean;
@@ -61,6 +63,7 @@ export const DEFAULT_LOG_CONFIG: LogConfig = {
   flushMessages: Number.MAX_SAFE_INTEGER,
   flushMs: Number.MAX_SAFE_INTEGER,
   maxMessageBytes: 1048588,
+  maxRecordBytes: 2147483639,
   compact: false,
   delete: true,
   compressionType: "producer",

@@ -80,8 +80,8 @@ public class Configs {
       case "group": {
         KafkaConfig config = KafkaConfig.fromProps(asProperties(MAPPER.readValue(request[2], HashMap.class)), false);
         Map<?, ?> given = MAPPER.readValue(request[1], HashMap.class);
-        Map<String, Object> values = new HashMap<>();
-        given.forEach((k, v) -> values.put((String) k, v));
+        Map<String, String> values = new HashMap<>();
+        given.forEach((k, v) -> values.put((String) k, (String) v));
         return outcome(() -> GroupConfig.validate(values, config.groupCoordinatorConfig(), config.shareGroupConfig()));
       }
       case "describe":

@@ -1,4 +1,4 @@
-import { INT_MAX, ignored, int, list, long, short, text } from "../definition.js";
+import { boolean, className, INT_MAX, ignored, int, list, long, short, text } from "../definition.js";
 
 /** Configs for classic groups, consumer groups, streams groups and the offsets topic. */
 export const brokerGroups = [
@@ -199,5 +199,79 @@ export const brokerGroups = [
     "medium",
     "How long an empty streams group waits for more members before its first assignment.",
     { min: 0 },
+  ),
+
+  list(
+    "group.streams.rack.aware.assignment.tags",
+    "",
+    "low",
+    "Client tags that each member of a streams group should have. A member without them gets a status. The assignor does not use them.",
+  ),
+  int(
+    "group.streams.task.offset.interval.ms",
+    60000,
+    "medium",
+    "How often members of streams groups report their tasks' offsets.",
+    { min: 1, isInternal: true },
+  ),
+  int(
+    "group.streams.min.task.offset.interval.ms",
+    15000,
+    "medium",
+    "Minimum task offset interval of a streams group.",
+    { min: 1, isInternal: true },
+  ),
+  long(
+    "group.streams.acceptable.recovery.lag",
+    10000,
+    "medium",
+    "Lag, in records, up to which members of streams groups consider a task caught up.",
+    { min: 0, isInternal: true },
+  ),
+  ignored(
+    int("group.streams.num.warmup.replicas", 2, "medium", "Maximum number of warm-up tasks in a streams group.", {
+      min: 0,
+      isInternal: true,
+    }),
+  ),
+  ignored(
+    int(
+      "group.streams.max.warmup.replicas",
+      20,
+      "medium",
+      "Highest `streams.num.warmup.replicas` that a group may set.",
+      { min: 0, isInternal: true },
+    ),
+  ),
+  ignored(
+    list("group.streams.assignors", "sticky", "medium", "Assignors for streams groups; the first is the default.", {
+      nonEmpty: true,
+    }),
+  ),
+  ignored(
+    className(
+      "group.streams.topology.description.plugin.class",
+      null,
+      "medium",
+      "Class that stores the descriptions of topologies.",
+    ),
+  ),
+  ignored(
+    boolean(
+      "group.consumer.assignor.offload.enable",
+      true,
+      "medium",
+      "Whether assignments of consumer groups are computed in a background thread.",
+      { isInternal: true, updateMode: "cluster-wide" },
+    ),
+  ),
+  ignored(
+    boolean(
+      "group.streams.assignor.offload.enable",
+      true,
+      "medium",
+      "Whether assignments of streams groups are computed in a background thread.",
+      { isInternal: true, updateMode: "cluster-wide" },
+    ),
   ),
 ] as const;

@@ -162,6 +162,13 @@ export const brokerLog = [
     min: 0,
     updateMode: "cluster-wide",
   }),
+  int(
+    "max.decompressed.message.bytes",
+    2147483639,
+    "medium",
+    "Maximum decompressed size of a record in a compressed batch that a producer sends.",
+    { min: 1, max: 2147483639, updateMode: "cluster-wide" },
+  ),
   text(
     "compression.type",
     "producer",

@@ -125,6 +125,17 @@ export const brokerSasl = [
   ),
   list("sasl.oauthbearer.expected.audience", "", "high", "Accepted audiences. A token must name at least one of them."),
   text("sasl.oauthbearer.expected.issuer", null, "high", "Required issuer of a token."),
+  ignored(
+    boolean(
+      "sasl.oauthbearer.allow.unverified.audience",
+      false,
+      "medium",
+      "Whether the expected audience may be unset.",
+    ),
+  ),
+  ignored(
+    boolean("sasl.oauthbearer.allow.unverified.issuer", false, "medium", "Whether the expected issuer may be unset."),
+  ),
   int(
     "sasl.oauthbearer.clock.skew.seconds",
     30,

@@ -1,4 +1,4 @@
-import { ignored, int, list, short, text } from "../definition.js";
+import { boolean, ignored, int, list, short, text } from "../definition.js";
 
 /** Configs for share groups and their state. */
 export const brokerShareGroups = [
@@ -185,5 +185,38 @@ export const brokerShareGroups = [
     "low",
     "How often state superseded by snapshots is deleted.",
     { min: 1, isInternal: true },
+  ),
+
+  text(
+    "errors.deadletterqueue.topic.name.prefix",
+    "dlq.",
+    "medium",
+    "Prefix that the names of dead-letter topics must have; empty allows any name.",
+    { updateMode: "cluster-wide" },
+  ),
+  boolean(
+    "errors.deadletterqueue.auto.create.topics.enable",
+    false,
+    "medium",
+    "Whether a broker creates a share group's dead-letter topic when it is first needed.",
+    { updateMode: "cluster-wide" },
+  ),
+  ignored(
+    text(
+      "group.share.dlq.manager.class.name",
+      "org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager",
+      "medium",
+      "Class that writes to dead-letter topics.",
+      { isInternal: true },
+    ),
+  ),
+  ignored(
+    boolean(
+      "group.share.assignor.offload.enable",
+      true,
+      "medium",
+      "Whether assignments of share groups are computed in a background thread.",
+      { isInternal: true, updateMode: "cluster-wide" },
+    ),
   ),
 ] as const;

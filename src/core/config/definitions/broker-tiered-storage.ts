@@ -229,4 +229,19 @@ export const brokerTieredStorage = [
     "A token with which a cluster that has moved to other disks takes over its remote store. `holdfast recover --take-over-store` sets and removes it.",
     { updateMode: "cluster-wide" },
   ),
+  ignored(
+    long("log.remote.copy.lag.ms", 0, "medium", "Age from which a closed segment is copied to remote storage.", {
+      min: -1,
+      updateMode: "cluster-wide",
+    }),
+  ),
+  ignored(
+    long(
+      "log.remote.copy.lag.bytes",
+      -1,
+      "medium",
+      "Size of the newer segments from which a closed segment is copied to remote storage.",
+      { min: -1, updateMode: "cluster-wide" },
+    ),
+  ),
 ] as const;

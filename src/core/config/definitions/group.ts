@@ -1,4 +1,4 @@
-import { boolean, int, text } from "../definition.js";
+import { boolean, ignored, int, list, long, text } from "../definition.js";
 
 /** Group-level configs. Their defaults come from the broker configs in `synonyms`. */
 export const groupConfigs = [
@@ -96,5 +96,78 @@ export const groupConfigs = [
     "medium",
     "How long this group, if empty, waits for more members before its first assignment.",
     { min: 0, synonyms: ["group.streams.initial.rebalance.delay.ms"] },
+  ),
+
+  text(
+    "errors.deadletterqueue.topic.name",
+    "",
+    "medium",
+    "Topic for the records that this share group rejects or delivers too often; empty for none. It requires `share.version` 2.",
+  ),
+  boolean(
+    "errors.deadletterqueue.copy.record.enable",
+    false,
+    "medium",
+    "Whether a dead letter has the key and value of its record, in addition to the headers that identify it.",
+  ),
+  list(
+    "streams.rack.aware.assignment.tags",
+    "",
+    "low",
+    "Client tags that each member of this streams group should have. A member without them gets a status. The assignor does not use them.",
+    { synonyms: ["group.streams.rack.aware.assignment.tags"] },
+  ),
+  int(
+    "streams.task.offset.interval.ms",
+    60000,
+    "medium",
+    "How often members of this streams group report their tasks' offsets.",
+    { min: 1, isInternal: true, synonyms: ["group.streams.task.offset.interval.ms"] },
+  ),
+  long(
+    "streams.acceptable.recovery.lag",
+    10000,
+    "medium",
+    "Lag, in records, up to which members of this streams group consider a task caught up.",
+    { min: 0, isInternal: true, synonyms: ["group.streams.acceptable.recovery.lag"] },
+  ),
+  ignored(
+    int("streams.num.warmup.replicas", 2, "medium", "Maximum number of warm-up tasks in this streams group.", {
+      min: 0,
+      isInternal: true,
+      synonyms: ["group.streams.num.warmup.replicas"],
+    }),
+  ),
+  ignored(
+    text("streams.assignor.name", null, "medium", "Assignor of this streams group.", {
+      synonyms: ["group.streams.assignors"],
+    }),
+  ),
+  ignored(
+    boolean(
+      "consumer.assignor.offload.enable",
+      true,
+      "medium",
+      "Whether this consumer group's assignment is computed in a background thread.",
+      { isInternal: true, synonyms: ["group.consumer.assignor.offload.enable"] },
+    ),
+  ),
+  ignored(
+    boolean(
+      "share.assignor.offload.enable",
+      true,
+      "medium",
+      "Whether this share group's assignment is computed in a background thread.",
+      { isInternal: true, synonyms: ["group.share.assignor.offload.enable"] },
+    ),
+  ),
+  ignored(
+    boolean(
+      "streams.assignor.offload.enable",
+      true,
+      "medium",
+      "Whether this streams group's assignment is computed in a background thread.",
+      { isInternal: true, synonyms: ["group.streams.assignor.offload.enable"] },
+    ),
   ),
 ] as const;

@@ -63,6 +63,13 @@ export const topicConfigs = [
     synonyms: ["message.max.bytes"],
   }),
   int(
+    "max.decompressed.message.bytes",
+    2147483639,
+    "medium",
+    "Maximum decompressed size of a record in a compressed batch that a producer sends.",
+    { min: 1, max: 2147483639, synonyms: ["max.decompressed.message.bytes"] },
+  ),
+  int(
     "min.insync.replicas",
     null,
     "medium",
@@ -231,5 +238,26 @@ function validationConfigs<Part extends string>(part: Part) {
       ...hidden,
       oneOf,
     }),
+    boolean(
+      "errors.deadletterqueue.group.enable",
+      false,
+      "medium",
+      "Whether share groups may use this topic as their dead-letter topic.",
+    ),
+    ignored(
+      long("remote.copy.lag.ms", 0, "medium", "Age from which a closed segment is copied to remote storage.", {
+        min: -1,
+        synonyms: ["log.remote.copy.lag.ms"],
+      }),
+    ),
+    ignored(
+      long(
+        "remote.copy.lag.bytes",
+        -1,
+        "medium",
+        "Size of the newer segments from which a closed segment is copied to remote storage.",
+        { min: -1, synonyms: ["log.remote.copy.lag.bytes"] },
+      ),
+    ),
   ] as const;
 }

@@ -351,6 +351,12 @@ test("invalid batches from producers get the same errors as in Apache Kafka", ()
     ],
     ["too large", buildTestBatch(), ErrorCode.MESSAGE_TOO_LARGE, { maxMessageBytes: 100 }],
     [
+      "a compressed record that is too large",
+      buildTestBatch({ codec: 1 }, [{ key: null, value: new Uint8Array(100) }]),
+      ErrorCode.INVALID_RECORD,
+      { maxRecordBytes: 100 },
+    ],
+    [
       "a timestamp in the future",
       buildTestBatch({}, [{ key: null, value: null, timestamp: NOW + 3600001 }]),
       ErrorCode.INVALID_TIMESTAMP,

@@ -35,6 +35,8 @@ export interface RecordError {
 /** The topic configs that determine which batches a leader accepts and how it stores them. */
 export interface ValidationRules {
   readonly maxMessageBytes: number;
+  /** Maximum size of a record in a compressed batch, without its length field; absent for no limit. */
+  readonly maxRecordBytes?: number;
   readonly compact: boolean;
   readonly compressionType: "producer" | "uncompressed" | "gzip" | "snappy" | "lz4" | "zstd";
   readonly compressionLevel: number | null;
@@ -57,6 +59,8 @@ const TARGET_CODEC = { producer: -1, uncompressed: 0, gzip: 1, snappy: 2, lz4: 3
 const NO_ERRORS: readonly RecordError[] = [];
 /** Minimum value of the length field, in any message format. */
 const MIN_LENGTH = 14;
+/** Limit of a record's size if the topic has none. */
+const MAX_BODY_BYTES = 2147483639;
 const MAX_RECORD_ERRORS = 1000;
 
 /**
@@ -258,12 +262,16 @@ export class BatchValidator {
     let hasInvalidTimestamp = false;
     let hasSequentialOffsets = true;
     let newest = NO_TIMESTAMP;
+    const maxBodyBytes = codecOf(this.bytes, 0) === 0 ? MAX_BODY_BYTES : (rules.maxRecordBytes ?? MAX_BODY_BYTES);
+    const maxRecordBytes = varintSize(maxBodyBytes) + maxBodyBytes;
     cursor.reset(this.bytes, 0);
     while (cursor.next()) {
       const timestamp = cursor.timestamp;
       let message: string | null = null;
       if (rules.compact && cursor.keyLength < 0) {
         message = "A compacted topic does not accept a record without a key.";
+      } else if (cursor.end - cursor.start > maxRecordBytes) {
+        message = `The record is larger than max.decompressed.message.bytes allows (${maxBodyBytes}).`;
       } else if (usesCreateTime && timestamp !== NO_TIMESTAMP) {
         if (timestamp < earliest || timestamp > latest) {
           message = `Timestamp ${timestamp} of the record is not within [${earliest}, ${latest}].`;
