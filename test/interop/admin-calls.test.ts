@@ -50,8 +50,7 @@ test("every method of Java's Admin client has the same result as on Apache Kafka
   const output = await adminCalls(file);
   if (engine === "kafka" && process.env.HOLDFAST_RECORD === "true")
     await writeFile(RECORDED, `${output.match(/^[a-z][\w ,.]+: .*$/gm)?.join("\n")}\n`);
-  // Holdfast also supports the metadata versions of Kafka 4.4.
-  const results = parse(output.replace('"metadata.version":{"maxVersion":33', '"metadata.version":{"maxVersion":30'));
+  const results = parse(output);
   assert.equal(results.get("not called"), "[]");
   const expected = parse(await readFile(RECORDED, "utf8"));
   assert.deepEqual([...results.keys()], [...expected.keys()]);

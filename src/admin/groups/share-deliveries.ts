@@ -14,6 +14,7 @@ const RESPONSE_TIMEOUT_MS = 4_000;
 
 const STATE_NAMES: ReadonlyMap<number, DeliveryRange["state"]> = new Map([
   [DeliveryState.archived, "archived"],
+  [DeliveryState.archiving, "archived"],
   [DeliveryState.available, "released"],
   [DeliveryState.acquired, "locked"],
   [DeliveryState.acknowledged, "accepted"],
@@ -86,6 +87,7 @@ export class ShareDeliveries {
     this.markers.set(`${topicId} ${partition}`, filter);
     const batches: (StateBatch & { readonly memberId?: string })[] = [
       ...(await filter.apply(admin, leader, place, ofState(DeliveryState.archived))),
+      ...ofState(DeliveryState.archiving),
       // Retention can move the start offset past records that were never finished.
       ...mergeBatches([], ofState(DeliveryState.available), startOffset),
       // Merging would join the locks of different members.

@@ -3,7 +3,7 @@
 import { counted } from "../../core/base/text.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import { SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { DeliveryState, isFinished, type StateBatch } from "../../core/shares/state-batches.js";
+import { DeliveryState, isUndeliverable, type StateBatch } from "../../core/shares/state-batches.js";
 import { Failure } from "../../runtime/failure.js";
 import type { Admin } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
@@ -39,7 +39,7 @@ export async function explainShareGroup(
 
   if (stored?.deliveryState === DeliveryState.acknowledged)
     return { reason: "already-read", message: `The record was delivered ${times}, then accepted by a member.` };
-  if (stored !== undefined && isFinished(stored.deliveryState)) {
+  if (stored !== undefined && isUndeliverable(stored.deliveryState)) {
     const message = `The record was delivered ${times}, then archived. The group does not get it again.`;
     return {
       reason: "archived",

@@ -18,7 +18,7 @@ export const MINIMUM_METADATA_VERSION = 7;
 
 /**
  * Feature levels that this release supports, as reported in registrations and ApiVersions. They are
- * the same as in Apache Kafka 4.4.0, except that `share.version` 2 is missing.
+ * the same as in Apache Kafka 4.4.0.
  */
 export const SUPPORTED_FEATURES: ReadonlyMap<string, VersionRange> = new Map([
   [METADATA_VERSION, { min: MINIMUM_METADATA_VERSION, max: LATEST_METADATA_VERSION }],
@@ -26,19 +26,20 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, VersionRange> = new Map([
   [TRANSACTION_VERSION, { min: 0, max: 2 }],
   [GROUP_VERSION, { min: 0, max: 1 }],
   [ELR_VERSION, { min: 0, max: 1 }],
-  [SHARE_VERSION, { min: 0, max: 1 }],
+  [SHARE_VERSION, { min: 0, max: 2 }],
   [STREAMS_VERSION, { min: 0, max: 1 }],
 ]);
 
 /**
  * Features that `format` finalizes in addition to `metadata.version`. `minMetadataVersion` is the
- * lowest `metadata.version` that includes the level.
+ * lowest `metadata.version` that includes the level. A later entry replaces an earlier one.
  */
 export const FINALIZED_AT_FORMAT: readonly { name: string; level: number; minMetadataVersion: number }[] = [
   { name: ELR_VERSION, level: 1, minMetadataVersion: 26 },
   { name: TRANSACTION_VERSION, level: 2, minMetadataVersion: 24 },
   { name: GROUP_VERSION, level: 1, minMetadataVersion: 22 },
   { name: SHARE_VERSION, level: 1, minMetadataVersion: 28 },
+  { name: SHARE_VERSION, level: 2, minMetadataVersion: 31 },
   { name: STREAMS_VERSION, level: 1, minMetadataVersion: 29 },
 ];
 

@@ -10,6 +10,7 @@ import { RaftNode } from "../raft/raft-node.js";
 import { createAuthorizer } from "../security/authorizer.js";
 import { createTokenSecrets } from "../security/delegation-tokens.js";
 import { portsToBrokers, portsToControllers } from "../security/login/peer-ports.js";
+import type { CreateTopic } from "../shares/dead-letters/topics.js";
 import { LogManager, type LogManagerListener } from "../storage/log-manager.js";
 import { AckAfterPublisher, withAckAfter } from "./ack-after.js";
 import { loadBootstrap } from "./bootstrap-file.js";
@@ -138,7 +139,8 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
   let broker: BrokerService | null = null;
   if (config.isBroker) {
     const parts = { config, clusterId, events, incarnationId, logs, loader, raft, diskWatch, channel, producerIds };
-    const createInternalTopic = (name: string): void => scope.services.topicCreation.createInternal(name);
+    const createInternalTopic: CreateTopic = (name, configs) =>
+      scope.services.topicCreation.createInternal(name, configs);
     broker = new BrokerService(portsToBrokers(ports, config), { ...parts, heap, createInternalTopic }, node);
     loader.addPublisher(broker);
   }

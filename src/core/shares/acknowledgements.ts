@@ -24,6 +24,14 @@ export function acknowledgementFlaw(batches: readonly AcknowledgementBatch[], is
   return null;
 }
 
+/** Returns whether the acknowledgements reject the record at `offset`. */
+export function rejects(batches: readonly AcknowledgementBatch[], offset: number): boolean {
+  const batch = batches.find(({ firstOffset, lastOffset }) => firstOffset <= offset && offset <= lastOffset);
+  if (batch === undefined) return false;
+  const { firstOffset, acknowledgeTypes: types } = batch;
+  return types[types.length === 1 ? 0 : offset - firstOffset] === AcknowledgeType.reject;
+}
+
 /** Calls `visit` for each run of consecutive records with the same type. */
 export function forEachRun(
   { firstOffset, lastOffset, acknowledgeTypes: types }: AcknowledgementBatch,

@@ -11,7 +11,7 @@ import {
   RecordRanges,
   sizeOf,
 } from "./record-ranges.js";
-import { DeliveryState, isFinished } from "./state-batches.js";
+import { DeliveryState, isFinished, isUndeliverable, type StateBatch } from "./state-batches.js";
 
 /**
  * The state machine of a share partition's records. Methods return the changes to store. A record is
@@ -21,6 +21,8 @@ import { DeliveryState, isFinished } from "./state-batches.js";
  * available ──fetch──▶ acquired ──accept──▶ acknowledged
  * acquired ──reject──▶ archived
  * acquired ──release, lock ends──▶ available, or archived at the delivery limit
+ *
+ * In a group with a dead-letter topic, these records are archiving until their dead letters are written.
  */
 export class InFlightRecords extends RecordRanges {
   /** Returns the offset at which to read; −1 if no record can be acquired until others are finished. */
@@ -103,12 +105,22 @@ export class InFlightRecords extends RecordRanges {
     for (const range of this.all) {
       if (!isLocked(range) || range.lockDeadlineMs > nowMs) continue;
       const state = stateAfter(AcknowledgeType.release, range, config);
-      if (isFinished(state)) beginChange(changes, range, state);
+      if (isUndeliverable(state)) beginChange(changes, range, state);
       else {
         range.state = state;
         addChange(changes, range, state);
       }
     }
+    return changes;
+  }
+
+  /** Archives those of the records that are archiving. */
+  archive(batches: readonly StateBatch[]): Changes {
+    const changes: Changes = [];
+    for (const { firstOffset, lastOffset } of batches)
+      for (const range of this.between(firstOffset, lastOffset))
+        if (range.state === DeliveryState.archiving && range.write === null)
+          beginChange(changes, range, DeliveryState.archived);
     return changes;
   }
 
@@ -127,8 +139,10 @@ function isLocked({ state, write }: RecordRange): boolean {
   return state === DeliveryState.acquired && write === null;
 }
 
-function stateAfter(type: number, { deliveryCount }: RecordRange, { deliveryLimit }: ShareGroupConfig): number {
+function stateAfter(type: number, { deliveryCount }: RecordRange, config: ShareGroupConfig): number {
   if (type === AcknowledgeType.accept) return DeliveryState.acknowledged;
-  const isRetried = type === AcknowledgeType.release && deliveryCount < deliveryLimit;
-  return isRetried ? DeliveryState.available : DeliveryState.archived;
+  if (type === AcknowledgeType.release && deliveryCount < config.deliveryLimit) return DeliveryState.available;
+  return type === AcknowledgeType.gap || config.deadLetterTopic === null
+    ? DeliveryState.archived
+    : DeliveryState.archiving;
 }

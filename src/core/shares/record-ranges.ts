@@ -1,5 +1,5 @@
 import { assert } from "../base/assert.js";
-import { DeliveryState, isFinished, type StateBatch } from "./state-batches.js";
+import { DeliveryState, isFinished, isUndeliverable, type StateBatch } from "./state-batches.js";
 
 /** The stored states that one write changes. The array also identifies the write. */
 export type Changes = StateBatch[];
@@ -40,7 +40,7 @@ export class RecordRanges {
       this.extendTo(firstOffset - 1);
       const range = this.extendTo(lastOffset);
       if (range === null) continue;
-      range.state = isFinished(deliveryState) ? deliveryState : DeliveryState.available;
+      range.state = isUndeliverable(deliveryState) ? deliveryState : DeliveryState.available;
       range.deliveryCount = deliveryCount;
     }
     this.dropFinished();

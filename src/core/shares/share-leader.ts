@@ -9,6 +9,7 @@ import { ErrorCode, errorMessage } from "../protocol/errors.js";
 import type { Partition } from "../replication/partition.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
 import { type AcknowledgementBatch, AcknowledgeType } from "./acknowledgements.js";
+import type { DeadLetters } from "./dead-letters/dead-letters.js";
 import type { RecordRange } from "./record-ranges.js";
 import {
   NOT_ACQUIRED,
@@ -24,6 +25,7 @@ interface LeaderParts {
   readonly ports: Ports;
   readonly replicas: ReplicaManager;
   readonly store: StateStore;
+  readonly deadLetters: DeadLetters;
   readonly stats: ShareStats;
   readonly configs: GroupConfigs;
 }
@@ -33,6 +35,7 @@ class LedGroup implements SharePartitionContext {
   readonly ports: Ports;
   readonly replicas: ReplicaManager;
   readonly store: StateStore;
+  readonly deadLetters: DeadLetters;
   readonly stats: ShareStats;
   readonly groupId: string;
   /** Sessions by member id. */
@@ -41,10 +44,11 @@ class LedGroup implements SharePartitionContext {
   private readonly configs: GroupConfigs;
   private cached: { readonly image: MetadataImage; readonly config: ShareGroupConfig } | null = null;
 
-  constructor({ ports, replicas, store, stats, configs }: LeaderParts, groupId: string) {
+  constructor({ ports, replicas, store, deadLetters, stats, configs }: LeaderParts, groupId: string) {
     this.ports = ports;
     this.replicas = replicas;
     this.store = store;
+    this.deadLetters = deadLetters;
     this.stats = stats;
     this.configs = configs;
     this.groupId = groupId;
@@ -68,10 +72,10 @@ export class ShareLeader {
   private readonly maxSessions: number;
   private readonly groups = new Map<string, LedGroup>();
 
-  constructor(ports: Ports, config: NodeConfig, replicas: ReplicaManager, store: StateStore) {
+  constructor(ports: Ports, config: NodeConfig, replicas: ReplicaManager, store: StateStore, deadLetters: DeadLetters) {
     this.ports = ports;
     this.replicas = replicas;
-    this.parts = { ports, replicas, store, stats: this.stats, configs: new GroupConfigs(config) };
+    this.parts = { ports, replicas, store, deadLetters, stats: this.stats, configs: new GroupConfigs(config) };
     this.maxSessions = config.number("group.share.max.share.sessions");
   }
 

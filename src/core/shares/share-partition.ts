@@ -6,12 +6,19 @@ import { ListOffsetsQuery, OffsetSpec } from "../replication/operations/list-off
 import type { Partition } from "../replication/partition.js";
 import type { WaitingFetch } from "../replication/partition-waits.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
-import { type AcknowledgementBatch, forEachRun } from "./acknowledgements.js";
+import { type AcknowledgementBatch, forEachRun, rejects } from "./acknowledgements.js";
 import { type AcquiredRecords, Acquisition, type Demand, type ReadBatch } from "./acquisition.js";
+import type { DeadLetters } from "./dead-letters/dead-letters.js";
 import { InFlightRecords } from "./in-flight-records.js";
 import { type Changes, sizeOf } from "./record-ranges.js";
-import { mergeBatches } from "./state-batches.js";
-import { type ShareKey, type StateResult, type StateStore, UNKNOWN_OFFSET } from "./state-operations.js";
+import { DeliveryState, mergeBatches, type StateBatch } from "./state-batches.js";
+import {
+  coordinatorKey,
+  type ShareKey,
+  type StateResult,
+  type StateStore,
+  UNKNOWN_OFFSET,
+} from "./state-operations.js";
 
 /** First version of ListOffsets that may return OFFSET_NOT_AVAILABLE. */
 const LIST_OFFSETS_VERSION = 5;
@@ -28,6 +35,7 @@ export interface SharePartitionContext {
   readonly ports: Ports;
   readonly replicas: ReplicaManager;
   readonly store: StateStore;
+  readonly deadLetters: DeadLetters;
   readonly stats: ShareStats;
   readonly groupId: string;
   readonly config: ShareGroupConfig;
@@ -119,7 +127,7 @@ export class SharePartition implements TimerTask {
     // A renewed lock ends earlier than the old one if the group's lock duration was lowered.
     this.wakeAt(this.nowMs + this.context.config.lockDurationMs);
     if (changes.length === 0) done(null);
-    else this.write(changes, done);
+    else this.write(changes, done, batches);
   }
 
   /** Releases the records of a member whose session has ended. */
@@ -182,7 +190,12 @@ export class SharePartition implements TimerTask {
     this.stateEpoch = stateEpoch;
     if (errorCode !== ErrorCode.NONE) this.close(fetchError(errorCode));
     else if (startOffset === UNKNOWN_OFFSET) this.chooseStart();
-    else this.activate(new InFlightRecords(startOffset, mergeBatches([], stateBatches, startOffset)));
+    else {
+      const stored = mergeBatches([], stateBatches, startOffset);
+      const records = new InFlightRecords(startOffset, stored);
+      this.activate(records);
+      this.sendDeadLetters(records, stored, []);
+    }
   }
 
   private activate(records: InFlightRecords): void {
@@ -220,11 +233,12 @@ export class SharePartition implements TimerTask {
     });
   }
 
-  private write(changes: Changes, done?: OnAcknowledged): void {
+  private write(changes: Changes, done?: OnAcknowledged, acknowledgements: readonly AcknowledgementBatch[] = []): void {
     const { records } = this;
     if (records === null) return;
     this.store(records, changes, (errorCode) => {
       records.completeWrite(changes, errorCode === ErrorCode.NONE);
+      if (errorCode === ErrorCode.NONE) this.sendDeadLetters(records, changes, acknowledgements);
       const isUnavailable = errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE;
       // After any other error, the stored state is no longer this leader's, so it is read again.
       const error = errorCode === ErrorCode.NONE || isUnavailable ? errorCode : ErrorCode.NOT_LEADER_OR_FOLLOWER;
@@ -232,6 +246,42 @@ export class SharePartition implements TimerTask {
       else if (isUnavailable) this.expireLocks();
       this.wakeFetches();
       done?.(error === ErrorCode.NONE ? null : new Rejection(error, "The share coordinator did not store the change."));
+    });
+  }
+
+  /**
+   * Writes the dead letters of the `stored` batches that are archiving, and then archives them. This continues after
+   * the share partition has closed, because a group's last member may leave right after it has rejected a record.
+   */
+  private sendDeadLetters(
+    records: InFlightRecords,
+    stored: readonly StateBatch[],
+    acknowledgements: readonly AcknowledgementBatch[],
+  ): void {
+    const batches = stored.filter(({ deliveryState }) => deliveryState === DeliveryState.archiving);
+    if (batches.length === 0) return;
+    const { partition, context } = this;
+    const { deliveryLimit } = context.config;
+    context.deadLetters.add(`${coordinatorKey(this.key)} ${this.stateEpoch} ${this.leaderEpoch}`, {
+      group: context,
+      partition,
+      batches,
+      isRejected: (offset, deliveryCount) => deliveryCount < deliveryLimit || rejects(acknowledgements, offset),
+      archive: (done) => this.archive(records, batches, done),
+    });
+  }
+
+  private archive(records: InFlightRecords, batches: readonly StateBatch[], done: () => void): void {
+    const changes = records.archive(batches);
+    this.store(records, changes, (errorCode) => {
+      records.completeWrite(changes, errorCode === ErrorCode.NONE);
+      if (errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE && this.partition.isLeader) {
+        this.archive(records, batches, done);
+        return;
+      }
+      if (errorCode !== ErrorCode.NONE) this.close(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+      this.wakeFetches();
+      done();
     });
   }
 

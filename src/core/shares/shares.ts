@@ -8,6 +8,8 @@ import type { MetadataImage } from "../metadata/image.js";
 import type { Ports } from "../ports/index.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
 import { BrokerLinks } from "../transactions/broker-links.js";
+import { DeadLetters } from "./dead-letters/dead-letters.js";
+import { type CreateTopic, DeadLetterTopics } from "./dead-letters/topics.js";
 import { Persister } from "./persister.js";
 import { ShareCoordinator } from "./share-coordinator.js";
 import { ShareGroupService } from "./share-group-service.js";
@@ -26,13 +28,15 @@ export class Shares implements Coordinator {
   readonly offsets: ShareOffsets;
   private readonly links: BrokerLinks;
   private readonly persister: Persister;
+  private readonly deadLetterTopics: DeadLetterTopics;
+  private readonly deadLetters: DeadLetters;
 
   constructor(
     ports: Ports,
     config: NodeConfig,
     replicas: ReplicaManager,
     groups: GroupCoordinator,
-    createInternalTopic: (name: string) => void,
+    createInternalTopic: CreateTopic,
   ) {
     const { nodeId, interBrokerListenerName: listener } = config;
     // A coordinator responds within its write timeout, so a longer silence means a broken connection.
@@ -41,7 +45,9 @@ export class Shares implements Coordinator {
     this.coordinator = new ShareCoordinator(ports, config, replicas);
     const createStateTopic = () => createInternalTopic(SHARE_COORDINATOR.topic);
     this.persister = new Persister(ports, nodeId, this.links, this.coordinator, createStateTopic);
-    this.leader = new ShareLeader(ports, config, replicas, this.persister);
+    this.deadLetterTopics = new DeadLetterTopics(ports, config, replicas, createInternalTopic);
+    this.deadLetters = new DeadLetters(ports, this.deadLetterTopics);
+    this.leader = new ShareLeader(ports, config, replicas, this.persister, this.deadLetters);
     this.groups = new ShareGroupService(groups, this.persister, replicas);
     this.offsets = new ShareOffsets(replicas, this.persister, this.links);
   }
@@ -52,14 +58,17 @@ export class Shares implements Coordinator {
 
   stop(): void {
     this.persister.stop();
+    this.deadLetters.stop();
     this.leader.closeAllSessions();
     this.coordinator.stop();
     this.links.close();
+    this.deadLetterTopics.links.close();
   }
 
   onMetadata(delta: MetadataDelta, image: MetadataImage): void {
     this.coordinator.onMetadata(delta, image);
-    for (const brokerId of delta.brokersChanged) this.links.closeIfGone(brokerId, image);
+    for (const links of [this.links, this.deadLetterTopics.links])
+      for (const brokerId of delta.brokersChanged) links.closeIfGone(brokerId, image);
     if (supportsShareGroups(image)) this.leader.onMetadata();
     else this.leader.closeAllSessions();
   }

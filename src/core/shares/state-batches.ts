@@ -1,5 +1,5 @@
-/** States of a record in a share partition. `acquired` is never stored. */
-export const DeliveryState = { available: 0, acquired: 1, acknowledged: 2, archived: 4 } as const;
+/** States of a record in a share partition. `acquired` is never stored. An `archiving` record waits for its dead letter. */
+export const DeliveryState = { available: 0, acquired: 1, acknowledged: 2, archiving: 3, archived: 4 } as const;
 
 /** Consecutive records with the same stored state (Kafka: PersisterStateBatch). */
 export interface StateBatch {
@@ -9,9 +9,14 @@ export interface StateBatch {
   readonly deliveryCount: number;
 }
 
-/** Returns whether a record in this state is never delivered again. */
+/** Returns whether the start offset may pass a record in this state. */
 export function isFinished(state: number): boolean {
   return state === DeliveryState.acknowledged || state === DeliveryState.archived;
+}
+
+/** Returns whether a record in this state is never delivered again. */
+export function isUndeliverable(state: number): boolean {
+  return isFinished(state) || state === DeliveryState.archiving;
 }
 
 export function countFinished(batches: readonly StateBatch[]): number {
@@ -73,6 +78,8 @@ export function appendBatch(batches: StateBatch[], batch: StateBatch): void {
  */
 function supersedes(batch: StateBatch, other: StateBatch): boolean {
   if (isFinished(batch.deliveryState) !== isFinished(other.deliveryState)) return isFinished(batch.deliveryState);
+  if (isUndeliverable(batch.deliveryState) !== isUndeliverable(other.deliveryState))
+    return isUndeliverable(batch.deliveryState);
   if (batch.deliveryCount !== other.deliveryCount) return batch.deliveryCount > other.deliveryCount;
   return batch.deliveryState > other.deliveryState;
 }

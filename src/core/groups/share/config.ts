@@ -1,3 +1,4 @@
+import { SHARE_VERSION } from "../../metadata/feature-levels.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import type { GroupConfigs } from "../group-configs.js";
 
@@ -15,10 +16,15 @@ export interface ShareGroupConfig {
   readonly allowsRenewal: boolean;
   /** Where the group starts in a partition: at one end, or with the records of the last so many ms. */
   readonly offsetReset: "earliest" | "latest" | number;
+  /** Topic for the records that are rejected or delivered too often; null if there is none. */
+  readonly deadLetterTopic: string | null;
+  /** Whether a dead letter has the key and value of its record. */
+  readonly copiesDeadLetters: boolean;
 }
 
 export function shareGroupConfig(configs: GroupConfigs, groupId: string, image: MetadataImage): ShareGroupConfig {
   const { values, limited } = configs.of(groupId, image);
+  const hasDeadLetters = (image.features.finalized.get(SHARE_VERSION) ?? 0) >= 2;
   return {
     sessionTimeoutMs: limited(
       "share.session.timeout.ms",
@@ -54,6 +60,8 @@ export function shareGroupConfig(configs: GroupConfigs, groupId: string, image: 
     isReadCommitted: values.text("share.isolation.level") === "read_committed",
     allowsRenewal: values.boolean("share.renew.acknowledge.enable"),
     offsetReset: parseOffsetReset(values.text("share.auto.offset.reset")),
+    deadLetterTopic: (hasDeadLetters && values.text("errors.deadletterqueue.topic.name")) || null,
+    copiesDeadLetters: values.boolean("errors.deadletterqueue.copy.record.enable"),
   };
 }
 

@@ -16,6 +16,7 @@ import { openMoves } from "../../replication/moves/directory-moves.js";
 import type { Partition } from "../../replication/partition.js";
 import { ReplicaManager } from "../../replication/replica-manager.js";
 import { replicaReports } from "../../replication/replica-reports.js";
+import type { CreateTopic } from "../../shares/dead-letters/topics.js";
 import { Shares } from "../../shares/shares.js";
 import type { LoadCompletion, LogDirectoryInfo, LogManager } from "../../storage/log-manager.js";
 import { countRemovable } from "../../storage/segment-lifecycle.js";
@@ -61,7 +62,7 @@ export interface BrokerServiceDependencies {
   readonly heap: { admitProducer(): boolean } | null;
   readonly channel: ControllerChannel;
   readonly producerIds: ProducerIdPool;
-  readonly createInternalTopic: (name: string) => void;
+  readonly createInternalTopic: CreateTopic;
 }
 
 /**

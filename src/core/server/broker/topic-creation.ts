@@ -69,10 +69,10 @@ export class TopicCreation implements MetadataPublisher {
     forwardOnBehalf(request, Apis.CreateTopics, this.startCreation(missing), this.channel, this.metrics, call);
   }
 
-  /** Starts creating an internal topic on behalf of this broker. */
-  createInternal(name: string): void {
+  /** Starts creating a topic on behalf of this broker. Without `configs`, it must be an internal topic. */
+  createInternal(name: string, configs?: CreatableTopic["configs"]): void {
     if (this.pending.has(name)) return;
-    const body = this.startCreation([this.creatableTopic(name)]);
+    const body = this.startCreation([{ configs, ...this.creatableTopic(name) }]);
     this.channel.call(Apis.CreateTopics, body, new PendingCreation(this, [name]));
   }
 

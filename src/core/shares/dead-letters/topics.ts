@@ -1,0 +1,90 @@
+import { type Task, wait } from "../../base/tasks.js";
+import type { NodeConfig } from "../../config/node-config.js";
+import { ImageConfigs } from "../../metadata/image-configs.js";
+import { topicNameError } from "../../metadata/topic-names.js";
+import type { Ports } from "../../ports/index.js";
+import { Apis } from "../../protocol/apis.js";
+import { ErrorCode, errorName, isRetriable } from "../../protocol/errors.js";
+import { buildBatch, type RecordInput } from "../../protocol/records/builder.js";
+import type { ReplicaManager } from "../../replication/replica-manager.js";
+import { BrokerLinks } from "../../transactions/broker-links.js";
+
+/** Starts creating a topic on behalf of this broker. */
+export type CreateTopic = (name: string, configs?: readonly { name: string; value: string }[]) => void;
+
+/** Why dead letters were not written. */
+export interface WriteProblem {
+  readonly reason: string;
+  readonly isRetriable: boolean;
+}
+
+const PRODUCE_TIMEOUT_MS = 10_000;
+const ENABLED = "errors.deadletterqueue.group.enable";
+const CREATED_CONFIGS = [
+  { name: ENABLED, value: "true" },
+  { name: "message.timestamp.type", value: "CreateTime" },
+];
+
+/** Produces to dead-letter topics. The broker is their client, so the topics' ACLs and schemas apply. */
+export class DeadLetterTopics {
+  /** Connections of their own, because a waiting produce request would delay the writes of share state. */
+  readonly links: BrokerLinks;
+  private readonly ports: Ports;
+  private readonly replicas: ReplicaManager;
+  private readonly configs: ImageConfigs;
+  private readonly createTopic: CreateTopic;
+
+  constructor(ports: Ports, config: NodeConfig, replicas: ReplicaManager, createTopic: CreateTopic) {
+    const { nodeId, interBrokerListenerName: listener } = config;
+    const requestTimeoutMs = PRODUCE_TIMEOUT_MS + 1000;
+    this.links = new BrokerLinks(ports, { clientId: `dead-letters-${nodeId}`, listener, requestTimeoutMs });
+    this.ports = ports;
+    this.replicas = replicas;
+    this.configs = new ImageConfigs(config);
+    this.createTopic = createTopic;
+  }
+
+  maxBatchBytes(name: string): number {
+    const { maxMessageBytes, segmentBytes } = this.configs.valuesOf(name, this.replicas.image).log;
+    return Math.min(maxMessageBytes, segmentBytes);
+  }
+
+  /** Makes one attempt to append dead letters from the partition `sourceIndex`. Returns null once they are committed. */
+  *produce(name: string, sourceIndex: number, letters: readonly RecordInput[]): Task<WriteProblem | null> {
+    const refusal = this.refusalOf(name);
+    if (refusal !== null) return { reason: refusal, isRetriable: false };
+    const { image } = this.replicas;
+    const topic = image.topics.byName.get(name);
+    if (topic === undefined) {
+      this.createTopic(name, CREATED_CONFIGS);
+      return { reason: "the topic has not been created yet", isRetriable: true };
+    }
+    const index = sourceIndex % topic.partitions.length;
+    const records = buildBatch({ timestamp: this.ports.clock.wallMs() }, letters, this.ports);
+    const topicData = [{ name, topicId: topic.id, partitionData: [{ index, records }] }];
+    const request = { acks: -1, timeoutMs: PRODUCE_TIMEOUT_MS, topicData };
+    const errorCode = yield* wait<number>((resume) =>
+      this.links.call(topic.partitions[index].leader, image, Apis.Produce, request, {
+        onResponse: ({ responses }) =>
+          resume(responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR),
+        onNoResponse: () => resume(ErrorCode.LEADER_NOT_AVAILABLE),
+      }),
+    );
+    if (errorCode === ErrorCode.NONE) return null;
+    return { reason: errorName(errorCode), isRetriable: isRetriable(errorCode as ErrorCode) };
+  }
+
+  /** Returns why the configs do not allow dead letters in this topic, or null if they do. */
+  private refusalOf(name: string): string | null {
+    const { image } = this.replicas;
+    const broker = this.configs.brokerValues(image);
+    const prefix = broker.text("errors.deadletterqueue.topic.name.prefix");
+    if (name.startsWith("__") || topicNameError(name) !== null) return "the topic's name is invalid or reserved";
+    if (!name.startsWith(prefix))
+      return `the topic's name must begin with ${prefix} (errors.deadletterqueue.topic.name.prefix)`;
+    if (image.topics.byName.has(name))
+      return this.configs.valuesOf(name, image).boolean(ENABLED) ? null : `the topic needs ${ENABLED}=true`;
+    const autoCreate = "errors.deadletterqueue.auto.create.topics.enable";
+    return broker.boolean(autoCreate) ? null : `the topic does not exist, and ${autoCreate} is false`;
+  }
+}
