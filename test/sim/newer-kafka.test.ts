@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { isDeepStrictEqual } from "node:util";
 import { bootstrapRecords } from "../../src/core/metadata/bootstrap.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { encodeMetadataRecord, type MetadataRecord } from "../../src/core/protocol/metadata-records.js";
@@ -78,6 +79,19 @@ test("a directory that Apache Kafka 4.4 has formatted starts with its users", ()
     );
     cluster.shutdown(1);
   }
+});
+
+test("a directory with the levels and the empty checkpoint files of Apache Kafka 4.4 starts without a warning", () => {
+  const records = bootstrapRecords(33);
+  assert.ok(records.some(({ value }) => isDeepStrictEqual(value, { name: "share.version", featureLevel: 2 })));
+  const cluster = formattedWith(records);
+  cluster.prepare(1, ({ disk }) => {
+    for (const name of ["cleaner", "log-start", "recovery-point", "replication"])
+      disk.writeFileAtomicallySync(`/data/${name}-offset-checkpoint`, new Uint8Array(0));
+  });
+  cluster.start(1);
+  cluster.untilReady();
+  assert.doesNotMatch(cluster.transcript(1000), /damaged/);
 });
 
 test("a first snapshot that is damaged or incomplete is refused, instead of being replaced by defaults", () => {

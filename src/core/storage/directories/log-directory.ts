@@ -309,7 +309,8 @@ export class LogDirectory {
 
   private readOffsets(name: string): OffsetCheckpoint {
     const offsets = readOffsetCheckpoint(this.ports.disk, `${this.path}/${name}`);
-    if (offsets === null) {
+    // Apache Kafka creates these files without content, and first writes to them when it has an offset to save.
+    if (offsets === null && this.ports.disk.readFile(`${this.path}/${name}`).length > 0) {
       this.ports.logger.warn("A checkpoint file is damaged and will be ignored.", { path: `${this.path}/${name}` });
     }
     return offsets ?? new Map();
