@@ -6,7 +6,8 @@ import { repositoryRoot } from "../support/repository.js";
 import { SequencePlayer, type Step } from "./sequence-player.js";
 
 // Replays recorded sequences of requests for consumer, share and streams groups. The responses must match
-// those that Apache Kafka 4.3.1 returned. The sequences in generated-*.json are random and contain
+// those that Apache Kafka returned: 4.4.0 for most streams groups, and otherwise 4.3.1.
+// The sequences in generated-*.json are random and contain
 // many invalid requests.
 
 const FOLDER = join(repositoryRoot(), "test", "conformance", "group-sequences");

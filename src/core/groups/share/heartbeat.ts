@@ -144,7 +144,9 @@ export function removalRecords(
   const others = [...group.members.values()].filter(({ memberId }) => !memberIds.includes(memberId));
   const hash = metadataHash(subscribedTopics(others), image);
   const tombstones = memberIds.flatMap((memberId) => memberTombstones(group.groupId, memberId));
-  return [...tombstones, groupEpochRecord(group.groupId, group.epoch + 1, hash)];
+  const records = [...tombstones, groupEpochRecord(group.groupId, group.epoch + 1, hash)];
+  if (others.length === 0) records.push(targetEpochRecord(group.groupId, group.epoch + 1, 0));
+  return records;
 }
 
 function hasDeletedTopic({ assigned }: ShareMember, image: TopicsImage): boolean {

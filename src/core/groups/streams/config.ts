@@ -9,6 +9,11 @@ export interface StreamsGroupConfig {
   readonly initialDelayMs: number;
   readonly standbyReplicas: number;
   readonly maxSize: number;
+  /** Client tags that each member should have. */
+  readonly tags: readonly string[];
+  readonly taskOffsetIntervalMs: number;
+  /** Lag, in records, up to which a member considers a task caught up. */
+  readonly acceptableRecoveryLag: number;
 }
 
 export function streamsGroupConfig(configs: GroupConfigs, groupId: string, image: MetadataImage): StreamsGroupConfig {
@@ -35,5 +40,11 @@ export function streamsGroupConfig(configs: GroupConfigs, groupId: string, image
       configs.node.number("group.streams.max.standby.replicas"),
     ),
     maxSize: configs.node.number("group.streams.max.size"),
+    tags: values.list("streams.rack.aware.assignment.tags"),
+    taskOffsetIntervalMs: Math.max(
+      values.number("streams.task.offset.interval.ms"),
+      configs.node.number("group.streams.min.task.offset.interval.ms"),
+    ),
+    acceptableRecoveryLag: values.number("streams.acceptable.recovery.lag"),
   };
 }

@@ -37,6 +37,7 @@ export function describeStreamsGroup(
     topology: { epoch: group.topology.epoch, subtopologies },
     members: Array.from(group.members.values(), ({ memberId, epoch, metadata, assigned }) => ({
       ...metadata,
+      ...group.offsets.get(memberId),
       memberId,
       memberEpoch: epoch,
       assignment: listTasks(assigned),

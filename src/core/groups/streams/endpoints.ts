@@ -3,7 +3,7 @@ import type { StreamsMember } from "./member.js";
 import { listTaskSet, type TaskSet } from "./tasks.js";
 import { inputsOf, subtopologiesOf, type Topology } from "./topology.js";
 
-/** Lists the input partitions of each member that has an endpoint, for interactive queries. Null if none has one. */
+/** Lists the input partitions of each member that has an endpoint, for interactive queries. */
 export function partitionsByEndpoint(members: Iterable<StreamsMember>, topology: Topology, { byName }: TopicsImage) {
   const partitionsOf = (tasks: TaskSet) =>
     listTaskSet(tasks).flatMap(({ subtopologyId, partitions: indexes }) => {
@@ -14,10 +14,9 @@ export function partitionsByEndpoint(members: Iterable<StreamsMember>, topology:
         return partitions.length === 0 ? [] : { topic, partitions };
       });
     });
-  const endpoints = [...members].flatMap(({ metadata: { userEndpoint }, assigned: { active, standby } }) =>
+  return [...members].flatMap(({ metadata: { userEndpoint }, assigned: { active, standby } }) =>
     userEndpoint === null
       ? []
       : { userEndpoint, activePartitions: partitionsOf(active), standbyPartitions: partitionsOf(standby) },
   );
-  return endpoints.length === 0 ? null : endpoints;
 }

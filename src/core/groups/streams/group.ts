@@ -5,7 +5,7 @@ import type { CommitRequest, FetchRequest } from "../group-request.js";
 import { ModernGroup } from "../modern/group.js";
 import { MemberState, type StreamsMember } from "./member.js";
 import { groupTombstones } from "./records.js";
-import { NO_TASKS, ROLES, type TaskId, type Tasks, taskId } from "./tasks.js";
+import { NO_TASKS, type ReportedOffsets, ROLES, type TaskId, type Tasks, taskId } from "./tasks.js";
 import { NO_TOPOLOGY, readersOf, type Topology } from "./topology.js";
 
 /** First version of OffsetCommit whose clients know the error codes for member epochs. */
@@ -25,8 +25,12 @@ export class StreamsGroup extends ModernGroup<StreamsMember, Tasks> implements G
   validatedTopologyEpoch = -1;
   /** Number of standby replicas at the group epoch; null if the log does not say. */
   standbyReplicas: number | null = null;
+  /** Required client tags at the group epoch, separated by commas. */
+  tags = "";
 
   // The following fields are not stored in the log.
+  /** The latest report of each member that has sent one. */
+  readonly offsets = new Map<string, ReportedOffsets>();
   /** Changes when the tasks of a member with an endpoint change. */
   endpointEpoch = 0;
   /** Member that has asked the whole application to shut down; null if there is none. */
@@ -50,6 +54,14 @@ export class StreamsGroup extends ModernGroup<StreamsMember, Tasks> implements G
     return this.targets.get(memberId) ?? NO_TASKS;
   }
 
+  /** Returns the member with this instance id. `memberId` is the likely one, which saves a search. */
+  staticMember(instanceId: string | null, memberId: string): StreamsMember | undefined {
+    if (instanceId === null) return undefined;
+    const hasId = (member?: StreamsMember): boolean => member?.metadata.instanceId === instanceId;
+    const likely = this.members.get(memberId);
+    return hasId(likely) ? likely : [...this.members.values()].find(hasId);
+  }
+
   /** Returns whether a member of the process may take a task, because no member has it in a conflicting role. */
   isFree(task: TaskId, role: keyof Tasks, processId: string): boolean {
     for (const { metadata, assigned, revoking } of this.holders.get(task) ?? []) {
@@ -69,6 +81,7 @@ export class StreamsGroup extends ModernGroup<StreamsMember, Tasks> implements G
   removeMember(memberId: string): void {
     this.release(memberId);
     this.members.delete(memberId);
+    this.offsets.delete(memberId);
     if (this.isEmpty) this.shutdownMemberId = null;
   }
 

@@ -20,8 +20,9 @@ import {
   targetRecord,
   topologyRecord,
 } from "./records.js";
+import { instanceRejection, LEFT_STATIC_EPOCH, needsNewAssignment } from "./static-members.js";
 import { type Status, StatusCode } from "./status.js";
-import { assignTasks } from "./sticky-assignor.js";
+import { type AssignorMember, assignTasks } from "./sticky-assignor.js";
 import { haveSameTasks, isSubset, NO_TASKS, type TaskId, type Tasks, toTaskSet } from "./tasks.js";
 import { type InternalTopic, isSameTopology, NO_TOPOLOGY, type Topology, topicsOf } from "./topology.js";
 
@@ -44,6 +45,8 @@ export interface HeartbeatPlan {
   readonly member: StreamsMember;
   /** Whether the member joins, or its tasks have changed. */
   readonly hasNewTasks: boolean;
+  /** Whether the member's endpoint has changed. */
+  readonly hasNewEndpoint: boolean;
   /** Whether the member reports other tasks than it is assigned, perhaps because it missed a response. */
   readonly reportsOtherTasks: boolean;
   readonly status: readonly Status[];
@@ -65,7 +68,10 @@ export function planHeartbeat(
   const { memberId, activeTasks, standbyTasks } = request;
   const { config, image, nowMs } = circumstances;
   const owned = activeTasks && { active: toTaskSet(activeTasks), standby: toTaskSet(standbyTasks ?? []) };
-  const rejection = senderRejection(group, request, owned, config.maxSize) ?? topologyRejection(group, request);
+  const rejection =
+    instanceRejection(group, request) ??
+    senderRejection(group, request, owned, config.maxSize) ??
+    topologyRejection(group, request);
   if (rejection !== null) return rejection;
   const topology = group.topology === NO_TOPOLOGY ? (request.topology ?? NO_TOPOLOGY) : group.topology;
   const configured = configureTopology(topology, image);
@@ -74,37 +80,51 @@ export function planHeartbeat(
   if (unknownTask !== null) return unknownTask;
 
   const records: CoordinatorRecord[] = [];
-  const before = group.members.get(memberId) ?? newMember(memberId);
+  const owner = group.staticMember(request.instanceId, memberId);
+  /** The static member that has left, and whose place the sender takes. */
+  const predecessor = request.memberEpoch === 0 && owner?.epoch === LEFT_STATIC_EPOCH ? owner : undefined;
+  const formerId = predecessor?.memberId ?? memberId;
+  const before = predecessor
+    ? { ...predecessor, memberId, epoch: 0, previousEpoch: 0 }
+    : (group.members.get(memberId) ?? newMember(memberId));
   const updated = updatedMember(before, client, request);
-  if (updated !== before) records.push(memberRecord(groupId, updated));
+  let target = group.targetOf(formerId);
+  if (formerId !== memberId) records.push(...memberTombstones(groupId, formerId));
+  if (updated !== before || formerId !== memberId) records.push(memberRecord(groupId, updated));
   if (topology !== group.topology) records.push(topologyRecord(groupId, topology));
   const inputs = assignmentInputs(topology, configured, circumstances);
   const change = group.members.has(memberId) ? "changed its settings" : "joined";
-  const reason = updated === before ? changedInput(group, inputs) : `${memberId} ${change}`;
+  // A member that takes over another's place gives up its own, whose tasks then need a new owner.
+  const isMerged = formerId !== memberId && group.members.has(memberId);
+  const isChanged = isMerged || (updated !== before && (owner === undefined || needsNewAssignment(before, updated)));
+  const reason = isChanged ? `${memberId} ${change}` : changedInput(group, inputs);
   const epoch = reason === null ? group.epoch : group.epoch + 1;
   if (reason !== null) records.push(groupEpochRecord(groupId, epoch, inputs));
 
   let { assignmentEpoch } = group;
-  let target = group.targetOf(memberId);
   const delay = assignmentEpoch < epoch ? delayOf(group, circumstances) : null;
   if (assignmentEpoch < epoch && delay === null) {
-    const members = new Map(group.members).set(memberId, updated);
-    const targets = computeTargets(group, [...members.values()], topology, configured, config);
+    const members = assignorMembers(group);
+    if (formerId !== memberId) members.delete(formerId);
+    const taskOffsets = request.taskOffsets ?? members.get(memberId)?.taskOffsets;
+    members.set(memberId, { memberId, processId: updated.metadata.processId, previous: target, taskOffsets });
+    const targets = computeTargets(members, topology, configured, config);
     records.push(...targetRecords(group, targets, epoch, nowMs));
     target = targets.get(memberId) ?? NO_TASKS;
     assignmentEpoch = epoch;
-  }
+  } else if (formerId !== memberId) records.push(targetRecord(groupId, memberId, target));
 
   const isFree = (task: TaskId, role: keyof Tasks) => group.isFree(task, role, updated.metadata.processId);
   const current = reconcile(updated, { assignmentEpoch, target, isFree }, owned);
   const member = { ...updated, ...current };
-  if (current !== updated) records.push(currentAssignmentRecord(groupId, member));
+  if (current !== updated || predecessor) records.push(currentAssignmentRecord(groupId, member));
   return {
     records,
     reason,
     topology,
     member,
     hasNewTasks: request.memberEpoch === 0 || !haveSameTasks(before.assigned, member.assigned),
+    hasNewEndpoint: JSON.stringify(before.metadata.userEndpoint) !== JSON.stringify(member.metadata.userEndpoint),
     reportsOtherTasks: owned !== null && !haveSameTasks(owned, member.assigned),
     status: [staleTopologyStatus(member, topology), delay, configured.problem].filter((each) => each !== null),
     missingTopics: configured.missingTopics,
@@ -117,7 +137,7 @@ export function delayedAssignmentRecords(group: StreamsGroup, circumstances: Cir
   const configured = configureTopology(topology, circumstances.image);
   if (group.isEmpty || group.assignmentEpoch >= group.epoch || configured instanceof Rejection) return [];
   if (changedInput(group, assignmentInputs(topology, configured, circumstances)) !== null) return [];
-  const targets = computeTargets(group, [...group.members.values()], topology, configured, circumstances.config);
+  const targets = computeTargets(assignorMembers(group), topology, configured, circumstances.config);
   return targetRecords(group, targets, group.epoch, circumstances.nowMs);
 }
 
@@ -127,7 +147,7 @@ export function removalRecords(group: StreamsGroup, memberIds: readonly string[]
   const records = memberIds.flatMap((memberId) => memberTombstones(groupId, memberId));
   records.push(groupEpochRecord(groupId, group.epoch + 1, group));
   // The retention period of an empty group's offsets starts at this time.
-  if (memberIds.length === group.members.size) records.push(targetEpochRecord(groupId, group.assignmentEpoch, nowMs));
+  if (memberIds.length === group.members.size) records.push(targetEpochRecord(groupId, group.epoch + 1, nowMs));
   return records;
 }
 
@@ -137,14 +157,14 @@ export function unknownMember({ groupId }: StreamsGroup, memberId: string): Reje
 
 function senderRejection(
   group: StreamsGroup,
-  { memberId, memberEpoch }: StreamsGroupHeartbeatRequest,
+  { memberId, memberEpoch, instanceId }: StreamsGroupHeartbeatRequest,
   owned: Tasks | null,
   maxSize: number,
 ): Rejection | null {
   const member = group.members.get(memberId);
   if (member === undefined) {
     if (memberEpoch !== 0) return unknownMember(group, memberId);
-    if (group.members.size < maxSize) return null;
+    if (group.members.size < maxSize || group.staticMember(instanceId, memberId)) return null;
     const message = `The streams group has reached its maximum capacity of ${maxSize} members.`;
     return new Rejection(ErrorCode.GROUP_MAX_SIZE_REACHED, message);
   }
@@ -166,7 +186,8 @@ function topologyRejection(group: StreamsGroup, { topology }: StreamsGroupHeartb
 }
 
 function taskRejection(request: StreamsGroupHeartbeatRequest, { taskCounts }: ConfiguredTopology): Rejection | null {
-  for (const { subtopologyId, partitions } of [...(request.activeTasks ?? []), ...(request.standbyTasks ?? [])]) {
+  const lists = [request.activeTasks, request.standbyTasks, request.warmupTasks];
+  for (const { subtopologyId, partitions } of lists.flatMap((tasks) => tasks ?? [])) {
     const count = taskCounts.get(subtopologyId);
     if (count === undefined)
       return new Rejection(ErrorCode.INVALID_REQUEST, `Subtopology ${subtopologyId} does not exist in the topology.`);
@@ -187,13 +208,14 @@ function updatedMember(
   const known = before.metadata;
   const metadata = {
     ...known,
+    instanceId: request.instanceId ?? known.instanceId,
     rackId: request.rackId ?? known.rackId,
     clientId: client.clientId,
     clientHost: client.clientHost,
     rebalanceTimeoutMs: request.rebalanceTimeoutMs === -1 ? known.rebalanceTimeoutMs : request.rebalanceTimeoutMs,
     topologyEpoch: request.topology?.epoch ?? known.topologyEpoch,
     processId: request.processId ?? known.processId,
-    userEndpoint: request.userEndpoint ?? known.userEndpoint,
+    userEndpoint: request.userEndpoint ?? (request.memberEpoch === 0 ? null : known.userEndpoint),
     clientTags: request.clientTags?.toSorted((a, b) => (a.key < b.key ? -1 : 1)) ?? known.clientTags,
   };
   return JSON.stringify(metadata) === JSON.stringify(known) ? before : { ...before, metadata };
@@ -208,6 +230,7 @@ function assignmentInputs(
     metadataHash: metadataHash(topicsOf(topology), image),
     validatedTopologyEpoch: problem === null ? topology.epoch : -1,
     standbyReplicas: config.standbyReplicas,
+    tags: config.tags.join(),
   };
 }
 
@@ -215,6 +238,7 @@ function assignmentInputs(
 function changedInput(group: AssignmentInputs, now: AssignmentInputs): string | null {
   if (now.metadataHash !== group.metadataHash || now.validatedTopologyEpoch !== group.validatedTopologyEpoch)
     return "the partitions of its topics changed";
+  if (now.tags !== group.tags) return "its required client tags changed";
   return now.standbyReplicas === group.standbyReplicas ? null : "its number of standby replicas changed";
 }
 
@@ -237,19 +261,23 @@ function staleTopologyStatus({ metadata: { topologyEpoch } }: StreamsMember, { e
   return { statusCode: StatusCode.staleTopology, statusDetail };
 }
 
+function assignorMembers(group: StreamsGroup): Map<string, AssignorMember> {
+  const members = new Map<string, AssignorMember>();
+  for (const { memberId, metadata } of group.members.values()) {
+    const taskOffsets = group.offsets.get(memberId)?.taskOffsets;
+    members.set(memberId, { memberId, processId: metadata.processId, previous: group.targetOf(memberId), taskOffsets });
+  }
+  return members;
+}
+
 function computeTargets(
-  group: StreamsGroup,
-  members: readonly StreamsMember[],
+  members: ReadonlyMap<string, AssignorMember>,
   { subtopologies }: Topology,
   { taskCounts }: ConfiguredTopology,
   { standbyReplicas }: StreamsGroupConfig,
 ): Map<string, Tasks> {
   return assignTasks(
-    members.map(({ memberId, metadata }) => ({
-      memberId,
-      processId: metadata.processId,
-      previous: group.targetOf(memberId),
-    })),
+    [...members.values()],
     subtopologies.map(({ subtopologyId, stateChangelogTopics }) => ({
       subtopologyId,
       taskCount: taskCounts.get(subtopologyId) ?? 0,

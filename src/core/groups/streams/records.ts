@@ -6,6 +6,7 @@ import type { Topology } from "./topology.js";
 
 const VERSION = 0;
 export const STANDBY_REPLICAS_KEY = "num.standby.replicas";
+export const TAGS_KEY = "rack.aware.assignment.tags";
 
 /** A member's record types, in the order in which Apache Kafka's coordinator requires their tombstones. */
 const MEMBER_RECORDS = [
@@ -19,12 +20,15 @@ export interface AssignmentInputs {
   readonly metadataHash: string;
   readonly validatedTopologyEpoch: number;
   readonly standbyReplicas: number | null;
+  /** Value of `streams.rack.aware.assignment.tags`. */
+  readonly tags: string;
 }
 
 export function groupEpochRecord(groupId: string, epoch: number, inputs: AssignmentInputs): CoordinatorRecord {
-  const { metadataHash, validatedTopologyEpoch, standbyReplicas } = inputs;
+  const { metadataHash, validatedTopologyEpoch, standbyReplicas, tags } = inputs;
   const lastAssignmentConfigs =
     standbyReplicas === null ? [] : [{ key: STANDBY_REPLICAS_KEY, value: String(standbyReplicas) }];
+  if (tags !== "") lastAssignmentConfigs.push({ key: TAGS_KEY, value: tags });
   const value = { epoch, metadataHash, validatedTopologyEpoch, lastAssignmentConfigs };
   return record(GroupRecords.StreamsGroupMetadata, { groupId }, VERSION, value);
 }

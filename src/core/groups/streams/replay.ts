@@ -3,7 +3,7 @@ import { GroupRecords } from "../../protocol/group-records.js";
 import type { GroupManager } from "../group-manager.js";
 import type { StreamsGroup } from "./group.js";
 import { type CurrentAssignment, NO_ASSIGNMENT, newMember, type StreamsMember } from "./member.js";
-import { STANDBY_REPLICAS_KEY } from "./records.js";
+import { STANDBY_REPLICAS_KEY, TAGS_KEY } from "./records.js";
 import { type HeldTasks, type ListedTasks, taskId, toTaskSet } from "./tasks.js";
 import { NO_TOPOLOGY } from "./topology.js";
 
@@ -50,6 +50,7 @@ export function replayStreamsRecord(
       group.metadataHash = stored.metadataHash;
       group.validatedTopologyEpoch = stored.validatedTopologyEpoch;
       group.standbyReplicas = standbys === undefined ? null : Number(standbys.value);
+      group.tags = stored.lastAssignmentConfigs?.find((config) => config.key === TAGS_KEY)?.value ?? "";
       return;
     }
     case TOPOLOGY.type: {

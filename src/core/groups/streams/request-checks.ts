@@ -4,11 +4,11 @@ import { topicNameError } from "../../metadata/topic-names.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { StreamsGroupHeartbeatRequest } from "../../protocol/messages/88-streams-group-heartbeat.js";
 import { Rejection } from "../modern/rejection.js";
+import { LEFT_STATIC_EPOCH } from "./static-members.js";
+import { taskId } from "./tasks.js";
 import type { Topology } from "./topology.js";
 
 // Checks of a heartbeat that do not depend on the group. Their order is Apache Kafka's.
-
-const LEFT_STATIC_EPOCH = -2;
 
 /** Returns why a topology may not use these topics, or null if it may. */
 export function topicNamesRejection(names: readonly string[]): Rejection | null {
@@ -21,17 +21,13 @@ export function topicNamesRejection(names: readonly string[]): Rejection | null 
 
 /** Returns why a heartbeat is invalid, or null if it is valid. */
 export function heartbeatRejection(request: StreamsGroupHeartbeatRequest): Rejection | null {
-  const reason = unsupportedReason(request) ?? invalidReason(request);
+  const reason = unsupportedReason(request) ?? invalidReason(request) ?? repeatedOffsetReason(request);
   if (reason !== null) return new Rejection(ErrorCode.INVALID_REQUEST, reason);
   const problem = request.topology && topologyProblem(request.topology);
   return problem === null ? null : invalidTopology(problem);
 }
 
 function unsupportedReason(request: StreamsGroupHeartbeatRequest): string | null {
-  if (request.instanceId !== null) return "Static membership is not yet supported.";
-  if (request.taskOffsets !== null) return "TaskOffsets are not supported yet.";
-  if (request.taskEndOffsets !== null) return "TaskEndOffsets are not supported yet.";
-  if (request.warmupTasks?.length) return "WarmupTasks are not supported yet.";
   const hasRegex = request.topology?.subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0);
   return hasRegex ? "Regular expressions for source topics are not supported yet." : null;
 }
@@ -40,6 +36,7 @@ function invalidReason(request: StreamsGroupHeartbeatRequest): string | null {
   const { memberEpoch, topology } = request;
   if (request.memberId.trim() === "") return "MemberId can't be empty.";
   if (request.groupId.trim() === "") return "GroupId can't be empty.";
+  if (request.instanceId?.trim() === "") return "InstanceId can't be empty.";
   if (request.rackId?.trim() === "") return "RackId can't be empty.";
   const lists = { Active: request.activeTasks, Standby: request.standbyTasks, Warmup: request.warmupTasks };
   if (memberEpoch === 0) {
@@ -48,12 +45,20 @@ function invalidReason(request: StreamsGroupHeartbeatRequest): string | null {
       if (tasks?.length !== 0) return `${role}Tasks must be empty when (re-)joining.`;
     return topology === null ? "Topology must be non-null when (re-)joining." : null;
   }
-  if (memberEpoch === LEFT_STATIC_EPOCH) return "InstanceId can't be null.";
+  if (memberEpoch === LEFT_STATIC_EPOCH && request.instanceId === null) return "InstanceId can't be null.";
   if (memberEpoch < LEFT_STATIC_EPOCH)
     return `MemberEpoch is ${memberEpoch}, but must be greater than or equal to ${LEFT_STATIC_EPOCH}.`;
   if (new Set(Object.values(lists).map((tasks) => tasks === null)).size > 1)
     return "If one task-type is non-null, all must be non-null.";
   return topology === null ? null : "Topology can only be provided when (re-)joining.";
+}
+
+function repeatedOffsetReason({ taskOffsets, taskEndOffsets }: StreamsGroupHeartbeatRequest): string | null {
+  for (const offsets of [taskOffsets ?? [], taskEndOffsets ?? []]) {
+    const [repeated] = repeatedValues(offsets.map(({ subtopologyId, partition }) => taskId(subtopologyId, partition)));
+    if (repeated !== undefined) return `Task ${repeated} has more than one offset.`;
+  }
+  return null;
 }
 
 function topologyProblem({ subtopologies }: Topology): string | null {

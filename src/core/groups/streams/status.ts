@@ -6,6 +6,7 @@ export const StatusCode = {
   missingInternalTopics: 3,
   shutdownApplication: 4,
   assignmentDelayed: 5,
+  missingClientTags: 6,
 } as const;
 
 export interface Status {

@@ -52,3 +52,14 @@ test("the standby of a task takes over when its owner leaves, and nothing moves 
   const { active } = assign(ids, standbyOnly, 0).get("b/1") ?? NO_TASKS;
   assert.ok(active.has("1_3") && active.has("1_4"));
 });
+
+test("a task without an owner goes to the member that has most of its state on disk", () => {
+  const members = [3, 9, 5].map((offset) => ({
+    memberId: `at ${offset}`,
+    processId: `at ${offset}`,
+    previous: { active: new Set<string>(), standby: new Set<string>() },
+    taskOffsets: [{ subtopologyId: "0", partition: 0, offset }],
+  }));
+  const targets = assignTasks(members, [{ subtopologyId: "0", taskCount: 1, isStateful: true }], 0);
+  assert.ok(targets.get("at 9")?.active.has("0_0"));
+});

@@ -1,10 +1,12 @@
-import { type TaskId, type Tasks, taskId } from "./tasks.js";
+import { type TaskId, type TaskOffset, type Tasks, taskId } from "./tasks.js";
 
 export interface AssignorMember {
   readonly memberId: string;
   readonly processId: string;
   /** The member's part of the previous target assignment. */
   readonly previous: Tasks;
+  /** The state that the member has on its disk, also for tasks that it is not assigned. */
+  readonly taskOffsets?: readonly TaskOffset[];
 }
 
 export interface AssignorSubtopology {
@@ -49,6 +51,16 @@ export function assignTasks(
     for (const role of ["active", "standby"] as const)
       for (const task of member.previous[role].keys())
         previous[role].set(task, [...(previous[role].get(task) ?? []), thread]);
+  }
+  // State on a disk counts as a standby, after the real ones. The most advanced state comes first.
+  const onDisk = members.flatMap(({ memberId, taskOffsets = [] }) =>
+    taskOffsets.map((each) => ({ ...each, memberId })),
+  );
+  for (const { subtopologyId, partition, memberId } of onDisk.sort((a, b) => b.offset - a.offset)) {
+    const task = taskId(subtopologyId, partition);
+    const owners = previous.standby.get(task) ?? [];
+    owners.push(threads.get(memberId) as Thread);
+    previous.standby.set(task, owners);
   }
   const processes = [...byProcessId.values()];
   const tasks = subtopologies.flatMap(({ subtopologyId, taskCount, isStateful }) =>

@@ -28,11 +28,15 @@ import {
   unknownMember,
 } from "./heartbeat.js";
 import { MemberState, type StreamsMember } from "./member.js";
-import { groupEpochRecord } from "./records.js";
+import { currentAssignmentRecord, groupEpochRecord } from "./records.js";
 import { replayStreamsRecord, STREAMS_RECORDS, type StreamsGroupStore } from "./replay.js";
+import { afterLeaving, instanceRejection, LEFT_STATIC_EPOCH } from "./static-members.js";
 import { type Status, StatusCode } from "./status.js";
 import { listTasks } from "./tasks.js";
 import type { InternalTopic } from "./topology.js";
+
+/** First version of the heartbeat whose clients know the status for missing client tags. */
+const TAG_STATUS_VERSION = 1;
 
 export type StreamsHeartbeatResponse = Input<typeof StreamsGroupHeartbeatResponse>;
 
@@ -58,7 +62,7 @@ export class StreamsGroups implements GroupManager<StreamsGroup>, StreamsGroupSt
     this.timeouts = new ConsumerTimeouts(host.context, (...expired) => this.removeExpired(...expired));
   }
 
-  heartbeat(client: GroupClient, request: StreamsGroupHeartbeatRequest): HeartbeatOutcome {
+  heartbeat(client: GroupClient, request: StreamsGroupHeartbeatRequest, version: number): HeartbeatOutcome {
     const { groupId, memberId, memberEpoch } = request;
     const existing = this.host.groups.get(groupId);
     const isNew =
@@ -83,12 +87,19 @@ export class StreamsGroups implements GroupManager<StreamsGroup>, StreamsGroupSt
       memberId,
       memberEpoch: plan.member.epoch,
       heartbeatIntervalMs: config.heartbeatIntervalMs,
-      status: [...plan.status, ...shutdownStatus(group)],
+      taskOffsetIntervalMs: config.taskOffsetIntervalMs,
+      acceptableRecoveryLagOffsets: config.acceptableRecoveryLag,
+      status: [
+        ...plan.status,
+        ...shutdownStatus(group),
+        ...(version >= TAG_STATUS_VERSION ? tagStatus(plan.member, config.tags) : []),
+      ],
       ...(plan.hasNewTasks || plan.reportsOtherTasks ? listTasks(plan.member.assigned) : {}),
       partitionsByUserEndpoint: this.endpointsFor(group, plan, request.endpointInformationEpoch),
       // The replay of a new group's records creates another object, which starts at 0.
       endpointInformationEpoch: isNew ? 0 : group.endpointEpoch,
     };
+    this.noteOffsets(group, request);
     const records = [...(isNew ? (existing?.tombstones() ?? []) : []), ...plan.records];
     return { result: this.published(groupId, records, plan.reason), response, missingTopics: plan.missingTopics };
   }
@@ -165,10 +176,28 @@ export class StreamsGroups implements GroupManager<StreamsGroup>, StreamsGroupSt
 
   private leave(group: StreamsGroup, request: StreamsGroupHeartbeatRequest): HeartbeatOutcome {
     const { memberId, memberEpoch } = request;
-    if (!group.members.has(memberId)) return rejected(unknownMember(group, memberId));
+    const { groupId } = group;
+    const member = group.members.get(memberId);
+    const rejection = instanceRejection(group, request);
+    if (rejection !== null || member === undefined) return rejected(rejection ?? unknownMember(group, memberId));
     if (request.shutdownApplication) group.shutdownMemberId ??= memberId;
-    const result = this.remove(group.groupId, [memberId], `${memberId} left`);
+    const result =
+      memberEpoch === LEFT_STATIC_EPOCH
+        ? this.published(groupId, [currentAssignmentRecord(groupId, afterLeaving(member))], null)
+        : this.remove(groupId, [memberId], `${memberId} left`);
     return { result, response: { memberId, memberEpoch }, missingTopics: [] };
+  }
+
+  private noteOffsets(
+    group: StreamsGroup,
+    { memberId, taskOffsets, taskEndOffsets }: StreamsGroupHeartbeatRequest,
+  ): void {
+    if (taskOffsets === null && taskEndOffsets === null) return;
+    const known = group.offsets.get(memberId);
+    group.offsets.set(memberId, {
+      taskOffsets: taskOffsets ?? known?.taskOffsets ?? [],
+      taskEndOffsets: taskEndOffsets ?? known?.taskEndOffsets ?? [],
+    });
   }
 
   private removeExpired(groupId: string, memberId: string, reason: string): CoordinatorResult {
@@ -187,8 +216,13 @@ export class StreamsGroups implements GroupManager<StreamsGroup>, StreamsGroupSt
   }
 
   /** Notes a change of the member's tasks. Returns all endpoints, or null if the member has them already. */
-  private endpointsFor(group: StreamsGroup, { member, hasNewTasks, topology }: HeartbeatPlan, knownEpoch: number) {
-    if (hasNewTasks && member.metadata.userEndpoint !== null) group.endpointEpoch = (group.endpointEpoch + 1) | 0;
+  private endpointsFor(
+    group: StreamsGroup,
+    { member, hasNewTasks, hasNewEndpoint, topology }: HeartbeatPlan,
+    knownEpoch: number,
+  ) {
+    if (hasNewEndpoint || (hasNewTasks && member.metadata.userEndpoint !== null))
+      group.endpointEpoch = (group.endpointEpoch + 1) | 0;
     if (knownEpoch === group.endpointEpoch) return null;
     const members = new Map(group.members).set(member.memberId, member);
     return partitionsByEndpoint(members.values(), topology, this.context.image.topics);
@@ -221,6 +255,13 @@ function shutdownStatus({ shutdownMemberId }: StreamsGroup): Status[] {
   if (shutdownMemberId === null) return [];
   const statusDetail = `Streams group member ${shutdownMemberId} encountered a fatal error and requested a shutdown for the entire application.`;
   return [{ statusCode: StatusCode.shutdownApplication, statusDetail }];
+}
+
+function tagStatus({ metadata: { clientTags } }: StreamsMember, required: readonly string[]): Status[] {
+  const missing = required.filter((tag) => !clientTags.some(({ key }) => key === tag));
+  if (missing.length === 0) return [];
+  const statusDetail = `Missing required client tags for rack-aware standby assignment: [${missing.join(", ")}]. Configure them via 'client.tag.<tagKey>' in your Streams config.`;
+  return [{ statusCode: StatusCode.missingClientTags, statusDetail }];
 }
 
 function rejected({ errorCode, errorMessage }: Rejection): HeartbeatOutcome {

@@ -28,6 +28,19 @@ export interface ListedTasks {
   readonly partitions: readonly number[];
 }
 
+/** The sum of the changelog offsets of a task, as a member reports it. */
+export interface TaskOffset {
+  readonly subtopologyId: string;
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/** How far a member's local state has got, and where its changelogs end. */
+export interface ReportedOffsets {
+  readonly taskOffsets: readonly TaskOffset[];
+  readonly taskEndOffsets: readonly TaskOffset[];
+}
+
 export function taskId(subtopologyId: string, partition: number): TaskId {
   return `${subtopologyId}_${partition}`;
 }
@@ -50,7 +63,7 @@ export function listTaskSet(tasks: TaskSet): { subtopologyId: string; partitions
   }));
 }
 
-/** Lists tasks by role. There are no warm-up tasks, as in Apache Kafka 4.3. */
+/** Lists tasks by role. There are no warm-up tasks, as in Apache Kafka. */
 export function listTasks({ active, standby }: Tasks) {
   return { activeTasks: listTaskSet(active), standbyTasks: listTaskSet(standby), warmupTasks: [] };
 }

@@ -103,7 +103,6 @@ test("a streams client of Kafka 4.4 joins with its task offsets, and is not aske
       ...{ activeTasks: [], standbyTasks: [], warmupTasks: [], taskOffsets, taskEndOffsets: taskOffsets },
       topology: { subtopologies: [{ subtopologyId: "0", sourceTopics: ["a"] }] },
     });
-  assert.equal(join(0).errorCode, ErrorCode.INVALID_REQUEST);
   const { activeTasks, topologyDescriptionRequired, taskOffsetIntervalMs } = join(1);
   assert.deepEqual(activeTasks, [{ subtopologyId: "0", partitions: [0] }]);
   assert.deepEqual([topologyDescriptionRequired, taskOffsetIntervalMs], [false, 60_000]);

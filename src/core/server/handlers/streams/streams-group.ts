@@ -23,19 +23,13 @@ import { groupClient } from "../group-client.js";
 
 type HeartbeatRequest = Request<typeof Apis.StreamsGroupHeartbeat>;
 
-/** First version of the heartbeat in which clients report the progress of their tasks. */
-const TASK_OFFSETS_FROM = 1;
-/** Apache Kafka's default for `group.streams.task.offset.interval.ms`. */
-const TASK_OFFSET_INTERVAL_MS = 60_000;
 const DESCRIPTION_NOT_STORED = 1;
 
 export const streamsGroupHeartbeat: Handler = handler({
   api: Apis.StreamsGroupHeartbeat,
   coordinator: GROUP_COORDINATOR,
   onBroker(request, scope) {
-    const hasOffsets = request.version >= TASK_OFFSETS_FROM;
-    const body = hasOffsets ? withoutWarmup(request.body) : request.body;
-    const taskOffsetIntervalMs = hasOffsets ? TASK_OFFSET_INTERVAL_MS : 0;
+    const { body, version } = request;
     const topics = body.topology === null ? [] : [...topicsOf(body.topology)];
     const mayDescribe = (topic: string) => authorize(request, scope, API_RULES.StreamsGroupHeartbeat.topic, topic);
     const rejection =
@@ -50,12 +44,10 @@ export const streamsGroupHeartbeat: Handler = handler({
     scope.groups.writeHeartbeat(
       body.groupId,
       (shard) => {
-        outcome = shard.manager(StreamsGroups).heartbeat(groupClient(request), body);
+        outcome = shard.manager(StreamsGroups).heartbeat(groupClient(request), body, version);
         return outcome.result;
       },
-      request.wrapCallback(() =>
-        request.respond({ ...createMissingTopics(request, scope, outcome), taskOffsetIntervalMs }),
-      ),
+      request.wrapCallback(() => request.respond(createMissingTopics(request, scope, outcome))),
       request.wrapCallback((errorCode: number) => request.respond({ errorCode })),
     );
   },
@@ -99,11 +91,6 @@ export const streamsGroupTopologyDescriptionUpdate: Handler = handler({
     request.respond(disabledRejection(scope) ?? new Rejection(ErrorCode.UNSUPPORTED_VERSION, message));
   },
 });
-
-/** Drops the fields that serve only warm-up tasks, because the coordinator assigns none. */
-function withoutWarmup(body: HeartbeatRequest["body"]): HeartbeatRequest["body"] {
-  return { ...body, taskOffsets: null, taskEndOffsets: null, warmupTasks: body.warmupTasks && [] };
-}
 
 function disabledRejection({ image, config }: BrokerScope): Rejection | null {
   const disabled = (remedy: string) =>
