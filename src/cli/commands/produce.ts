@@ -2,6 +2,7 @@ import { Command, Option } from "commander";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import type { CellOptions } from "../input/csv-fields.js";
 import { DECIMAL_MARKS } from "../input/csv-numbers.js";
+import { DATE_SYSTEMS } from "../input/csv-serials.js";
 import { DATE_ORDERS } from "../input/csv-times.js";
 import type { InputFormat } from "../input/input-encoding.js";
 import { KEY_FORMATS, type KeyFormat } from "../input/number-keys.js";
@@ -82,6 +83,12 @@ export function define(): Command {
       new Option("--date-order <order>", "order of day and month in a table with --schema (default: detected)").choices(
         DATE_ORDERS,
       ),
+    )
+    .addOption(
+      new Option(
+        "--date-system <year>",
+        "what numbers in the date columns of a table with --schema count from; spreadsheets use 1900",
+      ).choices(DATE_SYSTEMS),
     )
     .option(
       "--time-zone <name>",
@@ -181,6 +188,8 @@ function checkCombinations(values: readonly string[], options: ProduceOptions): 
   else if (options.skipColumn.length > 0 && input !== "csv") problem = "--skip-column needs --input csv.";
   else if ((options.decimalMark ?? options.dateOrder ?? options.timeZone) && (input !== "csv" || !options.schema))
     problem = "--decimal-mark, --date-order and --time-zone need --input csv and --schema.";
+  else if (options.dateSystem !== undefined && (input !== "csv" || !options.schema))
+    problem = "--date-system needs --input csv and --schema.";
   else if (input === "json-values" && options.keySeparator !== undefined)
     problem = "--input json-values and --key-separator cannot be combined.";
   else if (input === "csv" && options.keySeparator !== undefined)

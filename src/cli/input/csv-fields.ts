@@ -1,13 +1,16 @@
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { isJson } from "../../schemas/json-text.js";
 import type { FieldOutline, Outline } from "../../schemas/outline.js";
+import type { HeaderClues } from "./csv-layout.js";
 import { CsvNumbers, type DecimalMark } from "./csv-numbers.js";
+import { CsvSerials, type DateSystem } from "./csv-serials.js";
 import { CsvTimes, type DateOrder } from "./csv-times.js";
 
 /** The options that say how a table writes its values. */
 export interface CellOptions {
   readonly decimalMark?: DecimalMark;
   readonly dateOrder?: DateOrder;
+  readonly dateSystem?: DateSystem;
   readonly timeZone?: string;
 }
 
@@ -22,27 +25,31 @@ export interface TableContext extends CellOptions {
 const TRUE = /^(true|t|yes|y|1|wahr|vrai|verdadero|vero|verdadeiro|waar)$/i;
 const FALSE = /^(false|f|no|n|0|falsch|faux|falso|onwaar)$/i;
 const NO_VALUE = /^(|null|\\N|#?N\/A|NA)$/i;
-const DATE_KINDS = ["date", "instant", "local"] as const;
-const TIME_KINDS = [...DATE_KINDS, "time"] as const;
+const TIME_KINDS = ["date", "instant", "local", "time"] as const;
 
 /** Converts the rows of a table to the JSON that a schema expects. */
 export class CsvFields {
+  /** Whether the schema has fields, and each of them has a column. */
+  readonly isComplete: boolean;
   /** The field of each column; undefined if the column is left out. */
   private readonly fields: readonly (FieldOutline | undefined)[];
   private readonly quotesNumbers: boolean;
   private readonly numbers: CsvNumbers;
   private readonly times: CsvTimes;
+  private readonly serials: CsvSerials;
   private readonly onNote: (text: string) => void;
   private readonly noted = new Set<string>();
 
   /** Throws a `Failure` if the columns do not fit the fields. A name is null if its column is skipped. */
   constructor(names: readonly (string | null)[], outline: Outline, context: TableContext) {
     this.fields = fieldsOf(names, outline, context);
+    this.isComplete = outline.fields.length > 0 && outline.fields.every((each) => this.fields.includes(each));
     this.onNote = context.onNote;
     this.quotesNumbers = outline.takesQuotedNumbers;
     // Where the comma is the decimal mark, spreadsheets use another separator.
     this.numbers = new CsvNumbers(context.decimalMark, (text) => context.separator !== "," && context.onNote(text));
     this.times = new CsvTimes(context.dateOrder, context.timeZone, (text) => this.noteOnce("year", text));
+    this.serials = new CsvSerials(context.dateSystem, (column, text) => this.noteOnce(`count of ${column}`, text));
   }
 
   /** Throws a `Failure` if a cell is ambiguous. An invalid cell stays a string, which the schema then rejects. */
@@ -70,14 +77,17 @@ export class CsvFields {
     if (symbols.length === 1) return JSON.stringify(symbols[0]);
     if (NO_VALUE.test(text) && kinds.has("null")) return "null";
     if (NO_VALUE.test(text) && field.isOptional && (text === "" || /^(null|\\N)$/i.test(text))) return undefined;
-    for (const kind of TIME_KINDS) {
-      const time = kinds.has(kind) ? this.times.read(text, name, kind) : undefined;
-      if (time !== undefined) return JSON.stringify(time);
-    }
-    const doubt = doubtAboutCount(text, kinds);
-    if (doubt !== undefined) this.noteOnce(`count of ${name}`, `${name} is ${text}, which ${doubt}`);
-    if (kinds.has("number") && /^-?inf$/i.test(text) && this.quotesNumbers) return `"${text.slice(0, -3)}Infinity"`;
     const isNumeric = kinds.has("number") || kinds.has("integer");
+    for (const kind of TIME_KINDS) {
+      if (!kinds.has(kind)) continue;
+      const written = isNumeric ? text : this.serials.read(text, name, kind);
+      const time = this.times.read(written, name, kind);
+      if (time !== undefined) return JSON.stringify(time);
+      // The number must not reach the schema, which would count it from 1970.
+      if (written !== text)
+        throw new Failure(`${name} is ${text}, which is ${written}; expected a ${kind}.`, "", ExitCode.usage);
+    }
+    if (kinds.has("number") && /^-?inf$/i.test(text) && this.quotesNumbers) return `"${text.slice(0, -3)}Infinity"`;
     const number = isNumeric ? this.numbers.read(text, name, !kinds.has("number")) : undefined;
     if (number !== undefined) return this.quotesNumbers ? `"${number}"` : number;
     if (kinds.has("boolean") && (TRUE.test(text) || FALSE.test(text))) return String(TRUE.test(text));
@@ -86,14 +96,22 @@ export class CsvFields {
   }
 }
 
-/** A number in a field for dates or times is a count, as it always was. Says so if the number looks like something else. */
-function doubtAboutCount(text: string, kinds: FieldOutline["kinds"]): string | undefined {
-  if (kinds.has("time") && /^([01]\d|2[0-3])([0-5]\d){1,2}$/.test(text))
-    return "counts from midnight. If it is a time of day, write it with colons.";
-  if (!DATE_KINDS.some((kind) => kinds.has(kind))) return undefined;
-  if (/^\d{5}$/.test(text)) return "counts from 1970. If it is a spreadsheet's serial number, save it as a date.";
-  const isCompact = /^(19|20)\d\d(0[1-9]|1[0-2])[0-3]\d(\d{4}|\d{6})?$/.test(text);
-  return isCompact ? "counts from 1970. If it begins with a year, write it like 2026-01-31." : undefined;
+/** Returns undefined if the schema has no fields. */
+export function headerClues({ fields }: Outline): HeaderClues | undefined {
+  if (fields.length === 0) return undefined;
+  const byName = new Map(fields.flatMap((each) => [each.name, ...each.aliases].map((name) => [plain(name), each])));
+  return {
+    // A title or a value may happen to be one field's name.
+    minFields: Math.min(2, fields.length),
+    countFields: (cells) => new Set(cells.flatMap((cell) => byName.get(plain(cell)) ?? [])).size,
+  };
+}
+
+function plain(name: string): string {
+  return name
+    .normalize()
+    .toLowerCase()
+    .replace(/[\s_-]/g, "");
 }
 
 function fieldsOf(
@@ -143,11 +161,6 @@ function fieldFor(name: string, names: readonly (string | null)[], outline: Outl
   const exact = outline.fields.find((each) => each.name === name);
   if (exact !== undefined) return exact;
   const form = outline.otherField(name);
-  const plain = (text: string): string =>
-    text
-      .normalize()
-      .toLowerCase()
-      .replace(/[\s_-]/g, "");
   const similar = outline.fields.filter(
     (each) => !names.includes(each.name) && [each.name, ...each.aliases].some((known) => plain(known) === plain(name)),
   );

@@ -7,8 +7,18 @@ export interface CsvLayout {
   /** Byte position and line number of the header row. */
   readonly headerOffset: number;
   readonly headerLine: number;
+  /** Number of rows above the header that have several non-empty cells, and so might be data. */
+  readonly wideTitles: number;
   /** Whether each separator is followed by a space, as in lists that are typed by hand. */
   readonly isSpaced: boolean;
+}
+
+/** Recognizes a header by the names of a schema's fields. */
+export interface HeaderClues {
+  /** Number of fields that a row must name to be the header. */
+  readonly minFields: number;
+  /** Returns the number of fields that the cells name. */
+  countFields(cells: readonly string[]): number;
 }
 
 /** Line endings in the order in which they are tried. CR LF must come before CR. */
@@ -18,16 +28,24 @@ const SEPARATORS = [",", ";", "\t", "|"];
  * Number of rows to search for a table. If none is found, the file is treated as a single column.
  */
 const MAX_ROWS = 100;
+/** Number of rows to await from a pipe while none names a field. */
+const MAX_TITLE_ROWS = 20;
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
 
 /**
- * Finds the table at the beginning of a file. Rows with only one non-empty cell are titles. The
+ * Finds the table at the beginning of a file. With `clues`, the header is the row that names the most
+ * fields. Failing that, rows with only one non-empty cell are titles, and the
  * first row with several non-empty cells is the header, provided that the next row has the same
  * number of cells. Returns null if more bytes are needed or the file has no rows. Throws a
  * `Failure` if the separator is ambiguous, or if the title may be the name of a single column.
  */
-export function detectLayout(bytes: Buffer, isLastChunk: boolean, separator: string | null): CsvLayout | null {
+export function detectLayout(
+  bytes: Buffer,
+  isLastChunk: boolean,
+  separator: string | null,
+  clues?: HeaderClues,
+): CsvLayout | null {
   const end = isLastChunk
     ? bytes.length
     : Math.max(bytes.lastIndexOf(LINE_FEED), bytes.lastIndexOf(CARRIAGE_RETURN)) + 1;
@@ -36,10 +54,15 @@ export function detectLayout(bytes: Buffer, isLastChunk: boolean, separator: str
   const [named = "", fileSeparator = null] =
     /^"?sep=(.)"?(?:\r\n|\n|\r)/i.exec(lines.subarray(0, 16).toString("latin1")) ?? [];
   const givenSeparator = separator ?? fileSeparator;
-  const candidates = (givenSeparator === null ? SEPARATORS : [givenSeparator]).map((each) =>
-    tableFor(each, firstRows(lines.subarray(named.length), each), isLastChunk),
-  );
-  const found = chooseTable(candidates);
+  const splits = (givenSeparator === null ? SEPARATORS : [givenSeparator]).map((each) => ({
+    separator: each,
+    rows: firstRows(lines.subarray(named.length), each),
+  }));
+  const byFields = clues && tableByFields(splits, clues, isLastChunk);
+  const found: (Pick<Table, "separator"> & Partial<Table> & { readonly header: Row }) | null =
+    byFields === undefined
+      ? chooseTable(splits.map((each) => tableFor(each.separator, each.rows, isLastChunk)))
+      : byFields;
   if (found === null) return null;
   const { header } = found;
   const headerLine = header.line + (named === "" ? 0 : 1);
@@ -54,6 +77,9 @@ export function detectLayout(bytes: Buffer, isLastChunk: boolean, separator: str
     separator: found.separator,
     headerOffset: named.length + header.at,
     headerLine,
+    wideTitles: splits
+      .flatMap((each) => (each.separator === found.separator ? each.rows : []))
+      .filter(({ line, cells }) => line < header.line && countFilled(cells) > 1).length,
     isSpaced,
   };
 }
@@ -62,6 +88,36 @@ interface Row {
   readonly cells: readonly string[];
   readonly at: number;
   readonly line: number;
+}
+
+/** The first rows, split with one candidate separator. */
+interface Split {
+  readonly separator: string;
+  readonly rows: readonly Row[];
+}
+
+/** Returns null if more bytes are needed, and undefined if no row names enough fields. */
+function tableByFields(
+  splits: readonly Split[],
+  clues: HeaderClues,
+  isLastChunk: boolean,
+): { readonly separator: string; readonly header: Row } | null | undefined {
+  const candidates = splits.flatMap(({ separator, rows }) =>
+    rows.map((header, at) => {
+      const below = rows.slice(at + 1).filter(({ cells }) => countFilled(cells) > 0);
+      const misfits = below.filter(({ cells }) => cells.length !== header.cells.length).length;
+      return { separator, header, fields: clues.countFields(header.cells), misfits, hasRows: below.length > 0 };
+    }),
+  );
+  const [best] = candidates.sort(
+    (a, b) => b.fields - a.fields || a.header.line - b.header.line || a.misfits - b.misfits,
+  );
+  if (best !== undefined && best.fields >= clues.minFields)
+    return best.hasRows || isLastChunk ? { separator: best.separator, header: best.header } : null;
+  // A header that names only one field is accepted as soon as it has a row that fits.
+  const isPlausible = best !== undefined && best.fields > 0 && best.hasRows && best.misfits === 0;
+  const mayFollow = !isLastChunk && !isPlausible && splits.every(({ rows }) => rows.length < MAX_TITLE_ROWS);
+  return mayFollow ? null : undefined;
 }
 
 /** The table that results from splitting the first rows with one candidate separator. */

@@ -1,8 +1,9 @@
 import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.js";
+import { counted } from "../../core/base/text.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { Failure } from "../../runtime/failure.js";
 import type { Outline } from "../../schemas/outline.js";
-import { type CellOptions, CsvFields } from "./csv-fields.js";
+import { type CellOptions, CsvFields, headerClues } from "./csv-fields.js";
 import { type CsvLayout, detectLayout, separatorName } from "./csv-layout.js";
 import { type CsvRow, CsvTable } from "./csv-table.js";
 import { withEnd } from "./input-encoding.js";
@@ -44,6 +45,7 @@ export async function* recordsOfCsv(
   let start: Uint8Array = EMPTY_BYTES;
   let table: CsvTable | null = null;
   let columns: Columns | null = null;
+  const clues = format.outline && headerClues(format.outline);
   for await (const chunk of withEnd(input)) {
     const isLastChunk = chunk === null;
     let bytes = chunk ?? EMPTY_BYTES;
@@ -53,6 +55,7 @@ export async function* recordsOfCsv(
         Buffer.from(start.buffer, start.byteOffset, start.length),
         isLastChunk,
         format.separator,
+        clues,
       );
       if (layout === null) {
         if (start.length > format.maxBytes)
@@ -79,6 +82,8 @@ class Columns {
   /** Converts the cells of a row to the record's value. */
   private toJson: (cells: readonly string[]) => string = () => "";
   private keyIndex = -1;
+  /** Indexes of the columns that have no name, and have been empty so far. */
+  private unnamed: readonly number[] = [];
 
   constructor(layout: CsvLayout, format: CsvFormat) {
     this.layout = layout;
@@ -107,13 +112,13 @@ class Columns {
     const names = cells.map((name) => name.trim());
     // Spreadsheets may write additional empty columns at the end.
     while (names.at(-1) === "") names.pop();
-    const empty = names.indexOf("");
-    if (empty >= 0)
+    this.unnamed = names.flatMap((name, at) => (name === "" ? at : []));
+    if (this.unnamed.length > 0 && format.outline === undefined)
       throw new Failure(
-        `column ${empty + 1} has no name in the header: ${names.join(layout.separator)}.`,
+        `column ${this.unnamed[0] + 1} has no name in the header: ${names.join(layout.separator)}.`,
         "Add a name.",
       );
-    const repeated = names.find((name, at) => names.indexOf(name) !== at);
+    const repeated = names.find((name, at) => name !== "" && names.indexOf(name) !== at);
     if (repeated !== undefined)
       throw new Failure(`two columns are named ${JSON.stringify(repeated)}.`, "Rename one of them.");
     if (!names.some((name) => /\p{L}/u.test(name)))
@@ -125,9 +130,10 @@ class Columns {
     this.keyIndex = keyColumn === null ? -1 : columnIndex("--key", keyColumn, names);
     this.names = names;
     const split = names.length === 1 ? "" : `, separated by ${separatorName(layout.separator)}`;
-    format.onNote(`Columns from line ${layout.headerLine}${split}: ${names.join(", ")}.`);
+    format.onNote(`Columns from line ${layout.headerLine}${split}: ${names.filter(Boolean).join(", ")}.`);
+    if (layout.wideTitles > 0) format.onNote(`Left out ${counted(layout.wideTitles, "row")} above the header.`);
     const skipped = (format.skippedColumns ?? []).map((name) => columnIndex("--skip-column", name, names));
-    const kept = names.map((name, at) => (skipped.includes(at) ? null : name));
+    const kept = names.map((name, at) => (name === "" || skipped.includes(at) ? null : name));
     if (format.outline === undefined) this.toJson = textObjects(kept);
     else {
       const fields = new CsvFields(kept, format.outline, {
@@ -135,7 +141,24 @@ class Columns {
         separator: layout.separator,
         keyIndex: this.keyIndex,
       });
-      this.toJson = (row) => fields.toJson(row);
+      this.toJson = (row) => {
+        this.checkUnnamed(row, fields.isComplete);
+        return fields.toJson(row);
+      };
+    }
+  }
+
+  /** A table may have empty columns as margins, or row numbers. Other values may be meant for a field. */
+  private checkUnnamed(cells: readonly string[], hasAllFields: boolean): void {
+    for (const at of this.unnamed) {
+      if (cells[at].trim() === "") continue;
+      if (!hasAllFields)
+        throw new Failure(
+          `column ${at + 1} has the value ${JSON.stringify(abbreviate(cells[at]))}, but no name in the header.`,
+          "Add a name.",
+        );
+      this.format.onNote(`Left out, because it has no name: column ${at + 1}.`);
+      this.unnamed = this.unnamed.filter((each) => each !== at);
     }
   }
 

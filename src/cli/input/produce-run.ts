@@ -233,6 +233,7 @@ function readBatches(
       skippedColumns: options.skipColumn,
       decimalMark: options.decimalMark,
       dateOrder: options.dateOrder,
+      dateSystem: options.dateSystem,
       timeZone: options.timeZone,
       keepsPartitions: options.keepPartitions === true,
       outline: schemas?.outline(),

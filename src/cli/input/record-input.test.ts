@@ -6,7 +6,7 @@ import { inputOf } from "./input.test.support.js";
 import { type RecordInputOptions, recordsOf } from "./record-input.js";
 
 /** Returns the values before the first error, decoded if there is a schema, then the error and the notes. */
-async function read(text: string, codec: Codec | null, given: Partial<RecordInputOptions> = {}) {
+async function read(text: string | string[], codec: Codec | null, given: Partial<RecordInputOptions> = {}) {
   const [values, notes]: string[][] = [[], []];
   const options: RecordInputOptions = {
     form: "text",
@@ -30,7 +30,7 @@ async function read(text: string, codec: Codec | null, given: Partial<RecordInpu
   };
   let error = "";
   try {
-    for await (const batch of recordsOf(inputOf(text), options))
+    for await (const batch of recordsOf(inputOf(...[text].flat()), options))
       for (const { value } of batch) values.push(Buffer.from(value as Uint8Array).toString());
   } catch (problem) {
     assert.ok(problem instanceof Failure, String(problem));
@@ -44,7 +44,7 @@ function avro(fields: Record<string, unknown>): Codec {
   return createCodec("AVRO", JSON.stringify({ type: "record", name: "R", fields: list }));
 }
 const json = (schema: object): Codec => createCodec("JSON", JSON.stringify(schema));
-const csv = (text: string, codec: Codec | null, given = {}) => read(text, codec, { form: "csv", ...given });
+const csv = (text: string | string[], codec: Codec | null, given = {}) => read(text, codec, { form: "csv", ...given });
 const ITEM = avro({ id: "int" });
 const LAYOUTS = [
   '{"id":1}\n\n \n{"id":2}\n',
@@ -149,13 +149,13 @@ test("a column without a field is left out only if it cannot be meant for anothe
   assert.match((await csv("Id,ID\n1,2\n", codec)).error, /Id and ID both stand for the field id/);
 });
 
-/** Asserts the values or the error for the cells of one column. */
 test("an open JSON Schema points out a misspelled column, and a table without a header", async () => {
   const open = json({ type: "object", properties: { id: { type: "string" }, price: { type: "number" } } });
   assert.match((await csv("id,pirce\na,1\n", open)).notes, /does not declare pirce, .* no column for price/);
   assert.match((await csv("a,one\nb,two\n", open)).notes, /does not declare a, one, .* no column for id, price/);
 });
 
+/** Asserts the values or the error for the cells of one column. */
 async function assertCells(type: unknown, cells: string[], expected: unknown[] | RegExp, given = {}): Promise<void> {
   const { values, error } = await csv(`f;g\n${cells.map((cell) => `${cell};x\n`).join("")}`, avro({ f: type }), given);
   if (expected instanceof RegExp) assert.match(error, expected);
@@ -193,8 +193,6 @@ test("dates and times are read as spreadsheets write them, unless they are ambig
   await assertCells(date, days, [31, 31, 31, 31, 31, 12, 31]);
   await assertCells(date, ["2/1/1970"], /may be 1970-01-02 or 1970-02-01.*--date-order/);
   await assertCells(date, ["2/1/1970"], [1], { dateOrder: "dmy" });
-  assert.match((await csv("f,g\n46000,x\n", avro({ f: date }))).notes, /f is 46000, which counts from 1970/);
-  assert.match((await csv("f,g\n20260131,x\n", avro({ f: date }))).notes, /f is 20260131, .* begins with a year/);
   await assertCells(date, ["31.01.70", "1/31/70"], [30, 30]);
   assert.match((await csv("f,g\n31.01.26,x\n", avro({ f: date }))).notes, /read as a date in 2026/);
   await assertCells(date, ["26-01-31"], /expected a date/);
@@ -221,4 +219,55 @@ test("dates and times are read as spreadsheets write them, unless they are ambig
   );
   await assertCells(instant, ["2026-10-25 02:30"], /occurs twice/, berlin);
   await assertCells(instant, ["2026-03-29 02:30"], /does not exist/, berlin);
+});
+
+test("a number in a date column is a spreadsheet's serial number only with --date-system", async () => {
+  const date = { type: "int", logicalType: "date" };
+  const instant = { type: "long", logicalType: "timestamp-millis" };
+  const time = { type: "int", logicalType: "time-millis" };
+  const sheet = { dateSystem: "1900", timeZone: "Europe/Berlin" };
+  await assertCells(date, ["45292"], /^line 2: f is 45292, which is 2024-01-01 .* but 2094-01-02 .*--date-system 1900/);
+  await assertCells(instant, ["25000"], /^line 2: f is 25000, .*--date-system/);
+  await assertCells(instant, ["45292,5"], /^line 2: f is 45292,5, which is 2024-01-01T12:00:00 in a spreadsheet/);
+  await assertCells(time, ["0.5"], /^line 2: f is 0.5, which is 12:00:00.000 in a spreadsheet/);
+  await assertCells(date, ["20260131"], /^line 2: f is 20260131, which looks like a date/);
+  await assertCells(date, ["45292", "25569", "1970-01-02"], [19_723, 0, 1], sheet);
+  await assertCells(date, ["43830"], [19_723], { dateSystem: "1904" });
+  await assertCells(date, ["45292", "20260131"], [45_292, 20_260_131], { dateSystem: "1970" });
+  const morning = Date.UTC(2024, 0, 1, 8, 30);
+  await assertCells(instant, ["45292.39583", "45292,3958362269"], [morning, morning + 250], sheet);
+  await assertCells(time, ["0.395833", "0"], [34_200_000, 0], sheet);
+  await assertCells(date, ["45292.5"], /which is 2024-01-01T12:00:00; expected a date/, sheet);
+  for (const cell of ["60", "-1", "1704067200000"]) await assertCells(date, [cell], /not a date in the 1900/, sheet);
+  await assertCells(instant, [String(morning)], [morning]);
+  const { values, notes } = await csv("f,g\n19723,x\n", avro({ f: date }));
+  assert.deepEqual(values, ['{"f":19723}']);
+  assert.match(notes, /f is 19723, which is read as 2024-01-01. If it is 1953-12-30 in a spreadsheet/);
+  const text = json({ properties: { f: { type: "string", format: "date" } } });
+  assert.deepEqual((await csv("f\n45292\n", text, sheet)).values, ['{"f":"2024-01-01"}']);
+});
+
+test("the schema's fields identify the header below any titles, however the input arrives", async () => {
+  const open = json({ type: "object", properties: { id: { type: "integer" }, name: { type: "string" } } });
+  for (const codec of [avro({ id: "int", name: "string" }), open])
+    for (const text of [
+      "Report,January\nExported by,Anna\n\nid,name\n1,a\n",
+      "Orders, all regions\nName;Anna;2026\nID;Name\n1;a\n",
+      "Order,Customer\nid,name\n1,a\n",
+      "Orders\nid, name\n1, a\n",
+      ",,,\n,Orders,,2026\n,id,,name\n,1,,a\n",
+      ",id,name\n0,1,a\n",
+    ])
+      for (const input of [text, text.split(/(?<=\n)/)]) {
+        const { values, error } = await csv(input, codec);
+        assert.deepEqual([values, error], [['{"id":1,"name":"a"}'], ""], text);
+      }
+  assert.deepEqual((await csv("Ids, all\nid\n1\n", ITEM)).values, ['{"id":1}']);
+  assert.match((await csv("7,x\nid,name\n1,a\n", open)).notes, /Left out 1 row above the header/);
+  assert.match((await csv("id,name\n1,a\nid,name\n", open)).error, /^line 3: id is "id"/);
+  const partial = avro({ id: "int", name: "string", city: ["null", "string"] });
+  assert.match(
+    (await csv("id,,name\n1,Köln,a\n", partial)).error,
+    /^line 2: column 2 has the value "Köln", but no name/,
+  );
 });
