@@ -110,7 +110,7 @@ export class Logins {
       require(operation, topic, isSecret = false) {
         if (allows(operation, topic)) return;
         services.audit?.denial({ api: AUDITED_API, caller }, operation, topic || CLUSTER_NAME);
-        const resource = !topic ? "the cluster" : isSecret ? "the schema's topic" : `the topic ${topic}`;
+        const resource = isSecret ? "the schema's topic" : topic ? `the topic ${topic}` : "the cluster";
         throw new RegistryError(
           Code.denied,
           `${principalText(caller.principal)} needs the right ${operation} on ${resource}.`,

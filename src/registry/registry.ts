@@ -26,7 +26,7 @@ export interface RegistryRequest {
 export type Outcome = RegistryResponse & { readonly isChange?: boolean };
 
 type Request = Route & RoutedRequest & { readonly deadlineMs: number };
-type Decision = Change & { readonly response: RegistryResponse };
+type Decision = Change & Pick<Call, "warnings"> & { readonly response: RegistryResponse };
 
 /** The schema registry of one broker; see docs/decisions/0045-append-schemas-conditionally.md. */
 export class Registry {
@@ -80,7 +80,7 @@ export class Registry {
     const { position } = this.log;
     const call = this.callFor(request);
     const response = yield* runHandler(request.handler, call);
-    return { ...position, response, records: call.records, isCommitted: false };
+    return { ...position, response, records: call.records, warnings: call.warnings, isCommitted: false };
   }
 
   /** Appends the records of a decision, and decides again whenever other records come first. */
@@ -99,6 +99,9 @@ export class Registry {
         yield* this.catchUp(request.deadlineMs);
       }
     }
+    if (decision.isCommitted)
+      for (const fields of decision.warnings)
+        this.scope.ports.logger.warn("Records of a new schema may be misread.", fields);
     return { ...decision.response, isChange: decision.isCommitted };
   }
 

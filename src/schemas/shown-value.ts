@@ -87,4 +87,6 @@ export interface DecodedValue {
   readonly value: ShownValue;
   /** Why the bytes may mean something else; absent if they cannot. */
   readonly doubt?: string;
+  /** Present if the record names its Protobuf message by another index than protoc's. */
+  readonly isRenumbered?: true;
 }

@@ -73,17 +73,47 @@ test("consume prints data with an unknown schema unchanged, and gives the reason
   assert.match(stderr, /^Data that cannot be decoded .* has no schema 120.\n$/);
 });
 
-test("consume says once that a Protobuf record also fits the neighbour of its message", async () => {
+test("Protobuf messages that can be confused are reported when registered, in JSON, and if a writer renumbers", async () => {
   const text = `syntax = "proto3"; message Door { map<string, string> tags = 1;
     message Opened { int32 by = 1; } message Closed { int32 at = 1; } }`;
-  await cli.out("schema", "register", "doors-value", await file("door.proto", text));
+  const registered = await cli.run(["schema", "register", "doors-value", await file("door.proto", text)]);
+  assert.match(registered.stderr, /^Warning: Records of Door.Opened and Door.Closed can be mistaken/);
+  const page = await askRegistry(ready.console, "GET api/subjects/doors-value");
+  assert.match(Object(page.json).warnings[0], /Door.Opened and Door.Closed/);
   await cli.run(["produce", "doors", "--schema", "doors-value#Door.Opened"], '{"by":1}\n{"by":2}\n');
+  const plain = await cli.run(["consume", "doors", "--from-beginning"]);
+  assert.deepEqual([plain.stdout, plain.stderr], ['{"by":1}\n{"by":2}\n', ""]);
+  const { value, ambiguity } = JSON.parse(await cli.out("consume", "doors", "--last", "1", "--json"));
+  assert.match(ambiguity, /^The value at doors-0@1 is ambiguous. It is shown as Door.Opened, but is Door.Closed if/);
+  // JavaScript's serializer gives Opened the indexes [0, 0], which protoc gives the map's entries.
+  await cli.run(["produce", "doors"], `${value.slice(0, 5)}\x04\0\0\x08\x03\n`.repeat(2));
   const { stdout, stderr } = await cli.run(["consume", "doors", "--from-beginning"]);
-  assert.equal(stdout, '{"by":1}\n{"by":2}\n');
-  assert.match(
-    stderr,
-    /^The value at doors-\d+@0 is ambiguous. It is shown as Door.Opened, but is Door.Closed if.*\n$/,
-  );
+  assert.equal(stdout, '{"by":1}\n{"by":2}\n{"by":3}\n{"by":3}\n');
+  assert.match(stderr, /^The value at doors-0@0 is ambiguous.* doors-0@2 comes from such a serializer.*\n$/);
+});
+
+test("another scale of a decimal is compatible, but gets a warning", async () => {
+  const price = (scale: number) =>
+    file("price.avsc", JSON.stringify({ type: "bytes", logicalType: "decimal", precision: 9, scale }));
+  assert.equal((await cli.run(["schema", "register", "prices-value", await price(2)])).stderr, "");
+  const checked = JSON.parse(await cli.out("schema", "check", "prices-value", await price(4), "--json"));
+  assert.deepEqual([checked.compatible, checked.warnings.length], [true, 1]);
+  const { code, stderr } = await cli.run(["schema", "register", "prices-value", await price(4)]);
+  assert.equal(code, 0);
+  assert.match(stderr, /^Warning: The value changes from decimal\(9, 2\) to decimal\(9, 4\)/);
+});
+
+test("consume fails if the registry denies a schema, but not for data that only may have a GUID", async (t) => {
+  const other = `\x01${"x".repeat(20)}\n`;
+  await cli.run(["produce", "denied"], `${other}\0\0\0\0x\x02\n`);
+  let status = 0;
+  const registry = await mockService(() => ({ status, answer: { message: "No." } }));
+  t.after(() => registry.close());
+  for (status of [401, 403]) {
+    const failed = await cli.run(["consume", "denied", "--from-beginning", "--schema-registry", registry.url.href]);
+    assert.deepEqual([failed.code, failed.stdout], [1, other]);
+    assert.match(failed.stderr, new RegExp(`record at denied-0@1 cannot be decoded.*HTTP ${status}.*--raw`, "s"));
+  }
 });
 
 test("produce checks a file before it sends the first record, from the position at which it gets the file", async () => {

@@ -155,6 +155,20 @@ test("no response names a topic, subject or context that the user may not descri
   assert.match((await get("/subjects/named-value/versions")).text, /Describe on the topic named/);
   const guesses = await Promise.all(["payroll", "wrong"].map((name) => get(`/schemas/ids/1?subject=${name}-value`)));
   assert.equal(guesses[0].text, guesses[1].text);
+  await askRegistry(url, "PUT /config/:.secret:", { compatibility: "FULL" }, admin);
+  await askRegistry(url, "PUT /mode/:.secret:", { mode: "READONLY" }, admin);
+  for (const path of [
+    "/schemas/ids/1?subject=:.NAME:orders-value",
+    "/contexts/.NAME/schemas/ids/1/versions",
+    "/contexts/.NAME/config",
+    "/config/:.NAME:",
+    "/mode/:.NAME:",
+  ]) {
+    const [right, wrong] = await Promise.all(["secret", "wrong"].map((name) => get(path.replace("NAME", name))));
+    assert.deepEqual([right.status, right.text], [403, wrong.text], path);
+  }
+  for (const path of ["/schemas/ids/99", "/contexts/.open/schemas/ids/99"]) assert.equal((await get(path)).status, 404);
+  assert.equal((await get("/contexts/.open/config")).status, 200);
 });
 
 test("a subject cannot be named like a dot segment of a URL", async () => {

@@ -15,7 +15,7 @@ export interface IgnoredInput {
 /** Fields in the output of `consume --json` and in the console's export. */
 const FIELDS: ReadonlySet<string> = new Set([
   ...["topic", "partition", "offset", "timestamp", "exactTimestamp", "key", "value", "headers", "crc"],
-  ...["decodedKey", "decodedValue"],
+  ...["decodedKey", "decodedValue", "ambiguity"],
 ]);
 
 /**

@@ -10,18 +10,24 @@ import type { SchemaRegistry } from "./schema-registry.js";
  */
 const MAX_FRUITLESS_LOOKUPS = 100;
 
-/** The JSON of a record's key and value, as far as they have a schema, and why decoding failed. */
-export type DecodedRecord = { [part in SchemaPart | "problem"]?: string };
+/**
+ * The JSON of a record's key and value, as far as they have a schema, why decoding failed, and what
+ * else they may mean.
+ */
+export type DecodedRecord = { [part in SchemaPart | "problem" | "ambiguity"]?: string };
 
 export interface DecoderOptions {
   /** Default: keys and values. */
   readonly parts?: readonly SchemaPart[];
   readonly onProblem?: (problem: string) => void;
-  /** Called for a record that was decoded, but may mean something else. */
-  readonly onDoubt?: (doubt: string) => void;
+  /**
+   * Called for the first record of a schema that fits two Protobuf messages. `evidence` names a record
+   * whose serializer numbers the messages unlike protoc. If such a record comes later, the call is repeated.
+   */
+  readonly onDoubt?: (doubt: string, evidence: string | undefined) => void;
   /**
    * Makes `prepare` retry for `patienceMs` while the registry is unavailable, and then fail with this
-   * advice. By default, `decode` reports a problem instead.
+   * advice, as it does if access is denied. By default, `decode` reports a problem instead.
    */
   readonly whenUnavailable?: { readonly patienceMs: number; readonly advice: string };
 }
@@ -32,6 +38,8 @@ export class RecordDecoder {
   private readonly parts: readonly SchemaPart[];
   private readonly options: DecoderOptions;
   private readonly fruitlessLookups = { key: 0, value: 0 };
+  /** The first ambiguous record and the first renumbered record of each schema, as sentences. */
+  private readonly numberings = new Map<number | string | null, { doubt?: string; evidence?: string }>();
   private registry: SchemaRegistry | null = null;
   /** The record for which schemas were loaded last. It is not delayed again, even if that failed. */
   private prepared = "";
@@ -45,8 +53,9 @@ export class RecordDecoder {
   /** Loads the schemas that `decode` needs for a record. Returns null if there is nothing to wait for. */
   readonly prepare = (record: ReadRecord): Promise<void> | null => {
     const keys = this.parts.flatMap((part) => {
-      const id = framed(record, part)?.id ?? null;
-      const key = id === null ? null : { id, subject: `${record.topic}-${part}` };
+      const named = framed(record, part);
+      const key =
+        named?.id == null ? null : { id: named.id, subject: `${record.topic}-${part}`, isGuess: isGuess(named) };
       return key === null || this.registry?.isLoaded(key) || this.fruitlessLookups[part]++ >= MAX_FRUITLESS_LOOKUPS
         ? []
         : key;
@@ -54,14 +63,18 @@ export class RecordDecoder {
     if (keys.length === 0 || this.prepared === placeOf(record)) return null;
     const place = placeOf(record);
     this.prepared = place;
-    return import("./schema-registry.js").then(({ SchemaRegistry }) => {
+    return import("./schema-registry.js").then(async ({ SchemaRegistry }) => {
       this.registry ??= new SchemaRegistry(this.access);
+      const { registry } = this;
       const { whenUnavailable } = this.options;
-      if (whenUnavailable === undefined) return this.registry.load(keys);
-      return this.registry.loadOrFail(keys, whenUnavailable.patienceMs).catch((error: unknown) => {
-        if (!(error instanceof Failure)) throw error;
-        throw new Failure(`The record at ${place} cannot be decoded. ${error.message}`, whenUnavailable.advice);
+      if (whenUnavailable === undefined) return registry.load(keys);
+      const failure = (problem: string): Failure =>
+        new Failure(`The record at ${place} cannot be decoded. ${problem}`, whenUnavailable.advice);
+      await registry.loadOrFail(keys, whenUnavailable.patienceMs).catch((error: unknown) => {
+        throw error instanceof Failure ? failure(error.message) : error;
       });
+      const [denial] = keys.flatMap((key) => (key.isGuess ? [] : (registry.denialOf(key) ?? [])));
+      if (denial !== undefined) throw failure(denial);
     });
   };
 
@@ -70,17 +83,29 @@ export class RecordDecoder {
     for (const part of this.parts) {
       const named = framed(record, part);
       if (named === null || this.registry === null) continue;
-      const { json, problem, type, doubt } = this.registry.decodeToJson(named, `${record.topic}-${part}`);
+      const { json, problem, type, doubt, isRenumbered } = this.registry.decodeToJson(named, `${record.topic}-${part}`);
       if (problem === null) {
         decoded[part] = json;
         this.fruitlessLookups[part] = 0;
-        if (doubt !== undefined) this.options.onDoubt?.(`The ${part} at ${placeOf(record)} is ambiguous. ${doubt}`);
+        if (doubt === undefined && !isRenumbered) continue;
+        const what = `The ${part} at ${placeOf(record)}`;
+        const ambiguity = doubt && `${what} is ambiguous. ${doubt}`;
+        if (ambiguity) decoded.ambiguity = `${decoded.ambiguity ?? ""} ${ambiguity}`.trim();
+        this.noteNumbering(named.id, ambiguity, isRenumbered && `${what} comes from such a serializer.`);
       } else if (!isGuess(named) || type !== "") {
         decoded.problem = `The ${part} at ${placeOf(record)}: ${problem}`;
         this.options.onProblem?.(decoded.problem);
       }
     }
     return decoded;
+  }
+
+  private noteNumbering(id: number | string | null, doubt: string | undefined, evidence: string | undefined): void {
+    const before = this.numberings.get(id) ?? {};
+    const now = { doubt: before.doubt ?? doubt, evidence: before.evidence ?? evidence };
+    this.numberings.set(id, now);
+    if (now.doubt !== undefined && (now.doubt !== before.doubt || now.evidence !== before.evidence))
+      this.options.onDoubt?.(now.doubt, now.evidence);
   }
 }
 

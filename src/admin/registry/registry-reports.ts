@@ -33,6 +33,8 @@ export interface SubjectDetail {
   /** Global level of the registry if the subject's level is NONE; otherwise "". */
   readonly globalCompatibility: string;
   readonly versions: readonly SchemaVersion[];
+  /** Ways in which records may be misread because of the latest version. */
+  readonly warnings?: readonly string[];
 }
 
 /** A schema to check or register. */
@@ -45,4 +47,6 @@ export interface NewSchema {
 export interface CompatibilityCheck {
   readonly isCompatible: boolean;
   readonly messages: readonly string[];
+  /** Ways in which records may be misread even if the schema is compatible. */
+  readonly warnings?: readonly string[];
 }

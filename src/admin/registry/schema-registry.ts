@@ -10,7 +10,7 @@ import { type DecodedValue, DecodingError, type ShownValue } from "../../schemas
 import { EncodingError, type Reference } from "../../schemas/typed-value.js";
 import type { RegistryAccess } from "./registry-access.js";
 import { isUnavailable, RegistryFailure, RegistryHttp, subjectSegment } from "./registry-http.js";
-import type { SchemaChoice } from "./registry-reports.js";
+import type { SchemaChoice, SchemaVersion } from "./registry-reports.js";
 import { Subjects } from "./subjects.js";
 
 /**
@@ -44,6 +44,8 @@ export interface Decoded {
   readonly problem: string | null;
   /** Why the bytes may mean something else; absent if they cannot. */
   readonly doubt?: string;
+  /** Present if the record names its Protobuf message by another index than protoc's. */
+  readonly isRenumbered?: true;
 }
 
 export interface SchemaEncoder {
@@ -52,6 +54,8 @@ export interface SchemaEncoder {
   /** Throws a `DecodingError` if the schema is invalid. */
   outline(): Outline;
 }
+
+type SchemaText = Pick<SchemaVersion, "type" | "schema" | "references">;
 
 interface Schema {
   readonly type: string;
@@ -91,14 +95,20 @@ interface Rule {
   readonly disabled?: boolean;
 }
 
-type CacheEntry = ({ readonly schema: Schema } | { readonly problem: string; readonly isTemporary: boolean }) & {
-  readonly until: number;
-};
+interface MissingSchema {
+  readonly problem: string;
+  readonly isTemporary: boolean;
+  readonly isDenied: boolean;
+}
+
+type CacheEntry = ({ readonly schema: Schema } | MissingSchema) & { readonly until: number };
 
 /** Thrown if the registry does not have the schema. */
 class UnknownSchemaError extends DecodingError {}
 /** Thrown if the registry cannot serve the schema now. */
 class UnavailableError extends DecodingError {}
+/** Thrown if the registry rejects the login, or denies access to the schema. */
+class DeniedError extends DecodingError {}
 
 /**
  * Loads schemas from a registry through Confluent's REST API, which Karapace, Apicurio and Redpanda
@@ -168,6 +178,48 @@ export class SchemaRegistry {
     }
   }
 
+  /** Returns why the registry denied access to a schema that `load` requested; undefined if it did not. */
+  denialOf(key: SchemaKey): string | undefined {
+    const entry = this.known.get(cacheKey(key));
+    return entry !== undefined && "isDenied" in entry && entry.isDenied ? entry.problem : undefined;
+  }
+
+  /**
+   * Returns the risks of a schema that follows `previous` in a subject. Returns none if the schemas
+   * cannot be read, because registering or checking them reports that.
+   */
+  async warnings(subject: string, schema: SchemaText, previous: SchemaText | null): Promise<string[]> {
+    const { schemaWarnings } = await import("../../schemas/warnings.js");
+    const resolve = async ({ type, schema: text, references }: SchemaText) => ({
+      type,
+      text,
+      references: await this.loadReferences({ subject, references }),
+    });
+    try {
+      return schemaWarnings(await resolve(schema), previous && (await resolve(previous)));
+    } catch (error) {
+      if (!(error instanceof DecodingError)) throw error;
+      return [];
+    }
+  }
+
+  /** Returns the risks of making a schema the subject's next version. */
+  async warningsAboutNext(subject: string, schema: SchemaText): Promise<string[]> {
+    const latest = schema.type === "AVRO" ? await this.readableLatest(subject) : null;
+    return this.warnings(subject, schema, latest);
+  }
+
+  private async readableLatest(subject: string): Promise<SchemaText | null> {
+    try {
+      const { schemaType = "AVRO", schema, references = [] } = await this.subjects.fetchVersion(subject, "latest");
+      return { type: schemaType, schema, references };
+    } catch (error) {
+      // The subject may be new, and any other failure is reported when the schema is registered or checked.
+      if (!(error instanceof Failure)) throw error;
+      return null;
+    }
+  }
+
   private async loadEntry(key: SchemaKey): Promise<CacheEntry> {
     try {
       return { schema: await this.loadSchema(key), until: wallMs() + this.cacheMs };
@@ -175,7 +227,8 @@ export class SchemaRegistry {
       if (!(error instanceof DecodingError)) throw error;
       const pause = error instanceof UnknownSchemaError ? UNKNOWN_RETRY_MS : RETRY_MS;
       const isTemporary = error instanceof UnavailableError;
-      return { problem: error.message, isTemporary, until: wallMs() + Math.min(pause, this.cacheMs) };
+      const isDenied = error instanceof DeniedError;
+      return { problem: error.message, isTemporary, isDenied, until: wallMs() + Math.min(pause, this.cacheMs) };
     }
   }
 
@@ -253,7 +306,8 @@ export class SchemaRegistry {
       const { decode } = await loadCodec(type, text, type === "JSON" ? [] : await this.loadReferences(stored));
       return { type, decode: (named) => decode(type === "PROTOBUF" ? protobufBody(named) : named.body) };
     } catch (error) {
-      if (!(error instanceof DecodingError) || error instanceof UnavailableError) throw error;
+      if (!(error instanceof DecodingError) || error instanceof UnavailableError || error instanceof DeniedError)
+        throw error;
       throw new DecodingError(`Schema ${id} (${type}) cannot be used: ${error.message}.`);
     }
   }
@@ -309,6 +363,7 @@ export class SchemaRegistry {
       if (!(error instanceof Failure)) throw error;
       const text = `${error.message} ${error.advice}`.trim();
       if (isUnavailable(error)) throw new UnavailableError(text);
+      if (error instanceof RegistryFailure && [401, 403].includes(error.status)) throw new DeniedError(text);
       throw error instanceof RegistryFailure && error.isUnknown
         ? new UnknownSchemaError(text)
         : new DecodingError(text);

@@ -94,7 +94,7 @@ export function define(): Command {
       `
 Keys and values with a schema in the registry are printed as JSON, and all others byte for byte. At the end, a note counts the records without a value.
 --json prints {"topic","partition","offset","timestamp","key","value","headers"} per line; bytes that are not UTF-8 appear as
-{"base64":"…"}. Data with a schema is also in "decodedKey" and "decodedValue".
+{"base64":"…"}. Data with a schema is also in "decodedKey" and "decodedValue"; "ambiguity" is added if it fits two Protobuf messages.
 
 Examples:
   holdfast consume orders --from-beginning          all existing records, then exit
@@ -142,17 +142,20 @@ async function decoderFor(options: ConsumeOptions): Promise<RecordDecoder | null
   if (access === undefined) return null;
   const showsKeys = options.keyFormat === "text" && (options.json || options.keySeparator !== undefined);
   let isReported = false;
-  let isDoubted = false;
   return new RecordDecoder(access, {
     parts: showsKeys ? ["key", "value"] : ["value"],
-    whenUnavailable: { patienceMs: REGISTRY_PATIENCE_MS, advice: "Try again, or use --raw to print the bytes." },
+    whenUnavailable: {
+      patienceMs: REGISTRY_PATIENCE_MS,
+      advice: "To print the bytes without the registry, use --raw.",
+    },
     onProblem(problem) {
       if (!isReported) note(`Data that cannot be decoded is printed as it is. ${problem}`);
       isReported = true;
     },
-    onDoubt(doubt) {
-      if (!isDoubted) note(`${doubt} Later records may be too.`);
-      isDoubted = true;
+    onDoubt(doubt, evidence) {
+      // See docs/decisions/0063-number-messages-as-protoc-does.md.
+      if (evidence !== undefined) note(`${doubt} ${evidence} Other records may be shown as the wrong message too.`);
+      else if (process.stderr.isTTY) note(`${doubt} Later records may be ambiguous too.`);
     },
   });
 }

@@ -36,9 +36,10 @@ export function recordFormatter(
   if (options.json)
     return (record) => {
       const json = withExactTimestamp(JSON.stringify(toJson(record, options.keyFormat)), record);
-      const { key, value } = decoder?.decode(record) ?? {};
+      const { key, value, ambiguity } = decoder?.decode(record) ?? {};
+      const doubt = ambiguity ? `,"ambiguity":${JSON.stringify(ambiguity)}` : "";
       const decoded = (key ? `,"decodedKey":${key}` : "") + (value ? `,"decodedValue":${value}` : "");
-      return Buffer.from(`${json.slice(0, -1)}${decoded}}\n`);
+      return Buffer.from(`${json.slice(0, -1)}${decoded}${doubt}}\n`);
     };
   const keySeparator = options.keySeparator === undefined ? null : new TextEncoder().encode(options.keySeparator);
   let withoutValue = 0;

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { Command, Option } from "commander";
 import type { NewSchema } from "../../admin/registry/registry-reports.js";
 import { detectSchemaType, parseReference, parseSchemaChoice } from "../../admin/registry/schema-choice.js";
+import type { SchemaRegistry } from "../../admin/registry/schema-registry.js";
 import type { Subjects } from "../../admin/registry/subjects.js";
 import { parseAssignment } from "../../admin/topics/assignments.js";
 import { decodeTextFile } from "../../core/config/file-text.js";
@@ -9,7 +10,7 @@ import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
 import { indentJson } from "../../schemas/json-text.js";
 import { COMPATIBILITY_LEVELS } from "../../schemas/levels.js";
 import { assignment, each, nonEmptyName, schemaRegistryOption } from "../options.js";
-import { print, printJson, table } from "../output/output.js";
+import { note, print, printJson, table } from "../output/output.js";
 import type { RegistryChoice } from "../which-registry.js";
 import { addCommonOptions, type CommonOptions } from "../with-admin.js";
 
@@ -57,11 +58,15 @@ Examples:
 }
 
 async function subjectsOf(options: Options): Promise<Subjects> {
+  return (await registryOf(options)).subjects;
+}
+
+async function registryOf(options: Options): Promise<SchemaRegistry> {
   const [{ requireRegistry }, { SchemaRegistry }] = await Promise.all([
     import("../which-registry.js"),
     import("../../admin/registry/schema-registry.js"),
   ]);
-  return new SchemaRegistry(await requireRegistry(options)).subjects;
+  return new SchemaRegistry(await requireRegistry(options));
 }
 
 async function list(options: Options): Promise<void> {
@@ -81,19 +86,25 @@ async function get(choice: string, options: Options): Promise<void> {
 
 async function register(subject: string, file: string, options: FileOptions): Promise<void> {
   const schema = await readSchema(file, options);
-  const id = await (await subjectsOf(options)).register(subject, schema);
-  if (options.json) printJson({ subject, id });
-  else print(`Registered schema ${id} in ${subject}.`);
+  const registry = await registryOf(options);
+  const warnings = await registry.warningsAboutNext(subject, schema);
+  const id = await registry.subjects.register(subject, schema);
+  if (options.json) return printJson({ subject, id, warnings });
+  print(`Registered schema ${id} in ${subject}.`);
+  for (const warning of warnings) note(`Warning: ${warning}`);
 }
 
 async function check(subject: string, file: string, options: FileOptions): Promise<void> {
   const schema = await readSchema(file, options);
-  const subjects = await subjectsOf(options);
+  const registry = await registryOf(options);
+  const { subjects } = registry;
   const { isCompatible, messages } = await subjects.check(subject, schema);
-  if (options.json) printJson({ subject, compatible: isCompatible, messages });
+  const warnings = await registry.warningsAboutNext(subject, schema);
+  if (options.json) printJson({ subject, compatible: isCompatible, messages, warnings });
   else if (isCompatible && !(await subjects.hasVersions(subject)))
     print(`${subject} has no versions, so any schema is compatible with it.`);
   else print([`The schema is ${isCompatible ? "" : "not "}compatible with ${subject}.`, ...messages].join("\n  "));
+  if (!options.json) for (const warning of warnings) note(`Warning: ${warning}`);
   if (!isCompatible) process.exitCode = ExitCode.failure;
 }
 

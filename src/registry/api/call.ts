@@ -4,7 +4,7 @@ import { Code, RegistryError } from "../errors.js";
 import { invalidField, JsonFields } from "../json-fields.js";
 import type { StoreRecord } from "../records.js";
 import type { RegistryState, StoredVersion } from "../state.js";
-import { contextOf, qualify, topicOf, withoutContext } from "../subject-names.js";
+import { contextOf, GLOBAL_CONTEXT, qualify, topicOf, withoutContext } from "../subject-names.js";
 
 /** Maximum number of JSON values in a request, in which the schema is one. Metadata is sorted and hashed. */
 const MAX_BODY_VALUES = 10_000;
@@ -41,6 +41,8 @@ export class Call {
   readonly state: RegistryState;
   readonly environment: Environment;
   readonly records: StoreRecord[] = [];
+  /** Risks of a new version, which the broker logs once the records are committed. */
+  readonly warnings: { readonly subject: string; readonly version: number; readonly reason: string }[] = [];
 
   constructor(request: RoutedRequest, state: RegistryState, environment: Environment) {
     this.request = request;
@@ -104,6 +106,11 @@ export class Call {
     if (this.maySee("")) return state.contexts;
     const subjects = state.subjectNames().filter((each) => contextOf(each) !== "" && this.maySee(each));
     return new Set(["", ...subjects.map(contextOf)]);
+  }
+
+  /** Returns whether the sender must not learn if a context exists. */
+  isHidden(context: string): boolean {
+    return context !== "" && context !== GLOBAL_CONTEXT && !this.maySee("") && !this.visibleContexts().has(context);
   }
 
   maySee(subject: string): boolean {

@@ -138,6 +138,8 @@ export function findById(call: Call): StoredVersion[] {
     holders(subject).some((each) => each.subject === subject && call.mayRead(each));
   const owner = searchedSubjects(call, wanted).find(hasId) ?? wanted;
   const rank = ({ subject, deleted }: StoredVersion): number => (subject === owner ? 0 : 2) + Number(deleted);
+  // An unknown id is denied like a known one, or the response would confirm a guessed context.
+  if (holders(owner).length === 0 && call.isHidden(contextOf(owner))) request.rights.require("Describe", "", true);
   return readable(call, holders(owner), request.params.id).sort((a, b) => rank(a) - rank(b));
 }
 

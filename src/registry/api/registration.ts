@@ -1,8 +1,10 @@
 import type { Task } from "../../core/base/tasks.js";
 import { SchemaError } from "../../schemas/limits.js";
+import { type ResolvedSchema, schemaWarnings } from "../../schemas/warnings.js";
 import { Code, RegistryError } from "../errors.js";
 import { contextRecord, tombstone, type Version, versionRecord } from "../records.js";
-import { parseSchema, type SubjectSchema } from "../references.js";
+import { parseSchema, referencedTexts, type SubjectSchema } from "../references.js";
+import { giveWay } from "../scheduling.js";
 import { contentOf, guidOf, isSameContent, readContent } from "../schema-content.js";
 import { contextOf, withoutContext } from "../subject-names.js";
 import { type Call, requireAddressable, requireValidName, unknownSchema, unknownSubject } from "./call.js";
@@ -79,7 +81,24 @@ export function* register(call: Call): Task<object> {
   if (id === 0) yield* validateNew(call, candidate, given.schema);
   const added = id === 0 ? yield* nextVersion(call, candidate, version) : importedVersion(call, candidate, id, version);
   store(call, added);
+  if (id === 0) yield* addWarnings(call, added, latest);
   return present(call, { ...added, guid: guidOf(added), ts: 0 }, "subject", "ts", "deleted");
+}
+
+function* addWarnings({ state, warnings }: Call, added: Version, previous: Version | undefined): Task {
+  const resolve = (each: Version): ResolvedSchema => ({
+    type: each.schemaType,
+    text: each.schema,
+    references: referencedTexts(state, each),
+  });
+  yield* giveWay();
+  try {
+    for (const reason of schemaWarnings(resolve(added), previous === undefined ? null : resolve(previous)))
+      warnings.push({ subject: added.subject, version: added.version, reason });
+  } catch (error) {
+    // A version from another registry may lack a reference or exceed a limit, and must still be replaceable.
+    if (!(error instanceof SchemaError || error instanceof RegistryError)) throw error;
+  }
 }
 
 function requireMode(call: Call, subject: string, hasId: boolean): void {

@@ -91,9 +91,9 @@ function shown(call: Call, config: Config): Config {
   return isVisible ? config : { ...config, alias: undefined };
 }
 
-/** Authorizes a read, and returns whether it includes inherited settings. Everyone may read a context's. */
+/** Authorizes a read, and returns whether it includes inherited settings. */
 function showsInherited(call: Call): boolean {
-  if (withoutContext(call.name) !== "") call.require("Describe", call.name);
+  if (withoutContext(call.name) !== "" || call.isHidden(call.name)) call.require("Describe", call.name);
   return call.request.params.subject === undefined || call.flag("defaultToGlobal");
 }
 

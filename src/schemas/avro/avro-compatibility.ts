@@ -1,5 +1,5 @@
 import { Comparison, type Conflict, conflict } from "../comparison.js";
-import { type AvroEnum, type AvroRecord, type AvroType, shortName, typeName } from "./avro-types.js";
+import { type AvroEnum, type AvroField, type AvroRecord, type AvroType, shortName, typeName } from "./avro-types.js";
 
 /** The other types that a reader of each type accepts. */
 const PROMOTED_FROM: Partial<Record<AvroType["kind"], readonly string[]>> = {
@@ -30,11 +30,17 @@ export class AvroComparison extends Comparison<AvroType> {
   }
 
   /** Returns whether the kinds and names of two types match, whatever they contain. */
-  private matches(reader: AvroType, writer: AvroType): boolean {
+  protected matches(reader: AvroType, writer: AvroType): boolean {
     this.budget.spend("aliases" in reader ? 1 + reader.aliases.length : 1);
     if (reader.kind !== writer.kind) return PROMOTED_FROM[reader.kind]?.includes(writer.kind) ?? false;
     if (!("name" in reader && "name" in writer)) return true;
     return shortName(reader.name) === shortName(writer.name) || reader.aliases.includes(writer.name);
+  }
+
+  /** Returns the writer's field from which a reader's field gets its value. */
+  protected writtenField(field: AvroField, writer: AvroRecord): AvroField | undefined {
+    this.budget.spend(1 + field.aliases.length);
+    return [field.name, ...field.aliases].map((name) => writer.fields.get(name)).find(Boolean);
   }
 
   private *symbolConflicts(reader: AvroEnum, writer: AvroEnum): Iterable<Conflict> {
@@ -47,8 +53,7 @@ export class AvroComparison extends Comparison<AvroType> {
 
   private *fieldConflicts(reader: AvroRecord, writer: AvroRecord): Iterable<Conflict> {
     for (const field of reader.fields.values()) {
-      this.budget.spend(1 + field.aliases.length);
-      const written = [field.name, ...field.aliases].map((name) => writer.fields.get(name)).find(Boolean);
+      const written = this.writtenField(field, writer);
       if (written !== undefined) yield* this.compareAt(field.name, field.type, written.type);
       else if (field.default === undefined)
         yield conflict("the writer lacks this field, and the reader has no default for it", field.name);

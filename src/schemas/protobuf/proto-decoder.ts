@@ -59,12 +59,14 @@ export function decodeProtobuf(layouts: ProtoLayouts, bytes: Uint8Array, isStric
   const fitting = outcomes.flatMap((outcome, at) =>
     "value" in outcome && !outcome.hasUnknownFields ? { name: types[at].name, value: outcome.value } : [],
   );
-  const other = fitting.find(({ name }) => name !== fitting[0].name);
-  if (other !== undefined) {
-    const doubt = `It is shown as ${fitting[0].name}, but is ${other.name} if its serializer does not count maps as messages.`;
-    return { ...fitting[0], doubt };
+  if (fitting.length > 0) {
+    const [shown] = fitting;
+    const other = fitting.find(({ name }) => name !== shown.name && !layouts.isUndisputed(indexes));
+    const isRenumbered = indexes.length > 1 && layouts.indexesByName().get(shown.name)?.join() !== indexes.join();
+    const doubt =
+      other && `It is shown as ${shown.name}, but is ${other.name} if its serializer does not count maps as messages.`;
+    return { ...shown, ...(doubt && { doubt }), ...(isRenumbered && { isRenumbered }) };
   }
-  if (fitting.length > 0) return fitting[0];
   if ("value" in outcomes[0]) return { name: types[0].name, value: outcomes[0].value };
   throw outcomes[0];
 }

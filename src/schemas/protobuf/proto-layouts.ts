@@ -118,6 +118,18 @@ export class ProtoLayouts {
     return found.flatMap(({ name }) => this.findMessage(name) ?? []);
   }
 
+  /** Returns whether all serializers give these indexes to the same message. */
+  isUndisputed(indexes: readonly number[]): boolean {
+    let outer: ProtoFile | Message = this.file;
+    for (const index of indexes) {
+      const [compiled, ...others]: Message[][] = this.numberingsOf(outer);
+      const message: Message | undefined = compiled[index];
+      if (message === undefined || others.some((each) => each[index] !== message)) return false;
+      outer = message;
+    }
+    return true;
+  }
+
   /** Returns a message of descriptor.proto. */
   builtIn(name: string): MessageType {
     const found = this.findMessage(name);
@@ -130,7 +142,7 @@ export class ProtoLayouts {
     return this.findMessage(url.slice(url.lastIndexOf("/") + 1));
   }
 
-  private nestedAt(outer: ProtoFile | Message, index: number): Message[] {
+  private numberingsOf(outer: ProtoFile | Message): Message[][] {
     let numberings = this.numberings.get(outer);
     if (numberings === undefined) {
       const compiled = compiledMessages(outer);
@@ -139,6 +151,11 @@ export class ProtoLayouts {
       numberings = [compiled, outer.messages, outer.messages.filter(isOwn), compiled.filter(isOwn)];
       this.numberings.set(outer, numberings);
     }
+    return numberings;
+  }
+
+  private nestedAt(outer: ProtoFile | Message, index: number): Message[] {
+    const numberings = this.numberingsOf(outer);
     // Another registry may have moved the maps, any number of which came before the message.
     const uncounted = Math.min(numberings[0].length - outer.messages.length, MAX_CANDIDATES);
     const shifted = outer.messages.slice(Math.max(0, index - uncounted), Math.max(0, index));

@@ -94,6 +94,9 @@ test("a record that fits the messages of two numberings names both", () => {
   const doubtOf = (...bytes: number[]) => createCodec("PROTOBUF", text).decode(Uint8Array.from(bytes)).doubt;
   assert.match(doubtOf(4, 0, 2, 8, 7) ?? "", /shown as Door\.Opened, but is Door\.Closed if/);
   assert.equal(doubtOf(4, 0, 4, 8, 7), undefined);
+  const mapLast = text.replace(/(map<.*;)(\s.*) }$/, "$2 $1 }");
+  const { name, doubt } = createCodec("PROTOBUF", mapLast).decode(Uint8Array.of(4, 0, 2, 8, 7));
+  assert.deepEqual([name, doubt], ["Door.Closed", undefined]);
 });
 
 test("no value is lost from a repeated unknown field or a list that resembles a map", () => {

@@ -1,4 +1,5 @@
 import type { Hono } from "hono";
+import type { SchemaRegistry } from "../../../admin/registry/schema-registry.js";
 import { parseNewSchema, type Subjects, UncheckedSchemaFailure } from "../../../admin/registry/subjects.js";
 import { Failure } from "../../../runtime/failure.js";
 import { COMPATIBILITY_LEVELS } from "../../../schemas/levels.js";
@@ -8,18 +9,27 @@ import { requireTypedName } from "./request-fields.js";
 
 /** Adds the routes that list, compare, check, register, configure and delete schemas. */
 export function addRegistryRoutes(app: Hono, { registry, feed }: ServedCluster): void {
-  const subjects = (): Subjects => {
-    if (registry !== null) return registry.subjects;
+  const requireRegistry = (): SchemaRegistry => {
+    if (registry !== null) return registry;
     throw new Failure("No schema registry is configured.", "Start the console with --schema-registry URL.");
   };
+  const subjects = (): Subjects => requireRegistry().subjects;
   const path = "/api/subjects/:name";
   app.get("/api/subjects", async (context) =>
     context.json(await (context.req.query("names") === "1" ? subjects().names() : subjects().list())),
   );
-  app.get(path, async (context) => context.json(await subjects().versions(context.req.param("name"))));
+  app.get(path, async (context) => {
+    const name = context.req.param("name");
+    const detail = await subjects().versions(name);
+    const [latest, previous = null] = detail.versions.toReversed();
+    const warnings = latest === undefined ? [] : await requireRegistry().warnings(name, latest, previous);
+    return context.json({ ...detail, warnings });
+  });
   app.post(`${path}/check`, async (context) => {
     const schema = parseNewSchema(await context.req.json<Partial<NewSchema>>());
-    return context.json(await subjects().check(context.req.param("name"), schema));
+    const name = context.req.param("name");
+    const checked = await subjects().check(name, schema);
+    return context.json({ ...checked, warnings: await requireRegistry().warningsAboutNext(name, schema) });
   });
   app.post(`${path}/versions`, async (context) => {
     const name = context.req.param("name");

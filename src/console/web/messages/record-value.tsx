@@ -139,7 +139,7 @@ export function SchemaNote({ what, decoded }: { what: "key" | "value"; decoded: 
   return (
     <p className={doubt === undefined ? "small muted" : "note is-amber"}>
       The {what}: {SCHEMA_TYPES[type] ?? type}, schema {id}
-      {name === "" ? "" : `, ${name}`}
+      {name === "" || doubt !== undefined ? "" : `, ${name}`}
       {inHeader ? ", named by a header" : ""}.{doubt === undefined ? "" : ` ${doubt}`}
     </p>
   );

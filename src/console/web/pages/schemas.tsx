@@ -140,6 +140,7 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
       </header>
       {subject.isPending ? <Loading what={name} /> : null}
       <ErrorNote error={subject.error} />
+      {current === latest ? <Warnings texts={subject.data?.warnings} /> : null}
       {current === null ? null : (
         <section className="card schema" aria-label="Definition">
           <div className="page-do">
@@ -206,6 +207,14 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
       {open === "delete" ? <DeleteSubjectDialog name={name} onClose={() => setOpen(null)} /> : null}
     </div>
   );
+}
+
+function Warnings({ texts = [] }: { texts: readonly string[] | undefined }) {
+  return texts.map((text) => (
+    <p key={text} className="note is-amber" role="status">
+      {text}
+    </p>
+  ));
 }
 
 /** Links to the topic whose keys or values the subject describes, if that topic exists. */
@@ -331,6 +340,7 @@ function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
           ))}
         </div>
       )}
+      <Warnings texts={checked?.data?.warnings} />
       {isIncomplete || problem !== null ? null : (
         <EquivalentRequest
           service="schemaRegistry"
