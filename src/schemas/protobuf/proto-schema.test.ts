@@ -119,3 +119,10 @@ test("Protobuf's JSON for bytes, extensions, NullValue and Empty is accepted, an
   const empty = '"@type":"t/google.protobuf.Empty"';
   assert.deepEqual(sent(text, `{"a":{${empty},"value":{}}}`), sent(text, `{"a":{${empty}}}`));
 });
+
+test("a Timestamp may be written like Avro's, with a space or an offset without a colon", () => {
+  const text = 'syntax = "proto3"; message M { google.protobuf.Timestamp at = 1; }';
+  for (const time of ["1969-12-31 23:59:58.25Z", "1970-01-01T00:59:58.25+0100"])
+    assert.equal(shown(text, ...sent(text, `{"at":"${time}"}`)), '{"at":"1969-12-31T23:59:58.250000000Z"}');
+  assert.throws(() => sent(text, '{"at":"2026-01-31 12:00:00"}'), /expected a time like/);
+});

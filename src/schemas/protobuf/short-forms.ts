@@ -1,5 +1,6 @@
 // Some built-in messages, such as times, are shown as a single value. Their fields can always be
 // entered too, and are shown if the short form would lose something.
+import { parseIsoInstant } from "../iso-times.js";
 import { type Json, JsonNumber, type JsonObject } from "../json-tree.js";
 import { MAX_SCALE, type ShownValue, toShownBytes, toShownDecimal } from "../shown-value.js";
 import { parseBytes, parseDecimal, twosComplement } from "../typed-value.js";
@@ -26,14 +27,12 @@ const TIMESTAMP: ShortForm = {
     return `${new Date(seconds * 1000).toISOString().slice(0, -5)}.${String(nanos).padStart(9, "0")}Z`;
   },
   parse(value) {
-    const [, time, fraction = "", zone] = match(
-      /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/,
-      value,
-    );
-    const ms = Date.parse(`${time}${zone}`);
-    // Date.parse turns 30 February into a day in March.
-    if (Number.isNaN(ms) || !new Date(`${time}Z`).toISOString().startsWith(time)) return undefined;
-    return object({ seconds: String(ms / 1000), nanos: fraction.padEnd(9, "0") });
+    const time = typeof value === "string" ? parseIsoInstant(value) : undefined;
+    if (time === undefined) return undefined;
+    // Before 1970, the nanoseconds still count forward.
+    const second = BigInt(NANOS);
+    const nanos = ((time % second) + second) % second;
+    return object({ seconds: String((time - nanos) / second), nanos: String(nanos) });
   },
 };
 
