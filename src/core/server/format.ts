@@ -5,6 +5,7 @@ import { DEFAULT_METADATA_VERSION } from "../metadata/feature-levels.js";
 import { DiskError, type Random } from "../ports/index.js";
 import type { MetadataRecord } from "../protocol/metadata-records.js";
 import { formatDirectory } from "../storage/directories/directory-owner.js";
+import { makeDurableDirectory } from "../storage/directories/durable-directory.js";
 import { META_PROPERTIES, readMetaProperties } from "../storage/directories/meta-properties.js";
 import { rejectUnfinishedRestore } from "../storage/directories/unfinished-restore.js";
 import { StorageError } from "../storage/storage-error.js";
@@ -96,7 +97,7 @@ export function formatNode(options: FormatOptions, ports: FormatPorts): Formatte
         continue;
       }
       const directoryId = directoryIdFor(path, options, ports);
-      disk.makeDirectory(path);
+      makeDurableDirectory(disk, path);
       disk.writeFileAtomicallySync(`${path}/${BOOTSTRAP_FILE}`, bootstrap);
       if (path === options.metadataDirectory) writeInitialVoters(options, directoryId, ports);
       // This call must come last, because it marks the directory as formatted.

@@ -19,7 +19,8 @@ import { JOURNAL_FOLDER } from "../journal/journal-format.js";
 import type { InventoryLoss, LoadOptions } from "../loading/load-plan.js";
 import { StorageError } from "../storage-error.js";
 import { notFormattedError, readOwner, readOwnInventory } from "./directory-owner.js";
-import { formatVersionStamp, readText, VERSION_STAMP } from "./meta-properties.js";
+import { makeDurableDirectory } from "./durable-directory.js";
+import { formatVersionStamp, META_PROPERTIES, readText, VERSION_STAMP } from "./meta-properties.js";
 
 export const RECOVERY_POINTS = "recovery-point-offset-checkpoint";
 export const START_OFFSETS = "log-start-offset-checkpoint";
@@ -184,7 +185,7 @@ export class LogDirectory {
       // Do not create a directory that will not be formatted.
       if (clusterId === null && !disk.exists(this.path)) throw notFormattedError(this.path);
       this.unsyncedDirectories = missingDirectories(disk, this.path);
-      disk.makeDirectory(this.path);
+      if (!disk.exists(`${this.path}/${META_PROPERTIES}`)) makeDurableDirectory(disk, this.path);
       this.lock = disk.lock(this.path);
       const inventory = readOwnInventory(disk, this.path, others);
       const hasRun = disk.exists(`${this.path}/${RECOVERY_POINTS}`);
