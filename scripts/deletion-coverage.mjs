@@ -12,7 +12,8 @@ import { DELETION_RULES } from "../dist/src/core/storage/deletion/records.js";
 import { collect, root } from "./build.mjs";
 import { simulatorArguments } from "./seeds.mjs";
 
-const STORIES = /test.sim.(deletion.|compaction|directory-moves|full-disk|metadata-repair|tiers|unclean-election)/;
+const STORIES =
+  /test.sim.(deletion.|compaction|directory-moves|full-disk|journal|metadata-repair|tiers|unclean-election)/;
 const CALLS = "announceDeletion|remove(File|Folder|FolderLater|Segments|State|Leftovers|Objects)|discardSegments";
 /** Calls that delete or truncate, and each reason that is passed to one. Declarations end with a brace. */
 const DELETING = [
