@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { chmodSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -67,4 +67,38 @@ test("only a group that may write to the store gets access to its contents", {
       [],
     );
   }
+});
+
+test("an unmounted store takes no upload and reports no loss, until it returns or is replaced", async (context) => {
+  const { store, upload, paths } = await begin(context, 0o700);
+  const { location } = store;
+  const away = `${location}-away`;
+  const put = () => call((done) => store.objects.put("holdfast/report", BYTES, done));
+  await call((done) => store.objects.create("holdfast/owners/0000000001", BYTES, done));
+  await call((done) => upload.finish(INDEXES, done));
+  const other = store.upload({ ...SEGMENT, id: "c".repeat(22) });
+  context.after(() => other.close());
+  upload.close();
+  await put();
+
+  renameSync(location, away);
+  mkdirSync(location);
+  await assert.rejects(put(), /no longer leads to the store.*Mount it again/);
+  await assert.rejects(
+    call((done) => other.write(BYTES, done)),
+    /no longer leads to the store/,
+  );
+  const read = await new Promise((done) => store.readRecords(SEGMENT, 0, new Uint8Array(1), done));
+  assert.equal((read as { isDamage?: boolean }).isDamage, false);
+  assert.deepEqual(paths(), []);
+
+  rmSync(location, { recursive: true });
+  renameSync(away, location);
+  await put();
+
+  renameSync(location, away);
+  context.after(() => rmSync(away, { recursive: true }));
+  mkdirSync(join(location, "holdfast"), { recursive: true });
+  writeFileSync(join(location, "holdfast", "replacement"), "");
+  await put();
 });

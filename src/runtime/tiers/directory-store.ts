@@ -19,6 +19,7 @@ import { md5Of } from "../objects/checksums.js";
 import { modesIn, verifyFile } from "../objects/directory-files.js";
 import { DirectoryObjects, unless } from "../objects/directory-objects.js";
 import { complete, remoteObjects } from "./completion.js";
+import { MountGuard } from "./mount-guard.js";
 
 const RECORDS_SUFFIX = ".log";
 const SUFFIXES: Readonly<Record<RemoteIndex, string>> = {
@@ -40,6 +41,7 @@ export class DirectoryStore implements RemoteStore {
   readonly location: string;
   readonly objects: RemoteObjects;
   private readonly configName: string;
+  private readonly guard: MountGuard;
   private readonly waiting: (() => void)[] = [];
   private running = 0;
 
@@ -47,12 +49,13 @@ export class DirectoryStore implements RemoteStore {
   constructor(directory: string, configName: string) {
     this.location = resolve(directory);
     this.configName = configName;
+    this.guard = new MountGuard(this.location);
     const files = new DirectoryObjects(this.location, { verifiesWrites: true, mayBeShared: true });
     this.objects = remoteObjects(files, (done, operation) => this.run(done, operation));
   }
 
   check(done: StoreCompletion<string | null>): void {
-    this.run(done, async () => {
+    this.enqueue(done, async () => {
       const unusable = (why: string): string =>
         `${this.configName}: ${this.location} ${why}. It must be a writable directory that all brokers share.`;
       try {
@@ -101,7 +104,7 @@ export class DirectoryStore implements RemoteStore {
       finish: (indexes, done) => this.run(done, () => finish(indexes)),
       // The records are either synced or given up, so the result does not matter.
       close: () =>
-        this.run(
+        this.enqueue(
           () => {},
           async () => file?.close(),
         ),
@@ -161,6 +164,10 @@ export class DirectoryStore implements RemoteStore {
   }
 
   private run<T>(done: StoreCompletion<T>, operation: () => Promise<T>): void {
+    this.enqueue(done, () => this.guard.run(operation));
+  }
+
+  private enqueue<T>(done: StoreCompletion<T>, operation: () => Promise<T>): void {
     const start = (): void => {
       this.running++;
       const result = operation().finally(() => {
