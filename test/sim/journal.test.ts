@@ -171,6 +171,21 @@ test("recover counts the journal's records after a power loss", () => {
   });
 });
 
+test("recover reads the journal even if only the disk lost power, and the machine kept running", () => {
+  const node = new LoneNode();
+  const synced = ALL.map((partition) => node.disk(1).requireFile(segmentOf(partition)).contents().length);
+  node.produce(10);
+  node.run(2500);
+  node.kill(1);
+  node.prepare(1, (ports) => {
+    for (const partition of ALL) ports.disk.open(segmentOf(partition), false).truncate(synced[partition]);
+    assert.deepEqual(
+      checkLogs(ports, DATA).map(({ end, damage }) => ({ end, damage })),
+      ALL.map(() => ({ end: node.acknowledged, damage: [] })),
+    );
+  });
+});
+
 test("a follower with a journal stores no high watermark beyond its durable records", () => {
   const cluster = new OperatedCluster({ properties: { "holdfast.ack.after": "fsync" } }).open();
   for (let i = 0; i < 5; i++) cluster.produce(100);

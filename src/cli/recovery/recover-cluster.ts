@@ -13,6 +13,7 @@ import { withCommandPrefix } from "../invocation.js";
 import { indent, printable, setAsideText } from "../output/damage-text.js";
 import { bold, counted, print, printJson, table } from "../output/output.js";
 import { connectToChosen } from "../which-cluster.js";
+import { otherCopiesOf } from "./other-copies.js";
 import type { RecoverOptions } from "./recover-options.js";
 
 type Outcome = "nothing-to-do" | "recovered" | "needs-decision" | "waiting";
@@ -112,7 +113,9 @@ async function connect(options: RecoverOptions): Promise<Admin> {
 
 function reportText(report: RecoveryReport): string {
   const { voters, partitions, setAside, reportsDamage } = report;
-  const sections = partitions.map(partitionText);
+  const sections = partitions.map((plan) =>
+    [partitionText(plan), ...otherCopiesOf(plan, setAside).map((line) => indent(line))].join("\n"),
+  );
   if (voters.length > 0) {
     const rows = voters.map(({ id, state, end, lastEpoch }) => [id, state, end ?? "-", lastEpoch ?? "-"]);
     sections.unshift(`${bold("Quorum")}\n${indent(table(["voter", "state", "end", "last epoch"], rows))}`);

@@ -1,7 +1,6 @@
 import type { Uuid } from "../../base/uuid.js";
 import type { Ports } from "../../ports/index.js";
 import { baseOffset, batchBytes, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.js";
-import { isCopied, readInventory } from "../../storage/inventory/inventory-file.js";
 import type { BatchEnd } from "../../storage/journal/journal-format.js";
 import { type JournalTail, StoredJournal } from "../../storage/journal/stored-journal.js";
 import type { LogPart } from "./log-walk.js";
@@ -9,14 +8,8 @@ import type { LogPart } from "./log-walk.js";
 /** Returns what a journal has after one batch of a certain log. */
 export type TailFinder = (end: BatchEnd) => JournalTail | null;
 
-/**
- * Reads the journal of a stopped node's directory. Returns null if the machine has not restarted since
- * the node ran, because the segments then have everything. Close the result. Throws DiskError.
- */
-export function readJournal(ports: Ports, directory: string): StoredJournal | null {
-  const { disk } = ports;
-  const inventory = readInventory(disk, directory);
-  if (inventory?.head.bootId === disk.bootId() && !isCopied(disk, directory, inventory)) return null;
+/** Reads the journal of a stopped node's directory. Close the result. Throws DiskError. */
+export function readJournal(ports: Ports, directory: string): StoredJournal {
   const journal = new StoredJournal(ports, directory);
   while (!journal.step()) {}
   return journal;

@@ -50,7 +50,7 @@ export function checkLogs(ports: Ports, directory: string): (StoredLog & Checked
       ...checkLog(ports, log, tailFinder(journal, log.topicId, log.partition)),
     }));
   } finally {
-    journal?.close();
+    journal.close();
   }
 }
 
