@@ -139,8 +139,6 @@ export class LogDirectory {
    * written again.
    */
   mustRewrite = false;
-  /** Directories whose new entries are not durable yet. */
-  unsyncedDirectories: string[] = [];
   /** Broker epoch of the previous run if none of its writes could have been lost; −1 otherwise. */
   previousBrokerEpoch = -1;
   /** Whether everything from the previous run was synced. */
@@ -184,7 +182,6 @@ export class LogDirectory {
     try {
       // Do not create a directory that will not be formatted.
       if (clusterId === null && !disk.exists(this.path)) throw notFormattedError(this.path);
-      this.unsyncedDirectories = missingDirectories(disk, this.path);
       if (!disk.exists(`${this.path}/${META_PROPERTIES}`)) makeDurableDirectory(disk, this.path);
       this.lock = disk.lock(this.path);
       const inventory = readOwnInventory(disk, this.path, others);
@@ -458,15 +455,4 @@ export class LogDirectory {
 
 function formatEpochFile(brokerEpoch: number, bootId: string, alwaysSyncs: boolean): string {
   return `${brokerEpoch}\n${bootId}\n${alwaysSyncs ? "fsync" : "write"}\n`;
-}
-
-/** Returns the parent directories, existing or new, that gain an entry when `path` is created. */
-function missingDirectories(disk: Disk, path: string): string[] {
-  const parents: string[] = [];
-  let at = path;
-  while (at.length > 1 && !disk.exists(at)) {
-    at = at.slice(0, Math.max(1, at.lastIndexOf("/")));
-    parents.push(at);
-  }
-  return parents;
 }

@@ -113,10 +113,8 @@ export class LoadTask implements TimerTask, DiskCompletion {
     // checking it. If an old checkpoint file reappeared, it could contain offsets that no longer
     // exist.
     directory.removeCleanMarker();
-    for (const path of [...directory.unsyncedDirectories.splice(0), directory.path]) {
-      this.pendingSyncs++;
-      this.context.ports.disk.syncDirectory(path, this);
-    }
+    this.pendingSyncs++;
+    this.context.ports.disk.syncDirectory(directory.path, this);
     if (this.beginning.delete(directory)) this.onDiskDone(null);
   }
 
