@@ -1,4 +1,4 @@
-import { type Uuid, ZERO_UUID } from "../base/uuid.js";
+import { randomUuid, type Uuid, ZERO_UUID } from "../base/uuid.js";
 import type { DiskCompletion, DiskError, Ports } from "../ports/index.js";
 import { asciiBytes } from "../storage/files/checkpoint-file.js";
 import { checksum } from "../storage/files/checksum.js";
@@ -75,6 +75,7 @@ export class Standing implements VoterFileOwner {
   private votedUpTo: number;
   /** The directories with which other voters have joined, by node id. */
   private directories: Readonly<Record<number, Uuid>>;
+  private renewedDiskId: Uuid | undefined;
   private isSaving = false;
 
   constructor(node: StandingOwner, memory: VoterMemory) {
@@ -89,6 +90,15 @@ export class Standing implements VoterFileOwner {
     this.claim = this.stored.claim;
     this.votedUpTo = this.stored.votedUpTo;
     this.directories = this.stored.directories ?? {};
+    this.renewedDiskId = this.stored.diskId;
+  }
+
+  /**
+   * The name by which the other voters know this disk. It is the directory's id until the node finds that it may be
+   * outdated. It then takes a new one, because a copy of the directory has the same id as its original.
+   */
+  get diskId(): Uuid {
+    return this.renewedDiskId ?? this.node.quorum.local.directoryId;
   }
 
   get state(): StandingState {
@@ -140,6 +150,7 @@ export class Standing implements VoterFileOwner {
     }
     if (memory.isCopy && !this.isBlank && !stored.isTrusted) this.isAmnesiac = true;
     this.mayHaveGoneBack = this.isAmnesiac;
+    if (this.isAmnesiac) this.renewedDiskId = randomUuid(this.node.ports.random);
     if (this.isLogDamaged) this.raiseClaim({ epoch: stored.lastEpoch, offset: stored.endOffset });
     this.election = newerElection(stored.election, found);
     // With a stored leader, the node would not notice that nobody can send its log again.
@@ -175,17 +186,20 @@ export class Standing implements VoterFileOwner {
     this.file.save(done);
   }
 
-  /** Returns the directory with which a voter has last joined, or ZERO_UUID. A dynamic quorum has that in its log. */
+  /** Returns the disk id with which a voter has last joined, or ZERO_UUID. */
   knownDirectoryOf(voterId: number): Uuid {
-    const isStatic = this.node.quorum.voters.find(voterId)?.directoryId === ZERO_UUID;
-    return isStatic && !this.isAmnesiac ? (this.directories[voterId] ?? ZERO_UUID) : ZERO_UUID;
+    const isVoter = this.node.quorum.voters.ids.includes(voterId);
+    return isVoter && !this.isAmnesiac ? (this.directories[voterId] ?? ZERO_UUID) : ZERO_UUID;
   }
 
-  /** Records the directory that a voter has named in a poll. Calls `done` once the voter file has it. */
+  /**
+   * Records the disk id that a voter has named in a poll, unless a dynamic quorum has it in its log. Calls `done` once
+   * the voter file has it.
+   */
   noteDirectory(voterId: number, directoryId: Uuid, done: () => void): void {
     const { voters } = this.node.quorum;
     const known = Object.entries({ ...this.directories, [voterId]: directoryId }).filter(
-      ([id, directory]) => directory !== ZERO_UUID && voters.find(Number(id))?.directoryId === ZERO_UUID,
+      ([id, directory]) => directory !== ZERO_UUID && (voters.find(Number(id))?.directoryId ?? directory) !== directory,
     );
     this.directories = Object.fromEntries(known.slice(0, MAX_DIRECTORIES));
     if (this.file.durable.directories?.[voterId] === this.directories[voterId]) done();
@@ -195,8 +209,10 @@ export class Standing implements VoterFileOwner {
   /** Called with the directory that another voter knows for this node. Returns whether this one is outdated. */
   onKnownAs(directoryId: Uuid): boolean {
     const { quorum, clock, ports, log } = this.node;
-    if (directoryId === ZERO_UUID || directoryId === quorum.local.directoryId || this.isAmnesiac) return false;
+    if (directoryId === ZERO_UUID || directoryId === this.diskId || this.isAmnesiac) return false;
+    if (!quorum.voters.isVoter(quorum.local)) return false;
     if (!this.isBlank) {
+      this.renewedDiskId = randomUuid(ports.random);
       const message =
         "This node has run with another disk since it last used this one, so its metadata and votes are outdated.";
       ports.logger.warn(message, { path: log.parentDirectory, laterDirectoryId: directoryId });
@@ -292,7 +308,8 @@ export class Standing implements VoterFileOwner {
   currentRecord(): VoterRecord {
     const { election, isBlank, isAmnesiac, claim, votedUpTo, directories, stored } = this;
     const { log, keeper, quorum, raftLog } = this.node;
-    const standing = { election, isBlank, isAmnesiac, claim, votedUpTo, directories, isTrusted: false };
+    const diskId = this.renewedDiskId;
+    const standing = { election, isBlank, isAmnesiac, claim, votedUpTo, diskId, directories, isTrusted: false };
     if (this.isLogDamaged) return { ...stored, ...standing };
     const known = Math.max(raftLog.highWatermark, this.file.durable.highWatermark);
     // A loaded log counts as unsynced until it has been synced again, but its promises still hold.

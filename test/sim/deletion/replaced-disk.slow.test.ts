@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { SeededRandom } from "../../../src/core/base/random.js";
 import { Apis } from "../../../src/core/protocol/apis.js";
+import { DiskDamage } from "../../../src/sim/disk/damage.js";
 import { IncidentCluster } from "./incident-cluster.js";
 
 const NEW_DISK = { "log.dirs": "/new" };
@@ -28,6 +30,46 @@ for (const replaced of [[1], [1, 3]]) {
     for (const id of [1, 2]) cluster.kill(id);
     cluster.start(1);
     cluster.startWith(3, replaced.includes(3) ? NEW_DISK : {});
+    cluster.run(20_000);
+    assert.deepEqual([cluster.node(1).status.ready, cluster.node(3).status.ready], [false, false]);
+    assert.match(cluster.transcript(2000), /has run with another disk/);
+    cluster.start(2);
+    cluster.untilReady(30_000);
+    cluster.untilIsr(3);
+    cluster.produce(1);
+    cluster.assertReadable();
+  });
+}
+
+for (const swaps of [1, 2]) {
+  test(`a disk and its copy have one directory id, but the outdated one forms no quorum (swaps: ${swaps})`, () => {
+    const cluster = new IncidentCluster();
+    cluster.createTopic({}, [2, 1, 3]);
+    cluster.produce(5);
+    cluster.shutdown(1);
+    const files = cluster.disk(1).copyFiles();
+    cluster.prepare(1, ({ disk }) => disk.rename("/data", "/unused"));
+    new DiskDamage(cluster.disk(1), new SeededRandom(1)).restoreCopy("/data", files);
+    const swapDisks = (): void =>
+      cluster.prepare(1, ({ disk }) => {
+        disk.rename("/data", "/used");
+        disk.rename("/unused", "/data");
+        disk.rename("/used", "/unused");
+      });
+    for (let swap = 1; swap <= swaps; swap++) {
+      cluster.start(1);
+      cluster.untilReady(30_000);
+      cluster.untilIsr(3);
+      if (swap === swaps) break;
+      cluster.shutdown(1);
+      swapDisks();
+    }
+    cluster.kill(3);
+    cluster.untilIsr(2);
+    cluster.produce(5);
+    for (const id of [1, 2]) cluster.kill(id);
+    swapDisks();
+    for (const id of [1, 3]) cluster.start(id);
     cluster.run(20_000);
     assert.deepEqual([cluster.node(1).status.ready, cluster.node(3).status.ready], [false, false]);
     assert.match(cluster.transcript(2000), /has run with another disk/);

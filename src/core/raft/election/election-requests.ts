@@ -87,7 +87,7 @@ export function serveVote(node: ElectionRequestsOwner, request: RaftRequest<type
     node.election.reply(request, { ...response, knownDirectoryId: node.standing.knownDirectoryOf(replicaId) });
     return;
   }
-  const { directoryId } = node.localVoter;
+  const directoryId = node.standing.diskId;
   const voterLog = { lastEpoch: position.epoch, endOffset: position.offset, isReliable, directoryId };
   node.standing.noteDirectory(replicaId, replicaDirectoryId, () =>
     node.election.reply(request, { ...response, voterLog }),

@@ -33,7 +33,9 @@ export interface VoterRecord {
   readonly votedUpTo: number;
   /** Whether an operator has vouched for the log since the last start. See `trustVoter`. */
   readonly isTrusted: boolean;
-  /** The directories with which other voters have joined, by node id. Absent for earlier releases. */
+  /** See `Standing.diskId`. Absent while that is the directory's id. */
+  readonly diskId?: Uuid | undefined;
+  /** The disk ids with which other voters have joined, by node id. Absent for earlier releases. */
   readonly directories?: Readonly<Record<number, Uuid>>;
 }
 

@@ -67,7 +67,7 @@ export class VoterPoll {
       partitionIndex: 0,
       replicaEpoch: 0,
       replicaId: node.localVoter.id,
-      replicaDirectoryId: node.localVoter.directoryId,
+      replicaDirectoryId: node.standing.diskId,
       lastOffsetEpoch: 0,
       lastOffset: -1,
     };
