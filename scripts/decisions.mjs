@@ -16,7 +16,8 @@ export async function decisionDocuments() {
   const index = names.map((name) => read(name).replace(/^# (\d+)\. (.*)[\s\S]*/, `$1. [$2](${name})\n`));
   const rows = EXTENSIONS.map(({ message, fields, purpose, decision }) => {
     const own = new Set(fields.map((field) => `\`${field.split(".")[1]}\``));
-    const link = decision === undefined ? "" : ` ([decision ${decision}](${names[decision - 1]}))`;
+    const name = names.find((each) => Number.parseInt(each, 10) === decision);
+    const link = decision === undefined ? "" : ` ([decision ${decision}](${name}))`;
     return `| ${message} | ${[...own].join(", ")} | ${purpose}${link} |\n`;
   });
   return new Map([
