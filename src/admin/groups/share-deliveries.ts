@@ -12,6 +12,9 @@ import { type SharePlace, ShareStateLog } from "./share-state-log.js";
 const MAX_RANGES_PER_STATE = 100;
 const RESPONSE_TIMEOUT_MS = 4_000;
 
+/** In the order of the report. */
+const STATES = ["archived", "released", "locked", "accepted"] as const;
+
 const STATE_NAMES: ReadonlyMap<number, DeliveryRange["state"]> = new Map([
   [DeliveryState.archived, "archived"],
   [DeliveryState.archiving, "archived"],
@@ -63,7 +66,7 @@ export class ShareDeliveries {
     const all = await Promise.all(
       places.map((place) => this.rangesOf(admin, place, inFlight.get(nameOf(place)) ?? [])),
     );
-    const byState = [...STATE_NAMES.values()].map((state) => all.flat().filter((each) => each.state === state));
+    const byState = STATES.map((state) => all.flat().filter((each) => each.state === state));
     const ranges = byState.flatMap((each) =>
       each.sort((a, b) => b.firstOffset - a.firstOffset).slice(0, MAX_RANGES_PER_STATE),
     );
