@@ -23,6 +23,7 @@ import { type Acks, injectFault, REPLICATED_TOPIC, read, send } from "../engine/
 import { demonstrateAnswer, enterChapter, openChapter, playMove, returnToChapter } from "../engine/chapter-play";
 import { markSceneSeen } from "../engine/seen";
 import { type PartitionLocation, StoryStore } from "../engine/store";
+import { TEXT_FIELDS } from "../parts/prediction";
 import { RunningBrokers } from "../stage/running";
 import { Stage } from "../stage/stage";
 import type { ActionErrors } from "./controls";
@@ -42,11 +43,6 @@ const Detail = lazy(() =>
 );
 
 const NO_ERRORS: ActionErrors = {};
-/**
- * Selector for the fields in which a letter key types text instead of acting as a keyboard
- * shortcut.
- */
-const TEXT_FIELDS = "input:not([type=radio], [type=checkbox]), textarea, select";
 const FIRST_VALUE = "Dear future me";
 
 export function Breakdown() {

@@ -11,6 +11,7 @@ import { LearningPathList } from "../lessons/way-list";
 import { EnterKey, PrimaryButton } from "../parts/go";
 import { Guess, Verdict } from "../parts/guess";
 import { BrokerMark, Icon } from "../parts/icons";
+import { Heading } from "../parts/prediction";
 import { InTerminal, Problem, QuietButton } from "../parts/step";
 import { Cast } from "./cast";
 import { Clock, TimeBar } from "./clock";
@@ -108,7 +109,7 @@ export function Stage(props: StageProps) {
       <div className="say">
         <div className="told" role="status">
           <div className="said">
-            <h1 className={heading.length > MAX_HEADING_LENGTH ? "is-long" : ""}>{heading}</h1>
+            <Heading text={heading} />
             <p className="lede">{why}</p>
             {settledGuess === null ? null : (
               <Verdict guess={settledGuess} onDemonstrate={() => press({ do: "see", label: "" })} />
@@ -249,8 +250,6 @@ function describeCluster({ brokers, inProcess, noFaults }: StoryBase): string {
   return `${brokers.length === 1 ? "This is one of the" : `These are ${numberWord(brokers.length).toLowerCase()}`} ${where}`;
 }
 
-/** Maximum length of a heading that fits on one line. */
-const MAX_HEADING_LENGTH = 46;
 const MAX_LETTERS = 20;
 
 /** Compares the message that was sent with the one that was read, letter by letter. */
