@@ -9,6 +9,9 @@ import { DiskDamage } from "../../src/sim/disk/damage.js";
 import { DirectoryCluster, FROM, META, SMALL_SEGMENTS, TO } from "./directory-cluster.js";
 import { TIERED } from "./tiered-cluster.js";
 
+/** For tests that cut the power, which may lose records that were not synced. */
+const DURABLE = { properties: { "holdfast.ack.after": "fsync" } };
+
 function futurePath(cluster: DirectoryCluster): string {
   return `${TO}/${cluster.files(1, TO).find((name) => name.endsWith("-future"))}`;
 }
@@ -259,7 +262,7 @@ test("a move waits for the repair of a segment that is missing", () => {
 });
 
 test("a replica stays offline while its log's directory is, even if the metadata names the copy's", () => {
-  const cluster = new DirectoryCluster().open(15);
+  const cluster = new DirectoryCluster(DURABLE).open(15);
   stopBeforeSwitch(cluster);
   cluster.watcher = (_, path) => (path.startsWith(FROM) ? "EIO" : undefined);
   cluster.start(1);
@@ -274,7 +277,7 @@ test("a replica stays offline while its log's directory is, even if the metadata
 });
 
 test("the copy of an only replica replaces a log whose disk was lost just before the switch", () => {
-  const cluster = new DirectoryCluster().open(15);
+  const cluster = new DirectoryCluster(DURABLE).open(15);
   stopBeforeSwitch(cluster);
   damage(cluster).remove(FROM);
   cluster.restart(1);
@@ -282,7 +285,7 @@ test("the copy of an only replica replaces a log whose disk was lost just before
 });
 
 test("a replica whose disk was lost just before the switch is fetched again, and its copy is set aside", () => {
-  const cluster = new DirectoryCluster({ nodes: 3 }).open(15, {}, [1, 2, 3]);
+  const cluster = new DirectoryCluster({ ...DURABLE, nodes: 3 }).open(15, {}, [1, 2, 3]);
   stopBeforeSwitch(cluster);
   damage(cluster).remove(FROM);
   cluster.restart(1);
