@@ -15,6 +15,7 @@ import { late } from "../../src/learn/chapters/machines.js";
 import { readLink } from "../../src/learn/tab/link.js";
 import { TabWorld } from "../../src/learn/tab/tab-world.js";
 import { ChapterPlayer, SIMULATED_CHAPTERS } from "../support/chapter-player.js";
+import { withRegistryAccess } from "../support/registry-access.js";
 import { repositoryRoot } from "../support/repository.js";
 import { sample, unlessAllVariants } from "../support/variants.js";
 import { axe, launch } from "./browser.js";
@@ -44,7 +45,10 @@ let site: string;
 checkPagesAfterEachTest();
 before(async () => {
   folder = mkdtempSync(join(tmpdir(), "holdfast-site-"));
-  const made = spawnSync(process.execPath, ["scripts/run.mjs", "site", "--into", folder], { cwd: repository });
+  const made = spawnSync(process.execPath, ["scripts/run.mjs", "site", "--into", folder], {
+    cwd: repository,
+    env: withRegistryAccess(),
+  });
   assert.equal(made.status, 0, String(made.stderr));
   server = createServer((request, response) => {
     const path = decodeURIComponent(new URL(request.url ?? "", "http://host").pathname);
