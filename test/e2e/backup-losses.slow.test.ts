@@ -160,6 +160,7 @@ test("a restored cluster keeps expired records and offsets until the hold is rel
     /^orders +2 +2 +retention\.ms=172800000 \(2 days, log\.retention\.hours in server\.properties\)$/m,
   );
   assert.match(stdout, /^orders-0 +offsets 0–1 +2 +0$.*^billing +1$.*2 records and 1 committed offset of groups/ms);
+  assert.match(stdout, /To keep a group's offsets, start its consumers first.*More can expire soon/s);
   assert.equal((await run("retention", "release")).code, 2);
   await restored.advance({ days: 1 });
   assert.deepEqual(await texts(restored, "orders"), ["a", "b"]);

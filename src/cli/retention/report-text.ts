@@ -7,6 +7,8 @@ import { counted, table } from "../output/output.js";
 const MAX_UNKNOWN = 10;
 const COMPACTION =
   "Compaction would remove all but the last record of each key here. To keep them, set cleanup.policy=delete first.";
+const KEEP_OFFSETS = "To keep a group's offsets, start its consumers first, or raise offsets.retention.minutes.";
+const LATER = "More can expire soon afterwards, so check each topic's limits too.";
 const UNITS = [
   ["day", 86_400_000],
   ["hour", 3_600_000],
@@ -32,8 +34,9 @@ export function retentionText({ isHeld, topics, groups, groupLimits, unknown }: 
     topics.length === 0 ? "" : table(["TOPIC", "RECORDS", "EXPIRING", "LIMITS"], topics.map(rowOf)),
     ranges.length === 0 ? "" : table(["PARTITION", "EXPIRING", "LOCAL", "ONLY REMOTE"], ranges),
     groupLimits.length === 0 ? "" : `Committed offsets: ${limitsText(groupLimits)}`,
-    groups.length === 0 ? "" : table(["GROUP", "EXPIRING OFFSETS"], groupRows),
+    groups.length === 0 ? "" : `${table(["GROUP", "EXPIRING OFFSETS"], groupRows)}\n\n${KEEP_OFFSETS}`,
     `${isHeld ? "Without the hold" : "At the next check"}, ${records + offsets === 0 ? "nothing" : total} would expire${compacting.length === 0 ? "" : " by age or size"}${unknown.length === 0 ? "" : ", but this report is incomplete"}.`,
+    isHeld ? LATER : "",
     compacting.length === 0 ? "" : `${COMPACTION}\n${table(["PARTITION", "NOT COMPACTED YET", "RECORDS"], compacting)}`,
     unknown.length === 0
       ? ""
