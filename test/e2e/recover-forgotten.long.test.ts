@@ -210,5 +210,5 @@ test("recover names the records of a forgotten move if the partition has continu
   const exported = await cli.run(["recover", "export", JSON.parse(stdout).unassigned[0].path]);
   assert.equal(exported.stdout, "before\nafter\n");
   await untilPrinted("retention release --yes", /Released/);
-  await untilPrinted("recover", /Set aside.*orders-0 on node 2.*Nothing needs doing/s);
+  await untilPrinted("recover", /Set aside.*orders-0 on node 2.*Nothing needs doing.*export what you need/s);
 });

@@ -204,7 +204,8 @@ function conclusion(report: RecoveryReport): string {
       ? "the brokers repair the damage themselves"
       : `every partition has a leader${reportsDamage ? ", and no broker reports damage" : ""}`;
   const silent = silentBrokers.length === 0 ? "" : ` There was no response from ${brokersText(silentBrokers)}.`;
-  return `Nothing needs doing: ${state}.${silent}`;
+  const aside = report.setAside.length === 0 ? "" : " Clients cannot read what was set aside; export what you need.";
+  return `Nothing needs doing: ${state}.${silent}${aside}`;
 }
 
 function doneText(plan: PartitionRecovery): string {

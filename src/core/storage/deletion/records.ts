@@ -54,7 +54,7 @@ const LOCAL_RULES = {
     removes: "any",
   },
   compaction: { text: "later records have the same keys", of: "topic", removes: "committed" },
-  "made-room": { text: "the disk is full, and other replicas have them", of: "topic", removes: "committed" },
+  "made-room": { text: "the disk is full, and another replica was in sync", of: "topic", removes: "committed" },
   "made-room-alone": { text: "the disk is full, and they have expired", of: "topic", removes: "committed" },
   "topic-deleted": { text: "their topic was deleted", of: "topic", removes: "any" },
   "replica-moved": { text: "the partition was moved to other brokers", of: "topic", removes: "any" },
