@@ -18,6 +18,7 @@ const GROUP_STEP_TEXTS: Readonly<Record<string, string>> = {
   die: "killed",
   take: "gave a job to",
   accept: "finished the job of",
+  inspect: "inspected",
 };
 
 /** Formats a virtual time, such as 1:02.345. */

@@ -1,0 +1,56 @@
+// The texts of the challenge: lose an acknowledged message.
+
+import { counted } from "../../core/base/text.js";
+import { hasWiped, rackOf, type Settings } from "./run.js";
+import type { StepTexts } from "./steps.js";
+import type { FlowView, Loss } from "./view.js";
+
+export function tellChallenge({ run: { settings, actions }, loss, counts }: FlowView): StepTexts {
+  if (loss !== null) {
+    return {
+      heading: `You lost ${counted(counts.lost, "acknowledged message")}.`,
+      text: lossReason(loss, settings),
+      ...(loss.successor > 0
+        ? { difference: "Its cut-off leader goes on acknowledging for 9 seconds or more. Holdfast's stops within 2." }
+        : {}),
+    };
+  }
+  const place = settings.racks > 0 ? "one disk or one rack" : "one disk";
+  if (!hasWiped(actions)) {
+    return {
+      heading: "Can you lose an acknowledged message?",
+      text: `Kill and cut off as many brokers as you like, and wipe ${place}. Changing a setting starts a new cluster.`,
+    };
+  }
+  return {
+    heading: "Nothing is lost. Try other settings.",
+    text: `Every acknowledged message is still on a disk. You have wiped ${place}, which is all that a run allows.`,
+    difference:
+      "If all replicas of a partition crash, it may elect the wiped one and lose messages. Holdfast never does.",
+  };
+}
+
+function lossReason({ message, leader, holders, successor }: Loss, { replicas, acks }: Settings): string {
+  if (successor > 0)
+    return `With acks=1, broker ${leader} acknowledged ${message} before a follower had it. Then broker ${successor} became the leader without it.`;
+  const wiped = `Only ${holders.length > 1 ? "brokers" : "broker"} ${holders.join(" and ")} had ${message}, and you wiped`;
+  if (holders.length > 1) return `${wiped} their rack. min.insync.replicas counts replicas, not racks.`;
+  if (replicas === 1) return `${wiped} its disk. With one replica, there is no other copy.`;
+  if (acks === 1) return `${wiped} its disk. With acks=1, a leader does not wait for its followers.`;
+  return `${wiped} its disk. With min.insync.replicas=1, acks=all can mean the leader alone.`;
+}
+
+/** Returns a way to lose a message with the run's settings, or the reason why there is none. */
+export function challengeHint({ run: { settings }, partitions }: FlowView): string {
+  const { replicas, acks, minInsync, racks } = settings;
+  if (replicas === 1) return "Each message is on only one disk. Wipe a leader.";
+  if (acks === 1)
+    return "A leader acknowledges without its followers. Cut one off. A quiet partition may need a second try.";
+  if (minInsync === 1) return "A leader may acknowledge alone. Kill its followers, wait a moment, and wipe it.";
+  for (const rack of "ABC".slice(0, racks)) {
+    const isInRack = ({ broker }: { broker: number }): boolean => rackOf(broker, settings) === rack;
+    if (partitions.some((each) => each.replicas.filter(isInRack).length >= minInsync))
+      return `Rack ${rack} has enough replicas to acknowledge alone. Kill the other brokers, wait a moment, and wipe the rack.`;
+  }
+  return `These settings are safe: a message is on ${minInsync} disks before it is acknowledged. Lower acks, replicas or min.insync.replicas.`;
+}

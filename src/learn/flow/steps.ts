@@ -1,0 +1,166 @@
+// The steps of the chapter "A whole cluster, alive". A result is shown only once the cluster has produced it.
+
+import { counted } from "../../core/base/text.js";
+import type { Question } from "../chapters/step.js";
+import { timeText } from "../story/time-bar.js";
+import { type Move, SAFE_SETTINGS, type Settings } from "./run.js";
+import type { FlowView } from "./view.js";
+
+/**
+ * The chapter begins without followers. With them, and with acks=all, a dead broker delays every partition until it
+ * has left their ISRs, so it would not be true that only a third of the traffic stops.
+ */
+export const FIRST_SETTINGS: Settings = { ...SAFE_SETTINGS, replicas: 1, minInsync: 1 };
+
+export interface StepTexts {
+  readonly heading: string;
+  readonly text: string;
+  readonly term?: readonly [name: string, meaning: string];
+  /** What Holdfast and Apache Kafka each do. */
+  readonly difference?: string;
+}
+
+export type FlowStep = {
+  readonly button: string;
+  /** What the button does before the next step. */
+  readonly move?: Move;
+} & (
+  | { readonly question: Question }
+  | {
+      /** Heading while `tell` returns null. */
+      readonly meanwhile: string;
+      tell(view: FlowView): StepTexts | null;
+      readonly showsKeys?: true;
+    }
+);
+
+const isFlowing = ({ partitions }: FlowView): boolean =>
+  partitions.every(({ leader, waiting, consumer }) => leader > 0 && waiting === 0 && consumer !== "");
+const killBroker2 = { button: "Kill broker 2", move: { verb: "kill", target: "2" } } as const;
+
+export const STEPS: readonly FlowStep[] = [
+  {
+    meanwhile: "The consumers join their group …",
+    tell: () => ({
+      heading: "Three partitions share the traffic.",
+      text: "Each message has a key: its customer, A to F. The key picks the partition. Each partition is on another broker.",
+      term: ["Consumer group", "Ann, Ben and Eve share the reading. Each partition is read by exactly one of them."],
+    }),
+    button: "Break something",
+  },
+  {
+    question: {
+      ask: "Broker 2 dies. How much traffic stops?",
+      answers: [
+        { say: "All of it", reply: "That would happen if the topic had only one partition." },
+        { say: "A third", right: true, reply: "The other partitions do not need broker 2." },
+        { say: "None", reply: "That needs replicas. You will add them in a moment." },
+      ],
+    },
+    ...killBroker2,
+  },
+  {
+    meanwhile: "Broker 2 is down …",
+    tell: ({ partitions: [first, second, third] }) =>
+      second.waiting < 2 || first.waiting + third.waiting > 0
+        ? null
+        : {
+            heading: "Only a third of the traffic has stopped.",
+            text: "Partition 1 is only on broker 2, so its messages wait at the producer. The other two partitions keep flowing.",
+          },
+    button: "Start broker 2",
+    move: { verb: "start", target: "2" },
+  },
+  {
+    meanwhile: "Broker 2 starts …",
+    tell: (view) =>
+      isFlowing(view)
+        ? {
+            heading: "The waiting messages have arrived.",
+            text: "The producer kept trying, so nothing is lost. But a third of the customers had to wait.",
+            term: ["Replica", "A copy of a partition on another broker. It can take over when the leader dies."],
+          }
+        : null,
+    button: "Give each partition three replicas",
+    move: { verb: "replicate", target: "3" },
+  },
+  {
+    meanwhile: "The new replicas copy their leaders …",
+    tell: ({ partitions }) =>
+      partitions.every(({ replicas }) => replicas.filter(({ isInSync }) => isInSync).length === 3)
+        ? {
+            heading: "Now every broker has every partition.",
+            text: "Each broker leads one partition and follows the other two. So the brokers still share the traffic.",
+          }
+        : null,
+    button: "Break it again",
+  },
+  {
+    question: {
+      ask: "Broker 2 dies again. What about partition 1?",
+      answers: [
+        { say: "It stays down", reply: "It stayed down only because it had no other replica." },
+        { say: "It gets a new leader", right: true, reply: "A follower that is in sync can take over." },
+        { say: "It loses messages", reply: "Both followers have every acknowledged message." },
+      ],
+    },
+    ...killBroker2,
+  },
+  {
+    meanwhile: "The controller chooses a new leader …",
+    tell: (view) => {
+      const { leader, failoverMs } = view.partitions[1];
+      return isFlowing(view) && leader !== 2
+        ? {
+            heading: `Broker ${leader} now leads partition 1.`,
+            text: `It took over after ${timeText(failoverMs * 1e6)}. The other two leaders stayed where they were.`,
+            difference:
+              "It waits about 9 seconds for a dead broker. With acks=all, the partitions that this broker followed wait too.",
+          }
+        : null;
+    },
+    button: "Break a consumer",
+  },
+  {
+    question: {
+      ask: "Ben crashes. Who reads his partition?",
+      answers: [
+        { say: "Nobody", reply: "That is true only until the group notices." },
+        { say: "Ann or Eve", right: true, reply: "The group gives each partition to one living member." },
+        { say: "Both of them", reply: "Two readers would mix up the order of its messages." },
+      ],
+    },
+    button: "Crash Ben",
+    move: { verb: "crash", target: "Ben" },
+  },
+  {
+    meanwhile: "The group waits for Ben's heartbeat …",
+    tell: (view) => {
+      const { read, acknowledged, duplicated } = view.counts;
+      const [heir] = view.partitions.filter(
+        ({ consumer }, at, all) => all.findIndex((each) => each.consumer === consumer) < at,
+      );
+      if (!isFlowing(view) || read < acknowledged || heir === undefined) return null;
+      const repeats = duplicated === 0 ? "Nothing was" : `So ${counted(duplicated, "message")} had to be`;
+      return {
+        heading: `${heir.consumer} has taken over Ben's partition.`,
+        text: `She continued at the last offset that Ben had committed. ${repeats} read twice.`,
+        term: ["Session timeout", "How long a group waits for a silent member: 3 seconds here, and 45 by default."],
+      };
+    },
+    button: "Check the order",
+  },
+  {
+    meanwhile: "Some messages were read out of order.",
+    tell: ({ counts, overtaken }) =>
+      overtaken > 0
+        ? null
+        : {
+            heading: "Each key has kept its order.",
+            text: `The group has read ${counts.read} messages through three crashes. Repeats aside, none overtook another with its key.`,
+            term: ["Order", "A key always goes to the same partition. Between partitions, Kafka promises no order."],
+          },
+    showsKeys: true,
+    button: "Take the challenge",
+  },
+];

@@ -1,0 +1,64 @@
+import type { BrokerEvent } from "../../../core/base/events.js";
+import { DATA_DIRECTORIES } from "../../../sim/data-directories.js";
+import type { SimNode } from "../../../sim/sim-node.js";
+import { readRecords, splitBatches } from "../../../sim/workload/records.js";
+import type { Loss } from "../../flow/view.js";
+import { type Ledger, type Message, TOPIC } from "./ledger.js";
+
+/** The messages in a replica's segment file, by offset, and the number of bytes that they take up. */
+interface DiskLog {
+  readonly messages: Message[];
+  bytes: number;
+}
+
+/** A partition as the controller's events and the brokers' disks show it. */
+export class ObservedPartition {
+  readonly index: number;
+  readonly logs = new Map<number, DiskLog>();
+  replicas: readonly number[] = [];
+  isr: readonly number[] = [];
+  leader = -1;
+  failoverMs = 0;
+
+  constructor(index: number) {
+    this.index = index;
+  }
+
+  onControllerEvent({ kind, leader = -1, isr = [], detail }: BrokerEvent, sinceActionMs: number): void {
+    if (kind === "move") this.replicas = String(detail?.to).split(",").map(Number);
+    if (kind === "leader" || kind === "isr") this.isr = isr;
+    if (kind !== "leader") return;
+    if (leader !== this.leader) this.failoverMs = sinceActionMs;
+    this.leader = leader;
+  }
+
+  /** Reads what a broker has written since the previous call. A run is too short to fill a segment. */
+  readDisk({ id, disk }: SimNode, ledger: Ledger): void {
+    const files = [...disk.filesBelow(`${DATA_DIRECTORIES[0]}/${TOPIC}-${this.index}`)];
+    const file = files.find(([name]) => name.endsWith("00000000000000000000.log"))?.[1];
+    const known = this.logs.get(id);
+    const size = file?.size ?? 0;
+    const log = known !== undefined && known.bytes <= size ? known : { messages: [], bytes: 0 };
+    this.logs.set(id, log);
+    const added = new Uint8Array(size - log.bytes);
+    file?.read(log.bytes, added, 0, added.length);
+    for (const batch of splitBatches(added)) {
+      log.bytes += batch.length;
+      for (const { offset, value } of readRecords(batch, [])) {
+        log.messages[offset] = ledger.named(value);
+        log.messages[offset].holders.add(id);
+      }
+    }
+  }
+
+  /** Returns how an acknowledged message was lost, or null if the leader has it or could get it. */
+  lossOf(message: Message, wiped: ReadonlySet<number>): Loss | null {
+    const { acknowledged, name, partition } = message;
+    if (acknowledged === null) return null;
+    const has = (log: DiskLog | undefined): boolean => log?.messages[acknowledged.offset] === message;
+    if (this.leader < 0 ? [...this.logs.values()].some(has) : has(this.logs.get(this.leader))) return null;
+    const holders = [...message.holders].sort();
+    const successor = holders.every((id) => wiped.has(id)) ? -1 : this.leader;
+    return { message: name, partition, ...acknowledged, holders, successor };
+  }
+}

@@ -1,0 +1,181 @@
+import type { BrokerEvent } from "../../../core/base/events.js";
+import { Consumer } from "../../../sim/clients/consumer.js";
+import { PartitionWriter } from "../../../sim/clients/producer.js";
+import { SetupClient } from "../../../sim/clients/setup-client.js";
+import type { SimProcess } from "../../../sim/kernel/process.js";
+import type { SimNode } from "../../../sim/sim-node.js";
+import { type Action, brokersAt, CONSUMERS, MAX_TICKS, type Move, type Run, TICK_MS } from "../../flow/run.js";
+import { FLIGHT_TICKS, type FlowView, type PartitionView } from "../../flow/view.js";
+import { FlowCluster } from "./cluster.js";
+import { Ledger, type Message, TOPIC, tailOf } from "./ledger.js";
+import { ObservedPartition } from "./partition.js";
+
+const START_US = 1_000_000;
+/** Ticks before tick 0, in which the group forms and the logs get their first messages. */
+const WARM_UP_TICKS = 50;
+
+/** A cluster with a producer and a consumer group. Its `Run` determines every event. */
+export class FlowWorld {
+  private readonly start: Pick<Run, "seed" | "settings">;
+  private readonly actions: Action[] = [];
+  private readonly cluster: FlowCluster;
+  private readonly ledger: Ledger;
+  private readonly partitions: readonly ObservedPartition[];
+  private readonly producer: SimProcess;
+  private readonly admin: SetupClient;
+  private readonly writers: readonly PartitionWriter<Message>[];
+  private readonly consumers = new Map<string, { readonly process: SimProcess; readonly member: Consumer }>();
+  private readonly wiped = new Set<number>();
+  private actionUs = 0;
+
+  /** Starts the cluster, and plays the run up to its tick. */
+  constructor({ seed, settings, actions, tick }: Run) {
+    this.start = { seed, settings };
+    this.ledger = new Ledger(settings.partitions);
+    this.partitions = this.ledger.deliveries.map((_, index) => new ObservedPartition(index));
+    const cluster = new FlowCluster(seed, settings, (node, event) => this.onEvent(node, event));
+    this.cluster = cluster;
+    this.producer = cluster.startClient("producer");
+    this.admin = new SetupClient(cluster.simulation, this.producer, cluster.connect(this.producer).links[0]);
+    cluster.startAll();
+    cluster.simulation.runUntil(START_US);
+    this.createTopic();
+    const options = {
+      topic: TOPIC,
+      acks: settings.acks,
+      producerId: this.admin.newProducerId(),
+      onAcknowledged: this.ledger.onAcknowledged.bind(this.ledger),
+    };
+    this.writers = this.partitions.map(
+      ({ index }) => new PartitionWriter(cluster.connect(this.producer), { ...options, partition: index }),
+    );
+    for (const name of CONSUMERS) this.revive(name);
+    for (const action of actions) {
+      this.advance(action.tick - this.tick);
+      this.play(action);
+    }
+    this.advance(tick - this.tick);
+  }
+
+  get tick(): number {
+    return this.ledger.tick - WARM_UP_TICKS;
+  }
+
+  advance(ticks: number): void {
+    const { simulation, brokers } = this.cluster;
+    for (const end = Math.min(this.tick + ticks, MAX_TICKS); this.tick < end; ) {
+      const message = this.ledger.nextTick();
+      if (message !== undefined) this.writers[message.partition].queue.push(message);
+      for (const writer of this.writers) simulation.runAs(this.producer, () => writer.poll());
+      for (const { process, member } of this.consumers.values()) simulation.runAs(process, () => member.poll());
+      simulation.runUntil(simulation.nowUs + TICK_MS * 1000);
+      for (const partition of this.partitions)
+        for (const id of partition.replicas) partition.readDisk(brokers[id - 1], this.ledger);
+    }
+  }
+
+  play({ verb, target }: Move): void {
+    const { cluster } = this;
+    this.actions.push({ tick: this.tick, verb, target });
+    this.actionUs = cluster.simulation.nowUs;
+    if (verb === "revive") this.revive(target);
+    else if (verb === "crash") this.crash(target);
+    else if (verb === "replicate") this.admin.reassign(TOPIC, this.diagonal(Number(target)));
+    else {
+      for (const id of brokersAt(target, this.start.settings)) {
+        const node = cluster.brokers[id - 1];
+        if (verb === "kill") cluster.stopNode(node, "killed", false);
+        else if (verb === "start") cluster.startNode(node);
+        else if (verb === "wipe") this.wipe(node);
+        else cluster.setCutOff(id, verb === "cut");
+      }
+    }
+  }
+
+  view(): FlowView {
+    const { cluster, ledger } = this;
+    const losses = [...ledger.messages.values()].flatMap(
+      (message) => this.partitions[message.partition].lossOf(message, this.wiped) ?? [],
+    );
+    return {
+      run: { ...this.start, actions: [...this.actions], tick: this.tick },
+      hash: cluster.simulation.trace.hex().slice(0, 8),
+      brokers: cluster.brokers.map(({ id, running }) => ({ id, isUp: running, isCutOff: cluster.cutOff.has(id) })),
+      partitions: this.partitions.map((partition) => this.partitionView(partition)),
+      consumers: CONSUMERS.map((name) => ({ name, isUp: this.consumers.has(name) })),
+      counts: { ...ledger.counts, lost: losses.length },
+      keys: ledger.keyTails(),
+      overtaken: ledger.overtaken,
+      loss: losses.at(-1) ?? null,
+    };
+  }
+
+  private partitionView({ index, leader, failoverMs, replicas, isr, logs }: ObservedPartition): PartitionView {
+    const { keys, upcoming, deliveries, tick } = this.ledger;
+    const read = deliveries[index];
+    const arrived = read.findLastIndex((each) => each.tick <= tick - FLIGHT_TICKS) + 1;
+    const [consumer = ""] = [...this.consumers].find(([, { member }]) => member.owned.has(index)) ?? [];
+    return {
+      keys: keys.flatMap(({ letter, partition }) => (partition === index ? [letter] : [])).sort(),
+      leader: this.cluster.brokers[leader - 1]?.running ? leader : -1,
+      failoverMs,
+      replicas: replicas.map((broker) => ({
+        broker,
+        isInSync: isr.includes(broker),
+        log: tailOf(logs.get(broker)?.messages ?? []),
+      })),
+      waiting: this.writers[index].queue.length,
+      consumer,
+      read: tailOf(read, undefined, arrived),
+      inbound: upcoming.flatMap(({ name, partition }) => (partition === index ? [name] : [])),
+      outbound: [...new Set(tailOf(read.slice(arrived)).last)],
+    };
+  }
+
+  private onEvent(node: SimNode, event: BrokerEvent): void {
+    if (event.topic !== TOPIC || event.partition === undefined) return;
+    const partition = this.partitions[event.partition];
+    const { controller, simulation } = this.cluster;
+    if (node === controller) partition.onControllerEvent(event, (simulation.nowUs - this.actionUs) / 1000);
+    // The file may be as long as before when it is read next.
+    else if (event.kind === "truncated") partition.logs.delete(node.id);
+  }
+
+  private createTopic(): void {
+    const { partitions, replicas, minInsync, racks } = this.start.settings;
+    // With racks, the controller places the replicas. Otherwise, the leaders form a diagonal in the picture.
+    const placement = racks > 0 ? { numPartitions: partitions, replicationFactor: replicas } : this.diagonal(replicas);
+    const placed = this.admin.createTopic(TOPIC, placement, minInsync);
+    for (const partition of this.partitions) partition.replicas = placed[partition.index];
+  }
+
+  private diagonal(replicas: number): number[][] {
+    const { brokers } = this.start.settings;
+    return this.partitions.map(({ index }) => Array.from({ length: replicas }, (_, i) => ((index + i) % brokers) + 1));
+  }
+
+  private wipe(node: SimNode): void {
+    this.cluster.wipeNode(node, "wiped");
+    this.wiped.add(node.id);
+    for (const partition of this.partitions) {
+      partition.logs.delete(node.id);
+      // Until the controller notices, the empty log would count as the leader's.
+      if (partition.leader === node.id) partition.leader = -1;
+    }
+  }
+
+  private revive(name: string): void {
+    if (this.consumers.has(name)) return;
+    const process = this.cluster.startClient(name);
+    const onRead = (value: string): void => this.ledger.onRead(value);
+    const options = { group: "shipping", topic: TOPIC, partitionCount: this.partitions.length, onRead };
+    const member = new Consumer(`${name}-${process.id}`, options, () => this.cluster.connect(process));
+    this.consumers.set(name, { process, member });
+  }
+
+  private crash(name: string): void {
+    const consumer = this.consumers.get(name);
+    if (consumer !== undefined) this.cluster.simulation.killProcess(consumer.process, false);
+    this.consumers.delete(name);
+  }
+}
