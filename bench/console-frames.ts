@@ -8,7 +8,9 @@ export async function watchFrames(page: Page): Promise<void> {
   await page.evaluate(`{
     let last = performance.now();
     globalThis.longestFrame = 0;
+    globalThis.frameCount = 0;
     const onFrame = (now) => {
+      globalThis.frameCount++;
       globalThis.longestFrame = Math.max(globalThis.longestFrame, now - last);
       last = now;
       requestAnimationFrame(onFrame);
@@ -20,6 +22,14 @@ export async function watchFrames(page: Page): Promise<void> {
 /** Returns the longest time between two frames since `watchFrames`, in ms. */
 export function longestFrame(page: Page): Promise<number> {
   return page.evaluate<number>("globalThis.longestFrame");
+}
+
+/** Returns the frames per second that a page draws during `work`. Call this once per page. */
+export async function framesPerSecond(page: Page, work: () => Promise<void>): Promise<number> {
+  await watchFrames(page);
+  const start = await page.evaluate<number>("globalThis.frameCount = 0, performance.now()");
+  await work();
+  return page.evaluate<number>(`globalThis.frameCount * 1000 / (performance.now() - ${start})`);
 }
 
 /**

@@ -33,6 +33,7 @@ const IMPORTED_BY_PAGES = [
   "src/learn/tab/protocol.ts",
   "src/learn/tab/script-actions.ts",
   "src/learn/tab/worker-backend.ts",
+  "src/runtime/release.ts",
   "src/schemas/json-text.ts",
   "src/schemas/levels.ts",
 ];

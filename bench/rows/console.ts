@@ -13,6 +13,16 @@ export const CONSOLE: Rows = {
     },
     measure: async (engine) => (await import("../console.js")).paintFigures(engine),
   },
+  "cluster-chapter": {
+    isOnDemand: true,
+    figures: {
+      "course: the cluster chapter as it starts": { unit: "frames/s", better: "higher", bound: "≥ 30" },
+      "course: its largest cluster, while brokers fail": { unit: "frames/s", better: "higher", bound: "≥ 30" },
+      "course: its largest cluster, longest freeze": { unit: "ms", better: "lower", bound: "" },
+      "course: its largest cluster, messages sent (5 is real time)": { unit: "records/s", better: "higher", bound: "" },
+    },
+    measure: async (engine) => (await import("../cluster-chapter.js")).chapterFigures(engine),
+  },
   console: {
     isOnDemand: true,
     figures: {

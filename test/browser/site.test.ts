@@ -398,6 +398,20 @@ test("simulated brokers demonstrate a wrong guess, and return to its chapter", a
   await page.context().close();
 });
 
+test("the cluster chapter runs on the site, and its link leads to this release", async () => {
+  const page = await openPage();
+  await page.goto(`${site}#/?chapter=cluster&mode=sandbox`);
+  await page.getByRole("button", { name: "Kill broker 2" }).click();
+  await expect(page.locator("[data-broker='2']")).toContainText("down");
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await page.getByRole("button", { name: "Copy a link to this run" }).click();
+  await page.locator(`[data-link^='${site}releases/${release()}/#/']`).waitFor();
+  await page.goto(await page.evaluate<string>("navigator.clipboard.readText()"));
+  await page.locator("[data-compared=equal]").waitFor();
+  await expect(page.locator("[data-broker='2']")).toContainText("down");
+  await page.context().close();
+});
+
 test("the chapter that needs a remote store says where it runs", async () => {
   const page = await openPage();
   await page.goto(`${site}#/?chapter=bucket`);

@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { test } from "node:test";
 import { filesBelow, importsOf, read } from "./source.js";
 
-const FOLDERS = ["engine", "parts", "lessons", "stage", "breakdown", "tab"];
+const FOLDERS = ["engine", "parts", "lessons", "stage", "breakdown", "tab", "flow"];
 
 test("each folder of the course's pages imports only from earlier folders", () => {
   const indexOf = (path: string): number => FOLDERS.findIndex((name) => path.startsWith(`src/learn/web/${name}/`));

@@ -6,8 +6,9 @@ import {
   type RouterHistory,
   RouterProvider,
   redirect,
+  useSearch,
 } from "@tanstack/react-router";
-import { type ComponentType, type ReactNode, useState } from "react";
+import { type ComponentType, lazy, type ReactNode, Suspense, useState } from "react";
 import { createRoot, type Root } from "react-dom/client";
 import { Breakdown } from "../../learn/web/breakdown/breakdown";
 import { NotFound, redirectGuessedPath } from "./not-found";
@@ -35,6 +36,7 @@ const SEARCH = [
   "sort",
   "all",
   "chapter",
+  "run",
   "way",
   "subject",
   "connector",
@@ -63,8 +65,16 @@ const pollingPage = (load: () => Promise<{ readonly Page: ComponentType }>) =>
     return { Page: withQueryClient(Page) };
   }, "Page");
 
+const ClusterChapter = lazy(async () => ({ default: (await import("../../learn/web/flow/page")).Page }));
+
+/** Renders the first story or a chapter. The chapter `cluster` has a page and brokers of its own. */
+function FirstPage() {
+  const isCluster = useSearch({ strict: false, select: ({ chapter }): boolean => chapter === "cluster" });
+  return <Suspense>{isCluster ? <ClusterChapter /> : <Breakdown />}</Suspense>;
+}
+
 const routes = root.addChildren([
-  createRoute({ ...page, path: "/", component: Breakdown }),
+  createRoute({ ...page, path: "/", component: FirstPage }),
   createRoute({ ...page, path: "/learn", component: pollingPage(() => import("../../learn/web/lessons/page")) }),
   createRoute({ ...page, path: "/overview", component: pollingPage(() => import("./pages/overview")) }),
   createRoute({ ...page, path: "/topics", component: pollingPage(() => import("./pages/topics")) }),

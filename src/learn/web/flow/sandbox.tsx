@@ -1,0 +1,114 @@
+import { useState } from "react";
+import { challengeHint } from "../../flow/challenge";
+import { brokersAt, choicesFor, hasWiped, KNOB_NAMES, type Knob, type Move, type Settings } from "../../flow/run";
+import type { FlowView, Loss } from "../../flow/view";
+import { Icon } from "../parts/icons";
+import { Picture } from "./picture";
+
+const LABELS: Readonly<Record<Knob, string>> = {
+  brokers: "Brokers",
+  partitions: "Partitions",
+  replicas: "Replicas",
+  acks: "acks",
+  minInsync: "min.insync.replicas",
+  racks: "Racks",
+};
+
+interface SandboxProps {
+  readonly view: FlowView;
+  /** The chosen settings, which the view has only once its cluster has started. */
+  readonly settings: Settings;
+  onSetting(knob: Knob, value: number): void;
+  onMove(move: Move): void;
+}
+
+/** Renders the settings, and the cluster with buttons that break it. */
+export function Sandbox({ view, settings, onSetting, onMove }: SandboxProps) {
+  const [showsHint, setShowsHint] = useState(false);
+  const button = (label: string, verb: Move["verb"], target: string, what: string) => {
+    const isUsedUp = verb === "wipe" && hasWiped(view.run.actions);
+    return (
+      <button
+        type="button"
+        className="quiet"
+        aria-label={`${label} ${what}`}
+        aria-disabled={isUsedUp}
+        onClick={() => isUsedUp || onMove({ verb, target })}
+      >
+        {label}
+      </button>
+    );
+  };
+  return (
+    <>
+      <div className="flow-knobs">
+        {KNOB_NAMES.map((knob) => (
+          <label key={knob}>
+            <span>{LABELS[knob]}</span>
+            <select value={settings[knob]} onChange={({ target }) => onSetting(knob, Number(target.value))}>
+              {choicesFor(knob, settings).map((value) => (
+                <option key={value} value={value}>
+                  {value === -1 ? "all" : value === 0 ? "none" : value}
+                </option>
+              ))}
+            </select>
+          </label>
+        ))}
+        {view.loss === null ? (
+          <p className="flow-hint">
+            <button type="button" className="quiet" aria-expanded={showsHint} onClick={() => setShowsHint(!showsHint)}>
+              Hint
+            </button>
+            <span role="status">{showsHint ? challengeHint(view) : ""}</span>
+          </p>
+        ) : (
+          <LostMessage loss={view.loss} />
+        )}
+      </div>
+      <Picture
+        view={view}
+        controlsOf={({ id, isUp, isCutOff }) => (
+          <>
+            {button(isUp ? "Kill" : "Start", isUp ? "kill" : "start", `${id}`, `broker ${id}`)}
+            {button(isCutOff ? "Connect" : "Cut off", isCutOff ? "reconnect" : "cut", `${id}`, `broker ${id}`)}
+            {button("Wipe", "wipe", `${id}`, `broker ${id}`)}
+          </>
+        )}
+      />
+      <div className="flow-others">
+        {[..."ABC".slice(0, view.run.settings.racks)].map((rack) => {
+          const isUp = brokersAt(rack, view.run.settings).some((id) => view.brokers[id - 1].isUp);
+          return (
+            <span key={rack}>
+              <b>Rack {rack}</b>
+              {button(isUp ? "Kill" : "Start", isUp ? "kill" : "start", rack, `rack ${rack}`)}
+              {button("Wipe", "wipe", rack, `rack ${rack}`)}
+            </span>
+          );
+        })}
+        {view.consumers.map(({ name, isUp }) => (
+          <span key={name}>
+            <b>{name}</b>
+            {button(isUp ? "Crash" : "Start", isUp ? "crash" : "revive", name, name)}
+          </span>
+        ))}
+      </div>
+    </>
+  );
+}
+
+function LostMessage({ loss: { message, partition, offset, leader } }: { loss: Loss }) {
+  return (
+    <p className="flow-lost">
+      <s>{message}</s>
+      <span>
+        Partition {partition}, offset {offset}
+        <br />
+        <Icon name="check" /> acknowledged by broker {leader}{" "}
+        <b className="bad">
+          <Icon name="cross" /> lost
+        </b>
+      </span>
+    </p>
+  );
+}

@@ -1,0 +1,103 @@
+import { after, before, test } from "node:test";
+import type { Locator, Page } from "playwright-core";
+import { Stage } from "./browser.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
+import { checkEachLook, type Look } from "./looks.js";
+
+const LOOKS: readonly Look[] = [
+  { width: 1280, height: 800, colorScheme: "dark" },
+  { width: 390, height: 844, colorScheme: "light" },
+  { width: 1280, height: 800, colorScheme: "light" },
+  { width: 390, height: 844, colorScheme: "dark" },
+];
+
+let stage: Stage;
+
+checkPagesAfterEachTest();
+before(async () => {
+  stage = await Stage.open();
+});
+after(() => stage?.close());
+
+const counter = (page: Page, name: string): Locator => page.locator(`[data-count=${name}]`);
+
+async function press(page: Page, name: string): Promise<void> {
+  await page.locator(".scene[aria-busy=false]").waitFor();
+  await page.getByRole("button", { name, exact: true }).press("Enter");
+}
+
+/** Waits until a counter has risen by `amount`. */
+async function rises(page: Page, name: string, amount: number): Promise<void> {
+  const value = async (): Promise<number> => Number(await counter(page, name).textContent());
+  const start = await value();
+  await expect.poll(value).toBeGreaterThanOrEqual(start + amount);
+}
+
+test("the chapter is played with the keyboard: a third stops, a leader and a member move, and keys keep their order", async () => {
+  const page = await stage.page("?chapter=cluster");
+  const step = async (heading: RegExp, ...keys: string[]): Promise<void> => {
+    await expect(page.locator("h1")).toHaveText(heading);
+    for (const key of keys) await page.keyboard.press(key);
+  };
+  await step(/Three partitions/, "Enter");
+  await step(/How much traffic stops/, "2", "Enter");
+  await step(/Only a third/);
+  await expect(page.getByText("Your guess “A third” was right.")).toBeVisible();
+  await rises(page, "read", 4);
+  await expect(page.locator("[data-lane]")).toHaveText([/keys/, /\d waiting/, /keys/]);
+  await checkEachLook(page, "cluster-third", LOOKS);
+  await step(/Only a third/, "Enter");
+  await step(/waiting messages have arrived/, "Enter");
+  await step(/every broker has every partition/, "Enter");
+  await step(/dies again/, "1", "Enter");
+  await step(/Broker 3 now leads partition 1/);
+  await expect(page.locator(".told")).toHaveText(/was wrong.*Apache Kafka differs.*9 seconds/);
+  await page.keyboard.press("Enter");
+  await step(/Ben crashes/, "Enter");
+  await step(/(Ann|Eve) has taken over/, "Enter");
+  await step(/Each key has kept its order/);
+  await expect(counter(page, "lost")).toHaveText("0");
+  await checkEachLook(page, "cluster-order", LOOKS);
+  await page.keyboard.press("Enter");
+  await step(/Can you lose an acknowledged message/);
+  await page.context().close();
+});
+
+test("with safe settings, cutting off one leader and wiping another loses nothing", async () => {
+  const page = await stage.page("?chapter=cluster&mode=sandbox");
+  await press(page, "Cut off broker 1");
+  await expect(page.locator("[data-role='out of sync']")).toHaveCount(3);
+  await press(page, "Wipe broker 2");
+  await expect(page.getByRole("button", { name: "Wipe broker 3" })).toBeDisabled();
+  await press(page, "Connect broker 1");
+  await press(page, "Start broker 2");
+  await expect(page.locator("[data-role=follower]")).toHaveCount(6);
+  await rises(page, "read", 5);
+  await expect(page.locator("h1")).toHaveText(/Nothing is lost/);
+  await expect(counter(page, "lost")).toHaveText("0");
+  await page.context().close();
+});
+
+test("with acks=1, a cut-off leader loses a message, which the page explains and a link reproduces", async () => {
+  const page = await stage.page("?chapter=cluster&mode=sandbox");
+  await page.getByRole("combobox", { name: "acks", exact: true }).selectOption("1");
+  await press(page, "Cut off broker 1");
+  const reason = /You lost \d.*With acks=1, broker 1 acknowledged [DF]\d+ .* broker 2 became the leader without it/;
+  await expect(page.locator(".told")).toHaveText(reason);
+  await expect(page.locator(".flow-lost")).toHaveText(/^[DF]\d+Partition 0, offset \d+/);
+  await checkEachLook(page, "cluster-lost", LOOKS);
+
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await press(page, "Copy a link to this run");
+  await page.getByText("Link copied").waitFor();
+  const lost = String(await page.locator(".flow-lost s").textContent());
+  const link = await page.evaluate<string>("navigator.clipboard.readText()");
+  await page.goto(link);
+  await page.locator("[data-compared=equal]").waitFor();
+  await expect(page.locator(".flow-lost s")).toHaveText(lost);
+  await page.goto(link.replace("-cut-", "-kill-"));
+  await page.locator("[data-compared=different]").waitFor();
+  await page.goto(link.replace("-cut-1", "-cut-9"));
+  await expect(page.getByRole("alert")).toContainText('is "9", but must be one of 1, 2, 3.');
+  await page.context().close();
+});
