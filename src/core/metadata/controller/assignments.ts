@@ -86,15 +86,23 @@ export function assignReplicas(
   return assignments;
 }
 
-/** Returns why `replicas` is not a valid assignment for a partition, or null if it is valid. */
-export function replicasError(scope: HandlerScope, replicas: readonly number[]): string | null {
+/**
+ * Returns why `replicas` is not a valid assignment for a partition, or null if it is valid. A cordoned broker may keep
+ * its replica among the `current` ones, so that several brokers can be drained one after another.
+ */
+export function replicasError(
+  scope: HandlerScope,
+  replicas: readonly number[],
+  current: readonly number[] = [],
+): string | null {
   const includes = "The manual partition assignment includes";
   if (replicas.length === 0) return `${includes} an empty replica list.`;
   const sorted = replicas.slice().sort((a, b) => a - b);
   for (let i = 0; i < sorted.length; i++) {
-    if (!scope.state.brokers.has(sorted[i])) {
-      return `${includes} broker ${sorted[i]}, but no such broker is registered.`;
-    }
+    const broker = scope.state.brokers.get(sorted[i]);
+    if (broker === undefined) return `${includes} broker ${sorted[i]}, but no such broker is registered.`;
+    if (!hasUncordonedDirectory(broker) && !current.includes(broker.id))
+      return `${includes} broker ${broker.id}, but all its log directories are cordoned.`;
     if (i > 0 && sorted[i] === sorted[i - 1]) return `${includes} the broker ${sorted[i]} more than once.`;
   }
   return null;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../protocol/errors.js";
-import { TestCluster } from "../controller.test.support.js";
+import { TestCluster, testUuid } from "../controller.test.support.js";
 
 function createCluster(): TestCluster {
   const created = new TestCluster();
@@ -126,4 +126,17 @@ test("a reassignment does not end while an old replica has one of only min.insyn
   assert.match(assignment(c), /\+4 -1/);
   c.alterPartition("t", 0, [1, 4, 3]);
   assert.equal(assignment(c), "4,2,3 + - | isr 4,3 | 4");
+});
+
+test("a cordoned broker can keep its replicas, but no manual assignment gives it a new one", () => {
+  const c = createCluster();
+  for (const id of [3, 4]) c.heartbeat(id, { cordonedLogDirs: [testUuid("directory", id)] });
+  const created = c.createTopic("u", { assignments: [{ partitionIndex: 0, brokerIds: [1, 4] }] });
+  assert.equal(created.errorCode, ErrorCode.INVALID_REPLICA_ASSIGNMENT);
+  assert.match(created.errorMessage ?? "", /broker 4, but all its log directories are cordoned/);
+  const topics = [{ name: "t", count: 2, assignments: [{ brokerIds: [1, 2, 3] }] }];
+  const grown = c.send(37, 3, { topics, timeoutMs: 1, validateOnly: false }) as { results: { errorCode: number }[] };
+  assert.equal(grown.results[0].errorCode, ErrorCode.INVALID_REPLICA_ASSIGNMENT);
+  assert.equal(reassign(c, [1, 2, 4]), ErrorCode.INVALID_REPLICA_ASSIGNMENT);
+  assert.equal(reassign(c, [1, 3, 5]), ErrorCode.NONE);
 });

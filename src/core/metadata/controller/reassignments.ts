@@ -64,7 +64,7 @@ function reassign(
   allowReplicationFactorChange: boolean,
   records: MetadataRecord[],
 ): ApiError {
-  const invalid = replicasError(scope, target);
+  const invalid = replicasError(scope, target, partition.replicas);
   if (invalid !== null) return { code: ErrorCode.INVALID_REPLICA_ASSIGNMENT, message: invalid };
   if (!allowReplicationFactorChange) {
     const current = [...partition.replicas, ...partition.addingReplicas].filter(
