@@ -1,8 +1,9 @@
 import { existsSync } from "node:fs";
 import { copyFile, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { homedir, tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import spawn from "cross-spawn";
+import { BOOTSTRAP_FILE, FIRST_SNAPSHOT } from "../../core/server/bootstrap-file.js";
 import { JOURNAL_FOLDER } from "../../core/storage/journal/journal-format.js";
 import { renameWhenReleased } from "../../runtime/disk/held-files.js";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
@@ -60,9 +61,11 @@ export class KafkaEngine implements Engine {
       const exitCode = why.includes("ConfigException") ? ExitCode.usage : ExitCode.failure;
       throw new Failure(`Apache Kafka could not format ${first.dataDir}: ${why}`, "", exitCode);
     }
+    // Since 4.4, the tool writes the first records to the quorum's first snapshot instead.
+    const bootstrap = existsSync(join(first.dataDir, BOOTSTRAP_FILE)) ? BOOTSTRAP_FILE : FIRST_SNAPSHOT;
     for (const broker of others) {
-      await mkdir(broker.dataDir, { recursive: true });
-      await copyFile(join(first.dataDir, "bootstrap.checkpoint"), join(broker.dataDir, "bootstrap.checkpoint"));
+      await mkdir(dirname(join(broker.dataDir, bootstrap)), { recursive: true });
+      await copyFile(join(first.dataDir, bootstrap), join(broker.dataDir, bootstrap));
       await writeFile(join(broker.dataDir, "meta.properties"), metaProperties(plan.clusterId, broker.id, newUuid()));
     }
   }
