@@ -1,107 +1,132 @@
 // `npm run kafka-tests`: runs Apache Kafka's own integration tests against `holdfast serve`.
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { createInterface } from "node:readline";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { findJava, runProgram } from "../../src/cluster/engines/kafka.js";
 import { messageOf } from "../../src/runtime/failure.js";
-import { repositoryRoot } from "../support/repository.js";
-import { classPath, FOLDER, KAFKA_TESTS_VERSION, testClasses, testJars } from "./harness.js";
-import { parseReasons, problemsOf, type Result, resolveSelection, verdictOf } from "./results.js";
+import { clusterClasses } from "./classes.js";
+import { agentFlag, classPath, FOLDER, testJars } from "./harness.js";
+import { checkTools, Jvm } from "./jvm.js";
+import { RELEASES } from "./releases.js";
+import { isUnexpected, parseReasons, problemsOf, type Reasons, type Result, summaryOf, verdictOf } from "./results.js";
+import { parseTests, resolveSelection, sampleOf, shardOf } from "./selection.js";
+import { Store } from "./store.js";
 
-const USAGE = `Usage: npm run kafka-tests -- [--strict] CLASS[#METHOD]…
+const SAMPLE_SIZE = 5;
 
-Runs integration tests of Apache Kafka ${KAFKA_TESTS_VERSION} against Holdfast, for example CordonedLogDirsIntegrationTest.
-  --strict   start the nodes with holdfast.strict=true`;
+const USAGE = `Usage: npm run kafka-tests -- [OPTIONS] CLASS[#METHOD]… | --all | --triaged | --sample SEED
 
-/**
- * The arguments of `unshare` that precede a command. Kafka's tests use fixed ports and invented host
- * names, so they get a network that has only loopback. Their nodes end with the process namespace.
- */
-const ISOLATED = [
-  ...["--user", "--map-root-user", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"],
-  ...["sh", "-c", 'PATH="$PATH:/usr/sbin:/sbin" ip link set lo up && exec "$@"', "sh"],
-];
+Runs integration tests of Apache Kafka against Holdfast, for example CordonedLogDirsIntegrationTest.
+  --all              run every class that starts a cluster
+  --triaged          run the classes in triaged.txt, for which reasons.txt is complete
+  --sample SEED      run ${SAMPLE_SIZE} of the tests in sample.txt
+  --shard K/N        run only the Kth of N parts of the selection
+  --release VERSION  4.4.0 (default) has the tests of brokers and tools, and 4.3.1 those of clients and Streams
+  --jobs N           number of JVMs (default: 1)
+  --results FOLDER   keep results and logs there, and run only what has no result or an unexpected one
+  --list             print the selection instead of running it
+  --strict           start all nodes with holdfast.strict=true, not only those of the tests in strict.txt`;
 
-const JVM_FLAGS = [
-  ...["-Xmx2g", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.net.preferIPv4Stack=true"],
-  ...["--add-opens=java.base/java.util=ALL-UNNAMED", "--add-opens=java.base/java.lang=ALL-UNNAMED"],
-];
+const OPTIONS = {
+  all: { type: "boolean" },
+  triaged: { type: "boolean" },
+  shard: { type: "string", default: "1/1" },
+  sample: { type: "string" },
+  release: { type: "string", default: RELEASES[0].version },
+  jobs: { type: "string", default: "1" },
+  results: { type: "string" },
+  list: { type: "boolean" },
+  strict: { type: "boolean" },
+  help: { type: "boolean", short: "h" },
+} as const;
 
 async function main(): Promise<number> {
-  const options = { strict: { type: "boolean" }, help: { type: "boolean", short: "h" } } as const;
-  const { values, positionals } = parseArgs({ options, allowPositionals: true });
-  if (values.help || positionals.length === 0) {
+  const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
+  const choices = [positionals.length > 0, values.all, values.triaged, values.sample !== undefined].filter(Boolean);
+  if (values.help || choices.length !== 1) {
     console.log(USAGE);
     return values.help ? 0 : 2;
   }
-  const reasons = parseReasons(readFileSync(join(FOLDER, "reasons.txt"), "utf8"));
+  const release = RELEASES.find(({ version }) => version === values.release);
+  if (release === undefined)
+    throw new Error(`Unknown release: ${values.release}. Use ${RELEASES.map(({ version }) => version).join(" or ")}.`);
+  if (!/^[1-9]\d?$/.test(values.jobs)) throw new Error(`Invalid --jobs: ${values.jobs}. Expected 1 to 99.`);
+
+  const reasons = parseReasons(read("reasons.txt"));
+  const jars = await testJars(release);
+  const classes = clusterClasses(release, jars);
+  let words = values.all ? classes : positionals;
+  if (values.triaged) words = parseTests(read("triaged.txt"));
+  if (values.sample !== undefined) words = sampleOf(parseTests(read("sample.txt")), values.sample, SAMPLE_SIZE);
+  const selections = shardOf(words, values.shard).map((word) => resolveSelection(word, classes));
+  if (values.list) {
+    console.log(selections.join("\n"));
+    return 0;
+  }
+
   await checkTools();
-  const jars = await testJars();
-  const classes = testClasses(jars);
-  const selections = positionals.map((word) => resolveSelection(word, classes));
-  const java = [...JVM_FLAGS, `-Dholdfast.strict=${values.strict === true}`, "-cp", await classPath(jars)];
+  const strict = values.strict ? ["all"] : parseTests(read("strict.txt"));
+  const flags = [agentFlag(jars), `-Dholdfast.strict=${strict.join()}`, "-cp", await classPath(release, jars)];
+  const directory = resolve(values.results ?? mkdtempSync(join(tmpdir(), "holdfast-kafka-tests-")));
+  const store = new Store(directory);
+  const queue = selections.flatMap((selection) => store.remaining(selection, reasons));
+  const startJvm = () => new Jvm(flags, directory);
+  await Promise.all(Array.from({ length: Number(values.jobs) }, () => work(queue, startJvm, store, reasons)));
 
-  const directory = mkdtempSync(join(tmpdir(), "holdfast-kafka-tests-"));
-  const results: Result[] = [];
-  const counts = new Map<string, number>();
-  const code = await runTests(java, selections, directory, (result) => {
-    const verdict = verdictOf(result, reasons);
-    results.push(result);
-    counts.set(verdict, (counts.get(verdict) ?? 0) + 1);
-    console.log(`${verdict}: ${result.name}`);
-    if (verdict === "FAILED")
-      console.log([result.detail.slice(0, 3000), ...result.logs].join("\n").replace(/^/gm, "    "));
-  });
-
-  const problems = code === 0 ? problemsOf(selections, results, reasons) : [`The JVM ended early, with ${code}.`];
-  console.log(`\n${[...counts].map(([verdict, count]) => `${count} ${verdict}`).join(", ")}`);
+  const results = selections.flatMap((selection) => store.resultsOf(selection));
+  const problems = problemsOf(selections, results, reasons);
+  console.log(`\nApache Kafka ${release.version}: ${summaryOf(results, reasons)}`);
   if (problems.length > 0) console.log([...problems, `The logs are in ${directory}.`].join("\n"));
-  else rmSync(directory, { recursive: true, force: true });
+  else if (values.results === undefined) rmSync(directory, { recursive: true, force: true });
   return problems.length > 0 ? 1 : 0;
 }
 
-async function checkTools(): Promise<void> {
-  const { problem } = await findJava();
-  if (problem !== null) throw problem;
-  const { code, output } = await runProgram("unshare", [...ISOLATED, "true"]);
-  if (code !== 0) {
-    throw new Error(
-      `Kafka's tests need Linux with \`unshare\` and \`ip\`, and the right to create namespaces: ${output.trim()}`,
-    );
+function read(name: string): string {
+  return readFileSync(join(FOLDER, name), "utf8");
+}
+
+const running = new Set<Jvm>();
+
+/** Runs selections until the queue is empty. */
+async function work(queue: string[], startJvm: () => Jvm, store: Store, reasons: Reasons): Promise<void> {
+  while (queue.length > 0) {
+    const jvm = startJvm();
+    running.add(jvm);
+    // A failed test can leave clients and system properties behind, so the next selection gets a new JVM.
+    for (let isClean = true; isClean && queue.length > 0; ) {
+      const selection = queue.shift()!;
+      const results: Result[] = [];
+      await jvm.run(selection, (result) => {
+        results.push(result);
+        store.save(selection, results, false);
+        print(result, reasons);
+      });
+      store.save(selection, results, true);
+      isClean = !results.some((result) => result.outcome === "failed" && isUnexpected(result, reasons));
+    }
+    await jvm.kill();
+    running.delete(jvm);
   }
 }
 
-/** Runs the tests in one JVM, and returns its exit code or the signal that ended it. */
-async function runTests(
-  java: readonly string[],
-  selections: readonly string[],
-  directory: string,
-  onResult: (result: Result) => void,
-): Promise<number | string> {
-  const bin = join(repositoryRoot(), "bin", "holdfast.js");
-  const paths = [`-Djava.io.tmpdir=${directory}`, `-Dholdfast.node=${process.execPath}`, `-Dholdfast.bin=${bin}`];
-  const child = spawn("unshare", [...ISOLATED, "java", ...paths, ...java, "holdfast.Runner", ...selections], {
-    cwd: directory,
-    stdio: ["ignore", "pipe", openSync(join(directory, "jvm.log"), "w")],
+function print(result: Result, reasons: Reasons): void {
+  const verdict = verdictOf(result, reasons);
+  console.log(`${verdict}: ${result.name}`);
+  if (verdict === "FAILED")
+    console.log([result.detail.slice(0, 3000), ...result.logs].join("\n").replace(/^/gm, "    "));
+}
+
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
+  process.once(signal, () => {
+    for (const jvm of running) void jvm.kill();
+    process.exit(1);
   });
-  // `unshare` ignores these signals while it waits for its child.
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => child.kill("SIGKILL"));
-  createInterface({ input: child.stdout! }).on("line", (line) => {
-    // The JVM writes its own warnings to standard output.
-    if (line.startsWith("{")) onResult(JSON.parse(line));
-    else console.log(line);
-  });
-  const [code, signal] = await once(child, "close");
-  return code ?? signal;
 }
 
 try {
   process.exitCode = await main();
 } catch (error) {
   console.error(messageOf(error));
-  process.exitCode = 2;
+  for (const jvm of running) void jvm.kill();
+  process.exit(2);
 }

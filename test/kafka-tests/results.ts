@@ -1,4 +1,4 @@
-// Selects Apache Kafka's tests, and judges their results by reasons.txt.
+// Judges the results of Apache Kafka's tests by reasons.txt.
 
 /** One line of the output of Runner.java. */
 export interface Result {
@@ -9,7 +9,11 @@ export interface Result {
   readonly detail: string;
   /** The log files of the test's nodes. */
   readonly logs: readonly string[];
+  readonly ms: number;
 }
+
+/** The reason for each test that is expected to fail. */
+export type Reasons = ReadonlyMap<string, string>;
 
 export type Verdict = "passed" | "skipped" | "failed as listed" | "FAILED" | "PASSED, BUT IS LISTED";
 
@@ -35,19 +39,15 @@ export function parseReasons(text: string): Map<string, string> {
   return reasons;
 }
 
-export function verdictOf({ name, outcome }: Result, reasons: ReadonlyMap<string, string>): Verdict {
+export function verdictOf({ name, outcome }: Result, reasons: Reasons): Verdict {
   if (outcome === "skipped") return outcome;
-  const isListed = reasons.has(name) || reasons.has(methodOf(name));
+  const isListed = reasonOf(name, reasons) !== undefined;
   if (outcome === "passed") return isListed ? "PASSED, BUT IS LISTED" : "passed";
   return isListed ? "failed as listed" : "FAILED";
 }
 
 /** Returns why a run of these selections fails, or nothing if it passes. */
-export function problemsOf(
-  selections: readonly string[],
-  results: readonly Result[],
-  reasons: ReadonlyMap<string, string>,
-): string[] {
+export function problemsOf(selections: readonly string[], results: readonly Result[], reasons: Reasons): string[] {
   const problems: string[] = [];
   for (const result of results) {
     const verdict = verdictOf(result, reasons);
@@ -63,20 +63,37 @@ export function problemsOf(
   return problems;
 }
 
-/** Returns CLASS or CLASS#METHOD with the class's full name. Throws if `word` names no class, or several. */
-export function resolveSelection(word: string, classes: readonly string[]): string {
-  const [, name, method = ""] = /^([\w.$]+)(#\w+)?$/.exec(word) ?? [];
-  if (name === undefined) throw new Error(`Invalid selection: ${word}. Expected CLASS or CLASS#METHOD.`);
-  const matches = classes.includes(name) ? [name] : classes.filter((each) => each.endsWith(`.${name}`));
-  if (matches.length === 0) throw new Error(`Apache Kafka has no test class ${name}.`);
-  if (matches.length > 1) throw new Error(`${name} is ambiguous. Use one of: ${matches.join(", ")}`);
-  return `${matches[0]}${method}`;
+/** Returns a line of counts. Kafka's classes mix in unit tests, which say nothing about Holdfast and count apart. */
+export function summaryOf(results: readonly Result[], reasons: Reasons): string {
+  const counts = new Map<string, number>();
+  for (const result of results) {
+    const verdict = verdictOf(result, reasons);
+    const kind = verdict === "failed as listed" ? ` (${reasonOf(result.name, reasons)?.split(":")[0]})` : "";
+    const label = verdict === "passed" && result.logs.length === 0 ? "passed without a cluster" : verdict + kind;
+    counts.set(label, (counts.get(label) ?? 0) + 1);
+  }
+  return [...counts]
+    .sort((a, b) => b[1] - a[1])
+    .map(([label, count]) => `${count} ${label}`)
+    .join(", ");
 }
 
-function methodOf(name: string): string {
+export function isUnexpected(result: Result, reasons: Reasons): boolean {
+  return ["FAILED", "PASSED, BUT IS LISTED"].includes(verdictOf(result, reasons));
+}
+
+function reasonOf(name: string, reasons: Reasons): string | undefined {
+  return reasons.get(name) ?? reasons.get(methodOf(name));
+}
+
+export function classOf(name: string): string {
+  return name.split("#")[0];
+}
+
+export function methodOf(name: string): string {
   return name.replace(/\[\d+\]$/, "");
 }
 
-function isSelected(name: string, selection: string): boolean {
+export function isSelected(name: string, selection: string): boolean {
   return name === selection || methodOf(name) === selection || name.startsWith(`${selection}#`);
 }

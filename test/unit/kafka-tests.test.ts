@@ -1,17 +1,27 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { parseReasons, problemsOf, type Result, resolveSelection } from "../kafka-tests/results.js";
+import { parseReasons, problemsOf, type Result, summaryOf } from "../kafka-tests/results.js";
+import { parseTests, resolveSelection, sampleOf, shardOf } from "../kafka-tests/selection.js";
+import { Store } from "../kafka-tests/store.js";
 import { repositoryRoot } from "../support/repository.js";
 
 const reasons = parseReasons(
   "# comment\njava: reads a metric\n  a.T#all\n  a.T#second[2]\n\ndifference: order\n  a.U#x\n",
 );
 
+function results(outcomes: Record<string, Result["outcome"]>, logs: string[] = []): Result[] {
+  return Object.entries(outcomes).map(([name, outcome]) => ({ name, outcome, detail: "", logs, ms: 0 }));
+}
+
 function problems(selection: string, outcomes: Record<string, Result["outcome"]>): string[] {
-  const results = Object.entries(outcomes).map(([name, outcome]) => ({ name, outcome, detail: "", logs: [] }));
-  return problemsOf([selection], results, reasons);
+  return problemsOf([selection], results(outcomes), reasons);
+}
+
+function read(name: string): string {
+  return readFileSync(join(repositoryRoot(), "test", "kafka-tests", name), "utf8");
 }
 
 const AS_LISTED = { "a.T#all[1]": "failed", "a.T#second[1]": "passed", "a.T#second[2]": "failed" } as const;
@@ -36,7 +46,7 @@ test("a selection without tests fails a run of Kafka's tests", () => {
 });
 
 test("every test in reasons.txt needs one reason of a known kind", () => {
-  parseReasons(readFileSync(join(repositoryRoot(), "test", "kafka-tests", "reasons.txt"), "utf8"));
+  parseReasons(read("reasons.txt"));
   for (const text of ["  a.T#x", "flaky: sometimes\n  a.T#x", "java: a\n\n  a.T#x", "java: a\n  a.T#x\n  a.T#x"])
     assert.throws(() => parseReasons(text), /^Error: reasons.txt:\d: expected/, text);
 });
@@ -48,4 +58,43 @@ test("a class of Kafka's tests is found by its short name, unless that is ambigu
   assert.throws(() => resolveSelection("LogTest", classes), /Use one of: a.LogTest, b.LogTest/);
   assert.throws(() => resolveSelection("Test", classes), /no test class Test/);
   assert.throws(() => resolveSelection("FetchTest#", classes), /Invalid selection/);
+});
+
+test("the shards of Kafka's tests contain each class once", () => {
+  const classes = ["a", "b", "c", "d", "e"];
+  assert.deepEqual(["1/3", "2/3", "3/3"].flatMap((shard) => shardOf(classes, shard)).sort(), classes);
+  for (const shard of ["0/2", "3/2", "1", "x/y"]) assert.throws(() => shardOf(classes, shard), /Invalid shard/);
+});
+
+test("the gate's sample depends only on its seed, and comes from triaged tests that pass", () => {
+  assert.deepEqual(parseTests("# comment\na.T one\n  two\n\na.U\n"), ["a.T#one", "a.T#two", "a.U"]);
+  const tests = parseTests(read("sample.txt"));
+  assert.deepEqual(sampleOf(tests, "1", 5), sampleOf([...tests].reverse(), "1", 5));
+  assert.notDeepEqual(sampleOf(tests, "1", 5), sampleOf(tests, "2", 5));
+  const triaged = parseTests(read("triaged.txt"));
+  const listed = [...parseReasons(read("reasons.txt")).keys()].map((name) => name.split("[")[0]);
+  for (const name of tests) assert.ok(triaged.includes(name.split("#")[0]) && !listed.includes(name), name);
+});
+
+test("a continued run of Kafka's tests repeats only unfinished classes and unexpected results", (context) => {
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-kafka-results-"));
+  context.after(() => rmSync(folder, { recursive: true, force: true }));
+  const remaining = (selection: string) => new Store(folder).remaining(selection, reasons);
+  const store = new Store(folder);
+  store.save("a.T", results(AS_LISTED), false);
+  assert.deepEqual(remaining("a.T"), ["a.T"]);
+  store.save("a.T", results({ ...AS_LISTED, "a.T#x[1]": "failed", "a.T#x[2]": "failed" }), true);
+  assert.deepEqual(remaining("a.T"), ["a.T#x"]);
+  store.save("a.T#x", results({ "a.T#x[1]": "passed" }), false);
+  assert.deepEqual(remaining("a.T"), ["a.T#x"]);
+  store.save("a.T#x", results({ "a.T#x[1]": "passed", "a.T#x[2]": "passed" }), true);
+  assert.deepEqual(remaining("a.T"), []);
+  assert.equal(store.resultsOf("a.T").length, 5);
+  store.save("a.U#y", results({ "a.U#y": "passed" }), true);
+  assert.deepEqual(remaining("a.U"), ["a.U"]);
+});
+
+test("Kafka's tests that start no node are not counted as passed", () => {
+  const all = [...results(AS_LISTED, ["node-1.log"]), ...results({ "a.T#unit": "passed" })];
+  assert.equal(summaryOf(all, reasons), "2 failed as listed (java), 1 passed, 1 passed without a cluster");
 });

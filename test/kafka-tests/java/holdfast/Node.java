@@ -4,18 +4,13 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import kafka.server.KafkaConfig;
-import org.apache.kafka.common.metadata.FeatureLevelRecord;
-import org.apache.kafka.metadata.bootstrap.BootstrapDirectory;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.metadata.properties.MetaPropertiesEnsemble;
-import org.apache.kafka.server.common.ApiMessageAndVersion;
-import org.apache.kafka.server.common.MetadataVersion;
 
 /** One `holdfast serve` process, on the directories that the test formatted with Kafka's formatter. */
 public final class Node {
@@ -42,7 +37,7 @@ public final class Node {
     this.config = config;
     this.ensemble = ensemble;
     metadata = new MetadataLog(config);
-    properties = new NodeProperties(config, voters, ports);
+    properties = new NodeProperties(config, ensemble.clusterId().orElseThrow(), voters, ports);
     scope.add(this);
   }
 
@@ -63,7 +58,7 @@ public final class Node {
     if (process != null && process.isAlive()) return;
     try {
       if (!Files.exists(log)) {
-        if (bootstrap != null) writeBootstrap();
+        if (bootstrap != null) Bootstrap.write(bootstrap, Path.of(config.metadataLogDir()));
         writeDirectoryIds();
         Files.createFile(log);
       }
@@ -94,22 +89,6 @@ public final class Node {
   void dispose() {
     stop();
     properties.close();
-  }
-
-  /** Writes the test's bootstrap records. Tests default to an unreleased metadata version, which is lowered. */
-  private void writeBootstrap() throws IOException {
-    short latest = MetadataVersion.LATEST_PRODUCTION.featureLevel();
-    var records = new ArrayList<ApiMessageAndVersion>();
-    for (var each : bootstrap.records()) {
-      if (each.message() instanceof FeatureLevelRecord feature
-          && feature.name().equals(MetadataVersion.FEATURE_NAME)
-          && feature.featureLevel() > latest) {
-        records.add(new ApiMessageAndVersion(feature.duplicate().setFeatureLevel(latest), each.version()));
-      } else {
-        records.add(each);
-      }
-    }
-    new BootstrapDirectory(config.metadataLogDir()).writeBinaryFile(BootstrapMetadata.fromRecords(records, "test"));
   }
 
   /** Kafka's test kit keeps the directories' ids in memory, and formats the directories with other ids. */

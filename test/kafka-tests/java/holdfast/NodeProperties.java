@@ -1,5 +1,6 @@
 package holdfast;
 
+import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import kafka.server.KafkaConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.types.Password;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.KafkaPrincipalBuilder;
 import org.apache.kafka.common.security.auth.PlaintextAuthenticationContext;
 import org.apache.kafka.common.test.JaasUtils;
@@ -21,16 +23,22 @@ import org.apache.kafka.common.test.JaasUtils;
 /** Turns the configuration that a test gave to Kafka into Holdfast's properties. */
 final class NodeProperties {
   private static final String PROTOCOL_MAP = "listener.security.protocol.map";
+  private static final String BUILDER = "principal.builder.class";
+  private static final String STORE = "remote.log.storage.manager.class.name";
   private static final String VOTERS = "controller.quorum.voters";
 
   private final KafkaConfig config;
   private final CompletableFuture<Map<Integer, InetSocketAddress>> voters;
+  private final String clusterId;
   private final Ports ports;
+  private final boolean isStrict = Scope.current().isStrict();
   private final Properties properties = new Properties();
   private final Map<String, Object> controllerLogin = new HashMap<>();
   private final List<LoginProxy> proxies = new ArrayList<>();
 
-  NodeProperties(KafkaConfig config, CompletableFuture<Map<Integer, InetSocketAddress>> voters, Ports ports) {
+  NodeProperties(
+      KafkaConfig config, String clusterId, CompletableFuture<Map<Integer, InetSocketAddress>> voters, Ports ports) {
+    this.clusterId = clusterId;
     this.config = config;
     this.voters = voters;
     this.ports = ports;
@@ -46,14 +54,16 @@ final class NodeProperties {
     properties.remove("unstable.api.versions.enable");
     properties.remove("unstable.feature.versions.enable");
     properties.put("holdfast.sync", "false");
-    properties.put("holdfast.strict", System.getProperty("holdfast.strict"));
+    properties.put("holdfast.strict", String.valueOf(isStrict));
     assignPorts();
     addKafkaDefaults();
+    replaceTestStores();
     String protocols = properties.getProperty(PROTOCOL_MAP, "");
     if (protocols.contains("CONTROLLER:SASL_PLAINTEXT")) {
       logInToController(JaasUtils.KAFKA_PLAIN_ADMIN, JaasUtils.KAFKA_PLAIN_ADMIN_PASSWORD);
     }
-    if (properties.containsKey("principal.builder.class") && !protocols.matches("|.*(SSL|SASL).*")) {
+    boolean hasBuilder = properties.stringPropertyNames().stream().anyMatch(name -> name.endsWith(BUILDER));
+    if (hasBuilder && !protocols.matches("|.*(SSL|SASL).*")) {
       replacePrincipalBuilder();
     }
     return properties;
@@ -119,10 +129,19 @@ final class NodeProperties {
     }
   }
 
+  /** Replaces the remote stores of Kafka's tests, which discard segments or keep them in a folder, by Holdfast's. */
+  private void replaceTestStores() {
+    if (!properties.getProperty(STORE, "").matches(".*\\.(NoOpRemoteStorageManager|LocalTieredStorage)")) return;
+    properties.remove(STORE);
+    properties.remove("remote.log.metadata.manager.class.name");
+    var store = new File("store-" + clusterId).getAbsoluteFile();
+    store.mkdirs();
+    properties.put("rsm.config.dir", store.toString());
+  }
+
   /** Replaces a Java class that maps listeners to users by SASL listeners, behind proxies that log in as them. */
   private void replacePrincipalBuilder() {
-    String builder = (String) properties.remove("principal.builder.class");
-    String self = userOf(builder, controllerListener());
+    String self = userOf(controllerListener());
     Map<String, String> users = new TreeMap<>();
     List<String> listeners = new ArrayList<>();
     List<String> advertised = new ArrayList<>();
@@ -133,7 +152,7 @@ final class NodeProperties {
         return;
       }
       int hidden = Ports.next();
-      users.put(name, userOf(builder, name));
+      users.put(name, userOf(name));
       listeners.add(address(name, hidden));
       advertised.add(address(name, port));
       try {
@@ -160,9 +179,13 @@ final class NodeProperties {
     properties.put("sasl.mechanism.inter.broker.protocol", "PLAIN");
     properties.put("sasl.mechanism.controller.protocol", "PLAIN");
     logInToController(self, LoginProxy.PASSWORD);
+    properties.keySet().removeIf(name -> name.toString().endsWith(BUILDER));
   }
 
-  private static String userOf(String builderClass, String listener) {
+  private String userOf(String listener) {
+    String prefix = "listener.name." + listener.toLowerCase(Locale.ROOT) + ".";
+    String builderClass = properties.getProperty(prefix + BUILDER, properties.getProperty(BUILDER));
+    if (builderClass == null) return KafkaPrincipal.ANONYMOUS.getName();
     try {
       var builder = (KafkaPrincipalBuilder) Class.forName(builderClass).getConstructor().newInstance();
       return builder.build(new PlaintextAuthenticationContext(InetAddress.getLoopbackAddress(), listener)).getName();

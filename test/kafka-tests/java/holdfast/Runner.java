@@ -1,7 +1,10 @@
 package holdfast;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -22,16 +25,21 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
- * Runs the tests that its arguments name, each CLASS or CLASS#METHOD. Prints one line of JSON for each result (see
- * results.ts); what the tests print goes to standard error.
+ * Runs the tests that each line of standard input names, as CLASS or CLASS#METHOD. Prints one line of JSON for each
+ * result (see results.ts), and then "done". What the tests print goes to standard error.
  */
 public final class Runner implements TestExecutionListener {
   private static final PrintStream RESULTS = System.out;
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  public static void main(String[] selections) {
+  public static void main(String[] args) throws IOException {
+    var selections = new BufferedReader(new InputStreamReader(System.in));
+    System.setIn(InputStream.nullInputStream());
     System.setOut(System.err);
-    for (String selection : selections) run(selection.split("#"));
+    for (String line = selections.readLine(); line != null; line = selections.readLine()) {
+      run(line.split("#"));
+      RESULTS.println("done");
+    }
     // Some tests leave threads behind.
     Runtime.getRuntime().halt(0);
   }
@@ -46,7 +54,7 @@ public final class Runner implements TestExecutionListener {
         .configurationParameter("junit.jupiter.extensions.autodetection.enabled", "true")
         // Kafka's Scala tests read their parameters from the display name.
         .configurationParameter("junit.jupiter.params.displayname.default", "{displayName}.{argumentsWithNames}")
-        .configurationParameter("junit.jupiter.execution.timeout.default", "240s");
+        .configurationParameter("junit.jupiter.execution.timeout.default", "180s");
     // Kafka's own filter would leave out the tests that it has marked as flaky.
     var config = LauncherConfig.builder().enablePostDiscoveryFilterAutoRegistration(false).build();
     LauncherFactory.create(config).execute(request.build(), new Runner());
@@ -54,12 +62,12 @@ public final class Runner implements TestExecutionListener {
 
   @Override
   public void executionSkipped(TestIdentifier test, String reason) {
-    print(test, "skipped", reason, List.of());
+    print(test, "skipped", reason, List.of(), 0);
   }
 
   @Override
   public void executionStarted(TestIdentifier test) {
-    Scope.enter();
+    Scope.enter(nameOf(test));
   }
 
   @Override
@@ -67,7 +75,7 @@ public final class Runner implements TestExecutionListener {
     // A timeout leaves the thread interrupted.
     Thread.interrupted();
     List<String> logs = Scope.current().logs();
-    Scope.leave();
+    long ms = Scope.leave();
     String outcome = switch (result.getStatus()) {
       case SUCCESSFUL -> "passed";
       case ABORTED -> "skipped";
@@ -76,12 +84,12 @@ public final class Runner implements TestExecutionListener {
     if (!test.isTest() && outcome.equals("passed")) return;
     var trace = new StringWriter();
     result.getThrowable().ifPresent(error -> error.printStackTrace(new PrintWriter(trace)));
-    print(test, outcome, trace.toString().replaceAll("\tat (org.junit|java.base|scala|org.mockito).*\n", ""), logs);
+    print(test, outcome, trace.toString().replaceAll("\tat (org.junit|java.base|scala|org.mockito).*\n", ""), logs, ms);
   }
 
-  private static void print(TestIdentifier test, String outcome, String detail, List<String> logs) {
+  private static void print(TestIdentifier test, String outcome, String detail, List<String> logs, long ms) {
     try {
-      var result = Map.of("name", nameOf(test), "outcome", outcome, "detail", detail, "logs", logs);
+      var result = Map.of("name", nameOf(test), "outcome", outcome, "detail", detail, "logs", logs, "ms", ms);
       RESULTS.println(JSON.writeValueAsString(result));
     } catch (IOException error) {
       throw new IllegalStateException(error);

@@ -1,58 +1,57 @@
 package holdfast;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.File;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Map.Entry;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
-import kafka.cluster.Partition;
-import kafka.log.LogManager;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
 import kafka.network.SocketServer;
 import kafka.raft.KafkaRaftManager;
 import kafka.server.KafkaApis;
-import kafka.server.ReplicaManager;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.internals.Plugin;
 import org.apache.kafka.common.network.ListenerName;
-import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.controller.Controller;
 import org.apache.kafka.controller.ResultOrError;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
 import org.apache.kafka.image.loader.MetadataLoader;
 import org.apache.kafka.metadata.KRaftMetadataCache;
-import org.apache.kafka.metadata.LeaderAndIsr;
 import org.apache.kafka.metadata.authorizer.StandardAcl;
 import org.apache.kafka.raft.LogOffsetMetadata;
 import org.apache.kafka.raft.RaftLog;
 import org.apache.kafka.server.authorizer.AclCreateResult;
 import org.apache.kafka.server.authorizer.AclDeleteResult;
 import org.apache.kafka.server.authorizer.Authorizer;
-import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.apache.kafka.test.TestUtils;
 import org.mockito.MockMakers;
 import org.mockito.Mockito;
 import scala.Option;
-import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Stand-ins for the objects of a Java broker that Kafka's test utilities wait on. They answer from the node's files.
- * Any other method throws {@link NeedsJava}.
+ * Stand-ins for the objects of a Java broker that Kafka's test utilities wait on. They answer from the node's files,
+ * or send it a request. Any other method throws {@link NeedsJava}.
  */
 @SuppressWarnings("unchecked")
 public final class StandIns {
   private final Node node;
 
-  private interface Answer {
+  interface Answer {
     Object to(Object[] arguments) throws Exception;
   }
 
@@ -95,7 +94,9 @@ public final class StandIns {
 
   public Controller controller() {
     return standIn(Controller.class, Map.of(
-        "isActive", args -> true,
+        "isActive", args -> node.isRunning() && leaderId() == node.config.nodeId(),
+        "incrementalAlterConfigs", args -> CompletableFuture.completedFuture(
+            alterConfigs((Map<ConfigResource, Map<String, Entry<OpType, String>>>) args[1])),
         "findAllTopicIds", args -> CompletableFuture.completedFuture(new HashMap<>(cache().topicNamesToIds())),
         "findTopicIds", args -> {
           var ids = new HashMap<String, ResultOrError<Uuid>>();
@@ -128,57 +129,23 @@ public final class StandIns {
     return Option.apply(Plugin.wrapInstance(authorizer, null, "authorizer.class.name"));
   }
 
-  public LogManager logManager() {
-    return standIn(LogManager.class, Map.of(
-        "getLog", args -> {
-          if (args.length > 1 && (Boolean) args[1]) throw new NeedsJava("future log");
-          return log(args[0]);
-        },
-        "liveLogDirs", args -> CollectionConverters.asScala(node.config.logDirs().stream().map(File::new).toList())));
+  /** Returns the leader that the node has stored in its election state. */
+  private int leaderId() throws IOException {
+    var file = new File(node.config.metadataLogDir(), "__cluster_metadata-0/quorum-state");
+    return new ObjectMapper().readTree(file).get("leaderId").asInt();
   }
 
-  public ReplicaManager replicaManager() {
-    return standIn(ReplicaManager.class, Map.of(
-        "localLog", args -> log(args[0]),
-        "getLog", args -> log(args[0]),
-        "localLogOrException", args -> log(args[0]).get(),
-        "logManager", args -> logManager(),
-        "metadataCache", args -> cache(),
-        "onlinePartition", args -> partition((TopicPartition) args[0])));
-  }
-
-  private Option<Partition> partition(TopicPartition id) {
-    if (log(id).isEmpty()) return Option.empty();
-    var state = cache().getLeaderAndIsr(id.topic(), id.partition());
-    int self = node.config.nodeId();
-    boolean leads = node.isRunning() && state.filter(each -> each.leader() == self).isPresent();
-    return Option.apply(standIn(Partition.class, Map.of(
-        "isLeader", args -> leads,
-        "getLeaderEpoch", args -> state.map(LeaderAndIsr::leaderEpoch).orElseThrow(),
-        "leaderReplicaIdOpt", args ->
-            Option.apply(state.map(LeaderAndIsr::leader).filter(leader -> leader >= 0).orElse(null)),
-        "leaderIdIfLocal", args -> leads ? Option.apply(self) : Option.empty(),
-        "leaderLogIfLocal", args -> leads ? log(id) : Option.empty())));
-  }
-
-  private Option<UnifiedLog> log(Object partition) {
-    for (String logDir : node.config.logDirs()) {
-      File directory = new File(logDir, partition.toString()).getAbsoluteFile();
-      if (!directory.exists()) continue;
-      return Option.apply(standIn(UnifiedLog.class, Map.of(
-          "dir", args -> directory,
-          "parentDir", args -> directory.getParent(),
-          "logEndOffset", args -> logEndOffset(directory))));
+  private Map<ConfigResource, ApiError> alterConfigs(Map<ConfigResource, Map<String, Entry<OpType, String>>> changes)
+      throws ExecutionException, InterruptedException {
+    var operations = new HashMap<ConfigResource, Collection<AlterConfigOp>>();
+    changes.forEach((resource, configs) -> operations.put(resource, configs.entrySet().stream()
+        .map(each -> new AlterConfigOp(
+            new ConfigEntry(each.getKey(), each.getValue().getValue()), each.getValue().getKey()))
+        .toList()));
+    try (var admin = Admin.create(node.properties.controllerClient())) {
+      admin.incrementalAlterConfigs(operations).all().get();
     }
-    return Option.empty();
-  }
-
-  private static long logEndOffset(File directory) throws IOException {
-    File last = Collections.max(List.of(directory.listFiles((parent, name) -> name.endsWith(".log"))));
-    long end = Long.parseLong(last.getName().replace(".log", ""));
-    var records = MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(last.toPath())));
-    for (var batch : records.batches()) end = batch.nextOffset();
-    return end;
+    return changes.keySet().stream().collect(Collectors.toMap(resource -> resource, resource -> ApiError.NONE));
   }
 
   private long unfencedBrokers() {
@@ -193,7 +160,7 @@ public final class StandIns {
     return Collections.nCopies(((List<?>) requests).size(), CompletableFuture.completedFuture(result));
   }
 
-  private static <T> T standIn(Class<T> type, Map<String, Answer> answers) {
+  static <T> T standIn(Class<T> type, Map<String, Answer> answers) {
     return Mockito.mock(type, Mockito.withSettings().stubOnly().mockMaker(MockMakers.SUBCLASS).defaultAnswer(call -> {
       String name = call.getMethod().getName();
       if (answers.containsKey(name)) return answers.get(name).to(call.getArguments());

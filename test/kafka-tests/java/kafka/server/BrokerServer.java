@@ -2,17 +2,19 @@ package kafka.server;
 
 import holdfast.NeedsJava;
 import java.time.Duration;
-import kafka.log.LogManager;
 import kafka.network.SocketServer;
+import kafka.raft.KafkaRaftManager;
 import org.apache.kafka.common.internals.Plugin;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.apache.kafka.common.security.token.delegation.internals.DelegationTokenCache;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
 import org.apache.kafka.metadata.BrokerState;
 import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.security.CredentialProvider;
 import org.apache.kafka.server.authorizer.Authorizer;
+import org.apache.kafka.storage.internals.log.LogManager;
 import scala.Option;
 
 /**
@@ -51,6 +53,14 @@ public class BrokerServer implements KafkaBroker {
     return provider;
   }
 
+  /** Returns a copy of the delegation tokens. */
+  public DelegationTokenCache tokenCache() {
+    var cache = new DelegationTokenCache(ScramMechanism.mechanismNames());
+    metadataCache().currentImage().delegationTokens().tokens()
+        .forEach((id, token) -> cache.addToken(id, token.tokenInformation()));
+    return cache;
+  }
+
   public void shutdown() { shutdown(null); }
   public void awaitShutdown() {}
   public boolean isShutdown() { return !isRunning; }
@@ -61,9 +71,10 @@ public class BrokerServer implements KafkaBroker {
   public int boundPort(ListenerName listener) { return shared.node.port(listener.value()); }
   public KRaftMetadataCache metadataCache() { return shared.node.metadata.cache(); }
   public SocketServer socketServer() { return shared.standIns.socketServer(); }
+  public KafkaRaftManager<?> raftManager() { return shared.standIns.raftManager(); }
   public KafkaApis dataPlaneRequestProcessor() { return shared.standIns.apis(); }
   public Option<Plugin<Authorizer>> authorizerPlugin() { return shared.standIns.authorizer(); }
-  public LogManager logManager() { return shared.standIns.logManager(); }
-  public ReplicaManager replicaManager() { return shared.standIns.replicaManager(); }
+  public LogManager logManager() { return shared.replicas.logManager(); }
+  public ReplicaManager replicaManager() { return shared.replicas.replicaManager(); }
   public GroupCoordinator groupCoordinator() { return shared.standIns.groupCoordinator(); }
 }

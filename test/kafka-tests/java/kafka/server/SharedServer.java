@@ -2,6 +2,7 @@ package kafka.server;
 
 import holdfast.Node;
 import holdfast.Ports;
+import holdfast.Replicas;
 import holdfast.StandIns;
 import java.net.InetSocketAddress;
 import java.util.Collection;
@@ -19,6 +20,7 @@ import org.apache.kafka.server.ServerSocketFactory;
 public class SharedServer {
   final Node node;
   final StandIns standIns;
+  final Replicas replicas;
   private final MetaPropertiesEnsemble ensemble;
 
   public SharedServer(
@@ -37,6 +39,7 @@ public class SharedServer {
     Ports ports = sockets instanceof Ports prebound ? prebound : new Ports();
     node = new Node(new KafkaConfig(released, false), ensemble, voters, ports);
     standIns = new StandIns(node);
+    replicas = new Replicas(node);
   }
 
   public MetaPropertiesEnsemble metaPropsEnsemble() { return ensemble; }

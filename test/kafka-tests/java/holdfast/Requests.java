@@ -1,0 +1,73 @@
+package holdfast;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.DescribeConfigsResponse;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.requests.ListOffsetsResponse;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.common.utils.Utils;
+
+/** Requests the state that its files do not show from one broker, through its listener for other brokers. */
+record Requests(Node node) {
+  /** Returns an offset of the broker's own replica, even if that is a follower. */
+  long offset(TopicPartition id, long timestamp) throws IOException {
+    var partition = new ListOffsetsPartition().setPartitionIndex(id.partition()).setTimestamp(timestamp);
+    var topic = new ListOffsetsTopic().setName(id.topic()).setPartitions(List.of(partition));
+    var request = ListOffsetsRequest.Builder
+        .forReplica(ApiKeys.LIST_OFFSETS.latestVersion(false), ListOffsetsRequest.DEBUGGING_REPLICA_ID)
+        .setTargetTimes(List.of(topic))
+        .build(ApiKeys.LIST_OFFSETS.latestVersion(false));
+    var result = ((ListOffsetsResponse) send(request)).topics().get(0).partitions().get(0);
+    Errors.forCode(result.errorCode()).maybeThrow();
+    return result.offset();
+  }
+
+  Map<String, String> configs(ConfigResource.Type type, String name) throws IOException {
+    var resource = new DescribeConfigsRequestData.DescribeConfigsResource()
+        .setResourceType(type.id()).setResourceName(name).setConfigurationKeys(null);
+    var request = new DescribeConfigsRequest.Builder(new DescribeConfigsRequestData().setResources(List.of(resource)));
+    var result = ((DescribeConfigsResponse) send(request.build())).data().results().get(0);
+    Errors.forCode(result.errorCode()).maybeThrow();
+    var configs = new HashMap<String, String>();
+    for (var config : result.configs()) {
+      if (config.value() != null) configs.put(config.name(), config.value());
+    }
+    return configs;
+  }
+
+  private AbstractResponse send(AbstractRequest request) throws IOException {
+    if (node.config.interBrokerSecurityProtocol() != SecurityProtocol.PLAINTEXT) {
+      throw new NeedsJava("logs, because the stand-ins cannot log in");
+    }
+    var header = new RequestHeader(request.apiKey(), request.version(), "stand-in", 0);
+    byte[] bytes = Utils.toArray(request.serializeWithHeader(header));
+    int port = node.port(node.config.interBrokerListenerName().value());
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.setTcpNoDelay(true);
+      var out = new DataOutputStream(socket.getOutputStream());
+      out.writeInt(bytes.length);
+      out.write(bytes);
+      var in = new DataInputStream(socket.getInputStream());
+      return AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
+    }
+  }
+}
