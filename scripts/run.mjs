@@ -9,7 +9,7 @@
 //   check                    format, lint, types, house rules, quick tests
 //   bench [arguments]        benchmarks, compared with Apache Kafka
 //   proof [arguments]        faults on real processes, with real clients and a checker
-//   kafka-tests CLASS…       Apache Kafka's own integration tests, on Holdfast's processes
+//   kafka-tests [options]    Apache Kafka's own integration tests, on Holdfast's processes
 //   sim [arguments]          the simulator
 //   site [--into folder]     the console with simulated brokers, as files for any static host
 import { spawn } from "node:child_process";

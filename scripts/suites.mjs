@@ -87,6 +87,7 @@ export const SUITES = [
       lane: KAFKA_CLUSTERS,
     },
     { name: "kafka-versions", owns: ["test/kafka-versions/"], needs: JAVA, lane: KAFKA_CLUSTERS },
+    { name: "kafka-tests", needs: ["java", "maven", "namespaces"], commands: () => [kafkaTestsSample()] },
     ...Object.entries({ node: [], python: ["python"], java: ["java", "maven"], go: ["go"] }).map(
       ([language, needs]) => ({ name: `bindings-${language}`, owns: [`test/bindings/${language}.`], needs }),
     ),
@@ -147,6 +148,15 @@ export const SUITES = [
     })),
   ]),
 ];
+
+function kafkaTestsSample() {
+  const options = ["--sample", String(commitSeed())];
+  return {
+    name: "a sample of Apache Kafka's own tests",
+    args: [join("dist", "test", "kafka-tests", "main.js"), ...options],
+    repeat: `npm run kafka-tests -- ${options.join(" ")}`,
+  };
+}
 
 function inStage(stage, suites) {
   return suites.map((suite) => Object.assign(suite, { stage }));

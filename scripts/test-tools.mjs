@@ -19,6 +19,10 @@ const TOOLS = {
     return "Apache Kafka 4.3.1 is needed: set KAFKA_HOME, or install Maven, which fetches it";
   },
   maven: () => (spawnSync("mvn", ["-v"]).status === 0 ? null : "Maven (mvn) is not on the PATH"),
+  namespaces: () =>
+    spawnSync("unshare", ["--user", "--map-root-user", "--net", "true"]).status === 0
+      ? null
+      : "Linux with `unshare` and the right to create namespaces is needed",
   kcat: () => (spawnSync("kcat", ["-V"]).status === 0 ? null : "kcat is not on the PATH"),
   // The clients are downloaded once and then cached.
   python: () =>

@@ -1,4 +1,6 @@
 import { downloadProtocolJars } from "../conformance/kafka-jars.js";
+import { testJars } from "../kafka-tests/harness.js";
+import { RELEASES } from "../kafka-tests/releases.js";
 import { frameworkJars } from "./java.js";
 import { kafkaJvm } from "./kafka-jvm.js";
 import { goProgram, pythonClients } from "./tools.js";
@@ -9,5 +11,6 @@ import { goProgram, pythonClients } from "./tools.js";
 await kafkaJvm();
 await frameworkJars();
 await downloadProtocolJars();
+await testJars(RELEASES[0]);
 await pythonClients();
 await goProgram();
