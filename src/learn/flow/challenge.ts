@@ -26,7 +26,7 @@ export function tellChallenge({ run: { settings, actions }, loss, counts }: Flow
     heading: "Nothing is lost. Try other settings.",
     text: `Every acknowledged message is still on a disk. You have wiped ${place}, which is all that a run allows.`,
     difference:
-      "If all replicas of a partition crash, it may elect the wiped one and lose messages. Holdfast never does.",
+      "If all replicas of a partition crash, it may elect the wiped one and lose messages. Holdfast waits for a complete one.",
   };
 }
 

@@ -6,7 +6,7 @@ export const TOPIC = "orders";
 const KEYS = [..."DABFEC"];
 const TICKS_PER_MESSAGE = 2;
 const TAIL_LENGTH = 7;
-const KEY_TAIL_LENGTH = 18;
+const KEY_TAIL_LENGTH = 28;
 
 export interface Message {
   /** The key's letter and `number`. `value` holds the same text. */

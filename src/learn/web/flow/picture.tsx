@@ -76,6 +76,7 @@ function Lane({ view, partition, lane }: { view: FlowView; partition: PartitionV
   const { keys, leader, replicas, waiting, consumer, read, inbound, outbound } = partition;
   const end = view.brokers.length + 1;
   const isStopped = waiting > 0 || leader < 0;
+  const lacksReplicas = replicas.filter(({ isInSync }) => isInSync).length < view.run.settings.minInsync;
   return (
     <>
       <div className={`flow-cell is-client ${isStopped ? "is-stopped" : ""}`} style={at(0, lane)} data-lane={lane}>
@@ -102,6 +103,7 @@ function Lane({ view, partition, lane }: { view: FlowView; partition: PartitionV
             <span>
               <span className="visually-hidden">Broker {broker}: </span>
               {role}
+              {role === "leader" && lacksReplicas ? <span className="flow-long bad"> · too few in sync</span> : null}
             </span>
             <Belt tail={log} />
           </div>
