@@ -1,5 +1,5 @@
 import { Link, useSearch } from "@tanstack/react-router";
-import { useEffect, useState } from "react";
+import { useEffect, useRef, useState } from "react";
 import { backend } from "../../../console/web/ui/backend";
 import { Loading } from "../../../console/web/ui/parts";
 import { RELEASE } from "../../../runtime/release";
@@ -60,6 +60,8 @@ function Chapter({ link, firstStep }: { link: RunLink | null; firstStep: number 
   const [guess, setGuess] = useState<Answer | null>(null);
   const { view, isStarting, problem, play } = useRun(run, isPaused);
   const step: FlowStep | undefined = STEPS[index];
+  /** The latest result. It stays if its condition fails for a moment, as when the producer retries a message. */
+  const told = useRef<{ step: FlowStep; texts: StepTexts } | null>(null);
   useEffect(() => {
     if (index >= SANDBOX - 1) markSceneSeen("cluster");
   }, [index]);
@@ -90,7 +92,9 @@ function Chapter({ link, firstStep }: { link: RunLink | null; firstStep: number 
     if (index + 1 < SANDBOX) setIndex(index + 1);
     else begin(SANDBOX, SAFE_SETTINGS);
   };
-  const texts = step === undefined ? tellChallenge(view) : "tell" in step ? step.tell(view) : null;
+  const result = step !== undefined && "tell" in step ? step.tell(view) : null;
+  if (step !== undefined && result !== null) told.current = { step, texts: result };
+  const texts = step === undefined ? tellChallenge(view) : told.current?.step === step ? told.current.texts : null;
   const isWaiting = isStarting || (step !== undefined && "tell" in step && texts === null);
   return (
     <div className="first">
