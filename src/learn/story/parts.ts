@@ -140,7 +140,12 @@ export function initialTracker(): TrackerStep[] {
 }
 
 export function formatIds(lanes: readonly Lane[]): string {
-  const all = lanes.map((lane) => lane.id).sort((a, b) => a - b);
+  return listIds(lanes.map((lane) => lane.id));
+}
+
+/** Lists numbers in ascending order, such as "1, 2 and 3". */
+export function listIds(ids: readonly number[]): string {
+  const all = ids.toSorted((a, b) => a - b);
   return all.length < 2 ? all.join("") : `${all.slice(0, -1).join(", ")} and ${all.at(-1)}`;
 }
 

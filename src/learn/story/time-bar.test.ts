@@ -27,3 +27,12 @@ test("a label that would overlap another is left out, unless it is the first or 
     "Broker 2 is leader: 100 ms",
   ]);
 });
+
+test("simultaneous events get separate points, and brokers that died together share a label", () => {
+  const marks = [1, 2, 3].map((broker) => ({ kind: "has" as const, broker, atNs: 100 }));
+  assert.deepEqual(
+    timeBarPoints(marks, 100, 3).map(({ at }) => at),
+    [94, 97, 100],
+  );
+  assert.deepEqual(labels(["killed", 3, 0], ["killed", 1, 1], ["killed", 2, 2]), ["Brokers 1, 2 and 3 are down"]);
+});

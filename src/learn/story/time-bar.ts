@@ -1,3 +1,4 @@
+import { listIds } from "./parts.js";
 import type { Mark, MarkKind } from "./play.js";
 
 /** Formats a duration with a suitable number of digits, such as 0.04 ms, 3.5 ms, 53 ms or 0.8 s. */
@@ -36,17 +37,21 @@ export interface TimeBarPoint extends Pick<Mark, "kind" | "broker"> {
 
 /**
  * Returns the points on a bar that spans `wholeNs`. Where labels would overlap, the first and the
- * latest event take precedence.
+ * latest event take precedence. Points are at least `gap` percent apart, so that none covers another.
  */
-export function timeBarPoints(marks: readonly Mark[], wholeNs: number): TimeBarPoint[] {
+export function timeBarPoints(marks: readonly Mark[], wholeNs: number, gap = 0): TimeBarPoint[] {
   const has = new Set(marks.filter(({ kind }) => kind === "has").map(({ broker }) => broker));
+  const killed = marks.filter(({ kind }) => kind === "killed").map(({ broker }) => broker);
+  let previous = -gap;
   const points = marks
-    // Leave out a broker's fetch once the broker has the message.
-    .filter((mark) => mark.kind !== "fetches" || !has.has(mark.broker))
-    .map(({ kind, broker, atNs }, index): TimeBarPoint => {
-      const at = Math.min(100, (atNs / wholeNs) * 100);
-      const align = index === 0 ? "first" : at > 99.5 ? "last" : "centred";
-      const label = LABELS[kind](broker);
+    // Leave out a broker's fetch once the broker has the message. Brokers that died together share a point.
+    .filter(({ kind, broker }) => (kind === "killed" ? broker === killed[0] : kind !== "fetches" || !has.has(broker)))
+    .map(({ kind, broker, atNs }, index, { length }): TimeBarPoint => {
+      const at = Math.min(100 - (length - 1 - index) * gap, Math.max(previous + gap, (atNs / wholeNs) * 100));
+      previous = at;
+      const align = index === 0 ? "first" : index === length - 1 && at > 90 ? "last" : "centred";
+      const label =
+        kind === "killed" && killed.length > 1 ? `Brokers ${listIds(killed)} are down` : LABELS[kind](broker);
       return {
         kind,
         broker,

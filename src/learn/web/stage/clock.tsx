@@ -1,3 +1,4 @@
+import { useMedia } from "../../../console/web/ui/media";
 import { colourClass } from "../../../console/web/ui/theme";
 import type { MarkKind, Play } from "../../story/play";
 import type { Highlight } from "../../story/telling";
@@ -81,12 +82,13 @@ const MARK_LOOKS: Partial<Record<MarkKind, { icon: "dot" | "check" | "cross" | "
 /** Shows the events of a period to scale. Events that are too close together have no label. */
 export function TimeBar({ store, isRunning }: { store: StoryStore; isRunning: boolean }) {
   useFrames(isRunning);
+  const isNarrow = useMedia("(max-width: 1119px)");
   const { play } = store;
   const { period } = play;
   if (period === null) return <div className="time" aria-hidden="true" />;
   const passed = elapsedNs(store, play);
   const whole = period.durationNs ?? Math.max(store.sceneNs ?? 0, passed * 1.25, 1);
-  const points = timeBarPoints(period.marks, whole);
+  const points = timeBarPoints(period.marks, whole, isNarrow ? 8 : 3);
   return (
     <div className="time" aria-hidden="true" data-thing="time">
       <span className="axis">
