@@ -145,6 +145,11 @@ export function sentencePattern(text: string): RegExp {
   return new RegExp(`^${text.replace(/[.*+?^$()|[\]\\]/g, "\\$&").replace(/\{\w+\}/g, "\\d")}$`);
 }
 
+/** Returns the text that explains a chapter's last move. It is the heading, unless a question follows. */
+export function moveResult(page: Page, say: string): Locator {
+  return page.locator(".said > :first-child", { hasText: sentencePattern(say) });
+}
+
 export function launch(): Promise<Browser> {
   const executablePath = process.env.CHROMIUM_PATH ?? "/usr/bin/chromium";
   // Without a GPU, Chromium would emulate one, which is slower than plain software rendering.

@@ -6,7 +6,7 @@ import { learn } from "../../src/learn/chapters/learn.js";
 import { failingDisk } from "../../src/learn/chapters/repair.js";
 import { makeTopic } from "../support/cluster.js";
 import { sample } from "../support/variants.js";
-import { Stage, sentencePattern } from "./browser.js";
+import { moveResult, Stage, sentencePattern } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { checkEachLook } from "./looks.js";
 
@@ -149,7 +149,7 @@ test("leaving a lesson deletes its topics and leaves all brokers running", async
     await operator.getByRole("link", { name, exact: true }).waitFor({ state: "detached" });
   for (const { state } of stage.cluster.brokers) assert.equal(state, "running");
   await operator.context().close();
-  await page.getByRole("link", { name: "Nine ways to learn" }).click();
+  await page.getByRole("link", { name: "All chapters" }).click();
 });
 
 test("flashcards work even if the browser's storage is damaged or full", async () => {
@@ -182,15 +182,15 @@ test("the guessing and repair lessons can be completed with the keyboard", async
     await go().focus();
     for (const { say } of moves) {
       await page.keyboard.press("Enter");
-      await heading(sentencePattern(say));
+      await moveResult(page, say).waitFor({ timeout: 30_000 });
     }
   };
 
   // The previous test disabled the page's storage, so the page is loaded again.
   await page.goto(`${stage.server.url}learn`);
   await press(/^Learn it/, "link");
-  await heading("Guess what happens");
-  await press("All three");
+  await heading("Who gets your message first?");
+  await page.keyboard.press("1");
   const [firstMove, ...laterMoves] = learn.steps;
   await play([firstMove]);
   await page.getByText("All get it, but not from you").waitFor();

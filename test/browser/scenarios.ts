@@ -1,7 +1,7 @@
 import type { Page } from "playwright-core";
 import { type Move, movesUpTo } from "../../src/learn/chapters/chapter.js";
 import { late } from "../../src/learn/chapters/machines.js";
-import { row, sentencePattern } from "./browser.js";
+import { moveResult, row } from "./browser.js";
 import { expect } from "./fixture.js";
 
 /** Makes the moves of a chapter's main button by pressing only Enter. */
@@ -9,7 +9,7 @@ export async function playWithEnter(page: Page, moves: readonly Move[]): Promise
   await page.locator(".act .go").focus();
   for (const { say } of moves) {
     await page.keyboard.press("Enter");
-    await page.getByRole("heading", { name: sentencePattern(say) }).waitFor();
+    await moveResult(page, say).waitFor();
   }
 }
 

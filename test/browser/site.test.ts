@@ -254,7 +254,7 @@ test("a run replays identically in Firefox and Node", {
     await page.locator(`h1::-p-text(${title})`).wait();
     for (const { say } of steps) {
       await page.locator(".act .go").click();
-      await page.locator(`h1::-p-text(${say.split("}").at(-1)?.trim()})`).wait();
+      await page.locator(`.said::-p-text(${say.split("}").at(-1)?.trim()})`).wait();
     }
     // Stop this page's brokers, which would compete for CPU time with those of the next page.
     await page.locator(".time-key").click();

@@ -8,7 +8,7 @@ import { movesOf } from "../../src/learn/chapters/chapter.js";
 import { findChapter } from "../../src/learn/chapters/chapters.js";
 import { until, untilInSync, withAdmin } from "../support/cluster.js";
 import { sample } from "../support/variants.js";
-import { axe, Stage, sentencePattern } from "./browser.js";
+import { axe, moveResult, Stage, sentencePattern } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { checkEachLook, type Look, MOVED } from "./looks.js";
 import { shoot } from "./pages.js";
@@ -221,7 +221,7 @@ async function openChapter(id: string): Promise<Chapter> {
   const chapter = findChapter(id);
   assert.ok(chapter);
   await open(`?chapter=${id}`);
-  await page.getByRole("heading", { name: chapter.title, level: 1 }).waitFor();
+  await page.locator(".chapter-header", { hasText: chapter.title }).waitFor();
   return chapter;
 }
 
@@ -232,13 +232,14 @@ async function play(step: ChapterStep, choice: number): Promise<void> {
   const at = Math.min(choice, moves.length - 1);
   const [guess] = answers ?? [];
   if (guess !== undefined) {
-    await page.getByRole("button", { name: guess.say, exact: true }).click();
+    await page.getByRole("heading", { name: sentencePattern(step.ask ?? ""), level: 1 }).waitFor();
+    await page.keyboard.press("1");
     await page.getByText(showsIndicators ? guess.reply : "Now try it, and see whether you are right.").waitFor();
     assert.equal(await axe(page), "");
   }
   const button = at === 0 ? page.locator(".act .go") : page.locator(".act > .quiet").nth(at - 1);
   await button.click();
-  await page.getByRole("heading", { name: sentencePattern(moves[at].say), level: 1 }).waitFor({ timeout: 60_000 });
+  await moveResult(page, moves[at].say).waitFor({ timeout: 60_000 });
   if (guess !== undefined && !showsIndicators) await expect(page.locator(".settled-guess")).toContainText(guess.reply);
 }
 
@@ -258,6 +259,7 @@ const PLAYED = [
   { id: "queue", choice: 0 },
   { id: "last", choice: 0 },
   { id: "half", choice: 0 },
+  { id: "quorum", choice: 0 },
 ];
 
 for (const { id, choice } of sample(PLAYED)) {
@@ -288,7 +290,27 @@ test("the chapter about acks=1 says that only the leader must have the message",
   const answer = page.locator(".three div", { hasText: "How many replicas must have it before it is acknowledged?" });
   await expect(answer.locator("dd")).toHaveText("one, the leader");
   await page.keyboard.press("Enter");
-  await page.getByRole("heading", { name: "All three replicas have it.", level: 1 }).waitFor();
+  await moveResult(page, "All three replicas have it.").waitFor();
+});
+
+test("a chapter has its own picture and its own account, and the path shows it as done", async () => {
+  const { steps, title } = await openChapter("queue");
+  for (const step of steps.slice(0, 4)) await play(step, 0);
+  await expect(page.locator("[data-box='Partition 0'] li")).toHaveText([
+    "0 cake locked for Ben delivery count 2",
+    "1 tea done by Ben delivery count 1",
+  ]);
+  await page.keyboard.press("w");
+  await page.locator(".chapter-steps").getByText("Ben has locked “cake” at offset 0, on delivery 2.").waitFor();
+  await page.keyboard.press("Escape");
+  await play(steps[4], 0);
+  await page.keyboard.press("l");
+  await expect(page.locator(".path .is-done", { hasText: title })).toContainText("done");
+});
+
+test("a link to a merged chapter opens the chapter that replaced it", async () => {
+  await open("?chapter=force");
+  await page.getByRole("heading", { name: "The outdated replica returns first" }).waitFor();
 });
 
 test("leaving the console mid-chapter restarts the killed broker and deletes the chapter's topic", async () => {

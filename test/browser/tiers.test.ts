@@ -47,19 +47,20 @@ test("a topic's page and `topic describe` show which offsets are remote and whic
 
 test("a chapter loses all three disks, and recovers the uploaded orders and the kitchen's position", async () => {
   const page = await stage.visit(`?chapter=${bucket.id}`);
-  const logs = page.locator("[data-cast] td:nth-child(3)");
-  const expectLogs = (brokers: string, remote: string) => expect(logs).toHaveText([brokers, brokers, brokers, remote]);
+  const expectTiles = (box: string, texts: readonly string[]) =>
+    expect(page.locator(`[data-box='${box}'] li`)).toContainText([...texts]);
   await page.getByRole("heading", { name: bucket.title }).waitFor();
   await playWithEnter(page, bucket.steps.slice(0, 3));
-  await expectLogs("0: Soup, 1: Rice, 2: Pie, 3: Jam", "0: Soup, 1: Rice, 2: not yet, 3: not yet");
+  await expectTiles("Disk 2", ["0 Soup", "1 Rice", "2 Pie", "3 Jam"]);
+  await expectTiles("Remote store", ["Soup uploaded, cooked", "Rice uploaded", "Pie not uploaded", "Jam not uploaded"]);
   await playWithEnter(page, bucket.steps.slice(3, 5));
-  await expectLogs("0: remote, 1: remote, 2: Pie (lost), 3: Jam (lost)", "0: Soup, 1: Rice, 2: missing, 3: missing");
-  await expect(page.locator(".three dd")).toHaveText(["offsets 0 and 1", "offsets 2 and 3, never uploaded", "1 hour"]);
+  await expectTiles("Disk 2", ["Soup in the store", "Rice in the store", "Pie lost", "Jam lost"]);
+  await expectTiles("Remote store", ["Soup uploaded", "Rice uploaded", "Pie never uploaded", "Jam never uploaded"]);
   await expect(page.locator(".clock")).toContainText("2 lost");
-  await expect(page.locator("[data-is=leads]")).toHaveCount(1);
+  await expect(page.locator(".arrow")).toHaveText("reads back");
   await checkLooks(page, "recovered");
   await playWithEnter(page, bucket.steps.slice(5));
-  await expect(page.locator("[data-thing=reader] .tile")).toHaveText("1Rice");
+  await expectTiles("Remote store", ["Rice uploaded, cooked"]);
 
   await page.getByRole("button", { name: "Back to the story" }).click();
   await until("the chapter's cluster is deleted", LIMIT_MS, async () => {

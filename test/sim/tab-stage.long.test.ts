@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
-import { type ChapterRun, lessonTopicName } from "../../src/learn/chapters/chapter.js";
-import { queue } from "../../src/learn/chapters/programs.js";
+import { type Chapter, type ChapterRun, lessonTopicName } from "../../src/learn/chapters/chapter.js";
+import { quorum } from "../../src/learn/chapters/machines.js";
+import { group, half, queue } from "../../src/learn/chapters/programs.js";
+import { accountOf } from "../../src/learn/story/chapter-account.js";
 import { chapterTexts } from "../../src/learn/story/chapter-telling.js";
 import {
   buildConsumerView,
@@ -11,6 +13,7 @@ import {
   findWatermark,
   newestPerOffset,
 } from "../../src/learn/story/log-cells.js";
+import { buildPicture } from "../../src/learn/story/pictures/pictures.js";
 import type { Story } from "../../src/learn/story/story.js";
 import { answerQuestions } from "../../src/learn/story/telling.js";
 import { ChapterPlayer, moveSequencesOf, SIMULATED_CHAPTERS } from "../support/chapter-player.js";
@@ -221,7 +224,7 @@ function checkConsumer({ run, disks }: Scene): void {
 
 /** Patterns of headings that state how many replicas have the last message. */
 const HOLDER_CLAIMS: readonly (readonly [RegExp, number])[] = [
-  [/^(All three replicas have|All replicas have|Three replicas, on)/, 3],
+  [/^(All three replicas have|Three replicas, on)/, 3],
   [/^(Both replicas have|Acknowledged by two|Brokers \d and \d have)/, 2],
   [/^Acknowledged by the only|only one was left|no other replica has it/, 1],
   [/^Rejected|Now it is lost|The message is lost|three replicas are gone|last complete replica is gone/, 0],
@@ -236,7 +239,10 @@ function checkHeading(scene: Scene): void {
   }
 }
 
-for (const chapter of SIMULATED_CHAPTERS) {
+// The pictures of these chapters show no replicas. They have their own tests below.
+const WITHOUT_REPLICAS = [group, half, quorum];
+
+for (const chapter of SIMULATED_CHAPTERS.filter((each) => !WITHOUT_REPLICAS.includes(each))) {
   test(`each scene of “${chapter.title}” is consistent with the brokers' logs`, async () => {
     const topic = lessonTopicName(chapter.id);
     for (const moves of moveSequencesOf(chapter)) {
@@ -276,14 +282,73 @@ test("a worker keeps its job while the learner thinks for longer than a lock las
     // The default lock lasts 30 s, and each call lets 2 s pass.
     if (run.completedSteps === 2) for (let i = 0; i < 16; i++) await player.settle(queue);
   }
-  const shown = player.play.programs.map(({ name, state, delivery }) => `${name} ${state} ${delivery}`);
-  assert.deepEqual(shown, ["Ann crashed 1", "Ben done 2"]);
+  assert.deepEqual(boxesOf(run), [
+    "Partition 0, shared by all workers: cake (done by Ben, delivery count 2); tea (done by Ben, delivery count 1)",
+    "Ann, killed with the cake: ",
+    "Ben, finished the cake: ",
+  ]);
+  assert.deepEqual(accountOf(run, player.story as Story)[3].sentences, [
+    "Ann crashed at offset 0: cake.",
+    "Ben has locked “cake” at offset 0, on delivery 2.",
+  ]);
+});
+
+/** Returns the boxes of the chapter's picture as text. */
+function boxesOf(run: ChapterRun): string[] {
+  const { top = [], bottom = [] } = buildPicture(run, player.play, player.story as Story) ?? {};
+  return [...top, ...bottom].map(({ name, note, tiles, line }) => {
+    const texts = tiles.map(({ text, tags }) => (tags ? `${text} (${tags.map((tag) => tag.text).join(", ")})` : text));
+    if (line !== undefined) texts.splice(line.after, 0, `[${line.label}]`);
+    return `${name}, ${note}: ${texts.join("; ")}`;
+  });
+}
+
+/** Plays a chapter, and returns its picture after each step. */
+async function picturesOf(chapter: Chapter): Promise<string[][]> {
+  const run = await player.begin(chapter);
+  const pictures: string[][] = [];
+  for (const step of chapter.steps) {
+    await player.take(run, step);
+    await player.settle(chapter);
+    pictures.push(boxesOf(run));
+  }
+  return pictures;
+}
+
+test("the picture of a group shows each partition's owner, and who read each order", async () => {
+  const [, shared, left, , killed] = await picturesOf(group);
+  assert.equal(shared[2], "Partition 2, owned by Ben: pie (Ann); egg (Ben)");
+  assert.deepEqual(shared.slice(3), ["Ann, reads partitions 0 and 1: ", "Ben, reads partition 2: "]);
+  assert.deepEqual(left.slice(3), ["Ann, reads partitions 0, 1 and 2: ", "Ben, left the group: "]);
+  assert.equal(killed[0], "Partition 0, owned by Ben: soup (Ann); tea (Ann); fish (Ben)");
+  assert.equal(killed[3], "Ann, killed: ");
+});
+
+test("the picture of transactions shows their outcomes, the last stable offset and what consumers get", async () => {
+  const [, held, ended] = await picturesOf(half);
+  assert.deepEqual(held, [
+    "Partition 0, payments: [last stable offset 0]; Ann -5 (open); Hello (no transaction)",
+    "read_committed, stops at the last stable offset: ",
+    "read_uncommitted, gets every message: Ann -5; Hello",
+  ]);
+  assert.match(ended[0], /5 \(aborted\); Hello .*; abort .*5 \(committed\); commit .*\[last stable offset 6\]$/);
+  assert.match(ended[1], /: Hello; Ann -5; Ben \+5$/);
+});
+
+test("the picture of the quorum shows an active controller only with a majority of the votes", async () => {
+  const tallies = (await picturesOf(quorum)).map((boxes) => boxes[3].replace(/^Broker \d is the |:.*/g, ""));
+  assert.deepEqual(tallies, [
+    "active controller, 3 of 3 votes",
+    "active controller, 2 of 3 votes",
+    "No active controller, 1 of 3 votes",
+    "active controller, 2 of 3 votes",
+  ]);
 });
 
 test("the chapters show all expected message losses, removals and claims about replicas", () => {
   const expected = [
-    ...["early: replaced", "late: replaced", "lying: replaced", "force: lost", "alone: lost"],
-    ...["mistake: deleted", "last: compacted", "early: 1 lost", "force: 1 lost", "learn: duration"],
+    ...["early: replaced", "late: replaced", "lying: replaced", "alone: lost"],
+    ...["mistake: deleted", "last: compacted", "early: 1 lost", "late: 1 lost", "learn: duration"],
     ...["sixty: copy led by the same broker", "sixty: copy led by another broker", "sixty: same bytes"],
     ...["lying: nothing new to read", "lying: 1 lost", "wiped: lost", "wiped: 1 lost"],
     ...HOLDER_CLAIMS.map(([claim]) => String(claim)),

@@ -8,9 +8,9 @@ export type Role = "leader" | "copy" | "third" | "all";
 /**
  * Ways in which a program joins or leaves its consumer group. `leave` sends LeaveGroup, whereas
  * `die` crashes without sending it. A worker in a share group instead locks one message with `take`,
- * and finishes it with `accept`.
+ * and finishes it with `accept`. `inspect` runs a program that only reports a state.
  */
-export const GROUP_STEPS = ["join", "leave", "die", "take", "accept"] as const;
+export const GROUP_STEPS = ["join", "leave", "die", "take", "accept", "inspect"] as const;
 export type GroupStep = (typeof GROUP_STEPS)[number];
 
 /** One action of a `Move`. The actions of a move are executed in order. */
@@ -25,6 +25,7 @@ export type ChapterAction =
       readonly key?: string;
       readonly acks: -1 | 1;
       readonly to?: string;
+      readonly partition?: number;
       readonly isAsync?: true;
     }
   /**
@@ -34,11 +35,7 @@ export type ChapterAction =
   | { readonly do: "pay"; readonly values: readonly string[]; readonly commits: boolean }
   /** Waits until the first `count` expected events of the move have arrived. */
   | { readonly do: "await"; readonly count: number }
-  /**
-   * Reads a message. With `isCommitted`, the consumer uses read_committed, which skips open and
-   * aborted transactions.
-   */
-  | { readonly do: "read"; readonly offset: number; readonly from?: string; readonly isCommitted?: true }
+  | { readonly do: "read"; readonly offset: number; readonly from?: string }
   /**
    * Injects a fault into a broker. `freeze` pauses its process. `start` ends all faults, including
    * a pause.
@@ -131,11 +128,19 @@ export function movesOf(step: ChapterStep | null): readonly Move[] {
   return step === null ? [] : [step, ...(step.alternatives ?? [])];
 }
 
+/** The pictures that a chapter can show instead of a partition's replicas. */
+export type PictureKind = "group" | "queue" | "offsets" | "transactions" | "compaction" | "tiers" | "quorum";
+
 export interface Chapter {
   readonly id: string;
   readonly title: string;
   /** Number of replicas of the chapter's topic. */
   readonly copies: number;
+  /** Number of partitions of the chapter's topic; 1 if omitted. */
+  readonly partitions?: number;
+  readonly picture?: PictureKind;
+  /** What the picture of the replicas adds for this chapter's idea: durations, or the leader epoch. */
+  readonly shows?: "time" | "epoch";
   readonly configs?: Readonly<Record<string, string>>;
   readonly scene: string;
   /** Whether lost messages stay unmarked until the end, because the learner has to find them. */
@@ -148,13 +153,11 @@ export interface Chapter {
   readonly end: string;
   /** What Holdfast and Apache Kafka each do, if the chapter touches one of docs/differences.md. */
   readonly difference?: string;
-  /** Ids of the chapters that are offered after this chapter. */
-  readonly next: readonly string[];
 }
 
 export const send = (
   value: string,
-  more: { key?: string; acks?: 1; to?: string; isAsync?: true } = {},
+  more: { key?: string; acks?: 1; to?: string; partition?: number; isAsync?: true } = {},
 ): ChapterAction => ({
   do: "send",
   value,
@@ -164,7 +167,6 @@ export const send = (
 export const awaitEvents = (count: number): ChapterAction => ({ do: "await", count });
 export const read = (offset: number, from?: string): ChapterAction =>
   from === undefined ? { do: "read", offset } : { do: "read", offset, from };
-export const readCommitted = (offset: number): ChapterAction => ({ do: "read", offset, isCommitted: true });
 export const pay = (...values: readonly string[]): ChapterAction => ({ do: "pay", values, commits: true });
 export const payHalf = (value: string): ChapterAction => ({ do: "pay", values: [value], commits: false });
 export const join = (member: string): ChapterAction => ({ do: "join", member });
@@ -172,6 +174,7 @@ export const leave = (member: string): ChapterAction => ({ do: "leave", member }
 export const die = (member: string): ChapterAction => ({ do: "die", member });
 export const take = (member: string): ChapterAction => ({ do: "take", member });
 export const accept = (member: string): ChapterAction => ({ do: "accept", member });
+export const inspect = (subject: "transactions" | "quorum"): ChapterAction => ({ do: "inspect", member: subject });
 export const kill = (role: Role): ChapterAction => ({ do: "kill", role });
 export const start = (role: Role): ChapterAction => ({ do: "start", role });
 export const wipe = (role: Role): ChapterAction => ({ do: "wipe", role });
@@ -301,6 +304,8 @@ export class ChapterRun {
   readonly copy: TopicCopy | null;
   /** Completed moves, in order. */
   readonly completedMoves: Move[] = [];
+  /** The moves that have begun, each with the events up to the next move. */
+  readonly history: { readonly move: Move; readonly events: ConsoleEvent[] }[] = [];
   /** Wrong answer that this run demonstrates; null if the learner is playing the chapter. */
   whatIf: WhatIf | null = null;
   /** Whether the demonstration has made all its moves. */
@@ -315,7 +320,6 @@ export class ChapterRun {
    */
   unexpectedEvent = "";
   private matchedEventCount = 0;
-  private last: Move | null = null;
 
   constructor(chapter: Chapter, cast: Cast) {
     this.chapter = chapter;
@@ -356,7 +360,7 @@ export class ChapterRun {
 
   begin(move: Move): void {
     this.move = move;
-    this.last = move;
+    this.history.push({ move, events: [] });
     this.settledGuess = null;
     this.matchedEventCount = 0;
   }
@@ -376,9 +380,11 @@ export class ChapterRun {
   }
 
   apply(event: ConsoleEvent): void {
-    const { move, last } = this;
+    const { move } = this;
+    const last = this.history.at(-1);
+    if (!IDLE_KINDS.has(event.kind) && this.isAbout(event, this.chapter.id)) last?.events.push(event);
     this.copy?.apply(event);
-    const forbidden = last?.never?.find((each) => this.isMet(each, event));
+    const forbidden = last?.move.never?.find((each) => this.isMet(each, event));
     if (forbidden !== undefined) this.unexpectedEvent = `the event “${event.kind}” must not occur here`;
     if (move === null || !this.isMet(move.expect[this.matchedEventCount], event)) return;
     if (++this.matchedEventCount < move.expect.length) return;
@@ -392,9 +398,16 @@ export class ChapterRun {
 
   /** Returns whether the event matches the expected event. Events of other topics do not match. */
   private isMet(expected: ExpectedEvent, event: ConsoleEvent): boolean {
-    const topic = lessonTopicName(expected.topic ?? this.chapter.id);
+    return this.isAbout(event, expected.topic ?? this.chapter.id) && matches(event, expected, this.cast);
+  }
+
+  /** Returns whether the event is about the chapter's topic `name`, or about no topic. */
+  private isAbout(event: ConsoleEvent, name: string): boolean {
     // The chapter's consumer group has the same name as its topic.
     const about = event.kind === "group" ? event.detail?.group : event.topic;
-    return (about === undefined || about === topic) && matches(event, expected, this.cast);
+    return about === undefined || about === lessonTopicName(name);
   }
 }
+
+/** Kinds of events that keep coming while the learner does nothing. */
+const IDLE_KINDS: ReadonlySet<string> = new Set(["fetched", "replica-fetched"]);

@@ -5,7 +5,8 @@ import { createGuess } from "../lessons/guesses.js";
 import { chapterTexts } from "../story/chapter-telling.js";
 import { Play } from "../story/play.js";
 import { type Cast, ChapterRun, matches, movesOf, movesUpTo } from "./chapter.js";
-import { EVERY_CHAPTER, findChapter } from "./chapters.js";
+import { CHAPTERS, EVERY_CHAPTER, findChapter } from "./chapters.js";
+import { nextOnPath, STOPS } from "./path.js";
 import { mistake } from "./people.js";
 import { lying } from "./repair.js";
 
@@ -28,8 +29,7 @@ test("chapter steps have at most 40 words, in sentences of at most 16 words", ()
 });
 
 test("every chapter has valid links, questions and moves", () => {
-  for (const { id, steps, next } of EVERY_CHAPTER) {
-    for (const each of next) assert.notEqual(findChapter(each), null, `${id} leads to ${each}`);
+  for (const { id, steps } of EVERY_CHAPTER) {
     for (const see of steps.flatMap(({ answers = [] }) => answers.flatMap((answer) => answer.see ?? []))) {
       const [name, move = null] = see.split("/");
       const chapter = findChapter(name);
@@ -41,6 +41,19 @@ test("every chapter has valid links, questions and moves", () => {
       for (const { button, expect } of movesOf(step)) assert.ok(expect.length > 0, `${id}: ${button}`);
     }
   }
+});
+
+test("the path has every chapter once, and skips a chapter that simulated brokers cannot play", () => {
+  for (const { id } of CHAPTERS) assert.equal(STOPS.filter((stop) => stop.id === id).length, 1, id);
+  assert.equal(nextOnPath("wiped", false)?.id, "bucket");
+  assert.equal(nextOnPath("wiped", true)?.id, "mistake");
+});
+
+test("a link to a merged chapter opens the chapter that shows its idea", () => {
+  assert.deepEqual(
+    ["force", "leaderless", "apart"].map((id) => findChapter(id)?.id),
+    ["late", "late", "half"],
+  );
 });
 
 function event(kind: ConsoleEvent["kind"], more: Partial<ConsoleEvent>): ConsoleEvent {

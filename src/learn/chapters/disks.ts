@@ -48,7 +48,7 @@ export const empty: Chapter = {
           say: "They truncate to match it",
           isRightOnKafka: true,
           reply: "In Apache Kafka, the empty replica can lead. In Holdfast, you must force it.",
-          see: "force",
+          see: "late/force",
         },
         {
           say: "They keep the message",
@@ -72,7 +72,6 @@ export const empty: Chapter = {
   end: "A starting Holdfast broker checks whether it still has its logs. If not, the other replicas repair them.",
   difference:
     "Only Holdfast makes this check. In Apache Kafka, the empty replica can lead, and its followers then truncate.",
-  next: ["destroy", "force"],
 };
 
 export const wiped: Chapter = {
@@ -104,7 +103,6 @@ export const wiped: Chapter = {
   ],
   end: "Replicas help only if one of their disks survives. Keep them in different places.",
   difference: EMPTY_DISK,
-  next: ["bucket", "destroy", "mistake"],
 };
 
 const KITCHEN = "kitchen";
@@ -117,6 +115,7 @@ export const bucket: Chapter = {
   configs: { "remote.storage.enable": "true", "segment.ms": "1000" },
   scene:
     "What happens if all brokers fail at the same time? This temporary cluster uploads its messages to a remote store.",
+  picture: "tiers",
   needsStore: true,
   steps: [
     {
@@ -196,5 +195,4 @@ export const bucket: Chapter = {
   end: "A remote store outlives every broker, but lacks the newest messages. The shorter the upload delay, the less you lose.",
   difference:
     "Only Holdfast recovers a cluster from its store. Apache Kafka uploads messages too, but cannot read them without its disks.",
-  next: ["mistake", "destroy"],
 };

@@ -9,6 +9,7 @@ export const learn: Chapter = {
   id: "learn",
   title: "Guess what happens",
   copies: 3,
+  shows: "time",
   scene: "Five questions. Guess first, then let the cluster answer.",
   steps: [
     {
@@ -92,5 +93,4 @@ export const learn: Chapter = {
   ],
   end: "A message survives because it is replicated before it is acknowledged.",
   difference: FAILOVER,
-  next: ["early", "late"],
 };

@@ -38,5 +38,4 @@ export const line: Chapter = {
     },
   ],
   end: "Consumers only get messages that all in-sync replicas have.",
-  next: [],
 };

@@ -5,6 +5,7 @@ import {
   elect,
   firstMessage,
   freeze,
+  inspect,
   kill,
   read,
   send,
@@ -66,7 +67,6 @@ export const alone: Chapter = {
   ],
   end: "Replicas protect against a broken disk. This topic had only one.",
   difference: EMPTY_DISK,
-  next: ["late", "all"],
 };
 
 export const late: Chapter = {
@@ -137,7 +137,6 @@ export const late: Chapter = {
   ],
   end: "A safe leader has every acknowledged message. If you force another one, messages are lost.",
   difference: UNCLEAN_ELECTION,
-  next: ["refused", "quorum"],
 };
 
 export const early: Chapter = {
@@ -185,7 +184,6 @@ export const early: Chapter = {
   end: "With acks=1, an acknowledged message can be lost. With acks=all, the in-sync replicas have it first.",
   difference:
     "A Holdfast leader stops acknowledging once it notices that it is cut off. Apache Kafka's goes on, and can lose more.",
-  next: ["late", "refused"],
 };
 
 export const all: Chapter = {
@@ -215,45 +213,56 @@ export const all: Chapter = {
     },
   ],
   end: "Unavailable does not mean lost.",
-  next: ["quorum", "alone"],
 };
+
+const COUNTED = { kind: "program", state: "inspected" } as const;
 
 export const quorum: Chapter = {
   id: "quorum",
-  title: "Two of three are gone",
+  title: "A majority decides",
   copies: 3,
-  scene: "Only broker {leader} will be left. What can it still do? The producer uses acks=all.",
+  picture: "quorum",
+  scene:
+    "Each broker here is also a controller. The controllers elect one of them, which chooses every partition's leader.",
   steps: [
-    firstMessage("Keep this safe."),
     {
-      ask: "Two brokers fail. What still works?",
-      answers: [
-        { say: "Nothing", reply: "If the last one failed too, you would be right.", see: "all" },
-        {
-          say: "Reading",
-          right: true,
-          reply: "One replica can serve reads, but writes need min.insync.replicas: two.",
-        },
-        { say: "Reading and writing", reply: "New messages would have one copy.", see: "early" },
-      ],
-      button: "Kill brokers {copy} and {third}",
-      do: [kill("copy"), kill("third"), read(0)],
-      expect: [{ kind: "read", equal: true }],
-      never: [{ kind: "acknowledged", offset: 1 }],
-      say: "Broker {leader} still returns it.",
-      danger: true,
+      button: "Count the votes",
+      do: [inspect("quorum")],
+      expect: [COUNTED],
+      say: "Broker {leader} is the active controller. It also leads this partition.",
     },
     {
-      button: "Start them again",
-      do: [start("copy"), start("third"), send("And another.")],
-      expect: [{ kind: "acknowledged", offset: 1 }],
-      say: "Enough replicas are in sync, so writes are acknowledged again.",
+      ask: "Broker {leader} fails. Can the other two elect a controller?",
+      answers: [
+        { say: "Yes, two votes are enough", right: true, reply: "Two of three are a majority, also called a quorum." },
+        { say: "No, all three must vote", reply: "Then any failure would stop the cluster." },
+      ],
+      button: "Kill broker {leader}",
+      do: [kill("leader"), awaitEvents(1), inspect("quorum")],
+      expect: [{ kind: "leader", leader: "copy" }, COUNTED],
+      say: "Two votes elected a controller. It made broker {copy} the partition's leader.",
+    },
+    {
+      ask: "Broker {copy} fails too. Does broker {third} take over?",
+      answers: [
+        { say: "Yes, it is in sync", reply: "With a majority of the controllers, you would be right.", see: "learn" },
+        { say: "No", right: true, reply: "For all it knows, the other two are running without it." },
+      ],
+      button: "Kill broker {copy}",
+      do: [kill("copy"), inspect("quorum")],
+      expect: [{ ...COUNTED, leader: -1 }],
+      never: [{ kind: "leader", leader: "third" }],
+      say: "One vote of three is no majority. Nobody can choose a new leader.",
+    },
+    {
+      button: "Start broker {leader}",
+      do: [start("leader"), awaitEvents(1), inspect("quorum")],
+      expect: [{ kind: "leader", leader: "third" }, COUNTED],
+      say: "Two votes again. The new controller made broker {third} the partition's leader.",
     },
   ],
-  end: "One replica can still serve reads. Writes need min.insync.replicas, and a new leader needs a majority of the controllers.",
-  difference:
-    "With acks=1, the last Apache Kafka broker would still acknowledge writes. Holdfast does not, without a controller.",
-  next: ["refused", "all"],
+  end: "A new leader needs a majority of the controllers. There is only one majority, so they never choose two.",
+  difference: FAILOVER,
 };
 
 export const refused: Chapter = {
@@ -287,13 +296,13 @@ export const refused: Chapter = {
   ],
   end: "An error is useful: you know that the message was not accepted.",
   difference: SILENT_FOLLOWER,
-  next: ["early", "quorum"],
 };
 
 export const slow: Chapter = {
   id: "slow",
   title: "Too slow to count",
   copies: 3,
+  shows: "time",
   scene: "Broker {copy} will stop responding. It is paused, not killed.",
   steps: [
     {
@@ -324,62 +333,13 @@ export const slow: Chapter = {
   ],
   end: "An acknowledgement waits for every in-sync replica. A slow one leaves the ISR.",
   difference: SILENT_FOLLOWER,
-  next: ["twice", "sleep"],
-};
-
-export const force: Chapter = {
-  id: "force",
-  title: "A leader in a hurry",
-  copies: 2,
-  configs: { "min.insync.replicas": "1" },
-  scene: "This topic has two replicas. You will not wait for the one with every message.",
-  steps: [
-    firstMessage("Rent paid", "Both replicas have it."),
-    {
-      text: "Next, broker {copy} fails and misses a message.",
-      button: "Kill broker {copy}, then send",
-      do: [kill("copy"), send("Ann paid 20")],
-      expect: [{ kind: "acknowledged", offset: 1 }],
-      say: "“Ann paid 20” was acknowledged, but no other replica has it.",
-    },
-    {
-      text: "Next, broker {leader} fails before broker {copy} can catch up.",
-      button: "Kill broker {leader}, too",
-      do: [kill("leader")],
-      expect: [{ kind: "process", broker: "leader", state: "killed" }],
-      say: "The only broker with both messages is down.",
-    },
-    {
-      ask: "Broker {copy} could become leader now. What does that cost?",
-      answers: [
-        { say: "Nothing", reply: "If it had missed nothing, you would be right.", see: "learn" },
-        { say: "A message", right: true, reply: "It never had the second one." },
-      ],
-      button: "Start broker {copy} and let it lead",
-      do: [start("copy"), elect()],
-      expect: [
-        { kind: "unfenced", peer: "copy" },
-        { kind: "leader", leader: "copy", unclean: true },
-      ],
-      say: "Writes work again, but one message is missing.",
-      danger: true,
-    },
-    {
-      button: "Start broker {leader}, too",
-      do: [start("leader")],
-      expect: [{ kind: "truncated", offset: 1 }],
-      say: "Broker {leader} had “Ann paid 20”, but truncated its log to match the new leader.",
-    },
-  ],
-  end: "The unclean election cost an acknowledged message.",
-  difference: UNCLEAN_ELECTION,
-  next: ["late", "mistake"],
 };
 
 export const sleep: Chapter = {
   id: "sleep",
   title: "The leader was only paused",
   copies: 3,
+  shows: "epoch",
   scene: "Broker {leader} is the leader. It will be paused, not killed.",
   steps: [
     firstMessage("Good night."),
@@ -407,13 +367,13 @@ export const sleep: Chapter = {
   ],
   end: "Each new leader gets a higher epoch. Only the latest counts.",
   difference: FAILOVER,
-  next: ["slow", "late"],
 };
 
 export const twice: Chapter = {
   id: "twice",
   title: "Sent twice, stored once",
   copies: 2,
+  shows: "time",
   scene: "This topic has two replicas. Broker {copy} will be paused for a while, so the acknowledgement will be late.",
   steps: [
     {
@@ -441,5 +401,4 @@ export const twice: Chapter = {
     },
   ],
   end: "A message may be stored even if no response comes. An idempotent producer can safely retry.",
-  next: ["slow", "late"],
 };

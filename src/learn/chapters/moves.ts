@@ -7,7 +7,7 @@ export interface ConsoleRequest {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** The only partition of each topic in a chapter. */
+/** The partition of all actions that name no other. */
 const partition = 0;
 /** Consumer group of the page's own consumer. */
 const READER_GROUP = "breakdown-reader";
@@ -26,7 +26,10 @@ export function requestFor(
   switch (action.do) {
     case "send": {
       const { value, key = null, acks, to = id } = action;
-      return { path: "/api/run", body: { topic: lessonTopicName(to), partition, value, key, acks } };
+      return {
+        path: "/api/run",
+        body: { topic: lessonTopicName(to), partition: action.partition ?? partition, value, key, acks },
+      };
     }
     case "pay":
       return { path: "/api/payment", body: { topic, values: action.values, commits: action.commits } };
@@ -35,10 +38,10 @@ export function requestFor(
     case "die":
     case "take":
     case "accept":
+    case "inspect":
       return { path: "/api/team", body: { topic, name: action.member, step: action.do } };
     case "read": {
-      const isolation = action.isCommitted === true ? { isolation: "read_committed" } : {};
-      const body = { topic: lessonTopicName(action.from ?? id), partition, offset: action.offset, ...isolation };
+      const body = { topic: lessonTopicName(action.from ?? id), partition, offset: action.offset };
       return { path: "/api/read", body };
     }
     case "erase":

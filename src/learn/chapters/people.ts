@@ -26,7 +26,6 @@ export const mistake: Chapter = {
     },
   ],
   end: "Replication is not a backup. It protects against broken machines, not against mistakes.",
-  next: ["all", "alone"],
 };
 
 /** A move that sends three orders, the second of which is invalid. */
@@ -41,6 +40,7 @@ export const poison: Chapter = {
   id: "poison",
   title: "One bad order stops the kitchen",
   copies: 3,
+  picture: "offsets",
   scene: "A program cooks one order after another, and commits its offset.",
   steps: [
     orders,
@@ -73,14 +73,14 @@ export const poison: Chapter = {
       say: "The cake is done. Somebody can look at the bad order later.",
     },
   ],
-  end: "Replicas keep every message, including the bad ones.",
-  next: ["mistake", "twice"],
+  end: "A consumer restarts at its committed offset. One bad message blocks it until that offset moves on.",
 };
 
 export const forgetful: Chapter = {
   id: "forgetful",
   title: "A kitchen that never commits",
   copies: 3,
+  picture: "offsets",
   scene: "This program never commits its offset.",
   steps: [
     orders,
@@ -96,13 +96,13 @@ export const forgetful: Chapter = {
     },
   ],
   end: "Without a committed offset, everything is processed again.",
-  next: ["poison"],
 };
 
 export const hasty: Chapter = {
   id: "hasty",
   title: "A kitchen that commits too early",
   copies: 3,
+  picture: "offsets",
   scene: "This program commits its offset before it cooks.",
   steps: [
     orders,
@@ -118,5 +118,4 @@ export const hasty: Chapter = {
     },
   ],
   end: "Committing too early skips every message that failed.",
-  next: ["poison"],
 };

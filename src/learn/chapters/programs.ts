@@ -3,12 +3,13 @@ import {
   awaitEvents,
   type Chapter,
   die,
+  type ExpectedEvent,
+  inspect,
   join,
   leave,
   pay,
   payHalf,
   read,
-  readCommitted,
   send,
   take,
 } from "./chapter.js";
@@ -16,70 +17,76 @@ import {
 // Chapters about programs that share their work in a consumer group or a share group, or that send
 // messages in a transaction.
 
+const ASSIGNED: ExpectedEvent = { kind: "program", state: "assigned" };
+/** Returns the actions that send one order to each partition. */
+const orders = (...dishes: readonly string[]) => dishes.map((dish, partition) => send(dish, { partition }));
+/** Returns the events in which the group reads the order at `offset` of each partition. */
+const allRead = (offset: number): ExpectedEvent[] => Array(3).fill({ kind: "program", state: "done", offset });
+
 export const group: Chapter = {
   id: "group",
-  title: "A consumer leaves its group",
+  title: "Consumers share the partitions",
   copies: 3,
-  scene: "Ann and Ben are two consumers in one group. They share this topic.",
+  partitions: 3,
+  picture: "group",
+  scene: "This topic has three partitions. Ann and Ben will read it as one consumer group.",
   steps: [
     {
-      button: "Start both, then send",
-      do: [join("Ann"), join("Ben"), awaitEvents(1), send("Order 1")],
-      expect: [
-        { kind: "group", state: "Stable", members: 2 },
-        { kind: "program", offset: 0, name: "Ann" },
-      ],
-      say: "Ann got it. Each partition has one consumer in the group, so Ben waits.",
+      button: "Start Ann, then send three orders",
+      do: [join("Ann"), awaitEvents(1), ...orders("soup", "rice", "pie")],
+      expect: [ASSIGNED, ...allRead(0)],
+      say: "Ann is alone in the group, so she reads all three partitions.",
     },
     {
-      ask: "Ann leaves the group. Who gets the next message?",
+      ask: "Ben joins the group. Who gets the next three orders?",
       answers: [
-        { say: "It waits for Ann", reply: "If she were alone in the group, you would be right." },
-        { say: "Ben", right: true, reply: "The group rebalances, and Ben gets the partition." },
+        { say: "Both get all three", reply: "If they were in different groups, you would be right." },
+        { say: "They split them", right: true, reply: "The group rebalances, and each partition gets one owner." },
+        { say: "Only Ann", reply: "With one partition, you would be right." },
       ],
-      button: "Let Ann go, then send",
-      do: [leave("Ann"), awaitEvents(1), send("Order 2")],
-      expect: [
-        { kind: "group", state: "Stable", members: 1 },
-        { kind: "program", offset: 1, name: "Ben" },
-      ],
-      say: "She left the group, so Ben took over without waiting for a timeout.",
+      button: "Start Ben, then send",
+      do: [join("Ben"), awaitEvents(2), ...orders("tea", "jam", "egg")],
+      expect: [ASSIGNED, ASSIGNED, ...allRead(1)],
+      say: "Each partition has one consumer in the group, so each order is read once.",
     },
     {
-      button: "Let Ann come back",
-      do: [join("Ann")],
-      expect: [{ kind: "group", state: "Stable", members: 2 }],
-      say: "Ann reads again, and Ben waits.",
+      button: "Let Ben leave",
+      do: [leave("Ben")],
+      expect: [{ ...ASSIGNED, name: "Ann" }],
+      say: "Ben left the group, so Ann took over without waiting for a timeout.",
     },
     {
-      ask: "Now Ann is killed, and cannot leave the group. When does Ben take over?",
+      button: "Let Ben come back",
+      do: [join("Ben")],
+      expect: [ASSIGNED, ASSIGNED],
+      say: "The group rebalanced, and Ben has a partition again.",
+    },
+    {
+      ask: "Ann is killed, and cannot leave the group. When does Ben take over?",
       answers: [
         { say: "Immediately", reply: "If she had left the group, you would be right." },
         {
           say: "After the session timeout",
           right: true,
-          reply: "She may just be slow. The session timeout is six seconds.",
+          reply: "She may just be slow. The session timeout is six seconds here.",
         },
         { say: "Never", reply: "Without a session timeout, you would be right." },
       ],
       button: "Kill Ann, then send",
-      do: [die("Ann"), send("Order 3")],
-      expect: [
-        { kind: "group", state: "Stable", members: 1 },
-        { kind: "program", offset: 2, name: "Ben" },
-      ],
-      say: "Six seconds without a heartbeat. Then Ben took over.",
+      do: [die("Ann"), ...orders("fish", "cake", "nuts")],
+      expect: allRead(2),
+      say: "Six seconds without a heartbeat. Then Ben took over Ann's partitions.",
       danger: true,
     },
   ],
-  end: "Consumers come and go. The group rebalances and continues from the committed offset.",
-  next: ["queue", "poison", "half"],
+  end: "A group divides the partitions among its members. When they change, it rebalances and continues from the committed offsets.",
 };
 
 export const queue: Chapter = {
   id: "queue",
   title: "A worker dies with a job in her hands",
   copies: 3,
+  picture: "queue",
   scene: "Ann and Ben are workers in a share group. They use this topic as a queue.",
   steps: [
     {
@@ -130,7 +137,6 @@ export const queue: Chapter = {
     },
   ],
   end: "A dead worker's job goes to another worker. So jobs can start twice, and finish out of order.",
-  next: ["poison", "group"],
 };
 
 const tea = (price: number) => send(`tea ${price}`, { key: "tea" });
@@ -139,6 +145,7 @@ export const last: Chapter = {
   id: "last",
   title: "The last value of each key",
   copies: 3,
+  picture: "compaction",
   // Each new message closes the previous segment, because Kafka compacts only closed segments.
   configs: { "cleanup.policy": "compact", "segment.ms": "1", "min.cleanable.dirty.ratio": "0" },
   scene: "This topic stores prices, keyed by product. The brokers compact it from time to time.",
@@ -172,65 +179,49 @@ export const last: Chapter = {
       say: "Tea costs 6. It kept its offset, 2.",
     },
   ],
-  end: "Offsets never change. Compaction leaves gaps.",
-  next: ["half", "group"],
+  end: "Compaction keeps the last value of each key. It leaves gaps, because offsets never change.",
 };
 
 export const half: Chapter = {
   id: "half",
   title: "Half a payment",
   copies: 3,
+  picture: "transactions",
   scene: "A payment is two messages: Ann pays, and Ben is paid. A transaction ties them together.",
   steps: [
     {
       ask: "The program crashes between the two. What does a consumer with read_committed get?",
       answers: [
-        { say: "Half a payment", reply: "Without a transaction, you would be right.", see: "apart" },
-        { say: "Nothing", right: true, reply: "A transaction is all or nothing." },
+        { say: "Half a payment", reply: "With read_uncommitted, you would be right." },
+        {
+          say: "Nothing",
+          right: true,
+          reply: "It stops at the last stable offset, before the first open transaction.",
+        },
       ],
       button: "Send the first half, then crash",
-      do: [payHalf("Ann pays 5"), readCommitted(0)],
-      expect: [
-        { kind: "appended", offset: 0 },
-        { kind: "program", state: "crashed" },
-        { kind: "read", offset: 0, failed: true },
-      ],
-      say: "All replicas have the first half, but no consumer with read_committed gets it.",
+      do: [payHalf("Ann -5"), inspect("transactions")],
+      expect: [{ kind: "program", state: "inspected", offset: 0 }],
+      say: "The first half is in the log, but its transaction is open.",
       danger: true,
     },
     {
-      button: "Start the program again",
-      do: [pay("Ann pays 5", "Ben gets 5"), readCommitted(2), readCommitted(3)],
-      expect: [
-        { kind: "transaction", state: "PrepareAbort" },
-        { kind: "program", state: "done" },
-        { kind: "read", offset: 2, equal: true },
-        { kind: "read", offset: 3, equal: true },
+      ask: "Another producer sends a message without a transaction. Does read_committed get that?",
+      answers: [
+        { say: "Yes, at once", reply: "Without an open transaction before it, you would be right." },
+        { say: "Not yet", right: true, reply: "Consumers read in order, so it waits behind the open transaction." },
       ],
-      say: "The unfinished transaction was aborted. Now both messages are there.",
+      button: "Send “Hello”",
+      do: [send("Hello"), inspect("transactions")],
+      expect: [{ kind: "program", state: "inspected", offset: 0 }],
+      say: "The open transaction holds back everything after it.",
     },
-  ],
-  end: "A transaction is all or nothing. After a crash in between, it is nothing.",
-  next: ["twice", "last"],
-};
-
-/** A chapter that shows how a consumer can end up reading only half of a payment. */
-export const apart: Chapter = {
-  id: "apart",
-  title: "Two messages, each on its own",
-  copies: 3,
-  scene: "This payment is sent without a transaction.",
-  steps: [
     {
-      button: "Send the first half, then crash",
-      do: [send("Ann pays 5"), read(0)],
-      expect: [
-        { kind: "acknowledged", offset: 0 },
-        { kind: "read", offset: 0, equal: true },
-      ],
-      say: "Ann paid, Ben got nothing, and every consumer can see it.",
+      button: "Start the program again",
+      do: [pay("Ann -5", "Ben +5"), inspect("transactions")],
+      expect: [{ kind: "program", state: "inspected", offset: 6 }],
+      say: "The restart aborted the open transaction. The second attempt was committed.",
     },
   ],
-  end: "Two acknowledgements are two separate guarantees.",
-  next: ["half"],
+  end: "With read_committed, a transaction is all or nothing. Aborted messages stay in the log, but are skipped.",
 };

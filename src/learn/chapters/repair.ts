@@ -61,7 +61,6 @@ export const failingDisk: Chapter = {
   ],
   end: "With a single replica, losing data is only a matter of time.",
   difference: EMPTY_DISK,
-  next: ["blocked"],
 };
 
 export const blocked: Chapter = {
@@ -102,53 +101,6 @@ export const blocked: Chapter = {
   ],
   end: "The error says what is missing. acks=1 only hides it.",
   difference: SILENT_FOLLOWER,
-  next: ["leaderless"],
-};
-
-export const leaderless: Chapter = {
-  id: "leaderless",
-  title: "Nobody leads",
-  copies: 2,
-  configs: { "min.insync.replicas": "1" },
-  scene: "Last night two brokers failed, one after the other.",
-  steps: [
-    {
-      button: "Live through the night",
-      do: [send("Order 1: a lamp."), kill("copy"), send("Order 2: a chair."), kill("leader"), start("copy")],
-      expect: [
-        { kind: "acknowledged", offset: 0 },
-        { kind: "acknowledged", offset: 1 },
-        { kind: "process", broker: "leader", state: "killed" },
-        { kind: "unfenced", peer: "copy" },
-      ],
-      never: [{ kind: "leader", leader: "copy", unclean: false }],
-      say: "Broker {copy} is running and has a replica. Why is it not the leader?",
-    },
-    {
-      button: "Let broker {copy} lead",
-      do: [elect(), read(1)],
-      expect: [
-        { kind: "leader", unclean: true },
-        { kind: "read", failed: true },
-      ],
-      say: "Broker {copy} leads immediately, but an order is lost.",
-      isTrap: true,
-      alternatives: [
-        {
-          button: "Start broker {leader}",
-          do: [start("leader"), read(1)],
-          expect: [
-            { kind: "leader", leader: "leader" },
-            { kind: "read", equal: true },
-          ],
-          say: "Broker {leader} had the second order, too. Both are there.",
-        },
-      ],
-    },
-  ],
-  end: "A replica that cannot become leader lacks messages. Find out which before you force it.",
-  difference: UNCLEAN_ELECTION,
-  next: ["lying"],
 };
 
 export const lying: Chapter = {
@@ -214,7 +166,6 @@ export const lying: Chapter = {
   ],
   end: "An unclean election lost the piano, and the pencil got its offset. No light checks for that, so ask what each one compares.",
   difference: UNCLEAN_ELECTION,
-  next: ["destroy"],
 };
 
 export const destroy: Chapter = {
@@ -257,5 +208,4 @@ export const destroy: Chapter = {
   ],
   end: "A message does not depend on a disk. It depends on its replicas.",
   difference: EMPTY_DISK,
-  next: ["learn"],
 };

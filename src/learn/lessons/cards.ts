@@ -1,4 +1,4 @@
-import { FIRST_SCENE } from "./first-scene.js";
+import { FIRST_SCENE } from "../chapters/path.js";
 
 /** A flashcard with a question. The learner thinks of the answer before flipping the card. */
 export interface Card {
@@ -57,8 +57,8 @@ export const CARDS: readonly Card[] = [
   },
   {
     id: "two",
-    question: "Two of three brokers are down. What still works?",
-    answer: "Reads. Writes must wait.",
+    question: "Two of three controllers are down. Can a partition get a new leader?",
+    answer: "No. That needs a majority.",
     scene: "quorum",
   },
   {

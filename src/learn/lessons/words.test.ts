@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findChapter } from "../chapters/chapters.js";
+import { FIRST_SCENE } from "../chapters/path.js";
 import { ELEMENT_HINTS, hintForAction } from "../story/hints.js";
 import { CARDS } from "./cards.js";
 import { CODE_STEPS } from "./code-steps.js";
 import { CHOICES, COST_STEPS } from "./cost-steps.js";
-import { FIRST_SCENE } from "./first-scene.js";
 import { INSIDE_STEPS, STOPS_QUESTION } from "./inside.js";
 import { proofSteps } from "./proof-steps.js";
 import { PHASE_TEXTS } from "./protocols.js";

@@ -1,10 +1,11 @@
-import type { Admin } from "../../admin/admin.js";
+import { type Admin, findController } from "../../admin/admin.js";
 import { alterConfigs } from "../../admin/configs.js";
 import { electLeaders } from "../../admin/topics/elections.js";
 import { createTopic, deleteTopics, describeTopics } from "../../admin/topics/topics.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import type { Target } from "../../console/server/target.js";
 import { Failure } from "../../runtime/failure.js";
+import { findChapter } from "../chapters/chapters.js";
 
 /** A topic like that of the chapter `late`. The route /api/experiment/stale and shared links use it. */
 export const STALE_TOPIC = { topic: "breakdown-stale", copies: 2, configs: { "min.insync.replicas": "1" } };
@@ -16,6 +17,7 @@ async function recreateTopic(
   name: string,
   replicas: readonly number[],
   configs: Readonly<Record<string, string>>,
+  partitions: number,
 ): Promise<void> {
   await target.ask(async (admin) => {
     const names = async () => (await describeTopics(admin, null)).map((each) => each.name);
@@ -30,7 +32,12 @@ async function recreateTopic(
       return replicas.every((id) => brokers.some(({ nodeId }) => nodeId === id));
     });
     const spec = { name, partitions: null, replicationFactor: null };
-    await createTopic(admin, spec, { "unclean.leader.election.enable": "false", ...configs }, false, [replicas]);
+    // Each further partition has the next broker as its leader.
+    const assignments = Array.from({ length: partitions }, (_, at) => [
+      ...replicas.slice(at),
+      ...replicas.slice(0, at),
+    ]);
+    await createTopic(admin, spec, { "unclean.leader.election.enable": "false", ...configs }, false, assignments);
     await waitUntil(admin, "the topic has its leader", async () => {
       const found = (await describeTopics(admin, null)).find((each) => each.name === name)?.partitions[0];
       if (found?.isr.length !== replicas.length) return false;
@@ -70,7 +77,7 @@ export function requireLessonTopics(target: Target, topics: readonly string[]): 
 }
 
 /**
- * Creates an empty topic for a chapter, with one partition and `copies` replicas. Calls `onValid`
+ * Creates an empty topic for a chapter, with its partitions and `copies` replicas. Calls `onValid`
  * before changing anything. Returns the ids of the replicas.
  */
 export async function prepareChapterTopic(
@@ -85,9 +92,21 @@ export async function prepareChapterTopic(
   if (!Number.isInteger(copies) || copies < 1 || copies > 3 || up.length < 3)
     throw new Failure("This chapter needs three running brokers.", "Start all brokers.");
   onValid?.();
-  const replicas = up.slice(0, copies);
-  await recreateTopic(target, topic, replicas, configs);
+  const chapter = findChapter(topic.replace(/^lesson-/, ""));
+  // The chapter about the quorum kills the active controller and the partition's leader in one move.
+  const first = chapter?.picture === "quorum" ? await target.ask(awaitController) : up[0];
+  const replicas = [first, ...up.filter((id) => id !== first)].slice(0, copies);
+  await recreateTopic(target, topic, replicas, configs, chapter?.partitions ?? 1);
   return replicas;
+}
+
+async function awaitController(admin: Admin): Promise<number> {
+  let controller = -1;
+  await waitUntil(admin, "there is an active controller", async () => {
+    controller = (await findController(admin)).id ?? -1;
+    return controller >= 0;
+  });
+  return controller;
 }
 
 /** Removes the folder of a chapter's topic from a broker's disk. */
@@ -146,7 +165,7 @@ export async function requireSafeWipe(target: Target, broker: number | null): Pr
     );
 }
 
-function runningBrokers({ local }: Target): number[] {
+export function runningBrokers({ local }: Target): number[] {
   return (local?.brokers ?? []).filter(({ state }) => state === "running").map(({ plan }) => plan.id);
 }
 
@@ -157,7 +176,8 @@ function requireTemporaryCluster(target: Target): void {
     throw new Failure("This cluster keeps its data. Run experiments that lose data on a scratch cluster.");
 }
 
-async function waitUntil({ runtime }: Admin, what: string, condition: () => Promise<boolean>): Promise<void> {
+/** Waits until `condition` holds. Throws a `Failure` that names `what` on timeout. */
+export async function waitUntil({ runtime }: Admin, what: string, condition: () => Promise<boolean>): Promise<void> {
   for (const deadline = runtime.wallMs() + TIMEOUT_MS; runtime.wallMs() < deadline; await runtime.pause(RETRY_MS))
     if (await condition()) return;
   throw new Failure(

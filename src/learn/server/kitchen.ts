@@ -29,8 +29,9 @@ export async function runKitchen(target: Target, feed: ConsoleFeed, request: Kit
   const place = { topic, partition: 0 };
   return target.as(group, async (admin) => {
     const committed = saves === "never" ? undefined : (await committedOffsets(admin, group)).get(nameOf(place));
+    let position = committed ?? null;
     const publish = (offset: number, state: "done" | "crashed", cause: string): void =>
-      feed.add({ broker: -1, kind: "program", ...place, offset, cause, detail: { group, state } });
+      feed.add({ broker: -1, kind: "program", ...place, offset, cause, detail: { group, state, position } });
     const leader = await findLeader(admin, topic, 0);
     for (let offset = committed ?? 0; ; offset++) {
       let slice: Slice;
@@ -39,7 +40,10 @@ export async function runKitchen(target: Target, feed: ConsoleFeed, request: Kit
       while (slice.next === offset && offset < slice.highWatermark && slice.batchError === null);
       const order = slice.records[0]?.value?.text;
       if (order === undefined || order === null) return { offset };
-      const commit = (): Promise<void> => commitOffsets(admin, group, [{ ...place, before: null, after: offset + 1 }]);
+      const commit = async (): Promise<void> => {
+        await commitOffsets(admin, group, [{ ...place, before: null, after: offset + 1 }]);
+        position = offset + 1;
+      };
       if (saves === "before") await commit();
       if (!/^[a-z]+$/i.test(order)) {
         publish(offset, "crashed", `${JSON.stringify(order)} is not a dish`);

@@ -1,7 +1,10 @@
+import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.js";
 import { ProducerTransaction } from "../../admin/records/producer-transaction.js";
 import { RecordSender } from "../../admin/records/record-sender.js";
 import type { ConsoleFeed } from "../../console/server/feed/feed.js";
 import type { Target } from "../../console/server/target.js";
+import { nameOf } from "../../core/base/topic-partition.js";
+import { waitUntil } from "./chapter-topics.js";
 import { announceRun, clientIdForRun } from "./story-actions.js";
 
 /**
@@ -45,16 +48,22 @@ export async function runPayment(target: Target, feed: ConsoleFeed, request: Pay
       const [sent] = await sender.sendTo(0, [{ key: null, value }]);
       offset = sent.baseOffset;
     }
-    if (commits) await transaction.end(true);
+    if (commits) {
+      await transaction.end(true);
+      // The coordinator responds before it has written the marker.
+      await waitUntil(admin, "the transaction's marker is written", async () => {
+        const stable = await offsetsAt(admin, [place], LATEST, "read_committed");
+        return (stable.get(nameOf(place)) ?? -1) > offset;
+      });
+    }
     const state = commits ? "done" : "crashed";
-    const cause = commits ? "all of it was committed" : "it had not sent everything";
+    const cause = commits ? "committed its transaction" : "crashed before its commit";
     feed.add({
       broker: -1,
       kind: "program",
       ...place,
-      offset,
       cause,
-      detail: { name: "that pays", writes: true, state },
+      detail: { name: "The payment program", state },
     });
     return { offset };
   });

@@ -5,6 +5,7 @@ import type { ConsoleFeed } from "../../console/server/feed/feed.js";
 import type { Target } from "../../console/server/target.js";
 import { Failure } from "../../runtime/failure.js";
 import type { GroupStep } from "../chapters/chapter.js";
+import { runInspector } from "./inspector.js";
 import { QueueWorker } from "./queue-worker.js";
 
 export interface GroupStepRequest {
@@ -53,7 +54,8 @@ export class GroupMembers {
   async runStep({ topic, name, step }: GroupStepRequest): Promise<object> {
     const known = this.members.get(name);
     const running = this.workers.get(name);
-    if (step === "take") await (running?.worker ?? (await this.startWorker(topic, name))).take();
+    if (step === "inspect") await runInspector(this.target, this.feed, topic, name);
+    else if (step === "take") await (running?.worker ?? (await this.startWorker(topic, name))).take();
     else if (step === "accept") {
       if (running === undefined) throw new Failure(`${name} has no job.`);
       await running.worker.accept();
@@ -65,6 +67,7 @@ export class GroupMembers {
       if (known === undefined) throw new Failure(`${name} is not a member.`);
       if (step === "die") this.kill(name, known);
       else known.reader.stop();
+      this.publish(topic, name, step === "die" ? "killed" : "left");
       await known.done;
     }
     return { name, step };
@@ -106,15 +109,19 @@ export class GroupMembers {
           follow: true,
           assignors: ["range"],
           sessionTimeoutMs: SESSION_TIMEOUT_MS,
+          onPartitions: (partitions) => {
+            const isMember = this.members.get(name)?.reader === reader;
+            if (isMember) this.publish(topic, name, partitions.length > 0 ? "assigned" : "revoked", partitions);
+          },
         });
         const member: Member = {
           reader,
           admin,
           lifetimeTimer: this.target.runtime.later(LIFETIME_MS, () => this.kill(name, member), false),
-          done: reader.read(({ offset, value }) => {
+          done: reader.read(({ partition, offset, value }) => {
             const cause = new TextDecoder().decode(value ?? new Uint8Array(0));
             const detail = { group: topic, name, state: "done" };
-            this.feed.add({ broker: -1, kind: "program", topic, partition: 0, offset, cause, detail });
+            this.feed.add({ broker: -1, kind: "program", topic, partition, offset, cause, detail });
             return true;
           }),
         };
@@ -129,6 +136,11 @@ export class GroupMembers {
       });
       done.catch(reject);
     });
+  }
+
+  private publish(topic: string, name: string, state: string, partitions: readonly number[] = []): void {
+    const detail = { group: topic, name, state, partitions: partitions.join() };
+    this.feed.add({ broker: -1, kind: "program", topic, detail });
   }
 
   private kill(name: string, { reader, admin }: Member): void {

@@ -1,5 +1,5 @@
 import { type ChapterRun, type Move, type WhatIf, withBrokerIds } from "../chapters/chapter.js";
-import { findChapter, isPlayable } from "../chapters/chapters.js";
+import { nextOnPath } from "../chapters/path.js";
 import type { Play } from "./play.js";
 import {
   type AskedQuestion,
@@ -40,7 +40,7 @@ export function chapterTexts(run: ChapterRun, play: Play, isSimulated = false): 
     });
   }
   if (step === null) {
-    const [next] = chapter.next.flatMap((id) => findChapter(id) ?? []).filter((each) => isPlayable(each, isSimulated));
+    const next = nextOnPath(chapter.id, isSimulated);
     const onwards: PageAction | null =
       next === undefined ? null : { do: "chapter", id: next.id, label: `Next: ${next.title}` };
     return withDefaultTexts({
@@ -56,18 +56,18 @@ export function chapterTexts(run: ChapterRun, play: Play, isSimulated = false): 
   if (move !== null) {
     return withDefaultTexts({
       heading: `${say(move.button)} …`,
-      why: "This step ends when the brokers report the result.",
+      why:
+        run.guess === null ? "This step ends when the brokers report the result." : `Your guess: “${run.guess.say}”.`,
       next: { do: "skip", label: "Skip to the end" },
     });
   }
   const others = step.alternatives ?? [];
-  const progress = `“${chapter.title}”, step ${run.completedSteps + 1} of ${chapter.steps.length}`;
   return withDefaultTexts({
-    heading,
-    why: isBegun ? (step.text === undefined ? progress : `${progress}. ${say(step.text)}`) : say(chapter.scene),
+    heading: isBegun || step.ask === undefined ? heading : "",
+    why: say(isBegun ? (step.text ?? "") : chapter.scene),
     next: buttonFor(step, 0, say),
     alternatives: [...others.map((each, index) => buttonFor(each, index + 1, say)), ...(isBegun ? [] : [LEAVE_BUTTON])],
-    highlight: isBegun && !run.isMoved ? (loss ?? ackDurationHighlight(play)) : null,
+    highlight: isBegun && !run.isMoved ? (loss ?? ackDurationHighlight(run, play)) : null,
     question: currentQuestion(run),
     settledGuess,
   });
@@ -88,9 +88,9 @@ function lossHighlight({ lostCount }: Play): Highlight | null {
   return lostCount === 0 ? null : { ns: 0, lost: lostCount, says };
 }
 
-function ackDurationHighlight(play: Play): Highlight | null {
-  // After a fault, or a step of a share group's worker, the duration of an earlier send would be misleading.
-  if (play.programs.some(({ delivery }) => delivery !== null)) return null;
+function ackDurationHighlight({ chapter }: ChapterRun, play: Play): Highlight | null {
+  if (chapter.shows !== "time") return null;
+  // After a fault, the duration of an earlier send would be misleading.
   return play.last === null || play.period?.kind !== "send" ? null : ackHighlight(play.last);
 }
 

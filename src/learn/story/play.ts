@@ -42,15 +42,6 @@ export interface ReadResult {
   readonly problem: string;
 }
 
-/** What a chapter's program last did with a message. */
-export interface ProgramState {
-  readonly name: string;
-  readonly message: SentMessage;
-  readonly state: "working" | "done" | "crashed";
-  /** Number of times that a share group has delivered the message; null outside share groups. */
-  readonly delivery: number | null;
-}
-
 /** An exit of a broker process that occurs after the learner has sent a message. */
 export interface Death {
   readonly broker: number;
@@ -103,8 +94,6 @@ export class Play {
   period: Period | null = null;
   /** Followers that have fetched the last message but have not yet reported appending it. */
   readonly copying = new Set<number>();
-  /** The chapter's program that acted last, or all workers of its share group, by name. */
-  programs: readonly ProgramState[] = [];
   /** Producer run of each message in the brokers' logs, by broker and offset. */
   private readonly runsByOffset = new Map<string, string>();
   /** Messages that each broker's log contains or once contained, by broker and producer run. */
@@ -232,9 +221,6 @@ export class Play {
       case "read":
         this.onRead(event);
         break;
-      case "program":
-        this.onProgram(event);
-        break;
       case "caught-up":
         // Without an event feed, a replica can truncate and fetch between two polls unnoticed.
         if (detail.via === "protocol") this.recordAppend(broker, 0, event.offset);
@@ -292,17 +278,6 @@ export class Play {
     for (const key of this.runsByOffset.keys()) this.runsByOffset.set(key, ONLY_REMOTE);
     this.onLeader(event);
     this.onInSync(event, story);
-  }
-
-  private onProgram({ offset, detail = {} }: ConsoleEvent): void {
-    const message = this.messages.findLast((each) => each.offset === offset);
-    // Skip programs that write messages, because the page shows them as producers.
-    if (message === undefined || detail.writes === true) return;
-    const name = String(detail.name ?? "Kitchen");
-    const delivery = typeof detail.delivery === "number" ? detail.delivery : null;
-    const others = delivery === null ? [] : this.programs.filter((each) => each.name !== name);
-    const program = { name, message, state: detail.state as ProgramState["state"], delivery };
-    this.programs = [...others, program].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   private onRun(detail: Readonly<Record<string, unknown>>): void {
@@ -364,7 +339,11 @@ export class Play {
     const pid = detail.pid === null || detail.pid === undefined ? null : Number(detail.pid);
     const messagesBefore = this.messages.length;
     this.deaths.push({ broker, pid, cause, wasLeader, messagesBefore, leaderlessNs: null, isRead: false });
-    this.begin("death", broker, "killed", event);
+    const { period } = this;
+    const isTogether =
+      period?.kind === "death" && period.durationNs === null && event.tNs - period.fromNs < TOGETHER_NS;
+    if (isTogether) this.mark("killed", event, broker);
+    else this.begin("death", broker, "killed", event);
     if (isLate) this.onNewLeader(Math.max(event.tNs, previous.untilNs), this.leader);
   }
 
@@ -426,6 +405,8 @@ export class Play {
   }
 }
 
+/** Time within which the deaths of several brokers share a period, in ns. */
+const TOGETHER_NS = 1e9;
 /** Value in `runsByOffset` for a message that was compacted. No producer run has this name. */
 const COMPACTED = "";
 /** Value in `runsByOffset` for a message that a recovery has left in the remote store. */

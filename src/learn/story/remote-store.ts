@@ -1,5 +1,4 @@
 import type { ConsoleEvent } from "../../console/event.js";
-import { configQuantity } from "../../console/units.js";
 
 /** What the remote store has of the story's partition, according to the plan of a recovery. */
 export interface StoreState {
@@ -9,8 +8,6 @@ export interface StoreState {
   readonly notUploaded: number;
   /** Committed offset of the chapter's group; null if the store has none. */
   readonly position: number | null;
-  /** The topic's `segment.ms`, which bounds the upload delay. */
-  readonly segmentMs: string;
   /** Whether the cluster has been recovered. `notUploaded` then stays what that recovery reported. */
   readonly isRecovered: boolean;
 }
@@ -19,20 +16,8 @@ export interface StoreState {
 export function storeAfter(before: StoreState | null, { offset = 0, cause, detail = {} }: ConsoleEvent): StoreState {
   const position = typeof detail.position === "number" ? detail.position : null;
   if (before?.isRecovered === true) return { ...before, position };
-  const { notUploaded, segmentMs } = detail;
   const isRecovered = cause === "recovered";
-  return { end: offset, notUploaded: Number(notUploaded), position, segmentMs: String(segmentMs), isRecovered };
-}
-
-/** Returns labels and texts that say what the store has, what it lacks, and why. */
-export function storeFacts(store: StoreState): readonly (readonly [string, string])[] {
-  const { end, notUploaded, segmentMs, isRecovered } = store;
-  const rest = rangeText(end, notUploaded);
-  return [
-    [isRecovered ? "Recovered" : "In the store", rangeText(0, end)],
-    isRecovered ? ["Missing", notUploaded === 0 ? rest : `${rest}, never uploaded`] : ["Not uploaded", rest],
-    ["Upload delay (segment.ms)", configQuantity("segment.ms", segmentMs) ?? `${segmentMs} ms`],
-  ];
+  return { end: offset, notUploaded: Number(detail.notUploaded), position, isRecovered };
 }
 
 /** Describes a `store` event for the transcript. */

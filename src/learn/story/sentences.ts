@@ -1,9 +1,8 @@
 import type { ConsoleEvent } from "../../console/event.js";
 import { clientText, counted } from "../../core/base/text.js";
+import { describeProgramEvent } from "./program-events.js";
 import { describeStoreEvent } from "./remote-store.js";
 import type { Story } from "./story.js";
-
-const PROGRAM_VERBS: Readonly<Record<string, string>> = { working: "has locked", done: "is done with" };
 
 /**
  * Describes an event in a sentence for the transcript. Returns null if the transcript omits the
@@ -59,10 +58,10 @@ export function describeEvent(event: ConsoleEvent, story: Story, isOwn: boolean)
         : `Out of sync, but holding every committed record: ${detail.elr}${causeSuffix(cause)}.`;
     case "read":
       return detail.failed === true
-        ? `The consumer got nothing: ${cause}.`
+        ? `The consumer got nothing: ${withFullStop(cause ?? "")}`
         : `The consumer got the record from broker ${broker}, with ${detail.equal === true ? "the bytes that were sent" : "different bytes"}.`;
     case "program":
-      return `The program ${detail.name ?? detail.group} ${PROGRAM_VERBS[String(detail.state)] ?? "crashed at"} the record at offset ${offset}: ${withFullStop(cause ?? "")}`;
+      return describeProgramEvent(event);
     case "offset-committed":
       return `The consumer committed offset ${offset}.`;
     case "truncated":

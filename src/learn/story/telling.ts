@@ -1,5 +1,6 @@
 import type { StoryBase } from "../../console/event.js";
 import { FAILOVER } from "../chapters/differences.js";
+import { FIRST_SCENE, nextOnPath } from "../chapters/path.js";
 import type { Answer, Question } from "../chapters/step.js";
 import { brokerNames, formatIds, type Lane } from "./parts.js";
 import type { Death, Play, ReadResult, SentMessage } from "./play.js";
@@ -414,6 +415,7 @@ function returningTexts({ play, story }: SceneFacts, broker: number): SceneTexts
 
 function endTexts({ play, canBreak }: SceneFacts): SceneTexts {
   const message = play.lastRead;
+  const onwards = canBreak ? nextOnPath(FIRST_SCENE, false) : undefined;
   return {
     scene: "end",
     difference: FAILOVER,
@@ -427,7 +429,10 @@ function endTexts({ play, canBreak }: SceneFacts): SceneTexts {
       message?.isReplicatedFirst === true
         ? "It was replicated before it was acknowledged."
         : "But one replica was enough for the acknowledgement.",
-    next: canBreak ? { do: "chapter", id: "early", label: "Try acks=1" } : { do: "again", label: "Start over" },
+    next:
+      onwards === undefined
+        ? { do: "again", label: "Start over" }
+        : { do: "chapter", id: onwards.id, label: `Next: ${onwards.title}` },
     alternatives: canBreak ? [{ do: "again", label: "Start over" }] : [],
   };
 }

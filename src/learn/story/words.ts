@@ -50,8 +50,6 @@ export function termNoteForScene(scene: Scene, story: Story, { brokers }: StoryB
         term: "Offset",
         says: "is a message's place in its partition. The broker fetches from its first missing offset.",
       };
-    case "end":
-      return { term: "acks=1", says: "What if the leader acknowledges before any follower has a copy?" };
     default:
       return null;
   }

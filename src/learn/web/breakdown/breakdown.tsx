@@ -81,7 +81,7 @@ export function Breakdown() {
     return undefined;
   }, [store, topic, partition, isScratch, chapter]);
   useEffect(() => () => store.close(), [store]);
-  const isPlayed = store.chapter !== null && store.chapter.step === null;
+  const isPlayed = store.chapter?.chapter === chapter && store.chapter?.step === null;
   useEffect(() => {
     if (isPlayed && chapter !== null) markSceneSeen(chapter.id);
   }, [isPlayed, chapter]);
@@ -185,6 +185,7 @@ export function Breakdown() {
       else if (key === "e") openPanel(panel === "lab" ? null : "lab");
       else if (key === "l") void navigate({ to: "/learn" });
       else if (key === "?") setHelp(true);
+      else if (key === "Escape" && panel !== null) openPanel(null);
       else if (panel === null) {
         if (key === "p") store.playAgain();
         else if (key === "Escape") store.skip();
@@ -264,7 +265,7 @@ export function Breakdown() {
         <>
           <ErrorNote error={errors.run} />
           {errors.run === undefined && store.feed !== "lost" ? (
-            <Loading what={isOpening ? "the chapter" : `${topic}-${partition}`} />
+            <Loading what={chapter !== null ? "the chapter" : `${topic}-${partition}`} />
           ) : null}
         </>
       ) : (
@@ -297,7 +298,7 @@ export function Breakdown() {
           Experiment <kbd className="wide">E</kbd>
         </button>
         <Link to="/learn" className="quiet">
-          Nine ways to learn <kbd className="wide">L</kbd>
+          All chapters <kbd className="wide">L</kbd>
         </Link>
         <button type="button" className="quiet wide" onClick={() => setHelp(true)}>
           All keys <kbd>?</kbd>
@@ -361,13 +362,14 @@ const KEYS = [
   ["Enter", "the next action"],
   ["w", "what just happened"],
   ["e", "experiment, with the keys below"],
-  ["l", "nine ways to learn"],
+  ["l", "all chapters"],
   ["s", "send the message"],
-  ["1 – 9", "select a broker"],
+  ["1 – 9", "choose an answer; in an experiment, select a broker"],
   ["k", "kill the selected broker"],
   ["r", "restart it"],
-  ["p", "pause the display"],
+  ["p", "play the last scene again; in an experiment, pause the display"],
   ["[ and ]", "step through what happened"],
+  ["Escape", "close a panel, or skip the slow motion"],
   ["?", "this list"],
 ] as const;
 

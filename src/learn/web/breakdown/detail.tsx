@@ -1,5 +1,6 @@
 import { type MouseEvent, useEffect, useRef } from "react";
 import { withQueryClient } from "../../../console/web/operations";
+import { ChapterSteps } from "./chapter-steps";
 import type { Controls } from "./controls";
 import { JourneyView } from "./journey-view";
 import { Lab } from "./lab";
@@ -22,7 +23,7 @@ interface DetailProps extends Controls {
 function DetailPanel(props: DetailProps) {
   const { store, panel, onPanel, part, onPart } = props;
   const heading = useRef<HTMLHeadingElement>(null);
-  const { story, base } = store;
+  const { story, base, chapter } = store;
   const isLoaded = story !== null && base !== null;
   const isLab = panel === "lab";
   const last = story?.transcript.at(-1)?.text ?? "";
@@ -52,16 +53,18 @@ function DetailPanel(props: DetailProps) {
           <p className="lede">
             {isLab
               ? "Send your own messages, and break brokers in any way you like."
-              : story?.run == null
-                ? "Nothing has been sent yet. Send a message to fill in the steps."
-                : "Five steps, each filled in by what the brokers reported."}
+              : chapter !== null
+                ? `Your moves in “${chapter.chapter.title}”, and the events that each one caused.`
+                : story?.run == null
+                  ? "Nothing has been sent yet. Send a message to fill in the steps."
+                  : "Your message's path and its five steps, as the brokers reported them."}
           </p>
         </div>
         <button type="button" className="back" onClick={() => onPanel(null)}>
-          Back to the story
+          Back to the {chapter === null ? "story" : "chapter"}
         </button>
       </header>
-      {isLab ? null : (
+      {isLab || chapter?.chapter.picture !== undefined ? null : (
         <fieldset className="tabs">
           <legend className="visually-hidden">Show</legend>
           {TABS.map(({ id, name }) => (
@@ -72,7 +75,9 @@ function DetailPanel(props: DetailProps) {
         </fieldset>
       )}
       {isLab ? <Lab {...props} highlighted={linkedRow(part)} /> : null}
-      {!isLoaded || isLab ? null : panel === "steps" ? (
+      {!isLoaded || isLab ? null : panel === "steps" && chapter !== null ? (
+        <ChapterSteps run={chapter} story={story} />
+      ) : panel === "steps" ? (
         <>
           <Stepper story={story} />
           <ProcessTable story={story} highlighted={linkedRow(part)} />

@@ -3,6 +3,9 @@ import type { Topic } from "../../../console/shapes";
 import { REPLICATED_TOPIC, SINGLE_REPLICA_TOPIC } from "../engine/actions";
 import type { Controls } from "./controls";
 
+/** Only the schema registry may write to this topic. */
+const SCHEMAS_TOPIC = "_schemas";
+
 /** Lets the learner choose the partition to show, from the page's own topics or any other topic. */
 export function TopicPicker({ store, onLocationChange }: Pick<Controls, "store" | "onLocationChange">) {
   const { place } = store;
@@ -12,7 +15,13 @@ export function TopicPicker({ store, onLocationChange }: Pick<Controls, "store" 
     refetchInterval: 10_000,
   });
   const others = (topics.data ?? [])
-    .filter((each) => !each.isInternal && each.name !== REPLICATED_TOPIC && each.name !== SINGLE_REPLICA_TOPIC)
+    .filter(
+      (each) =>
+        !each.isInternal &&
+        each.name !== SCHEMAS_TOPIC &&
+        each.name !== REPLICATED_TOPIC &&
+        each.name !== SINGLE_REPLICA_TOPIC,
+    )
     .map((each) => each.name);
   const isOther = place.topic !== REPLICATED_TOPIC && place.topic !== SINGLE_REPLICA_TOPIC;
   const partitions = topics.data?.find((each) => each.name === place.topic)?.partitions.length ?? 1;

@@ -303,6 +303,8 @@ export class StoryStore {
       return Math.max(0, scene.beginMs + ((next.tNs - scene.beginNs) / 1e6) * scene.factor - now);
     }
     if (!this.isSlowMotionOn || story === null || matchMedia("(prefers-reduced-motion: reduce)").matches) return 0;
+    // A chapter's own picture does not show a message on its way.
+    if (this.chapter?.chapter.picture !== undefined) return 0;
     const isEnd = sceneEndAfter(next, story);
     if (isEnd === null) return 0;
     const end = this.pendingEvents.find(isEnd);

@@ -1,67 +1,64 @@
 import { Link } from "@tanstack/react-router";
 import { backend } from "../../../console/web/ui/backend";
-import { CHAPTERS, isPlayable } from "../../chapters/chapters";
+import { isPlayable } from "../../chapters/chapters";
+import { FIRST_SCENE, PATH, STOPS, type Stop } from "../../chapters/path";
+import { scenesSeen } from "../engine/seen";
+import { Icon } from "../parts/icons";
 import { LearningPathList } from "./way-list";
-import { PROTOCOLS_WAY } from "./ways";
 
-/** Kafka term that each chapter explains, by chapter id. */
-const TERMS: Readonly<Record<string, string>> = {
-  early: "acks=1",
-  late: "in-sync replicas",
-  all: "durability",
-  quorum: "availability",
-  alone: "replication factor",
-  refused: "min.insync.replicas",
-  slow: "replica.lag.time.max.ms",
-  sleep: "leader epoch",
-  twice: "idempotent producer",
-  force: "unclean leader election",
-  empty: "damaged replica",
-  wiped: "total disk loss",
-  bucket: "tiered storage",
-  mistake: "deleted topic",
-  poison: "committed offset",
-  group: "rebalance",
-  queue: "share group",
-  last: "log compaction",
-  half: "transaction",
-};
+const minutesOf = (stops: readonly Stop[]): number => stops.reduce((sum, { minutes }) => sum + minutes, 0);
+const linkTo = ({ id }: Stop) => ({ to: "/", search: id === FIRST_SCENE ? {} : { chapter: id } }) as const;
 
-/** Lists the learning paths next to the chapters. The properties are the headings of the two lists. */
-export function Contents({ ways, chapters }: { ways: string; chapters: string }) {
+/** Shows the path through the chapters with the learner's progress, and the other ways to learn. */
+export function Contents() {
+  const seen = scenesSeen();
+  const playable = STOPS.filter((stop) => isPlayable(stop, backend.isInPage));
+  const left = playable.filter(({ id }) => !seen.has(id));
+  const done = playable.length - left.length;
+  const next = left.at(0);
   return (
-    <div className="onwards">
-      <nav className="now" aria-label={ways}>
-        <h2>{ways}</h2>
-        <LearningPathList />
+    <div className="course">
+      <p>
+        <progress value={done} max={playable.length} aria-label="Chapters done" />
+        <span>
+          {done} of {playable.length} chapters done{next === undefined ? "" : `, about ${minutesOf(left)} minutes left`}
+        </span>
+        {next === undefined ? null : <Link {...linkTo(next)}>{done === 0 ? "Begin" : "Continue"}</Link>}
+      </p>
+      <nav className="path" aria-label="Chapters">
+        {PATH.map(({ title, stops }, part) => (
+          <div key={title}>
+            <p className="muted">
+              Part {part + 1} · {minutesOf(stops)} min
+            </p>
+            <h2>{title}</h2>
+            <ol>
+              {stops.map((stop) => (
+                <li
+                  key={stop.id}
+                  className={seen.has(stop.id) ? "is-done" : ""}
+                  aria-current={stop === next ? "step" : undefined}
+                >
+                  <Link {...linkTo(stop)}>
+                    <span className="tick">
+                      {seen.has(stop.id) ? <Icon name="check" /> : stop === next ? <Icon name="play" /> : null}
+                    </span>
+                    <span>
+                      <b>{stop.title}</b>{" "}
+                      <span className="muted">{playable.includes(stop) ? stop.term : "needs holdfast up"}</span>
+                    </span>{" "}
+                    <span className="minutes muted">{seen.has(stop.id) ? "done" : `${stop.minutes} min`}</span>
+                  </Link>
+                </li>
+              ))}
+            </ol>
+          </div>
+        ))}
       </nav>
-      <nav className="now" aria-label={chapters}>
-        <h2>{chapters}</h2>
-        <ChapterList />
+      <nav className="now" aria-label="Other ways to learn">
+        <h2>Other ways to learn</h2>
+        <LearningPathList hasProtocols />
       </nav>
     </div>
-  );
-}
-
-/** Lists the chapters in which something fails, each with its Kafka term. */
-function ChapterList() {
-  return (
-    <ul>
-      {CHAPTERS.map((chapter) => (
-        <li key={chapter.id}>
-          <Link to="/" search={{ chapter: chapter.id }}>
-            <b>{chapter.title}</b>{" "}
-            <span className="minutes muted">
-              {isPlayable(chapter, backend.isInPage) ? TERMS[chapter.id] : "needs holdfast up"}
-            </span>
-          </Link>
-        </li>
-      ))}
-      <li>
-        <Link to="/learn" search={{ way: PROTOCOLS_WAY.id }}>
-          <b>{PROTOCOLS_WAY.name}</b> <span className="minutes muted">{PROTOCOLS_WAY.what}</span>
-        </Link>
-      </li>
-    </ul>
   );
 }

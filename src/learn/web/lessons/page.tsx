@@ -1,7 +1,6 @@
 import { Link, Navigate, useSearch } from "@tanstack/react-router";
 import { type ReactNode, Suspense } from "react";
 import { Loading } from "../../../console/web/ui/parts";
-import { CHAPTERS } from "../../chapters/chapters";
 import { Contents } from "./chapter-list";
 import { LearningPathList } from "./way-list";
 import { findLearningPath, simulatedPageUrl } from "./ways";
@@ -12,7 +11,7 @@ export function Page() {
   const { way: id } = useSearch({ from: "/learn" });
   const way = id === undefined ? null : findLearningPath(id);
   if (way === null)
-    return <Ways title={id === undefined ? "What do you want to do?" : `There is no lesson called “${id}”.`} />;
+    return <Ways title={id === undefined ? "How Kafka keeps a message safe" : `There is no lesson called “${id}”.`} />;
   const { name, minutes, opens } = way;
   const address = simulatedPageUrl(way);
   if (address !== null)
@@ -47,10 +46,8 @@ function Ways({ title, children }: { title: string; children?: ReactNode }) {
     <div className="first">
       <div className="scene way">
         <h1>{title}</h1>
-        <p className="lede">
-          {children ?? `Nine ways to learn, and ${CHAPTERS.length} short chapters in which something breaks.`}
-        </p>
-        <Contents ways="Nine ways to learn" chapters="Break something" />
+        <p className="lede">{children ?? "Short chapters on real brokers. Take them in order, or begin anywhere."}</p>
+        <Contents />
         <p className="ends">
           <Link to="/">Back to your message</Link> <Link to="/glossary">Glossary of Kafka's terms</Link>
         </p>

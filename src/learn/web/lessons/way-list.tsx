@@ -1,22 +1,24 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
-import { type LearningPath, simulatedPageUrl, WAYS } from "./ways";
+import { type LearningPath, PROTOCOLS_WAY, simulatedPageUrl, WAYS } from "./ways";
 
 /**
  * Lists the learning paths and the goal that each one suits. `except` is the id of the path that
  * the page already shows.
  */
-export function LearningPathList({ except }: { except?: string }) {
+export function LearningPathList({ except, hasProtocols = false }: { except?: string; hasProtocols?: boolean }) {
   return (
     <ul>
-      {WAYS.filter(({ id }) => id !== except).map((way) => (
-        <li key={way.id}>
-          <LearningPathLink way={way}>
-            <b>{way.name}</b> <span className="wide muted">{way.what}</span>{" "}
-            <span className="minutes muted">{way.minutes} min</span>
-          </LearningPathLink>
-        </li>
-      ))}
+      {[...WAYS, ...(hasProtocols ? [PROTOCOLS_WAY] : [])]
+        .filter(({ id }) => id !== except)
+        .map((way) => (
+          <li key={way.id}>
+            <LearningPathLink way={way}>
+              <b>{way.name}</b> <span className="wide muted">{way.what}</span>{" "}
+              <span className="minutes muted">{way.minutes} min</span>
+            </LearningPathLink>
+          </li>
+        ))}
     </ul>
   );
 }

@@ -32,7 +32,7 @@ export const WAYS: readonly LearningPath[] = [
   {
     id: "learn",
     name: "Learn it",
-    minutes: 8,
+    minutes: 5,
     what: "Predict what each failure does",
     opens: { chapter: "learn" },
   },
@@ -60,8 +60,8 @@ export const WAYS: readonly LearningPath[] = [
   {
     id: "repair",
     name: "Repair a cluster",
-    minutes: 15,
-    what: "Five broken clusters",
+    minutes: 7,
+    what: "Four broken clusters",
     opens: { chapter: "sixty" },
   },
   {
@@ -87,7 +87,7 @@ export const WAYS: readonly LearningPath[] = [
   },
 ];
 
-/** The lesson on group protocols. It is listed with the chapters but has its own page. */
+/** The lesson on group protocols. Only the course's contents list it. */
 export const PROTOCOLS_WAY: LearningPath = {
   id: "protocols",
   name: "One death, two protocols",

@@ -2,8 +2,8 @@ import type { Answer } from "../../chapters/step";
 import type { AskedQuestion } from "../../story/telling";
 import type { StoryStore } from "../engine/store";
 import { storeGuess } from "../engine/stored-guesses";
-import { QuestionPrompt } from "./ask";
 import { Icon } from "./icons";
+import { Prediction } from "./prediction";
 
 /** Renders a chapter's question, and records the learner's answer. */
 export function Guess({ question, store }: { question: AskedQuestion; store: StoryStore }) {
@@ -14,7 +14,7 @@ export function Guess({ question, store }: { question: AskedQuestion; store: Sto
     chapter.guess = answer;
     store.setChapter(chapter);
   };
-  return <QuestionPrompt question={question} guess={question.guess} onGuess={onGuess} reply={question.reply} />;
+  return <Prediction question={question} guess={question.guess} onGuess={onGuess} reply={question.reply} />;
 }
 
 interface VerdictProps {

@@ -39,7 +39,7 @@ export function Prediction({ question: { ask, answers }, guess, onGuess, reply }
     return () => removeEventListener("keydown", onKey);
   }, [answers, onGuess]);
   return (
-    <div className={`prediction ${guess === null ? "is-open" : ""}`}>
+    <div className={`asked ${guess === null ? "is-open" : ""}`}>
       <div aria-live="polite">
         <Heading id={id} text={ask} />
       </div>

@@ -4,7 +4,6 @@ import {
   buildConsumerView,
   buildCopyView,
   buildLogView,
-  type ConsumerView,
   findWatermark,
   type LogCell,
   type LogView,
@@ -14,23 +13,19 @@ import {
   withoutLosses,
 } from "../../story/log-cells";
 import type { Lane } from "../../story/parts";
-import type { Play, ProgramState, SentMessage } from "../../story/play";
+import type { Play, SentMessage } from "../../story/play";
 import type { Story } from "../../story/story";
 import type { PageAction, PageTexts } from "../../story/telling";
 import { timeText } from "../../story/time-bar";
 import { brokerShape, Icon } from "../parts/icons";
-import { StoreLane, StoreTableRow } from "./remote-store";
 
-/**
- * Maximum number of messages that a log shows on the stage. One more fits if the messages are
- * short, and two more in a chapter with a remote store.
- */
+/** Maximum number of messages that a log shows on the stage. One more fits if the messages are short. */
 const MAX_MESSAGES = 2;
 const SHORT_LENGTH = 15;
 
-function messagesIn(play: Play, hasStore: boolean): readonly SentMessage[] {
+function messagesIn(play: Play): readonly SentMessage[] {
   const messages = newestPerOffset(play);
-  const more = messages.slice(-MAX_MESSAGES - (hasStore ? 2 : 1));
+  const more = messages.slice(-MAX_MESSAGES - 1);
   const length = more.reduce((sum, { value }) => sum + value.length, 0);
   return length <= SHORT_LENGTH ? more : messages.slice(-MAX_MESSAGES);
 }
@@ -57,13 +52,17 @@ interface CastProps {
 export function Cast({ play, story, telling, frame, chapter, isMotionReduced, onAction }: CastProps) {
   const lanes = story.allBrokers;
   const isWriting = telling.scene === "write";
-  const hasStore = chapter?.chapter.needsStore === true && story.base.scratch === "here";
-  const messages = isWriting ? [] : messagesIn(play, hasStore);
+  const messages = isWriting ? [] : messagesIn(play);
   const { last } = play;
   const isLossHidden = chapter?.isLossHidden === true;
   const views = lanes
     .map((lane) => buildLogView(play, story, lane, messages))
-    .map((view) => (isLossHidden ? withoutLosses(view) : view));
+    .map((view) => (isLossHidden ? withoutLosses(view) : view))
+    .map((view) =>
+      chapter?.chapter.shows === "epoch"
+        ? { ...view, role: view.role.replace("in sync", `epoch ${story.epoch}`) }
+        : view,
+    );
   // Once the message is copied, each broker shows both topics, and its role in the new one.
   const copy = chapter?.isMoved === true ? chapter.copy : null;
   const copyViews = copy === null || last === null ? [] : lanes.map((lane) => buildCopyView(copy, story, lane, last));
@@ -102,16 +101,14 @@ export function Cast({ play, story, telling, frame, chapter, isMotionReduced, on
                 {index in copyViews ? <td>{describeLog(copyViews[index])}</td> : null}
               </tr>
             ))}
-            {hasStore ? <StoreTableRow story={story} messages={messages} /> : null}
           </tbody>
         </table>
       </div>
       <div
-        className={`cast ${frame === "" ? "" : "is-aside"} ${mayKill ? "has-kill" : ""} ${isWriting || hasStore ? "is-low" : ""}`}
-        data-columns={columns}
+        className={`cast ${frame === "" ? "" : "is-aside"} ${mayKill ? "has-kill" : ""} ${isWriting ? "is-low" : ""}`}
         style={
           {
-            "--brokers": lanes.length + (hasStore ? 1 : 0),
+            "--brokers": lanes.length,
             "--columns": columns,
             "--hw": watermark?.after ?? 0,
           } as React.CSSProperties
@@ -176,7 +173,6 @@ export function Cast({ play, story, telling, frame, chapter, isMotionReduced, on
             onAction={onAction}
           />
         ))}
-        {hasStore ? <StoreLane story={story} messages={messages} place={lanes.length + 1} /> : null}
         <FetchLines play={play} story={story} lanes={lanes} />
         <Consumer play={play} chapter={chapter} line={alignedRow} />
       </div>
@@ -421,37 +417,12 @@ function FetchLines({ play, story, lanes }: { play: Play; story: Story; lanes: r
   });
 }
 
-/** Draws the consumer, the chapter's program, or the workers of its share group. */
 function Consumer({ play, chapter, line }: Pick<CastProps, "play" | "chapter"> & { line: number }) {
-  const [first] = play.programs;
-  if (first === undefined) return <Reader name="Consumer" view={buildConsumerView(play, chapter)} line={line} />;
-  const readers = play.programs.map((program) => (
-    <Reader key={program.name} name={program.name} view={programView(program)} line={line} />
-  ));
-  if (first.delivery === null) return readers;
-  return (
-    <div className="workers" style={row(line)}>
-      {readers}
-    </div>
-  );
-}
-
-interface ReaderView extends ConsumerView {
-  readonly isWorking?: boolean;
-}
-
-function programView({ message, state, delivery }: ProgramState): ReaderView {
-  const says = { working: "locked", done: "done", crashed: "crashed here" }[state];
-  const again = delivery !== null && delivery > 1 ? `, delivery ${delivery}` : "";
-  return { message, says: says + again, isIntact: state === "done", isWorking: state === "working" };
-}
-
-function Reader({ name, view, line }: { name: string; view: ReaderView; line: number }) {
-  const { message, says, isIntact, isWorking } = view;
+  const { message, says, isIntact } = buildConsumerView(play, chapter);
   const kind = message === null ? "is-idle" : "wire";
   return (
     <div className={`reader ${kind}`} style={row(line)} aria-hidden="true" data-thing="reader">
-      <span className="who">{name}</span>
+      <span className="who">Consumer</span>
       {message === null ? (
         <span className="slot">{says}</span>
       ) : (
@@ -465,8 +436,8 @@ function Reader({ name, view, line }: { name: string; view: ReaderView; line: nu
           "\u00a0"
         ) : (
           <>
-            <span className={isWorking ? "" : isIntact ? "good" : "bad"}>
-              <Icon name={isWorking ? "slow" : isIntact ? "check" : "cross"} />
+            <span className={isIntact ? "good" : "bad"}>
+              <Icon name={isIntact ? "check" : "cross"} />
             </span>{" "}
             {says}
           </>

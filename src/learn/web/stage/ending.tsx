@@ -1,6 +1,5 @@
 import { Link } from "@tanstack/react-router";
-import { useEffect } from "react";
-import { FIRST_SCENE } from "../../lessons/first-scene";
+import { FIRST_SCENE } from "../../chapters/path";
 import type { Play } from "../../story/play";
 import type { Story } from "../../story/story";
 import { explainTerms } from "../../story/terms";
@@ -20,7 +19,8 @@ interface EndingProps {
  * the story, and links to lessons.
  */
 export function Ending({ play, story }: EndingProps) {
-  useEffect(() => markSceneSeen(FIRST_SCENE), []);
+  // The path below must already show the story as done.
+  markSceneSeen(FIRST_SCENE);
   return (
     <>
       <div className="end">
@@ -39,7 +39,7 @@ export function Ending({ play, story }: EndingProps) {
           ))}
         </dl>
       </div>
-      <Contents ways="Nine ways to learn this" chapters="Break something else" />
+      <Contents />
     </>
   );
 }

@@ -4,10 +4,12 @@ import { backend } from "../../../console/web/ui/backend";
 import { useMedia } from "../../../console/web/ui/media";
 import { counted } from "../../../core/base/text";
 import { chapterTexts } from "../../story/chapter-telling";
+import { buildPicture } from "../../story/pictures/pictures";
 import type { Story } from "../../story/story";
 import { answerQuestions, buildPageTexts, numberWord, type PageAction } from "../../story/telling";
 import type { StoryStore } from "../engine/store";
 import { LearningPathList } from "../lessons/way-list";
+import { ChapterHeader } from "../parts/chapter-header";
 import { EnterKey, PrimaryButton } from "../parts/go";
 import { Guess, Verdict } from "../parts/guess";
 import { BrokerMark, Icon } from "../parts/icons";
@@ -17,7 +19,7 @@ import { Cast } from "./cast";
 import { Clock, TimeBar } from "./clock";
 import { Ending } from "./ending";
 import { Hint } from "./hint";
-import { StoreFacts } from "./remote-store";
+import { PictureView } from "./picture";
 import { Indicators } from "./witnesses";
 
 interface StageProps {
@@ -100,17 +102,25 @@ export function Stage(props: StageProps) {
   const isEmpty = message.trim() === "";
   const demonstrationPlace = store.place.isScratch ? "shown on a second, temporary cluster" : "shown in another topic";
   const frame = chapter === null || chapter.whatIf === null ? "" : `What if: ${demonstrationPlace}`;
-  // After the loss of all disks, the time bar would follow just one of the brokers.
-  const hasTimeBar = story.store === null || (play.period?.kind ?? "send") === "send";
+  const picture = chapter === null ? null : buildPicture(chapter, play, story);
+  const home = chapter?.whatIf?.home ?? chapter;
   const isMoved = chapter?.isMoved === true;
   const pid = next?.do === "kill" ? (story.lanes.get(next.broker)?.pid ?? null) : null;
   return (
     <div className={`scene is-${scene}`} data-scene={scene}>
-      <div className="say">
+      {home === null ? null : (
+        <ChapterHeader
+          id={home.chapter.id}
+          title={home.chapter.title}
+          step={home.completedSteps}
+          steps={home.chapter.steps.length}
+        />
+      )}
+      <div className={question === null ? "say" : "say is-asking"}>
         <div className="told" role="status">
           <div className="said">
-            <Heading text={heading} />
-            <p className="lede">{why}</p>
+            {question === null ? <Heading text={heading} /> : <p className="result">{heading}</p>}
+            <p className={chapter?.step === null ? "lede is-idea" : "lede"}>{why}</p>
             {settledGuess === null ? null : (
               <Verdict guess={settledGuess} onDemonstrate={() => press({ do: "see", label: "" })} />
             )}
@@ -175,13 +185,15 @@ export function Stage(props: StageProps) {
         <Clock
           store={store}
           highlight={highlight}
-          isRunning={isRunning}
-          onReplay={isMotionReduced || store.play.period === null ? null : () => store.playAgain()}
+          isRunning={isRunning && picture === null}
+          onReplay={isMotionReduced || picture !== null || store.play.period === null ? null : () => store.playAgain()}
         />
       </div>
       <Problem problem={problem} />
       {scene === "end" ? (
         <Ending play={play} story={story} />
+      ) : picture !== null ? (
+        <PictureView picture={picture} frame={frame} />
       ) : (
         <>
           <Cast
@@ -208,12 +220,10 @@ export function Stage(props: StageProps) {
             <>
               {scene === "kept" ? (
                 <LetterComparison play={play} />
-              ) : hasTimeBar ? (
+              ) : chapter === null || chapter.chapter.shows === "time" ? (
                 <TimeBar store={store} isRunning={isRunning} />
               ) : null}
-              {story.store !== null ? (
-                <StoreFacts store={story.store} />
-              ) : isMoved ? null : (
+              {isMoved ? null : (
                 <dl className="three">
                   {answerQuestions(story, chapter?.firstAcks).map(({ question, brokers, joined, says }) => (
                     <div key={question}>

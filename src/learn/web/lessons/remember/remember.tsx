@@ -1,7 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import { useEffect, useRef, useState } from "react";
+import { FIRST_SCENE } from "../../../chapters/path";
 import { CARDS, type Card } from "../../../lessons/cards";
-import { FIRST_SCENE } from "../../../lessons/first-scene";
 import { dayAt, daysUntilNext, NEW_DECK, nextCard, readDeck, withAnswer } from "../../../lessons/recall";
 import { readProgress, storeProgress } from "../../engine/progress";
 import { scenesSeen } from "../../engine/seen";

@@ -1,0 +1,24 @@
+import type { ChapterRun, PictureKind } from "../../chapters/chapter.js";
+import type { Play } from "../play.js";
+import type { Story } from "../story.js";
+import { groupPicture, offsetsPicture, queuePicture } from "./consumers.js";
+import { compactionPicture, tiersPicture, transactionsPicture } from "./logs.js";
+import type { Facts, Picture } from "./picture.js";
+import { quorumPicture } from "./quorum.js";
+
+const PICTURES: Readonly<Record<PictureKind, (facts: Facts) => Picture>> = {
+  group: groupPicture,
+  queue: queuePicture,
+  offsets: offsetsPicture,
+  transactions: transactionsPicture,
+  compaction: compactionPicture,
+  tiers: tiersPicture,
+  quorum: quorumPicture,
+};
+
+/** Returns the chapter's own picture, or null if the chapter shows a partition's replicas. */
+export function buildPicture({ chapter, history }: ChapterRun, play: Play, story: Story): Picture | null {
+  if (chapter.picture === undefined) return null;
+  const events = history.flatMap((each) => each.events);
+  return PICTURES[chapter.picture]({ events, programs: events.filter(({ kind }) => kind === "program"), play, story });
+}
