@@ -113,6 +113,7 @@ test("the story can be completed by pressing only the suggested button", async (
   await expect(page.locator("h1")).toHaveText("It survived. Eight terms explain why.");
   await checkZoomed(page, "end", [".terms > div >> nth=7", ".slip .sum", ".act .go"]);
   await checkLooks(page, "end", []);
+  await expect(next(page)).toHaveText(/^Next: A whole cluster, alive/);
   const terms = page.locator(".terms dd");
   await expect(terms).toHaveCount(8);
   await expect(terms.nth(2)).toHaveText(/^Broker \d, until it was killed\. Then broker \d\.$/);

@@ -34,6 +34,7 @@ export const PATH: readonly Part[] = [
     title: "A message survives",
     stops: [
       { id: FIRST_SCENE, title: "Kill the leader", term: "replication", minutes: 2 },
+      { id: "cluster", title: "A whole cluster, alive", term: "partitions and keys", minutes: 6 },
       ...stopsOf({ learn: "leaders and followers" }),
     ],
   },
