@@ -416,6 +416,9 @@ test("the chapter that needs a remote store says where it runs", async () => {
   const page = await openPage();
   await page.goto(`${site}#/?chapter=bucket`);
   await expect(page.getByRole("alert")).toContainText(/cannot run in this page.*Run holdfast up/);
+  await page.getByRole("link", { name: "Get Holdfast" }).click();
+  await page.waitForURL(`${site}docs/guide/getting-started.html`);
+  await expect(page.locator("h1")).toBeVisible();
   await page.context().close();
 });
 

@@ -219,7 +219,7 @@ export function Breakdown() {
       {named !== null && chapter === null ? (
         <div className="note is-amber" role="alert">
           <strong>“{named.title}” cannot run in this page,</strong> because these brokers have no remote store. Run{" "}
-          <code>holdfast up</code> on your computer, and choose the chapter in its console.{" "}
+          <code>holdfast up</code> on your computer, and choose the chapter in its console. <InstallLink />{" "}
           <Link to="/learn">Show all chapters</Link>
         </div>
       ) : null}
@@ -372,6 +372,12 @@ const KEYS = [
   ["Escape", "close a panel, or skip the slow motion"],
   ["?", "this list"],
 ] as const;
+
+/** Only the static site has the docs. */
+function InstallLink() {
+  const { docs } = document.documentElement.dataset;
+  return docs === undefined ? null : <a href={`${docs}guide/getting-started.html`}>Get Holdfast.</a>;
+}
 
 function NotLoaded() {
   return <ErrorNote error="This section could not be loaded because the server is not responding." />;
