@@ -60,6 +60,8 @@ test("the chapter is played with the keyboard: a third stops, a leader and a mem
   await checkEachLook(page, "cluster-order", LOOKS);
   await page.keyboard.press("Enter");
   await step(/Can you lose an acknowledged message/);
+  await page.goto(`${stage.server.url}learn?way=guesses`);
+  await expect(page.locator(".guesses li")).toHaveText([/dies again.*It stays down.*A whole cluster, alive/]);
   await page.context().close();
 });
 

@@ -19,7 +19,7 @@ export function tellChallenge({ run: { settings, actions }, loss, counts }: Flow
   if (!hasWiped(actions)) {
     return {
       heading: "Can you lose an acknowledged message?",
-      text: `Kill and cut off as many brokers as you like, and wipe ${place}. Changing a setting starts a new cluster.`,
+      text: `Kill and cut off any brokers, and wipe ${place}. Changing a setting starts a new cluster. Its controller cannot fail.`,
     };
   }
   return {

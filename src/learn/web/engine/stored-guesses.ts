@@ -27,10 +27,15 @@ export function storeGuess(run: ChapterRun, ask: string, answer: Answer): void {
   const { chapter, completedSteps, guess, isPredicting, whatIf } = run;
   if ((guess !== null && !isPredicting) || whatIf !== null) return;
   const answers = chapter.steps[completedSteps]?.answers ?? [];
-  sessionGuesses = withGuess(
-    storedGuesses().guesses,
-    createGuess({ chapter: chapter.id, step: completedSteps, ask }, answer, answers),
-  );
+  storeAnswer({ chapter: chapter.id, step: completedSteps, ask }, answer, answers);
+}
+
+export function storeAnswer(
+  place: Pick<StoredGuess, "chapter" | "step" | "ask">,
+  answer: Answer,
+  answers: readonly Answer[],
+): void {
+  sessionGuesses = withGuess(storedGuesses().guesses, createGuess(place, answer, answers));
   storeProgress(STORAGE_KEY, JSON.stringify(sessionGuesses));
 }
 

@@ -18,6 +18,8 @@ import {
 import { FIRST_SETTINGS, type FlowStep, STEPS, type StepTexts } from "../../flow/steps";
 import type { FlowView } from "../../flow/view";
 import { markSceneSeen } from "../engine/seen";
+import { storeAnswer } from "../engine/stored-guesses";
+import { ChapterHeader } from "../parts/chapter-header";
 import { PrimaryButton } from "../parts/go";
 import { Verdict } from "../parts/guess";
 import { Heading, Prediction } from "../parts/prediction";
@@ -89,6 +91,8 @@ function Chapter({ link, firstStep }: { link: RunLink | null; firstStep: number 
   const onNext = (): void => {
     if (step?.move !== undefined) onMove(step.move);
     if (step === undefined || !("question" in step)) setGuess(null);
+    else if (guess !== null)
+      storeAnswer({ chapter: "cluster", step: index, ask: step.question.ask }, guess, step.question.answers);
     if (index + 1 < SANDBOX) setIndex(index + 1);
     else begin(SANDBOX, SAFE_SETTINGS);
   };
@@ -99,6 +103,9 @@ function Chapter({ link, firstStep }: { link: RunLink | null; firstStep: number 
   return (
     <div className="first">
       <div className={`scene is-flow ${isPaused ? "is-paused" : ""}`} data-step={index} aria-busy={isStarting}>
+        {step === undefined ? null : (
+          <ChapterHeader id="cluster" title="A whole cluster, alive" step={index} steps={SANDBOX} />
+        )}
         <div className="say">
           {step !== undefined && "question" in step ? (
             <Prediction question={step.question} guess={guess} onGuess={setGuess} />

@@ -103,7 +103,7 @@ function Lane({ view, partition, lane }: { view: FlowView; partition: PartitionV
             <span>
               <span className="visually-hidden">Broker {broker}: </span>
               {role}
-              {role === "leader" && lacksReplicas ? <span className="flow-long bad"> · too few in sync</span> : null}
+              {role === "leader" && lacksReplicas ? <span className="flow-long bad"> · low ISR</span> : null}
             </span>
             <Belt tail={log} />
           </div>

@@ -2,6 +2,7 @@ import { Link } from "@tanstack/react-router";
 import { useState } from "react";
 import { Copy } from "../../../../console/web/ui/parts";
 import { findChapter } from "../../../chapters/chapters";
+import { STOPS } from "../../../chapters/path";
 import { guessesText, type StoredGuess } from "../../../lessons/guesses";
 import { deleteGuesses, storedGuesses } from "../../engine/stored-guesses";
 
@@ -60,7 +61,7 @@ function scoreHeading(right: number, all: number): string {
 }
 
 function WrongGuess({ guess: { chapter, ask, said, reply, right, why } }: { guess: StoredGuess }) {
-  const title = findChapter(chapter)?.title;
+  const title = (findChapter(chapter) ?? STOPS.find(({ id }) => id === chapter))?.title;
   return (
     <li>
       <h2>{ask}</h2>
