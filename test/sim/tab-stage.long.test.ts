@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
 import { type Chapter, type ChapterRun, lessonTopicName } from "../../src/learn/chapters/chapter.js";
-import { quorum } from "../../src/learn/chapters/machines.js";
+import { quorum, twice } from "../../src/learn/chapters/machines.js";
 import { group, half, queue } from "../../src/learn/chapters/programs.js";
 import { accountOf } from "../../src/learn/story/chapter-account.js";
 import { chapterTexts } from "../../src/learn/story/chapter-telling.js";
@@ -284,7 +284,7 @@ test("a worker keeps its job while the learner thinks for longer than a lock las
   }
   assert.deepEqual(boxesOf(run), [
     "Partition 0, shared by all workers: cake (done by Ben, delivery count 2); tea (done by Ben, delivery count 1)",
-    "Ann, killed with the cake: ",
+    "Ann, killed before the cake was done: ",
     "Ben, finished the cake: ",
   ]);
   assert.deepEqual(accountOf(run, player.story as Story)[3].sentences, [
@@ -327,12 +327,18 @@ test("the picture of a group shows each partition's owner, and who read each ord
 test("the picture of transactions shows their outcomes, the last stable offset and what consumers get", async () => {
   const [, held, ended] = await picturesOf(half);
   assert.deepEqual(held, [
-    "Partition 0, payments: [last stable offset 0]; Ann -5 (open); Hello (no transaction)",
+    "Partition 0, payments: [last stable offset 0]; Ann -5 (still open); Hello (no transaction)",
     "read_committed, stops at the last stable offset: ",
     "read_uncommitted, gets every message: Ann -5; Hello",
   ]);
   assert.match(ended[0], /5 \(aborted\); Hello .*; abort .*5 \(committed\); commit .*\[last stable offset 6\]$/);
   assert.match(ended[1], /: Hello; Ann -5; Ben \+5$/);
+});
+
+test("the picture of retries shows that only the first attempt is stored", async () => {
+  const [, [producer, log]] = await picturesOf(twice);
+  assert.match(producer, /\(first attempt, stored\); Pay 5 to Ann\. \(sent \d+ more times?, not stored again\)$/);
+  assert.match(log, /the leader's log: Pay 5 to Ann\.$/);
 });
 
 test("the picture of the quorum shows an active controller only with a majority of the votes", async () => {

@@ -355,8 +355,8 @@ export const sleep: Chapter = {
     {
       ask: "Broker {leader} resumes, and believes that it is still the leader. Are there two leaders now?",
       answers: [
-        { say: "Two", reply: "It may believe so, but no other broker does." },
         { say: "One", right: true, reply: "Each new leader gets a higher epoch, and only the latest counts." },
+        { say: "Two", reply: "It may believe so, but no other broker does." },
       ],
       button: "Resume broker {leader}",
       do: [start("leader")],
@@ -373,14 +373,14 @@ export const twice: Chapter = {
   id: "twice",
   title: "Sent twice, stored once",
   copies: 2,
-  shows: "time",
+  picture: "retries",
   scene: "This topic has two replicas. Broker {copy} will be paused for a while, so the acknowledgement will be late.",
   steps: [
     {
       ask: "No acknowledgement comes, so the producer retries. How many times is the message stored?",
       answers: [
-        { say: "Twice", reply: "Without sequence numbers, you would be right." },
         { say: "Once", right: true, reply: "The message has a sequence number that the leader already knows." },
+        { say: "Twice", reply: "Without sequence numbers, you would be right." },
       ],
       button: "Pause broker {copy}, send, resume it",
       do: [freeze("copy"), send("Pay 5 to Ann.", { isAsync: true }), awaitEvents(3), start("copy")],

@@ -181,6 +181,7 @@ export const destroy: Chapter = {
       do: [wipe("copy"), start("copy"), wipe("leader"), start("leader"), read(0)],
       expect: [{ kind: "read", failed: true }],
       say: "Too fast. The last complete replica is gone.",
+      danger: true,
       isTrap: true,
       alternatives: [
         {
@@ -206,6 +207,6 @@ export const destroy: Chapter = {
       danger: true,
     },
   ],
-  end: "A message does not depend on a disk. It depends on its replicas.",
+  end: "A message does not depend on a disk. Replace one at a time, and wait until it is in sync.",
   difference: EMPTY_DISK,
 };

@@ -13,6 +13,7 @@ const KINDS: Readonly<Record<PictureKind, RegExp>> = {
   compaction: /^(run|compacted|read)$/,
   tiers: /^(run|program|store|fault|read)$/,
   quorum: /^(program|process|leader)$/,
+  retries: /^(run|process|produce-received|appended|acknowledged|answer|read)$/,
 };
 const NOT_ABOUT_REPLICAS = /^(action|offset-committed|group|transaction)$/;
 /** The random part of a member id, and the reason that a client gives for joining. */

@@ -77,7 +77,7 @@ export function queuePicture({ programs, play, story }: Facts): Picture {
       const { cause, detail } = latest[index] ?? {};
       const box = { name, icon: "person", colour: colourOf(index), tiles: [], slots: 0 } as const;
       if (detail?.state === "working") return { ...box, note: `works on the ${cause}`, state: "active" };
-      if (detail?.state === "crashed") return { ...box, note: `killed with the ${cause}`, state: "dead" };
+      if (detail?.state === "crashed") return { ...box, note: `killed before the ${cause} was done`, state: "dead" };
       return { ...box, note: detail === undefined ? "has no job" : `finished the ${cause}` };
     }),
     caption: "One share group",

@@ -1,3 +1,4 @@
+import { counted } from "../../../core/base/text.js";
 import { buildConsumerView, buildLogView } from "../log-cells.js";
 import { numbersIn } from "../program-events.js";
 import { type Box, type Facts, middleOf, type Picture, type Tile, tag } from "./picture.js";
@@ -5,7 +6,7 @@ import { type Box, type Facts, middleOf, type Picture, type Tile, tag } from "./
 /** Looks of a transactional log's offsets, by state. */
 const TRANSACTION_LOOKS: Readonly<Record<string, Partial<Tile>>> = {
   plain: { tags: [tag("no transaction")] },
-  open: { look: "open", tags: [tag("open", "held")] },
+  open: { look: "open", tags: [tag("still open", "held")] },
   committed: { tags: [tag("committed", "good")] },
   aborted: { look: "void", tags: [tag("aborted", "bad")] },
   commit: { text: "commit", look: "absent", tags: [tag("marker")] },
@@ -63,6 +64,32 @@ export function compactionPicture({ play, story }: Facts): Picture {
     wires: asked === null ? [] : [{ from: middleOf(asked, 4), to: 0.5, label: "reads", isBroken: message === null }],
     bottom: [{ name: "Consumer", note, icon: "person", tiles: got, slots: got.length }],
     caption: "",
+  };
+}
+
+/** Draws an idempotent producer's first attempt and its retries, above the leader's log. */
+export function retriesPicture({ events, play, story }: Facts): Picture {
+  const text = play.messages[0]?.value ?? "";
+  const attempts = events.filter(({ kind }) => kind === "produce-received").length;
+  const log = events.filter(({ kind }) => kind === "appended").map(({ offset }): Tile => ({ offset, text }));
+  const stored = log.length > 0 ? tag("stored", "good") : tag("on its way");
+  const repeats = log.length > 1 ? tag("stored again", "bad") : tag("not stored again");
+  const first: Tile = { text, tags: [tag("first attempt"), stored] };
+  const retries: Tile = { text, look: "void", tags: [tag(`sent ${counted(attempts - 1, "more time")}`), repeats] };
+  const tiles = [first, retries].slice(0, attempts);
+  const leader = { name: `Broker ${story.leader}`, note: "the leader's log", colour: story.leader };
+  return {
+    title: `Topic ${story.topic}`,
+    top: [{ name: "Producer", note: "one sequence number", icon: "person", tiles, slots: 2 }],
+    hasWiredTiles: true,
+    wires: tiles.map((_, at) => ({
+      from: middleOf(at, 2),
+      to: middleOf(at + 2, 6),
+      label: at === 0 ? "sends" : "retries",
+      isBroken: at > 0,
+    })),
+    bottom: [{ ...leader, icon: "broker", tiles: log, slots: 2 }],
+    caption: "The leader recognizes a retry by its sequence number",
   };
 }
 

@@ -2,7 +2,7 @@ import type { ChapterRun, PictureKind } from "../../chapters/chapter.js";
 import type { Play } from "../play.js";
 import type { Story } from "../story.js";
 import { groupPicture, offsetsPicture, queuePicture } from "./consumers.js";
-import { compactionPicture, tiersPicture, transactionsPicture } from "./logs.js";
+import { compactionPicture, retriesPicture, tiersPicture, transactionsPicture } from "./logs.js";
 import type { Facts, Picture } from "./picture.js";
 import { quorumPicture } from "./quorum.js";
 
@@ -14,6 +14,7 @@ const PICTURES: Readonly<Record<PictureKind, (facts: Facts) => Picture>> = {
   compaction: compactionPicture,
   tiers: tiersPicture,
   quorum: quorumPicture,
+  retries: retriesPicture,
 };
 
 /** Returns the chapter's own picture, or null if the chapter shows a partition's replicas. */
