@@ -102,7 +102,7 @@ function LostMessage({ loss: { message, partition, offset, leader } }: { loss: L
     <p className="flow-lost">
       <s>{message}</s>
       <span>
-        Partition {partition}, offset {offset}: the first loss
+        Partition {partition}, offset {offset}: the latest loss
         <br />
         <Icon name="check" /> acknowledged by broker {leader}{" "}
         <b className="bad">
