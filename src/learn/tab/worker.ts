@@ -12,6 +12,7 @@ interface WorkerScope<Request, Response> {
   onmessage: ((event: { readonly data: Request }) => void) | null;
 }
 
+// The casts are needed because this file is checked without the types of a browser.
 if ((globalThis as { name?: string }).name === FLOW_WORKER) {
   const scope = globalThis as unknown as WorkerScope<FlowRequest, FlowResponse>;
   const respond = createFlowResponder();
