@@ -1,7 +1,7 @@
 import { isTopicName, TOPIC_NAMES } from "../admin/topics/topic-spec.js";
 import { formatValue, HoldfastError } from "../embedded/error.js";
 import { invalidValue, isPlainObject } from "../embedded/options.js";
-import { type ChaosProgress, SCENARIO_NAMES, type ScenarioName } from "./report.js";
+import { type ChaosProgress, SCENARIO_NAMES, type ScenarioName, type UntestedScenario } from "./report.js";
 
 /** Options of `Holdfast.chaos`. Exactly one of `output`, `outputFile`, `outputHttp` and `check` is required. */
 export interface ChaosOptions {
@@ -58,6 +58,8 @@ export interface ResolvedChaos extends ChaosOptions {
   /** The output topic; null if the program only consumes. */
   readonly outputTopic: string | null;
   readonly scenarios: readonly ScenarioName[];
+  /** The scenarios that do not apply or are not selected. */
+  readonly omitted: readonly UntestedScenario[];
   /** Returns an option's name as the user types it. */
   readonly nameOf: OptionNamer;
 }
@@ -159,12 +161,12 @@ export function resolveChaos(options: ChaosOptions, nameOf: OptionNamer): Resolv
     key: options.key ?? "key-{{key}}",
     patienceMs: options.patienceMs ?? 30_000,
     outputTopic,
-    scenarios: chooseScenarios(options, nameOf),
+    ...chooseScenarios(options, nameOf),
     nameOf,
   };
 }
 
-function chooseScenarios(options: ChaosOptions, nameOf: OptionNamer): ScenarioName[] {
+function chooseScenarios(options: ChaosOptions, nameOf: OptionNamer): Pick<ResolvedChaos, "scenarios" | "omitted"> {
   const { only, skip = [], input, output, outputHttp } = options;
   if (skip.includes("baseline"))
     throw invalid("The baseline cannot be skipped, because the other scenarios build on it.");
@@ -176,11 +178,17 @@ function chooseScenarios(options: ChaosOptions, nameOf: OptionNamer): ScenarioNa
       outputHttp === undefined &&
       `a topic as ${nameOf("output")}, or ${nameOf("outputHttp")}`,
   };
-  return SCENARIO_NAMES.filter((name) => {
+  const omitted = SCENARIO_NAMES.flatMap((name) => {
     const need = NEEDS[name] && missing[NEEDS[name]];
     if (need && only?.includes(name)) throw invalid(`The scenario ${name} needs ${need}.`);
-    return name === "baseline" || (!need && !skip.includes(name) && (only?.includes(name) ?? true));
+    if (need)
+      return { name, reason: `${name === "send-fails" ? "No write was made to fail. " : ""}This needs ${need}.` };
+    if (skip.includes(name)) return { name, reason: `Left out by ${nameOf("skip")}.` };
+    return name === "baseline" || (only?.includes(name) ?? true)
+      ? []
+      : { name, reason: `Left out by ${nameOf("only")}.` };
   });
+  return { scenarios: SCENARIO_NAMES.filter((name) => !omitted.some((each) => each.name === name)), omitted };
 }
 
 function invalid(text: string): HoldfastError {

@@ -24,7 +24,16 @@ export interface ChaosReport {
   readonly program: string;
   /** Risky settings, and limits of this run. */
   readonly notes: readonly string[];
+  /** The scenarios that ran. */
   readonly scenarios: readonly ScenarioResult[];
+  /** The scenarios whose fault was not injected: those that did not apply, were not selected, or were not triggered. */
+  readonly untested: readonly UntestedScenario[];
+}
+
+/** A fault about which a run says nothing. */
+export interface UntestedScenario {
+  readonly name: ScenarioName;
+  readonly reason: string;
 }
 
 export interface ScenarioResult {

@@ -73,6 +73,12 @@ function reportOf(trial: Trial, observations: readonly Observation[]): ChaosRepo
     ].join(", "),
     notes: notesOf(trial),
     scenarios,
+    untested: [
+      ...scenarios.flatMap(({ name, status, reason }) =>
+        status === "not-triggered" ? { name, reason: reason ?? "" } : [],
+      ),
+      ...trial.options.omitted,
+    ],
   };
 }
 

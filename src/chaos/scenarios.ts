@@ -318,8 +318,10 @@ async function killAfterCommitUnheld(trial: Trial): Promise<Injection> {
     stop();
     for (const commit of held) commit.drop();
   });
+  if (!inputs.some((input) => trial.isPromised(input)))
+    return { when: "Your program was killed.", missed: noCommitsText(trial) };
   const moment = promised.length > 0 ? promiseText(trial, promised) : "a commit";
-  return { when: `Your program was killed just after ${moment}.`, promised, ...withoutCommits(trial) };
+  return { when: `Your program was killed just after ${moment}.`, promised };
 }
 
 function promiseText({ options, traffic }: Trial, [{ id, partition, offset }]: readonly Input[]): string {

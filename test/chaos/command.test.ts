@@ -39,7 +39,7 @@ test("the guide's faulty example loses a record, and the report says why", { ski
   const general = (text: string): string => text.replace(/\d+/g, "N").replace(/ -- .*/, "");
   assert.equal(general(stdout), general(documented));
   const xml = readFileSync(junit, "utf8");
-  assert.match(xml, /<testsuite name="holdfast chaos" tests="2" failures="1" errors="0" skipped="0"/);
+  assert.match(xml, /<testsuite name="holdfast chaos" tests="10" failures="1" errors="0" skipped="8"/);
   assert.match(xml, /name="kill-after-commit".*\n *<failure type="lost" message="1 of 12 records never reached &#34;/);
 });
 
@@ -75,6 +75,21 @@ test("duplicates that a stall of the machine caused are not blamed on the progra
   ]).ended;
   assert.equal(code, 3, stdout);
   assert.match(String((JSON.parse(stdout) as ChaosReport).scenarios[0].reason), /^The machine stalled for \d+ s/);
+});
+
+test("the report names the faults that were not injected, and why", async () => {
+  const program = script(`
+    const { Kafka } = require(${JSON.stringify(join(root, "node_modules", "kafkajs"))});
+    const consumer = new Kafka({ brokers: process.env.KAFKA_BROKERS.split(",") }).consumer({ groupId: "billing" });
+    const eachMessage = async ({ message }) => require("fs").appendFileSync(process.argv[1], message.value + "\\n");
+    consumer.subscribe({ topic: "orders", fromBeginning: true }).then(() => consumer.run({ eachMessage }));`);
+  const file = join(cli.scratch, "untested.txt");
+  const args = ["--only", "baseline", "--input", "orders", "--output-file", file, "--", ...program, file];
+  const { code, stdout } = await cli.run(["chaos", ...args]);
+  assert.equal(code, 0, stdout);
+  assert.match(stdout, /untested +send-fails: No write was made to fail\./);
+  assert.match(stdout, /untested +kill-after-commit, .*: Left out by --only\./);
+  assert.match(stdout, /1 of 1 scenario passed\. 9 more did not run\./);
 });
 
 test("invalid options are rejected before anything starts", async () => {

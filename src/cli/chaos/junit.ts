@@ -2,8 +2,11 @@ import type { ChaosReport, ScenarioResult } from "../../chaos/report.js";
 import { escapeControls } from "../../core/base/control-characters.js";
 import { findingLines, outputLines, type Repeat } from "./report-text.js";
 
-/** Returns the report as JUnit XML. A scenario that was not triggered is skipped, and an inconclusive one is an error. */
-export function junitXml({ program, notes, scenarios }: ChaosReport, repeat: Repeat): string {
+/** Returns the report as JUnit XML. An untested scenario is skipped, and an inconclusive one is an error. */
+export function junitXml({ program, notes, scenarios: run, untested }: ChaosReport, repeat: Repeat): string {
+  const skipped = { status: "not-triggered", findings: [], notes: [], programOutput: [], durationMs: 0 } as const;
+  const omitted = untested.filter(({ name }) => !run.some((each) => each.name === name));
+  const scenarios: readonly ScenarioResult[] = [...run, ...omitted.map((each) => ({ ...each, ...skipped }))];
   const count = (wanted: ScenarioResult["status"]): number =>
     scenarios.filter(({ status }) => status === wanted).length;
   const seconds = scenarios.reduce((sum, { durationMs }) => sum + durationMs, 0) / 1000;

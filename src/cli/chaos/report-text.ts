@@ -7,7 +7,8 @@ export type Repeat = (name: ScenarioName) => string;
 const LABEL_WIDTH = 12;
 const INDENT = " ".repeat(LABEL_WIDTH + 2);
 
-export function reportText({ program, notes, scenarios }: ChaosReport, repeat: Repeat): string {
+export function reportText(report: ChaosReport, repeat: Repeat): string {
+  const { program, notes, scenarios, untested } = report;
   const lines = program === "" ? [] : [`Your program: ${program}.`];
   const add = (label: string, text: string): number => lines.push(`  ${label.padEnd(LABEL_WIDTH)}${text}`);
   const passed = scenarios.filter(({ status }) => status === "passed");
@@ -19,14 +20,15 @@ export function reportText({ program, notes, scenarios }: ChaosReport, repeat: R
       lines.push(...findingLines(finding, repeat(name)).map((line) => INDENT + line));
     }
     const alike = scenarios.filter((other) => other.status === status && other.reason === reason);
-    if (reason !== null && alike[0] === scenario)
-      add(status === "inconclusive" ? "UNKNOWN" : "untested", `${namesOf(alike)}: ${reason}`);
+    if (status === "inconclusive" && alike[0] === scenario) add("UNKNOWN", `${namesOf(alike)}: ${reason}`);
     if (status === "inconclusive" || findings.some(({ kind }) => kind === "stalled"))
       lines.push(...outputLines(scenario).map((line) => INDENT + line));
   }
+  for (const reason of new Set(untested.map((each) => each.reason)))
+    add("untested", `${namesOf(untested.filter((each) => each.reason === reason))}: ${reason}`);
   for (const { name, notes } of scenarios) for (const note of notes) add("note", `${name}: ${note}`);
   for (const note of notes) add("note", note);
-  return [...lines, summaryOf(scenarios)].join("\n");
+  return [...lines, summaryOf(report)].join("\n");
 }
 
 export function findingLines({ when, because, advice }: ChaosFinding, command: string): string[] {
@@ -37,11 +39,11 @@ export function outputLines({ programOutput }: ScenarioResult): string[] {
   return programOutput.length === 0 ? [] : ["The program's last output:", ...programOutput.map((line) => `| ${line}`)];
 }
 
-function namesOf(scenarios: readonly ScenarioResult[]): string {
+function namesOf(scenarios: readonly { name: ScenarioName }[]): string {
   return scenarios.map(({ name }) => name).join(", ");
 }
 
-function summaryOf(scenarios: readonly ScenarioResult[]): string {
+function summaryOf({ scenarios, untested }: ChaosReport): string {
   const count = (wanted: ScenarioResult["status"]): number =>
     scenarios.filter(({ status }) => status === wanted).length;
   const total = counted(scenarios.length, "scenario");
@@ -50,5 +52,6 @@ function summaryOf(scenarios: readonly ScenarioResult[]): string {
     count("not-triggered") > 0 && `${count("not-triggered")} not triggered`,
     count("inconclusive") > 0 && `${count("inconclusive")} inconclusive`,
   ];
-  return `${parts.filter(Boolean).join(", ")}.`;
+  const others = untested.length - count("not-triggered");
+  return `${parts.filter(Boolean).join(", ")}.${others > 0 ? ` ${others} more did not run.` : ""}`;
 }
