@@ -67,6 +67,7 @@ const HOLDFAST_ONLY = [
   "holdfast.health.event.ms",
   "holdfast.journal.bytes",
   "holdfast.log.level",
+  "holdfast.protected",
   "holdfast.remote.store.takeover",
   "holdfast.retention.hold",
   "holdfast.schema.registry",

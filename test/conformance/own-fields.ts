@@ -46,6 +46,12 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     decision: 51,
   },
   {
+    message: "BrokerHeartbeat",
+    fields: ["Request.fileDefaults"],
+    purpose: "protecting topics",
+    decision: 71,
+  },
+  {
     message: "DescribeCluster",
     fields: ["Request.backup", "Response.backup"],
     purpose: "the metadata and the ends of the logs",

@@ -7,7 +7,7 @@ import { fetchRates } from "../../src/admin/reassignments/throttles.js";
 import { describeTopics } from "../../src/admin/topics/topics.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { read } from "../house/source.js";
-import { leaderOf, makeTopic, startCluster, until, untilInSync, withAdmin } from "../support/cluster.js";
+import { engine, leaderOf, makeTopic, startCluster, until, untilInSync, withAdmin } from "../support/cluster.js";
 import { KafkaTools, kafkaTool } from "../support/java.js";
 
 // Runs Apache Kafka's command-line tools. Their output must be the same as when they run against
@@ -135,6 +135,35 @@ test("DeleteRecordsCommand advances the log start offset, and GetOffsetShell sho
   const offsets = (time: string) => run(`${TOOLS}.GetOffsetShell`, ["--topic", topic, "--time", time]);
   assert.match(await offsets("earliest"), /^shortened:0:20$/m);
   assert.match(await offsets("latest"), /^shortened:0:50$/m);
+});
+
+test("a protected topic rejects the deletions and shorter retentions of Kafka's tools", {
+  skip: engine !== "holdfast" && "only Holdfast protects topics",
+}, async () => {
+  const topic = await makeTopic(cluster, "guarded:1:3");
+  await run(`${TOOLS}.ConsoleProducer`, ["--topic", topic], "a line\n");
+  const brokers = ["--bootstrap-server", cluster.bootstrapServers];
+  const ofTopic = ["--alter", "--entity-type", "topics", "--entity-name", topic];
+  const ofBrokers = ["--alter", "--entity-type", "brokers", "--entity-default", "--add-config", "log.retention.ms=60"];
+  const controller = ["--bootstrap-controller", `127.0.0.1:${cluster.brokers[0].plan.controllerPort}`];
+  await run("kafka.admin.ConfigCommand", [...ofTopic, "--add-config", "holdfast.protected=true"]);
+  for (const [tool, ...args] of [
+    [`${TOOLS}.TopicCommand`, ...brokers, "--delete", "--topic", topic],
+    ["kafka.admin.ConfigCommand", ...brokers, ...ofTopic, "--add-config", "retention.ms=60"],
+    ["kafka.admin.ConfigCommand", ...brokers, ...ofTopic, "--delete-config", "holdfast.protected"],
+    ["kafka.admin.ConfigCommand", ...brokers, ...ofBrokers],
+    ["kafka.admin.ConfigCommand", ...controller, ...ofBrokers],
+  ]) {
+    const { code, output } = await tools.outcome(tool, args);
+    assert.notEqual(code, 0, output);
+    assert.match(output, /Topic guarded is protected.*holdfast\.protected=false/);
+  }
+  const plan = file("guarded.json", { version: 1, partitions: [{ topic, partition: 0, offset: -1 }] });
+  const { output } = await tools.outcome(`${TOOLS}.DeleteRecordsCommand`, [...brokers, "--offset-json-file", plan]);
+  assert.match(output, /PolicyViolationException/);
+  assert.match(await run(`${TOOLS}.GetOffsetShell`, ["--topic", topic, "--time", "earliest"]), /^guarded:0:0$/m);
+  await run("kafka.admin.ConfigCommand", [...ofTopic, "--add-config", "holdfast.protected=false"]);
+  await run(`${TOOLS}.TopicCommand`, ["--delete", "--topic", topic]);
 });
 
 test("LeaderElectionCommand elects a partition's preferred leader", async () => {

@@ -30,7 +30,8 @@ Kafka, except that a running Holdfast broker cannot change its listeners and sec
     scope: "topic",
     head: `## Topics
 
-A topic that does not set a config uses the broker config named here.`,
+A topic that does not set a config uses the broker config named here. Holdfast's own topic configs
+[protect a topic](guide/topics-and-groups.md#protect-a-topic) and [validate its records](guide/schema-registry.md).`,
   },
   {
     scope: "group",

@@ -89,6 +89,11 @@ export function topicSettings(topic: Overrides, broker: BrokerOverrides, node: N
   return settings;
 }
 
+/** Returns the log configs that a node's file alone gives a topic. */
+export function fileTopicDefaults(node: NodeConfig): LogSettings {
+  return new EffectiveTopic(NO_OVERRIDES, new EffectiveBroker(NO_BROKER_OVERRIDES, node)).log;
+}
+
 /** Returns the effective configs of a group, as this node applies them. */
 export function groupSettings(group: Overrides, broker: BrokerOverrides, node: NodeConfig): ConfigValues<GroupNames> {
   return new EffectiveResource(groupDefinitions, group, latestSettings(broker, node).broker);

@@ -173,6 +173,7 @@ export class TestCluster {
       maxIdleIntervalMs: 500,
       isDiskCaseInsensitive: false,
       hasTieredStorage: false,
+      retentionInFiles: () => new Map(),
       isFetching: () => true,
       confirmsUncleanElections: () => true,
       configs: {

@@ -206,6 +206,14 @@ export const topicConfigs = [
     "Maximum bytes per partition kept on the broker's local disk; -2 means the value of retention.bytes.",
     { min: -2, synonyms: ["log.local.retention.bytes"] },
   ),
+  // Apache Kafka does not have this config, so DescribeConfigs lists it only if it is set.
+  boolean(
+    "holdfast.protected",
+    false,
+    "medium",
+    "Rejects every request to delete the topic or its records, or to shorten its retention.",
+    { isInternal: true },
+  ),
   int("internal.segment.bytes", null, "medium", "Segment size without the usual lower limit. For testing only.", {
     isInternal: true,
   }),

@@ -9,6 +9,7 @@ import { topicNameError } from "../topic-names.js";
 import type { HandlerScope } from "./handler.js";
 import type { Input } from "./input.js";
 import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.js";
+import { ProtectedConfigs } from "./protected-configs.js";
 
 /** Ids of Kafka's AlterConfigOp.OpType. */
 export const SET = 0;
@@ -34,19 +35,15 @@ export function incrementalAlterConfigs(
   _version: number,
   request: IncrementalAlterConfigsRequest,
 ): ControllerDecision {
-  return alterResources(
-    scope,
-    request.resources,
-    request.validateOnly,
-    (type, name, configs, records) =>
-      applyOverrides(
-        scope,
-        type,
-        name,
-        configs.map((config) => ({ name: config.name, operation: config.configOperation, value: config.value })),
-        false,
-        records,
-      ) ?? NO_ERROR,
+  return alterResources(scope, request.resources, request.validateOnly, (type, name, configs, records) =>
+    applyOverrides(
+      scope,
+      type,
+      name,
+      configs.map((config) => ({ name: config.name, operation: config.configOperation, value: config.value })),
+      false,
+      records,
+    ),
   );
 }
 
@@ -67,7 +64,7 @@ export function alterConfigs(scope: HandlerScope, _version: number, request: Alt
     for (const key of scope.state.configsOf(type, name).keys()) {
       if (!named.has(key)) changes.push({ name: key, operation: DELETE, value: null });
     }
-    return applyOverrides(scope, type, name, changes, false, records) ?? NO_ERROR;
+    return applyOverrides(scope, type, name, changes, false, records);
   });
 }
 
@@ -81,7 +78,7 @@ function alterResources<C>(
   scope: HandlerScope,
   resources: readonly Resource<C>[],
   validateOnly: boolean,
-  alter: (type: number, name: string, configs: readonly C[], records: MetadataRecord[]) => ApiError,
+  alter: (type: number, name: string, configs: readonly C[], records: MetadataRecord[]) => ApiError | null,
 ): ControllerDecision {
   const counts = new Map<string, number>();
   for (const { resourceType, resourceName } of resources) {
@@ -97,13 +94,14 @@ function alterResources<C>(
     const { type, name } = parseConfigKey(key);
     addResult(type, name, { code: ErrorCode.INVALID_REQUEST, message: "Duplicate resource." });
   }
-  for (const { resourceType, resourceName, configs } of resources) {
-    if ((counts.get(configKey(resourceType, resourceName)) as number) > 1) continue;
-    addResult(
-      resourceType,
-      resourceName,
-      resourceError(scope, resourceType, resourceName) ?? alter(resourceType, resourceName, configs, records),
-    );
+  const protection = new ProtectedConfigs(scope);
+  for (const { resourceType: type, resourceName: name, configs } of resources) {
+    if ((counts.get(configKey(type, name)) as number) > 1) continue;
+    const changed: MetadataRecord[] = [];
+    const error =
+      resourceError(scope, type, name) ?? alter(type, name, configs, changed) ?? protection.admit(type, name, changed);
+    if (error === null) for (const record of changed) records.push(record);
+    addResult(type, name, error ?? NO_ERROR);
   }
   return { records: validateOnly ? [] : records, response: { responses } };
 }

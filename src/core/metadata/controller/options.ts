@@ -2,6 +2,7 @@ import type { EventFeed } from "../../base/events.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import type { VersionRange } from "../image.js";
+import type { Retention } from "../shortening.js";
 
 /** The part of the metadata log that the controller uses. `RaftNode` implements it. */
 export interface ControllerLog {
@@ -61,6 +62,8 @@ export interface ControllerOptions {
   readonly isDiskCaseInsensitive: boolean;
   /** Value of `remote.log.storage.system.enable`. */
   readonly hasTieredStorage: boolean;
+  /** Returns the default retention in the brokers' config files, by broker id, as far as it is known. */
+  retentionInFiles(): ReadonlyMap<number, Retention>;
   /**
    * Returns whether a broker is currently fetching the metadata log, and so can receive data from
    * this controller.

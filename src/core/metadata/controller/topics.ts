@@ -6,6 +6,7 @@ import type { CreateTopicsRequest, CreateTopicsResponse } from "../../protocol/m
 import type { DeleteTopicsRequest, DeleteTopicsResponse } from "../../protocol/messages/20-delete-topics.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import { ConfigResource } from "../image.js";
+import { protectedDeletionError } from "../protection.js";
 import { indexDeletionError } from "../remote-index-guards.js";
 import { METADATA_TOPIC, topicNameError } from "../topic-names.js";
 import { type Assignment, assignReplicas, manualAssignment, partitionRecord } from "./assignments.js";
@@ -271,6 +272,7 @@ export function deleteTopics(
   for (const [topicId, name] of targets) {
     if (duplicates.has(topicId)) continue;
     const error =
+      protectedDeletionError(name, scope.state.configsOf(ConfigResource.topic, name)) ??
       indexDeletionError(name, () => hasTieredStorage(scope)) ??
       mutations.take(scope.state.topics.get(topicId)?.partitions.length ?? 0);
     if (error !== null) {

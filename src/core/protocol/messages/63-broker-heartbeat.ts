@@ -13,6 +13,7 @@
  *   `lostEndOffset` is −1 for an intact log, and otherwise the end that it had, or 0 if unknown.
  * - `timeMs` and `clockVerdict`: the broker's wall clock, and how it compares with the others
  * - `retentionDefaults`: the broker's configs by which records and offsets expire, unless a topic has its own
+ * - `fileDefaults`: the same by the broker's file alone; null unless a dynamic config changes them
  * - `witnesses` and `committedOffset`: the clocks and `retentionDefaults` of the other unfenced
  *   brokers, and the last committed offset of the metadata log
  * - `quorumTimeMs`: the median of the voters' clocks, or the later of two
@@ -54,6 +55,7 @@ export const BrokerHeartbeatRequest = message("BrokerHeartbeatRequest", "0-2", "
   }),
   timeMs: int64("0+", { default: -1, tag: 10_002 }),
   retentionDefaults: struct("0+", { nullable: "0+", default: null, tag: 10_003 }).of(RETENTION_DEFAULTS),
+  fileDefaults: struct("0+", { nullable: "0+", default: null, tag: 10_020 }).of(RETENTION_DEFAULTS),
 });
 export type BrokerHeartbeatRequest = Value<typeof BrokerHeartbeatRequest>;
 export type RetentionDefaults = NonNullable<BrokerHeartbeatRequest["retentionDefaults"]>;

@@ -45,7 +45,7 @@ class Bench {
         { path: "/a", id: "AAAAAAAAAAAAAAAAAAAAaa", online: true, error: null, syncFailed: false, cordoned: false },
         { path: "/b", id: "AAAAAAAAAAAAAAAAAAAAbb", online: false, error: null, syncFailed: false, cordoned: false },
       ],
-      retention: { takeDefaults: () => null as never, onResponse: () => {} },
+      retention: { takeDefaults: () => null as never, fileDefaults: null, onResponse: () => {} },
       silentBrokers: () => [],
       replicaReports: () => [],
       advertisedListeners: () => [{ name: "PLAINTEXT", host: "h", port: 9092, securityProtocol: 0 }],

@@ -44,7 +44,7 @@ export interface LifecycleHost {
   readonly clusterId: string;
   /** The latest published metadata image. */
   readonly image: MetadataImage;
-  readonly retention: Pick<RetentionAgreement, "takeDefaults" | "onResponse">;
+  readonly retention: Pick<RetentionAgreement, "takeDefaults" | "fileDefaults" | "onResponse">;
   /** Whether the broker must be fenced, because its disk hangs or is far too slow. */
   readonly isAside: boolean;
   directories(): readonly LogDirectoryInfo[];
@@ -275,6 +275,7 @@ export class BrokerLifecycle implements TimerTask {
         replicaReports: host.replicaReports(),
         timeMs: this.clockCheck.takeTime(),
         retentionDefaults: host.retention.takeDefaults(),
+        fileDefaults: host.retention.fileDefaults,
       },
       {
         onResponse: (response) => this.onHeartbeat(response, offline),

@@ -1,5 +1,5 @@
 import type { NodeConfig } from "../../config/node-config.js";
-import type { Overrides } from "../../config/settings.js";
+import { fileTopicDefaults, type LogSettings, type Overrides } from "../../config/settings.js";
 import { CLOCK_TOLERANCE_MS } from "../../metadata/controller/broker-clocks.js";
 import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
@@ -57,6 +57,7 @@ export class RetentionAgreement implements RetentionSource {
   /** Monotonic plus skipped time at which a configured `log.initial.task.delay.ms` ends. */
   private readonly delayEndMs: number;
   private readonly appendRules: AgreedAppendRules;
+  private readonly defaultsInFile: RetentionDefaults;
   private question: Question | null = null;
   private evidence: Evidence | null = null;
   /** Newer evidence, whose metadata has not been applied yet. */
@@ -76,6 +77,7 @@ export class RetentionAgreement implements RetentionSource {
       config.number("broker.session.timeout.ms"),
       2 * config.number("broker.heartbeat.interval.ms"),
     );
+    this.defaultsInFile = this.defaultsFrom(fileTopicDefaults(config));
     this.appendRules = new AgreedAppendRules(this.maxAgeMs);
     const delayMs = config.properties.has("log.initial.task.delay.ms") ? config.number("log.initial.task.delay.ms") : 0;
     this.delayEndMs = clock.monotonicMs() + clock.skippedMs() + delayMs;
@@ -108,6 +110,12 @@ export class RetentionAgreement implements RetentionSource {
   get clockLagMs(): number {
     const lagMs = this.majorityClock.wallMs() - this.ports.clock.wallMs();
     return lagMs > CLOCK_TOLERANCE_MS ? lagMs : 0;
+  }
+
+  /** The defaults in this broker's file; null unless a dynamic config changes them. */
+  get fileDefaults(): RetentionDefaults | null {
+    const own = this.ownDefaults();
+    return FIELDS.some((field) => differs(this.defaultsInFile, own, field)) ? this.defaultsInFile : null;
   }
 
   /** Returns the configs to send in a heartbeat. */
@@ -205,8 +213,11 @@ export class RetentionAgreement implements RetentionSource {
   }
 
   private ownDefaults(): RetentionDefaults {
+    return this.defaultsFrom(this.configs.topicDefaults(this.source.image).log);
+  }
+
+  private defaultsFrom(log: LogSettings): RetentionDefaults {
     const { config } = this;
-    const { log } = this.configs.topicDefaults(this.source.image);
     const bounded = (value: number): number => Math.min(value, Number.MAX_SAFE_INTEGER);
     return {
       delete: log.delete,

@@ -94,6 +94,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
         uncleanElectionIntervalMs: config.number("unclean.leader.election.interval.ms"),
         maxIdleIntervalMs: config.number("metadata.max.idle.interval.ms"),
         hasTieredStorage: config.boolean("remote.log.storage.system.enable"),
+        retentionInFiles: () => this.witnesses.retentionInFiles,
         isDiskCaseInsensitive: ports.disk.exists(`${config.metadataLogDir}/${META_PROPERTIES.toUpperCase()}`),
         isFetching: (brokerId) => this.silenceDetector.isFetching(brokerId),
         configs: new ConfigRules(config, ports.patterns),
@@ -104,7 +105,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
     this.failureDetector = new FailureDetector(ports, this.controller, config.interBrokerListenerName);
     this.silenceDetector = new SilenceDetector(portsToBrokers(ports, config), config, this.controller, raft);
     this.propagation = new MetadataPropagation(awakeTimers(ports), config.nodeId);
-    this.witnesses = new RetentionWitnesses(ports.clock, config.number("broker.session.timeout.ms"));
+    this.witnesses = new RetentionWitnesses(ports.clock, config);
     this.tokenExpiry = new TokenExpiry(ports, config, this.controller, this.propagation, () =>
       this.witnesses.clockLeadMs(config.nodeId, loader.image),
     );
@@ -121,6 +122,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
     const { inTransaction, image } = this.loader;
     const { mayHaveGoneBack } = this.standing;
     this.controller.activate(image, epoch, { bootstrap: this.options.bootstrap, inTransaction, mayHaveGoneBack });
+    this.witnesses.onActivated();
     this.failureDetector.onActivated();
     this.silenceDetector.onActivated();
     this.tokenExpiry.onActivated();

@@ -1,25 +1,42 @@
+import type { NodeConfig } from "../../config/node-config.js";
+import { fileTopicDefaults } from "../../config/settings.js";
 import { comparableTimeMs } from "../../metadata/controller/broker-clocks.js";
 import type { MetadataImage } from "../../metadata/image.js";
+import type { Retention } from "../../metadata/shortening.js";
 import type { Clock } from "../../ports/index.js";
 import type { BrokerHeartbeatRequest, Witness } from "../../protocol/messages/63-broker-heartbeat.js";
 
 /**
  * Passes each broker's clock and retention configs on to the others, which compare them with their
- * own (`RetentionAgreement`). Nothing depends on this controller's wall clock or configs.
+ * own (`RetentionAgreement`). No expiry depends on this controller's wall clock or configs.
  */
 export class RetentionWitnesses {
+  /** The default retention in each broker's config file, which only the broker itself can read. */
+  readonly retentionInFiles = new Map<number, Retention>();
   private readonly clock: Clock;
+  private readonly config: NodeConfig;
   private readonly maxAgeMs: number;
   /** The last heartbeat of each broker, with the monotonic and the skipped time at its arrival. */
   private readonly latest = new Map<number, Witness & { readonly receivedMs: number; readonly skippedMs: number }>();
 
-  constructor(clock: Clock, maxAgeMs: number) {
+  constructor(clock: Clock, config: NodeConfig) {
     this.clock = clock;
-    this.maxAgeMs = maxAgeMs;
+    this.config = config;
+    this.maxAgeMs = config.number("broker.session.timeout.ms");
+  }
+
+  /** Forgets the files, because brokers may have restarted with others since this controller was last active. */
+  onActivated(): void {
+    const { config, retentionInFiles } = this;
+    retentionInFiles.clear();
+    if (config.isBroker) retentionInFiles.set(config.nodeId, fileTopicDefaults(config));
   }
 
   /** Records the heartbeat of a broker. A fenced one may have outdated metadata, so it is no witness. */
-  onHeartbeat({ brokerId, timeMs, retentionDefaults: defaults }: BrokerHeartbeatRequest, isFenced: boolean): void {
+  onHeartbeat(heartbeat: BrokerHeartbeatRequest, isFenced: boolean): void {
+    const { brokerId, timeMs, retentionDefaults: defaults, fileDefaults } = heartbeat;
+    // Apache Kafka and earlier releases report nothing, so this node's file stands in for theirs.
+    this.retentionInFiles.set(brokerId, fileDefaults ?? defaults ?? fileTopicDefaults(this.config));
     const arrival = { receivedMs: this.clock.monotonicMs(), skippedMs: this.clock.skippedMs() };
     if (isFenced) this.latest.delete(brokerId);
     else this.latest.set(brokerId, { brokerId, timeMs, defaults, ...arrival });

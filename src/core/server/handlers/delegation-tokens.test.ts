@@ -137,7 +137,7 @@ test("a controller whose clock is ahead of the brokers' clocks removes no valid 
   const { cluster, ports } = bench;
   const trueMs = ports.clock.wallMs();
   bench.testPorts.advance(30 * 86_400_000);
-  const witnesses = new RetentionWitnesses(ports.clock, 9000);
+  const witnesses = new RetentionWitnesses(ports.clock, { number: () => 9000 } as never);
   const brokers = new Map([2, 3].map((id) => [id, { fenced: false }]));
   const clockLeadMs = () => witnesses.clockLeadMs(1, { cluster: { brokers } } as never);
   const expireAt = (timeMs: number): string[] => {

@@ -1,3 +1,5 @@
+import { ConfigResource } from "../../metadata/image.js";
+import { isProtected } from "../../metadata/protection.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { DeleteRecordsResponse } from "../../protocol/messages/21-delete-records.js";
@@ -23,6 +25,7 @@ export const deleteRecords = handler({
 class RecordDeletion extends DeleteRecordsOperation {
   private readonly request: Request<typeof Apis.DeleteRecords>;
   private readonly denied: ReadonlySet<string>;
+  private readonly protectedTopics: ReadonlySet<string>;
   private readonly audit: AuditLog | null;
 
   constructor(request: Request<typeof Apis.DeleteRecords>, scope: BrokerScope) {
@@ -31,8 +34,10 @@ class RecordDeletion extends DeleteRecordsOperation {
     this.audit = scope.services.audit;
     const names = request.body.topics.map(({ name }) => name);
     this.denied = new Set(names.filter((name) => !authorize(request, scope, API_RULES.DeleteRecords.topic, name)));
+    const { configs } = scope.image;
+    this.protectedTopics = new Set(names.filter((name) => isProtected(configs.of(ConfigResource.topic, name))));
     for (const { name, partitions } of request.body.topics) {
-      if (this.denied.has(name)) continue;
+      if (this.denied.has(name) || this.protectedTopics.has(name)) continue;
       for (const { partitionIndex, offset } of partitions) this.add(name, partitionIndex, offset);
     }
   }
@@ -50,6 +55,9 @@ class RecordDeletion extends DeleteRecordsOperation {
         partitions: partitions.map(({ partitionIndex }) => {
           if (this.denied.has(name)) {
             return { partitionIndex, lowWatermark: -1, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED };
+          }
+          if (this.protectedTopics.has(name)) {
+            return { partitionIndex, lowWatermark: -1, errorCode: ErrorCode.POLICY_VIOLATION };
           }
           const { lowWatermark, error } = this.parts[at++];
           return { partitionIndex, lowWatermark, errorCode: error };
