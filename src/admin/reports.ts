@@ -512,3 +512,24 @@ export interface QuotasReport {
   readonly isSupported: boolean;
   readonly quotas: readonly QuotaReport[];
 }
+
+/** What a change of configs would remove from one topic. Its figures count offsets, so markers count as records. */
+export interface RetentionLoss {
+  readonly topic: string;
+  /** The topic's effective configs by which it would keep less. */
+  readonly configs: readonly { readonly config: string; readonly from: string; readonly to: string }[];
+  readonly records: number;
+  /** Number of records that are beyond the new limits. */
+  readonly expiringRecords: number;
+  /** Whether `expiringRecords` depends on the records' average size. */
+  readonly isEstimate: boolean;
+  /** Whether compaction may remove records that it keeps now. Their number depends on the keys. */
+  readonly compacts: boolean;
+}
+
+export interface RetentionPreview {
+  /** The topics that would keep less, even if they have nothing to lose yet. */
+  readonly losses: readonly RetentionLoss[];
+  /** Sentences about what could not be counted. */
+  readonly unknown: readonly string[];
+}

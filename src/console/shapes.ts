@@ -30,6 +30,7 @@ export type {
   QuotasReport,
   Reassignment,
   RecordDeletion,
+  RetentionPreview,
   TopicFigures,
   TopicReport as Topic,
   TransactionReport,

@@ -5,6 +5,7 @@ import { isDeleted, waitOnEveryBroker } from "../admin/every-broker.js";
 import { listGroups, requestDeletion } from "../admin/groups/groups.js";
 import { pause } from "../admin/readiness.js";
 import type { Explanation } from "../admin/reports.js";
+import { protectedTopics, setProtection } from "../admin/topics/protection.js";
 import { deleteTopics } from "../admin/topics/topics.js";
 import { ErrorCode, errorName } from "../core/protocol/errors.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
@@ -87,8 +88,8 @@ export class Namespace implements AsyncDisposable {
   }
 
   /**
-   * Deletes the topics and groups of this namespace. Waits up to 15 s for the groups to become
-   * empty.
+   * Deletes the topics and groups of this namespace, including protected topics. Waits up to 15 s for the groups to
+   * become empty.
    */
   async reset(): Promise<void> {
     await withHoldfastErrors(async () => {
@@ -124,6 +125,7 @@ export class Namespace implements AsyncDisposable {
     const { topics } = await admin.metadata(null);
     const names = topics.map(({ name }) => name ?? "").filter((name) => name.startsWith(this.prefix));
     if (names.length === 0) return;
+    for (const name of await protectedTopics(admin, names)) await setProtection(admin, name, false);
     await deleteTopics(admin, names);
     const left = await waitOnEveryBroker(admin, names, isDeleted, RESET_TIMEOUT_MS);
     if (left.length > 0)

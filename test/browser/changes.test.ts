@@ -287,6 +287,34 @@ test("Messages: the produce form and the command that it shows send identical re
   );
 });
 
+test("Topics: a shorter retention shows what it deletes, and a protected topic rejects it", async () => {
+  const name = await makeTopic(stage.cluster, "guarded:1:3");
+  await produce(name, [Date.now() - 7_200_000, Date.now()]);
+  const page = await stage.visit(`topics?topic=${name}&tab=configs&q=retention.ms`, { width: 390 });
+  const shorten = async (ms: string): Promise<void> => {
+    await page.getByLabel("New value for retention.ms").fill(ms);
+    await page.keyboard.press("Enter");
+  };
+  await page.getByRole("button", { name: "Protect …" }).click();
+  await page.getByRole("button", { name: "Protect it" }).click();
+  await page.getByText("protected", { exact: true }).waitFor();
+  await expect(page.getByRole("button", { name: "Delete …" })).toBeDisabled();
+  await page.getByRole("button", { name: "Change retention.ms" }).click();
+  await shorten("3600000");
+  await page.getByRole("alert").getByText(`Topic ${name} is protected`).waitFor();
+  await shoot(page, "protected-topic");
+  await page.getByRole("button", { name: "Unprotect …" }).click();
+  await page.getByRole("button", { name: "Lift it" }).click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await shorten("3600000");
+  await page.getByRole("dialog").getByText("from 7 days to 1 hour deletes 1 of its 2 records").waitFor();
+  assert.equal(await axe(page), "");
+  await shoot(page, "retention-preview");
+  await page.getByRole("button", { name: "Set it and delete records" }).click();
+  await page.locator(".config-line", { hasText: "retention.ms3600000" }).waitFor();
+  await page.locator("button:focus", { hasText: "Change retention.ms" }).waitFor();
+});
+
 test("Brokers: a broker's config can be changed and reset on a phone", async () => {
   const topic = await makeTopic(stage.cluster, "led:3:1");
   const page = await stage.visit(`topics?topic=${topic}`, { width: 390 });

@@ -80,6 +80,28 @@ test("Ctrl-C stops the cluster cleanly, even though npm, the script and the supe
   assert.doesNotMatch(terminal.text, /died|bug in Holdfast/);
 });
 
+test("a shorter retention needs a confirmation on a terminal, but not in a script", { skip }, async () => {
+  const holdfast = `${process.execPath} ${MAIN}`;
+  const script = join(runtime, "retention.sh");
+  await writeFile(
+    script,
+    `echo '{"value":"old","timestamp":'$(( $(date +%s) - 7200 ))'000}' | ${holdfast} produce t --input json
+    ${holdfast} produce t new
+    ${holdfast} config alter topic/t retention.ms=86400000
+    ${holdfast} topic alter t --config retention.ms=3600000
+    ${holdfast} config describe topic/t
+    ${holdfast} config alter topic/t retention.ms=3000000
+    ${holdfast} config alter topic/t retention.ms=1 | cat`,
+  );
+  const terminal = new Terminal(`${holdfast} exec -n 1 --topic t:1:1 -- sh ${script}`);
+  await terminal.untilShown(/from 1 day to 1 hour deletes 1 of its 2 records\.\s.*Continue\?/s);
+  terminal.press("n\n");
+  await terminal.untilShown(/Nothing was changed.*retention\.ms +86400000.*to 50 minutes.*Continue\?/s);
+  terminal.press("y\n");
+  assert.equal(await terminal.ended, 0, terminal.text);
+  assert.match(terminal.text, /retention\.ms = 3000000\..*retention\.ms = 1\./s);
+});
+
 test("control characters in names and records are escaped on a terminal, but not in a pipe", { skip }, async () => {
   const holdfast = `${process.execPath} ${MAIN}`;
   const script = join(runtime, "hostile.sh");

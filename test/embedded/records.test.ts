@@ -128,6 +128,13 @@ test("a namespace on a connected cluster writes, reads, waits and explains under
   assert.ok(message.startsWith(`Group ${namespace.group("billing")} does not exist.`), message);
 });
 
+test("a namespace's reset deletes its protected topics", async () => {
+  await using namespace = await cluster.namespace();
+  await namespace.createTopic({ name: "kept", configs: { "holdfast.protected": "true" } });
+  await namespace.reset();
+  await assert.rejects(namespace.records("kept"), /does not exist/);
+});
+
 test("`connect` reports a missing or stopped cluster, and closing a connection ends its waits", async () => {
   await assert.rejects(Holdfast.connect("nonsense"), { code: "INVALID_OPTION", message: /nonsense/ });
   const other = await Holdfast.start({ brokers: 1 });

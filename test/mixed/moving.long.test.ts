@@ -5,11 +5,14 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { BrokerLink } from "../../src/admin/client/broker-link.js";
 import { recordPorts } from "../../src/admin/client/record-ports.js";
+import { alterConfigs } from "../../src/admin/configs.js";
 import { GroupReader } from "../../src/admin/groups/group-reader.js";
 import { committedOffsets, coordinatorOf } from "../../src/admin/groups/groups.js";
 import type { ProducerIdentity } from "../../src/admin/records/produce-batch.js";
 import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
 import { RecordSender } from "../../src/admin/records/record-sender.js";
+import { previewConfigChange } from "../../src/admin/retention/change-preview.js";
+import { setProtection } from "../../src/admin/topics/protection.js";
 import { describeTransaction } from "../../src/admin/transactions.js";
 import type { EngineName } from "../../src/cluster/engine.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
@@ -136,7 +139,7 @@ async function startWithEngine(engine: EngineName): Promise<LocalCluster> {
 
 test("records, topics, offsets and transactions survive a migration to Apache Kafka and back", async () => {
   const ours = await start("holdfast");
-  await makeTopic(ours, "moved:1:3", { "retention.ms": "123456789" });
+  await makeTopic(ours, "moved:1:3", { "retention.ms": "123456789", "holdfast.protected": "true" });
   await makeTopic(ours, "payments:1:3");
   await send(ours, ["one", "two", "three"]);
   await withAdmin(ours, async (admin) => {
@@ -164,6 +167,13 @@ test("records, topics, offsets and transactions survive a migration to Apache Ka
   const theirs = await startWithEngine("kafka");
   assert.deepEqual(await valuesIn(theirs), ["one", "two", "three"]);
   assert.equal(await committedOffsetOf(theirs), 2, "the transaction that commits the new offset is still open");
+  await withAdmin(theirs, async (admin) => {
+    await assert.rejects(setProtection(admin, "payments", true), /cannot protect topics/);
+    const shorter = [{ name: "retention.ms", value: "1" }];
+    const { losses } = await previewConfigChange(admin, { type: "topic", name: "moved" }, shorter);
+    assert.equal(losses[0].expiringRecords, 3);
+    await alterConfigs(admin, { type: "topic", name: "moved" }, [{ name: "segment.ms", value: "123456789" }]);
+  });
   await send(theirs, ["four"]);
   assert.deepEqual(await valuesIn(theirs), ["one", "two", "three", "four"]);
   await untilPaid(theirs, ["committed by Holdfast"]);

@@ -1,9 +1,12 @@
 import { nameOf } from "../../core/base/topic-partition.js";
+import { HOW_TO_LIFT } from "../../core/metadata/protection.js";
 import { Apis } from "../../core/protocol/apis.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
 import { Failure } from "../../runtime/failure.js";
 import { onTopic } from "../access/rights.js";
 import { type Admin, throwIfError } from "../admin.js";
 import type { RecordDeletion } from "../reports.js";
+import { protectedTopics } from "../topics/protection.js";
 import { describeTopics } from "../topics/topics.js";
 import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
 
@@ -78,12 +81,16 @@ export async function deleteRecords(admin: Admin, deletions: readonly RecordDele
       RESPONSE_TIMEOUT_MS,
     );
     for (const { name, partitions } of response.topics)
-      for (const { partitionIndex, errorCode } of partitions)
+      for (const { partitionIndex, errorCode } of partitions) {
+        // The response has no message, and a compacted topic causes the same error.
+        const isProtected =
+          errorCode === ErrorCode.POLICY_VIOLATION && (await protectedTopics(admin, [name])).length > 0;
         throwIfError(
           errorCode,
-          null,
+          isProtected ? `Topic ${name} is protected. ${HOW_TO_LIFT}` : null,
           `Could not delete records from ${name}-${partitionIndex}`,
           onTopic("delete", name),
         );
+      }
   }
 }

@@ -7,6 +7,18 @@ import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.j
 const RESOURCES = `
 Resources with configs: topic/NAME, broker/ID, broker (the defaults of all brokers), group/NAME, broker-logger/ID, client-metrics/NAME.`;
 
+export interface AlterOptions extends CommonOptions {
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+}
+
+/** Adds the options of a command whose change of configs may delete records. */
+export function addPreviewOptions(command: Command): Command {
+  return command
+    .option("--dry-run", "print how many records the new configs would delete, and change nothing")
+    .option("--yes", "do not ask on a terminal before a shorter retention deletes records");
+}
+
 export function define(): Command {
   const config = new Command("config").description("read and change configs of topics, brokers and groups");
   addCommonOptions(config.command("list").description("list the resources that have configs")).action(list);
@@ -19,14 +31,15 @@ export function define(): Command {
     .option("--all", "include defaults")
     .addHelpText("after", `${RESOURCES}\n\nExample:\n  holdfast config describe topic/orders --all`)
     .action(describe);
-  addCommonOptions(
+  const alterCommand = addCommonOptions(
     config
       .command("alter")
       .alias("create")
       .description("set configs")
       .argument("<resource>", "for example topic/orders")
       .argument("[name=value...]", "the new values", each(assignment(""))),
-  )
+  );
+  addPreviewOptions(alterCommand)
     .option("--delete <name>", "reset this config to its default; repeatable", each(nonEmpty("--delete")), [])
     .addHelpText(
       "after",
@@ -36,20 +49,19 @@ Examples:
   holdfast config alter topic/orders --delete retention.ms
   holdfast config alter broker log.retention.ms=3600000`,
     )
-    .action((resource: string, words: readonly string[], options: CommonOptions & { delete: string[] }) =>
+    .action((resource: string, words: readonly string[], options: AlterOptions & { delete: string[] }) =>
       alter(resource, words, options.delete, options),
     );
-  addCommonOptions(
+  const deleteCommand = addCommonOptions(
     config
       .command("delete")
       .description("reset configs to their defaults")
       .argument("<resource>", "for example topic/orders")
       .argument("<name...>", "the configs to reset", each(nonEmptyName("config"))),
-  )
+  );
+  addPreviewOptions(deleteCommand)
     .addHelpText("after", "\nExample:\n  holdfast config delete topic/orders retention.ms")
-    .action((resource: string, names: readonly string[], options: CommonOptions) =>
-      alter(resource, [], names, options),
-    );
+    .action((resource: string, names: readonly string[], options: AlterOptions) => alter(resource, [], names, options));
   return config;
 }
 
@@ -96,7 +108,7 @@ async function alter(
   text: string,
   words: readonly string[],
   deleted: readonly string[],
-  options: CommonOptions,
+  options: AlterOptions,
 ): Promise<void> {
   const { parseResource } = await import("../../admin/configs.js");
   await alterResource(parseResource(text), words, deleted, options);
@@ -110,7 +122,7 @@ export async function alterResource(
   resource: Resource,
   words: readonly string[],
   deleted: readonly string[],
-  options: CommonOptions,
+  options: AlterOptions,
 ): Promise<void> {
   const [{ alterConfigs }, { unknownListenerWarnings }] = await Promise.all([
     import("../../admin/configs.js"),
@@ -120,9 +132,20 @@ export async function alterResource(
   if (changes.length === 0) throw new Failure("Nothing to alter.", "Use NAME=VALUE, or --delete NAME.", ExitCode.usage);
   await withAdmin(options, async (admin) => {
     const { note, print, printJson } = await import("../output/output.js");
+    const changed = resource.type === "broker" ? await withoutSecrets(changes) : changes;
+    if (options.dryRun === true) {
+      const { previewConfigChange } = await import("../../admin/retention/change-preview.js");
+      const { previewLines } = await import("../../console/retention-text.js");
+      const preview = await previewConfigChange(admin, resource, changes);
+      if (options.json)
+        return printJson({ type: resource.type, name: resource.name, changed, dryRun: true, ...preview });
+      for (const line of previewLines(preview)) print(line);
+      return note("Nothing was changed (--dry-run).");
+    }
+    const { confirmConfigChange } = await import("../retention/confirm-change.js");
+    await confirmConfigChange(admin, resource, changes, options);
     await alterConfigs(admin, resource, changes);
     for (const warning of await unknownListenerWarnings(admin, resource, changes)) note(warning);
-    const changed = resource.type === "broker" ? await withoutSecrets(changes) : changes;
     if (options.json) printJson({ type: resource.type, name: resource.name, changed });
     else print(changesText(resource, changed));
   });

@@ -5,11 +5,12 @@ import { ExitCode, Failure } from "../../runtime/failure.js";
 import { withCommandPrefix } from "../invocation.js";
 import { assignment, each, topicName, wholeNumber } from "../options.js";
 import { addReassignCommand } from "../reassignments/topic-reassign.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import { addCommonOptions, withAdmin } from "../with-admin.js";
+import { type AlterOptions, addPreviewOptions, alterResource, changesText, configChanges } from "./config.js";
 import { addDeleteRecordsCommand } from "./topic-delete-records.js";
 import { addElectCommand } from "./topic-elect.js";
 
-interface TopicOptions extends CommonOptions {
+interface TopicOptions extends AlterOptions {
   readonly partitions?: number;
   readonly replicationFactor?: number;
   readonly config: string[];
@@ -52,12 +53,13 @@ Examples:
   holdfast topic create prices --partitions 1 --config cleanup.policy=compact`,
     )
     .action(create);
-  addCommonOptions(
+  const alterCommand = addCommonOptions(
     topic
       .command("alter")
       .description("add partitions, or change configs")
       .argument("<topic>", "name of the topic", topicName),
-  )
+  );
+  addPreviewOptions(alterCommand)
     .option(
       "--partitions <count>",
       "new number of partitions; it can only grow",
@@ -82,6 +84,13 @@ Examples:
     .option("--internal", "also delete topics that the cluster depends on, such as __consumer_offsets and _schemas")
     .action(remove);
   addDeleteRecordsCommand(topic);
+  for (const [name, description] of [
+    ["protect", "reject every request to delete topics or their records, or to shorten their retention"],
+    ["unprotect", "lift the protection of topics"],
+  ])
+    addCommonOptions(
+      topic.command(name).description(description).argument("<topic...>", "names of the topics", each(topicName)),
+    ).action((names: readonly string[], options: TopicOptions) => protect(names, name === "protect", options));
   addElectCommand(topic);
   addReassignCommand(topic);
   return topic;
@@ -178,14 +187,19 @@ async function alter(name: string, options: TopicOptions): Promise<void> {
   const { partitions } = options;
   if (partitions === undefined && options.config.length === 0)
     throw new Failure("Nothing to alter.", "Use --partitions or --config NAME=VALUE.", ExitCode.usage);
-  const { changesText, configChanges } = await import("./config.js");
   const resource = { type: "topic", name } as const;
+  if (options.dryRun === true) {
+    if (partitions === undefined) return alterResource(resource, options.config, [], options);
+    throw new Failure("--dry-run previews only configs.", "Leave out --partitions.", ExitCode.usage);
+  }
   const changes = await configChanges(options.config, []);
   await withAdmin(options, async (admin) => {
     const { addPartitions } = await import("../../admin/topics/topics.js");
     const { alterConfigs } = await import("../../admin/configs.js");
     const { print, printJson } = await import("../output/output.js");
     const hasChanges = changes.length > 0;
+    const { confirmConfigChange } = await import("../retention/confirm-change.js");
+    if (hasChanges) await confirmConfigChange(admin, resource, changes, options);
     // Validate the configs first, so that no partitions are added if a config is invalid.
     if (hasChanges && partitions !== undefined) await alterConfigs(admin, resource, changes, true);
     if (partitions !== undefined) await addPartitions(admin, name, partitions, options.internal);
@@ -201,6 +215,18 @@ async function alter(name: string, options: TopicOptions): Promise<void> {
     }
     if (partitions !== undefined) print(`${name} has ${partitions} partitions.`);
     if (hasChanges) print(changesText(resource, changes));
+  });
+}
+
+async function protect(names: readonly string[], isProtected: boolean, options: TopicOptions): Promise<void> {
+  await withAdmin(options, async (admin) => {
+    const { setProtection } = await import("../../admin/topics/protection.js");
+    const { print, printJson } = await import("../output/output.js");
+    for (const name of names) {
+      await setProtection(admin, name, isProtected);
+      if (!options.json) print(`${name} is ${isProtected ? "protected" : "not protected"}.`);
+    }
+    if (options.json) printJson({ topics: names, protected: isProtected });
   });
 }
 

@@ -3,6 +3,7 @@ import { connectToBroker } from "../../../admin/admin.js";
 import { fetchVersions } from "../../../admin/client/broker-versions.js";
 import { configsWithFallbacks } from "../../../admin/config-fallbacks.js";
 import { alterConfigs } from "../../../admin/configs.js";
+import { previewConfigChange } from "../../../admin/retention/change-preview.js";
 import { clusterStatus } from "../../../admin/status.js";
 import { Failure } from "../../../runtime/failure.js";
 import type { Status } from "../../shapes.js";
@@ -37,6 +38,11 @@ export function addBrokerRoutes(app: Hono, cluster: ServedCluster): void {
   app.get("/api/brokers/:id/configs", async (context) => {
     const name = context.req.param("id");
     return context.json(await target.ask((admin) => configsWithFallbacks(admin, { type: "broker", name })));
+  });
+  app.post("/api/brokers/:id/config-preview", async (context) => {
+    const resource = { type: "broker", name: context.req.param("id") } as const;
+    const { key, value } = await context.req.json<{ key: string; value: string | null }>();
+    return context.json(await target.ask((admin) => previewConfigChange(admin, resource, [{ name: key, value }])));
   });
   app.post("/api/brokers/:id/config", async (context) => {
     const name = context.req.param("id");

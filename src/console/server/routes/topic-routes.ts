@@ -2,7 +2,9 @@ import type { Hono } from "hono";
 import type { Admin } from "../../../admin/admin.js";
 import { alterConfigs } from "../../../admin/configs.js";
 import { type DeletionTarget, deleteRecords, planDeletion } from "../../../admin/records/delete-records.js";
+import { previewConfigChange } from "../../../admin/retention/change-preview.js";
 import { electLeaders, planElections } from "../../../admin/topics/elections.js";
+import { setProtection } from "../../../admin/topics/protection.js";
 import { fetchTopicGroups, topicFigures } from "../../../admin/topics/topic-figures.js";
 import { addPartitions, createTopic, deleteTopicAndWait, describeTopics } from "../../../admin/topics/topics.js";
 import { counted } from "../../../core/base/text.js";
@@ -91,6 +93,19 @@ export function addTopicRoutes(app: Hono, { target, feed, recorder }: ServedClus
     await target.ask((admin) => alterConfigs(admin, { type: "topic", name }, [{ name: key, value }]));
     audit(feed, value === null ? `reset ${key} of topic ${name}` : `set ${key} of topic ${name} to ${value}`);
     return context.json({ key, value });
+  });
+  app.post("/api/topics/:name/config-preview", async (context) => {
+    const resource = { type: "topic", name: context.req.param("name") } as const;
+    const { key, value } = await context.req.json<{ key: string; value: string | null }>();
+    return context.json(await target.ask((admin) => previewConfigChange(admin, resource, [{ name: key, value }])));
+  });
+  app.post("/api/topics/:name/protection", async (context) => {
+    const name = context.req.param("name");
+    const { isProtected } = await context.req.json<{ isProtected: unknown }>();
+    if (typeof isProtected !== "boolean") throw new Failure("`isProtected` must be true or false.");
+    await target.ask((admin) => setProtection(admin, name, isProtected));
+    audit(feed, `${isProtected ? "protected" : "lifted the protection of"} topic ${name}`);
+    return context.json({ name, isProtected });
   });
   app.get("/api/topics/:name/elections", async (context) => {
     const name = context.req.param("name");

@@ -13,6 +13,7 @@ import { useStatus } from "../ui/status";
 import { UnknownName, useUnknownName } from "../ui/unknown-name";
 import { DeleteRecordsDialog } from "./delete-records-dialog";
 import { PartitionsTab } from "./partitions-tab";
+import { ProtectionDialog } from "./protection-dialog";
 import { TopicSummary } from "./summary";
 import { TopicGroups } from "./topic-groups";
 
@@ -20,7 +21,7 @@ const TABS = { messages: "Messages", partitions: "Partitions", groups: "Groups",
 
 /** Shows a topic: a summary, and a tab for each aspect. */
 export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean }) {
-  const [open, setOpen] = useState<"delete" | "records" | null>(null);
+  const [open, setOpen] = useState<"delete" | "records" | "protect" | "unprotect" | null>(null);
   const search = useSearch({ from: "/topics" });
   const navigate = useNavigate({ from: "/topics" });
   const tab =
@@ -46,7 +47,9 @@ export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean 
       }),
       resetScroll: false,
     });
-  const isFixed = readOnly || topic === undefined || topic.isInternal;
+  const isProtected =
+    topic?.configs.some((each) => each.name === "holdfast.protected" && each.value === "true") === true;
+  const isFixed = readOnly || topic === undefined || topic.isInternal || isProtected;
   return (
     <div className="page topic-page" data-tab={tab}>
       <header className="topic-head">
@@ -56,11 +59,15 @@ export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean 
           </Link>
           <span aria-hidden="true">/</span>
           <h1>{name}</h1>
+          {isProtected ? <span className="tag">protected</span> : null}
         </div>
         {topic === undefined ? null : (
           <div className="page-do">
             <button type="button" className="primary" disabled={readOnly} onClick={produce}>
               Produce …
+            </button>
+            <button type="button" disabled={readOnly} onClick={() => setOpen(isProtected ? "unprotect" : "protect")}>
+              {isProtected ? "Unprotect" : "Protect"} …
             </button>
             <button type="button" disabled={isFixed} onClick={() => setOpen("records")}>
               Delete records …
@@ -114,6 +121,9 @@ export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean 
         <DeleteDialog kind="topics" name={name} onClose={() => setOpen(null)}>
           This deletes all records of the topic on all brokers.
         </DeleteDialog>
+      ) : null}
+      {open === "protect" || open === "unprotect" ? (
+        <ProtectionDialog topic={name} protects={open === "protect"} onClose={() => setOpen(null)} />
       ) : null}
       {open === "records" ? <DeleteRecordsDialog topic={name} onClose={() => setOpen(null)} /> : null}
     </div>

@@ -1,6 +1,7 @@
-import { useMutation } from "@tanstack/react-query";
+import { useMutation, useQuery } from "@tanstack/react-query";
 import { useEffect, useRef, useState } from "react";
-import type { ConfigEntry } from "../../shapes";
+import { mayLoseRecords, previewLines } from "../../retention-text";
+import type { ConfigEntry, RetentionPreview } from "../../shapes";
 import { configQuantity } from "../../units";
 import { command } from "./api";
 import { Equivalent } from "./equivalent";
@@ -26,12 +27,34 @@ interface ConfigLineProps {
 export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onChanged }: ConfigLineProps) {
   const [value, setValue] = useState<string | null>(null);
   const [isResetting, setIsResetting] = useState(false);
+  /** A new value and what it would delete, while the user is asked about it. */
+  const [loss, setLoss] = useState<{ next: string; found: RetentionPreview } | null>(null);
+  const preview = async (next: string | null): Promise<RetentionPreview | null> => {
+    if (resource.startsWith("group/")) return null;
+    const found = await command<RetentionPreview>(`${path}-preview`, { key: entry.name, value: next });
+    return mayLoseRecords(found) ? found : null;
+  };
+  const save = async (next: string): Promise<void> => {
+    await command(path, { key: entry.name, value: next });
+    setLoss(null);
+    setValue(null);
+    await onChanged();
+  };
   const change = useMutation({
-    mutationFn: (next: string) => command(path, { key: entry.name, value: next }),
-    onSuccess: async () => {
-      setValue(null);
-      await onChanged();
+    mutationFn: async (next: string) => {
+      const found = await preview(next);
+      if (found === null) await save(next);
+      else setLoss({ next, found });
     },
+  });
+  const confirm = useMutation({ mutationFn: save });
+  const resetLoss = useQuery({
+    queryKey: ["config-preview", resource, entry.name],
+    queryFn: () => preview(null),
+    enabled: isResetting,
+    gcTime: 0,
+    staleTime: 0,
+    retry: false,
   });
   const reset = useMutation({
     mutationFn: () => command(path, { key: entry.name, value: null }),
@@ -74,7 +97,7 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
             value={value}
             onChange={(event) => setValue(event.target.value)}
             onKeyDown={({ key }) => {
-              if (key === "Enter") change.mutate(value);
+              if (key === "Enter" && !change.isPending) change.mutate(value);
               if (key === "Escape") setValue(null);
             }}
           />
@@ -105,17 +128,47 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
         <Equivalent words={["config", "alter", resource, `${entry.name}=${entry.sensitive ? "VALUE" : value}`]} />
       )}
       {isResetting ? (
-        <DialogForm title={`Reset ${entry.name}`} action="Reset it" work={reset} onClose={() => setIsResetting(false)}>
+        <DialogForm
+          title={`Reset ${entry.name}`}
+          action="Reset it"
+          isDanger={Boolean(resetLoss.data)}
+          isIncomplete={resetLoss.isFetching || resetLoss.isError}
+          work={reset}
+          onClose={() => setIsResetting(false)}
+        >
           <p>
             This removes {entry.sensitive ? "the value" : `the value ${entry.value || "(empty)"}`} from{" "}
             {resource.replace("/", " ")}. The cluster's setting or the default applies instead.
           </p>
+          <ErrorNote error={resetLoss.error} />
+          {resetLoss.data && !resetLoss.isFetching ? <LossNote preview={resetLoss.data} /> : null}
           <Equivalent words={["config", "delete", resource, entry.name]} />
         </DialogForm>
       ) : null}
+      {loss === null ? null : (
+        <DialogForm
+          title={`Set ${entry.name} to ${loss.next}`}
+          action="Set it and delete records"
+          isDanger
+          work={{ ...confirm, mutate: () => confirm.mutate(loss.next) }}
+          onClose={() => setLoss(null)}
+        >
+          <LossNote preview={loss.found} />
+        </DialogForm>
+      )}
       <ErrorNote error={change.error} />
       {entry.documentation === "" ? null : <p className="small muted">{withCode(entry.documentation)}</p>}
     </li>
+  );
+}
+
+function LossNote({ preview }: { preview: RetentionPreview }) {
+  return (
+    <div className="note is-amber" role="status">
+      {previewLines(preview).map((line) => (
+        <p key={line}>{line}</p>
+      ))}
+    </div>
   );
 }
 

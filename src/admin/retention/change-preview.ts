@@ -1,0 +1,130 @@
+import { nameOf } from "../../core/base/topic-partition.js";
+import { affectsRetention, limitOf, shortenings } from "../../core/metadata/shortening.js";
+import { Failure } from "../../runtime/failure.js";
+import type { Admin } from "../admin.js";
+import { clusterTimeMs } from "../cluster-time.js";
+import { alterConfigs, type ConfigChange, type Resource } from "../configs.js";
+import { type ListedOffset, type LogOffsets, listOffsetsByLeader, logOffsets } from "../records/partition-offsets.js";
+import type { PartitionReport, RetentionLoss, RetentionPreview, TopicReport } from "../reports.js";
+import { withTiers } from "../topics/tiers.js";
+import { fetchLeaderSizes } from "../topics/topic-figures.js";
+import { describeTopics } from "../topics/topics.js";
+import { type ChangedRetention, fetchChangedRetention } from "./changed-topics.js";
+
+/** The limits that a change lowers; infinity for the others. */
+interface NewLimits {
+  readonly ageMs: number;
+  readonly bytes: number;
+  readonly dropsRemote: boolean;
+  readonly compacts: boolean;
+}
+
+/**
+ * Returns the records that a change of configs would give up, and changes nothing. It needs only Kafka's own requests.
+ * Throws a `Failure` if the cluster would reject the change.
+ */
+export async function previewConfigChange(
+  admin: Admin,
+  resource: Resource,
+  changes: readonly ConfigChange[],
+): Promise<RetentionPreview> {
+  await alterConfigs(admin, resource, changes, true);
+  const { type } = resource;
+  if ((type !== "topic" && type !== "broker") || !changes.some(({ name }) => affectsRetention(type, name)))
+    return { losses: [], unknown: [] };
+  try {
+    const topics = await describeTopics(admin, type === "topic" ? [resource.name] : null);
+    const names = topics.map(({ name }) => name);
+    const changed = await fetchChangedRetention(admin, names, resource, changes);
+    const { losses, unknown } = await countLosses(admin, topics, changed);
+    const hidden = names.filter((name) => !changed.has(name));
+    return { losses, unknown: [...unknown, ...hidden.map((name) => `The configs of ${name} could not be read.`)] };
+  } catch (error) {
+    // A user who may change a config must be able to, even without the rights that the preview needs.
+    if (!(error instanceof Failure)) throw error;
+    return { losses: [], unknown: [error.message] };
+  }
+}
+
+async function countLosses(
+  admin: Admin,
+  all: readonly TopicReport[],
+  changed: ReadonlyMap<string, ChangedRetention>,
+): Promise<RetentionPreview> {
+  const changeOf = (topic: string): ChangedRetention => changed.get(topic) as ChangedRetention;
+  const shortened = all.filter(({ name }) => changed.has(name) && shorteningsOf(changeOf(name)).length > 0);
+  const limits = new Map(shortened.map(({ name }) => [name, newLimits(changeOf(name))]));
+  const limitsOf = (topic: string): NewLimits => limits.get(topic) as NewLimits;
+  const topics = await withTiers(admin, shortened, (topic) => String(changeOf(topic).before.isTiered));
+  const places = topics.flatMap(({ name: topic, partitions }) => partitions.map((each) => ({ ...each, topic })));
+  const firstYoung = new Map<string, ListedOffset>();
+  const nowMs = await clusterTimeMs(admin);
+  for (const ageMs of new Set([...limits.values()].map((each) => each.ageMs).filter(Number.isFinite))) {
+    const limited = places.filter(({ topic }) => limitsOf(topic).ageMs === ageMs);
+    for (const entry of await listOffsetsByLeader(admin, limited, Math.max(0, nowMs - ageMs))) firstYoung.set(...entry);
+  }
+  const sized = topics.filter(({ name }) => Number.isFinite(limitsOf(name).bytes));
+  const [offsets, { sizes, failure }] = await Promise.all([logOffsets(admin, places), fetchLeaderSizes(admin, sized)]);
+  const unknown = failure === null ? [] : [failure.message];
+  const losses = topics.map(({ name: topic, partitions }): RetentionLoss => {
+    const loss = { records: 0, expiringRecords: 0 };
+    const uncounted: number[] = [];
+    for (const partition of partitions) {
+      const name = nameOf({ ...partition, topic });
+      const log = offsets.get(name);
+      const start = log && newStart(limitsOf(topic), partition, log, firstYoung.get(name), sizes.get(name));
+      if (log !== undefined) loss.records += log.end - log.start;
+      if (log === undefined || start === undefined) uncounted.push(partition.partition);
+      else loss.expiringRecords += Math.min(start, log.end) - log.start;
+    }
+    if (uncounted.length > 0)
+      unknown.push(`Not counted: partition${uncounted.length > 1 ? "s" : ""} ${uncounted.join(", ")} of ${topic}.`);
+    const { bytes, compacts } = limitsOf(topic);
+    return { topic, configs: shorteningsOf(changeOf(topic)), ...loss, isEstimate: Number.isFinite(bytes), compacts };
+  });
+  return { losses, unknown };
+}
+
+function shorteningsOf({ before, after }: ChangedRetention): RetentionLoss["configs"] {
+  return shortenings(before, after);
+}
+
+function newLimits(change: ChangedRetention): NewLimits {
+  const { before, after } = change;
+  const lowered = (limit: "retentionMs" | "retentionBytes"): number =>
+    limitOf(after, limit) < limitOf(before, limit) ? limitOf(after, limit) : Number.POSITIVE_INFINITY;
+  const has = (...names: string[]): boolean => shorteningsOf(change).some(({ config }) => names.includes(config));
+  return {
+    ageMs: lowered("retentionMs"),
+    bytes: lowered("retentionBytes"),
+    dropsRemote: has("remote.storage.enable"),
+    compacts: after.compact && (!before.compact || has("min.compaction.lag.ms", "delete.retention.ms")),
+  };
+}
+
+/**
+ * Returns the first offset within the new limits, or undefined if the leader did not report what that needs. Brokers
+ * delete whole segments, so some records below it stay until their segment expires.
+ */
+function newStart(
+  { ageMs, bytes, dropsRemote }: NewLimits,
+  { tiers }: PartitionReport,
+  { start, end }: LogOffsets,
+  firstYoung: ListedOffset | undefined,
+  localBytes: number | undefined,
+): number | undefined {
+  const starts = [start];
+  if (Number.isFinite(ageMs)) {
+    if (firstYoung === undefined) return undefined;
+    starts.push(firstYoung.offset < 0 ? end : firstYoung.offset);
+  }
+  if (tiers === null && (dropsRemote || Number.isFinite(bytes))) return undefined;
+  const localStart = tiers?.remoteOnly.to ?? start;
+  if (dropsRemote) starts.push(localStart);
+  if (Number.isFinite(bytes) && end > start) {
+    // The local records give the average size, also for the remote ones.
+    if (!localBytes || end <= localStart) return undefined;
+    starts.push(end - Math.ceil((bytes * (end - localStart)) / localBytes));
+  }
+  return Math.max(...starts);
+}

@@ -1,0 +1,25 @@
+import type { Admin } from "../../admin/admin.js";
+import type { ConfigChange, Resource } from "../../admin/configs.js";
+import { previewConfigChange } from "../../admin/retention/change-preview.js";
+import { mayLoseRecords, previewLines } from "../../console/retention-text.js";
+import { Failure } from "../../runtime/failure.js";
+import { confirmLoss } from "../confirm.js";
+import { note } from "../output/output.js";
+
+/**
+ * On a terminal, shows the records that a change of configs would delete, and throws a `Failure` unless the user agrees.
+ * A script gets no question, and causes no further request.
+ */
+export async function confirmConfigChange(
+  admin: Admin,
+  resource: Resource,
+  changes: readonly ConfigChange[],
+  { yes, json }: { readonly yes?: boolean; readonly json?: boolean },
+): Promise<void> {
+  // A script that a user has started inherits the terminal, but usually captures or redirects the output.
+  if (yes === true || json === true || process.stdin.isTTY !== true || process.stdout.isTTY !== true) return;
+  const preview = await previewConfigChange(admin, resource, changes);
+  if (!mayLoseRecords(preview)) return;
+  for (const line of previewLines(preview)) note(line);
+  if (!(await confirmLoss())) throw new Failure("Nothing was changed.");
+}

@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { alterConfigs, parseResource } from "../../../src/admin/configs.js";
+import { previewConfigChange } from "../../../src/admin/retention/change-preview.js";
+import { previewLines } from "../../../src/console/retention-text.js";
+import type { SimulatedCluster } from "../simulated-cluster.js";
+import { TIERED, TieredCluster } from "../tiered-cluster.js";
+import { ALL_OFFSETS, HOUR_MS, RetentionCluster } from "./retention-cluster.js";
+
+const NOTHING = "This deletes none of the records that exist now.";
+
+async function preview(
+  cluster: SimulatedCluster,
+  resource: string,
+  configs: Readonly<Record<string, string | null>>,
+): Promise<string> {
+  const changes = Object.entries(configs).map(([name, value]) => ({ name, value }));
+  const found = await cluster.admin((admin) => previewConfigChange(admin, parseResource(resource), changes));
+  return previewLines(found).join("\n");
+}
+
+test("the preview of a shorter retention changes nothing, and counts what the brokers then delete", async () => {
+  const cluster = new RetentionCluster().fill({}, 5 * HOUR_MS);
+  cluster.write([12, 13, 14], 0);
+  const hour = "t: changing retention.ms from 7 days to 1 hour deletes 12 of its 15 records.";
+  assert.equal(await preview(cluster, "topic/t", { "retention.ms": String(HOUR_MS) }), hour);
+  for (const resource of ["broker", "broker/3"])
+    assert.equal(await preview(cluster, resource, { "log.retention.ms": String(HOUR_MS) }), hour);
+  assert.match(
+    await preview(cluster, "topic/t", { "retention.bytes": "1800000" }),
+    /deletes about 9 of its 15 records/,
+  );
+  assert.match(
+    await preview(cluster, "topic/t", { "cleanup.policy": "compact" }),
+    /compaction remove up to 15 records/,
+  );
+  for (const value of ["-1", String(6 * HOUR_MS)])
+    assert.equal(await preview(cluster, "topic/t", { "retention.ms": value }), NOTHING);
+  await assert.rejects(preview(cluster, "topic/t", { "retention.ms": "soon" }), /Invalid value soon/);
+  cluster.run(5000);
+  assert.deepEqual(cluster.offsets(), ALL_OFFSETS);
+  cluster.setConfig("retention.ms", HOUR_MS);
+  cluster.run(5000);
+  assert.deepEqual(cluster.starts(), [12, 12, 12]);
+});
+
+test("the preview of a deleted override uses the default that applies instead", async () => {
+  const cluster = new RetentionCluster({ "log.retention.hours": "2" }).fill({ "retention.ms": "-1" }, 5 * HOUR_MS);
+  const toFile = /to 2 hours deletes 12 of its 12 records/;
+  assert.match(await preview(cluster, "topic/t", { "retention.ms": null }), toFile);
+  assert.equal(await preview(cluster, "broker", { "log.retention.ms": "1000" }), NOTHING);
+  cluster.setConfig("log.retention.ms", 9 * HOUR_MS, "");
+  assert.equal(await preview(cluster, "topic/t", { "retention.ms": null }), NOTHING);
+  const configs = [{ name: "retention.ms", value: null }];
+  await cluster.admin((admin) => alterConfigs(admin, parseResource("topic/t"), configs));
+  assert.match(await preview(cluster, "broker", { "log.retention.ms": null }), toFile);
+});
+
+test("the preview names the partitions that it could not count", async () => {
+  const cluster = new RetentionCluster().fill({}, 5 * HOUR_MS, [3]);
+  cluster.shutdown(3);
+  assert.match(
+    await preview(cluster, "topic/t", { "retention.ms": "1" }),
+    /is unknown.*\nNot counted: partition 0 of t/,
+  );
+});
+
+test("the preview counts remote records", async () => {
+  const cluster = new TieredCluster();
+  cluster.createTopic(TIERED);
+  cluster.produce(25);
+  cluster.untilOffloaded(20);
+  const untier = { "remote.storage.enable": "false", "remote.log.delete.on.disable": "true" };
+  assert.match(await preview(cluster, "topic/t", untier), /deletes 20 of its 25 records/);
+  assert.match(await preview(cluster, "topic/t", { "retention.bytes": "14000" }), /about 10 of its 25 records/);
+  assert.match(await preview(cluster, "topic/t", { "retention.ms": "1" }), /deletes 25 of its 25 records/);
+});
