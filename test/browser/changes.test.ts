@@ -327,8 +327,8 @@ test("Brokers: a broker's config can be changed and reset on a phone", async () 
   await page.getByRole("button", { name: "Change log.retention.ms" }).press("Enter");
   await page.getByLabel("New value for log.retention.ms").waitFor();
   await page.keyboard.press("ControlOrMeta+A");
-  await page.keyboard.type("3600000");
-  await page.getByText("holdfast config alter broker/2 log.retention.ms=3600000").waitFor();
+  await page.keyboard.type("3600000000");
+  await page.getByText("holdfast config alter broker/2 log.retention.ms=3600000000").waitFor();
   await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
   await page.getByText("this broker (dynamic)").waitFor();
