@@ -1,11 +1,11 @@
 // Turns what was observed in a scenario into findings, with their causes.
 
-import { counted } from "../core/base/text.js";
+import { counted } from "../../core/base/text.js";
+import type { Input } from "../ledger.js";
+import type { ChaosFinding, ScenarioName, ScenarioResult } from "../report.js";
+import type { Injection } from "../scenarios/scenarios.js";
+import type { Trial } from "../trial/trial.js";
 import { adviceFor, type Remedy } from "./advice.js";
-import type { Input } from "./ledger.js";
-import type { ChaosFinding, ScenarioName, ScenarioResult } from "./report.js";
-import type { Injection } from "./scenarios.js";
-import type { Trial } from "./trial.js";
 
 /** What was observed in one scenario. */
 export interface Observation {

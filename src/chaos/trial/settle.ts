@@ -1,6 +1,6 @@
-import { awakeMs } from "../runtime/time/awake-time.js";
-import type { Input } from "./ledger.js";
-import { PARTITIONS } from "./templates.js";
+import { awakeMs } from "../../runtime/time/awake-time.js";
+import { PARTITIONS } from "../inputs/templates.js";
+import type { Input } from "../ledger.js";
 import { MAX_EXITS, type Trial } from "./trial.js";
 
 /** Quiet time after which a record without output is lost, if the program has committed past it, in ms. */

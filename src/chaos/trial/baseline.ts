@@ -1,6 +1,6 @@
 // Starts the program, learns how it behaves without a fault, and names the cause if it does nothing.
 
-import { awakeMs } from "../runtime/time/awake-time.js";
+import { awakeMs } from "../../runtime/time/awake-time.js";
 import { MAX_EXITS, type Trial } from "./trial.js";
 
 export const RECORDS = 10;

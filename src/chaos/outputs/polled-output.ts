@@ -1,14 +1,14 @@
 import { exec } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { decodeTextFile } from "../core/config/file-text.js";
-import { invalidValue } from "../embedded/options.js";
-import { ExitCode, Failure, messageOf } from "../runtime/failure.js";
-import { awakeMs } from "../runtime/time/awake-time.js";
-import type { Written } from "./ledger.js";
-import type { ResolvedChaos } from "./options.js";
+import { decodeTextFile } from "../../core/config/file-text.js";
+import { invalidValue } from "../../embedded/options.js";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
+import { awakeMs } from "../../runtime/time/awake-time.js";
+import { idsIn } from "../inputs/templates.js";
+import type { Written } from "../ledger.js";
+import type { ResolvedChaos } from "../options.js";
 import type { Output } from "./output.js";
-import { idsIn } from "./templates.js";
 
 const FILE_INTERVAL_MS = 100;
 const QUERY_INTERVAL_MS = 500;

@@ -1,13 +1,13 @@
 // Each scenario feeds records, waits for the worst moment, and injects one fault.
 
-import { awakeMs } from "../runtime/time/awake-time.js";
-import { RECORDS } from "./baseline.js";
-import type { Input } from "./ledger.js";
-import type { HeldWrite } from "./output.js";
-import { HAS_SIGNALS } from "./program.js";
-import type { ScenarioName } from "./report.js";
-import { PARTITIONS, render } from "./templates.js";
-import type { Trial } from "./trial.js";
+import { awakeMs } from "../../runtime/time/awake-time.js";
+import { PARTITIONS, render } from "../inputs/templates.js";
+import type { Input } from "../ledger.js";
+import type { HeldWrite } from "../outputs/output.js";
+import type { ScenarioName } from "../report.js";
+import { RECORDS } from "../trial/baseline.js";
+import { HAS_SIGNALS } from "../trial/program.js";
+import type { Trial } from "../trial/trial.js";
 
 /** What a scenario did. */
 export interface Injection {

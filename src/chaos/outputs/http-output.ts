@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { ExitCode, Failure, messageOf } from "../runtime/failure.js";
-import type { Written } from "./ledger.js";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
+import { idsIn } from "../inputs/templates.js";
+import type { Written } from "../ledger.js";
 import type { HeldWrite, Output } from "./output.js";
-import { idsIn } from "./templates.js";
 
 const HOST = "127.0.0.1";
 const MAX_BODY_LENGTH = 16 * 1024 * 1024;

@@ -1,13 +1,13 @@
-import { isRequestFor } from "../cluster/in-process/requests.js";
-import type { ClientRequest } from "../cluster/requests/client-request.js";
-import type { RequestWatcher } from "../cluster/requests/request-tap.js";
-import { Apis } from "../core/protocol/apis.js";
-import { ObservedSettings } from "../core/server/clients/observed-settings.js";
-import type { Request } from "../core/server/front/request.js";
+import { isRequestFor } from "../../cluster/in-process/requests.js";
+import type { ClientRequest } from "../../cluster/requests/client-request.js";
+import type { RequestWatcher } from "../../cluster/requests/request-tap.js";
+import { Apis } from "../../core/protocol/apis.js";
+import { ObservedSettings } from "../../core/server/clients/observed-settings.js";
+import type { Request } from "../../core/server/front/request.js";
+import { PARTITIONS } from "../inputs/templates.js";
+import type { Input } from "../ledger.js";
 import { type AcknowledgeResponse, contains, finishedIn, isStored, type OffsetRun } from "./acknowledgements.js";
-import type { Input } from "./ledger.js";
 import { type Library, libraryOf } from "./libraries.js";
-import { PARTITIONS } from "./templates.js";
 
 /** The fields of the responses that `Traffic` reads. */
 interface Response extends AcknowledgeResponse {

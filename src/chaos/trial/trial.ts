@@ -1,18 +1,18 @@
 import { availableParallelism, loadavg } from "node:os";
-import { pause } from "../admin/readiness.js";
-import { REGISTRY_VARIABLE } from "../admin/registry/own-registry.js";
-import { Guardian } from "../cluster/guardian.js";
-import type { HoldRule } from "../cluster/requests/request-tap.js";
-import type { WaitingRequest } from "../cluster/requests/tapped-connection.js";
-import { awakeMs } from "../runtime/time/awake-time.js";
-import { type Input, Ledger, type Written } from "./ledger.js";
-import type { ResolvedChaos } from "./options.js";
-import type { Output } from "./output.js";
+import { pause } from "../../admin/readiness.js";
+import { REGISTRY_VARIABLE } from "../../admin/registry/own-registry.js";
+import { Guardian } from "../../cluster/guardian.js";
+import type { HoldRule } from "../../cluster/requests/request-tap.js";
+import type { WaitingRequest } from "../../cluster/requests/tapped-connection.js";
+import { awakeMs } from "../../runtime/time/awake-time.js";
+import { chooseKeys, FIRST_ID, idsIn, PARTITIONS, render } from "../inputs/templates.js";
+import { type Input, Ledger, type Written } from "../ledger.js";
+import type { ResolvedChaos } from "../options.js";
+import type { Output } from "../outputs/output.js";
+import type { ScenarioName } from "../report.js";
+import { Traffic } from "../traffic/traffic.js";
 import { Program } from "./program.js";
-import type { ScenarioName } from "./report.js";
 import type { Stage } from "./stage.js";
-import { chooseKeys, FIRST_ID, idsIn, PARTITIONS, render } from "./templates.js";
-import { Traffic } from "./traffic.js";
 
 const POLL_MS = 50;
 /** Number of exits without progress after which the program is no longer restarted. */

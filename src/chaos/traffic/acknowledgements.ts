@@ -1,10 +1,10 @@
 // Reads which records of the input a share consumer declares handled.
 
-import { isRequestFor } from "../cluster/in-process/requests.js";
-import type { ClientRequest } from "../cluster/requests/client-request.js";
-import { Apis } from "../core/protocol/apis.js";
-import type { Request } from "../core/server/front/request.js";
-import { AcknowledgeType, forEachRun } from "../core/shares/acknowledgements.js";
+import { isRequestFor } from "../../cluster/in-process/requests.js";
+import type { ClientRequest } from "../../cluster/requests/client-request.js";
+import { Apis } from "../../core/protocol/apis.js";
+import type { Request } from "../../core/server/front/request.js";
+import { AcknowledgeType, forEachRun } from "../../core/shares/acknowledgements.js";
 
 /** Consecutive offsets of an input partition. */
 export interface OffsetRun {

@@ -1,11 +1,11 @@
-import type { HoldRule } from "../cluster/requests/request-tap.js";
-import { ErrorCode } from "../core/protocol/errors.js";
-import { topicTest } from "../core/server/front/topic-faults.js";
-import { decodedFields } from "../embedded/records.js";
-import type { Written } from "./ledger.js";
+import type { HoldRule } from "../../cluster/requests/request-tap.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
+import { topicTest } from "../../core/server/front/topic-faults.js";
+import { decodedFields } from "../../embedded/records.js";
+import { idsIn } from "../inputs/templates.js";
+import type { Written } from "../ledger.js";
+import type { Stage } from "../trial/stage.js";
 import type { HeldWrite, Output } from "./output.js";
-import type { Stage } from "./stage.js";
-import { idsIn } from "./templates.js";
 
 /** The errors of failed writes. Clients retry the first by themselves, and report the second to the program. */
 const ERRORS = { retriable: ErrorCode.NOT_ENOUGH_REPLICAS, fatal: ErrorCode.UNKNOWN_SERVER_ERROR };

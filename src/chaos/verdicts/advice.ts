@@ -1,4 +1,4 @@
-import type { Library } from "./libraries.js";
+import type { Library } from "../traffic/libraries.js";
 
 type Advice = { readonly any: string } & { readonly [L in Library]?: string };
 
