@@ -72,7 +72,7 @@ const SECTIONS = [
   },
   { title: "Held requests", module: "holds", names: ["HoldSpec", "Hold", "HeldRequest", "InspectedRequest"] },
   { title: "Requests", module: "../cluster/requests/client-request", names: ["ClientRequest", "RequestedPartition"] },
-  { title: "Chaos options", module: "../chaos/options", names: ["ChaosOptions"] },
+  { title: "Chaos options", module: "../chaos/options", names: ["ChaosOptions", "ChaosFramework"] },
   {
     title: "Chaos reports",
     module: "../chaos/report",

@@ -3,7 +3,7 @@
  * @packageDocumentation
  */
 export type { Explanation } from "./admin/reports.js";
-export type { ChaosOptions } from "./chaos/options.js";
+export type { ChaosFramework, ChaosOptions } from "./chaos/options.js";
 export type {
   ChaosFinding,
   ChaosProgress,

@@ -6,14 +6,22 @@ export type ScenarioName =
   | "kill-after-commit"
   | "kill-before-commit"
   | "idle-restart"
+  | "busy-stop"
   | "zombie"
+  | "slow-handler"
+  | "dependency-down"
+  | "write-fails"
+  | "kill-during-write"
+  | "response-lost"
   | "leader-dies"
   | "aborted-input"
   | "poison";
 
 export const SCENARIO_NAMES: readonly ScenarioName[] = [
   ...(["baseline", "first-batch-fails", "send-fails", "kill-after-commit", "kill-before-commit"] as const),
-  ...(["idle-restart", "zombie", "leader-dies", "aborted-input", "poison"] as const),
+  ...(["idle-restart", "busy-stop", "zombie", "slow-handler"] as const),
+  ...(["dependency-down", "write-fails", "kill-during-write", "response-lost"] as const),
+  ...(["leader-dies", "aborted-input", "poison"] as const),
 ];
 
 /** The result of `Holdfast.chaos`, and the output of `holdfast chaos --json`. */
@@ -51,17 +59,18 @@ export interface ScenarioResult {
 }
 
 export interface ChaosFinding {
-  readonly kind: "lost" | "duplicated" | "reordered" | "stalled" | "aborted-read";
-  /** Ids of the affected input records. */
+  /** "inconsistent" is a row without its event, or an event without its row. */
+  readonly kind: "lost" | "duplicated" | "reordered" | "stalled" | "aborted-read" | "inconsistent";
+  /** Ids of the affected input records. There are none for an aggregate. */
   readonly ids: readonly number[];
   /** What happened to the records. */
   readonly summary: string;
   /** The fault that was injected. */
   readonly when: string;
   readonly because: string;
-  /** What to change, for the program's client library if it was recognized. */
+  /** What to change, for the program's framework or client library if it was recognized. */
   readonly advice: string;
-  /** The position of each affected input record, and its number of outputs. */
+  /** The position of each affected input record, and its number of outputs; for an aggregate, the rows that differ. */
   readonly evidence: readonly string[];
 }
 

@@ -39,7 +39,7 @@ test("the guide's faulty example loses a record, and the report says why", { ski
   const general = (text: string): string => text.replace(/\d+/g, "N").replace(/ -- .*/, "");
   assert.equal(general(stdout), general(documented));
   const xml = readFileSync(junit, "utf8");
-  assert.match(xml, /<testsuite name="holdfast chaos" tests="10" failures="1" errors="0" skipped="8"/);
+  assert.match(xml, /<testsuite name="holdfast chaos" tests="16" failures="1" errors="0" skipped="14"/);
   assert.match(xml, /name="kill-after-commit".*\n *<failure type="lost" message="1 of 12 records never reached &#34;/);
 });
 
@@ -66,8 +66,8 @@ test("duplicates that a stall of the machine caused are not blamed on the progra
     "chaos",
     "--only",
     "baseline",
-    "--patience",
-    "5s",
+    "--expect",
+    "exactly-once",
     "--json",
     ...TOPICS,
     "--",
@@ -87,9 +87,12 @@ test("the report names the faults that were not injected, and why", async () => 
   const args = ["--only", "baseline", "--input", "orders", "--output-file", file, "--", ...program, file];
   const { code, stdout } = await cli.run(["chaos", ...args]);
   assert.equal(code, 0, stdout);
-  assert.match(stdout, /untested +send-fails: No write was made to fail\./);
+  assert.match(
+    stdout,
+    /untested +dependency-down, write-fails, .*: No write to a database or service was made to fail\./,
+  );
   assert.match(stdout, /untested +kill-after-commit, .*: Left out by --only\./);
-  assert.match(stdout, /1 of 1 scenario passed\. 9 more did not run\./);
+  assert.match(stdout, /1 of 1 scenario passed\. 15 more did not run\./);
 });
 
 test("invalid options are rejected before anything starts", async () => {
@@ -237,7 +240,7 @@ test("an interrupted run reports the scenarios that have finished", { skip: with
   child.stderr?.on("data", (chunk) => {
     progress += chunk;
   });
-  await until("the baseline has finished", 120_000, async () => progress.includes("[2/10]"));
+  await until("the baseline has finished", 120_000, async () => progress.includes("[2/12]"));
   child.kill("SIGTERM");
   const { code, stdout } = await ended;
   assert.equal(code, 143);

@@ -2,15 +2,17 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { ChaosOptions } from "../../src/chaos/options.js";
+import { type TestContext, test } from "node:test";
+import type { ChaosFramework, ChaosOptions } from "../../src/chaos/options.js";
 import type { ChaosFinding, ScenarioName } from "../../src/chaos/report.js";
+import { FRAMEWORK_ADVICE, type Remedy } from "../../src/chaos/verdicts/advice.js";
 import { reportText } from "../../src/cli/chaos/report-text.js";
 import { Holdfast } from "../../src/embedded/holdfast.js";
 import { repositoryRoot } from "../support/repository.js";
 import { unlessAllVariants } from "../support/variants.js";
 
 export const PROGRAMS = join(repositoryRoot(), "test", "chaos", "programs");
+export const SERVICES = join(repositoryRoot(), "test", "chaos", "services");
 
 /** How often each correct sample runs. Setting HOLDFAST_CHAOS_RUNS also selects the samples that the gate leaves out. */
 const { HOLDFAST_CHAOS_RUNS: runs } = process.env;
@@ -21,31 +23,41 @@ export interface Sample {
   readonly options?: Partial<ChaosOptions>;
   /** The scenario that finds the bug, the kind of finding, and a part of its cause or advice. Absent for a correct program. */
   readonly bug?: readonly [ScenarioName, ChaosFinding["kind"], RegExp];
+  /** A note that the report must have. */
+  readonly note?: RegExp;
   /** Whether `.ci/run` tests this sample. */
   readonly isInGate?: boolean;
+}
+
+/** Returns a pattern for a framework's advice, which the report gives only if it has recognized the framework. */
+export function advises(framework: ChaosFramework, remedy: Remedy): RegExp {
+  const advice = FRAMEWORK_ADVICE[framework][remedy];
+  assert.ok(advice !== undefined, `${framework} has no advice for ${remedy}`);
+  return new RegExp(advice.replace(/[.*+?^${}()|[\]\\]/g, "\\$&"));
 }
 
 /** Tests that each correct sample passes all scenarios, and that each faulty one fails the scenario for its bug. */
 export function testSamples(
   language: string,
   skipReason: string | false,
-  launch: (variant: string) => Promise<Pick<ChaosOptions, "command" | "env">>,
+  launch: (variant: string, context: TestContext) => Promise<ChaosOptions>,
   samples: readonly Sample[],
 ): void {
-  const repeats = Array.from({ length: Number(runs ?? 1) - 1 }, () => samples.filter(({ bug }) => bug === undefined));
-  for (const { variant, options, bug, isInGate } of [samples, ...repeats].flat()) {
-    const title = `${language}: ${variant} ${bug === undefined ? "is correct" : `fails ${bug[0]}`}`;
+  const repeats = Array.from({ length: Number(runs ?? 1) - 1 }, () => samples.filter(({ bug, note }) => !bug && !note));
+  for (const { variant, options, bug, note, isInGate } of [samples, ...repeats].flat()) {
+    const title = `${language}: ${variant} ${bug ? `fails ${bug[0]}` : note ? "gets a note" : "is correct"}`;
     test(title, { skip: (!isInGate && runs === undefined && unlessAllVariants) || skipReason }, async (context) => {
       const cwd = await mkdtemp(join(tmpdir(), "holdfast-chaos-"));
       context.after(() => rm(cwd, { recursive: true, force: true }));
       const report = await Holdfast.chaos({
         ...{ input: "orders", output: "invoices", cwd, only: bug && [bug[0]] },
-        ...(await launch(variant)),
+        ...(await launch(variant, context)),
         ...options,
       });
       const text = reportText(report, (name) => name);
       const durations = report.scenarios.map(({ name, durationMs }) => `${name} ${durationMs} ms`);
       context.diagnostic(`load ${loadavg()[0].toFixed(1)}, ${durations.join(", ")}`);
+      if (note !== undefined) assert.match(text, note);
       if (bug === undefined) {
         assert.ok(report.ok && report.scenarios.every(({ status }) => status === "passed"), text);
         return;

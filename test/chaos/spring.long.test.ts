@@ -1,6 +1,9 @@
 import { join } from "node:path";
 import { javaCommand, mavenClassPath, unlessJava } from "../support/java-programs.js";
-import { PROGRAMS, testSamples } from "./samples.js";
+import { advises, PROGRAMS, testSamples } from "./samples.js";
+
+/** The sample has no banner and logs only errors, so nothing reveals its framework. */
+const NAMED = { framework: "spring-kafka" } as const;
 
 testSamples(
   "Spring Kafka",
@@ -17,7 +20,17 @@ testSamples(
   },
   [
     { variant: "waits" },
-    { variant: "does-not-wait", bug: ["kill-after-commit", "lost", /Spring listener/], isInGate: true },
-    { variant: "poisoned", options: { patienceMs: 15_000 }, bug: ["poison", "stalled", /ErrorHandlingDeserializer/] },
+    {
+      variant: "does-not-wait",
+      options: NAMED,
+      bug: ["kill-after-commit", "lost", advises("spring-kafka", "commit-late")],
+      isInGate: true,
+    },
+    { variant: "does-not-wait", bug: ["send-fails", "lost", advises("spring-kafka", "check-sends")], options: NAMED },
+    {
+      variant: "poisoned",
+      options: { patienceMs: 15_000 },
+      bug: ["poison", "stalled", advises("spring-kafka", "poison")],
+    },
   ],
 );

@@ -7,6 +7,8 @@ import { partitionForKey } from "../../core/base/partitioner.js";
 export const FIRST_ID = 731_000_001;
 /** Number of partitions of the input and output topics. */
 export const PARTITIONS = 2;
+/** Number of values that `{{key}}` takes. */
+export const KEYS = 4;
 const MAX_KEY_NUMBER = 1000;
 
 export function render(template: string, id: number, key: number): string {
@@ -30,7 +32,7 @@ export function chooseKeys(template: string): number[] {
     const [partition, ...others] = [partitionForKey(bytes, PARTITIONS), crc32(bytes) % PARTITIONS, fnv1a(bytes) & 1];
     if (others.every((other) => other === partition) && byPartition[partition].length < 2)
       byPartition[partition].push(key);
-    if (byPartition.flat().length === 4) return byPartition.flat();
+    if (byPartition.flat().length === KEYS) return byPartition.flat();
   }
   return [1, 2, 3, 4];
 }

@@ -1,12 +1,11 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
 import { idsIn } from "../inputs/templates.js";
 import type { Written } from "../ledger.js";
+import { LOOPBACK, listen } from "../local-sockets.js";
 import type { HeldWrite, Output } from "./output.js";
 
-const HOST = "127.0.0.1";
 const MAX_BODY_LENGTH = 16 * 1024 * 1024;
 
 /** An endpoint that accepts any call. A call counts as output once it is answered with 200. */
@@ -20,14 +19,8 @@ export class HttpOutput implements Output {
   /** Listens on `port`, or on any free port if it is 0. */
   static async open(port: number): Promise<HttpOutput> {
     const output = new HttpOutput();
-    await once(output.server.listen({ host: HOST, port, exclusive: true }), "listening").catch((error: unknown) => {
-      throw new Failure(
-        `The HTTP endpoint cannot listen on port ${port}: ${messageOf(error)}.`,
-        "",
-        ExitCode.portTaken,
-      );
-    });
-    output.variables["HOLDFAST_OUTPUT_URL"] = `http://${HOST}:${(output.server.address() as AddressInfo).port}`;
+    await listen(output.server, port, "The HTTP endpoint");
+    output.variables["HOLDFAST_OUTPUT_URL"] = `http://${LOOPBACK}:${(output.server.address() as AddressInfo).port}`;
     return output;
   }
 
@@ -57,7 +50,7 @@ export class HttpOutput implements Output {
       const ids = idsIn(text);
       const respond = (status: number): void => {
         if (response.headersSent || request.socket.destroyed) return;
-        if (status === 200) this.written = [...this.written, { ids, key: null, partition: 0 }];
+        if (status === 200) this.written = [...this.written, { ids, key: null, text, partition: 0 }];
         response.writeHead(status, { "Content-Type": "application/json" }).end("{}");
       };
       const write: HeldWrite = {

@@ -2,7 +2,7 @@ import type { Written } from "../ledger.js";
 
 /** A write of the program that has not taken effect yet. */
 export interface HeldWrite {
-  /** The broker that received the write; 0 for an HTTP call. */
+  /** The broker that received the write; 0 for an HTTP call or a dependency. */
   readonly broker: number;
   readonly connection: number;
   release(): void;

@@ -1,7 +1,7 @@
 import type { HoldRule } from "../../cluster/requests/request-tap.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { topicTest } from "../../core/server/front/topic-faults.js";
-import { decodedFields } from "../../embedded/records.js";
+import { decodedFields, type TopicRecord } from "../../embedded/records.js";
 import { idsIn } from "../inputs/templates.js";
 import type { Written } from "../ledger.js";
 import type { Stage } from "../trial/stage.js";
@@ -37,7 +37,8 @@ export class TopicOutput implements Output {
       const headers = record.headerList.map(({ value }) => value && new TextDecoder().decode(value));
       const texts = [record.keyText(), record.text(), ...headers, ...Object.values(decodedFields(record))];
       const key = record.key && Buffer.from(record.key).toString("latin1");
-      return { ids: idsIn(texts.join("\n")), key, partition: record.partition, isDeadLetter: this.isDeadLetter };
+      const { partition } = record;
+      return { ids: idsIn(texts.join("\n")), key, text: contentOf(record), partition, isDeadLetter: this.isDeadLetter };
     });
     return this.written;
   }
@@ -64,4 +65,14 @@ export class TopicOutput implements Output {
   async close(): Promise<void> {
     this.unsubscribe();
   }
+}
+
+/** Returns a record's key and value as text, or null for a tombstone. */
+function contentOf(record: TopicRecord): string | null {
+  if (record.value === null) return null;
+  const { decodedKey, decodedValue } = decodedFields(record) as { decodedKey?: string; decodedValue?: string };
+  const bytes = Buffer.from(record.value);
+  // Kafka Streams writes a count as eight bytes.
+  const isLong = bytes.length === 8 && bytes.readInt16BE() === 0;
+  return `${decodedKey ?? record.keyText()}: ${decodedValue ?? (isLong ? bytes.readBigInt64BE() : record.text())}`;
 }

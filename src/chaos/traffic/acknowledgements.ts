@@ -5,9 +5,11 @@ import type { ClientRequest } from "../../cluster/requests/client-request.js";
 import { Apis } from "../../core/protocol/apis.js";
 import type { Request } from "../../core/server/front/request.js";
 import { AcknowledgeType, forEachRun } from "../../core/shares/acknowledgements.js";
+import { type Input, placeOf } from "../ledger.js";
 
 /** Consecutive offsets of an input partition. */
 export interface OffsetRun {
+  readonly topic: string;
   readonly partition: number;
   readonly firstOffset: number;
   readonly lastOffset: number;
@@ -30,18 +32,19 @@ export interface AcknowledgeResponse {
   }[];
 }
 
-/** Returns the records of `topic` that a request accepts or rejects. */
-export function finishedIn(summary: ClientRequest, request: Request, topic: string | undefined): FinishedRun[] {
+/** Returns the records of `topics` that a request accepts or rejects. */
+export function finishedIn(summary: ClientRequest, request: Request, topics: readonly string[]): FinishedRun[] {
   if (!isRequestFor(Apis.ShareFetch, request) && !isRequestFor(Apis.ShareAcknowledge, request)) return [];
   const runs: FinishedRun[] = [];
   let at = 0;
   for (const { topicId, partitions } of request.body.topics) {
     for (const { partitionIndex: partition, acknowledgementBatches } of partitions) {
-      if (summary.partitions[at++].topic !== topic) continue;
+      const { topic } = summary.partitions[at++];
+      if (!topics.includes(topic)) continue;
       for (const batch of acknowledgementBatches)
         forEachRun(batch, (firstOffset, lastOffset, type) => {
           if (type === AcknowledgeType.accept || type === AcknowledgeType.reject)
-            runs.push({ topicId, partition, firstOffset, lastOffset });
+            runs.push({ topic, topicId, partition, firstOffset, lastOffset });
         });
     }
   }
@@ -55,8 +58,8 @@ export function isStored({ topicId, partition }: FinishedRun, { responses }: Ack
   return result !== undefined && (result.acknowledgeErrorCode ?? result.errorCode) === 0;
 }
 
-export function contains(runs: readonly OffsetRun[], at: { partition: number; offset: number }): boolean {
+export function contains(runs: readonly OffsetRun[], at: Input): boolean {
   return runs.some(
-    (run) => run.partition === at.partition && run.firstOffset <= at.offset && at.offset <= run.lastOffset,
+    (run) => placeOf(run) === placeOf(at) && run.firstOffset <= at.offset && at.offset <= run.lastOffset,
   );
 }

@@ -2,12 +2,16 @@ import { isRequestFor } from "../../cluster/in-process/requests.js";
 import type { ClientRequest } from "../../cluster/requests/client-request.js";
 import type { RequestWatcher } from "../../cluster/requests/request-tap.js";
 import { Apis } from "../../core/protocol/apis.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
 import { ObservedSettings } from "../../core/server/clients/observed-settings.js";
 import type { Request } from "../../core/server/front/request.js";
 import { PARTITIONS } from "../inputs/templates.js";
-import type { Input } from "../ledger.js";
+import { type Input, placeOf } from "../ledger.js";
+import type { ChaosFramework } from "../options.js";
 import { type AcknowledgeResponse, contains, finishedIn, isStored, type OffsetRun } from "./acknowledgements.js";
+import { frameworkIn } from "./frameworks.js";
 import { type Library, libraryOf } from "./libraries.js";
+import { Memberships, subscriptionOf } from "./memberships.js";
 
 /** The fields of the responses that `Traffic` reads. */
 interface Response extends AcknowledgeResponse {
@@ -29,7 +33,9 @@ const JOINING_APIS: readonly string[] = [
 export class Traffic implements RequestWatcher {
   /** Settings of the clients that read the input and write the output. */
   readonly settings = new ObservedSettings();
+  readonly memberships = new Memberships();
   library: Library | null = null;
+  framework: ChaosFramework | null = null;
   hasConnected = false;
   hasTriedLogin = false;
   /** Whether the program first asked only for the end of the input, as auto.offset.reset=latest does. */
@@ -39,16 +45,20 @@ export class Traffic implements RequestWatcher {
   /** Number of transactions that the program has aborted. */
   aborts = 0;
   readonly groups = new Set<string>();
+  /** Number of groups that the program used in the baseline. */
+  baselineGroups = Number.POSITIVE_INFINITY;
+  /** The group that last subscribed to each topic. */
+  readonly subscriptions = new Map<string, string>();
   readonly topicsRead = new Set<string>();
   readonly topicsWritten = new Set<string>();
   readonly openConnections = new Set<number>();
-  /** The committed offset of each input partition. */
-  readonly committed = new Map<number, number>();
+  /** The committed offset of each input partition, by the partition's name. */
+  readonly committed = new Map<string, number>();
   /** Member ids that coordinators have handed out, by group. They include members that have not joined yet. */
   readonly memberIds = new Map<string, Set<string>>();
-  private readonly input: string | undefined;
+  private readonly inputs: readonly string[];
   private readonly output: string | null;
-  private readonly fetched = new Set<number>();
+  private readonly fetched = new Set<string>();
   /** The records of the input that a share consumer has accepted or rejected. */
   private readonly finished: OffsetRun[] = [];
   private readonly askedTimestamps = new Set<number>();
@@ -57,14 +67,19 @@ export class Traffic implements RequestWatcher {
   /** Offsets that take effect when their transaction commits, by transactional id. */
   private readonly uncommitted = new Map<string | null, ClientRequest[]>();
 
-  constructor(input: string | undefined, output: string | null) {
-    this.input = input;
+  constructor(inputs: readonly string[], output: string | null) {
+    this.inputs = inputs;
     this.output = output;
   }
 
   /** Whether the current instance of the program has fetched from all input partitions. */
   get isReading(): boolean {
-    return this.fetched.size === PARTITIONS;
+    return this.fetched.size === PARTITIONS * this.inputs.length;
+  }
+
+  /** Whether a later instance has used a group id that the baseline did not. */
+  get hasNewGroups(): boolean {
+    return this.groups.size > this.baselineGroups;
   }
 
   /** Whether the program reads a topic that it writes, such as a repartition or retry topic. */
@@ -86,33 +101,32 @@ export class Traffic implements RequestWatcher {
 
   /** Returns whether the program's group will not deliver the record again. */
   isCommitted(input: Input): boolean {
-    return input.offset < (this.committed.get(input.partition) ?? 0) || contains(this.finished, input);
+    return input.offset < (this.committed.get(placeOf(input)) ?? 0) || contains(this.finished, input);
   }
 
   /** Returns whether a commit or acknowledgement includes the record. */
   covers(summary: ClientRequest, request: Request, input: Input): boolean {
-    if (contains(finishedIn(summary, request, this.input), input)) return true;
-    return summary.partitions.some(
-      ({ partition, offset }) => partition === input.partition && input.offset < (offset ?? 0),
-    );
+    if (contains(finishedIn(summary, request, this.inputs), input)) return true;
+    return summary.partitions.some((each) => placeOf(each) === placeOf(input) && input.offset < (each.offset ?? 0));
   }
 
   /** Returns whether a request would move the offset of an input partition forward, or finish one of its records. */
   advances(summary: ClientRequest, request: Request): boolean {
-    if (finishedIn(summary, request, this.input).length > 0) return true;
+    if (finishedIn(summary, request, this.inputs).length > 0) return true;
     return summary.partitions.some(
-      ({ topic, partition, offset }) => topic === this.input && (offset ?? 0) > (this.committed.get(partition) ?? 0),
+      (each) => this.inputs.includes(each.topic) && (each.offset ?? 0) > (this.committed.get(placeOf(each)) ?? 0),
     );
   }
 
   onRequest(summary: ClientRequest, request: Request): Request {
     const { api, partitions, transactionalId } = summary;
-    const ofInput = partitions.filter(({ topic }) => topic === this.input);
+    const ofInput = partitions.filter(({ topic }) => this.inputs.includes(topic));
     const isOutput = api === "Produce" && partitions.some(({ topic }) => topic === this.output);
     this.hasConnected = true;
     this.openConnections.add(summary.connection);
     if (api !== "ApiVersions") this.library = libraryOf(request, this.library);
-    if (isOutput || ofInput.length > 0 || JOINING_APIS.includes(api)) {
+    this.framework ??= frameworkIn(summary.clientId);
+    if (isOutput || ofInput.length > 0 || (JOINING_APIS.includes(api) && this.onJoining(summary, request))) {
       this.settings.update(request);
       if (this.settings.groupId !== "") this.groups.add(this.settings.groupId);
     }
@@ -144,10 +158,17 @@ export class Traffic implements RequestWatcher {
       case "JoinGroup":
         return onCompletion(request, (response) => {
           const group = summary.group ?? "";
-          if (response?.memberId) this.memberIds.set(group, new Set(this.memberIds.get(group)).add(response.memberId));
+          if (!response?.memberId) return;
+          this.memberIds.set(group, new Set(this.memberIds.get(group)).add(response.memberId));
+          if (this.groups.has(group)) this.memberships.onJoined(response.memberId);
         });
+      case "LeaveGroup":
+        this.memberships.onRequest(request);
+        return request;
+      case "Heartbeat":
+        return this.watchMember(summary, request);
       case "OffsetCommit":
-        return onSuccess(request, () => this.commit(summary));
+        return onSuccess(this.watchMember(summary, request), () => this.commit(summary));
       case "TxnOffsetCommit":
         return onSuccess(request, () =>
           this.uncommitted.set(transactionalId, [...(this.uncommitted.get(transactionalId) ?? []), summary]),
@@ -171,15 +192,31 @@ export class Traffic implements RequestWatcher {
     for (const each of this.pending) if (each.connection === connection) this.pending.delete(each);
   }
 
+  /** Notes a member's subscription. Returns whether its group may read an input. */
+  private onJoining({ api, group }: ClientRequest, request: Request): boolean {
+    const topics = subscriptionOf(request);
+    for (const topic of topics ?? []) this.subscriptions.set(topic, group ?? "");
+    const isOfInput = topics?.some((topic) => this.inputs.includes(topic)) ?? this.inputs.length > 0;
+    if (isOfInput && api !== "ShareGroupHeartbeat") this.memberships.onRequest(request);
+    return isOfInput;
+  }
+
+  private watchMember({ memberId }: ClientRequest, request: Request): Request {
+    return onCompletion(request, (response) => {
+      if (response !== null && errorsOf(response).includes(ErrorCode.UNKNOWN_MEMBER_ID))
+        this.memberships.onUnknown(memberId ?? "");
+    });
+  }
+
   private onFetch({ partitions }: ClientRequest): void {
     for (const { topic, partition } of partitions) {
       this.topicsRead.add(topic);
-      if (topic === this.input) this.fetched.add(partition);
+      if (this.inputs.includes(topic)) this.fetched.add(placeOf({ topic, partition }));
     }
   }
 
   private watchAcknowledgements(summary: ClientRequest, request: Request): Request {
-    const runs = finishedIn(summary, request, this.input);
+    const runs = finishedIn(summary, request, this.inputs);
     if (runs.length === 0) return request;
     return onCompletion(request, (response) => {
       this.finished.push(...runs.filter((run) => response !== null && isStored(run, response)));
@@ -187,15 +224,22 @@ export class Traffic implements RequestWatcher {
   }
 
   private commit({ partitions }: ClientRequest): void {
-    for (const { topic, partition, offset } of partitions)
-      if (topic === this.input && offset !== null) this.committed.set(partition, offset);
+    for (const each of partitions) {
+      if (!this.inputs.includes(each.topic) || each.offset === null) continue;
+      if (each.offset > (this.committed.get(placeOf(each)) ?? 0)) this.memberships.overruns = 0;
+      this.committed.set(placeOf(each), each.offset);
+    }
   }
+}
+
+function errorsOf(response: Response): number[] {
+  const parts = [response, ...(response.topics ?? []).flatMap(({ partitions = [] }) => partitions)];
+  return parts.flatMap(({ errorCode }) => errorCode || []);
 }
 
 function onSuccess(request: Request, hook: () => void): Request {
   return onCompletion(request, (response) => {
-    const parts = [response, ...(response?.topics ?? []).flatMap(({ partitions = [] }) => partitions)];
-    if (parts.every((part) => part !== null && !part.errorCode)) hook();
+    if (response !== null && errorsOf(response).length === 0) hook();
   });
 }
 

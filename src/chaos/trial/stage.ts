@@ -17,7 +17,7 @@ import { RemoteAccess } from "../../embedded/remote-access.js";
 import { ClusterSeed } from "../../embedded/seed/cluster-seed.js";
 import { parseSeedSchema, registerSchemas, type SeedSchema } from "../../embedded/seed/seed-schemas.js";
 import { PARTITIONS } from "../inputs/templates.js";
-import type { ResolvedChaos } from "../options.js";
+import type { Plan, Source } from "../plan/plan.js";
 
 const BROKERS = [1, 2, 3];
 const READY_TIMEOUT_MS = 60_000;
@@ -54,8 +54,8 @@ export class Stage {
   readonly admin: Admin;
   readonly bootstrapServers: string;
   readonly registryUrl: string;
-  /** The schemas with which to encode input records. */
-  readonly encoding: ProduceOptions;
+  /** The schemas with which to encode the records of each input topic. */
+  readonly encodings: ReadonlyMap<string, ProduceOptions>;
   private readonly access: RemoteAccess;
   private readonly registry: RegistryPort | null;
 
@@ -64,7 +64,7 @@ export class Stage {
     access: RemoteAccess,
     admin: Admin,
     registry: RegistryPort | null,
-    encoding: ProduceOptions,
+    encodings: ReadonlyMap<string, ProduceOptions>,
   ) {
     this.cluster = cluster;
     this.access = access;
@@ -73,17 +73,23 @@ export class Stage {
     this.registry = registry;
     this.bootstrapServers = bootstrapServersOf(cluster.plan);
     this.registryUrl = registry?.url ?? "";
-    this.encoding = encoding;
+    this.encodings = encodings;
   }
 
-  static async open(options: ResolvedChaos): Promise<Stage> {
-    const { input, outputTopic, deadLetter, seedFile, port, nameOf } = options;
-    const topics = [input, outputTopic, deadLetter].flatMap((name) => (name ? { name } : []));
+  static async open(options: Plan): Promise<Stage> {
+    const { inputs, outputTopic, deadLetter, seedFile, port, registryPort, nameOf } = options;
+    const topics = [...inputs, outputTopic, deadLetter].flatMap((name) => (name ? { name } : []));
     const seed =
       seedFile === undefined
         ? null
         : await ClusterSeed.load(nameOf("seedFile"), seedFile, { topics, readyTimeoutMs: READY_TIMEOUT_MS });
-    const [value, key] = [chooseSchema(options, "schema"), chooseSchema(options, "keySchema")];
+    const encodings = new Map<string, ProduceOptions>();
+    const schemas: SeedSchema[] = [];
+    for (const source of options.sources) {
+      const [value, key] = [chooseSchema(options, source, "schema"), chooseSchema(options, source, "keySchema")];
+      encodings.set(source.topic, { schema: value.choice, keySchema: key.choice });
+      schemas.push(...value.schemas, ...key.schemas);
+    }
     const cluster = await InProcessCluster.start({
       ...{ brokers: BROKERS.length, dataDir: null, from: null, properties: PROPERTIES },
       ports: port === undefined ? null : BROKERS.map((_, index) => port + index),
@@ -92,13 +98,11 @@ export class Stage {
     let registry: RegistryPort | null = null;
     let access: RemoteAccess | null = null;
     try {
-      registry = await openRegistryPort(cluster);
+      registry = await openRegistryPort(cluster, registryPort);
       access = await RemoteAccess.open(bootstrapServersOf(cluster.plan), awakeRuntime(), registry?.url);
-      const encoding = { schema: value.choice, keySchema: key.choice };
-      const stage = new Stage(cluster, access, await access.admin(), registry, encoding);
+      const stage = new Stage(cluster, access, await access.admin(), registry, encodings);
       await stage.createTopics(topics, outputTopic);
       await seed?.applyTo(cluster, stage.registryUrl, (text) => process.emitWarning(text));
-      const schemas = [...value.schemas, ...key.schemas];
       if (schemas.length > 0) await registerSchemas(schemas, access.registry as RegistryAccess);
       return stage;
     } catch (error) {
@@ -165,12 +169,13 @@ export class Stage {
 
 /** Returns the subject with which to encode a part of the input, and its schema if that comes from a file. */
 function chooseSchema(
-  options: ResolvedChaos,
+  options: Plan,
+  source: Source,
   option: "schema" | "keySchema",
 ): { choice: string | undefined; schemas: SeedSchema[] } {
-  const [, file, message = ""] = /^(.*\.(?:avsc|proto|json))(#.*)?$/i.exec(options[option] ?? "") ?? [];
-  if (file === undefined) return { choice: options[option], schemas: [] };
-  const subject = `${options.input}-${option === "schema" ? "value" : "key"}`;
+  const [, file, message = ""] = /^(.*\.(?:avsc|proto|json))(#.*)?$/i.exec(source[option] ?? "") ?? [];
+  if (file === undefined) return { choice: source[option], schemas: [] };
+  const subject = `${source.topic}-${option === "schema" ? "value" : "key"}`;
   const schema = parseSeedSchema(options.nameOf(option), JSON.stringify({ subject, file }), resolve());
   return { choice: subject + message, schemas: [schema] };
 }

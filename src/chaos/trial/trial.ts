@@ -1,18 +1,22 @@
 import { availableParallelism, loadavg } from "node:os";
 import { pause } from "../../admin/readiness.js";
-import { REGISTRY_VARIABLE } from "../../admin/registry/own-registry.js";
 import { Guardian } from "../../cluster/guardian.js";
 import type { HoldRule } from "../../cluster/requests/request-tap.js";
 import type { WaitingRequest } from "../../cluster/requests/tapped-connection.js";
 import { awakeMs } from "../../runtime/time/awake-time.js";
-import { chooseKeys, FIRST_ID, idsIn, PARTITIONS, render } from "../inputs/templates.js";
+import type { DependencyProxy } from "../dependencies/proxy.js";
+import type { Feed } from "../inputs/feed.js";
+import { type NewInput, RecordMaker } from "../inputs/record-maker.js";
 import { type Input, Ledger, type Written } from "../ledger.js";
-import type { ResolvedChaos } from "../options.js";
+import type { ChaosFramework } from "../options.js";
 import type { Output } from "../outputs/output.js";
+import type { Plan } from "../plan/plan.js";
 import type { ScenarioName } from "../report.js";
-import { Traffic } from "../traffic/traffic.js";
+import { frameworkIn } from "../traffic/frameworks.js";
+import type { Traffic } from "../traffic/traffic.js";
 import { Program } from "./program.js";
 import type { Stage } from "./stage.js";
+import type { Surroundings } from "./surroundings.js";
 
 const POLL_MS = 50;
 /** Number of exits without progress after which the program is no longer restarted. */
@@ -22,22 +26,26 @@ const KEPT_LINES = 12;
 const MAX_KEPT_LINE_LENGTH = 300;
 /** Time for a dead program's connections and pipes to close, in ms. */
 const CLOSE_TIMEOUT_MS = 5000;
-/** Number of consecutive ids that a run may use. */
-const ID_BLOCK = 1000;
 
 /** The program under test, with the means to feed it, watch it and restart it. */
 export class Trial {
-  readonly options: ResolvedChaos;
+  readonly options: Plan;
   readonly stage: Stage;
-  readonly output: Output;
   readonly traffic: Traffic;
-  readonly ledger = new Ledger();
+  readonly source: Feed;
+  readonly output: Output;
+  readonly store: Output | null;
+  readonly proxies: readonly DependencyProxy[];
+  readonly ledger: Ledger;
+  readonly records: RecordMaker;
   scenario: ScenarioName = "baseline";
   /** The running instances, oldest first. There are two only in `zombie`. */
   instances: Program[] = [];
   starts = 0;
   /** Number of times that the program has exited by itself since its last progress. */
   exits = 0;
+  /** Number of times that the program has exited by itself in the whole run. */
+  allExits = 0;
   lastEnd = "";
   /** Time of the last restart, or new output, commit or confirmation, in ms on the awake clock. */
   progressMs = awakeMs();
@@ -45,26 +53,43 @@ export class Trial {
   commitDelayMs: number | null = null;
   hasAwaitedCommit = false;
   readonly recentLines: string[] = [];
-  /** The ids that the program has printed to standard output. */
-  private readonly printed = new Set<number>();
-  private readonly deadLetters: Output | null;
+  private readonly surroundings: Surroundings;
   private readonly guardian = new Guardian();
-  private readonly keys: readonly number[];
   private readonly started: Program[] = [];
-  private nextId = FIRST_ID;
+  /** The framework that the program's logs have revealed. */
+  private loggedFramework: ChaosFramework | null = null;
   private firstOutputMs: number | null = null;
   private progress = 0;
   private lastRead: readonly (readonly Written[])[] = [];
   private callbackFailure: { readonly error: unknown } | null = null;
 
-  constructor(options: ResolvedChaos, stage: Stage, output: Output, deadLetters: Output | null) {
+  constructor(options: Plan, surroundings: Surroundings) {
     this.options = options;
-    this.stage = stage;
-    this.output = output;
-    this.deadLetters = deadLetters;
-    this.keys = chooseKeys(options.key);
-    this.traffic = new Traffic(options.input, options.outputTopic);
-    stage.cluster.tap.watcher = this.traffic;
+    this.surroundings = surroundings;
+    this.stage = surroundings.stage;
+    this.traffic = surroundings.traffic;
+    this.source = surroundings.source;
+    this.output = surroundings.output;
+    this.store = surroundings.store;
+    this.proxies = surroundings.proxies;
+    this.records = new RecordMaker(options.sources);
+    this.ledger = new Ledger(options.aggregate ? (input) => this.isPromised(input) : null);
+  }
+
+  get isFromTopic(): boolean {
+    return this.options.inputs.length > 0;
+  }
+
+  get framework(): ChaosFramework | null {
+    return this.options.framework ?? this.traffic.framework ?? this.loggedFramework;
+  }
+
+  /** Whether a record that is declared handled may still be on its way, in a topic of the program or in an outbox. */
+  get mayDeliverLater(): boolean {
+    const { outputTopic, endpoint, hasStore } = this.options;
+    return (
+      this.traffic.hasStages || endpoint !== null || (outputTopic !== null && (hasStore || this.proxies.length > 0))
+    );
   }
 
   get program(): Program {
@@ -73,7 +98,7 @@ export class Trial {
 
   /** Whether the program would get a record that is fed now. */
   get isReady(): boolean {
-    return this.program.end === null && (this.options.input === undefined || this.traffic.isReading);
+    return this.program.end === null && this.source.isReady;
   }
 
   get patienceMs(): number {
@@ -81,8 +106,22 @@ export class Trial {
   }
 
   get expectsExactlyOnce(): boolean {
-    const { expect } = this.options;
-    return expect === undefined ? this.traffic.settings.isTransactional : expect === "exactly-once";
+    const { expect, aggregate = false } = this.options;
+    if (expect !== undefined) return expect === "exactly-once";
+    return (
+      this.traffic.settings.isTransactional || aggregate || (this.output === this.store && this.proxies.length > 0)
+    );
+  }
+
+  /** Time since the last sign of life, in ms. A consumer that drops out of its group is slow, but not silent. */
+  get quietMs(): number {
+    return awakeMs() - Math.max(this.progressMs, this.traffic.memberships.lastOverrunMs);
+  }
+
+  begin(scenario: ScenarioName): void {
+    this.scenario = scenario;
+    this.surroundings.currentIds.clear();
+    this.recentLines.length = 0;
   }
 
   /** Stretches a wait on a busy machine, where a correct program is slower too. */
@@ -90,9 +129,9 @@ export class Trial {
     return ms * Math.min(MAX_SLOWDOWN, Math.max(1, loadavg()[0] / availableParallelism()));
   }
 
-  /** Returns whether the program has declared a record handled, by committing, acknowledging or printing its id. */
+  /** Returns whether the program has declared a record handled, for example by committing it. */
   isPromised(input: Input): boolean {
-    return input.partition < 0 ? this.printed.has(input.id) : this.traffic.isCommitted(input);
+    return this.source.isPromised(input);
   }
 
   /** Returns the inputs of this scenario that the program has declared handled, although they have no output. */
@@ -100,33 +139,16 @@ export class Trial {
     return this.ledger.inputsOf(this.scenario).filter((input) => this.isPromised(input) && !this.ledger.isDone(input));
   }
 
-  /** Skips the ids that an earlier run has left in a file or store. */
-  async skipUsedIds(): Promise<void> {
-    const blocks = new Set((await this.output.read(true)).flatMap(({ ids }) => ids.map(blockOf)));
-    while (blocks.has(blockOf(this.nextId))) this.nextId += ID_BLOCK;
+  /** Gives the program at least `count` records that it does not filter out. */
+  feed(count: number, transaction?: "abort"): Promise<Input[]> {
+    return this.send(this.records.take(count, this.ledger.pattern), transaction);
   }
 
-  /** Gives the program `count` records, which take turns among the partitions and keys. */
-  async feed(count: number, transaction?: "abort"): Promise<Input[]> {
-    const { options, scenario, stage } = this;
-    const records = Array.from({ length: count }, () => {
-      const id = this.nextId++;
-      const key = this.keys[id % this.keys.length];
-      return {
-        id,
-        partition: id % PARTITIONS,
-        key: render(options.key, id, key),
-        value: render(options.record, id, key),
-      };
-    });
-    let inputs: Input[];
-    if (options.input === undefined) {
-      for (const { value } of records) this.program.writeLine(value);
-      inputs = records.map(({ id }) => ({ id, scenario, key: "", partition: -1, offset: -1 }));
-    } else {
-      const positions = await stage.client.produce(options.input, records, { ...stage.encoding, transaction });
-      inputs = records.map(({ id, key }, at) => ({ id, scenario, key, ...positions[at] }));
-    }
+  async send(records: readonly NewInput[], transaction?: "abort"): Promise<Input[]> {
+    const { scenario } = this;
+    for (const { id } of records) this.surroundings.currentIds.add(id);
+    const positions = await this.source.send(records, transaction);
+    const inputs = records.map(({ id }, at) => ({ id, scenario, ...positions[at] }));
     if (transaction === undefined) this.ledger.inputs.push(...inputs);
     return inputs;
   }
@@ -163,6 +185,7 @@ export class Trial {
       if (this.instances.length === 1 && this.program.end !== null) {
         if (this.exits >= MAX_EXITS) return false;
         this.lastEnd = this.program.end;
+        this.allExits++;
         await this.killAll();
         await this.refresh(true);
         if (++this.exits >= MAX_EXITS) return false;
@@ -187,12 +210,16 @@ export class Trial {
     const { ledger, traffic } = this;
     this.options.signal?.throwIfAborted();
     if (this.callbackFailure !== null) throw this.callbackFailure.error;
+    const { store, deadLetters } = this.surroundings;
+    await this.source.poll?.();
+    if (store !== null && store !== this.output)
+      ledger.rows = new Set((await store.read(isFresh)).flatMap(({ ids }) => ids));
     const read = [await this.output.read(isFresh)];
-    if (this.deadLetters !== null) read.push(await this.deadLetters.read(isFresh));
+    if (deadLetters !== null) read.push(await deadLetters.read(isFresh));
     if (read.some((written, at) => written !== this.lastRead[at])) ledger.update(read.flat());
     this.lastRead = read;
     // Duplicates are not progress, because a program that crashes in a loop writes them forever.
-    const done = ledger.inputs.filter((input) => ledger.isDone(input)).length;
+    const done = ledger.inputs.filter((input) => ledger.expectedOf(input) > 0 && ledger.isDone(input)).length;
     const progress = done + ledger.inputs.filter((input) => this.isPromised(input)).length;
     if (done > 0) this.firstOutputMs ??= awakeMs();
     if (traffic.hasCommitted) this.commitDelayMs ??= awakeMs() - (this.firstOutputMs ?? awakeMs());
@@ -209,25 +236,16 @@ export class Trial {
   /** Starts an instance. It replaces those that have ended. */
   async start(): Promise<void> {
     const { command, cwd, env } = this.options;
-    const { bootstrapServers, registryUrl } = this.stage;
     const running = this.instances.filter(({ end }) => end === null);
     this.traffic.onInstanceStarted();
     // The time that an earlier instance was stuck says nothing about the interval between commits.
     this.firstOutputMs = null;
     const program = await Program.start({
       ...{ command, cwd, guardian: this.guardian },
-      env: {
-        ...process.env,
-        ...env,
-        ...this.output.variables,
-        KAFKA_BROKERS: bootstrapServers,
-        KAFKA_BOOTSTRAP_SERVERS: bootstrapServers,
-        SPRING_KAFKA_BOOTSTRAP_SERVERS: bootstrapServers,
-        [REGISTRY_VARIABLE]: registryUrl,
-        HOLDFAST_INSTANCE: String(running.length + 1),
-      },
+      env: { ...process.env, ...env, ...this.surroundings.variables, HOLDFAST_INSTANCE: String(running.length + 1) },
       onLine: (line, isStandardOutput) => this.onLine(line, isStandardOutput),
     });
+    this.source.onStarted?.(program);
     this.instances = [...running, program];
     this.started.push(program);
     this.starts++;
@@ -252,6 +270,7 @@ export class Trial {
 
   async restart(onDead?: () => void): Promise<void> {
     await this.killAll(onDead);
+    this.traffic.memberships.forget();
     await this.start();
     this.onProgress();
   }
@@ -263,7 +282,8 @@ export class Trial {
   }
 
   private onLine(line: string, isStandardOutput: boolean): void {
-    if (isStandardOutput && this.options.input === undefined) for (const id of idsIn(line)) this.printed.add(id);
+    if (isStandardOutput) this.source.onLine?.(line);
+    this.loggedFramework ??= frameworkIn(line);
     const kept = line.length > MAX_KEPT_LINE_LENGTH ? `${line.slice(0, MAX_KEPT_LINE_LENGTH)}…` : line;
     // The frames of a Java or JavaScript stack trace would push out the exception's message.
     if (!/^\s*$|^\s+at /.test(line) && this.recentLines.push(kept) > KEPT_LINES) this.recentLines.shift();
@@ -273,8 +293,4 @@ export class Trial {
       this.callbackFailure ??= { error };
     }
   }
-}
-
-function blockOf(id: number): number {
-  return Math.floor(id / ID_BLOCK);
 }

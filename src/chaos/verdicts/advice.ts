@@ -1,3 +1,4 @@
+import { type ChaosFramework, FRAMEWORK_TITLES } from "../options.js";
 import type { Library } from "../traffic/libraries.js";
 
 type Advice = { readonly any: string } & { readonly [L in Library]?: string };
@@ -38,6 +39,33 @@ const ADVICE = {
     aiokafka: "use send_and_wait()",
   },
   "check-calls": { any: "Check the status of every call. After a failure, retry, rewind or exit, but do not commit." },
+  "check-writes": {
+    any: "After a failed write, retry until it succeeds, exit, or use a dead-letter topic, but do not commit past the record.",
+  },
+  "mark-last": {
+    any: "Do not take a failed or repeated request as proof that the work is done. Mark a record as handled in the same transaction as its output, or make the output idempotent.",
+  },
+  reconnect: {
+    any: "Open a new connection after a failure, for example with a pool, or exit so that the program is restarted.",
+  },
+  "respond-late": {
+    any: "Respond with 2xx only after the send is acknowledged, and with 5xx if it fails. With an outbox, mark an event as sent only after its send is acknowledged.",
+  },
+  outbox: {
+    any: "Use an outbox: insert the event in the same transaction as the row, send it from there, and mark it as sent only after the send is acknowledged.",
+  },
+  "finish-on-stop": {
+    any: "On SIGTERM, stop taking records, wait for the writes that have begun, and commit only the records that are finished.",
+  },
+  "poll-interval": {
+    any: "Take fewer records in each poll, or raise max.poll.interval.ms above the time that a full batch takes.",
+    Java: "lower max.poll.records",
+  },
+  rejoin: { any: "After a rejected commit, keep polling so that the consumer joins its group again, or exit." },
+  "idempotent-aggregate": {
+    any: "Store each record's id or offset in the same transaction as the totals, and skip records that are already counted.",
+  },
+  "hash-keys": { any: "Choose the partition by the key's hash." },
   "confirm-sent": {
     any: "Check the result of every send, and print an id to standard output only if its send has succeeded.",
   },
@@ -132,6 +160,7 @@ const FOR_SHARE_CONSUMERS: { readonly [R in Remedy]?: Remedy } = {
   "store-first": "accept-late",
   "check-sends": "release-failed",
   "check-calls": "release-failed",
+  "check-writes": "release-failed",
   rewind: "release-failed",
   "fixed-group": "accept-handled",
   "commit-on-stop": "accept-handled",
@@ -139,8 +168,69 @@ const FOR_SHARE_CONSUMERS: { readonly [R in Remedy]?: Remedy } = {
   poison: "reject-invalid",
 };
 
-export function adviceFor(remedy: Remedy, library: Library | null, isShareConsumer: boolean): string {
-  const advice: Advice = ADVICE[(isShareConsumer && FOR_SHARE_CONSUMERS[remedy]) || remedy];
-  const specific = library && advice[library];
+type FrameworkAdvice = { readonly [R in Remedy]?: string };
+
+const SPRING_JOIN = "call join() on the result of KafkaTemplate.send() before the @KafkaListener method returns";
+const FASTSTREAM_NACK =
+  "pass ack_policy=AckPolicy.NACK_ON_ERROR to the subscriber, because the default, ACK_FIRST, commits a record whether or not its handler finishes";
+const NEST_AWAIT =
+  "await lastValueFrom(client.emit(…)) in the handler, because emit() returns before the record is sent";
+const WATERMILL_ACK =
+  "return the messages or the error from the handler and let the Router acknowledge; remove the InstantAck middleware and any early msg.Ack()";
+const KAFKA_GO_FETCH =
+  "use FetchMessage, and call CommitMessages after the write has succeeded, because ReadMessage commits before it returns";
+
+/** What to change in a framework's own terms. Each entry has a faulty and a corrected sample in test/chaos/. */
+export const FRAMEWORK_ADVICE: Readonly<Record<ChaosFramework, FrameworkAdvice>> = {
+  "spring-kafka": {
+    "commit-late": SPRING_JOIN,
+    "check-sends": SPRING_JOIN,
+    "check-writes":
+      "define a DefaultErrorHandler bean with new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS), because the default handler logs and skips a record after ten attempts; pass the exceptions of invalid records to its addNotRetryableExceptions()",
+    poison: "use an ErrorHandlingDeserializer as the value deserializer",
+    "poll-interval": "lower spring.kafka.consumer.max-poll-records",
+  },
+  faststream: {
+    "store-first": FASTSTREAM_NACK,
+    "check-writes": FASTSTREAM_NACK,
+    poison: "parse the body inside the handler and return if it is invalid, because NACK_ON_ERROR repeats it forever",
+  },
+  nestjs: { "commit-late": NEST_AWAIT, "check-sends": NEST_AWAIT, "respond-late": NEST_AWAIT },
+  "quix-streams": {
+    "check-writes": "do not return True from on_processing_error for a failed write, because that commits the record",
+    poison: "return True from on_consumer_error for a SerializationError, and filter out values that are None",
+  },
+  watermill: {
+    "commit-late": WATERMILL_ACK,
+    acks: "set Producer.RequiredAcks = sarama.WaitForAll on DefaultSaramaSyncPublisherConfig(), and pass it as OverwriteSaramaConfig",
+    poison:
+      "return no error for an invalid message, because the Router repeats a message for as long as its handler fails",
+    "hash-keys": "publish with NewWithPartitioningMarshaler, because DefaultMarshaler writes no key",
+  },
+  "kafka-go": {
+    "commit-late": KAFKA_GO_FETCH,
+    acks: "set RequiredAcks: kafka.RequireAll on the Writer, whose default is RequireNone",
+    "finish-on-stop": "pass the signal's context only to FetchMessage, and never commit after WriteMessages has failed",
+    "hash-keys": "set Balancer: &kafka.Hash{} on the Writer, whose default is round robin",
+  },
+};
+
+/** Frameworks that hide their library's calls, so that only the library's settings are of use. */
+const HIDES_LIBRARY: readonly ChaosFramework[] = ["faststream", "nestjs", "quix-streams", "watermill"];
+const SETTINGS: readonly Remedy[] = ["acks", "idempotence", "read-committed", "fixed-group"];
+
+/** What is known about the program. */
+export interface Audience {
+  readonly framework: ChaosFramework | null;
+  readonly traffic: { readonly library: Library | null; readonly isShareConsumer: boolean };
+}
+
+export function adviceFor(general: Remedy, { framework, traffic: { library, isShareConsumer } }: Audience): string {
+  const remedy = (isShareConsumer && FOR_SHARE_CONSUMERS[general]) || general;
+  const advice: Advice = ADVICE[remedy];
+  const own = framework && FRAMEWORK_ADVICE[framework][remedy];
+  if (own) return `${advice.any} With ${FRAMEWORK_TITLES[framework]}, ${own}.`;
+  const isHidden = framework !== null && HIDES_LIBRARY.includes(framework) && !SETTINGS.includes(remedy);
+  const specific = library && !isHidden && advice[library];
   return specific ? `${advice.any} With ${library}, ${specific}.` : advice.any;
 }

@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { constants } from "node:os";
 import { dirname } from "node:path";
+import type { Option } from "commander";
 import type { ChaosOptions } from "../../chaos/options.js";
 import type { ChaosReport, ScenarioName } from "../../chaos/report.js";
 import { chaos } from "../../chaos/run.js";
@@ -10,12 +11,15 @@ import { withCommandPrefix } from "../invocation.js";
 import { StopSignals } from "../launch/stop-signals.js";
 import { note, print, printJson } from "../output/output.js";
 import { junitXml } from "./junit.js";
+import { OPTIONS_FILE, readOptionsFile } from "./options-file.js";
 import { reportText } from "./report-text.js";
 
 export interface ChaosFlags extends Omit<ChaosOptions, "command"> {
-  readonly only: readonly ScenarioName[];
+  readonly command?: readonly string[];
+  readonly options?: string;
   readonly seed?: string;
   readonly patience?: number;
+  readonly outage?: number;
   readonly showOutput?: boolean;
   readonly junit?: string;
   readonly json?: boolean;
@@ -26,11 +30,24 @@ const FLAGS: Partial<Record<keyof ChaosOptions, string>> = {
   command: "The command",
   seedFile: "--seed",
   patienceMs: "--patience",
+  outageMs: "--outage",
 };
+/** The options that are arrays even if they have one item. */
+const LISTS = ["command", "only", "skip"];
 
-export async function runChaos(command: readonly string[], flags: ChaosFlags): Promise<void> {
-  const { only, seed, patience, showOutput, junit, json, ...named } = flags;
-  const options = { ...named, only: only.length === 0 ? undefined : only, seedFile: seed, patienceMs: patience };
+export async function runChaos(words: readonly string[], typed: ChaosFlags, known: readonly Option[]): Promise<void> {
+  const given = withoutEmpty({ ...typed, command: words });
+  const stored = withoutEmpty(await readOptionsFile(given.options, known));
+  // A scenario that the command line asks for runs even if the file skips it.
+  const flags: ChaosFlags = { ...stored, ...(given.only && { skip: undefined }), ...given };
+  const { command, options: _, seed, patience, outage, showOutput, junit, json, ...named } = flags;
+  if (command === undefined)
+    throw new Failure(
+      "The program to test is missing.",
+      `Give its command after --, or as "command" in ${OPTIONS_FILE}.`,
+      ExitCode.usage,
+    );
+  const options = { ...named, seedFile: seed, patienceMs: patience, outageMs: outage };
   // A path that cannot be written must fail before the run, and an older report must not survive it.
   if (junit !== undefined) await writeReport(junit, "");
   const stop = new StopSignals();
@@ -58,14 +75,24 @@ export async function runChaos(command: readonly string[], flags: ChaosFlags): P
     stop.close();
   }
   if (report === undefined) return;
-  const repeat = (name: ScenarioName): string =>
-    repeatCommand(name, { ...named, seed, patience: patience && `${patience / 1000}s` }, command);
+  const repeat = (name: ScenarioName): string => repeatCommand(name, given);
   if (junit !== undefined) await writeReport(junit, junitXml(report, repeat));
   if (json) printJson(report);
   else print(reportText(report, repeat));
   if (process.exitCode !== undefined) return;
   if (report.scenarios.some(({ status }) => status === "failed")) process.exitCode = ExitCode.failure;
   else if (!report.ok) process.exitCode = ExitCode.notReady;
+}
+
+/** Removes the repeatable flags that were not given, and unwraps those of the options that got a single value. */
+function withoutEmpty(flags: object): ChaosFlags {
+  const entries = Object.entries(flags).filter(([, value]) => value !== undefined && value.length !== 0);
+  return Object.fromEntries(
+    entries.map(([name, value]) => [
+      name,
+      LISTS.includes(name) || !Array.isArray(value) || value.length > 1 ? value : value[0],
+    ]),
+  );
 }
 
 function flagOf(option: string): string {
@@ -77,18 +104,16 @@ function asFailure({ code, message }: HoldfastError): Failure {
 }
 
 /** Returns the command line that runs one scenario again. */
-function repeatCommand(
-  name: ScenarioName,
-  { skip: _, ...flags }: Record<string, unknown>,
-  command: readonly string[],
-): string {
-  const words = Object.entries(flags).flatMap(([option, value]) =>
-    value === undefined ? [] : value === true ? [flagOf(option)] : [flagOf(option), String(value)],
+function repeatCommand(name: ScenarioName, given: ChaosFlags): string {
+  const { command, only, skip, showOutput, junit, json, patience, outage, ...flags } = given;
+  const times = { patience: patience && `${patience / 1000}s`, outage: outage && `${outage / 1000}s` };
+  const words = Object.entries({ ...flags, ...times }).flatMap(([option, values]) =>
+    [values ?? []].flat().flatMap((value) => (value === true ? [flagOf(option)] : [flagOf(option), String(value)])),
   );
-  const quoted = [...words, "--", ...command].map((word) =>
+  const quoted = ["--only", name, ...words, ...(command === undefined ? [] : ["--", ...command])].map((word) =>
     /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`,
   );
-  return `${withCommandPrefix(" holdfast ").trim()} chaos --only ${name} ${quoted.join(" ")}`;
+  return `${withCommandPrefix(" holdfast ").trim()} chaos ${quoted.join(" ")}`;
 }
 
 async function writeReport(path: string, text: string): Promise<void> {

@@ -1,0 +1,114 @@
+import { createServer, type Server, type Socket } from "node:net";
+import { freePorts } from "../../cluster/port-blocks.js";
+import { ExitCode, Failure } from "../../runtime/failure.js";
+import { connectTo, listen, listeningHost, reservePort } from "../local-sockets.js";
+import type { HeldWrite } from "../outputs/output.js";
+import type { Dependency } from "../plan/addresses.js";
+import { Link } from "./link.js";
+import { asksForEncryption, carriesId, resemblesWrite } from "./writes.js";
+
+/** A TCP proxy on the loopback interface between the program and one of its dependencies. */
+export class DependencyProxy {
+  readonly label: string;
+  readonly dependency: Dependency;
+  readonly variables: Readonly<Record<string, string>>;
+  readonly links = new Set<Link>();
+  /** Whether the program has sent anything through the proxy. */
+  isUsed = false;
+  private readonly server: Server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => this.link(client));
+  private readonly host: string;
+  private readonly port: number;
+  /** The ids of the current scenario's records. */
+  private readonly ids: ReadonlySet<number>;
+  private hasSeenIds = false;
+  private onWrite: ((link: Link) => void) | null = null;
+  private holdsResponses = false;
+
+  private constructor(dependency: Dependency, host: string, port: number, ids: ReadonlySet<number>) {
+    const { label, variable } = dependency;
+    this.label = label;
+    this.dependency = dependency;
+    this.variables = variable === null ? {} : { [variable]: dependency.through(port) };
+    this.host = host;
+    this.port = port;
+    this.ids = ids;
+  }
+
+  /** Throws a `Failure` if the dependency is not running, or the proxy's port is taken. */
+  static async open(dependency: Dependency, ids: ReadonlySet<number>): Promise<DependencyProxy> {
+    const { label, port, proxyPort } = dependency;
+    const host = await listeningHost(dependency);
+    if (host === null)
+      throw new Failure(`The dependency ${label} does not listen on port ${port}.`, "Start it first.", ExitCode.usage);
+    const proxy = new DependencyProxy(dependency, host, proxyPort ?? (await reservePort()), ids);
+    await proxy.accept();
+    return proxy;
+  }
+
+  accept(): Promise<void> {
+    return listen(this.server, this.port, `The proxy for ${this.label}`);
+  }
+
+  /** Cuts all connections, and refuses new ones until `accept` is called. */
+  refuse(): void {
+    this.server.close();
+    for (const link of this.links) link.cut();
+  }
+
+  /** Calls `onWrite` before each write is passed on, until the returned function is called. */
+  watchWrites(onWrite: (link: Link) => void): () => void {
+    this.onWrite = onWrite;
+    return () => {
+      this.onWrite = null;
+    };
+  }
+
+  /** Holds each write, with all that follows it on its connection, until the returned function is called. */
+  hold(onHeld: (write: HeldWrite) => void): () => void {
+    return this.watchWrites((link) => {
+      link.requests.isHeld = true;
+      const cut = (): void => link.cut();
+      onHeld({ broker: 0, connection: 0, release: () => link.requests.release(), fail: cut, drop: cut });
+    });
+  }
+
+  /** Holds the responses on all connections, until the returned function is called. */
+  holdResponses(): () => void {
+    this.holdsResponses = true;
+    for (const { responses } of this.links) responses.isHeld = true;
+    return () => {
+      this.holdsResponses = false;
+      for (const { responses } of this.links) responses.release();
+    };
+  }
+
+  close(): void {
+    this.refuse();
+    if (this.dependency.proxyPort === null) freePorts([this.port]);
+  }
+
+  private link(client: Socket): void {
+    const server = connectTo(this.host, this.dependency.port);
+    const link = new Link(client, server);
+    link.responses.isHeld = this.holdsResponses;
+    this.links.add(link);
+    client.once("close", () => {
+      this.links.delete(link);
+      server.destroySoon();
+    });
+    client.on("data", (bytes: Buffer) => {
+      // Encryption would hide the writes. PostgreSQL's clients ask for it by default, but also work without it.
+      if (asksForEncryption(bytes)) return void client.write("N");
+      this.isUsed = true;
+      if (this.isWrite(bytes)) this.onWrite?.(link);
+      link.requests.push(bytes);
+    });
+  }
+
+  /** The id of a record marks a request best, because health checks and polling do not have one. */
+  private isWrite(bytes: Buffer): boolean {
+    const hasId = carriesId(bytes, this.ids);
+    this.hasSeenIds ||= hasId;
+    return this.hasSeenIds ? hasId : resemblesWrite(bytes);
+  }
+}

@@ -1,0 +1,101 @@
+// Runs the scenarios one after another, and records what each has shown.
+
+import { awakeMs } from "../runtime/time/awake-time.js";
+import { performance } from "../runtime/time/real-time.js";
+import type { ScenarioName } from "./report.js";
+import { SCENARIOS } from "./scenarios/scenarios.js";
+import { runBaseline } from "./trial/baseline.js";
+import { rebalancing, settle } from "./trial/settle.js";
+import type { StallWatch } from "./trial/stall-watch.js";
+import { stableState, stateOf } from "./trial/state.js";
+import type { Trial } from "./trial/trial.js";
+import type { Observation } from "./verdicts/observation.js";
+import { explainStall } from "./verdicts/stalls.js";
+
+/** Minimum time between the verdict "lost" and the final count, in ms. */
+const LATE_OUTPUT_MS = 3000;
+
+type Outcome = Pick<Observation, "injection" | "doubt" | "missing" | "duplicated" | "stall">;
+
+const NO_FAULT: Outcome = { injection: { when: "" }, doubt: null, missing: [], duplicated: [], stall: null };
+
+export function unobserved(name: ScenarioName, doubt: string): Observation {
+  const nothing = { hasExited: false, state: null, drift: null, programOutput: [], durationMs: 0, machineStallMs: 0 };
+  return { ...NO_FAULT, ...nothing, name, doubt };
+}
+
+/** Runs the scenarios, and adds what each has shown to `observations`. */
+export async function observeAll(trial: Trial, stalls: StallWatch, observations: Observation[]): Promise<void> {
+  const { scenarios, onProgress, aggregate } = trial.options;
+  /** The reason why the remaining scenarios cannot run; null while they can. */
+  let obstacle: string | null = null;
+  let finalCountMs = 0;
+  for (const [index, name] of scenarios.entries()) {
+    if (obstacle !== null) {
+      observations.push(unobserved(name, obstacle));
+      continue;
+    }
+    onProgress?.({ name, index: index + 1, total: scenarios.length });
+    const [startMs, exits] = [performance.now(), trial.allExits];
+    trial.begin(name);
+    stalls.takeLongestMs();
+    const outcome = await observe(trial, name);
+    const observation: Observation = {
+      ...{ ...outcome, name, hasExited: trial.allExits > exits, state: null, drift: null },
+      programOutput: [...trial.recentLines],
+      durationMs: Math.round(performance.now() - startMs),
+      machineStallMs: stalls.takeLongestMs(),
+    };
+    observations.push(observation);
+    if (outcome.missing.length > 0) finalCountMs = awakeMs() + LATE_OUTPUT_MS;
+    const isStuck = outcome.stall !== null || (outcome.doubt !== null && outcome.injection.doubt === undefined);
+    if (isStuck && name === "baseline")
+      obstacle = `It did not run, because the baseline ${outcome.doubt === null ? "failed" : "was inconclusive"}.`;
+    else if (isStuck && (index + 1 === scenarios.length || !(await recover(trial))))
+      obstacle = `It did not run, because the program did not recover from ${name}.`;
+    if (aggregate && obstacle === null) observations[index] = { ...observation, state: await stableState(trial) };
+  }
+  await trial.idle(() => false, aggregate && obstacle === null ? LATE_OUTPUT_MS : finalCountMs - awakeMs());
+  await trial.refresh(true);
+  const last = observations[observations.length - 1];
+  if (last.state !== null) observations[observations.length - 1] = { ...last, state: stateOf(trial.ledger.written) };
+}
+
+async function observe(trial: Trial, name: ScenarioName): Promise<Outcome> {
+  const { stage, ledger, traffic } = trial;
+  const leaders = stage.leaders();
+  const duplicates = ledger.watchDuplicates();
+  if (name === "baseline") {
+    const problem = await runBaseline(trial);
+    const doubt = clusterProblem(trial, leaders) ?? problem;
+    if (doubt !== null) return { ...NO_FAULT, doubt };
+    if (traffic.memberships.isLooping) return { ...NO_FAULT, ...(await explainStall(trial, rebalancing(trial))) };
+    return { ...NO_FAULT, duplicated: duplicates() };
+  }
+  if (!(await trial.until(() => trial.isReady, trial.patienceMs)))
+    return { ...NO_FAULT, doubt: "The program was not running when the scenario was due." };
+  const injection = await SCENARIOS[name](trial);
+  if (injection.doubt !== undefined) return { ...NO_FAULT, injection, doubt: injection.doubt };
+  const settled = await settle(trial);
+  const doubt = clusterProblem(trial, name === "leader-dies" ? new Map() : leaders);
+  const outcome = { ...NO_FAULT, injection, doubt, duplicated: duplicates() };
+  if (!("waitedMs" in settled)) return { ...outcome, missing: settled.missing };
+  return doubt === null ? { ...outcome, ...(await explainStall(trial, settled)) } : outcome;
+}
+
+/** Describes a fault that nobody injected, or returns null. `leaders` are those that must not have changed. */
+function clusterProblem({ stage }: Trial, leaders: ReadonlyMap<string, number>): string | null {
+  const down = stage.cluster.brokers.find(({ state }) => state !== "running");
+  if (down !== undefined) return `Broker ${down.plan.id} failed, which is a bug in Holdfast: ${down.lastEnd}`;
+  const [moved] =
+    [...stage.leaders()].find(([name, leader]) => leader < 0 || leader !== (leaders.get(name) ?? leader)) ?? [];
+  return moved === undefined
+    ? null
+    : `The cluster was unhealthy: ${moved} lost its leader. The machine may be overloaded.`;
+}
+
+/** Restarts a program that is stuck. Returns whether it then catches up. */
+async function recover(trial: Trial): Promise<boolean> {
+  await trial.restart();
+  return !("waitedMs" in (await settle(trial)));
+}

@@ -1,0 +1,83 @@
+// Scenarios in which a write to the output fails.
+
+import type { HeldWrite } from "../outputs/output.js";
+import { RECORDS } from "../trial/baseline.js";
+import type { Trial } from "../trial/trial.js";
+import { type Injection, NO_WRITE } from "./injection.js";
+import { commitWaitMs, FIRST_WAVE, holdWrites, untilBrokenPromise } from "./moments.js";
+
+/** Time for a second request to follow a held one, in ms. */
+const SECOND_BATCH_MS = 700;
+/** Time for a leader to append a request that it can never acknowledge, in ms. */
+const APPEND_MS = 400;
+
+export async function firstBatchFails(trial: Trial): Promise<Injection> {
+  const { held, stop } = holdWrites(trial.output);
+  await trial.feed(FIRST_WAVE);
+  if (await trial.until(() => held.length > 0, trial.patienceMs)) {
+    await trial.feed(RECORDS - FIRST_WAVE);
+    // A second batch is not enough: it may be the rest of the first wave, which has other keys.
+    await trial.until(() => false, trial.scaled(SECOND_BATCH_MS));
+  }
+  stop();
+  if (held.length === 0) return NO_WRITE;
+  const failed = overtakable(held) ?? held[0];
+  const others = overtakable(held) === undefined ? "" : ", and accepted the next one";
+  failed.fail("retriable");
+  for (const write of held) write.release();
+  return { when: `Broker ${failed.broker} rejected one batch with NOT_ENOUGH_REPLICAS${others}.` };
+}
+
+/** Returns the first write that another one follows on the same connection. */
+function overtakable(held: readonly HeldWrite[]): HeldWrite | undefined {
+  return held.find((write, at) => held.slice(at + 1).some(({ connection }) => connection === write.connection));
+}
+
+export async function sendFails(trial: Trial): Promise<Injection> {
+  const { held, stop } = holdWrites(trial.output);
+  await trial.feed(RECORDS);
+  await trial.until(() => held.length > 0, trial.patienceMs);
+  stop();
+  if (held.length === 0) return NO_WRITE;
+  const [{ broker, fail }, ...others] = held;
+  const promised = trial.brokenPromises();
+  fail("fatal");
+  for (const write of others) write.release();
+  return {
+    promised,
+    when:
+      broker === 0
+        ? "The endpoint responded to one call with status 500."
+        : `Broker ${broker} rejected one batch with UNKNOWN_SERVER_ERROR, which clients do not retry.`,
+  };
+}
+
+export async function leaderDies(trial: Trial): Promise<Injection> {
+  const { cluster } = trial.stage;
+  const commitMs = await commitWaitMs(trial);
+  const writes = holdWrites(trial.output, true);
+  await trial.feed(RECORDS);
+  if (!(await trial.until(() => writes.held.length > 0, trial.patienceMs))) {
+    writes.stop();
+    return NO_WRITE;
+  }
+  const [{ broker: id }] = writes.held;
+  // A follower's fetch that is already waiting would still get the records, so wait for the next ones.
+  const fetches = trial.holdRequests({ apis: ["Fetch"], broker: id, isForBrokers: true });
+  const isIsolated = await trial.idle(
+    () => new Set(fetches.held.map(({ summary }) => summary.clientId)).size >= cluster.brokers.length - 1,
+    trial.patienceMs,
+  );
+  writes.stop();
+  for (const write of writes.held) write.release();
+  await trial.idle(() => false, trial.scaled(APPEND_MS));
+  if (trial.traffic.settings.acks !== -1) await untilBrokenPromise(trial, commitMs);
+  const promised = trial.brokenPromises();
+  cluster.broker(id).kill();
+  fetches.stop();
+  const isReplaced = (): boolean => ![...trial.stage.leaders().values()].includes(id);
+  await trial.idle(isReplaced, trial.patienceMs);
+  cluster.broker(id).start();
+  const when = `Broker ${id} died after it had received a batch, but before its followers had copied it.`;
+  return isIsolated ? { when, promised } : { when, missed: `The followers of broker ${id} could not be held back.` };
+}

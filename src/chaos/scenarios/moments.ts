@@ -1,0 +1,89 @@
+// Holds a program's writes, and waits for the moments at which a fault does most harm.
+
+import { awakeMs } from "../../runtime/time/awake-time.js";
+import { type Input, placeOf } from "../ledger.js";
+import type { HeldWrite, Output } from "../outputs/output.js";
+import type { Trial } from "../trial/trial.js";
+import type { Injection } from "./injection.js";
+
+/** Time within which an automatic commit arrives, in ms. The usual interval is 5 s. */
+const AUTO_COMMIT_MS = 6500;
+/** Time within which a program that does not read a topic confirms a record too early, in ms. */
+export const CONFIRMATION_MS = 1500;
+/** Time for the last requests of a frozen program, or the last responses of a server, to arrive, in ms. */
+export const ARRIVAL_MS = 100;
+/** Number of records that reach each key once. */
+export const FIRST_WAVE = 4;
+
+/** An output or dependency, whose writes can perhaps be held. */
+export type Receiver = Pick<Output, "hold">;
+
+export interface HeldWrites {
+  readonly held: HeldWrite[];
+  /** Stops holding further writes. */
+  stop(): void;
+}
+
+/** Holds the program's writes: all of them, or only those to the broker that receives the first. */
+export function holdWrites(receiver: Receiver, isOneBroker = false): HeldWrites {
+  const held: HeldWrite[] = [];
+  const stop = receiver.hold?.((write) => {
+    if (isOneBroker && write.broker !== (held[0] ?? write).broker) write.release();
+    else held.push(write);
+  });
+  let isStopped = false;
+  return {
+    held,
+    stop() {
+      if (!isStopped) stop?.();
+      isStopped = true;
+    },
+  };
+}
+
+/** Returns the receiver of the program's results: its output, or else the dependencies, which hold its store. */
+export function receiverOf({ output, proxies }: Trial): Receiver {
+  if (output.hold !== undefined || proxies.length === 0) return output;
+  return {
+    hold(onHeld) {
+      const stops = proxies.map((proxy) => proxy.hold(onHeld));
+      return () => {
+        for (const stop of stops) stop();
+      };
+    },
+  };
+}
+
+/** Returns the time within which the program commits, in ms. Waits for the first commit of a group to learn that. */
+export async function commitWaitMs(trial: Trial): Promise<number> {
+  if (!trial.isFromTopic) return CONFIRMATION_MS;
+  if (trial.traffic.groups.size > 0 && !trial.hasAwaitedCommit)
+    await trial.until(() => trial.commitDelayMs !== null, trial.patienceMs + AUTO_COMMIT_MS);
+  trial.hasAwaitedCommit = true;
+  return Math.max(AUTO_COMMIT_MS, (trial.commitDelayMs ?? 0) + CONFIRMATION_MS);
+}
+
+export function withoutCommits(trial: Trial): Pick<Injection, "missed"> {
+  return trial.isFromTopic && trial.commitDelayMs === null ? { missed: noCommitsText(trial) } : {};
+}
+
+export function noCommitsText({ traffic }: Trial): string {
+  return traffic.isShareConsumer ? "The program accepted no records." : "The program committed no offsets.";
+}
+
+/** Waits until the program declares a record handled that has no output, or until `isOver` is true. */
+export async function untilBrokenPromise(trial: Trial, timeoutMs: number, isOver = () => false): Promise<void> {
+  const isBroken = (): boolean => trial.brokenPromises().length > 0 || isOver();
+  for (const deadline = awakeMs() + timeoutMs; await trial.until(isBroken, deadline - awakeMs()); ) {
+    // The output may only have been outdated.
+    await trial.refresh(true);
+    if (isBroken() || awakeMs() >= deadline) return;
+  }
+}
+
+export function promiseText({ options, traffic }: Trial, [input]: readonly Input[]): string {
+  if (options.endpoint !== null) return `it responded to ${input.id} with 2xx`;
+  if (input.topic === "") return `it printed ${input.id}`;
+  if (traffic.isShareConsumer) return `it accepted offset ${input.offset} of ${placeOf(input)}`;
+  return `it committed offset ${traffic.committed.get(placeOf(input))} of ${placeOf(input)}`;
+}

@@ -1,0 +1,80 @@
+// Lists the risks that are not findings, and the limits of a run.
+
+import { risksOf } from "../../admin/clients/client-risks.js";
+import { counted } from "../../core/base/text.js";
+import type { Input } from "../ledger.js";
+import { quoted } from "../trial/baseline.js";
+import type { Trial } from "../trial/trial.js";
+import { adviceFor } from "./advice.js";
+
+export function notesOf(trial: Trial): string[] {
+  const { traffic, options, output, proxies } = trial;
+  const { nameOf, scenarios } = options;
+  const unfed = [...new Set([...traffic.subscriptions.keys(), ...traffic.topicsRead])].filter(
+    (topic) => !options.inputs.includes(topic) && !traffic.topicsWritten.has(topic) && !topic.endsWith("-changelog"),
+  );
+  return [
+    ...risksOf(traffic.settings, options.transactionalInput === true).map(({ message }) => message),
+    traffic.hasNewGroups && `The program used ${traffic.groups.size} different group ids.`,
+    traffic.startsAtLatest &&
+      "A new group starts at the end of the input, so it skips the records that are older than its first start.",
+    unfed.length > 0 &&
+      `The program also reads ${quoted(unfed)}, which this run did not feed, so that part was not tested. ${nameOf("input")} can name several topics.`,
+    ...patternNotes(trial),
+    spreadNote(trial),
+    orderNote(trial),
+    options.aggregate === true &&
+      "The state was compared with that of a run without faults. A record that does not change the state can be lost unnoticed.",
+    output.hold === undefined &&
+      proxies.length === 0 &&
+      scenarios.includes("kill-after-commit") &&
+      `Writes to ${output.label} cannot be held, so kill-after-commit can miss a commit that runs ahead of a fast handler. ${nameOf("dependency")} and ${nameOf("outputHttp")} can hold them.`,
+    (scenarios.includes("dependency-down") || scenarios.includes("write-fails")) &&
+      `Each outage lasted about ${options.outageMs / 1000} s. If the program gives up on a record after a longer time, raise ${nameOf("outageMs")} above it.`,
+  ].filter((note) => note !== false);
+}
+
+function patternNotes({ ledger, options, records }: Trial): (string | false)[] {
+  const inputs = ledger.inputsOf("baseline");
+  const isFiltered = (input: Input): boolean => ledger.expectedOf(input) === 0;
+  const filtered = inputs.filter(isFiltered);
+  const ignored = options.inputs.filter(
+    (topic) => filtered.length > 0 && inputs.every((input) => input.topic !== topic || isFiltered(input)),
+  );
+  const [least, most] = [Math.min(...ledger.pattern.filter(Boolean)), Math.max(...ledger.pattern)];
+  return [
+    filtered.length > 0 &&
+      `Without any fault, ${filtered.length} of ${counted(inputs.length)} had no output, such as ${records.recordOf(filtered[0].id).value}. Records like these were taken to be filtered out, and were not checked.`,
+    ignored.length > 0 && `No record of ${quoted(ignored)} had an output, so a loss there cannot be seen.`,
+    most > 1 && `Each input has ${least === most ? "" : `${least} to `}${most} outputs.`,
+  ];
+}
+
+/** Describes a key whose records went to several partitions of the output topic. */
+function spreadNote(trial: Trial): string | false {
+  const { ledger, options, output } = trial;
+  if (options.outputTopic === null) return false;
+  const inputKeys = new Map(ledger.inputs.map(({ id, key }) => [id, key]));
+  const partitions = new Map<string, number | null>();
+  for (const { ids, key, partition, isDeadLetter } of ledger.written) {
+    const name = key ?? inputKeys.get(ids[0]);
+    if (isDeadLetter || !name) continue;
+    const lane = `${key === null} ${name}`;
+    if (partitions.has(lane) && partitions.get(lane) !== partition) {
+      const subject = key === null ? `The outputs have no key, so those of the input key` : "Records with the key";
+      return `${subject} ${JSON.stringify(name)} went to several partitions of ${output.label}. Readers can get them out of order, and their order was not checked. ${adviceFor("hash-keys", trial)}`;
+    }
+    partitions.set(lane, partition);
+  }
+  return false;
+}
+
+function orderNote({ ledger, options, traffic }: Trial): string | false {
+  const keys = new Set(ledger.inputs.map(({ key }) => key));
+  const reason =
+    (options.endpoint !== null && "the requests are concurrent") ||
+    (traffic.isShareConsumer && "a share group does not keep it") ||
+    (ledger.written.some(({ partition }) => partition === null) && "a query may return its rows in any order") ||
+    (keys.size > 1 && keys.size === ledger.inputs.length && `no ${options.nameOf("key")} repeats`);
+  return reason !== false && !options.aggregate && `Order was not checked, because ${reason}.`;
+}
