@@ -66,6 +66,7 @@ set_up() {
   need kcat kcat || echo "no kcat: its part of the interop suite will fail"
   python3 -m pip --version > /dev/null 2>&1 || need pip3 python3-pip || echo "no pip: Python's clients will be missing"
   python3 -m ensurepip --version > /dev/null 2>&1 || need ensurepip python3-venv || echo "no venv: the tests of the wheel will fail"
+  compgen -G '/usr/lib/postgresql/*/bin/initdb' > /dev/null || need initdb postgresql || echo "no PostgreSQL: tests of chaos will fail"
   need go golang-go || echo "no Go: sarama will be missing"
   need ip iproute2 || echo "no ip: the tests of the image and of the guide for three machines will fail"
   need curl curl || echo "no curl: the guide for three machines cannot be followed"

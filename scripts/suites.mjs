@@ -92,6 +92,7 @@ export const SUITES = [
       ([language, needs]) => ({ name: `bindings-${language}`, owns: [`test/bindings/${language}.`], needs }),
     ),
     { name: "chaos", owns: ["test/chaos/"], timeoutMs: HALF_HOUR_MS },
+    { name: "chaos-frameworks", owns: ["test/chaos/frameworks/"], timeoutMs: HALF_HOUR_MS },
     { name: "stalls", owns: ["test/stalls/"], needs: [...JAVA, "python"], timeoutMs: HALF_HOUR_MS },
     { name: "package", owns: ["test/package/"], lane: DEFAULT_PORTS, timeoutMs: HALF_HOUR_MS },
     { name: "image", owns: ["test/image/"], timeoutMs: HALF_HOUR_MS },

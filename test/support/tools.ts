@@ -64,10 +64,10 @@ export async function goProgram(source = join(repositoryRoot(), "test", "interop
   return join(folder, "exchange");
 }
 
-/** Returns a folder in which a package is installed that is too large to be a development dependency. */
-export function npmPackage(spec: string): Promise<string> {
+/** Returns a folder in which packages are installed that are too large to be development dependencies. */
+export function npmPackage(spec: string, ...peers: string[]): Promise<string> {
   return createOnce(join(CACHE, `npm-${spec.replace(/[^\w.]+/g, "-")}`), async (folder) => {
-    const args = ["install", "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund", spec];
+    const args = ["install", "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund", spec, ...peers];
     await promisify(execFile)("npm", args, { env: withRegistryAccess() });
   });
 }

@@ -1,0 +1,36 @@
+import { pythonSkipReason } from "../../support/tools.js";
+import { startRedis, unlessRedis } from "../databases.js";
+import { pythonService } from "../python-services.js";
+import { advises, testSamples } from "../samples.js";
+
+testSamples(
+  "FastStream with Redis",
+  pythonSkipReason() || unlessRedis,
+  async (variant, context) => {
+    const { address, query } = await startRedis(context);
+    return {
+      ...(await pythonService("faststream_cache.py", variant)),
+      input: ["orders", "refunds"],
+      dependency: `REDIS_URL=redis://${address}/0`,
+      outageMs: 7000,
+      output: undefined,
+      check: query(variant === "appends" ? "lrange invoices 0 -1" : "smembers invoices"),
+    };
+  },
+  [
+    { variant: "nacks" },
+    {
+      variant: "default-policy",
+      bug: ["dependency-down", "lost", advises("faststream", "check-writes")],
+      isInGate: true,
+    },
+    { variant: "default-policy", bug: ["kill-during-write", "lost", advises("faststream", "store-first")] },
+    { variant: "appends", bug: ["response-lost", "duplicated", /write is not idempotent/] },
+    { variant: "marks-first", bug: ["response-lost", "lost", /took it for a duplicate/] },
+    {
+      variant: "fails-on-invalid",
+      options: { patienceMs: 10_000 },
+      bug: ["poison", "stalled", advises("faststream", "poison")],
+    },
+  ],
+);

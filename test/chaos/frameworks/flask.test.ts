@@ -1,0 +1,47 @@
+import { pythonSkipReason } from "../../support/tools.js";
+import { startPostgres, unlessPostgres } from "../databases.js";
+import { pythonService } from "../python-services.js";
+import { testSamples } from "../samples.js";
+
+/** A record is missed for as long as the patience lasts. */
+const QUICK = { patienceMs: 8000 };
+
+testSamples(
+  "Flask with PostgreSQL",
+  pythonSkipReason() || unlessPostgres,
+  async (variant, context) => {
+    const { address, query } = await startPostgres(context);
+    return {
+      ...(await pythonService("flask_orders.py", variant)),
+      ...{ input: undefined, inputHttp: "/orders", output: "orders" },
+      dependency: `DATABASE_URL=postgresql://postgres@${address}/postgres`,
+      outageMs: 3000,
+      setup: query("create table invoices (id int); create table outbox (id int)"),
+      check: query("table invoices"),
+    };
+  },
+  [
+    { variant: "outbox" },
+    {
+      variant: "event-in-transaction",
+      options: QUICK,
+      bug: ["write-fails", "inconsistent", /before the row is committed/],
+    },
+    {
+      variant: "row-first",
+      options: QUICK,
+      bug: ["send-fails", "inconsistent", /nothing repeats a send.*Use an outbox/],
+    },
+    {
+      variant: "event-first",
+      options: QUICK,
+      bug: ["write-fails", "inconsistent", /before the row is committed/],
+      isInGate: true,
+    },
+    {
+      variant: "outbox-deletes-first",
+      options: QUICK,
+      bug: ["kill-after-commit", "lost", /only after the send is acknowledged/],
+    },
+  ],
+);

@@ -1,0 +1,36 @@
+import { join } from "node:path";
+import { javaCommand, mavenClassPath, unlessJava } from "../../support/java-programs.js";
+import { startPostgres, unlessPostgres } from "../databases.js";
+import { advises, SERVICES, testSamples } from "../samples.js";
+
+testSamples(
+  "Spring Kafka with PostgreSQL",
+  unlessJava || unlessPostgres,
+  async (variant, context) => {
+    const jars = await mavenClassPath(
+      "org.slf4j:slf4j-api:2.0.17",
+      "org.springframework.boot:spring-boot-starter-jdbc:3.5.6",
+      "org.springframework.kafka:spring-kafka:3.3.10",
+      "org.postgresql:postgresql:42.7.7",
+    );
+    const { address, query } = await startPostgres(context);
+    return {
+      command: [...(await javaCommand(join(SERVICES, "SpringLedger.java"), "ledger.SpringLedger", jars)), variant],
+      dependency: `SPRING_DATASOURCE_URL=jdbc:postgresql://${address}/postgres?user=postgres`,
+      setup: query("create table invoices (id bigint)"),
+      output: undefined,
+      check: query("table invoices"),
+    };
+  },
+  [
+    { variant: "retries" },
+    { variant: "slow-in-small-polls", options: { only: ["slow-handler"] } },
+    {
+      variant: "default-error-handler",
+      bug: ["write-fails", "lost", advises("spring-kafka", "check-writes")],
+      isInGate: true,
+    },
+    { variant: "plain-insert", bug: ["response-lost", "duplicated", /write is not idempotent.*unique key/] },
+    { variant: "slow", bug: ["slow-handler", "stalled", advises("spring-kafka", "poll-interval")] },
+  ],
+);
