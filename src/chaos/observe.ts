@@ -49,7 +49,7 @@ export async function observeAll(trial: Trial, stalls: StallWatch, observations:
     observations.push(observation);
     if (outcome.missing.length > 0) finalCountMs = awakeMs() + LATE_OUTPUT_MS;
     const isStuck = outcome.stall !== null || (outcome.doubt !== null && outcome.injection.doubt === undefined);
-    if (isStuck && name === "baseline")
+    if (name === "baseline" && (isStuck || outcome.missing.length > 0))
       obstacle = `It did not run, because the baseline ${outcome.doubt === null ? "failed" : "was inconclusive"}.`;
     else if (isStuck && (index + 1 === scenarios.length || !(await recover(trial))))
       obstacle = `It did not run, because the program did not recover from ${name}.`;
@@ -70,7 +70,7 @@ async function observe(trial: Trial, name: ScenarioName): Promise<Outcome> {
     const doubt = clusterProblem(trial, leaders) ?? problem;
     if (doubt !== null) return { ...NO_FAULT, doubt };
     if (traffic.memberships.isLooping) return { ...NO_FAULT, ...(await explainStall(trial, rebalancing(trial))) };
-    return { ...NO_FAULT, duplicated: duplicates() };
+    return { ...NO_FAULT, missing: trial.brokenPromises(), duplicated: duplicates() };
   }
   if (!(await trial.until(() => trial.isReady, trial.patienceMs)))
     return { ...NO_FAULT, doubt: "The program was not running when the scenario was due." };

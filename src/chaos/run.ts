@@ -20,6 +20,7 @@ export async function chaos(
   given: ChaosOptions,
   nameOf: OptionNamer = (option) => `\`${option}\``,
   onInterrupted?: (report: ChaosReport) => void,
+  onSecondRun?: () => void,
 ): Promise<ChaosReport> {
   const plan = planOf(given, nameOf);
   plan.signal?.throwIfAborted();
@@ -32,6 +33,7 @@ export async function chaos(
       return observeAll(trial, stalls, observations);
     });
     const [trial] = trials;
+    if (observations.some(({ state }) => state !== null)) onSecondRun?.();
     return reportOf(trial, plan.aggregate ? await compareStates(trial, observations) : observations);
   } catch (error) {
     if (trials.length > 0 && plan.signal?.aborted) {

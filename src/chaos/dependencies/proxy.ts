@@ -5,7 +5,13 @@ import { connectTo, listen, listeningHost, reservePort } from "../local-sockets.
 import type { HeldWrite } from "../outputs/output.js";
 import type { Dependency } from "../plan/addresses.js";
 import { Link } from "./link.js";
-import { asksForEncryption, carriesId, resemblesWrite } from "./writes.js";
+import { asksForEncryption, carriesId, resemblesCommit, resemblesWrite } from "./writes.js";
+
+/** A request that may be a part of handling a record. */
+interface Step {
+  readonly isWrite: boolean;
+  readonly isCommit: boolean;
+}
 
 /** A TCP proxy on the loopback interface between the program and one of its dependencies. */
 export class DependencyProxy {
@@ -15,13 +21,15 @@ export class DependencyProxy {
   readonly links = new Set<Link>();
   /** Whether the program has sent anything through the proxy. */
   isUsed = false;
+  /** Number of requests so far that were writes, looked like writes, or ended a transaction. */
+  steps = 0;
   private readonly server: Server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => this.link(client));
   private readonly host: string;
   private readonly port: number;
   /** The ids of the current scenario's records. */
   private readonly ids: ReadonlySet<number>;
   private hasSeenIds = false;
-  private onWrite: ((link: Link) => void) | null = null;
+  private onStep: ((link: Link, step: Step) => void) | null = null;
   private holdsResponses = false;
 
   private constructor(dependency: Dependency, host: string, port: number, ids: ReadonlySet<number>) {
@@ -57,9 +65,14 @@ export class DependencyProxy {
 
   /** Calls `onWrite` before each write is passed on, until the returned function is called. */
   watchWrites(onWrite: (link: Link) => void): () => void {
-    this.onWrite = onWrite;
+    return this.watchSteps((link, { isWrite }) => isWrite && onWrite(link));
+  }
+
+  /** Like `watchWrites`, but also for the requests without an id that may belong to a record, such as COMMIT. */
+  watchSteps(onStep: (link: Link, step: Step) => void): () => void {
+    this.onStep = onStep;
     return () => {
-      this.onWrite = null;
+      this.onStep = null;
     };
   }
 
@@ -100,7 +113,11 @@ export class DependencyProxy {
       // Encryption would hide the writes. PostgreSQL's clients ask for it by default, but also work without it.
       if (asksForEncryption(bytes)) return void client.write("N");
       this.isUsed = true;
-      if (this.isWrite(bytes)) this.onWrite?.(link);
+      const [isWrite, isCommit] = [this.isWrite(bytes), resemblesCommit(bytes)];
+      if (isWrite || isCommit || resemblesWrite(bytes)) {
+        this.steps++;
+        this.onStep?.(link, { isWrite, isCommit });
+      }
       link.requests.push(bytes);
     });
   }

@@ -27,6 +27,11 @@ export function resemblesWrite(bytes: Buffer): boolean {
   return LIKELY_WRITES.some((pattern) => pattern.test(text));
 }
 
+/** Returns whether the bytes look like the end of a transaction in SQL or Redis. */
+export function resemblesCommit(bytes: Buffer): boolean {
+  return /commit\b|\r\nexec\r\n/i.test(bytes.toString("latin1"));
+}
+
 /** Returns whether the bytes are PostgreSQL's SSLRequest or GSSENCRequest. */
 export function asksForEncryption(bytes: Buffer): boolean {
   return /^0000000804d216(2f|30)$/.test(bytes.toString("hex", 0, 9));

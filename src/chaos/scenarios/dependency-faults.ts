@@ -1,5 +1,6 @@
 // Scenarios that break a database or service through its proxy.
 
+import { counted } from "../../core/base/text.js";
 import { awakeMs } from "../../runtime/time/awake-time.js";
 import type { Link } from "../dependencies/link.js";
 import type { DependencyProxy } from "../dependencies/proxy.js";
@@ -17,6 +18,10 @@ import { ARRIVAL_MS, commitWaitMs, FIRST_WAVE, holdWrites, untilBrokenPromise } 
 const ENOUGH_FAILURES = 12;
 /** Factor by which an outage may grow, until a program that retries slowly has had that many failures. */
 const MAX_EXTENSION = 3;
+/** Number of requests after a record's first one that are made to fail, one at a time. */
+const MAX_LATER_STEPS = 3;
+/** Time for a relay to poll its outbox, in ms. */
+const OVERTAKING_MS = 6000;
 /** Time after which the store is queried although no response waits, in ms. */
 const CHANGE_POLL_MS = 500;
 
@@ -27,13 +32,20 @@ export function dependencyDown(trial: Trial): Promise<Injection> {
 }
 
 export function writeFails(trial: Trial): Promise<Injection> {
-  return inRounds(trial, trial.ledger.rows === null ? [cutWrites] : [cutWrites, cutWhileSending]);
+  const stepsPerRecord = Math.max(...trial.proxies.map(({ steps }) => steps)) / trial.ledger.inputs.length;
+  const length = Math.min(MAX_LATER_STEPS, Math.max(1, Math.ceil(stepsPerRecord) - 1));
+  const laterSteps = Array.from(
+    { length },
+    (_, at): Round =>
+      (_, proxy) =>
+        cutLaterStep(trial, proxy, at + 1),
+  );
+  return inRounds(trial, [cutWrites, ...(trial.ledger.rows === null ? [] : [cutWhileSending]), ...laterSteps]);
 }
 
 export function killDuringWrite(trial: Trial): Promise<Injection> {
-  return inRounds(trial, [
-    async (_, proxy) => (await killWhileHeld(trial, proxy, () => proxy.label)) ?? noWrite(proxy),
-  ]);
+  const kill: Round = async (_, proxy) => (await killWhileHeld(trial, proxy, () => proxy.label)) ?? noWrite(proxy);
+  return inRounds(trial, trial.options.endpoint === null ? [kill] : [delayCommit, kill]);
 }
 
 export function responseLost(trial: Trial): Promise<Injection> {
@@ -63,7 +75,7 @@ async function inRounds(trial: Trial, rounds: readonly Round[]): Promise<Injecti
   const missed = done.find((each) => each.missed !== undefined)?.missed;
   const last = done.findLast(({ when }) => when !== "");
   // An aggregate is judged later, so any of the faults may be the cause.
-  const when = trial.options.aggregate ? done.flatMap((each) => each.when || []).join(" ") : (last?.when ?? "");
+  const when = trial.options.aggregate ? done.flatMap((each) => each.when || []).join(" Later: ") : (last?.when ?? "");
   return { ...last, when, missed };
 }
 
@@ -101,8 +113,24 @@ async function cutWrites(trial: Trial, proxy: DependencyProxy): Promise<Injectio
   stop();
   trial.onProgress();
   if (failures === 0) return noWrite(proxy);
-  const times = failures === 1 ? "once" : `${failures} times in ${secondsSince(startMs)}`;
-  return { when: `The connection to ${proxy.label} was cut at each write, ${times}.`, promised };
+  const times = failures === 1 ? "a write" : `each of ${failures} writes in ${secondsSince(startMs)}`;
+  return { when: `The connection to ${proxy.label} was cut at ${times}.`, promised };
+}
+
+/** Lets `passed` requests succeed, and cuts the next one. A program may handle the failures of each in another way. */
+async function cutLaterStep(trial: Trial, proxy: DependencyProxy, passed: number): Promise<Injection> {
+  let count = 0;
+  const stop = proxy.watchSteps((link, { isWrite }) => {
+    if ((count === 0 && !isWrite) || count++ < passed) return;
+    stop();
+    link.cut();
+  });
+  const inputs = await trial.feed(FIRST_WAVE);
+  await trial.until(() => count > passed || inputs.every((input) => trial.ledger.isDone(input)), trial.patienceMs);
+  stop();
+  if (count <= passed) return { when: "" };
+  const when = `The connection to ${proxy.label} was cut at one request, after ${counted(passed, "request")} had succeeded.`;
+  return { when, isMidRecord: true };
 }
 
 /** Rolls back a transaction that the program keeps open while it sends the event. */
@@ -114,6 +142,27 @@ async function cutWhileSending(trial: Trial, proxy: DependencyProxy): Promise<In
   stop();
   for (const write of held) write.release();
   return isSending ? { when: `The connections to ${proxy.label} were cut while an event was being sent.` } : NO_WRITE;
+}
+
+/** Lets later transactions overtake one, whose rows a relay with a cursor then never sees. */
+async function delayCommit(trial: Trial, proxy: DependencyProxy): Promise<Injection> {
+  const writers = new Set<Link>();
+  const held: Link[] = [];
+  const stop = proxy.watchSteps((link, { isWrite, isCommit }) => {
+    if (isWrite) writers.add(link);
+    if (!isCommit || !writers.has(link)) return;
+    stop();
+    link.requests.isHeld = true;
+    held.push(link);
+  });
+  await trial.feed(1);
+  await trial.until(() => held.length > 0 || !trial.source.isAwaitingResponse, trial.patienceMs);
+  stop();
+  if (held.length === 0) return { when: "" };
+  const later = await trial.feed(FIRST_WAVE);
+  await trial.until(() => later.every((input) => trial.ledger.isDone(input)), trial.scaled(OVERTAKING_MS));
+  held[0].requests.release();
+  return { when: `One COMMIT reached ${proxy.label} only after those of later requests.`, isOvertaken: true };
 }
 
 /** Loses the response to the first request for a record, which may for example mark the record as seen. */

@@ -13,6 +13,10 @@ export interface Injection {
   readonly promised?: readonly Input[];
   /** The records that the program had not declared handled when it was killed, and so got again. */
   readonly unpromised?: readonly Input[];
+  /** Whether a request failed after an earlier one for the same records had succeeded. */
+  readonly isMidRecord?: boolean;
+  /** Whether a transaction was delayed until later ones had committed. */
+  readonly isOvertaken?: boolean;
   /** The records that were written in an aborted transaction. */
   readonly aborted?: readonly Input[];
   /** The committed offsets when the program was stopped, by the partition's name. */

@@ -52,6 +52,7 @@ export async function killWhileHeld(
     stop();
     for (const write of held) write.drop();
   });
+  trial.promisedAtKill.push(...promised);
   const unpromised = inputs.filter((input) => !trial.isPromised(input));
   const moment = promised.length > 0 ? `just after ${promiseText(trial, promised)}, ` : "";
   return {

@@ -32,11 +32,16 @@ export async function runBaseline(trial: Trial): Promise<string | null> {
   traffic.baselineGroups = traffic.groups.size;
   if (traffic.memberships.isLooping) return null;
   if (options.aggregate) return whyNoState(trial, inputs);
-  if (trial.source instanceof HttpFeed && !inputs.every((input) => trial.isPromised(input)))
-    return `Without any fault, the endpoint did not accept all of ${inputs.length} concurrent requests: ${trial.source.lastRejection || "no response"}.`;
+  const pattern = learnPattern(new Map(inputs.map((input) => [input.id, ledger.countOf(input)])));
+  if (trial.source instanceof HttpFeed) {
+    const rejected = inputs.filter((input) => !trial.isPromised(input)).length;
+    // An accepted request without output is lost, unless a filter explains it.
+    if ((pattern === null || rejected > 0) && counts().some(Boolean) && trial.brokenPromises().length > 0) return null;
+    if (rejected > 0)
+      return `Without any fault, the endpoint did not accept ${rejected} of ${inputs.length} concurrent requests: ${trial.source.lastRejection || "no response"}.`;
+  }
   if (counts().every((count) => count === 0)) return whyNoOutput(trial);
   if (trial.exits >= MAX_EXITS) return `Without any fault, the program ${trial.lastEnd}, ${MAX_EXITS} times in a row.`;
-  const pattern = learnPattern(new Map(inputs.map((input) => [input.id, ledger.countOf(input)])));
   if (pattern === null) {
     const [least, most] = [Math.min(...counts()), Math.max(...counts())];
     return `Without any fault, the ${inputs.length} records had between ${least} and ${most} outputs each, by no rule that depends on their key, template or topic. The program may lose or repeat records by itself. If it aggregates, set ${options.nameOf("aggregate")}.`;

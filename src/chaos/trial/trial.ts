@@ -52,6 +52,8 @@ export class Trial {
   /** Time from the first output, or a later restart, to the first commit, in ms; null until it commits. */
   commitDelayMs: number | null = null;
   hasAwaitedCommit = false;
+  /** The records that were declared handled, but had no output, when a scenario killed the program. */
+  readonly promisedAtKill: Input[] = [];
   readonly recentLines: string[] = [];
   private readonly surroundings: Surroundings;
   private readonly guardian = new Guardian();

@@ -40,10 +40,10 @@ const ADVICE = {
   },
   "check-calls": { any: "Check the status of every call. After a failure, retry, rewind or exit, but do not commit." },
   "check-writes": {
-    any: "After a failed write, retry until it succeeds, exit, or use a dead-letter topic, but do not commit past the record.",
+    any: "After a failed write, retry until it succeeds, seek back, exit, or use a dead-letter topic. Leaving out one commit is not enough, because the next one covers the record too.",
   },
   "mark-last": {
-    any: "Do not take a failed or repeated request as proof that the work is done. Mark a record as handled in the same transaction as its output, or make the output idempotent.",
+    any: "Handle a record again after any of its requests has failed. Mark it as handled in the same transaction as its output, or make the output idempotent.",
   },
   reconnect: {
     any: "Open a new connection after a failure, for example with a pool, or exit so that the program is restarted.",
@@ -52,10 +52,20 @@ const ADVICE = {
     any: "Respond with 2xx only after the send is acknowledged, and with 5xx if it fails. With an outbox, mark an event as sent only after its send is acknowledged.",
   },
   outbox: {
-    any: "Use an outbox: insert the event in the same transaction as the row, send it from there, and mark it as sent only after the send is acknowledged.",
+    any: "Use an outbox: insert the event in the same transaction as the row, send it from there, and mark it as sent only after the send is acknowledged without an error.",
+    Java: "call get() on the Future of each send; flush() does not report failures",
+    librdkafka: "check the error in the delivery callback; flush() does not report failures",
   },
+  "check-relay": {
+    any: "Mark an event as sent only if its own send has succeeded.",
+    Java: "call get() on the Future of each send; flush() does not report failures",
+    librdkafka: "check the error in the delivery callback; flush() does not report failures",
+  },
+  "no-cursor": { any: "Delete or flag each event that is sent, and select the others, instead of keeping a cursor." },
   "finish-on-stop": {
     any: "On SIGTERM, stop taking records, wait for the writes that have begun, and commit only the records that are finished.",
+    kafkajs:
+      "set eachBatchAutoResolve: false if eachBatch can return early, and call resolveOffset() after each record",
   },
   "poll-interval": {
     any: "Take fewer records in each poll, or raise max.poll.interval.ms above the time that a full batch takes.",
@@ -63,7 +73,7 @@ const ADVICE = {
   },
   rejoin: { any: "After a rejected commit, keep polling so that the consumer joins its group again, or exit." },
   "idempotent-aggregate": {
-    any: "Store each record's id or offset in the same transaction as the totals, and skip records that are already counted.",
+    any: "Store each record's id or offset in the same transaction as the totals, skip records that are already counted, and commit only afterwards.",
   },
   "hash-keys": { any: "Choose the partition by the key's hash." },
   "confirm-sent": {

@@ -23,6 +23,13 @@ export function whyLost(trial: Trial, observation: Observation, lost: readonly I
     return ["The producer uses acks=0, so it never learns that a batch did not arrive.", "acks"];
   if (name === "leader-dies" && acks === 1)
     return ["The producer uses acks=1, so the leader acknowledged records that no other broker had.", "acks"];
+  if (injection.isOvertaken)
+    return [
+      "The relay continues after the last row that it has seen, and so skips a row that is committed late.",
+      "no-cursor",
+    ];
+  if (options.endpoint !== null && name === "send-fails" && hasOutbox(trial))
+    return ["The relay of your outbox took the failed send for a success, and never repeated it.", "check-relay"];
   if (lost.some(({ id }) => ledger.rows?.has(id))) return whyMismatched(true);
   const wasPromised = lost.some((input) => injection.promised?.includes(input));
   if (!trial.isFromTopic) return whyUnsent(trial, name, wasPromised);
@@ -31,8 +38,9 @@ export function whyLost(trial: Trial, observation: Observation, lost: readonly I
   const isStored = options.outputTopic === null || isOnDependency;
   const hasFailed = FAILED_WRITES.includes(name) || (name === "leader-dies" && !injection.promised?.length);
   if (hasFailed && !wasPromised) {
-    if (name === "response-lost")
-      return [`After the lost response, your program gave up on ${place}, or took it for a duplicate.`, "mark-last"];
+    const skipsAnyFailure = ledger.inputsOf("dependency-down").some((input) => !ledger.isDone(input));
+    if ((name === "response-lost" || injection.isMidRecord) && !skipsAnyFailure)
+      return [`Your program ignored the failure, or had already marked ${place} as handled.`, "mark-last"];
     if (name === "send-fails" && traffic.settings.isTransactional)
       return ["The transaction failed, but your program continued with later records.", "rewind"];
     const write = isOnDependency ? "write" : isStored ? "call" : "send";
@@ -55,33 +63,46 @@ export function whyLost(trial: Trial, observation: Observation, lost: readonly I
         : `Your program did not accept ${place} within the delivery limit, so the group archived that part.`,
       "accept-late",
     ];
+  // An aggregate does not show which record is missing, so the commits cannot tell these causes apart.
+  if (lost.length === 0 && isStored)
+    return [
+      "Your program committed a record, or marked it as counted, before the totals were stored.",
+      "idempotent-aggregate",
+    ];
   if (lost.length > 0 && lost.every((input) => injection.unpromised?.includes(input)))
     return [
       `Your program got ${place} again after the restart, but wrote nothing. It may mark a record as handled before the output is ${state}.`,
       "mark-last",
     ];
   if (name === "busy-stop" && !wasPromised)
-    return [
-      `While it shut down, your program committed past ${place}, whose output was not ${state} yet.`,
-      "finish-on-stop",
-    ];
+    return [`While it shut down, your program committed past ${place}, which had no output yet.`, "finish-on-stop"];
   return [
     `Your program committed past ${place} before the output was ${state}, so the group never read that part again.`,
     isStored ? "store-first" : "commit-late",
   ];
 }
 
+/** Returns whether records reached the topic although the program was killed after it had confirmed them. */
+function hasOutbox({ ledger, promisedAtKill }: Trial): boolean {
+  return promisedAtKill.length > 0 && promisedAtKill.every((input) => ledger.isDone(input));
+}
+
 /** Names the offsets of the first affected partition. */
 function placesOf(lost: readonly Input[]): string {
   if (lost.length === 0) return "a record";
   const offsets = lost.filter((input) => placeOf(input) === placeOf(lost[0])).map(({ offset }) => offset);
-  return `${offsets.length === 1 ? "offset" : "offsets"} ${offsets.join(", ")} of ${placeOf(lost[0])}`;
+  return `${offsets.length === 1 ? "offset" : "offsets"} ${offsets.join(", ")} of ${placeOf(lost[0])}${offsets.length < lost.length ? " (among others)" : ""}`;
 }
 
 /** Returns why a program with an endpoint or standard input lost records that it had confirmed. */
 function whyUnsent({ options }: Trial, name: ScenarioName, wasPromised: boolean): Cause {
   const hasFailed = (FAILED_WRITES.includes(name) || name === "leader-dies") && !wasPromised;
   const write = DEPENDENCY_FAILURES.includes(name) ? "write" : "send";
+  if (name === "baseline")
+    return [
+      "Your program does not check its sends, or its client library loses some of those that overlap.",
+      "respond-late",
+    ];
   if (options.endpoint !== null)
     return [
       hasFailed
@@ -97,7 +118,7 @@ function whyUnsent({ options }: Trial, name: ScenarioName, wasPromised: boolean)
 export function whyMismatched(hasRow: boolean): Cause {
   return [
     hasRow
-      ? "The row is stored and the event is sent in two separate steps, and nothing repeats a send that did not succeed."
+      ? "The row was stored, but nothing repeats a send that did not succeed: there is no outbox, or its relay takes such a send for a success."
       : "The event is sent before the row is committed, and cannot be taken back when the row is not stored.",
     "outbox",
   ];

@@ -63,6 +63,6 @@ function without(rows: State, others: State): State {
 
 /** Describes the first rows that differ. */
 export function driftText({ actual, expected }: Pick<Drift, "actual" | "expected">): string {
-  const first = ([row]: State): string => (row === undefined ? "no row" : JSON.stringify(row));
+  const first = ([row]: State): string => (row === undefined ? "no row" : `"${row.replace(/\s+/g, " ")}"`);
   return `${first(actual)} instead of ${first(expected)}`;
 }

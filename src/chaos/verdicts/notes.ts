@@ -41,10 +41,15 @@ function patternNotes({ ledger, options, records }: Trial): (string | false)[] {
   const ignored = options.inputs.filter(
     (topic) => filtered.length > 0 && inputs.every((input) => input.topic !== topic || isFiltered(input)),
   );
+  const examples = new Map<string, string>();
+  for (const { id, topic } of filtered) {
+    const { value } = records.recordOf(id);
+    examples.set(`${topic} ${value.replace(/\d+/g, "")}`, topic === "" ? value : `${value} in "${topic}"`);
+  }
   const [least, most] = [Math.min(...ledger.pattern.filter(Boolean)), Math.max(...ledger.pattern)];
   return [
     filtered.length > 0 &&
-      `Without any fault, ${filtered.length} of ${counted(inputs.length)} had no output, such as ${records.recordOf(filtered[0].id).value}. Records like these were taken to be filtered out, and were not checked.`,
+      `Without any fault, ${filtered.length} of ${counted(inputs.length)} had no output, such as ${[...examples.values()].join(" and ")}. Records like these were taken to be filtered out, and were not checked.`,
     ignored.length > 0 && `No record of ${quoted(ignored)} had an output, so a loss there cannot be seen.`,
     most > 1 && `Each input has ${least === most ? "" : `${least} to `}${most} outputs.`,
   ];

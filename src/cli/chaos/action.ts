@@ -67,6 +67,7 @@ export async function runChaos(words: readonly string[], typed: ChaosFlags, know
       (partial) => {
         report = partial;
       },
+      () => note("Running the same records again without faults, to compare the states"),
     );
   } catch (error) {
     if (!stop.requested) throw error instanceof HoldfastError ? asFailure(error) : error;

@@ -26,7 +26,8 @@ testSamples(
     },
     { variant: "default-policy", bug: ["kill-during-write", "lost", advises("faststream", "store-first")] },
     { variant: "appends", bug: ["response-lost", "duplicated", /write is not idempotent/] },
-    { variant: "marks-first", bug: ["response-lost", "lost", /took it for a duplicate/] },
+    { variant: "marks-first", bug: ["write-fails", "lost", /had already marked offset/] },
+    { variant: "marks-first", bug: ["response-lost", "lost", /had already marked offset/] },
     {
       variant: "fails-on-invalid",
       options: { patienceMs: 10_000 },

@@ -16,12 +16,18 @@ testSamples(
       ...{ input: undefined, inputHttp: "/orders", output: "orders" },
       dependency: `DATABASE_URL=postgresql://postgres@${address}/postgres`,
       outageMs: 3000,
-      setup: query("create table invoices (id int); create table outbox (id int)"),
+      setup: query("create table invoices (id int); create table outbox (id int, seq serial)"),
       check: query("table invoices"),
     };
   },
   [
     { variant: "outbox" },
+    { variant: "outbox-cursor", options: QUICK, bug: ["kill-during-write", "lost", /committed late/] },
+    {
+      variant: "outbox-ignores-errors",
+      options: { ...QUICK, only: ["send-fails", "kill-after-commit"] },
+      bug: ["send-fails", "lost", /relay of your outbox.*delivery callback/],
+    },
     {
       variant: "event-in-transaction",
       options: QUICK,

@@ -36,8 +36,15 @@ await consumer.subscribe({
   topics: variant === "two-topics" ? ["orders", "refunds"] : ["orders"],
   fromBeginning: true,
 });
-await consumer.run({
-  autoCommit: variant !== "commits-first",
-  eachMessage: ({ topic, partition, message }) =>
-    HANDLERS[variant](message, JSON.parse(message.value), { topic, partition }),
-});
+async function skipInvalidBatch({ batch: { messages } }) {
+  if (messages.every(({ value }) => String(value).startsWith('{"id"')))
+    for (const { key, value } of messages) await send({ key, value });
+}
+
+const eachMessage = ({ topic, partition, message }) =>
+  HANDLERS[variant](message, JSON.parse(message.value), { topic, partition });
+await consumer.run(
+  variant === "skips-batches"
+    ? { eachBatch: skipInvalidBatch }
+    : { autoCommit: variant !== "commits-first", eachMessage },
+);

@@ -28,7 +28,7 @@ def publish(order):
     producer.produce("orders", f'{{"id":{order}}}', str(order), on_delivery=lambda error, _: errors.append(error))
     while not errors:
         producer.poll(0.05)
-    if errors[0] is not None:
+    if errors[0] is not None and VARIANT != "outbox-ignores-errors":
         raise KafkaException(errors[0])
 
 
@@ -49,17 +49,21 @@ def create():
 
 
 def relay():
+    cursor = 0
     while True:
         try:
             with connect() as database:
                 database.autocommit = True
                 while True:
-                    for (order,) in database.execute("select id from outbox order by id").fetchall():
-                        if VARIANT == "outbox":
+                    rows = database.execute("select id, seq from outbox where seq > %s order by seq", [cursor])
+                    for order, seq in rows.fetchall():
+                        if VARIANT != "outbox-deletes-first":
                             publish(order)
                         database.execute("delete from outbox where id = %s", [order])
                         if VARIANT == "outbox-deletes-first":
                             publish(order)
+                        if VARIANT == "outbox-cursor":
+                            cursor = seq
                     time.sleep(0.3)
         except (psycopg.Error, KafkaException) as error:
             print(f"The relay will try again: {error}", file=sys.stderr)
