@@ -5,10 +5,10 @@ import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { FRAMEWORK_ADVICE } from "../../src/chaos/verdicts/advice.js";
-import { filesBelow, read } from "../house/source.js";
+import { filesBelow, read, root } from "../house/source.js";
 import { CommandLine } from "../support/command-line.js";
 import { freePorts } from "../support/node-group.js";
-import { sample } from "../support/variants.js";
+import { sample, unlessAllVariants } from "../support/variants.js";
 import { PROGRAMS } from "./samples.js";
 
 const TOPICS = ["--input", "orders", "--output", "invoices"];
@@ -30,6 +30,7 @@ describe("the verdict is right on a program that", () => {
       1,
       /LOST +send-fails: 1 of /,
     ],
+    ["skips a whole batch for one invalid record", "skips-batches", ["--only", "poison"], 1, /LOST +poison/],
     ["filters by id", "every-third", ["--only", "send-fails,idle-restart"], 0, /40 of 60 records had no output/],
     ["filters by content", "paid-only", ["--only", "send-fails", ...STATUSES], 0, /no output, such as .*"open"/],
     [
@@ -96,6 +97,26 @@ describe("the verdict is right on a program that", () => {
       assert.match(stdout, report);
     });
   }
+});
+
+test("a request that got a 2xx without any fault, but has no record, is lost", {
+  skip: unlessAllVariants,
+}, async () => {
+  const program = `
+    const { Kafka } = require(${JSON.stringify(join(root, "node_modules", "kafkajs"))});
+    const producer = new Kafka({ brokers: process.env.KAFKA_BROKERS.split(",") }).producer();
+    let count = 0;
+    const server = require("http").createServer(async (request, response) => {
+      const number = ++count;
+      if (number === 3) response.statusCode = 503;
+      else if (number !== 5) await producer.send({ topic: "orders", messages: [{ value: request.url }] });
+      response.end();
+    });
+    producer.connect().then(() => server.listen(process.env.PORT, "127.0.0.1"));`;
+  const flags = ["--input-http", "PUT /orders/{{id}}", "--output", "orders", "--patience", "5s"];
+  const { code, stdout, stderr } = await cli.run(["chaos", ...flags, "--", process.execPath, "-e", program]);
+  assert.equal(code, 1, stdout + stderr);
+  assert.match(stdout, /LOST +baseline: 1 of 60 records/);
 });
 
 test("a file has the options, its commands run in its folder, and a flag replaces a field", async () => {

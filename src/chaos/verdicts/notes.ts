@@ -17,7 +17,7 @@ export function notesOf(trial: Trial): string[] {
     ...risksOf(traffic.settings, options.transactionalInput === true).map(({ message }) => message),
     traffic.hasNewGroups && `The program used ${traffic.groups.size} different group ids.`,
     traffic.startsAtLatest &&
-      "A new group starts at the end of the input, so it skips the records that are older than its first start.",
+      'A new group starts at the end of the input, so it skips the records that are older than its first start. It also loses those that it has not handled if it crashes before a partition\'s first commit, which was not tested. Start at "earliest".',
     unfed.length > 0 &&
       `The program also reads ${quoted(unfed)}, which this run did not feed, so that part was not tested. ${nameOf("input")} can name several topics.`,
     ...patternNotes(trial),
