@@ -132,7 +132,7 @@ const ADVICE = {
     "kafka-go": "ReadCommitted may not be enough, because some versions return aborted records anyway",
   },
   poison: {
-    any: "Skip records that cannot be parsed or have no value, or send them to a dead-letter topic.",
+    any: "Parse each record by itself. Skip only those that are invalid or have no value, or send them to a dead-letter topic.",
     Java: "catch RecordDeserializationException and seek past the record; in Spring, use an ErrorHandlingDeserializer",
     "Kafka Streams": "set deserialization.exception.handler, and filter out null values",
   },
