@@ -15,6 +15,8 @@ export interface BrokerCommand {
 /** The software that runs the brokers: Holdfast or Apache Kafka. */
 export interface Engine {
   readonly name: EngineName;
+  /** Release of Apache Kafka that `prepare` has found; null if its jars do not name one. */
+  readonly release?: string | null;
   /** Whether brokers serve health and metrics over HTTP. */
   readonly hasHttp: boolean;
   /** Timeout for a cluster's first start, in ms. */

@@ -2,7 +2,7 @@ import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import type { Loss } from "../admin/reports.js";
 import type { BrokerEvent, EventFeed, EventScope } from "../core/base/events.js";
 import { ExitCode, Failure } from "../runtime/failure.js";
-import type { EngineName } from "./engine.js";
+import type { Engine } from "./engine.js";
 import type { ClusterFaults } from "./faults/cluster-faults.js";
 import type { Corruption, CorruptionSpec } from "./faults/corruption.js";
 import type { PowerLoss } from "./faults/power-losses.js";
@@ -67,7 +67,7 @@ export interface RunningBroker {
  */
 export interface RunningCluster {
   readonly plan: Pick<ClusterPlan, "clusterId" | "host" | "ephemeral" | "properties">;
-  readonly engine: { readonly name: EngineName };
+  readonly engine: Pick<Engine, "name" | "release">;
   /** Client runtime with credentials, if the brokers require authentication. */
   readonly runtime?: ClientRuntime | undefined;
   readonly brokers: readonly RunningBroker[];

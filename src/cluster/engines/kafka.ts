@@ -25,6 +25,7 @@ export class KafkaEngine implements Engine {
   readonly name = "kafka";
   readonly hasHttp = false;
   readonly readyTimeoutMs = 120_000;
+  release: string | null = null;
   private classPath = "";
   private logConfigFile = "";
   /** Addresses of OAuth issuers in the brokers' properties. */
@@ -35,7 +36,9 @@ export class KafkaEngine implements Engine {
     this.cancel = cancel;
     const { problem } = await findJava();
     if (problem !== null) throw problem;
-    this.classPath = `${await kafkaJars(cancel)}/*`;
+    const jars = await kafkaJars(cancel);
+    this.classPath = `${jars}/*`;
+    this.release = await releaseOf(jars);
   }
 
   /** Returns timeouts that let controllers fence dead or paused brokers within seconds. */
@@ -154,6 +157,12 @@ async function hasJars(folder: string): Promise<boolean> {
   return existsSync(folder) && (await readdir(folder)).some((name) => /^kafka_.*\.jar$/.test(name));
 }
 
+/** Returns the release in the name of the clients' jar, or null if the folder has no such jar. */
+async function releaseOf(jars: string): Promise<string | null> {
+  const releases = (await readdir(jars)).map((name) => /^kafka-clients-(\d.*)\.jar$/.exec(name)?.[1]);
+  return releases.find((release) => release !== undefined) ?? null;
+}
+
 /**
  * Downloads the jars into the cache. They go to a temporary folder next to the cache first, so that
  * an incomplete download is never used.
@@ -162,7 +171,7 @@ async function downloadJars(cache: string, cancel: AbortSignal | null): Promise<
   const partial = `${cache}.${process.pid}.part`;
   try {
     process.stderr.write(`Downloading Apache Kafka ${KAFKA_VERSION} with Maven …\n`);
-    await copyWithMaven(BROKER_ARTIFACTS, partial, [], cancel);
+    await copyWithMaven(brokerArtifacts(KAFKA_VERSION), partial, [], cancel);
     try {
       await renameWhenReleased(partial, cache);
     } catch (error) {
@@ -176,13 +185,16 @@ async function downloadJars(cache: string, cancel: AbortSignal | null): Promise<
 
 export type Artifact = readonly [group: string, name: string, version: string, classifier?: string];
 
-const BROKER_ARTIFACTS: readonly Artifact[] = [
-  ["org.apache.kafka", "kafka_2.13", KAFKA_VERSION],
-  ["org.apache.kafka", "kafka-tools", KAFKA_VERSION],
-  ["org.apache.kafka", "kafka-server", KAFKA_VERSION],
-  ["org.apache.logging.log4j", "log4j-slf4j-impl", "2.25.0"],
-  ["org.apache.logging.log4j", "log4j-core", "2.25.0"],
-];
+/** Returns the artifacts that the brokers and tools of a release need. */
+export function brokerArtifacts(release: string): Artifact[] {
+  return [
+    ["org.apache.kafka", "kafka_2.13", release],
+    ["org.apache.kafka", "kafka-tools", release],
+    ["org.apache.kafka", "kafka-server", release],
+    ["org.apache.logging.log4j", "log4j-slf4j-impl", "2.25.0"],
+    ["org.apache.logging.log4j", "log4j-core", "2.25.0"],
+  ];
+}
 
 /**
  * Copies the jars of these artifacts and their dependencies into a folder. `options` are passed to

@@ -1,7 +1,6 @@
 import type { Admin } from "../../admin/admin.js";
 import { configEntries } from "../../admin/configs.js";
 import { serverNameOf } from "../../cluster/broker-http.js";
-import { KAFKA_VERSION } from "../../cluster/engines/kafka-version.js";
 import { Failure, NoResponseFailure } from "../../runtime/failure.js";
 import { RELEASE } from "../../runtime/release.js";
 import type { Software } from "../shapes.js";
@@ -24,7 +23,8 @@ export async function detectSoftware(
   const broker = local?.brokers.find(({ plan }) => plan.id === id);
   if (local !== null && broker !== undefined) {
     if (local.engine.name === "kafka") {
-      return { name: "Apache Kafka", release: KAFKA_VERSION, from: "the supervisor, which started the broker" };
+      const { release = null } = local.engine;
+      return { name: "Apache Kafka", release, from: "the supervisor, which started the broker" };
     }
     if (local.subscribe !== null)
       return { name: OWN_NAME, release: RELEASE, from: "this program, which runs the broker" };
