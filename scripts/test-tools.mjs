@@ -13,10 +13,10 @@ const TOOLS = {
   kafka: () => {
     const home = process.env.KAFKA_HOME;
     if (home) return hasJars(join(home, "libs")) ? null : `KAFKA_HOME is ${home}, which contains no libs/*.jar`;
-    const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "holdfast", "kafka-4.3.1");
+    const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "holdfast", "kafka-4.4.0");
     if (hasJars(cache)) return null;
     if (spawnSync("mvn", ["-v"]).status === 0) return null;
-    return "Apache Kafka 4.3.1 is needed: set KAFKA_HOME, or install Maven, which fetches it";
+    return "Apache Kafka 4.4.0 is needed: set KAFKA_HOME, or install Maven, which fetches it";
   },
   maven: () => (spawnSync("mvn", ["-v"]).status === 0 ? null : "Maven (mvn) is not on the PATH"),
   namespaces: () =>

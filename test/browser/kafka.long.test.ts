@@ -154,7 +154,7 @@ async function checkOperatorPages(page: Page): Promise<void> {
   await page.getByText(stage.cluster.broker(3).plan.dataDir).waitFor();
   await page.locator("[data-broker='3'] [data-software]", { hasText: "Unknown software" }).waitFor();
   await page
-    .getByText(/or the vendor\. .* metadata\.version up to 4\.3-IV0/)
+    .getByText(/or the vendor\. .* metadata\.version up to 4\.4-IV2/)
     .first()
     .waitFor();
   await open("Events");

@@ -9,17 +9,17 @@ import { randomBytes, randomValue } from "../../src/core/protocol/testing/random
 import { SCHEMAS_BY_JAR, versionsOf } from "../../src/core/protocol/testing/schemas.js";
 import { readText, textBytes } from "../../src/core/protocol/text.js";
 import { KafkaClasses } from "./kafka-classes.js";
-import { PROTOCOL_VERSION, skipReason } from "./kafka-jars.js";
+import { skipReason } from "./kafka-jars.js";
 import { fromKafkaJson, toKafkaJson } from "./kafka-json.js";
 import { type FieldJson, fieldName, fieldsOf, type MessageJson, messagesInJar } from "./message-json.js";
 import { withoutOwnFields } from "./own-fields.js";
 
-const skip = await skipReason({ java: true, version: PROTOCOL_VERSION });
+const skip = await skipReason({ java: true });
 const VALUES = 16;
 
 let kafka: KafkaClasses | null = null;
 before(() => {
-  if (skip === false) kafka = new KafkaClasses("Messages.java", PROTOCOL_VERSION);
+  if (skip === false) kafka = new KafkaClasses("Messages.java");
 });
 after(() => kafka?.close());
 

@@ -26,7 +26,7 @@ import { canonicalText, parseValue } from "../../src/core/config/values.js";
 import { ConfigResource } from "../../src/core/metadata/image.js";
 import { combined, DESCRIBED, GROUPS, NODES, TOPICS } from "./config-cases.js";
 import { KafkaClasses } from "./kafka-classes.js";
-import { PROTOCOL_VERSION, skipReason } from "./kafka-jars.js";
+import { skipReason } from "./kafka-jars.js";
 
 interface KafkaDefinition {
   readonly name: string;
@@ -94,7 +94,7 @@ const OTHER_DEFAULT = ["default.replication.factor", "min.insync.replicas"];
  */
 const CLASSES = /^class$/;
 
-const skip = await skipReason({ java: true, version: PROTOCOL_VERSION });
+const skip = await skipReason({ java: true });
 
 /** Returns a string that consists of fewer than `bound` random pieces. */
 function drawText(random: SeededRandom, pieces: readonly string[], bound: number): string {
@@ -104,7 +104,7 @@ function drawText(random: SeededRandom, pieces: readonly string[], bound: number
 describe("configs behave as in Apache Kafka", { skip }, () => {
   let kafka: KafkaClasses;
   before(() => {
-    kafka = new KafkaClasses("Configs.java", PROTOCOL_VERSION);
+    kafka = new KafkaClasses("Configs.java");
   });
   after(() => kafka.close());
 

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { jarPath } from "./kafka-jars.js";
+import { JARS } from "./kafka-jars.js";
 
 const SOURCES = join("test", "conformance", "java");
 
@@ -20,8 +20,8 @@ export class KafkaClasses {
    * Starts the process. `source` is a file in the `java` folder, whose header comment describes the
    * requests.
    */
-  constructor(source: string, version?: string) {
-    const classPath = join(dirname(jarPath("kafka-clients", version)), "*");
+  constructor(source: string) {
+    const classPath = join(JARS, "*");
     const java = ["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classPath, sourcePath(source)];
     this.child = spawn("java", java, { stdio: ["pipe", "pipe", "pipe"] });
     this.child.stderr!.on("data", (chunk: Buffer) => {

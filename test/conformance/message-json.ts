@@ -1,4 +1,4 @@
-import { jarPath, PROTOCOL_VERSION } from "./kafka-jars.js";
+import { jarPath } from "./kafka-jars.js";
 import { readZip } from "./zip.js";
 
 /** The parts of Kafka's message descriptions that define the wire format. */
@@ -37,7 +37,7 @@ const INDEX_ENTRY = "AbortedTxn";
  */
 export function messagesInJar(artifact: string, folder: string): Map<string, MessageJson> {
   const messages = new Map<string, MessageJson>();
-  for (const bytes of readZip(jarPath(artifact, PROTOCOL_VERSION), folder, ".json").values()) {
+  for (const bytes of readZip(jarPath(artifact), folder, ".json").values()) {
     const message = JSON.parse(bytes.toString("utf8").replace(/^\s*\/\/.*$/gm, "")) as MessageJson;
     if (message.validVersions !== "none" && message.name !== INDEX_ENTRY) messages.set(message.name, message);
   }

@@ -4,11 +4,11 @@ import { type Api, Apis } from "../../src/core/protocol/apis.js";
 import { defaultValue } from "../../src/core/protocol/layout.js";
 import { type Field, type Fields, INT64_MAX, type Schema } from "../../src/core/protocol/schema.js";
 import { SCHEMAS_BY_JAR } from "../../src/core/protocol/testing/schemas.js";
-import { PROTOCOL_VERSION, skipReason } from "./kafka-jars.js";
+import { skipReason } from "./kafka-jars.js";
 import { type FieldJson, fieldName, fieldsOf, type MessageJson, messagesInJar } from "./message-json.js";
 import { withoutOwnFields } from "./own-fields.js";
 
-const skip = await skipReason({ java: false, version: PROTOCOL_VERSION });
+const skip = await skipReason({ java: false });
 
 for (const { artifact, folder, schemas } of SCHEMAS_BY_JAR) {
   test(`the schemas of ${artifact} exactly match those in Apache Kafka's jar`, { skip }, () => {

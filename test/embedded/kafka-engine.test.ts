@@ -33,18 +33,18 @@ const CASES: readonly Missing[] = [
   {
     what: "a Java that is too old",
     environment: ({ java11 }) => ({ PATH: java11 }),
-    message: () => /`java` on the PATH has version 11\.0\.2, but Apache Kafka 4\.3\.1 requires 17 or newer/,
+    message: () => /`java` on the PATH has version 11\.0\.2, but Apache Kafka 4\.4\.0 requires 17 or newer/,
   },
   {
     what: "an invalid KAFKA_HOME",
     environment: ({ java17, empty }) => ({ PATH: java17, KAFKA_HOME: empty }),
     message: ({ empty }) =>
-      new RegExp(`KAFKA_HOME is ${empty}, but .*libs contains no kafka_.*unpacked Apache Kafka 4\\.3\\.1`, "s"),
+      new RegExp(`KAFKA_HOME is ${empty}, but .*libs contains no kafka_.*unpacked Apache Kafka 4\\.4\\.0`, "s"),
   },
   {
     what: "that there is neither an unpacked Apache Kafka nor Maven to fetch its jars",
     environment: ({ java17, empty }) => ({ PATH: java17, KAFKA_HOME: "", XDG_CACHE_HOME: empty }),
-    message: () => /Apache Kafka 4\.3\.1 was not found: KAFKA_HOME is not set, and Maven.*install Maven/s,
+    message: () => /Apache Kafka 4\.4\.0 was not found: KAFKA_HOME is not set, and Maven.*install Maven/s,
   },
 ];
 

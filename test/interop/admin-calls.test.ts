@@ -2,8 +2,11 @@ import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import type { Admin } from "../../src/admin/admin.js";
 import { type ClusterSecurity, clientSettings } from "../../src/cluster/security/cluster-security.js";
 import { formatProperties } from "../../src/core/config/properties.js";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { ErrorCode } from "../../src/core/protocol/errors.js";
 import { engine, makeTopic, startCluster, withAdmin } from "../support/cluster.js";
 import { adminCalls } from "../support/java.js";
 import { repositoryRoot } from "../support/repository.js";
@@ -30,11 +33,22 @@ function parse(output: string): Map<string, unknown> {
   return new Map(lines.map(([, call, result]) => [call, call === "not called" ? result : JSON.parse(result)]));
 }
 
+/** A new cluster of Holdfast has the feature levels of the previous release. */
+async function upgradeToLevelsOfKafka(admin: Admin): Promise<void> {
+  const featureUpdates = [
+    { feature: "metadata.version", maxVersionLevel: 33, upgradeType: 1 },
+    { feature: "share.version", maxVersionLevel: 2, upgradeType: 1 },
+  ];
+  const { errorCode } = await (await admin.any()).call(Apis.UpdateFeatures, { featureUpdates });
+  assert.equal(errorCode, ErrorCode.NONE);
+}
+
 test("every method of Java's Admin client has the same result as on Apache Kafka", async (context) => {
   const cluster = await startCluster({ brokers: 1, secure: true, properties: PROPERTIES });
   context.after(() => cluster.stop());
   const topic = await makeTopic(cluster, "clicks:1:1");
   await withAdmin(cluster, async (admin) => {
+    await upgradeToLevelsOfKafka(admin);
     for (const group of ["counter", "idle"]) {
       await makeTopic(cluster, `${group}-store-changelog:1:1`);
       const member = new ScriptedStreamsMember(admin, group, topic, "thread");

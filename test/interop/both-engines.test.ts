@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { after, afterEach, before, test } from "node:test";
+import { after, afterEach, before, describe, type TestContext, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
 import { describeGroup } from "../../src/admin/groups/group-description.js";
 import { callCoordinator } from "../../src/admin/groups/groups.js";
@@ -10,6 +10,7 @@ import { clusterStatus } from "../../src/admin/status.js";
 import { describeTopics } from "../../src/admin/topics/topics.js";
 import { clusterDefaults } from "../../src/cluster/cluster-defaults.js";
 import type { EngineName } from "../../src/cluster/engine.js";
+import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
@@ -17,6 +18,7 @@ import type { ExchangeClient } from "../support/exchange-client.js";
 import { assertExactlyOnceInOrder } from "../support/history.js";
 import { javaClient, KafkaTools } from "../support/java.js";
 import { type FreePorts, freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
+import { PREVIOUS_KAFKA_VERSION } from "../support/previous-kafka.js";
 import { ScriptedStreamsMember, STREAMS_PROPERTIES } from "../support/scripted-streams-member.js";
 import { SHARE_PROPERTIES } from "../support/share-tests.js";
 import { unlessAllVariants } from "../support/variants.js";
@@ -84,9 +86,9 @@ function separateNodes(ports: FreePorts, engines: ReadonlyMap<number, EngineName
   return [{ id: 100, port: ports.controllers[2], engine: engines.get(100), properties: controller }, ...brokers];
 }
 
-function formatWithKafka(nodes: NodeGroup, id: number): Promise<string> {
+function formatWithKafka(nodes: NodeGroup, id: number, ...options: string[]): Promise<string> {
   const { configFile } = nodes.node(id).plan;
-  return tools.run("kafka.tools.StorageTool", ["format", "-t", nodes.clusterId, "-c", configFile]);
+  return tools.run("kafka.tools.StorageTool", ["format", "-t", nodes.clusterId, "-c", configFile, ...options]);
 }
 
 test("each node of a cluster with a separate controller can switch engines and keep its files and directories", async () => {
@@ -126,9 +128,7 @@ test("each node of a cluster with a separate controller can switch engines and k
   await later.verify();
 });
 
-test("a share group keeps its progress when its node switches to Apache Kafka and back", {
-  skip: unlessAllVariants,
-}, async () => {
+async function shareGroupTravels(release: string): Promise<void> {
   const ports = await freePorts(1);
   const spec = combinedNode(1, ports);
   const properties = { ...spec.properties, ...clusterDefaults(1), ...SHARE_PROPERTIES };
@@ -143,7 +143,7 @@ test("a share group keeps its progress when its node switches to Apache Kafka an
   const consume = (...args: string[]) => holdfast("consume", topic, "--share", "workers", "--from-beginning", ...args);
   const switchTo = async (engine: EngineName): Promise<void> => {
     await nodes.node(1).stop(30_000);
-    await nodes.setEngine(1, engine);
+    await nodes.setEngine(1, engine, release);
     await nodes.start();
     await untilServing(nodes, 120_000);
   };
@@ -158,11 +158,9 @@ test("a share group keeps its progress when its node switches to Apache Kafka an
   } finally {
     await line.close();
   }
-});
+}
 
-test("a streams group keeps its members, tasks and offsets when its node switches to Apache Kafka and back", {
-  skip: unlessAllVariants,
-}, async (t) => {
+async function streamsGroupTravels(release: string, t: TestContext): Promise<void> {
   const spec = combinedNode(1, await freePorts(1));
   const own = { "offsets.topic.num.partitions": "1", "group.streams.num.standby.replicas": "1" };
   const properties = { ...spec.properties, ...clusterDefaults(1), ...STREAMS_PROPERTIES, ...own };
@@ -179,7 +177,7 @@ test("a streams group keeps its members, tasks and offsets when its node switche
     const before = await describeGroup(admin, "count");
     admin.close();
     await nodes.node(1).stop(30_000);
-    await nodes.setEngine(1, engine);
+    await nodes.setEngine(1, engine, release);
     await nodes.start();
     await untilServing(nodes, 120_000);
     admin = await Admin.connect(nodes.bootstrapServers);
@@ -215,16 +213,14 @@ test("a streams group keeps its members, tasks and offsets when its node switche
   await ann.heartbeat(-1);
   await bob.untilAssigned("active 0,1 standby -");
   assert.equal(await cat.heartbeat(0), "active - standby 0");
-});
+}
 
-test("a cluster in which one of three nodes switches to Apache Kafka under load survives the loss of a node of either engine", {
-  skip: unlessAllVariants,
-}, async () => {
+async function mixedClusterSurvives(release: string): Promise<void> {
   const ports = await freePorts(3);
   const nodes = await NodeGroup.make([1, 2, 3].map((id) => combinedNode(id, ports)));
   group = nodes;
   await nodes.format(1);
-  await formatWithKafka(nodes, 2);
+  await formatWithKafka(nodes, 2, "--release-version", release);
   await nodes.format(3);
   await nodes.start();
   await untilServing(nodes, 120_000);
@@ -239,7 +235,7 @@ test("a cluster in which one of three nodes switches to Apache Kafka under load 
   const producer = await client("produce", "200", "lz4", "400");
   await producer.untilAcknowledged(count / 10);
   await nodes.node(3).stop(30_000);
-  await nodes.setEngine(3, "kafka");
+  await nodes.setEngine(3, "kafka", release);
   await nodes.node(3).start();
   await untilInSync(nodes, topic);
   const { controller } = await withAdmin(nodes, clusterStatus);
@@ -267,7 +263,17 @@ test("a cluster in which one of three nodes switches to Apache Kafka under load 
   assert.ok(shared > 5000, `${shared} bytes of the metadata log are on all nodes`);
   for (const log of logs)
     assert.ok(log.subarray(0, shared).equals(logs[0].subarray(0, shared)), "metadata logs are identical");
-});
+}
+
+for (const release of [KAFKA_VERSION, PREVIOUS_KAFKA_VERSION]) {
+  describe(`with Apache Kafka ${release}`, { skip: unlessAllVariants }, () => {
+    test("a share group keeps its progress when its node switches engines and back", () => shareGroupTravels(release));
+    test("a streams group keeps its members, tasks and offsets when its node switches engines and back", (t) =>
+      streamsGroupTravels(release, t));
+    test("a cluster in which one of three nodes switches engines under load survives the loss of a node of either engine", () =>
+      mixedClusterSurvives(release));
+  });
+}
 
 /**
  * Upgrades to kraft.version 1 with Apache Kafka's tool, which records the static quorum's voters

@@ -11,9 +11,10 @@ import { formatProperties } from "../../src/core/config/properties.js";
 import { messageOf } from "../../src/runtime/failure.js";
 import { CommandTarget, targetProperties } from "../support/command-target.js";
 import { freePorts } from "../support/node-group.js";
+import { PREVIOUS_KAFKA_VERSION, previousKafkaHome } from "../support/previous-kafka.js";
 import { CACHE, createOnce } from "../support/tools.js";
 
-const VERSIONS = { "2.8": "2.8.2", "3.9": "3.9.1", "4.3": KAFKA_VERSION } as const;
+const VERSIONS = { "2.8": "2.8.2", "3.9": "3.9.1", "4.3": PREVIOUS_KAFKA_VERSION, "4.4": KAFKA_VERSION } as const;
 export type Release = keyof typeof VERSIONS;
 
 const JVM_FLAGS = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
@@ -112,9 +113,10 @@ export class KafkaNode {
   }
 }
 
-function jarsOf(release: Release): Promise<string> {
+async function jarsOf(release: Release): Promise<string> {
   const version = VERSIONS[release];
   if (version === KAFKA_VERSION) return kafkaJars();
+  if (version === PREVIOUS_KAFKA_VERSION) return join(await previousKafkaHome(), "libs");
   const artifacts: Artifact[] = [
     ["org.apache.kafka", "kafka_2.13", version],
     ["org.slf4j", "slf4j-simple", "1.7.36"],

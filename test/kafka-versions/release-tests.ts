@@ -33,7 +33,7 @@ export function releaseTests(release: Release): void {
           assert.match((await target.run("topic create second")).text, /exceeds its controller_mutation_rate/);
         });
 
-      if (release !== "4.3" && !hasAuthorizer)
+      if ((release === "2.8" || release === "3.9") && !hasAuthorizer)
         test("the recorded API versions are those of this release", async () => {
           const { apis } = await fetchVersions(await node.target.admin.any());
           assert.equal(apis.map(({ key, max }) => `${key}:${max}`).join(" "), RECORDED_API_VERSIONS[release]);

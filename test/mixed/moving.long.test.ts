@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, test } from "node:test";
+import { afterEach, beforeEach, test } from "node:test";
 import type { BrokerLink } from "../../src/admin/client/broker-link.js";
+import { fetchVersions } from "../../src/admin/client/broker-versions.js";
 import { recordPorts } from "../../src/admin/client/record-ports.js";
 import { alterConfigs } from "../../src/admin/configs.js";
 import { GroupReader } from "../../src/admin/groups/group-reader.js";
@@ -15,31 +16,45 @@ import { previewConfigChange } from "../../src/admin/retention/change-preview.js
 import { setProtection } from "../../src/admin/topics/protection.js";
 import { describeTransaction } from "../../src/admin/transactions.js";
 import type { EngineName } from "../../src/cluster/engine.js";
+import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { ErrorCode } from "../../src/core/protocol/errors.js";
 import { makeTopic, startCluster, until, untilInSync, withAdmin } from "../support/cluster.js";
+import { PREVIOUS_KAFKA_VERSION, withPreviousKafka } from "../support/previous-kafka.js";
 import { allRecords } from "../support/records.js";
+import { unlessAllVariants } from "../support/variants.js";
 
 // Tests what docs/guide/to-apache-kafka.md describes: Apache Kafka opens the data directory of a
-// cluster that was stopped cleanly, and refuses that of a killed one.
+// cluster that was stopped cleanly, and refuses that of a killed one. Holdfast opens Apache Kafka's.
+
+const HOLDFAST = "Holdfast";
+const KAFKA = `Apache Kafka ${KAFKA_VERSION}`;
+const PREVIOUS_KAFKA = `Apache Kafka ${PREVIOUS_KAFKA_VERSION}`;
+type Program = typeof HOLDFAST | typeof KAFKA | typeof PREVIOUS_KAFKA;
 
 const GROUP = "movers";
 const LIMIT_MS = 10_000;
 let directory = "";
 let cluster: LocalCluster | null = null;
 
-before(async () => {
+beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), "holdfast-moving-"));
 });
-after(async () => {
+afterEach(async () => {
   await cluster?.stopNow();
   await rm(directory, { recursive: true, force: true, maxRetries: 5 });
 });
 
-async function start(engine: EngineName): Promise<LocalCluster> {
-  const started = await startCluster({ engine, dataDir: directory });
+function engineOf(program: Program): EngineName {
+  return program === HOLDFAST ? "holdfast" : "kafka";
+}
+
+async function start(program: Program): Promise<LocalCluster> {
+  const launch = (): Promise<LocalCluster> => startCluster({ engine: engineOf(program), dataDir: directory });
+  const started = await (program === PREVIOUS_KAFKA ? withPreviousKafka(launch) : launch());
   cluster = started;
+  if (program !== HOLDFAST) assert.equal(`Apache Kafka ${started.engine.release}`, program);
   return started;
 }
 
@@ -127,22 +142,32 @@ function untilPaid(on: LocalCluster, wanted: readonly string[]): Promise<void> {
   });
 }
 
-async function startWithEngine(engine: EngineName): Promise<LocalCluster> {
+async function switchTo(program: Program): Promise<LocalCluster> {
+  const engine = engineOf(program);
   const path = join(directory, "cluster.json");
   await writeFile(path, JSON.stringify({ ...JSON.parse(await readFile(path, "utf8")), engine }));
-  const cluster = await start(engine);
+  const cluster = await start(program);
   // Coordinators may return temporary errors until their replicas are in sync, but the following
   // requests are not retried.
   for (const topic of ["__transaction_state", "__consumer_offsets"]) await untilInSync(cluster, topic);
   return cluster;
 }
 
-test("records, topics, offsets and transactions survive a migration to Apache Kafka and back", async () => {
-  const ours = await start("holdfast");
-  await makeTopic(ours, "moved:1:3", { "retention.ms": "123456789", "holdfast.protected": "true" });
-  await makeTopic(ours, "payments:1:3");
-  await send(ours, ["one", "two", "three"]);
-  await withAdmin(ours, async (admin) => {
+async function featureLevelsOf(on: LocalCluster): Promise<Record<string, number>> {
+  const { features } = await withAdmin(on, async (admin) => fetchVersions(await admin.any()));
+  return Object.fromEntries(features.filter(({ level }) => level > 0).map(({ name, level }) => [name, level]));
+}
+
+/** Creates a cluster with the program `home`, continues it with `away`, and then with `home` again. */
+async function roundTrip(home: Program, away: Program): Promise<void> {
+  const first = await start(home);
+  const levels = await featureLevelsOf(first);
+  assert.equal(levels["metadata.version"], home === KAFKA ? 33 : 30);
+  const protection = home === HOLDFAST ? { "holdfast.protected": "true" } : null;
+  await makeTopic(first, "moved:1:3", { "retention.ms": "123456789", ...protection });
+  await makeTopic(first, "payments:1:3");
+  await send(first, ["one", "two", "three"]);
+  await withAdmin(first, async (admin) => {
     const reader = new GroupReader(admin, GROUP, "moved", await recordPorts(), {
       fromBeginning: true,
       follow: false,
@@ -151,45 +176,48 @@ test("records, topics, offsets and transactions survive a migration to Apache Ka
     let left = 2;
     await reader.read(() => --left > 0);
   });
-  await transact(ours, "first", "committed by Holdfast", true);
-  await transact(ours, "second", "aborted by Holdfast", false);
-  await transact(ours, "third", "begun with Holdfast", null);
-  await commitOffsetInTransaction(ours, "third", 3);
-  await transact(ours, "first", "behind it", true);
-  await untilPaid(ours, ["committed by Holdfast"]);
-  await ours.stopNow();
-  await assert.rejects(
-    startWithEngine("kafka"),
-    /holdfast\.journal[\s\S]*Start and stop the cluster with Holdfast first/,
-  );
-  await (await startWithEngine("holdfast")).stop();
+  await transact(first, "first", "committed at home", true);
+  await transact(first, "second", "aborted at home", false);
+  await transact(first, "third", "begun at home", null);
+  await commitOffsetInTransaction(first, "third", 3);
+  await transact(first, "first", "behind it", true);
+  await untilPaid(first, ["committed at home"]);
+  if (home === HOLDFAST) {
+    await first.stopNow();
+    await assert.rejects(switchTo(away), /holdfast\.journal[\s\S]*Start and stop the cluster with Holdfast first/);
+    await (await switchTo(home)).stop();
+  } else await first.stop();
 
-  const theirs = await startWithEngine("kafka");
-  assert.deepEqual(await valuesIn(theirs), ["one", "two", "three"]);
-  assert.equal(await committedOffsetOf(theirs), 2, "the transaction that commits the new offset is still open");
-  await withAdmin(theirs, async (admin) => {
-    await assert.rejects(setProtection(admin, "payments", true), /cannot protect topics/);
-    const shorter = [{ name: "retention.ms", value: "1" }];
-    const { losses } = await previewConfigChange(admin, { type: "topic", name: "moved" }, shorter);
-    assert.equal(losses[0].expiringRecords, 3);
-    await alterConfigs(admin, { type: "topic", name: "moved" }, [{ name: "segment.ms", value: "123456789" }]);
-  });
-  await send(theirs, ["four"]);
-  assert.deepEqual(await valuesIn(theirs), ["one", "two", "three", "four"]);
-  await untilPaid(theirs, ["committed by Holdfast"]);
-  await commitOpen(theirs, "third");
-  const paid = ["committed by Holdfast", "begun with Holdfast", "behind it"];
-  await untilPaid(theirs, paid);
-  await until("the group's new offset is committed", 60_000, async () => (await committedOffsetOf(theirs)) === 3);
-  await transact(theirs, "second", "aborted by Apache Kafka", false);
-  await transact(theirs, "first", "begun with Apache Kafka", null);
-  await commitOffsetInTransaction(theirs, "first", 4);
-  await transact(theirs, "third", "forgotten with Apache Kafka", null);
-  await transact(theirs, "second", "committed by Apache Kafka", true);
-  await untilPaid(theirs, paid);
-  await theirs.stop();
+  const second = await switchTo(away);
+  assert.deepEqual(await featureLevelsOf(second), levels);
+  assert.deepEqual(await valuesIn(second), ["one", "two", "three"]);
+  assert.equal(await committedOffsetOf(second), 2, "the transaction that commits the new offset is still open");
+  if (protection !== null) {
+    await withAdmin(second, async (admin) => {
+      await assert.rejects(setProtection(admin, "payments", true), /cannot protect topics/);
+      const shorter = [{ name: "retention.ms", value: "1" }];
+      const { losses } = await previewConfigChange(admin, { type: "topic", name: "moved" }, shorter);
+      assert.equal(losses[0].expiringRecords, 3);
+      await alterConfigs(admin, { type: "topic", name: "moved" }, [{ name: "segment.ms", value: "123456789" }]);
+    });
+  }
+  await send(second, ["four"]);
+  assert.deepEqual(await valuesIn(second), ["one", "two", "three", "four"]);
+  await untilPaid(second, ["committed at home"]);
+  await commitOpen(second, "third");
+  const paid = ["committed at home", "begun at home", "behind it"];
+  await untilPaid(second, paid);
+  await until("the group's new offset is committed", 60_000, async () => (await committedOffsetOf(second)) === 3);
+  await transact(second, "second", "aborted away", false);
+  await transact(second, "first", "begun away", null);
+  await commitOffsetInTransaction(second, "first", 4);
+  await transact(second, "third", "forgotten away", null);
+  await transact(second, "second", "committed away", true);
+  await untilPaid(second, paid);
+  await second.stop();
 
-  const again = await startWithEngine("holdfast");
+  const again = await switchTo(home);
+  assert.deepEqual(await featureLevelsOf(again), levels);
   await untilPaid(again, paid);
   assert.equal(await committedOffsetOf(again), 3, "the transaction that commits the new offset is still open");
   await commitOpen(again, "first");
@@ -197,6 +225,23 @@ test("records, topics, offsets and transactions survive a migration to Apache Ka
   // A new producer with the same transactional id first aborts the open transaction of its
   // predecessor.
   await transact(again, "third", "the last", true);
-  await untilPaid(again, [...paid, "begun with Apache Kafka", "committed by Apache Kafka", "the last"]);
+  await untilPaid(again, [...paid, "begun away", "committed away", "the last"]);
   assert.deepEqual(await valuesIn(again), ["one", "two", "three", "four"]);
-});
+}
+
+const TRIPS: readonly { home: Program; away: Program; skip?: string | false }[] = [
+  { home: HOLDFAST, away: KAFKA },
+  { home: HOLDFAST, away: PREVIOUS_KAFKA },
+  { home: KAFKA, away: HOLDFAST, skip: unlessAllVariants },
+  { home: PREVIOUS_KAFKA, away: HOLDFAST, skip: unlessAllVariants },
+  // Earlier releases of Holdfast created such directories with `--engine kafka`.
+  { home: PREVIOUS_KAFKA, away: KAFKA, skip: unlessAllVariants },
+];
+
+for (const { home, away, skip = false } of TRIPS) {
+  test(
+    `records, offsets, transactions and feature levels survive a move from ${home} to ${away} and back`,
+    { skip },
+    () => roundTrip(home, away),
+  );
+}

@@ -1,8 +1,8 @@
-import { downloadProtocolJars } from "../conformance/kafka-jars.js";
 import { testJars } from "../kafka-tests/harness.js";
 import { RELEASES } from "../kafka-tests/releases.js";
 import { frameworkJars } from "./java.js";
 import { kafkaJvm } from "./kafka-jvm.js";
+import { previousKafkaHome } from "./previous-kafka.js";
 import { goProgram, pythonClients } from "./tools.js";
 
 // A program that fills the tests' cache. Tests download what they lack themselves, but several files
@@ -10,7 +10,7 @@ import { goProgram, pythonClients } from "./tools.js";
 
 await kafkaJvm();
 await frameworkJars();
-await downloadProtocolJars();
+await previousKafkaHome();
 await testJars(RELEASES[0]);
 await pythonClients();
 await goProgram();

@@ -3,10 +3,11 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { copyWithMaven, kafkaJars, runProgram } from "../../src/cluster/engines/kafka.js";
+import { type Artifact, copyWithMaven, kafkaJars, runProgram } from "../../src/cluster/engines/kafka.js";
 import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.js";
 import { ExchangeClient } from "./exchange-client.js";
 import { kafkaJvm } from "./kafka-jvm.js";
+import { PREVIOUS_KAFKA_VERSION } from "./previous-kafka.js";
 import { repositoryRoot } from "./repository.js";
 import { CACHE, createOnce } from "./tools.js";
 
@@ -171,13 +172,13 @@ export async function frameworkProgram(className: string, args: readonly string[
  */
 export async function frameworkJars(): Promise<string[]> {
   if (existsSync(join(await kafkaJars(), `kafka-streams-${KAFKA_VERSION}.jar`))) return [];
-  const names = ["kafka-streams", "connect-file"];
+  const artifacts: Artifact[] = [
+    ["org.apache.kafka", "kafka-streams", KAFKA_VERSION],
+    // We have no artifact of 4.4.0's file source, and a worker runs the connectors of older releases.
+    ["org.apache.kafka", "connect-file", PREVIOUS_KAFKA_VERSION],
+  ];
   const folder = await createOnce(join(CACHE, `kafka-frameworks-${KAFKA_VERSION}`), (target) =>
-    copyWithMaven(
-      names.map((name) => ["org.apache.kafka", name, KAFKA_VERSION]),
-      target,
-      [`-DincludeArtifactIds=${[...names, "rocksdbjni"].join()}`],
-    ),
+    copyWithMaven(artifacts, target, ["-DincludeArtifactIds=kafka-streams,connect-file,rocksdbjni"]),
   );
   return [`${folder}/*`];
 }
@@ -191,7 +192,7 @@ const FOLDER = "test/interop/java";
 async function compile(names: readonly string[], classPath: string): Promise<string> {
   const root = repositoryRoot();
   const sources = names.map((name) => join(root, FOLDER, name));
-  const hash = createHash("sha256");
+  const hash = createHash("sha256").update(classPath);
   for (const source of sources) hash.update(readFileSync(source));
   const target = join(root, "dist", `java-${hash.digest("hex").slice(0, 12)}`);
   return createOnce(target, async (folder) => {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { BrokerProcess } from "../../src/cluster/broker-process.js";
 import type { BrokerCommand, EngineName } from "../../src/cluster/engine.js";
 import { KafkaEngine } from "../../src/cluster/engines/kafka.js";
+import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.js";
 import { newUuid } from "../../src/cluster/engines/meta-properties.js";
 import { Guardian } from "../../src/cluster/guardian.js";
 import type { BrokerPlan } from "../../src/cluster/plan.js";
@@ -12,6 +13,7 @@ import { formatProperties } from "../../src/core/config/properties.js";
 import type { RunningCluster } from "./cluster.js";
 import { chooseKafkaJvm } from "./kafka-jvm.js";
 import { MAIN, type Outcome } from "./main-process.js";
+import { PREVIOUS_KAFKA_VERSION, withPreviousKafka } from "./previous-kafka.js";
 import { runMain } from "./run-main.js";
 
 /** A node that runs from its own properties file. */
@@ -59,13 +61,11 @@ export class NodeGroup implements RunningCluster {
   private readonly processes: Map<number, BrokerProcess>;
   private readonly brokerIds: readonly number[];
   private readonly guardian: Guardian;
-  private kafka: KafkaEngine | null;
 
   private constructor(directory: string, clusterId: string, specs: readonly NodeSpec[]) {
     this.directory = directory;
     this.clusterId = clusterId;
     this.guardian = new Guardian();
-    this.kafka = null;
     this.processes = new Map();
     for (const spec of specs) {
       const plan = {
@@ -113,13 +113,13 @@ export class NodeGroup implements RunningCluster {
 
   /**
    * Sets the engine that a node uses the next time it starts. The properties file and directory
-   * stay the same.
+   * stay the same. `release` is that of Apache Kafka.
    */
-  async setEngine(id: number, engine: EngineName): Promise<void> {
+  async setEngine(id: number, engine: EngineName, release: string = KAFKA_VERSION): Promise<void> {
     const { plan, isUp } = this.node(id);
     if (isUp) throw new Error(`node ${id} is still running`);
-    if (engine === "kafka") this.kafka ??= await prepareKafka(this.directory);
-    const command = engine === "kafka" && this.kafka !== null ? this.kafka.command(plan) : serveCommand(plan);
+    const command =
+      engine === "kafka" ? (await prepareKafka(this.directory, release)).command(plan) : serveCommand(plan);
     this.processes.set(id, new BrokerProcess(plan, command, this.guardian));
   }
 
@@ -156,10 +156,10 @@ function serveCommand(plan: BrokerPlan, launcher: readonly string[] = []): Broke
   return { file, args, env: {} };
 }
 
-async function prepareKafka(directory: string): Promise<KafkaEngine> {
+async function prepareKafka(directory: string, release: string): Promise<KafkaEngine> {
   await chooseKafkaJvm();
   const kafka = new KafkaEngine();
-  await kafka.prepare();
+  await (release === PREVIOUS_KAFKA_VERSION ? withPreviousKafka(() => kafka.prepare()) : kafka.prepare());
   await kafka.writeLogConfig(directory);
   return kafka;
 }

@@ -28,14 +28,14 @@ export const TIERED_TOPIC = {
 
 /** Returns the properties for Apache Kafka's LocalTieredStorage, which keeps remote segments in a folder. */
 export async function kafkaDirectoryStore(): Promise<Record<string, string>> {
-  const folder = await createOnce(join(CACHE, `kafka-storage-test-${KAFKA_VERSION}`), async (target) => {
-    const artifact = `-Dartifact=org.apache.kafka:kafka-storage:${KAFKA_VERSION}:jar:test`;
+  const folder = await createOnce(join(CACHE, `kafka-storage-fixtures-${KAFKA_VERSION}`), async (target) => {
+    const artifact = `-Dartifact=org.apache.kafka:kafka-storage:${KAFKA_VERSION}:jar:test-fixtures`;
     const args = ["-q", "-B", "dependency:copy", artifact, `-DoutputDirectory=${target}`];
     const { code, output } = await runProgram("mvn", args);
     assert.equal(code, 0, output);
   });
   return {
-    "remote.log.storage.manager.class.path": join(folder, `kafka-storage-${KAFKA_VERSION}-test.jar`),
+    "remote.log.storage.manager.class.path": join(folder, `kafka-storage-${KAFKA_VERSION}-test-fixtures.jar`),
     "remote.log.storage.manager.class.name": "org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
   };
 }

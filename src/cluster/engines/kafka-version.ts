@@ -1,2 +1,2 @@
-/** The release of Apache Kafka that `--engine kafka` runs. */
-export const KAFKA_VERSION = "4.3.1";
+/** The release of Apache Kafka that `--engine kafka` runs, unless KAFKA_HOME has another. */
+export const KAFKA_VERSION = "4.4.0";

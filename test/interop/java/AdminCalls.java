@@ -134,6 +134,8 @@ public final class AdminCalls {
       show("updateFeatures, " + update, admin.updateFeatures(Map.of(words[0], level), trial));
     }
     show("unregisterBroker, unknown", admin.unregisterBroker(7));
+    show("unregisterController, unknown", admin.unregisterController(7));
+    show("unregisterController, active", admin.unregisterController(1));
     Set<RaftVoterEndpoint> endpoints = Set.of(new RaftVoterEndpoint("CONTROLLER", "127.0.0.1", Integer.parseInt(settings.getProperty("bootstrap.servers").split(":")[1])));
     show("addRaftVoter, static quorum", admin.addRaftVoter(7, new Uuid(7, 7), endpoints));
     show("addRaftVoter, other cluster", admin.addRaftVoter(7, new Uuid(7, 7), endpoints, new AddRaftVoterOptions().setClusterId(Optional.of("other"))));

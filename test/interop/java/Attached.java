@@ -1,5 +1,5 @@
 import java.util.Arrays;
-import org.apache.kafka.common.utils.Exit;
+import org.apache.kafka.common.utils.internals.Exit;
 
 /**
  * Runs another program, and ends it when standard input closes, so that it ends with the test that

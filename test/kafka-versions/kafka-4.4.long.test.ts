@@ -1,0 +1,3 @@
+import { releaseTests } from "./release-tests.js";
+
+releaseTests("4.4");
