@@ -5,7 +5,7 @@ import { allowedValues } from "./values.js";
 
 const HEAD = `# Configuration
 
-Configs have the names of Apache Kafka 4.3. Those that begin with \`holdfast.\`, and \`http.listeners\`, are Holdfast's own. A
+Configs have the names of Apache Kafka 4.4. Those that begin with \`holdfast.\`, and \`http.listeners\`, are Holdfast's own. A
 \`server.properties\` of Apache Kafka works unchanged. Unknown names cause a warning. Invalid values stop the node with an error that names the line.
 \`--set NAME=VALUE\` takes precedence over the environment (\`KAFKA_NUM_PARTITIONS\` is \`num.partitions\`), which takes precedence over the file.
 
