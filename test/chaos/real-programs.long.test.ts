@@ -5,11 +5,12 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { ChaosOptions } from "../../src/chaos/options.js";
 import { reportText } from "../../src/cli/chaos/report-text.js";
-import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.js";
 import { Holdfast } from "../../src/embedded/holdfast.js";
 import { JAVA, mavenClassPath, unlessJava } from "../support/java-programs.js";
+import { PREVIOUS_KAFKA_VERSION } from "../support/previous-kafka.js";
 
 // Runs unmodified programs of the Apache Kafka project. Both stay alive after their work has failed.
+// They are those of the previous release, because we have no artifacts of 4.4.0's.
 
 const skip = unlessJava || (process.platform === "win32" && "it needs a POSIX shell");
 const ARTIFACTS = ["kafka-streams-examples", "connect-mirror", "connect-runtime", "kafka-streams"];
@@ -23,7 +24,7 @@ async function verdictsOf(
 ): Promise<{ verdicts: string[]; text: string }> {
   const cwd = await mkdtemp(join(tmpdir(), "holdfast-chaos-"));
   context.after(() => rm(cwd, { recursive: true, force: true }));
-  const jars = await mavenClassPath(...ARTIFACTS.map((name) => `org.apache.kafka:${name}:${KAFKA_VERSION}`));
+  const jars = await mavenClassPath(...ARTIFACTS.map((name) => `org.apache.kafka:${name}:${PREVIOUS_KAFKA_VERSION}`));
   const script = `echo "${properties.join("\n")}" > $$.properties; exec "$@" $$.properties`;
   const command = ["sh", "-c", script, "sh", ...JAVA, `-Djava.io.tmpdir=${cwd}`, "-cp", jars, className];
   const report = await Holdfast.chaos({ ...options, cwd, command });
