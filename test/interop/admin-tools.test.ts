@@ -95,7 +95,7 @@ test("VerifiableConsumer and ConsumerPerformance read all records that Verifiabl
 
 test("ConfigCommand sets, shows and deletes topic and broker configs", async () => {
   const topic = await makeTopic(cluster, "configured:1:3");
-  const configs = (...args: string[]) => run("kafka.admin.ConfigCommand", args);
+  const configs = (...args: string[]) => run("org.apache.kafka.tools.ConfigCommand", args);
   const ofTopic = ["--entity-type", "topics", "--entity-name", topic];
   await configs("--alter", ...ofTopic, "--add-config", "retention.ms=123456,cleanup.policy=[compact,delete]");
   // Any broker may respond, with the metadata that it has replicated so far.
@@ -107,7 +107,7 @@ test("ConfigCommand sets, shows and deletes topic and broker configs", async () 
   await untilShown((shown) => /cleanup\.policy/.test(shown) && !/retention\.ms/.test(shown), ...ofTopic);
   const all = await configs("--describe", "--all", ...ofTopic);
   assert.match(all, /retention\.ms=604800000 .*DEFAULT_CONFIG:log\.retention\.hours=168|retention\.ms=\d+/);
-  const rejected = await tools.outcome("kafka.admin.ConfigCommand", [
+  const rejected = await tools.outcome("org.apache.kafka.tools.ConfigCommand", [
     ...["--bootstrap-server", cluster.bootstrapServers, "--alter", ...ofTopic, "--add-config", "retention.ms=soon"],
   ]);
   assert.notEqual(rejected.code, 0);
@@ -146,13 +146,13 @@ test("a protected topic rejects the deletions and shorter retentions of Kafka's 
   const ofTopic = ["--alter", "--entity-type", "topics", "--entity-name", topic];
   const ofBrokers = ["--alter", "--entity-type", "brokers", "--entity-default", "--add-config", "log.retention.ms=60"];
   const controller = ["--bootstrap-controller", `127.0.0.1:${cluster.brokers[0].plan.controllerPort}`];
-  await run("kafka.admin.ConfigCommand", [...ofTopic, "--add-config", "holdfast.protected=true"]);
+  await run("org.apache.kafka.tools.ConfigCommand", [...ofTopic, "--add-config", "holdfast.protected=true"]);
   for (const [tool, ...args] of [
     [`${TOOLS}.TopicCommand`, ...brokers, "--delete", "--topic", topic],
-    ["kafka.admin.ConfigCommand", ...brokers, ...ofTopic, "--add-config", "retention.ms=60"],
-    ["kafka.admin.ConfigCommand", ...brokers, ...ofTopic, "--delete-config", "holdfast.protected"],
-    ["kafka.admin.ConfigCommand", ...brokers, ...ofBrokers],
-    ["kafka.admin.ConfigCommand", ...controller, ...ofBrokers],
+    ["org.apache.kafka.tools.ConfigCommand", ...brokers, ...ofTopic, "--add-config", "retention.ms=60"],
+    ["org.apache.kafka.tools.ConfigCommand", ...brokers, ...ofTopic, "--delete-config", "holdfast.protected"],
+    ["org.apache.kafka.tools.ConfigCommand", ...brokers, ...ofBrokers],
+    ["org.apache.kafka.tools.ConfigCommand", ...controller, ...ofBrokers],
   ]) {
     const { code, output } = await tools.outcome(tool, args);
     assert.notEqual(code, 0, output);
@@ -162,7 +162,7 @@ test("a protected topic rejects the deletions and shorter retentions of Kafka's 
   const { output } = await tools.outcome(`${TOOLS}.DeleteRecordsCommand`, [...brokers, "--offset-json-file", plan]);
   assert.match(output, /PolicyViolationException/);
   assert.match(await run(`${TOOLS}.GetOffsetShell`, ["--topic", topic, "--time", "earliest"]), /^guarded:0:0$/m);
-  await run("kafka.admin.ConfigCommand", [...ofTopic, "--add-config", "holdfast.protected=false"]);
+  await run("org.apache.kafka.tools.ConfigCommand", [...ofTopic, "--add-config", "holdfast.protected=false"]);
   await run(`${TOOLS}.TopicCommand`, ["--delete", "--topic", topic]);
 });
 

@@ -13,7 +13,7 @@ const CLASSES: Record<string, string> = {
   "kafka-topics": "org.apache.kafka.tools.TopicCommand",
   "kafka-cluster": "org.apache.kafka.tools.ClusterTool",
   "kafka-broker-api-versions": "org.apache.kafka.tools.BrokerApiVersionsCommand",
-  "kafka-configs": "kafka.admin.ConfigCommand",
+  "kafka-configs": "org.apache.kafka.tools.ConfigCommand",
 };
 
 let cluster: LocalCluster;

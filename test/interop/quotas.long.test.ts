@@ -191,7 +191,7 @@ test("Apache Kafka's ConfigCommand sets and shows quotas", async () => {
   const tools = await KafkaTools.start();
   try {
     const configs = (...args: string[]) =>
-      tools.run("kafka.admin.ConfigCommand", [
+      tools.run("org.apache.kafka.tools.ConfigCommand", [
         ...["--bootstrap-server", `${HOST}:${cluster.brokers[0].plan.port}`],
         ...["--entity-type", "users", "--entity-name", "billing", ...args],
       ]);

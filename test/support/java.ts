@@ -51,6 +51,8 @@ export async function steadyJavaClient(args: readonly string[]): Promise<Exchang
 export class KafkaTools {
   private readonly child: ChildProcess;
   private parts: string[] = [];
+  /** Why the JVM is gone; null while it runs. */
+  private failure: Error | null = null;
   private waiting: {
     resolve: (result: { code: number; output: string }) => void;
     reject: (error: Error) => void;
@@ -80,6 +82,7 @@ export class KafkaTools {
 
   outcome(className: string, args: readonly string[], stdin = ""): Promise<{ code: number; output: string }> {
     return new Promise((resolve, reject) => {
+      if (this.failure !== null) return reject(this.failure);
       this.waiting = { resolve, reject };
       this.child.stdin?.write(`${[Buffer.from(stdin).toString("base64"), className, ...args].join("\u001f")}\n`);
     });
@@ -103,7 +106,8 @@ export class KafkaTools {
   }
 
   private fail(reason: string): void {
-    this.waiting?.reject(new Error(`the JVM of Apache Kafka's tools: ${reason}: ${this.parts.join("")}`));
+    this.failure = new Error(`the JVM of Apache Kafka's tools: ${reason}: ${this.parts.join("")}`);
+    this.waiting?.reject(this.failure);
     this.waiting = null;
   }
 }
