@@ -79,6 +79,7 @@ const HOLDFAST_ONLY = [
   "holdfast.strict",
   "holdfast.telemetry.max.series",
   "holdfast.sync",
+  "holdfast.undo.window.ms",
   "holdfast.unread.answers.max.bytes",
   "http.listeners",
   "super.users",

@@ -2,8 +2,10 @@
 // Apache Kafka ignores unknown tags.
 
 import { array, bool, bytes, float64, int16, int32, int64, string, struct, uuid } from "./schema.js";
+import { UNDO_REQUEST_FIELDS, UNDO_RESPONSE_FIELDS } from "./undo-fields.js";
 
 export const OWN_REQUEST_FIELDS = {
+  ...UNDO_REQUEST_FIELDS,
   backup: struct("2+", { nullable: "2+", default: null, tag: 10_000 }).of({
     /** Whether the broker delays the commits of transactions until the next request, or a timeout. */
     holdCommits: bool("2+"),
@@ -18,6 +20,7 @@ export const OWN_REQUEST_FIELDS = {
 };
 
 export const OWN_RESPONSE_FIELDS = {
+  ...UNDO_RESPONSE_FIELDS,
   /** The result of `probeDisks`; −1 if the probe failed. */
   diskLatencyMs: int32("2+", { default: -1, tag: 10_010 }),
   backup: struct("2+", { nullable: "2+", default: null, tag: 10_000 }).of({

@@ -196,6 +196,13 @@ export const brokerNode = [
     "Whether nothing expires: no retention, no compaction, and no expiry of group offsets. Restores and recoveries set it. Requests still delete.",
     { updateMode: "cluster-wide" },
   ),
+  long(
+    "holdfast.undo.window.ms",
+    0,
+    "medium",
+    "How long brokers keep what a request destroys, for `holdfast undo`. 0 turns that off. The value applies to the whole cluster, and is saved in the metadata log at the first start. If it is not set, a new cluster gets one day, unless `holdfast.sync` is false.",
+    { min: 0, updateMode: "cluster-wide" },
+  ),
   int(
     "holdfast.disk.slow.ms",
     500,

@@ -27,6 +27,7 @@
  * `isLowOnSpace` and `withoutRoom` are extensions too. They report that a follower's disk is nearly
  * full, and where it could not store the fetched records. With `mayLackTombstones`, a leader tells
  * a follower that compaction may have removed tombstones or transaction markers above its fetch offset.
+ * With `kept`, it names the removed records that the follower must keep for `holdfast undo`.
  * In the metadata quorum, `voterReport` has a voter's clock and configs, and `knownDirectoryId` is as in Vote.
  */
 import {
@@ -125,6 +126,14 @@ export const FetchResponse = message("FetchResponse", "4-18", "12+", {
       preferredReadReplica: int32("11+", { default: -1 }),
       records: records("0+", { nullable: "0+" }),
       mayLackTombstones: bool("12+", { tag: 10_000 }),
+      kept: struct("12+", { nullable: "12+", default: null, tag: 10_001 }).of({
+        from: int64("12+"),
+        to: int64("12+"),
+        cause: string("12+"),
+        by: string("12+"),
+        timeMs: int64("12+"),
+        purgedMs: int64("12+"),
+      }),
     }),
   }),
   nodeEndpoints: array("16+", { tag: 0 }).of({

@@ -127,6 +127,8 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
     /** Number of logs that are moving to another directory, and the bytes that remain to be copied. */
     movingLogs: int32("2+", { tag: 21 }),
     movingBytes: int64("2+", { tag: 22 }),
+    /** Size of the data that the broker keeps for `holdfast undo`. */
+    keptBytes: int64("2+", { tag: 50 }),
     /** The remote records of topics that the metadata lacks. */
     forgotten: array("2+", { tag: 30 }).of({
       topic: string("2+"),
