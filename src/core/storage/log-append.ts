@@ -104,8 +104,15 @@ function appendPrepared(log: Log, records: Uint8Array, leaderEpoch: number): App
   return result;
 }
 
+/** Implements `Log.appendRestored`. */
+export function appendRestored(log: Log, records: Uint8Array, leaderEpoch: number): AppendResult {
+  for (let at = 0; at < records.length; at += batchBytes(records, at))
+    setPartitionLeaderEpoch(records, at, leaderEpoch);
+  return appendAsFollower(log, records, leaderEpoch, true);
+}
+
 /** Implements `Log.appendAsFollower`. */
-export function appendAsFollower(log: Log, records: Uint8Array, leaderEpoch: number): AppendResult {
+export function appendAsFollower(log: Log, records: Uint8Array, leaderEpoch: number, asLeader = false): AppendResult {
   const result = log.appendResult;
   result.reset(log.logStartOffset);
   if (log.failure !== null) return result.fail(ErrorCode.KAFKA_STORAGE_ERROR, "The log's directory is offline.");
@@ -139,7 +146,7 @@ export function appendAsFollower(log: Log, records: Uint8Array, leaderEpoch: num
     at === records.length ? records : records.subarray(0, at),
     newestTimestamp,
     log.context.ports.clock.wallMs(),
-    false,
+    asLeader,
   );
   return result;
 }

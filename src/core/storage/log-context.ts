@@ -13,6 +13,7 @@ import { FilePool } from "./files/file-pool.js";
 import { ReadBuffers } from "./files/read-buffers.js";
 import { JobQueue } from "./jobs/job-queue.js";
 import type { Journal } from "./journal/journal.js";
+import { KeptData } from "./kept/kept-data.js";
 import type { StorageConfig } from "./log-config.js";
 import { MemoryTail } from "./memory-tail.js";
 
@@ -52,6 +53,7 @@ export class LogContext {
   /** Compares the wall clock with those of the other brokers. */
   clockCheck: { readonly isTrusted: boolean } = { isTrusted: true };
   retention: RetentionSource;
+  readonly kept: KeptData;
   /** Called after records have been set aside. */
   onSetAside: (() => void) | null = null;
   /**
@@ -74,6 +76,7 @@ export class LogContext {
     this.ports = ports;
     this.config = config;
     this.retention = ownRetention(ports.clock);
+    this.kept = new KeptData(ports);
     this.files = new FilePool(ports.disk, config.maxOpenFiles);
     this.earlySyncs = new EarlySyncs(ports.clock);
     this.newFolders = new NewFolders(ports);

@@ -19,6 +19,7 @@ import { METADATA_TOPIC, PARTITION_METADATA, partitionDirectoryName, setAsideNam
 import { RecoverySync } from "./first-syncs.js";
 import type { WrittenEnd } from "./inventory/written-ends.js";
 import { Journal } from "./journal/journal.js";
+import { type Leadership, lastStateOf } from "./kept/kept-source.js";
 import { LoadTask } from "./loading/load-task.js";
 import { loadLogNow } from "./loading/log-loader.js";
 import { Log } from "./log.js";
@@ -411,6 +412,15 @@ export class LogManager implements CheckpointerOwner {
     if (moved !== null) removeFolderLater(this.ports, moved.path, moved.delayMs);
   }
 
+  /** Removes the log of a deleted topic like `delete`, but keeps its files for `holdfast undo`. */
+  keep(log: Log, led: Leadership | null): void {
+    const isEmpty = log.failure === null && !log.hasDirectory;
+    const last = lastStateOf(log, led);
+    announceDeletion(this.ports, log, log.localLogStartOffset, log.appendEndOffset, "topic-deleted");
+    const path = this.removeLog(log.topic, log.partition, "delete")?.path ?? null;
+    if (path !== null || isEmpty) this.context.kept.keepLog(log, path, last);
+  }
+
   /**
    * Removes a log whose partition is not in the metadata, or has a different topic id there. Its
    * directory is renamed to `-stray` and kept, so that an operator can decide what to do with it.
@@ -577,5 +587,6 @@ export class LogManager implements CheckpointerOwner {
     this.cleaner.stop();
     this.scrubber.stop();
     this.retention.stop();
+    this.context.kept.stop();
   }
 }

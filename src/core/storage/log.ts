@@ -14,7 +14,7 @@ import type { LogSlots } from "./inventory/written-ends.js";
 import type { Journal } from "./journal/journal.js";
 import { LeaderEpochs } from "./leader-epochs.js";
 import type { LocalLog, LogRecovery } from "./local-log.js";
-import { type AppendOrigin, appendAsFollower, appendAsLeader } from "./log-append.js";
+import { type AppendOrigin, appendAsFollower, appendAsLeader, appendRestored } from "./log-append.js";
 import type { LogConfig } from "./log-config.js";
 import type { LogContext, LogIdentity } from "./log-context.js";
 import type { LogDamage, LogListener } from "./log-listener.js";
@@ -298,6 +298,11 @@ export class Log implements LocalLog {
    */
   appendAsFollower(records: Uint8Array, leaderEpoch = 2147483647): AppendResult {
     return appendAsFollower(this, records, leaderEpoch);
+  }
+
+  /** Appends whole batches of another log as the leader. They keep their offsets, and get `leaderEpoch`. */
+  appendRestored(records: Uint8Array, leaderEpoch: number): AppendResult {
+    return appendRestored(this, records, leaderEpoch);
   }
 
   /**

@@ -2,7 +2,7 @@ import { type DiskCompletion, DiskError, type TimerTask } from "../ports/index.j
 import { lastOffset, maxTimestamp } from "../protocol/records/batch.js";
 import { removeFolder } from "./deletion/files.js";
 import { announceDeletion } from "./deletion/records.js";
-import { exceedsRetention, type RetentionLimits } from "./deletion/retention-limits.js";
+import { exceedsRetention, type RetentionLimits, type SizeAndAge } from "./deletion/retention-limits.js";
 import { DELETED_FILE_SUFFIX } from "./files/file-names.js";
 import { visitBatches } from "./loading/log-replay.js";
 import type { Log } from "./log.js";
@@ -67,8 +67,10 @@ export function removeSegments(log: Log): void {
     if (log.failure === null) log.context.ports.disk.syncDirectory(log.directory, new RemovalAfterSync(log, next));
     return;
   }
+  const start = next.baseOffset;
+  if (!log.remote?.isOffloading) keepWhatFormerLimitsKept(log, start);
+  const moveKept = log.context.kept.takeSegments(log, log.segments.all.slice(0, count), start, false);
   const removed = log.segments.removeFirst(count);
-  const start = log.segments.first.baseOffset;
   if (log.remote?.isOffloading) {
     announceDeletion(log.context.ports, log, log.localLogStartOffset, start, "offloaded");
     log.offsets.offloadBelow(start);
@@ -78,6 +80,7 @@ export function removeSegments(log: Log): void {
   retireSegments(removed);
   // The inventory must have the new start first, because missing files would look like a loss.
   const discard = (): void => {
+    moveKept();
     discardSegments(log, removed);
     log.guard(() => {
       for (const segment of removed) log.snapshots.remove(segment.baseOffset);
@@ -87,15 +90,25 @@ export function removeSegments(log: Log): void {
   else log.context.onTruncated(log, discard);
 }
 
+/** Keeps the records below `start` for an undo that retention removes only because a request has lowered it. */
+function keepWhatFormerLimitsKept(log: Log, start: number): void {
+  const { kept } = log.context;
+  const former = start > log.logStartOffset ? (kept.rules?.formerLimitsOf(log) ?? null) : null;
+  if (former === null) return;
+  const from = log.segments.all[countRemovable(log, start, former)].baseOffset;
+  kept.keepStart(log, Math.max(from, log.logStartOffset), start, "retention", former.by);
+}
+
 /**
  * Returns how many of the oldest segments can be removed. Only segments that end at or below
- * `offset` are considered.
+ * `offset` are considered. `instead` replaces the agreed limits of size and age.
  */
-export function countRemovable(log: Log, offset: number): number {
+export function countRemovable(log: Log, offset: number, instead?: SizeAndAge): number {
   const { remote, context } = log;
   const { clock } = context.ports;
   // Records that leave for the store stay readable, so that needs no agreement.
-  const limits = remote?.isOffloading ? null : context.retention.limitsOf(log);
+  const agreed = remote?.isOffloading ? null : context.retention.limitsOf(log);
+  const limits = agreed === null || instead === undefined ? agreed : { ...agreed, ...instead };
   const nowMs = limits?.nowMs ?? clock.wallMs();
   let laterBytes = log.sizeInBytes;
   // The file of a segment with a hole may have any size.

@@ -114,10 +114,13 @@ export class SegmentSwap implements DiskCompletion {
     cleaned.dirty = false;
     cleaned.nameDirty = false;
     cleaned.indexesDirty = false;
+    const end = log.segments.endOffsetOf(sources[sources.length - 1]);
+    const moveKept = log.context.kept.takeSegments(log, sources, end, true);
     log.segments.replace(sources, cleaned);
     dropTailBelow(log, log.segments.endOffsetOf(cleaned));
     log.reader.forgetHint();
     log.guard(() => this.owner.onReplacing?.());
+    moveKept();
     discardSegments(log, sources);
     if (log.failure === null) this.sync();
   }

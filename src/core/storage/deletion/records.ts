@@ -27,6 +27,7 @@ const START_RULES = {
   "tiering-disabled": { text: "they are only remote, and the topic is not tiered", of: "topic", removes: "any" },
   "leader-start": { text: "the leader has deleted them", of: "topic", removes: "any" },
   "replica-start": { text: "they are damaged, and another replica has deleted them", of: "topic", removes: "any" },
+  "restored-start": { text: "they precede the restored ones", of: "topic", removes: "committed" },
   "metadata-snapshot": { text: "a snapshot replaces them", of: "metadata", removes: "any" },
 } as const satisfies Record<string, Rule>;
 
@@ -59,6 +60,9 @@ const LOCAL_RULES = {
   "topic-deleted": { text: "their topic was deleted", of: "topic", removes: "any" },
   "replica-moved": { text: "the partition was moved to other brokers", of: "topic", removes: "any" },
   "directory-moved": { text: "the log was moved to another directory", of: "topic", removes: "any" },
+  "undo-expired": { text: "they were kept for an undo, and its window has ended", of: "topic", removes: "any" },
+  "undo-purged": { text: "they were kept for an undo, and a client purged them", of: "topic", removes: "any" },
+  "undo-gave-way": { text: "they were kept for an undo, and the disk is filling", of: "topic", removes: "any" },
   "set-aside-limit": { text: "they were set aside, and exceed the limits for that", of: "any", removes: "any" },
 } as const satisfies Record<string, Rule>;
 

@@ -40,6 +40,7 @@ export class RetentionSchedule implements TimerTask {
   /** Applies retention to all logs immediately, instead of at the next check. */
   applyNow(): void {
     if (this.isStopped) return;
+    this.context.kept.applyRules();
     for (const log of this.logs()) {
       this.apply(log);
       this.producerExpiry.apply(log);
@@ -62,6 +63,7 @@ export class RetentionSchedule implements TimerTask {
     if (this.queue.length === 0) {
       this.queue = [...this.logs()];
       this.setAside.applyLimits();
+      this.context.kept.applyRules();
     }
     while (this.queue.length > 0 && ports.clock.monotonicMs() <= now + config.loadSliceMs)
       this.apply(this.queue.pop() as Log);

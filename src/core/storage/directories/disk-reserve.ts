@@ -7,6 +7,7 @@ export interface ReserveOwner {
   readonly config: StorageConfig;
   readonly tail: { readonly unwrittenBytes: number };
   readonly onLowSpace: (() => void) | null;
+  readonly kept: { readonly isEmpty: boolean; giveWay(shortfallOf: (directory: string) => number): void };
 }
 
 /**
@@ -21,6 +22,8 @@ export type DiskWriter = keyof typeof KEPT_FREE;
 const DEFAULT_RESERVE_BYTES = 268435456;
 /** Producers are admitted again at this multiple of the reserve, so that the state does not flap. */
 const RESUME_FACTOR = 1.25;
+/** Data that is kept for an undo gives way below this multiple of the reserve, or of the default one if it is off. */
+const GIVE_WAY_FACTOR = 2;
 /** Other programs write too, so a measurement expires after this time or this part of the reserve. */
 const MEASURE_INTERVAL_MS = 1000;
 const MEASURE_INTERVAL_SHARE = 1 / 16;
@@ -39,6 +42,9 @@ export class DiskReserve {
   /** Bytes added since the last measurement. */
   private addedBytes = 0;
   private wasLow = false;
+  private hadKept = false;
+  /** Number of added bytes after which the disk is measured again. */
+  private measureAfterBytes: number = Number.POSITIVE_INFINITY;
 
   constructor(owner: ReserveOwner, path: string) {
     this.owner = owner;
@@ -54,8 +60,25 @@ export class DiskReserve {
   /** Returns whether `writer` may add `bytes` to the disk. */
   hasRoom(writer: DiskWriter, bytes: number): boolean {
     this.measureIfDue();
+    if (bytes > this.measureAfterBytes && !this.owner.kept.isEmpty) this.measure(bytes);
     if (writer === "producer") return !this.wasLow && this.fits(bytes, KEPT_FREE.replica);
     return this.fits(bytes, KEPT_FREE[writer]);
+  }
+
+  /** Returns whether the disk can take `bytes` without kept data giving way. */
+  hasSpareRoom(bytes: number): boolean {
+    return this.shortfall(spaceOf(this.owner.ports, this.path), bytes) <= 0;
+  }
+
+  /** Returns how many more bytes must be free, so that kept data can stay when `bytes` are added. */
+  private shortfall(space: DiskSpace | null, bytes: number): number {
+    if (space === null || space.totalBytes === 0) return 0;
+    return this.sizeOn(space) * GIVE_WAY_FACTOR + bytes + this.owner.tail.unwrittenBytes - space.usableBytes;
+  }
+
+  private sizeOn({ totalBytes }: DiskSpace): number {
+    const { diskReserveBytes } = this.owner.config;
+    return diskReserveBytes > 0 ? diskReserveBytes : Math.min(DEFAULT_RESERVE_BYTES, Math.floor(totalBytes / 10));
   }
 
   private fits(bytes: number, keptFree: number): boolean {
@@ -68,20 +91,25 @@ export class DiskReserve {
 
   measureIfDue(): void {
     const nowMs = this.owner.ports.clock.monotonicMs();
-    const hasGrown = this.bytes > 0 && this.addedBytes > this.bytes * MEASURE_INTERVAL_SHARE;
-    if (!hasGrown && nowMs < this.measuredMs + MEASURE_INTERVAL_MS) return;
+    const isOutdated = this.addedBytes > this.measureAfterBytes || (!this.hadKept && !this.owner.kept.isEmpty);
+    if (!isOutdated && nowMs < this.measuredMs + MEASURE_INTERVAL_MS) return;
     this.measuredMs = nowMs;
     this.measure();
   }
 
-  private measure(): void {
+  /** `wantedBytes` are about to be added. */
+  private measure(wantedBytes = 0): void {
     const { owner, path } = this;
     const { diskReserveBytes } = owner.config;
-    const space = diskReserveBytes === 0 ? null : spaceOf(owner.ports, path);
+    const hasKept = !owner.kept.isEmpty;
+    this.hadKept = hasKept;
+    // Other log directories may be on the same disk.
+    if (hasKept) owner.kept.giveWay((directory) => this.shortfall(spaceOf(owner.ports, directory), wantedBytes));
+    const space = diskReserveBytes === 0 && !hasKept ? null : spaceOf(owner.ports, path);
     // Some network file systems report a size of 0.
-    if (space === null || space.totalBytes === 0) this.bytes = 0;
-    else if (diskReserveBytes > 0) this.bytes = diskReserveBytes;
-    else this.bytes = Math.min(DEFAULT_RESERVE_BYTES, Math.floor(space.totalBytes / 10));
+    const size = space === null || space.totalBytes === 0 ? 0 : this.sizeOn(space);
+    this.bytes = diskReserveBytes === 0 ? 0 : size;
+    this.measureAfterBytes = size > 0 ? size * MEASURE_INTERVAL_SHARE : Number.POSITIVE_INFINITY;
     const freeBytes = Math.max(0, (space?.usableBytes ?? 0) - owner.tail.unwrittenBytes);
     this.measuredFreeBytes = freeBytes;
     this.addedBytes = 0;

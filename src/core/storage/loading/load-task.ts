@@ -94,7 +94,8 @@ export class LoadTask implements TimerTask, DiskCompletion {
     for (const entry of disk.list(directory.path)) {
       if (!entry.isDirectory) continue;
       if (isDeletedDirectoryName(entry.name)) {
-        removeFolderLater(this.context.ports, `${directory.path}/${entry.name}`, 0);
+        const path = `${directory.path}/${entry.name}`;
+        if (!this.context.kept.load(path)) removeFolderLater(this.context.ports, path, 0);
       } else if (!isStrayDirectoryName(entry.name) && entry.name !== JOURNAL_FOLDER) {
         const partition = parsePartitionDirectoryName(entry.name);
         if (partition?.topic !== METADATA_TOPIC)
