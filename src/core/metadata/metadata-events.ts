@@ -4,6 +4,7 @@ import type { MetadataDelta } from "./delta.js";
 import { ConfigResource, type MetadataImage, type PartitionImage, parseConfigKey, RECOVERING } from "./image.js";
 import type { MetadataPublisher } from "./loader.js";
 import { inferCauses } from "./partition-causes.js";
+import { NOTE_RESOURCE } from "./undo-notes.js";
 
 /** Identifies one run of a node by the ids in its registration. */
 export interface NodeIncarnation {
@@ -64,6 +65,7 @@ export class MetadataEvents implements MetadataPublisher {
 
   private emitConfig(key: string, delta: MetadataDelta, image: MetadataImage): void {
     const { type, name } = parseConfigKey(key);
+    if (type === NOTE_RESOURCE) return;
     const before = delta.image.configs.of(type, name);
     const after = image.configs.of(type, name);
     const isTopic = type === ConfigResource.topic;

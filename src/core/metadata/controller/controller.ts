@@ -5,6 +5,7 @@ import { errorResponse } from "../../protocol/error-response.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.js";
 import type { MetadataImage } from "../image.js";
+import { notesFor } from "../undo-records.js";
 import { activationRecords, isFromBackup } from "./activation.js";
 import { BrokerSessions } from "./broker-sessions.js";
 import { fenceBrokers } from "./brokers.js";
@@ -20,6 +21,8 @@ import { ControllerState } from "./state.js";
  * batch.
  */
 const MAX_RECORDS_PER_REQUEST = 20_000;
+/** Maximum size of the notes for `holdfast undo` in that batch, in bytes. */
+const MAX_NOTE_BYTES = 6_000_000;
 /**
  * Maximum number of records to encode and replay in one turn of the event loop. Handling more could
  * block a busy node for so long that the quorum elects another leader.
@@ -140,8 +143,10 @@ export class Controller implements TimerTask {
       if (scope === null) return;
       const decided = handler.decide(scope, version, body as never, mutations);
       decision = "next" in decided ? yield* decided : decided;
-      const exceedsLimit = decision.records.length > MAX_RECORDS_PER_REQUEST && handler.isSplittable === true;
-      isWritten = exceedsLimit || (yield* this.write(decision.records));
+      const notes = request.by === undefined ? [] : notesFor(scope, decision.records, request.by);
+      const isLarge = decision.records.length > MAX_RECORDS_PER_REQUEST || sizeOfNotes(notes) > MAX_NOTE_BYTES;
+      const exceedsLimit = isLarge && handler.isSplittable === true;
+      isWritten = exceedsLimit || (yield* this.write([...notes, ...decision.records]));
       if (exceedsLimit) {
         reply(errorResponse(handler.api, version, body, ErrorCode.POLICY_VIOLATION, TOO_MANY_CHANGES));
         return;
@@ -158,6 +163,11 @@ export class Controller implements TimerTask {
     }
     const deadline = awakeMs(this.ports) + request.timeoutMs;
     this.waiting.push(new WaitingReply(request, this.lastOffset, deadline, decision.response, reply));
+  }
+
+  /** Appends the records that `decide` returns, unless another task is being written. */
+  maintain(decide: (scope: HandlerScope) => readonly MetadataRecord[]): void {
+    if (this.scope !== null && this.work === null) this.append(decide(this.scope));
   }
 
   /** Called when all records up to `offset` are committed. */
@@ -397,6 +407,10 @@ export class Controller implements TimerTask {
     this.waiting = this.waiting.filter((reply) => reply.deadlineMs > now);
     for (const reply of late) reply.fail(ErrorCode.REQUEST_TIMED_OUT);
   }
+}
+
+function sizeOfNotes(notes: readonly MetadataRecord[]): number {
+  return notes.reduce((sum, note) => sum + encodeMetadataRecord(note).length, 0);
 }
 
 /** A task that can take several turns of the event loop. It yields at the end of each turn. */

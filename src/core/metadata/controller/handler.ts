@@ -62,4 +62,6 @@ export interface ControllerRequest {
   readonly timeoutMs: number;
   /** The client's quota for creating and deleting partitions. Unlimited by default. */
   readonly mutations?: MutationQuota;
+  /** The client's principal and address. With it, what the request destroys is noted for `holdfast undo`. */
+  readonly by?: string;
 }

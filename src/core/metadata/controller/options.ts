@@ -71,6 +71,8 @@ export interface ControllerOptions {
   isFetching(brokerId: number): boolean;
   readonly configs: ControllerConfigs;
   readonly events: EventFeed;
+  /** This node's `holdfast.undo.window.ms`, and the time for new notes, which is late if the clocks differ. */
+  readonly undo?: { readonly windowMs: number; timeMs(): number };
 }
 
 export interface EffectiveConfig {

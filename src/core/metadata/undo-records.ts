@@ -1,0 +1,116 @@
+// The controller's part of `holdfast undo`. It notes what a request destroys, so that all brokers keep the same data,
+// including those that were down, and none erases it on its own word.
+
+import type { Uuid } from "../base/uuid.js";
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
+import type { MetadataRecord } from "../protocol/metadata-records.js";
+import type { HandlerScope } from "./controller/handler.js";
+import type { ControllerState, TopicState } from "./controller/state.js";
+import { isInternalTopic } from "./coordinator-types.js";
+import { ConfigResource, configKey } from "./image.js";
+import type { ConfigRecord } from "./records.js";
+import { RETENTION_HOLD } from "./retention-hold.js";
+import {
+  type Deed,
+  defaultsSubject,
+  LIMIT_CONFIGS,
+  noteNames,
+  noteRecords,
+  readNote,
+  UNDO_WINDOW,
+} from "./undo-notes.js";
+
+const MAX_EXPIRED_PER_BATCH = 1000;
+
+export function undoWindowMs({ state, options }: HandlerScope): number {
+  return Number(state.configsOf(ConfigResource.broker, "").get(UNDO_WINDOW) ?? options.undo?.windowMs ?? 0);
+}
+
+/** Returns the notes for the records of a client's request, which must not have been replayed yet. */
+export function notesFor(scope: HandlerScope, records: readonly MetadataRecord[], by: string): MetadataRecord[] {
+  const { state, options } = scope;
+  const windowMs = undoWindowMs(scope);
+  const deed = (): Deed => ({ timeMs: options.undo?.timeMs() ?? scope.ports.clock.wallMs(), by });
+  const changed = new Set<string>();
+  return records.flatMap(({ kind, value }) => {
+    if (kind === "RemoveTopicRecord") {
+      // An unfinished restore has nothing that its source lacks.
+      const unfinished = noteRecords(state.configs, "restoring", value.topicId, null);
+      const topic = state.topics.get(value.topicId);
+      return unfinished.length > 0 || windowMs <= 0 || !isKept(topic) ? unfinished : deletionNote(state, topic, deed());
+    }
+    if (kind !== "ConfigRecord" || windowMs <= 0 || !limitConfigsOf(value).includes(value.name)) return [];
+    const key = configKey(value.resourceType, value.resourceName);
+    if (changed.has(key)) return [];
+    changed.add(key);
+    return limitsNote(state, value, deed(), windowMs);
+  });
+}
+
+/** The coordinators would not load their topics from a restore. */
+function isKept(topic: TopicState | undefined): topic is TopicState {
+  return topic !== undefined && !isInternalTopic(topic.name) && topic.name !== REMOTE_METADATA_TOPIC;
+}
+
+function limitConfigsOf({ resourceType }: ConfigRecord): readonly string[] {
+  if (resourceType === ConfigResource.topic) return LIMIT_CONFIGS.topic;
+  return resourceType === ConfigResource.broker ? LIMIT_CONFIGS.broker : [];
+}
+
+function deletionNote(state: ControllerState, { id, name, partitions }: TopicState, deed: Deed): MetadataRecord[] {
+  const [{ replicas, addingReplicas }] = partitions;
+  return noteRecords(state.configs, "deleted", id, {
+    ...deed,
+    topic: name,
+    replicationFactor: replicas.length - addingReplicas.length,
+    configs: Object.fromEntries(state.configsOf(ConfigResource.topic, name)),
+    partitions: partitions.map(({ leaderEpoch, isr, elr }) => ({ leaderEpoch, eligible: [...isr, ...elr] })),
+  });
+}
+
+function limitsNote(state: ControllerState, config: ConfigRecord, deed: Deed, windowMs: number): MetadataRecord[] {
+  const { resourceType, resourceName } = config;
+  const topic = state.topicsByName.get(resourceName);
+  const isTopic = resourceType === ConfigResource.topic;
+  if (isTopic && !isKept(topic)) return [];
+  const subject = isTopic ? (topic as TopicState).id : defaultsSubject(resourceName);
+  const names = limitConfigsOf(config);
+  const values = Object.fromEntries(
+    [...state.configsOf(resourceType, resourceName)].filter(([name]) => names.includes(name)),
+  );
+  // A tool that switches between the same values must not make the note grow.
+  const earlier = (readNote(state.configs, "limits", subject)?.changes ?? []).filter(
+    (change) => change.timeMs + windowMs > deed.timeMs && names.some((name) => change.values[name] !== values[name]),
+  );
+  const changes = [...earlier, { ...deed, values }];
+  return noteRecords(state.configs, "limits", subject, { timeMs: deed.timeMs, changes });
+}
+
+/** Returns the records that make all brokers erase what they keep of a topic. */
+export function purgeRecords({ state, options, ports }: HandlerScope, topicId: Uuid): MetadataRecord[] {
+  const { configs } = state;
+  const nowMs = options.undo?.timeMs() ?? ports.clock.wallMs();
+  const timeMs = Math.max(nowMs, (readNote(configs, "purged", topicId)?.timeMs ?? 0) + 1);
+  return [
+    ...noteRecords(configs, "deleted", topicId, null),
+    ...noteRecords(configs, "limits", topicId, null),
+    ...noteRecords(configs, "purged", topicId, { timeMs }),
+  ];
+}
+
+/** Returns the records that remove the notes whose window has ended at `nowMs`; null if there are no notes. */
+export function expiryRecords(scope: HandlerScope, nowMs: number): MetadataRecord[] | null {
+  const { state } = scope;
+  const names = noteNames(state.configs);
+  if (names.length === 0) return null;
+  if (state.configsOf(ConfigResource.broker, "").get(RETENTION_HOLD)?.trim().toLowerCase() === "true") return [];
+  const dueMs = nowMs - undoWindowMs(scope);
+  return names
+    .filter(({ kind, subject }) =>
+      kind === "restoring"
+        ? !state.topics.has(subject)
+        : (readNote(state.configs, kind, subject)?.timeMs ?? 0) <= dueMs,
+    )
+    .slice(0, MAX_EXPIRED_PER_BATCH)
+    .flatMap(({ kind, subject }) => noteRecords(state.configs, kind, subject, null));
+}
