@@ -408,6 +408,16 @@ export class GroupCoordinator implements Coordinator {
     return this.runtime.runCheck((shard) => shard.expireNow());
   }
 
+  /** Commits the offsets that one shard has kept for a topic that is being restored. Replies with their groups, or an ErrorCode. */
+  restoreOffsets(partition: number, topicId: string, reply: Reply<string[] | number>): void {
+    const groups = new Set<string>();
+    this.runtime.write(partition, {
+      decide: (shard) => shard.restoreOffsets(topicId, groups),
+      onCommitted: () => reply([...groups]),
+      onFailed: (error) => reply(error),
+    });
+  }
+
   /** Returns the shards of this broker, with null for those that are still loading. */
   shards(): (GroupShard | null)[] {
     return this.runtime.shards();

@@ -9,8 +9,10 @@ import {
 } from "../coordinator/coordinator-result.js";
 import type { CoordinatorShard, ReplayedRecord, ShardContext } from "../coordinator/shard.js";
 import type { MetadataDelta } from "../metadata/delta.js";
+import { changesNotes } from "../metadata/undo-notes.js";
 import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../protocol/coordinator-record.js";
 import { ErrorCode } from "../protocol/errors.js";
+import { KeptOffset } from "../protocol/group-records/kept-offset.js";
 import { GroupRecords } from "../protocol/group-records.js";
 import { ClassicGroups } from "./classic/classic-groups.js";
 import type { LeaveResult } from "./classic/leave.js";
@@ -37,6 +39,7 @@ import type { MemberTimeouts } from "./member-timeouts.js";
 import { commitOffsets, deleteAllOffsets } from "./offsets/commit.js";
 import { deleteOffsetsOfTopics, expireOffsets } from "./offsets/expiry.js";
 import { GroupOffsets } from "./offsets/group-offsets.js";
+import { KeptOffsets } from "./offsets/kept-offsets.js";
 
 /** First version of OffsetCommit with a separate error code for an unknown group. */
 const GROUP_NOT_FOUND_VERSION = 9;
@@ -51,6 +54,7 @@ const GROUPS_PER_SLICE = 500;
 export class GroupShard implements CoordinatorShard, GroupHost {
   readonly groups = new Map<string, Group>();
   readonly offsets = new GroupOffsets();
+  private readonly keptOffsets = new KeptOffsets(this.offsets.committed);
   readonly context: ShardContext;
   readonly settings: GroupSettings;
   readonly configs: GroupConfigs;
@@ -110,6 +114,9 @@ export class GroupShard implements CoordinatorShard, GroupHost {
         this.offsets.replay(offset, producerId, decoded, committed);
         break;
       }
+      case KeptOffset.type:
+        this.keptOffsets.replay(key, value);
+        break;
       default:
         // Records of unsupported group types are skipped, because Apache Kafka may have written the log.
         this.byRecordType.get(type)?.replay(type, key, value);
@@ -123,15 +130,31 @@ export class GroupShard implements CoordinatorShard, GroupHost {
   onLoaded(): void {
     for (const manager of this.byType.values()) manager.onLoaded?.();
     this.scheduleExpiry();
+    // A topic may have been deleted or restored while no broker had this shard.
+    this.commitAny(this.keptOffsets.keep(this.context.image, new Map()));
+    this.commitAny(this.keptOffsets.follow(this.context.image, this.nowMs));
   }
 
-  /** Notifies the managers, and deletes the offsets of deleted topics. */
+  /** Notifies the managers, and deletes the offsets of deleted topics, or keeps them for an undo. */
   onMetadata(delta: MetadataDelta): void {
     for (const manager of this.byType.values()) manager.onMetadata?.(delta);
-    if (delta.topics.deleted.size === 0) return;
-    const deleted = new Map<string, Uuid>();
-    for (const [id, name] of delta.topics.deleted) deleted.set(name, id);
-    this.context.commit(resultOf(deleteOffsetsOfTopics(deleted, this.offsets), false));
+    const { context, keptOffsets } = this;
+    if (delta.topics.deleted.size > 0) {
+      const deleted = new Map<string, Uuid>();
+      for (const [id, name] of delta.topics.deleted) deleted.set(name, id);
+      this.commitAny(keptOffsets.keep(context.image, deleted));
+      context.commit(resultOf(deleteOffsetsOfTopics(deleted, this.offsets), false));
+    }
+    if (changesNotes(delta)) this.commitAny(keptOffsets.follow(context.image, this.nowMs));
+  }
+
+  /** Returns the records for the kept offsets that a topic that is being restored lacks. Adds its groups to `groups`. */
+  restoreOffsets(topicId: Uuid, groups: Set<string>): CoordinatorResult {
+    return resultOf(this.keptOffsets.restore(this.context.image, topicId, this.nowMs, groups), false);
+  }
+
+  private commitAny(records: readonly CoordinatorRecord[]): void {
+    if (records.length > 0) this.context.commit(resultOf(records, false));
   }
 
   onUnloaded(): void {

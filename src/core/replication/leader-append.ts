@@ -67,6 +67,7 @@ export function appendAsLeader(partition: Partition, batch: BatchToAppend, optio
   if (log === null || log.failure !== null) return reject(partition, ErrorCode.KAFKA_STORAGE_ERROR);
   if (!partition.isLeader || (isIsolated && !partition.isServingLeader))
     return reject(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  if (partition.isRestoring) return reject(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER, "The topic is being restored.");
   if (acks === -1 && partition.isr.length < partition.effectiveMinIsr)
     return reject(partition, ErrorCode.NOT_ENOUGH_REPLICAS);
   if (batch.requiredOffset >= 0 && batch.requiredOffset !== log.appendEndOffset)

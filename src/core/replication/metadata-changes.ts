@@ -3,6 +3,7 @@ import { DIRECTORY_LOST, type Uuid } from "../base/uuid.js";
 import type { MetadataDelta } from "../metadata/delta.js";
 import { type MetadataImage, type PartitionImage, RECOVERING } from "../metadata/image.js";
 import { directoryOf, isReservedDirectory } from "../metadata/partition.js";
+import { readNote } from "../metadata/undo-notes.js";
 import { DiskError, type TimerTask } from "../ports/index.js";
 import { type MovedLog, MovedLogs } from "../storage/directories/reassigned-logs.js";
 import type { Log } from "../storage/log.js";
@@ -191,7 +192,7 @@ export class MetadataChanges implements TimerTask {
       }
       if (found.topicId === topicId) return found.failure === null ? found : null;
       // The log belongs to a deleted topic with the same name.
-      logs.setAside(topic, index);
+      this.removeStray(found);
     }
     const directory = directoryOf(image, this.manager.nodeId);
     const info = logs.directories().find((one) => one.id === directory);
@@ -247,6 +248,7 @@ export class MetadataChanges implements TimerTask {
     const log = logs.log(partition.topic, partition.index);
     const exists = this.manager.image.topics.byId.has(partition.topicId);
     assert(next !== null || !exists, "a topic that is in the metadata must not be deleted");
+    const led = partition.isLeader ? { epoch: partition.leaderEpoch, startOffset: partition.epochStartOffset } : null;
     partition.remove();
     this.manager.fetchers.assignFetcher(partition);
     this.partitionSet.remove(partition);
@@ -254,8 +256,9 @@ export class MetadataChanges implements TimerTask {
     this.manager.moves?.onWithoutLog(partition);
     if (log?.topicId !== partition.topicId) return;
     const { localLogStartOffset: from, logEndOffset: to } = log;
+    if (next === null && this.isNoted("deleted", log.topicId)) logs.keep(log, led);
     // A nearly full disk must get its room back.
-    if (next !== null && from < to && this.mayHaveLastCopy(log, partition.image, next) && !log.reserve.isLow)
+    else if (next !== null && from < to && this.mayHaveLastCopy(log, partition.image, next) && !log.reserve.isLow)
       logs.setAside(partition.topic, partition.index, { from, to });
     else logs.delete(partition.topic, partition.index, next === null ? "topic-deleted" : "replica-moved");
   }
@@ -307,8 +310,22 @@ export class MetadataChanges implements TimerTask {
       if (image !== undefined && logs.context.retention.isHeld) continue;
       if (image !== undefined) this.noteMove(log, image);
       this.unassigned.delete(log);
-      logs.setAside(log.topic, log.partition);
+      this.removeStray(log);
     }
+  }
+
+  /** The controller's notes may show that the log's topic was deleted while this broker was down. */
+  private removeStray(log: Log): void {
+    const { logs } = this.manager.options;
+    if (this.isNoted("deleted", log.topicId)) logs.keep(log, null);
+    else if (this.isNoted("purged", log.topicId)) logs.delete(log.topic, log.partition, "topic-deleted");
+    else logs.setAside(log.topic, log.partition);
+  }
+
+  /** Returns whether a topic is gone, and has such a note. */
+  private isNoted(kind: "deleted" | "purged", topicId: Uuid): boolean {
+    const { topics, configs } = this.manager.image;
+    return !topics.byId.has(topicId) && readNote(configs.byResource, kind, topicId) !== null;
   }
 }
 

@@ -70,6 +70,8 @@ export class Partition implements LogListener {
   partitionEpoch = -1;
   /** Whether the replica was moved away or the topic was deleted. */
   isRemoved = false;
+  /** Whether `holdfast undo` is still filling the topic, so that clients must not use it. */
+  isRestoring = false;
 
   /** Start offset of the current leader epoch. Only set on the leader. */
   epochStartOffset = 0;

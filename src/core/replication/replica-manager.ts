@@ -12,6 +12,7 @@ import {
 } from "../metadata/image.js";
 import type { MetadataPublisher } from "../metadata/loader.js";
 import { directoryOf } from "../metadata/partition.js";
+import { changesNotes, readNote } from "../metadata/undo-notes.js";
 import type { Ports, Timer, TimerTask, TurnTask } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
 import type { Log } from "../storage/log.js";
@@ -166,6 +167,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
 
   private onConfigsChanged(delta: MetadataDelta): void {
     this.throttles.updateRates(this.image);
+    if (changesNotes(delta)) for (const each of this.partitionSet.all()) if (each.isRestoring) this.configure(each);
     for (const key of delta.configsChanged) {
       const { type, name } = parseConfigKey(key);
       if (type === ConfigResource.topic) {
@@ -177,7 +179,10 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   }
 
   configure(partition: Partition): void {
+    // A deleted topic loses its configs before its replicas are removed. A lower minimum ISR would commit more records.
+    if (partition.leaderEpoch >= 0 && !this.image.topics.byId.has(partition.topicId)) return;
     const values = this.options.topics.valuesOf(partition.topic, this.image);
+    partition.isRestoring = readNote(this.image.configs.byResource, "restoring", partition.topicId) !== null;
     partition.minInsyncReplicas = values.minInsyncReplicas;
     partition.isLeaderThrottled = this.throttles.appliesTo("leader", partition.topic, partition.index, this.image);
     partition.isFollowerThrottled = this.throttles.appliesTo("follower", partition.topic, partition.index, this.image);

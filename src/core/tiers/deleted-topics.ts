@@ -1,5 +1,6 @@
 import { ConfigResource, type MetadataImage } from "../metadata/image.js";
 import { hasClusterHold } from "../metadata/retention-hold.js";
+import { readNote } from "../metadata/undo-notes.js";
 
 /** The place of an image in the metadata log. The epoch is 0 if it is unknown, and the offset −1. */
 export type ImagePosition = Pick<MetadataImage, "offset" | "epoch">;
@@ -41,9 +42,10 @@ export class DeletedTopics {
   }
 
   /** `existed` is an image in which another broker has seen the topic; null if none is known in this history. */
-  fateOf(topicId: string, existed: ImagePosition | null): "exists" | "deleted" | "too new" | "forgotten" {
+  fateOf(topicId: string, existed: ImagePosition | null): "exists" | "kept" | "deleted" | "too new" | "forgotten" {
     const { image } = this.replicas;
     if (image.topics.byId.has(topicId)) return "exists";
+    if (readNote(image.configs.byResource, "deleted", topicId) !== null) return "kept";
     const seen = this.seen.get(topicId);
     const last = existed === null || existed.offset < 0 || (seen?.epoch ?? -1) > existed.epoch ? seen : existed;
     if (last === undefined || image.epoch - last.epoch >= REBUILD_EPOCHS) return "forgotten";

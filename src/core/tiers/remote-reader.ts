@@ -79,7 +79,7 @@ export class RemoteReader {
   }
 
   /** Returns the first batches of a span, or null if it has none. `hint` is where an earlier read ended. */
-  *read(log: Log, span: Span, hint: Place | null): Task<Batches | null> {
+  *read(log: Pick<Log, "context">, span: Span, hint: Place | null): Task<Batches | null> {
     const { segment, from } = span;
     if (hint?.segment === segment && hint.nextOffset === from) return yield* this.scan(log, span, hint);
     const index = from > segment.startOffset ? yield* this.indexes.loadHints(segment, "offset") : new Uint8Array(0);
@@ -98,7 +98,7 @@ export class RemoteReader {
     return yield* this.scan(log, span, { segment, position: 0, nextOffset: segment.startOffset });
   }
 
-  private *scan(log: Log, { segment, from, to }: Span, start: Place): Task<Batches | null> {
+  private *scan(log: Pick<Log, "context">, { segment, from, to }: Span, start: Place): Task<Batches | null> {
     let place = start;
     let wantedBytes = this.isForClients ? BLOCK_BYTES : CHECK_BLOCK_BYTES;
     while (place.position < segment.sizeBytes) {

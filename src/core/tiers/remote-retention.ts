@@ -1,5 +1,5 @@
 import type { Partition } from "../replication/partition.js";
-import { exceedsRetention } from "../storage/deletion/retention-limits.js";
+import { exceedsRetention, type SizeAndAge } from "../storage/deletion/retention-limits.js";
 import type { Log } from "../storage/log.js";
 import type { RemoteSegment, RemoteSegments, Span } from "./remote-segments.js";
 import type { DoomedSegment, SegmentRemoval } from "./removals.js";
@@ -36,15 +36,22 @@ export class RemoteRetention {
     const { clock } = log.context.ports;
     const spans = [...segments.spansFrom(log, log.logStartOffset)];
     const sizes = countedSizes(spans);
-    let laterBytes = sizes.reduce((sum, size) => sum + size, this.uncopiedBytes(spans.at(-1)?.to ?? 0));
-    let start = log.logStartOffset;
-    for (const [index, { segment, to }] of spans.entries()) {
-      const ageMs = (): number =>
-        log.context.isClockTrusted ? limits.nowMs - clock.clusterTimeOf(segment.maxTimestamp) : -1;
-      laterBytes -= sizes[index];
-      if (!exceedsRetention(limits, ageMs, laterBytes)) break;
-      start = to;
-    }
+    const startUnder = (sizeAndAge: SizeAndAge): number => {
+      let laterBytes = sizes.reduce((sum, size) => sum + size, this.uncopiedBytes(spans.at(-1)?.to ?? 0));
+      let start = log.logStartOffset;
+      for (const [index, { segment, to }] of spans.entries()) {
+        const ageMs = (): number =>
+          log.context.isClockTrusted ? limits.nowMs - clock.clusterTimeOf(segment.maxTimestamp) : -1;
+        laterBytes -= sizes[index];
+        if (!exceedsRetention(sizeAndAge, ageMs, laterBytes)) break;
+        start = to;
+      }
+      return Math.min(start, log.highWatermark);
+    };
+    const start = startUnder(limits);
+    const { kept } = log.context;
+    const former = start > log.logStartOffset ? (kept.rules?.formerLimitsOf(log) ?? null) : null;
+    if (former !== null) kept.keepStart(log, startUnder(former), start, "retention", former.by);
     this.startAt(start, "retention");
   }
 
@@ -74,6 +81,7 @@ export class RemoteRetention {
     // After an unclean election, a later leader may have other records at these offsets.
     if (epochs.some(({ epoch }) => epoch > this.partition.leaderEpoch)) return null;
     if (state === SegmentState.DELETE_STARTED) return { kind: "deletion resumed" };
+    if (endOffset < log.logStartOffset && log.context.kept.keepsRemoved(log, startOffset, endOffset + 1)) return null;
     if (endOffset < log.logStartOffset) return { kind: "below the log start offset", log };
     // An unfinished copy may finish at any moment, so it is given up only once others replace it.
     const from = Math.max(startOffset, log.logStartOffset);

@@ -1,5 +1,6 @@
 import { assert } from "../base/assert.js";
 import type { RemotePartition, RemoteSegmentInfo } from "../ports/remote-store.js";
+import type { Lineage } from "../replication/tiers/tier-manager.js";
 import type { EpochEntry } from "../storage/leader-epochs.js";
 import type { ImagePosition } from "./deleted-topics.js";
 import { type SegmentEvent, SegmentState } from "./segment-events.js";
@@ -17,12 +18,6 @@ export interface Span {
   readonly segment: RemoteSegment;
   readonly from: number;
   readonly to: number;
-}
-
-/** The leader epochs of a replica, which decide whose remote segments belong to its log. */
-export interface Lineage {
-  readonly epochs: { readonly entries: readonly EpochEntry[] };
-  readonly appendEndOffset: number;
 }
 
 /** Number of deleted segments per partition whose objects are removed again if they reappear. */

@@ -66,7 +66,8 @@ function holds(context: TierContext, metadata: MetadataTopic, segment: RemoteSeg
     return context.deletedTopics.fateOf(topicId, metadata.segmentsOf(segment).existed) === "deleted";
   const { log } = reason;
   if (log.topicId !== topicId || log.partition !== partition) return false;
-  if (reason.kind === "below the log start offset") return endOffset < log.logStartOffset;
+  if (reason.kind === "below the log start offset")
+    return endOffset < log.logStartOffset && !log.context.kept.keepsRemoved(log, startOffset, endOffset + 1);
   if (reason.kind === "unfinished and replaced" && state !== SegmentState.COPY_STARTED) return false;
   for (const span of reason.others.spansFrom(log, Math.max(startOffset, log.logStartOffset))) {
     if (span.segment.id === segment.id) return false;

@@ -3,10 +3,12 @@ import type { TopicSettings } from "../config/settings.js";
 import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
 import { isInternalTopic } from "../metadata/coordinator-types.js";
 import type { Timer, TimerTask } from "../ports/index.js";
-import type { RemoteStore } from "../ports/remote-store.js";
+import type { RemotePartition, RemoteStore } from "../ports/remote-store.js";
 import type { Partition } from "../replication/partition.js";
 import type {
   ForgottenLog,
+  KeptRecords,
+  Lineage,
   StoredRange,
   StoreExclusion,
   TierManager,
@@ -193,6 +195,21 @@ export class Tiers implements TierManager, TimerTask {
     const { context, states } = this.parts;
     const search = context.within(FORGOTTEN_MS, findForgottenLogs(context, this.parts.metadata, states));
     context.tasks.run(search, (result) => done(result instanceof TierError ? [] : result));
+  }
+
+  readKept(name: RemotePartition, lineage: Lineage, offset: number, done: (read: KeptRecords | string) => void): void {
+    const { context, metadata, reader } = this.parts;
+    function* read(): Task<KeptRecords> {
+      const find = () => metadata.segmentsOf(name).spanAt(lineage, offset);
+      if (find() === null) yield* metadata.catchUp(metadata.indexOf(name));
+      const span = find();
+      if (span === null) throw new TierError(`no remote segment has offset ${offset} of partition ${name.partition}`);
+      const batches = yield* reader.read(context.host.replicas.options.logs, span, null);
+      const records = new Uint8Array(batches?.bytes ?? []);
+      batches?.loan.release();
+      return { records, nextOffset: batches?.next.nextOffset ?? span.to };
+    }
+    context.tasks.run(read(), (result) => done(result instanceof TierError ? result.message : result));
   }
 
   private *storedRange(log: Log): Task<StoredRange> {

@@ -31,6 +31,9 @@ export class PartitionMarkers implements MarkerWriter {
       reply(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     } else if (!found.isLeader) {
       reply(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    } else if (found.isRestoring) {
+      // The transaction wrote to an earlier topic with this name, and a marker would take a restored record's offset.
+      reply(ErrorCode.NONE);
     } else if (topic === GROUP_COORDINATOR.topic) {
       this.groups.endTransaction(partition, marker, (errorCode) => reply(toPartitionError(errorCode)));
     } else {

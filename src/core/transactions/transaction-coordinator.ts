@@ -60,6 +60,7 @@ export interface CoordinatorDependencies {
 export class TransactionCoordinator implements Coordinator, TransactionHost {
   readonly settings: TransactionSettings;
   readonly commits: CommitGate;
+  onDecided: TransactionHost["onDecided"] = null;
   private readonly markers: MarkerSender;
   private readonly ports: Ports;
   private readonly parts: CoordinatorDependencies;
@@ -115,6 +116,11 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
 
   requestProducerId(receive: (producerId: number) => void): void {
     this.parts.producerIds(receive);
+  }
+
+  /** Returns a partition's shard, or null if it is not loaded on this broker. */
+  shardAt(partition: number): TransactionShard | null {
+    return this.runtime.shard(partition);
   }
 
   /** Returns the `__transaction_state` partition for a transactional id. */

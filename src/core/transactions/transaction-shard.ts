@@ -33,6 +33,8 @@ export interface TransactionHost {
    * each partition, now or later.
    */
   sendMarkers(ending: Ending): void;
+  /** Called before and after the markers of a committed or aborted transaction are written. */
+  readonly onDecided?: ((fields: TransactionFields) => void) | null;
   /**
    * Requests an unused producer id. Calls `receive` later with the id, or with −1 if none is
    * available.
@@ -201,6 +203,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
 
   private end(transaction: Transaction): void {
     const { id } = transaction;
+    this.host.onDecided?.(transaction.fields);
     const ending = new Ending(transaction, this.context, {
       onEnded: () => this.complete(transaction),
       onStalled: () => this.wake(id),
@@ -215,6 +218,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
 
   private complete(transaction: Transaction): void {
     const { id, fields } = transaction;
+    this.host.onDecided?.(fields);
     const next = completedFields(fields, this.context.ports.clock.wallMs());
     let isRejected = false;
     const completion = {

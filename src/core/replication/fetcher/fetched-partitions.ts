@@ -182,6 +182,8 @@ export class FetchedPartitions {
       if (log.appendEndOffset !== before) this.onAppended(partition, before, log.appendEndOffset);
       if (hasUnwrittenData(log)) this.fetcher.startWriting(fetchState);
     }
+    if (data.kept !== null && data.kept.to <= log.appendEndOffset)
+      log.context.kept.followRemoval(log, data.kept, log.latestEpoch === partition.leaderEpoch);
     // Advance the log start offset first. The leader could not compare the epochs of records that
     // it has deleted, so the local copies may differ and consumers must not read them.
     if (data.logStartOffset > log.logStartOffset && data.logStartOffset <= log.appendEndOffset) {

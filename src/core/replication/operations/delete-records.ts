@@ -36,11 +36,12 @@ export class DeleteRecordsPart {
     else if (isInternalTopic(partition.topic)) this.error = ErrorCode.INVALID_TOPIC_EXCEPTION;
     else if (partition.topic === REMOTE_METADATA_TOPIC) this.error = ErrorCode.POLICY_VIOLATION;
     else if (log.config.compact && !log.config.delete) this.error = ErrorCode.POLICY_VIOLATION;
-    else if (!partition.isLeader) this.error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    else if (!partition.isLeader || partition.isRestoring) this.error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
     else {
       if (this.offset === -1) this.offset = log.highWatermark;
       if (this.offset < 0 || this.offset > log.highWatermark) this.error = ErrorCode.OFFSET_OUT_OF_RANGE;
       else {
+        log.context.kept.keepStart(log, log.logStartOffset, this.offset, "delete-records", this.operation.by);
         log.advanceStart(this.offset, "delete-records");
         partition.completeFollowerFetches();
         this.lowWatermark = partition.lowWatermark;
@@ -74,6 +75,8 @@ export class DeleteRecordsPart {
 export abstract class DeleteRecordsOperation implements DelayedOperation {
   readonly timeoutMs: number;
   readonly parts: DeleteRecordsPart[] = [];
+  /** The client's principal and address, for `holdfast undo`. */
+  by = "";
   isDone = false;
   deadlineMs = 0;
   watchIndex = -1;

@@ -1,6 +1,7 @@
 import type { Uuid } from "../../base/uuid.js";
 import type { Timer, TimerTask } from "../../ports/index.js";
 import { ErrorCode } from "../../protocol/errors.js";
+import type { Removal } from "../../storage/kept/kept-source.js";
 import { type AbortedTransaction, LogRead } from "../../storage/log-read.js";
 import type { Partition } from "../partition.js";
 import type { FollowerFetch, SessionPart, WaitingFetch } from "../partition-waits.js";
@@ -45,6 +46,8 @@ export class FetchPart extends LogRead {
   divergingEndOffset = -1;
   /** See `LogOffsets.mayLackTombstonesAt`. Only followers are told. */
   mayLackTombstones = false;
+  /** The removed records that a follower must keep for an undo; null if there are none. */
+  kept: Removal | null = null;
   /** Current leader to return with NOT_LEADER_OR_FOLLOWER or FENCED_LEADER_EPOCH; −1 if unknown. */
   leaderId = -1;
   leaderEpoch = -1;
@@ -158,6 +161,7 @@ export class FetchPart extends LogRead {
     this.logStart = -1;
     this.divergingEpoch = -1;
     this.mayLackTombstones = false;
+    this.kept = null;
     this.divergingEndOffset = -1;
     this.leaderId = -1;
     this.leaderEpoch = -1;

@@ -57,6 +57,8 @@ export abstract class ListOffsetsQuery extends OffsetLookup {
     if (!partition.isLeader && reader !== "debug" && !manager.servesInsteadOfLeader(partition)) {
       return this.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
+    if (partition.isRestoring && (reader === "committed" || reader === "uncommitted"))
+      return this.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     this.partition = partition;
     this.initialEpoch = partition.leaderEpoch;
     this.limit = readLimit(log, reader);

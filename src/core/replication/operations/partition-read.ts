@@ -146,6 +146,7 @@ function prepareFollower(operation: FetchOperation, part: FetchPart, partition: 
   part.startOffset = offset;
   part.maxOffset = log.appendEndOffset;
   part.mayLackTombstones = log.offsets.mayLackTombstonesAt(offset);
+  if (!log.context.kept.isEmpty) part.kept = log.context.kept.removalOf(log);
   return log;
 }
 
@@ -157,6 +158,10 @@ function prepareConsumer(
   log: Log,
 ): Log | null {
   const offset = part.fetchOffset;
+  if (partition.isRestoring) {
+    part.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    return null;
+  }
   const servesForLeader = !partition.isLeader && manager.servesInsteadOfLeader(partition);
   if (!partition.isLeader && !servesForLeader) {
     const isFollowing = partition.fetchState !== null && log.damage === null;

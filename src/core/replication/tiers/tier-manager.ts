@@ -1,4 +1,6 @@
 import type { TopicPartition } from "../../base/topic-partition.js";
+import type { RemotePartition } from "../../ports/remote-store.js";
+import type { EpochEntry } from "../../storage/leader-epochs.js";
 import type { Log } from "../../storage/log.js";
 import type { Partition } from "../partition.js";
 
@@ -39,6 +41,18 @@ export interface TierTrouble {
   readonly lateMs: number;
 }
 
+/** Whole batches, and the offset at which the next read continues. */
+export interface KeptRecords {
+  readonly records: Uint8Array;
+  readonly nextOffset: number;
+}
+
+/** The leader epochs of a replica, which decide whose remote segments belong to its log. */
+export interface Lineage {
+  readonly epochs: { readonly entries: readonly EpochEntry[] };
+  readonly appendEndOffset: number;
+}
+
 /** The part of `Tiers` that the rest of the broker uses. */
 export interface TierManager {
   /** Prepares for serving. `done` gets the reason why the broker must not start, or null. */
@@ -53,5 +67,7 @@ export interface TierManager {
   findStored(logs: readonly Log[], done: (ranges: ReadonlyMap<Log, StoredRange>) => void): void;
   /** Looks in the store for forgotten topics. `done` gets none if the store cannot be read. */
   findForgotten(done: (logs: readonly ForgottenLog[]) => void): void;
+  /** Reads remote records that are kept for an undo. `done` gets them, or the reason why it cannot. */
+  readKept(name: RemotePartition, lineage: Lineage, offset: number, done: (read: KeptRecords | string) => void): void;
   stop(): void;
 }
