@@ -23,6 +23,7 @@ const LAYERS = [
   "core/transactions",
   "core/shares",
   "core/tiers",
+  "core/undo",
   "core/security",
   "core/server",
   "sim",

@@ -1,0 +1,194 @@
+import { concatBytes } from "../base/bytes.js";
+import { attempt, type Task, wait } from "../base/tasks.js";
+import { outcomeSubject, type RestorePlan, readNote } from "../metadata/undo-notes.js";
+import { ErrorCode } from "../protocol/errors.js";
+import {
+  baseOffset,
+  isControl,
+  lastOffset,
+  producerId,
+  recordCount,
+  setBaseOffset,
+} from "../protocol/records/batch.js";
+import { buildEndTransactionMarker } from "../protocol/records/control.js";
+import type { Partition } from "../replication/partition.js";
+import type { KeptRecords } from "../replication/tiers/tier-manager.js";
+import type { Log } from "../storage/log.js";
+import type { ProducerEntry } from "../storage/producers/producer-state.js";
+import { batchesIn, cutBatch, emptyBatch } from "./batches.js";
+import type { Source } from "./catalogue.js";
+import type { UndoContext } from "./context.js";
+import { UndoError } from "./errors.js";
+
+/** Most bytes in one append, so that small segments keep about their size. */
+const APPEND_BYTES = 65536;
+
+/**
+ * Fills one partition of a topic that is being restored, on its leader. The batches keep their offsets and producers,
+ * get this leader's epoch, and are replicated like any others. All progress is in the log, so any later leader can
+ * continue.
+ */
+export class PartitionCopy {
+  /** Number of transactions that were aborted because nothing shows how they ended. */
+  undecidedTransactions = 0;
+  private readonly context: UndoContext;
+  private readonly partition: Partition;
+  private readonly log: Log;
+  private readonly leaderEpoch: number;
+  private readonly plan: RestorePlan;
+  private readonly from: number;
+  private readonly to: number;
+  /** A source that has failed moves to the end. */
+  private sources: readonly Source[];
+
+  constructor(context: UndoContext, partition: Partition, plan: RestorePlan, to: number, sources: readonly Source[]) {
+    this.context = context;
+    this.partition = partition;
+    this.log = partition.log as Log;
+    this.leaderEpoch = partition.leaderEpoch;
+    this.plan = plan;
+    this.to = Math.min(to, plan.ranges[partition.index][1]);
+    this.from = Math.min(this.to, plan.ranges[partition.index][0]);
+    this.sources = sources;
+  }
+
+  *run(): Task {
+    const { log, from, to } = this;
+    for (let offset = from; ; ) {
+      yield* this.commit();
+      if (log.appendEndOffset >= to) break;
+      offset = Math.max(offset, log.appendEndOffset);
+      if (offset >= to) {
+        this.append([emptyBatch(this.context.ports, to - 1, this.plan.timeMs)]);
+        continue;
+      }
+      const sources = this.sources.filter((source) => source.from <= offset && offset < source.to);
+      const read = yield* this.read(sources, offset);
+      if (read === null)
+        throw new UndoError(`no available broker keeps offset ${offset} of partition ${log.partition}`);
+      this.append(this.select(read.records, Math.min(to, read.to)));
+      offset = Math.min(read.nextOffset, read.to);
+    }
+    yield* this.endTransactions();
+    // Otherwise a follower that is elected could serve the first batch's records below the start.
+    while (this.partition.lowWatermark < from) {
+      yield* this.context.pause();
+      this.requireLeading();
+    }
+  }
+
+  private requireLeading(): void {
+    const { partition, log } = this;
+    if (!partition.isLeader || partition.leaderEpoch !== this.leaderEpoch || log.failure !== null)
+      throw new UndoError(`the leader of partition ${partition.index} has changed`);
+    if (!partition.isRestoring) throw new UndoError("the restore has ended");
+  }
+
+  /** Waits until everything in the log is committed, and raises its start to the first restored offset. */
+  private *commit(): Task {
+    const { partition, log } = this;
+    this.requireLeading();
+    while (log.highWatermark < log.appendEndOffset) {
+      yield* wait<number>((onAppendDone) =>
+        partition.commitWaits.add({ endOffset: log.appendEndOffset, onAppendDone }),
+      );
+      this.requireLeading();
+    }
+    if (log.logStartOffset >= Math.min(this.from, log.highWatermark)) return;
+    log.advanceStart(Math.min(this.from, log.highWatermark), "restored-start");
+    partition.completeFollowerFetches();
+  }
+
+  /** Returns what the first source has at `offset`, and that source's end; null if none has anything. */
+  private *read(sources: readonly Source[], offset: number): Task<(KeptRecords & { readonly to: number }) | null> {
+    const { sourceId: topicId, kind } = this.plan;
+    let failure: UndoError | null = null;
+    for (const source of sources) {
+      const readKept = { topicId, partition: this.partition.index, kind, offset };
+      const result = yield* attempt(this.context.ask(source.brokerId, { readKept }, "keptRecords"), UndoError);
+      if (result instanceof UndoError) failure = result;
+      else if (result.nextOffset > offset) return { ...result, to: source.to };
+      this.sources = [...this.sources.filter((each) => each !== source), source];
+    }
+    if (failure !== null) throw failure;
+    return null;
+  }
+
+  /** Returns the batches that continue the log, up to `end`. */
+  private select(records: Uint8Array, end: number): Uint8Array[] {
+    const { log, context } = this;
+    return [...batchesIn(records)]
+      .filter((batch) => baseOffset(batch, 0) >= log.appendEndOffset && baseOffset(batch, 0) < end)
+      .flatMap((batch) => {
+        if (lastOffset(batch, 0) < this.to) return [batch];
+        return [cutBatch(context.ports, log.context.cursor, batch, this.to)];
+      });
+  }
+
+  private append(batches: readonly Uint8Array[]): void {
+    const { partition, log } = this;
+    this.requireLeading();
+    if (partition.isr.length < partition.effectiveMinIsr)
+      throw new UndoError(`partition ${partition.index} has fewer in-sync replicas than min.insync.replicas`);
+    if (!log.reserve.hasSpareRoom(batches.reduce((sum, { length }) => sum + length, 0))) {
+      const message = `the disk of broker ${partition.manager.nodeId} has no room for both the kept and the restored records`;
+      throw new UndoError(message, ErrorCode.KAFKA_STORAGE_ERROR);
+    }
+    const limit = Math.min(APPEND_BYTES, log.config.segmentBytes);
+    for (let at = 0; at < batches.length; ) {
+      const group = [batches[at++]];
+      for (let bytes = group[0].length; at < batches.length && (bytes += batches[at].length) <= limit; )
+        group.push(batches[at++]);
+      const before = log.appendEndOffset;
+      const { error, message, recordCount: count, bytes } = log.appendRestored(concatBytes(group), this.leaderEpoch);
+      if (error !== ErrorCode.NONE) throw new UndoError(`partition ${partition.index} rejects a batch: ${message}`);
+      partition.onAppended(before, count, bytes);
+    }
+  }
+
+  /** Gives each transaction that is open at the end of the records a marker, because no coordinator will. */
+  private *endTransactions(): Task {
+    const { log } = this;
+    const open = [...log.producers.producers()].filter(({ transactionFirstOffset }) => transactionFirstOffset >= 0);
+    if (open.length === 0) return;
+    const later = this.plan.kind === "deleted" ? null : yield* this.findMarkers(open);
+    const markers = open.map((producer) => later?.get(producer.producerId) ?? this.markerFor(producer));
+    for (const [at, marker] of markers.entries()) setBaseOffset(marker, 0, log.appendEndOffset + at);
+    this.append(markers);
+    yield* this.commit();
+  }
+
+  /** Returns the markers by producer id that follow the restored records in the original log. */
+  private *findMarkers(open: readonly ProducerEntry[]): Task<Map<number, Uint8Array>> {
+    const wanted = new Set(open.map((producer) => producer.producerId));
+    const markers = new Map<number, Uint8Array>();
+    const sources = this.sources.filter(({ to }) => to >= this.to);
+    for (let offset = this.to; wanted.size > 0; ) {
+      const read = yield* this.read(sources, offset);
+      if (read === null) break;
+      for (const batch of batchesIn(read.records)) {
+        // Compaction may have emptied a marker, which then ends nothing.
+        if (!isControl(batch, 0) || !wanted.delete(producerId(batch, 0))) continue;
+        if (recordCount(batch, 0) > 0) markers.set(producerId(batch, 0), batch.slice());
+      }
+      offset = read.nextOffset;
+    }
+    return markers;
+  }
+
+  /** Returns the marker for a transaction that ended after its topic was deleted, or else one that aborts it. */
+  private markerFor({ producerId, epoch, coordinatorEpoch, lastTimestamp }: ProducerEntry): Uint8Array {
+    const { notes, ports } = this.context;
+    const outcome = readNote(notes, "outcome", outcomeSubject(this.plan.sourceId, producerId));
+    const isKnown = outcome !== null && (!outcome.isCommit || outcome.recordEpoch === epoch);
+    if (!isKnown) this.undecidedTransactions++;
+    const marker = {
+      producerId,
+      producerEpoch: isKnown ? Math.max(epoch, outcome.markerEpoch) : epoch,
+      coordinatorEpoch: Math.max(0, coordinatorEpoch),
+      commit: isKnown && outcome.isCommit,
+      timestamp: Math.max(0, lastTimestamp),
+    };
+    return buildEndTransactionMarker(marker, ports);
+  }
+}

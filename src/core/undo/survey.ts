@@ -1,0 +1,53 @@
+import type { Task } from "../base/tasks.js";
+import { type Uuid, ZERO_UUID } from "../base/uuid.js";
+import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
+import { type BrokerCopy, catalogue, type Entry } from "./catalogue.js";
+import type { UndoContext } from "./context.js";
+import { UndoError } from "./errors.js";
+
+/** Number of times that a broker whose metadata is behind is asked again, and the time between, in ms. */
+const LAGGING = { attempts: 40, pauseMs: 50 };
+
+/** What the brokers of the cluster keep. */
+export interface Survey {
+  readonly entries: readonly Entry[];
+  readonly missingBrokers: readonly number[];
+  /** Number of transactions that wrote to the given topic and have no outcome yet; null if a coordinator is missing. */
+  readonly openTransactions: number | null;
+}
+
+/** Asks all brokers what they keep. Each must have applied the metadata that this one has. */
+export function* survey(context: UndoContext, topicId: Uuid = ZERO_UUID): Task<Survey> {
+  const { image } = context;
+  function* ask(brokerId: number) {
+    for (let attempts = 1; ; attempts++) {
+      const kept = yield* context.ask(brokerId, { listKept: { topicId } }, "kept");
+      if (kept.metadataOffset >= image.offset) return kept;
+      if (attempts === LAGGING.attempts) throw new UndoError(`the metadata of broker ${brokerId} is behind`);
+      yield* context.pause(LAGGING.pauseMs);
+    }
+  }
+  const ids = [...image.cluster.brokers.keys()].sort((a, b) => a - b);
+  const answers = yield* context.all(ids.map(ask));
+  const copies: BrokerCopy[] = [];
+  const missingBrokers: number[] = [];
+  const coordinated = new Set<number>();
+  let open = 0;
+  for (const [at, answer] of answers.entries()) {
+    const brokerId = ids[at];
+    if (answer instanceof UndoError) {
+      missingBrokers.push(brokerId);
+      continue;
+    }
+    for (const copy of answer.copies) copies.push({ ...copy, brokerId });
+    for (const partition of answer.transactionPartitions) coordinated.add(partition);
+    open += answer.openTransactions;
+  }
+  const coordinators = image.topics.byName.get(TRANSACTION_COORDINATOR.topic)?.partitions.length ?? 0;
+  // A deleted topic's note outlasts copies that have given way.
+  const kept = new Set(copies.map((copy) => `${copy.topicId} ${copy.kind}`));
+  const entries = catalogue(image, copies).filter(
+    (entry) => missingBrokers.length > 0 || kept.has(`${entry.topicId} ${entry.kind}`),
+  );
+  return { entries, missingBrokers, openTransactions: coordinated.size < coordinators ? null : open };
+}

@@ -1,0 +1,165 @@
+import { type Task, wait } from "../base/tasks.js";
+import { type Uuid, ZERO_UUID } from "../base/uuid.js";
+import type { ControllerChannel } from "../client/controller-channel.js";
+import type { Coordinator } from "../coordinator/coordinator.js";
+import type { GroupCoordinator } from "../groups/group-coordinator.js";
+import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
+import type { MetadataDelta } from "../metadata/delta.js";
+import { ConfigResource, configKey } from "../metadata/image.js";
+import { changesNotes, readNote } from "../metadata/undo-notes.js";
+import type { Ports } from "../ports/index.js";
+import { errorName } from "../protocol/errors.js";
+import type { Partition } from "../replication/partition.js";
+import type { ReplicaManager } from "../replication/replica-manager.js";
+import type { KeepingRules } from "../storage/kept/kept-source.js";
+import type { TransactionCoordinator } from "../transactions/transaction-coordinator.js";
+import type { Source } from "./catalogue.js";
+import { UndoContext, type UndoResponse } from "./context.js";
+import { UndoError } from "./errors.js";
+import { KeptReader } from "./kept-reader.js";
+import { LateOutcomes } from "./late-outcomes.js";
+import { PartitionCopy } from "./partition-copy.js";
+import { RestoreJob, type RestoreOrder } from "./restore-job.js";
+import { survey } from "./survey.js";
+
+/** Time for which the result of a restore waits for its client, in ms. */
+const RESULT_MS = 60_000;
+const CLUSTER = configKey(ConfigResource.broker, "");
+
+export interface UndoParts {
+  readonly replicas: ReplicaManager;
+  readonly groups: GroupCoordinator;
+  readonly transactions: TransactionCoordinator;
+  readonly channel: ControllerChannel;
+  readonly rules: KeepingRules;
+}
+
+export interface RestoreListener {
+  onStarted(): void;
+  onEnded(error: UndoError | null): void;
+}
+
+/** Work that runs in the background, and its result once it has ended. */
+interface Running<T> {
+  readonly work: T;
+  result?: UndoError | "done";
+}
+
+/** A broker's part of `holdfast undo`. Its tasks and methods throw UndoError. */
+export class Undo implements Coordinator {
+  readonly context: UndoContext;
+  readonly reader: KeptReader;
+  readonly rules: KeepingRules;
+  private readonly parts: UndoParts;
+  private readonly outcomes: LateOutcomes;
+  private readonly jobs = new Map<string, Running<RestoreJob>>();
+  private readonly copies = new WeakMap<Partition, Running<PartitionCopy>>();
+
+  constructor(ports: Ports, parts: UndoParts) {
+    this.parts = parts;
+    this.rules = parts.rules;
+    this.context = new UndoContext(ports, parts.replicas, parts.channel);
+    this.reader = new KeptReader(this.context);
+    this.outcomes = new LateOutcomes(this.context);
+    parts.transactions.onDecided = (fields) => this.outcomes.onDecided(fields);
+  }
+
+  start(): void {
+    this.outcomes.onNotesChanged();
+    this.context.kept.applyRules();
+  }
+
+  stop(): void {
+    this.context.stop();
+  }
+
+  onMetadata(delta: MetadataDelta): void {
+    const { context } = this;
+    context.onBrokersChanged(delta.brokersChanged);
+    const hasNewNotes = changesNotes(delta);
+    if (hasNewNotes) this.outcomes.onNotesChanged();
+    if (hasNewNotes || delta.configsChanged.has(CLUSTER) || delta.topics.deleted.size > 0) context.kept.applyRules();
+  }
+
+  /** Starts a restore, or returns the one that `attempt` has started. */
+  restore(attempt: string, order: RestoreOrder, listener: RestoreListener): RestoreJob {
+    const { context, jobs } = this;
+    const running = jobs.get(attempt) ?? { work: new RestoreJob(context, order) };
+    if (!jobs.has(attempt)) {
+      jobs.set(attempt, running);
+      listener.onStarted();
+      context.tasks.run(running.work.run(), (result) => {
+        const error = result instanceof UndoError ? result : null;
+        running.result = error ?? "done";
+        const fields = { id: order.id, topic: order.name, by: order.by };
+        if (error === null) context.ports.logger.info("Kept records were restored.", fields);
+        else context.ports.logger.warn("A restore has stopped.", { ...fields, reason: error.message });
+        listener.onEnded(error);
+        context.ports.timers.schedule(RESULT_MS, { onTimer: () => jobs.delete(attempt) });
+      });
+    }
+    running.work.polledMs = context.replicas.activeMs();
+    if (running.result instanceof UndoError) throw running.result;
+    return running.work;
+  }
+
+  /** Makes all brokers erase what they keep of a topic. Returns those that have not done it yet. */
+  *purge(topicId: Uuid): Task<readonly number[]> {
+    yield* this.context.change({ purgeKept: { topicId } });
+    return (yield* survey(this.context)).missingBrokers;
+  }
+
+  /** Returns what this broker keeps, and the open transactions of a deleted topic that it coordinates. */
+  *report(topicId: Uuid): Task<NonNullable<UndoResponse["kept"]>> {
+    const { replicas, transactions } = this.parts;
+    const metadataOffset = replicas.image.offset;
+    yield* wait((done) => replicas.whenMetadataApplied(done));
+    const led = topicId === ZERO_UUID ? [] : replicas.partitionsOf(TRANSACTION_COORDINATOR.topic);
+    const loaded = led.flatMap((each) => {
+      const shard = each?.isLeader ? transactions.shardAt(each.index) : null;
+      return each === undefined || shard === null ? [] : { index: each.index, shard };
+    });
+    return {
+      metadataOffset,
+      copies: this.reader.reports(),
+      transactionPartitions: loaded.map(({ index }) => index),
+      openTransactions: this.outcomes.countOpen(
+        topicId,
+        loaded.flatMap(({ shard }) => [...shard.transactions.values()]),
+      ),
+    };
+  }
+
+  /** Starts filling a partition that this broker leads, unless it already does, and returns the progress. */
+  copy(topicId: Uuid, index: number, to: number, sources: readonly Source[]): NonNullable<UndoResponse["copied"]> {
+    const { context, copies } = this;
+    const partition = context.replicas.partitionById(topicId, index);
+    const plan = readNote(context.notes, "restoring", topicId);
+    if (partition?.log == null || !partition.isLeader || plan === null)
+      throw new UndoError(`broker ${context.replicas.nodeId} does not lead partition ${index}`);
+    const running = copies.get(partition) ?? { work: new PartitionCopy(context, partition, plan, to, sources) };
+    if (!copies.has(partition)) {
+      copies.set(partition, running);
+      context.tasks.run(running.work.run(), (result) => {
+        running.result = result instanceof UndoError ? result : "done";
+      });
+    }
+    const { work, result } = running;
+    if (result instanceof UndoError) {
+      copies.delete(partition);
+      throw result;
+    }
+    const { undecidedTransactions } = work;
+    return { offset: partition.highWatermark, isDone: result === "done", undecidedTransactions };
+  }
+
+  /** Commits the kept positions in one partition of `__consumer_offsets`, and returns their groups. */
+  *restorePositions(topicId: Uuid, partition: number): Task<string[]> {
+    const { context } = this;
+    if (readNote(context.notes, "restoring", topicId) === null)
+      throw new UndoError(`the metadata of broker ${context.replicas.nodeId} is behind`);
+    const result = yield* wait<string[] | number>((done) => this.parts.groups.restoreOffsets(partition, topicId, done));
+    if (typeof result === "number") throw new UndoError(`a group coordinator responds with ${errorName(result)}`);
+    return result;
+  }
+}
