@@ -88,7 +88,13 @@ export class BrokerProgram implements Program {
 
   private nodeConfig(node: SimNode): NodeConfig {
     const identity = identityProperties(node, this.cluster.nodes);
-    return nodeConfigOf({ ...identity, ...this.options.properties, ...node.ownProperties });
+    // Only runs that ask for the undo have it, because its notes change the path of every seed.
+    return nodeConfigOf({
+      ...identity,
+      "holdfast.undo.window.ms": "0",
+      ...this.options.properties,
+      ...node.ownProperties,
+    });
   }
 }
 

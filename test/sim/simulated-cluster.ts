@@ -69,7 +69,7 @@ export class SimulatedCluster extends SimCluster {
     };
     super(plan, options.verbose === true);
     this.clusterId = options.clusterId ?? CLUSTER_ID;
-    this.properties = { "holdfast.ack.after": "write", ...options.properties };
+    this.properties = { "holdfast.ack.after": "write", "holdfast.undo.window.ms": "0", ...options.properties };
     this.controllers = options.controllers ?? null;
     [this.client] = this.clientMachines;
     this.clientPorts = this.portsOfClient("client");

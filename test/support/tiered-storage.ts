@@ -17,6 +17,7 @@ export const EAGER_TIERS = {
   "remote.log.manager.task.interval.ms": "300",
   "log.retention.check.interval.ms": "500",
   "log.initial.task.delay.ms": "500",
+  "holdfast.undo.window.ms": "0",
   "rlmm.config.remote.log.metadata.topic.num.partitions": "3",
 };
 

@@ -35,6 +35,7 @@ import type { NodeOptions } from "./node-options.js";
 import { metadataLogConfig, storageConfig } from "./node-storage.js";
 import { StorageSettings } from "./storage-settings.js";
 import { TlsStoreSettings } from "./tls-store-settings.js";
+import { withUndoWindow } from "./undo-window.js";
 
 /** What a node has before it starts. */
 export interface NodeBase {
@@ -110,7 +111,9 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
   const incarnationId = randomUuid(ports.random);
   const { log, memory } = openMetadataLog(metadataLogs, config.metadataLogDir, metadataLogConfig(config));
   const isNew = log.appendEndOffset === 0 && log.damage === null;
-  const bootstrap = config.isController ? withAckAfter(loadBootstrap(config.metadataLogDir, ports, isNew), config) : [];
+  const bootstrap = config.isController
+    ? withUndoWindow(withAckAfter(loadBootstrap(config.metadataLogDir, ports, isNew), config), config)
+    : [];
   const isRestored = isNew && bootstrap.some(({ kind }) => kind === "RegisterBrokerRecord");
   const toControllers = portsToControllers(ports, config);
   const raft = new RaftNode(
@@ -226,9 +229,9 @@ function nodeScopes(
   broker: BrokerService | null,
   controller: ControllerService | null,
 ): NodeScopes {
-  const brokerScope = ({ replicas, groups, transactions, shares }: BrokerService): BrokerScope => {
+  const brokerScope = ({ replicas, groups, transactions, shares, undo }: BrokerService): BrokerScope => {
     const appends = new TransactionalAppends(server.config, replicas, transactions.verifier);
-    return Object.assign(server, { replicas, groups, transactions, shares, appends });
+    return Object.assign(server, { replicas, groups, transactions, shares, undo, appends });
   };
   const controllerScope = ({
     controller,

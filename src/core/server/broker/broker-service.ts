@@ -21,6 +21,8 @@ import { Shares } from "../../shares/shares.js";
 import type { LoadCompletion, LogDirectoryInfo, LogManager } from "../../storage/log-manager.js";
 import { countRemovable } from "../../storage/segment-lifecycle.js";
 import { Transactions } from "../../transactions/transactions.js";
+import { NotedRules } from "../../undo/keeping-rules.js";
+import { Undo } from "../../undo/undo.js";
 import { BrokerLifecycle, type LifecycleHost } from "./broker-lifecycle.js";
 import type { ProducerIdPool } from "./producer-id-pool.js";
 import { RetentionAgreement } from "./retention-agreement.js";
@@ -75,6 +77,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   readonly groups: GroupCoordinator;
   readonly transactions: Transactions;
   readonly shares: Shares;
+  readonly undo: Undo;
   readonly lifecycle: BrokerLifecycle;
   readonly retention: RetentionAgreement;
   /** All coordinators of this broker. */
@@ -130,7 +133,11 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     const timingPorts = { ...ports, clock: this.retention.majorityClock };
     this.transactions = new Transactions(timingPorts, config, this.replicas, this.groups, takeProducerId, events);
     this.shares = new Shares(ports, config, this.replicas, this.groups, parts.createInternalTopic);
-    this.coordinators = [this.groups, this.transactions, this.shares];
+    const { replicas, groups } = this;
+    const rules = new NotedRules(config, replicas, logs.context, this.retention.majorityClock);
+    this.undo = new Undo(ports, { replicas, groups, transactions: this.transactions.coordinator, channel, rules });
+    // The undo comes first, because it must know of a deletion before a transaction drops its markers.
+    this.coordinators = [this.undo, this.groups, this.transactions, this.shares];
     this.lifecycle = new BrokerLifecycle(ports, config, channel, this, parts.incarnationId);
     logs.context.clockCheck = this.lifecycle.clockCheck;
     logs.context.retention = this.retention;
@@ -316,6 +323,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   private serveIfPossible(): void {
     if (!this.isCaughtUp || !this.isLoaded || this.isOpeningTiers || this.isServing || this.isStopped) return;
     this.isServing = true;
+    this.parts.logs.context.kept.rules = this.undo.rules;
     this.replicas.start(this.image);
     for (const coordinator of this.coordinators) coordinator.start(this.image);
     this.host.onServing();

@@ -3,6 +3,7 @@ import { fileTopicDefaults, type LogSettings, type Overrides } from "../../confi
 import { CLOCK_TOLERANCE_MS } from "../../metadata/controller/broker-clocks.js";
 import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
+import { readNote } from "../../metadata/undo-notes.js";
 import type { Ports } from "../../ports/index.js";
 import type {
   BrokerHeartbeatResponse,
@@ -158,8 +159,10 @@ export class RetentionAgreement implements RetentionSource {
   limitsOf({ topic, partition }: RetainedLog): RetentionLimits | null {
     const { image } = this.source;
     const evidence = this.currentEvidence();
-    const state = image.topics.byName.get(topic)?.partitions[partition];
+    const { id: topicId = "", partitions } = image.topics.byName.get(topic) ?? {};
+    const state = partitions?.[partition];
     if (evidence === null || state === undefined || this.isHeld) return null;
+    if (readNote(image.configs.byResource, "restoring", topicId) !== null) return null;
     const { replicas, isr } = state;
     const { log } = this.configs.valuesOf(topic, image);
     const own = limitsFrom({ ...this.ownDefaults(), ...log }, evidence.wallMs);

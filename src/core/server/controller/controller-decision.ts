@@ -4,6 +4,7 @@ import type { Api } from "../../protocol/apis.js";
 import { errorResponse } from "../../protocol/error-response.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { Input } from "../../protocol/schema.js";
+import { callerText } from "../front/access.js";
 import { type Handler, handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
 import type { ControllerScope } from "../front/scope.js";
@@ -104,5 +105,9 @@ export function handleLocally(
     scope.services.audit?.changes(request, body, response);
     reply(response as Input<Api["response"]>);
   });
-  controller.handle({ handler: decided, version, body, timeoutMs: waitMs, mutations: mutations ?? undefined }, later);
+  const by = callerText(request);
+  controller.handle(
+    { handler: decided, version, body, timeoutMs: waitMs, mutations: mutations ?? undefined, by },
+    later,
+  );
 }

@@ -9,6 +9,7 @@ import type { MetadataDelta } from "../../metadata/delta.js";
 import { SUPPORTED_FEATURES, supportsControllerRegistration } from "../../metadata/feature-levels.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import type { MetadataLoader, MetadataPublisher } from "../../metadata/loader.js";
+import { changesNotes, UNDO_WINDOW } from "../../metadata/undo-notes.js";
 import type { Ports, Timer, TimerTask, TurnTask } from "../../ports/index.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode, errorName } from "../../protocol/errors.js";
@@ -21,6 +22,7 @@ import { MetadataPropagation } from "./metadata-propagation.js";
 import { RetentionWitnesses } from "./retention-witnesses.js";
 import { SilenceDetector } from "./silence-detector.js";
 import { TokenExpiry } from "./token-expiry.js";
+import { UndoExpiry } from "./undo-decisions.js";
 
 /**
  * Minimum and maximum delay between checks for due work, in ms. The minimum avoids a busy loop, and
@@ -51,6 +53,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
   readonly propagation: MetadataPropagation;
   readonly witnesses: RetentionWitnesses;
   readonly tokenExpiry: TokenExpiry;
+  private readonly undoExpiry: UndoExpiry;
   private readonly silenceDetector: SilenceDetector;
   private readonly ports: Ports;
   private readonly options: ControllerServiceOptions;
@@ -99,6 +102,10 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
         isFetching: (brokerId) => this.silenceDetector.isFetching(brokerId),
         configs: new ConfigRules(config, ports.patterns),
         events: options.events,
+        undo: {
+          windowMs: config.number(UNDO_WINDOW),
+          timeMs: () => Math.floor(this.witnesses.middleTimes(config.nodeId, loader.image).lateMs),
+        },
       },
       raft,
     );
@@ -109,6 +116,10 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
     this.tokenExpiry = new TokenExpiry(ports, config, this.controller, this.propagation, () =>
       this.witnesses.clockLeadMs(config.nodeId, loader.image),
     );
+    this.undoExpiry = new UndoExpiry(ports.clock, this.controller, () => {
+      const { earlyMs, isMajority } = this.witnesses.middleTimes(config.nodeId, loader.image);
+      return isMajority ? earlyMs : null;
+    });
     raft.fetches.listener = this.propagation;
   }
 
@@ -161,6 +172,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
   onTurnEnd(): void {
     if (!this.controller.active || this.isStopped) return;
     this.controller.tick();
+    this.undoExpiry.checkIfDue();
     this.scheduleTick();
   }
 
@@ -174,6 +186,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
       this.silenceDetector.onMetadata(image);
       this.propagation.onBrokersChanged(image);
     }
+    this.undoExpiry.mayHaveNotes ||= changesNotes(delta);
     const { nodeId } = this.options.config;
     // A running controller registers again if an operator has unregistered it.
     if (this.isRegistered && delta.image.cluster.controllers.has(nodeId) && !image.cluster.controllers.has(nodeId)) {

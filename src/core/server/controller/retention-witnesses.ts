@@ -53,6 +53,19 @@ export class RetentionWitnesses {
     });
   }
 
+  /**
+   * Returns the earliest and the latest time that half of the known clocks have reached and not passed, in ms since
+   * 1970. `isMajority` says whether most brokers' clocks are known.
+   */
+  middleTimes(ownId: number, image: MetadataImage): { earlyMs: number; lateMs: number; isMajority: boolean } {
+    const ownMs = comparableTimeMs(this.clock);
+    const reporting = this.listFor(ownId, image).filter(({ defaults }) => defaults !== null);
+    const times = [ownMs, ...reporting.map(({ timeMs }) => timeMs)].sort((a, b) => a - b);
+    const at = (index: number): number => this.clock.wallMs() + times[index] - ownMs;
+    const isMajority = times.length * 2 > image.cluster.brokers.size;
+    return { earlyMs: at((times.length - 1) >> 1), lateMs: at(times.length >> 1), isMajority };
+  }
+
   /** Returns by how much the clock of this node, `ownId`, is ahead of a majority of the clocks, in ms. */
   clockLeadMs(ownId: number, image: MetadataImage): number {
     const ownMs = comparableTimeMs(this.clock);

@@ -33,6 +33,11 @@ export function authorize(request: AuthorizedRequest, scope: ServerScope, rule: 
   return false;
 }
 
+/** Returns who sent a request, for `holdfast undo`. */
+export function callerText({ caller }: AuthorizedRequest): string {
+  return `${principalText(caller.principal).slice(0, 1000)} at ${caller.host}`;
+}
+
 export function logDenial({ api, caller }: AuthorizedRequest, scope: ServerScope, rule: Rule, name: string): void {
   const needs = rule.rights.map((right) => right.name).join(" or ");
   scope.services.audit?.denial({ api, caller }, needs, name);

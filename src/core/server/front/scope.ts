@@ -11,6 +11,7 @@ import type { StandardAuthorizer } from "../../security/authorizer.js";
 import type { TokenSecrets } from "../../security/delegation-tokens.js";
 import type { Shares } from "../../shares/shares.js";
 import type { Transactions } from "../../transactions/transactions.js";
+import type { Undo } from "../../undo/undo.js";
 import type { TransactionalAppends } from "../broker/transactional-appends.js";
 import type { FailureDetector } from "../controller/failure-detector.js";
 import type { ForwardedRequests } from "../controller/forwarded-requests.js";
@@ -54,6 +55,7 @@ export interface BrokerScope extends ServerScope {
   readonly groups: GroupCoordinator;
   readonly transactions: Transactions;
   readonly shares: Shares;
+  readonly undo: Undo;
   /** Service that verifies and appends producers' batches. */
   readonly appends: TransactionalAppends;
 }

@@ -36,6 +36,7 @@ export function brokerHealth(
     storeExclusion: replicas.tiers?.exclusion ?? null,
     store: replicas.tiers?.storeLocation ?? "",
     setAside: logs.setAsideData,
+    keptBytes: logs.context.kept.bytes,
     unassigned: [...replicas.changes.unassigned]
       .filter(({ failure }) => failure === null)
       .map((log) => ({ topic: log.topic, partition: log.partition, path: log.directory, ...offsetsOf(log) })),

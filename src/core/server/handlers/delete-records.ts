@@ -7,7 +7,7 @@ import type { Input } from "../../protocol/schema.js";
 import { DeleteRecordsOperation } from "../../replication/operations/delete-records.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import type { AuditLog } from "../audit/audit-log.js";
-import { authorize } from "../front/access.js";
+import { authorize, callerText } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
 import type { BrokerScope } from "../front/scope.js";
@@ -31,6 +31,7 @@ class RecordDeletion extends DeleteRecordsOperation {
   constructor(request: Request<typeof Apis.DeleteRecords>, scope: BrokerScope) {
     super(request.body.timeoutMs);
     this.request = request;
+    this.by = callerText(request);
     this.audit = scope.services.audit;
     const names = request.body.topics.map(({ name }) => name);
     this.denied = new Set(names.filter((name) => !authorize(request, scope, API_RULES.DeleteRecords.topic, name)));

@@ -3,6 +3,7 @@ import { supportsControllerRegistration } from "../../metadata/feature-levels.js
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
+import { changesUndoNotes, changeUndoNotes } from "../controller/undo-decisions.js";
 import { authorize } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
@@ -12,6 +13,7 @@ import { respondToBackup } from "./backup-state.js";
 import { brokerNodes, randomAliveBrokerId } from "./cluster-view.js";
 import { respondWithClients } from "./connected-clients.js";
 import { respondWithRetention } from "./retention-preview.js";
+import { isForUndo, respondToUndo } from "./undo.js";
 
 type Node = ResponseOf<typeof Apis.DescribeCluster>["brokers"][number];
 
@@ -25,9 +27,14 @@ export const describeCluster = handler({
     if (request.body.includeClients) respondWithClients(request, scope);
     else if (request.body.includeRetention) respondWithRetention(request, scope);
     else if (request.body.backup) respondToBackup(request, request.body.backup, scope);
+    else if (isForUndo(request.body)) respondToUndo(request, scope);
     else describeOrProbe(request, scope);
   },
-  onController: describeOrProbe,
+  onController(request, scope) {
+    if (!changesUndoNotes(request.body)) describeOrProbe(request, scope);
+    else if (authorize(request, scope, API_RULES.DescribeCluster.kept, CLUSTER_NAME)) changeUndoNotes(request, scope);
+    else request.respond({ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED });
+  },
 });
 
 function describeOrProbe(request: Request<typeof Apis.DescribeCluster>, scope: ServerScope): void {

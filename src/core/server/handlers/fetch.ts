@@ -216,6 +216,7 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
       response.divergingEpoch = { epoch: part.divergingEpoch, endOffset: part.divergingEndOffset };
     }
     if (part.mayLackTombstones) response.mayLackTombstones = true;
+    if (part.kept !== null) response.kept = part.kept;
     if (part.leaderEpoch >= 0) {
       response.currentLeader = { leaderId: part.leaderId, leaderEpoch: part.leaderEpoch };
       if (part.leaderId >= 0) leaders.add(part.leaderId);

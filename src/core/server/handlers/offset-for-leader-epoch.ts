@@ -51,6 +51,7 @@ function epochEnd(
   if (!partition.isLeader && !replicas.servesInsteadOfLeader(partition)) {
     return failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
+  if (partition.isRestoring) return failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER);
   const end = log.epochs.endOffsetFor(leaderEpoch, log.appendEndOffset);
   return { errorCode: ErrorCode.NONE, partition: index, leaderEpoch: end.epoch, endOffset: end.endOffset };
 }

@@ -53,6 +53,7 @@ const RULES = {
   "not-durable": { level: "warning", alert: "NotDurable" },
   "retention-held": { level: "notice", alert: "RetentionHeld" },
   "records-set-aside": { level: "notice", alert: "RecordsSetAside" },
+  "undo-gave-way": { level: "notice", alert: "UndoGaveWay" },
   "connections-abandoned": { level: "notice", alert: "ConnectionsAbandoned" },
   "responses-unread": { level: "notice", alert: "ResponsesUnread" },
   "members-timed-out": { level: "notice", alert: "MembersTimingOut" },

@@ -194,6 +194,10 @@ export class NodeHealth {
     const id = config.nodeId;
     const nowMs = this.clock.monotonicMs();
     const windowMs = config.number("holdfast.health.event.ms");
+    if (nowMs - this.sources.logs.context.kept.gaveWay.lastMs < windowMs) {
+      const message = `Broker ${id} has erased data that it kept for an undo, because its disk is filling.`;
+      yield finding("undo-gave-way", id, message);
+    }
     const stats = this.managers.map(({ context }) => context.repairStats);
     const found = stats.reduce((sum, { holesFound, logsDamaged }) => sum + holesFound + logsDamaged, 0);
     const places = this.damage.update(found, nowMs, windowMs);

@@ -1,0 +1,152 @@
+import { ZERO_UUID } from "../../base/uuid.js";
+import type { ControllerHandler, DecisionSteps, HandlerScope } from "../../metadata/controller/handler.js";
+import { createTopics, deleteTopics } from "../../metadata/controller/topics.js";
+import type { Controller } from "../../metadata/controller.js";
+import { noteRecords, outcomeSubject, readNote } from "../../metadata/undo-notes.js";
+import { expiryRecords, purgeRecords } from "../../metadata/undo-records.js";
+import type { Clock } from "../../ports/index.js";
+import { Apis } from "../../protocol/apis.js";
+import { ErrorCode, errorMessage } from "../../protocol/errors.js";
+import type { MetadataRecord } from "../../protocol/metadata-records.js";
+import type { Request } from "../front/request.js";
+import type { ControllerScope } from "../front/scope.js";
+
+type UndoRequest = Request<typeof Apis.DescribeCluster>;
+type Begin = NonNullable<UndoRequest["body"]["beginRestore"]>;
+type Result = { readonly errorCode?: number; readonly errorMessage?: string | null; readonly topicId?: string };
+
+const COMMIT_TIMEOUT_MS = 5000;
+const EXPIRY_CHECK_MS = 2000;
+
+export function changesUndoNotes({
+  beginRestore,
+  finishRestore,
+  purgeKept,
+  noteOutcome,
+}: UndoRequest["body"]): boolean {
+  return (beginRestore ?? finishRestore ?? purgeKept ?? noteOutcome) !== null;
+}
+
+/** Handles a broker's request to change the notes of `holdfast undo`. A repeated request changes nothing more. */
+export function changeUndoNotes(request: UndoRequest, { controller, config }: ControllerScope): void {
+  const { body } = request;
+  const { beginRestore } = body;
+  let refusal: Result | null = null;
+  if (beginRestore !== null && beginRestore.replacedId !== ZERO_UUID) {
+    // The controller decides the two in a row, so no client can auto-create the topic in between.
+    const decide = function* (scope: HandlerScope): DecisionSteps {
+      const { records, error } = yield* replace(scope, beginRestore, config.boolean("delete.topic.enable"));
+      refusal = error;
+      return { records, response: {} };
+    };
+    submit(controller, decide, () => {}, beginRestore.by);
+  }
+  const decide = function* (scope: HandlerScope): DecisionSteps {
+    if (refusal !== null) return { records: [], response: refusal };
+    if (beginRestore !== null) return yield* begin(scope, beginRestore);
+    return { records: recordsFor(scope, body), response: {} };
+  };
+  const reply = ({ errorCode = ErrorCode.NONE, errorMessage: message, topicId }: Result): void =>
+    request.respond({ errorCode, errorMessage: message, noted: { topicId, metadataOffset: controller.stateOffset } });
+  submit(controller, decide, request.wrapCallback(reply));
+}
+
+function submit(
+  controller: Controller,
+  decide: ControllerHandler["decide"],
+  reply: (result: Result) => void,
+  by?: string,
+): void {
+  const handler = { api: Apis.DescribeCluster, decide };
+  controller.handle({ handler, version: 2, body: {}, timeoutMs: COMMIT_TIMEOUT_MS, by }, (result) =>
+    reply(result as Result),
+  );
+}
+
+/** Deletes the topic that has the restore's name, unless the new one could not be created. */
+function* replace(
+  scope: HandlerScope,
+  request: Begin,
+  mayDelete: boolean,
+): Generator<void, { records: readonly MetadataRecord[]; error: Result | null }, void> {
+  if (scope.state.topics.get(request.replacedId)?.name !== request.name) return { records: [], error: null };
+  if (!mayDelete) return { records: [], error: { errorCode: ErrorCode.TOPIC_DELETION_DISABLED } };
+  const { result } = yield* create(scope, { ...request, name: request.replacedId.replace(/^[-_]*/, "undo") });
+  if (result.errorCode !== ErrorCode.NONE) return { records: [], error: result };
+  const topics = [{ name: null, topicId: request.replacedId }];
+  const { records, response } = deleteTopics(scope, 6, { topics, topicNames: [], timeoutMs: 0 });
+  return { records, error: records.length > 0 ? null : (response as { responses: Result[] }).responses[0] };
+}
+
+function* create(
+  scope: HandlerScope,
+  { name, ranges, replicationFactor, configs }: Begin,
+): Generator<void, { records: readonly MetadataRecord[]; result: Result }, void> {
+  const topics = [{ name, numPartitions: ranges.length, replicationFactor, assignments: [], configs }];
+  const { records, response } = yield* createTopics(scope, 7, { topics, timeoutMs: 0, validateOnly: false });
+  const [{ errorCode = ErrorCode.NONE, errorMessage: text, topicId }] = (response as { topics: Result[] }).topics;
+  return { records, result: { errorCode, errorMessage: text ?? errorMessage(errorCode), topicId } };
+}
+
+function* begin(scope: HandlerScope, request: Begin): DecisionSteps {
+  const { configs, topicsByName } = scope.state;
+  const { id, sourceId, kind } = request;
+  const existing = topicsByName.get(request.name)?.id;
+  if (existing !== undefined && readNote(configs, "restoring", existing)?.id === id)
+    return { records: [], response: { topicId: existing } };
+  const { records, result } = yield* create(scope, request);
+  if (result.errorCode !== ErrorCode.NONE || result.topicId === undefined) return { records: [], response: result };
+  const ranges = request.ranges.map(({ from, to }) => [from, to] as const);
+  const plan = { timeMs: timeOf(scope), id, sourceId, kind, ranges };
+  return { records: [...noteRecords(configs, "restoring", result.topicId, plan), ...records], response: result };
+}
+
+function recordsFor(scope: HandlerScope, body: UndoRequest["body"]): MetadataRecord[] {
+  const { configs } = scope.state;
+  const { finishRestore, purgeKept, noteOutcome } = body;
+  if (purgeKept !== null) return purgeRecords(scope, purgeKept.topicId);
+  if (noteOutcome !== null) {
+    const { topicId, producerId, ...outcome } = noteOutcome;
+    const subject = outcomeSubject(topicId, producerId);
+    if (readNote(configs, "outcome", subject) !== null || readNote(configs, "deleted", topicId) === null) return [];
+    return noteRecords(configs, "outcome", subject, { ...outcome, timeMs: timeOf(scope) });
+  }
+  const topicId = finishRestore?.topicId ?? ZERO_UUID;
+  const plan = readNote(configs, "restoring", topicId);
+  if (plan === null) return [];
+  return [
+    ...noteRecords(configs, "restoring", topicId, null),
+    ...noteRecords(configs, "restored", topicId, { ...plan, timeMs: timeOf(scope) }),
+  ];
+}
+
+function timeOf({ options, ports }: HandlerScope): number {
+  return options.undo?.timeMs() ?? ports.clock.wallMs();
+}
+
+/** Lets the active controller remove the notes whose window has ended. The brokers then erase what they kept. */
+export class UndoExpiry {
+  /** Whether the metadata may have notes. Without any, no check is due. */
+  mayHaveNotes = true;
+  private readonly clock: Clock;
+  private readonly controller: Controller;
+  /** Returns the time by a majority of the clocks, or null if too few are known. */
+  private readonly agreedTimeMs: () => number | null;
+  private nextCheckMs = 0;
+
+  constructor(clock: Clock, controller: Controller, agreedTimeMs: () => number | null) {
+    this.clock = clock;
+    this.controller = controller;
+    this.agreedTimeMs = agreedTimeMs;
+  }
+
+  checkIfDue(): void {
+    if (!this.mayHaveNotes || this.clock.monotonicMs() < this.nextCheckMs) return;
+    this.nextCheckMs = this.clock.monotonicMs() + EXPIRY_CHECK_MS;
+    this.controller.maintain((scope) => {
+      const records = expiryRecords(scope, this.agreedTimeMs() ?? Number.NEGATIVE_INFINITY);
+      this.mayHaveNotes = records !== null;
+      return records ?? [];
+    });
+  }
+}
