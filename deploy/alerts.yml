@@ -159,6 +159,12 @@ groups:
         annotations:
           summary: "Node {{ $labels.node_id }} has set records aside."
           runbook: docs/guide/three-machines.md#recordssetaside
+      - alert: UndoGaveWay
+        expr: holdfast_health{job="holdfast", cause="undo-gave-way"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Broker {{ $labels.node_id }} has erased data that it kept for an undo."
+          runbook: docs/guide/three-machines.md#undogaveway
       - alert: WrongClock
         expr: holdfast_health{job="holdfast", cause="clock-wrong"} > 0
         for: 5m

@@ -79,13 +79,16 @@ export function summarizeDamage(reports: HealthReports): DamageSummary {
 
 export function summarizeDisks(
   reports: HealthReports,
-): Pick<ClusterStatus, "fullDisks" | "wrongClocks" | "isRetentionHeld" | "ackAfter"> {
+): Pick<ClusterStatus, "fullDisks" | "kept" | "wrongClocks" | "isRetentionHeld" | "ackAfter"> {
   const states = [...reports].flatMap(([broker, health]) =>
     typeof health === "number" || health.state === null ? [] : [{ broker, ...health.state }],
   );
   const ackAfter = states.every(({ acksAfterSync }) => acksAfterSync) ? "fsync" : "write";
   return {
     fullDisks: states.flatMap(({ broker, fullDirectories }) => fullDirectories.map((path) => ({ broker, path }))),
+    kept: [...reports].flatMap(([broker, health]) =>
+      typeof health === "number" || health.keptBytes === 0 ? [] : { broker, bytes: health.keptBytes },
+    ),
     wrongClocks: [...reports].flatMap(([id, health]) =>
       typeof health === "number" || health.isClockTrusted ? [] : id,
     ),

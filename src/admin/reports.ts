@@ -43,6 +43,8 @@ export interface ClusterStatus {
   /** Repairs of each broker since it started; only brokers that have repaired something. */
   readonly repairs: readonly BrokerRepairs[];
   readonly setAside: readonly SetAsideReport[];
+  /** The brokers that keep data for `holdfast undo`, with its size on their disks. */
+  readonly kept: readonly { broker: number; bytes: number }[];
   /** Brokers that delete nothing by age, because their clock is ahead of the other brokers' clocks. */
   readonly wrongClocks: readonly number[];
   /** Directories that take no records from producers, because their disks are nearly full. */

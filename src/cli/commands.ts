@@ -30,6 +30,7 @@ export const COMMANDS: Record<string, () => Promise<{ define(): Command }>> = {
   snapshot: () => import("./commands/snapshot.js"),
   backup: () => import("./backup/command.js"),
   retention: () => import("./retention/command.js"),
+  undo: () => import("./undo/command.js"),
   time: () => import("./commands/time.js"),
   status: () => import("./commands/status.js"),
   recover: () => import("./commands/recover.js"),

@@ -183,6 +183,6 @@ function parseClusterId(value: string): string {
 }
 
 /** Formats an option with its value, for error messages. */
-function formatOption(option: string, value: string): string {
+export function formatOption(option: string, value: string): string {
   return value === "" ? `${option} ""` : `${option} ${value}`;
 }

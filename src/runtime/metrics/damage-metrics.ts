@@ -1,14 +1,14 @@
 import type { HoldfastNode } from "../../core/server/node.js";
 import type { Exposition } from "./exposition.js";
 
-/** Adds the metrics about damage, repairs and set-aside data. */
+/** Adds the metrics about damage, repairs, and set-aside and kept data. */
 export function exposeDamage(node: HoldfastNode, into: Exposition): void {
   const { logs, raft } = node;
   if (logs === null || raft === null) return;
   const replicas = node.partitions().flatMap(({ log }) => log ?? []);
   const holes = replicas.reduce((sum, log) => sum + log.holes.all.length, 0);
   const damaged = replicas.filter((log) => log.damage !== null || log.holes.all.length > 0).length;
-  const { repairStats: stats, isClockTrusted } = logs.context;
+  const { repairStats: stats, isClockTrusted, kept } = logs.context;
   const { setAsideData } = logs;
   const setAsideBytes = setAsideData.reduce((sum, { bytes }) => sum + bytes, 0);
   const isVoterShort = raft.standing.state === "short" || raft.standing.state === "amnesiac";
@@ -24,6 +24,12 @@ export function exposeDamage(node: HoldfastNode, into: Exposition): void {
   into.counter("holdfast_scrub_passes_total", "Complete passes of the scrubber over all logs.", stats.scrubPasses);
   into.gauge("holdfast_set_aside_folders", "Folders with records that were set aside.", setAsideData.length);
   into.gauge("holdfast_set_aside_bytes", "Size of the set-aside records, in bytes.", setAsideBytes);
+  into.gauge("holdfast_undo_kept_bytes", "Size of the data that is kept on disk for an undo, in bytes.", kept.bytes);
+  into.counter(
+    "holdfast_undo_gave_way_bytes_total",
+    "Kept bytes that were erased early to make room.",
+    kept.gaveWay.bytes,
+  );
   into.gauge(
     "holdfast_metadata_log_damaged",
     "1 while this node lacks metadata that it may have had.",

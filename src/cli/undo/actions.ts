@@ -1,0 +1,157 @@
+import {
+  listUndoable,
+  purgeKept,
+  restoreKept,
+  type UndoEntry,
+  type UndoList,
+  type UndoProgress,
+} from "../../admin/undo.js";
+import { formatBytes } from "../../core/base/text.js";
+import { UNDO_WINDOW } from "../../core/metadata/undo-notes.js";
+import { ExitCode, Failure } from "../../runtime/failure.js";
+import { confirmPlan } from "../confirm.js";
+import { withCommandPrefix } from "../invocation.js";
+import { counted, note, print, printJson, table } from "../output/output.js";
+import { type CommonOptions, withAdmin } from "../with-admin.js";
+
+export interface RestoreCommandOptions extends CommonOptions {
+  readonly as?: string;
+  readonly replace?: boolean;
+  readonly acceptLoss?: boolean;
+}
+
+export interface PurgeOptions extends CommonOptions {
+  readonly yes?: boolean;
+}
+
+const PROGRESS_MS = 2000;
+const CAUSES = {
+  "delete-topic": "topic deleted",
+  "delete-records": "records deleted",
+  retention: "retention lowered",
+  compaction: "compaction enabled",
+} as const;
+const TURN_ON = `To keep a day from now on, run \`holdfast config alter broker ${UNDO_WINDOW}=86400000\`.`;
+
+export async function list(options: CommonOptions): Promise<void> {
+  const found = await withAdmin(options, listUndoable);
+  if (options.json) return printJson(found);
+  const { entries, windowMs } = found;
+  if (entries.length === 0) {
+    print(windowMs > 0 ? "Nothing can be undone." : withCommandPrefix(`The undo is off. ${TURN_ON}`));
+  } else {
+    print(entriesText(entries));
+    for (const { id, isComplete, restoringAs, restoredAs } of entries) {
+      if (restoredAs !== null) note(`${id} has been restored as ${restoredAs}.`);
+      if (!isComplete) note(`${id} may lack acknowledged records, because no complete copy is available.`);
+      if (restoringAs !== null) note(`${restoringAs} is not fully restored yet, and is closed to clients until it is.`);
+    }
+    const next = entries.find(({ restoredAs }) => restoredAs === null);
+    const isAmbiguous = entries.some((entry) => entry !== next && entry.topic === next?.topic);
+    if (next !== undefined)
+      note(`\nTo restore one, run for example \`holdfast undo restore ${isAmbiguous ? next.id : next.topic}\`.`);
+  }
+  noteMissing(found, "may keep more");
+}
+
+export async function restore(target: string, options: RestoreCommandOptions): Promise<void> {
+  const { entry, result } = await withAdmin(options, async (admin) => {
+    const entry = choose(await listUndoable(admin), target, options.as ?? target);
+    const { as: name, replace, acceptLoss } = options;
+    return { entry, result: await restoreKept(admin, entry, { name, replace, acceptLoss, onProgress: progress() }) };
+  });
+  if (options.json) return printJson({ id: entry.id, ...result });
+  const { topic, offsets, partitions, groups, undecidedTransactions } = result;
+  print(`Restored ${topic}: ${counted(offsets, "offset")} in ${counted(partitions, "partition")}.`);
+  if (groups.length > 0) print(`Restored the positions of ${counted(groups.length, "group")}: ${groups.join(", ")}`);
+  if (undecidedTransactions > 0)
+    note(
+      `Transactions without a known outcome were restored as aborted (${counted(undecidedTransactions, "marker")}).`,
+    );
+  if (entry.cause === "delete-topic") return;
+  note(`${topic} has no retention limit, so delete it when you are done. ${entry.topic} is unchanged.`);
+  if (entry.cause !== "delete-records")
+    note(`If you have not corrected the config of ${entry.topic} yet, it goes on removing records.`);
+}
+
+export async function purge(target: string, options: PurgeOptions): Promise<void> {
+  const { found, live } = await withAdmin(options, async (admin) => ({
+    found: await listUndoable(admin),
+    live: (await admin.metadata(null)).topics.find(({ name }) => name === target),
+  }));
+  // A lowered retention may not have removed anything yet, and must then keep nothing.
+  const topics = new Map(live === undefined ? [] : [[live.topicId, target]]);
+  for (const { topicId, topic } of matching(found, target)) topics.set(topicId, topic);
+  if (topics.size === 0) throw nothingKept(found, target);
+  const entries = found.entries.filter(({ topicId }) => topics.has(topicId));
+  const plan =
+    entries.length > 0
+      ? `This erases for good:\n${entriesText(entries)}`
+      : `Nothing is kept of ${target}. What earlier changes of its limits remove will not be kept either.`;
+  if (!options.json) print(plan);
+  await confirmPlan(plan, options);
+  const missing = new Set<number>();
+  await withAdmin(options, async (admin) => {
+    for (const [topicId, topic] of topics)
+      for (const id of (await purgeKept(admin, { topic, topicId })).missingBrokers) missing.add(id);
+  });
+  const missingBrokers = [...missing];
+  if (options.json) return printJson({ purged: entries.map(({ id }) => id), missingBrokers });
+  print("Purged.");
+  noteMissing({ missingBrokers }, "will erase the data on returning");
+}
+
+function matching({ entries }: UndoList, target: string): UndoEntry[] {
+  const byId = entries.filter(({ id }) => id === target);
+  return byId.length > 0 ? byId : entries.filter(({ topic }) => topic === target);
+}
+
+/** `name` is that of the new topic. An unfinished restore under that name decides between several entries. */
+function choose(found: UndoList, target: string, name: string): UndoEntry {
+  const entries = matching(found, target);
+  const entry = entries.length === 1 ? entries[0] : entries.find(({ restoringAs }) => restoringAs === name);
+  if (entry !== undefined) return entry;
+  if (entries.length === 0) throw nothingKept(found, target);
+  const text = `Several things are kept of ${target}:\n${entriesText(entries)}`;
+  throw new Failure(text, "Give the id of one instead of the topic's name.", ExitCode.usage);
+}
+
+function nothingKept({ windowMs, missingBrokers }: UndoList, target: string): Failure {
+  const text = `Nothing is kept of ${target}${missingBrokers.length > 0 ? " on the brokers that respond" : ""}.`;
+  return new Failure(text, windowMs > 0 ? "`holdfast undo` lists what is." : `The undo is off. ${TURN_ON}`);
+}
+
+function entriesText(entries: readonly UndoEntry[]): string {
+  return table(
+    ["ID", "TOPIC", "WHAT", "BY", "WHEN", "OFFSETS", "ON DISK", "KEPT UNTIL"],
+    entries.map(({ id, topic, cause, by, timeMs, offsets, bytes, untilMs }) => [
+      id,
+      topic,
+      CAUSES[cause],
+      by,
+      timeText(timeMs),
+      offsets,
+      formatBytes(bytes),
+      timeText(untilMs),
+    ]),
+  );
+}
+
+function timeText(ms: number): string {
+  const date = new Date(ms);
+  return Number.isNaN(date.getTime()) ? "never" : date.toISOString().replace(/\.\d+Z$/, "Z");
+}
+
+function noteMissing({ missingBrokers }: Pick<UndoList, "missingBrokers">, consequence: string): void {
+  for (const id of missingBrokers) note(`Broker ${id} did not respond, and ${consequence}.`);
+}
+
+function progress(): (progress: UndoProgress) => void {
+  let shownMs = Date.now();
+  return ({ step, done, total }) => {
+    if (Date.now() - shownMs < PROGRESS_MS * (step === "records" ? 1 : 2)) return;
+    shownMs = Date.now();
+    if (step === "records") note(`Restored ${done} of ${total} offsets…`);
+    else note(`Waiting for ${counted(total, "open transaction")} to end or time out…`);
+  };
+}

@@ -1,0 +1,37 @@
+import { Command } from "commander";
+import { isTopicName, TOPIC_NAMES } from "../../admin/topics/topic-spec.js";
+import { ExitCode, Failure } from "../../runtime/failure.js";
+import { formatOption } from "../options.js";
+import { addCommonOptions, type CommonOptions } from "../with-admin.js";
+import type { PurgeOptions, RestoreCommandOptions } from "./actions.js";
+
+export function define(): Command {
+  const undo = new Command("undo").description(
+    "bring back a deleted topic, or records that a request or a lowered retention removed",
+  );
+  const actions = () => import("./actions.js");
+  addCommonOptions(undo.command("list", { isDefault: true }))
+    .description("show what can be restored, who removed it, and until when it is kept (the default)")
+    .addHelpText("after", "\nExample:\n  holdfast undo")
+    .action(async (options: CommonOptions) => (await actions()).list(options));
+  addCommonOptions(undo.command("restore"))
+    .description("restore a deleted topic, or removed records as a new topic; repeat it to continue after a failure")
+    .argument("<topic>", "name of the topic, or an id from the list")
+    .option("--as <name>", "name of the new topic (default: a deleted topic's own, or TOPIC-restored)", newName)
+    .option("--replace", "first delete the topic that has this name now; it is kept too")
+    .option("--accept-loss", "restore even if the available copies may lack acknowledged records")
+    .addHelpText("after", "\nExamples:\n  holdfast undo restore orders\n  holdfast undo restore orders --as orders-old")
+    .action(async (topic: string, options: RestoreCommandOptions) => (await actions()).restore(topic, options));
+  addCommonOptions(undo.command("purge"))
+    .description("erase now what is kept of a topic")
+    .argument("<topic>", "name of the topic, or an id from the list")
+    .option("--yes", "do not ask for confirmation")
+    .addHelpText("after", "\nExample:\n  holdfast undo purge orders")
+    .action(async (topic: string, options: PurgeOptions) => (await actions()).purge(topic, options));
+  return undo;
+}
+
+function newName(value: string): string {
+  if (isTopicName(value)) return value;
+  throw new Failure(`${formatOption("--as", value)}: invalid topic name.`, `Use ${TOPIC_NAMES}.`, ExitCode.usage);
+}
