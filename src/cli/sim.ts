@@ -18,7 +18,8 @@ import { describeViolation, SeedRecording } from "./seed-recording.js";
  * [--open]`, it runs one seed, and `--open` writes a file that the console can play. With
  * `--seeds COUNT [--from N]`, it runs a batch and prints a summary. `--tiered` makes the topics of
  * these runs tiered, `--directory-moves` moves their replicas between log directories, and
- * `--journal` gives all of them durable acknowledgement and the journal's faults. With
+ * `--journal` gives all of them durable acknowledgement and the journal's faults. `--undo` adds
+ * mistakes and their undos. With
  * `--planted NAME [--seeds COUNT] [--open]`, it plants a bug and looks for a seed that exposes it.
  * `--planted list` prints the names of the available bugs. The exit code is 0 if all seeds are
  * clean or the planted bug was found, 1 if there was a violation or the planted bug was not found,
@@ -34,6 +35,7 @@ interface Arguments {
   tiered: boolean;
   directoryMoves: boolean;
   journal: boolean;
+  undo: boolean;
   keepGoing: boolean;
   planted: string | null;
 }
@@ -49,6 +51,7 @@ function parseArguments(words: readonly string[]): Arguments | string {
     tiered: false,
     directoryMoves: false,
     journal: false,
+    undo: false,
     keepGoing: false,
     planted: null,
   };
@@ -60,6 +63,7 @@ function parseArguments(words: readonly string[]): Arguments | string {
     else if (word === "--tiered") result.tiered = true;
     else if (word === "--directory-moves") result.directoryMoves = true;
     else if (word === "--journal") result.journal = true;
+    else if (word === "--undo") result.undo = true;
     else if (word === "--keep-going") result.keepGoing = true;
     else if (word === "--planted") {
       if (++i >= words.length) return "--planted needs the name of a bug";
@@ -106,6 +110,7 @@ function runOne(seed: number, args: Arguments): number {
     isTiered: args.tiered,
     hasDirectoryMoves: args.directoryMoves,
     hasJournalFaults: args.journal,
+    hasUndo: args.undo,
   });
   if (args.transcript) for (const line of result.transcript) print(line);
   else {
@@ -146,6 +151,7 @@ function runMany(args: Arguments, count: number): number {
     args.tiered,
     args.directoryMoves,
     args.journal,
+    args.undo,
   );
   const cpu = cpuSeconds() - started;
   print(
@@ -163,7 +169,7 @@ function runMany(args: Arguments, count: number): number {
   if (summary.isTooQuiet) print("more than a quarter of the seeds were not counted");
   for (const name of summary.neverMet()) print(`never happened, but must happen in a batch: ${name}`);
   if (summary.failures.length > 0) {
-    const features = `${args.tiered ? " --tiered" : ""}${args.directoryMoves ? " --directory-moves" : ""}${args.journal ? " --journal" : ""}`;
+    const features = `${args.tiered ? " --tiered" : ""}${args.directoryMoves ? " --directory-moves" : ""}${args.journal ? " --journal" : ""}${args.undo ? " --undo" : ""}`;
     print(`run one with: npm run sim -- --seed ${summary.failures[0].scenario.seed}${features} --transcript`);
   }
   return summary.clean ? 0 : 1;
@@ -202,7 +208,7 @@ exitOnClosedPipe();
 const args = parseArguments(process.argv.slice(2));
 if (typeof args === "string") {
   process.stderr.write(
-    `${args}\nusage: npm run sim -- --seed N [--transcript] [--shrink] [--open] | --seeds COUNT [--from N] | --planted NAME|list [--open]\n--tiered, --directory-moves and --journal add these features to seeds.\n`,
+    `${args}\nusage: npm run sim -- --seed N [--transcript] [--shrink] [--open] | --seeds COUNT [--from N] | --planted NAME|list [--open]\n--tiered, --directory-moves, --journal and --undo add these features to seeds.\n`,
   );
   process.exitCode = 2;
 } else if (args.planted !== null) process.exitCode = runPlanted(args, args.planted);

@@ -40,10 +40,11 @@ export class BatchSummary {
    */
   neverMet(): string[] {
     if (this.seeds < 200) return [];
-    // Scenarios with tiers, moves between log directories or journal faults have no restore.
+    // Scenarios with tiers, moves between log directories, undos or journal faults have no restore.
     const hasNoRestore =
       this.counters.has("segment uploaded") ||
       this.counters.has("log directory requested") ||
+      this.counters.has("mistake: delete topic") ||
       this.allHaveJournalFaults;
     const isExempt = (name: string): boolean => name === "cluster restored" && hasNoRestore;
     return REQUIRED_EVENTS.filter((name) => !this.counters.has(name) && !isExempt(name));
@@ -142,13 +143,14 @@ export function runBatch(
   isTiered = false,
   hasDirectoryMoves = false,
   hasJournalFaults = false,
+  hasUndo = false,
 ): BatchSummary {
   const summary = new BatchSummary();
   for (let seed = from; seed < from + count; seed++) {
     const result = runSeed(
       seed,
       parts,
-      { verbose: false, isTiered, hasDirectoryMoves, hasJournalFaults },
+      { verbose: false, isTiered, hasDirectoryMoves, hasJournalFaults, hasUndo },
       ({ violation }) => violation !== null || seed % REPEAT_INTERVAL === 0,
     );
     summary.add(result);

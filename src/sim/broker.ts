@@ -9,6 +9,7 @@ import type { Recorder } from "./recorder.js";
 import type { Scenario } from "./scenario.js";
 import { journalBytesOf } from "./scenario-journal.js";
 import { TieredRun } from "./tiers/tiered-run.js";
+import { UNDO_PROPERTIES } from "./undo/undo-run.js";
 import { SHARE_PROPERTIES } from "./workload/share-group.js";
 import { STREAMS_PROPERTIES } from "./workload/streams-group.js";
 import { Workload } from "./workload/workload.js";
@@ -101,6 +102,7 @@ function brokerProperties(scenario: Scenario): Record<string, string> {
     // Damage that no client reads must be found before the run ends.
     ...(damagesFiles(scenario) ? { "holdfast.scrub.interval.ms": "5000" } : {}),
     ...(scenario.hasRetention ? FREQUENT_DELETIONS : {}),
+    ...(scenario.hasUndo ? UNDO_PROPERTIES : {}),
     ...(scenario.hasAuthorizer ? AUTHORIZER : {}),
     ...(scenario.shareGroup === undefined ? {} : SHARE_PROPERTIES),
     ...(scenario.streamsGroup === undefined ? {} : STREAMS_PROPERTIES),

@@ -3,6 +3,7 @@ import { formatLine } from "./log-ring.js";
 import { type Scenario, scenarioFromSeed } from "./scenario.js";
 import { withJournalFaults } from "./scenario-journal.js";
 import { withTiers } from "./tiers/tier-plan.js";
+import { withUndo } from "./undo/undo-run.js";
 import { withDirectoryMoves } from "./workload/directory-moves.js";
 import { World, type WorldParts } from "./world.js";
 
@@ -29,6 +30,8 @@ export interface RunOptions {
   readonly hasDirectoryMoves?: boolean;
   /** Whether `runSeed` gives every run durable acknowledgement and the journal's faults. */
   readonly hasJournalFaults?: boolean;
+  /** Whether `runSeed` adds mistakes and their undos. */
+  readonly hasUndo?: boolean;
 }
 
 export function runScenario(scenario: Scenario, parts: WorldParts, options: RunOptions): SeedResult {
@@ -61,6 +64,7 @@ export function runSeed(
   if (options.hasJournalFaults && !scenario.hasJournalFaults) scenario = withJournalFaults(scenario);
   if (options.isTiered) scenario = withTiers(scenario);
   if (options.hasDirectoryMoves) scenario = withDirectoryMoves(scenario);
+  if (options.hasUndo) scenario = withUndo(scenario);
   const first = runScenario(scenario, parts, options);
   if (!repeats(first)) return { ...first, deterministic: true };
   const second = runScenario(scenario, parts, options);

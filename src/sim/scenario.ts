@@ -69,6 +69,8 @@ export interface Scenario {
   readonly hasRetention?: boolean;
   /** Whether power fails around the journal's replay. Only `withJournalFaults` sets it. */
   readonly hasJournalFaults?: boolean;
+  /** Whether a client makes mistakes and undoes them. Only `withUndo` sets it. */
+  readonly hasUndo?: boolean;
   /** Times at which a snapshot is taken and restored; undefined if there is no restore. */
   readonly restore?: { readonly takenAtMs: number; readonly atMs: number };
   /** Behaviour of the brokers' worker threads. */

@@ -160,12 +160,11 @@ export class ClusterChecker {
   onDamaged(node: SimNode): void {
     const image = this.committed;
     if (image === null) return;
+    const { tiers, hasRetention, hasUndo } = this.world.scenario;
     for (const topic of image.topics.byId.values()) {
       const minInsync =
         this.world.scenario.topics.find((plan) => plan.name === topic.name)?.minInsync ??
-        (UNLISTED_TOPICS.has(topic.name) || this.world.scenario.tiers !== undefined || this.world.scenario.hasRetention
-          ? 2
-          : 1);
+        (UNLISTED_TOPICS.has(topic.name) || tiers !== undefined || hasRetention || hasUndo ? 2 : 1);
       for (const partition of topic.partitions) {
         if (!partition.replicas.includes(node.id)) continue;
         if (partition.replicas.length < 3 || minInsync < 2)

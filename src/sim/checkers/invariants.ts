@@ -62,4 +62,6 @@ export const INVARIANTS: ReadonlyMap<number, string> = new Map([
   [47, "after healing, the state that a recovery reads has all uploaded records"],
   [48, "a new leader has all records that its predecessors have uploaded and saved"],
   [60, "after healing, expired records are deleted on all replicas"],
+  [61, "an undo restores each acknowledged record at its offset, with the outcome of its transaction"],
+  [62, "after healing, every mistake is undone, unless a fault may have destroyed the kept copies"],
 ]);

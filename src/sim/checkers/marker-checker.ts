@@ -15,7 +15,7 @@ import { TransactionRecords } from "../../core/protocol/transaction-records.js";
 import { type TransactionFields, toTransactionFields } from "../../core/transactions/transaction.js";
 import { SIM_COMPRESSION } from "../ports.js";
 import type { ClusterChecker } from "./cluster-checker.js";
-import type { PartitionChecker } from "./partition-checker.js";
+import { type PartitionChecker, RESTORED_PREFIX } from "./partition-checker.js";
 import type { LogProbe } from "./probes.js";
 import { Violation } from "./violation.js";
 
@@ -69,6 +69,7 @@ export class MarkerChecker {
 
   /** Called when a leader appends complete batches. */
   onAppended(log: LogProbe, bytes: Uint8Array): void {
+    if (log.topic.startsWith(RESTORED_PREFIX)) return;
     const isCoordinatorLog = log.topic === TRANSACTION_COORDINATOR.topic;
     for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
       const isMarker = isControl(bytes, at) && isTransactional(bytes, at);

@@ -12,6 +12,9 @@ interface SeenBatch {
   readonly previousEpoch: number;
 }
 
+/** Start of the names of the topics that an undo fills. Their first batch can have any offset, and no coordinator writes their markers. */
+export const RESTORED_PREFIX = "restored-";
+
 /**
  * The true state of a partition or the metadata log: the committed batches and a copy of each
  * replica's log. Replicas report each action through a method of this class, which throws a
@@ -82,7 +85,8 @@ export class PartitionChecker {
    */
   onAppend(node: number, batch: ShadowBatch, asLeader: boolean): void {
     const shadow = this.shadow(node);
-    if (batch.base !== shadow.end) {
+    const isFirstRestored = this.name.startsWith(RESTORED_PREFIX) && shadow.batches.length === 0;
+    if (batch.base !== shadow.end && !(isFirstRestored && batch.base > shadow.end)) {
       this.fail(12, `node ${node} appended offset ${batch.base} where its log ended at ${shadow.end}`, batch.base);
     }
     const previous = shadow.batches.length === 0 ? null : shadow.batches[shadow.batches.length - 1];

@@ -2,7 +2,7 @@ import { SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import { ConfigResource, type MetadataImage } from "../../core/metadata/image.js";
 import { START_WALL_MS } from "../kernel/simulation.js";
 import type { ScenarioCluster } from "../scenario-cluster.js";
-import type { PartitionChecker } from "./partition-checker.js";
+import { type PartitionChecker, RESTORED_PREFIX } from "./partition-checker.js";
 import type { LogProbe } from "./probes.js";
 
 /** Upper bound for the error of a good clock, plus the difference that brokers ignore, in ms. */
@@ -58,7 +58,7 @@ export class RetentionChecker {
     if (start <= checker.deletableBelow) return;
     const from = checker.deletableBelow;
     checker.deletableBelow = start;
-    if (checker.tainted || log.topic === SHARE_COORDINATOR.topic) return;
+    if (checker.tainted || log.topic === SHARE_COORDINATOR.topic || log.topic.startsWith(RESTORED_PREFIX)) return;
     const { nowMs } = this;
     const recent = (this.limits.get(log.topic) ?? []).filter(({ untilMs }) => untilMs > nowMs - EVIDENCE_MS);
     // A replica also counts the records that it has and that are not committed.

@@ -1,4 +1,5 @@
 import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
+import { readNote } from "../../core/metadata/undo-notes.js";
 import type { ReplicaManager } from "../../core/replication/replica-manager.js";
 import type { Log } from "../../core/storage/log.js";
 import { clusterFolder, decodeState, logFolder, type SavedState, versionsIn } from "../../core/tiers/saved/format.js";
@@ -188,6 +189,7 @@ export class TierChecker {
     const owners = image?.topics.byName.get(REMOTE_METADATA_TOPIC)?.partitions ?? [];
     for (const { info } of this.store.segments.values()) {
       if (this.reappeared.has(info.id)) continue;
+      if (image !== null && readNote(image.configs.byResource, "deleted", info.topicId) !== null) continue;
       const { leader } = owners[metadataPartitionOf(info, owners.length)];
       if (leader < 0) throw new Violation(31, `${REMOTE_METADATA_TOPIC} has no leader after healing`);
       const state = this.tiersOf(leader)?.parts.metadata.segmentsOf(info).byId.get(info.id)?.state;

@@ -3,6 +3,7 @@ import { ErrorCode, errorName } from "../../core/protocol/errors.js";
 import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import { Violation } from "../checkers/violation.js";
 import type { SimProcess } from "../kernel/process.js";
+import { UndoRun } from "../undo/undo-run.js";
 import { AclWorkload } from "./acls.js";
 import { AgingWorkload } from "./aging.js";
 import { type ClusterClient, clientFor } from "./client.js";
@@ -55,6 +56,7 @@ export class Workload {
   private readonly quotas: QuotaWorkload;
   private readonly moves: MoveWorkload;
   private readonly directoryMoves: DirectoryMoveWorkload | null;
+  private readonly undo: UndoRun | null;
   readonly inFlight: number;
   acknowledged: number;
   private readonly admin: ClusterClient;
@@ -89,6 +91,7 @@ export class Workload {
     this.quotas = new QuotaWorkload(world);
     this.moves = new MoveWorkload(world);
     this.directoryMoves = world.scenario.hasDirectoryMoves ? new DirectoryMoveWorkload(world) : null;
+    this.undo = world.scenario.hasUndo ? new UndoRun(world) : null;
     this.inFlight = world.scenario.inFlight;
     this.acknowledged = earlier?.workload.acknowledged ?? 0;
     this.producerNamePrefix = earlier === undefined ? "" : "restored/";
@@ -150,6 +153,7 @@ export class Workload {
     if (this.aging !== null) this.world.later(850_000, () => this.aging?.start());
     if (scenario.hasAuthorizer) this.world.later(900_000, () => this.acls.start());
     if (scenario.hasQuotas) this.world.later(950_000, () => this.quotas.start());
+    if (this.undo !== null) this.world.later(975_000, () => this.undo?.start());
     if (scenario.hasMoves) this.world.later(scenario.chaosFromMs * 1000, () => this.moves.start());
     if (this.directoryMoves !== null) this.world.later(scenario.chaosFromMs * 1000, () => this.directoryMoves?.start());
     const width = Math.min(scenario.partitionsPerRequest ?? 1, partitions.length);
@@ -364,6 +368,7 @@ export class Workload {
     const { checker, simulation } = this.world;
     return (
       this.groups.isLagging ||
+      this.undo?.isBusy === true ||
       this.verifiers.some(
         ({ topic, partition }) =>
           simulation.nowUs - (checker.checkerNamed(topic, partition)?.committedAtUs ?? 0) < READ_US,
@@ -407,6 +412,7 @@ export class Workload {
     this.quotas.finish();
     this.moves.finish();
     this.directoryMoves?.finish();
+    this.undo?.finish();
     for (const lane of this.lanes) {
       if (lane.queuedBatches > 0 && !lane.tainted) {
         throw new Violation(31, `${lane.name} still has ${lane.queuedBatches} unacknowledged batches after healing`);

@@ -1,0 +1,234 @@
+import { type Task, TaskRunner } from "../../core/base/tasks.js";
+import { readNote } from "../../core/metadata/undo-notes.js";
+import { Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.js";
+import { RESTORED_PREFIX } from "../checkers/partition-checker.js";
+import { Violation } from "../checkers/violation.js";
+import type { Scenario } from "../scenario.js";
+import { type BrokerLink, clientFor } from "../workload/client.js";
+import { TaskClient } from "./task-client.js";
+import { checkRestored, readRestored } from "./undo-check.js";
+import { UndoLoad } from "./undo-load.js";
+
+type Order = NonNullable<RequestOf<typeof Apis.DescribeCluster>["undo"]>;
+type Result = Pick<NonNullable<ResponseOf<typeof Apis.DescribeCluster>["undo"]>, "undecidedTransactions">;
+
+const MISTAKES = ["delete topic", "delete topic", "delete records", "lower retention"] as const;
+/** Faults that can take all kept copies, which are not replicated again, or end the window. */
+const DESTRUCTIVE = /power-loss|full|damage|wipe|rot|disk-errors|skip-time/;
+/** Time before a mistake in which such a fault may still have an effect, in ms. */
+const AFTERMATH_MS = 10_000;
+/** Time before the end of the faults after which no round begins, in ms. */
+const LAST_ROUND_MS = 6000;
+const MAX_REFUSALS = 10;
+
+export const UNDO_PROPERTIES = { "holdfast.undo.window.ms": "86400000", "log.retention.check.interval.ms": "500" };
+
+/** Returns the scenario with mistakes and undos. It has no restore of the cluster, which would replace their client. */
+export function withUndo(scenario: Scenario): Scenario {
+  return { ...scenario, restore: undefined, hasUndo: true };
+}
+
+/** A topic that suffers one mistake. */
+interface Round {
+  readonly topic: string;
+  readonly partitions: number;
+  readonly load: UndoLoad;
+  readonly beganMs: number;
+  step: string;
+  /** Whether a node was damaged during the round. */
+  sawDamage: boolean;
+}
+
+/** Makes one mistake after another on topics under load, and undoes each (invariants 61 and 62). */
+export class UndoRun {
+  private readonly world: CheckedCluster;
+  private readonly tasks = new TaskRunner(null);
+  private round: Round | null = null;
+
+  constructor(world: CheckedCluster) {
+    this.world = world;
+  }
+
+  private get nowMs(): number {
+    return this.world.simulation.nowUs / 1000;
+  }
+
+  start(): void {
+    const { world } = this;
+    const process = world.simulation.startProcess(world.clientMachines[0], "undo");
+    const [admin, plain, transactional] = ["undo", "undo-plain", "undo-transactions"].map(
+      (name) => new TaskClient(clientFor(world, process, name, [])),
+    );
+    const watch = (): void => {
+      if (this.round !== null) this.round.sawDamage ||= world.nodes.some(({ damaged }) => damaged);
+      world.later(50_000, watch);
+    };
+    watch();
+    world.simulation.runAs(process, () => this.tasks.run(this.run(admin, plain, transactional), () => {}));
+  }
+
+  /** Whether the last round is still in progress, and may finish. */
+  get isBusy(): boolean {
+    return this.round !== null && !this.isDisturbed(this.round);
+  }
+
+  finish(): void {
+    if (this.isBusy) throw new Violation(62, `${this.round?.topic} is stuck after healing: ${this.round?.step}`);
+  }
+
+  private isDisturbed({ beganMs, sawDamage }: Round): boolean {
+    const isDestructive = ({ kind, atMs }: Scenario["faults"][number]): boolean =>
+      DESTRUCTIVE.test(kind) && atMs > beganMs - AFTERMATH_MS && atMs <= this.nowMs;
+    const { faults, tiers } = this.world.scenario;
+    const losesObjects = tiers?.faults.some(
+      ({ kind }) => kind === "lost" || kind === "copied" || kind === "taken over",
+    );
+    return sawDamage || faults.some(isDestructive) || losesObjects === true;
+  }
+
+  private *run(admin: TaskClient, plain: TaskClient, transactional: TaskClient): Task {
+    const { random } = admin.client.ports;
+    for (let number = 0; this.nowMs < this.world.scenario.chaosToMs - LAST_ROUND_MS; number++) {
+      const [topic, partitions] = [`oops-${number}`, 1 + random.below(2)];
+      const load = new UndoLoad(topic, partitions);
+      const round = { topic, partitions, load, beganMs: this.nowMs, step: "create", sawDamage: false };
+      this.round = round;
+      const topicId = yield* this.create(admin, round);
+      const writers = [load.writePlain(plain), load.writeTransactions(transactional)];
+      let writing = writers.length;
+      for (const writer of writers) this.tasks.run(writer, () => writing--);
+      yield* admin.pause(500 + random.below(2500));
+      const mistake = MISTAKES[random.below(MISTAKES.length)];
+      round.step = mistake;
+      this.world.note(`MISTAKE: ${mistake} of ${topic}`);
+      if (mistake === "delete topic") yield* this.deleteTopic(admin, round);
+      else if (mistake === "delete records") yield* this.deleteRecords(admin, round, topicId);
+      else yield* this.lowerRetention(admin, round);
+      this.world.count(`mistake: ${mistake}`);
+      yield* admin.pause(random.below(500));
+      round.step = "stop the load";
+      load.isStopped = true;
+      while (writing > 0) yield* admin.pause();
+      const isUndone = yield* this.undo(admin, round, topicId, mistake === "delete topic");
+      this.world.count(isUndone ? `undone: ${mistake}` : `not undone: ${mistake}`);
+      this.round = null;
+    }
+  }
+
+  private *create(admin: TaskClient, { topic: name, partitions: numPartitions }: Round): Task<string> {
+    const { world } = this;
+    // One broker's wrong default must not matter.
+    const configs = [{ name: "retention.ms", value: "-1" }, ...(world.scenario.tiers?.configs ?? [])];
+    const body = { timeoutMs: 1000, topics: [{ name, numPartitions, replicationFactor: 3, configs }] };
+    return yield* admin.until(function* () {
+      yield* admin.call(admin.client.anyLink(), Apis.CreateTopics, 7, body);
+      return world.checker.committed?.topics.byName.get(name)?.id ?? null;
+    });
+  }
+
+  private deleteTopic(admin: TaskClient, { topic: name }: Round): Task<true> {
+    const { world } = this;
+    return admin.until(function* () {
+      yield* admin.call(admin.client.anyLink(), Apis.DeleteTopics, 6, { timeoutMs: 1000, topics: [{ name }] });
+      return world.checker.committed?.topics.byName.has(name) === false;
+    });
+  }
+
+  private *deleteRecords(admin: TaskClient, { topic: name }: Round, topicId: string): Task {
+    const truth = this.world.checker.checkerOf(topicId, name, 0);
+    const offset = admin.client.ports.random.below(truth.trueHighWatermark + 1);
+    truth.deletableBelow = Math.max(truth.deletableBelow, offset);
+    const body = { timeoutMs: 1000, topics: [{ name, partitions: [{ partitionIndex: 0, offset }] }] };
+    yield* admin.until(function* () {
+      const response = yield* admin.call(yield* admin.leaderOf(name, 0), Apis.DeleteRecords, 2, body);
+      return response?.topics[0].partitions[0].errorCode === 0 || truth.tainted;
+    });
+  }
+
+  private *lowerRetention(admin: TaskClient, { topic }: Round): Task {
+    for (const value of ["1", "-1"]) {
+      const configs = [{ name: "retention.ms", value, configOperation: 0 }];
+      const body = { resources: [{ resourceType: 2, resourceName: topic, configs }] };
+      yield* admin.until(function* () {
+        const response = yield* admin.call(admin.client.anyLink(), Apis.IncrementalAlterConfigs, 1, body);
+        return response?.responses[0].errorCode === 0;
+      });
+      if (value === "1") yield* admin.pause(1500);
+    }
+  }
+
+  /** Restores what is kept of the round's topic, and checks it. Returns false if nothing could be restored. */
+  private *undo(admin: TaskClient, round: Round, topicId: string, isDeleted: boolean): Task<boolean> {
+    const { world } = this;
+    const name = RESTORED_PREFIX + round.topic;
+    let mayAbort = false;
+    for (let attempt = 0, refusals = 0; ; attempt++, yield* admin.pause()) {
+      if (!isDeleted && !this.hasRemoved(topicId)) return false;
+      if (refusals >= MAX_REFUSALS && this.isDisturbed(round)) return false;
+      round.step = "list";
+      const listed = (yield* this.ask(admin, admin.client.anyLink(), { action: "list" }))?.undo;
+      const entry = listed?.entries.find((each) => each.topicId === topicId);
+      if (listed != null && entry === undefined) refusals++;
+      if (entry === undefined) continue;
+      const order = { action: "restore", attempt: `${name} ${attempt}`, id: entry.id, topicId, name };
+      const result = yield* this.restore(admin, round, order);
+      if (result === "refused") refusals++;
+      // An earlier attempt may have aborted a transaction.
+      if (typeof result === "string") mayAbort = true;
+      else {
+        yield* this.check(admin, round, name, isDeleted, mayAbort || result.undecidedTransactions > 0);
+        if (result.undecidedTransactions > 0) world.count("undone with an undecided transaction");
+        return true;
+      }
+    }
+  }
+
+  /** Returns whether a running replica of the topic has raised its log start offset. */
+  private hasRemoved(topicId: string): boolean {
+    const replicas = this.world.checker.states.flatMap(({ partitions }) => partitions);
+    return replicas.some((each) => each.topicId === topicId && (each.log?.logStartOffset ?? 0) > 0);
+  }
+
+  private ask(admin: TaskClient, link: BrokerLink, undo: Order) {
+    return admin.call(link, Apis.DescribeCluster, 2, { undo }, undo.action === "list" ? 6000 : 2000);
+  }
+
+  private *restore(admin: TaskClient, round: Round, order: Order): Task<Result | "refused" | "silent"> {
+    const link = admin.client.anyLink();
+    for (; ; yield* admin.pause()) {
+      const response = yield* this.ask(admin, link, order);
+      if (response === null) return "silent";
+      round.step = `restore: ${response.errorMessage ?? response.undo?.step}`;
+      if (response.undo?.step === "done") return response.undo;
+      if (response.errorCode === ErrorCode.NONE) continue;
+      // An earlier attempt has finished, and more records were removed since.
+      return response.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && this.planOf(order.name ?? "") !== null
+        ? { undecidedTransactions: 1 }
+        : "refused";
+    }
+  }
+
+  private planOf(name: string) {
+    const image = this.world.checker.committed;
+    return image && readNote(image.configs.byResource, "restored", image.topics.byName.get(name)?.id ?? "");
+  }
+
+  private *check(admin: TaskClient, round: Round, name: string, isDeleted: boolean, mayAbort: boolean): Task {
+    const { checker } = this.world;
+    round.step = "read";
+    const plan = this.planOf(name);
+    if (plan === null) return;
+    for (const [partition, planned] of plan.ranges.entries()) {
+      const restored = checker.checkerNamed(name, partition);
+      if (restored?.tainted || checker.checkerOf(plan.sourceId, round.topic, partition).tainted) continue;
+      const end = Math.min(planned[1], restored?.trueHighWatermark ?? 0);
+      const found = yield* readRestored(admin, name, partition, [planned[0], end]);
+      const sent = new Map([...round.load.sent].filter(([, record]) => record.partition === partition));
+      const promised = isDeleted ? ([0, Number.POSITIVE_INFINITY] as const) : planned;
+      checkRestored(`${name}-${partition}`, sent, found, promised, mayAbort);
+      this.world.count("restored records checked", found.size);
+    }
+  }
+}
