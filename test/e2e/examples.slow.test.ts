@@ -72,6 +72,16 @@ const PREPARATIONS: Readonly<Record<string, string>> = {
     "npx holdfast up --data-dir kafka-data --topic orders:1:3\nnpx holdfast produce orders hello",
   "docs/guide/to-apache-kafka.md":
     "npx holdfast up --topic orders:3:3\nnpx holdfast up\nnpx holdfast produce orders hello --bootstrap-server localhost:9092",
+  "docs/guide/undo.md": [
+    "up --data-dir undo-data --topic orders:1:3 --topic payments:1:3 --topic clicks:1:3",
+    ...["orders", "payments", "clicks"].map((topic) => `produce ${topic} hello`),
+    "topic delete orders",
+    "topic delete payments",
+    "topic create payments",
+    "topic delete-records clicks --all --yes",
+  ]
+    .map((line) => `npx holdfast ${line}`)
+    .join("\n"),
 };
 
 /** Addresses used in the examples, in the order in which a page starts its clusters. */

@@ -1,0 +1,166 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import type { UndoList, UndoResult } from "../../src/admin/undo.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import { makeTopic, restartStopped, startCluster, until, untilServing } from "../support/cluster.js";
+import { CommandLine } from "../support/command-line.js";
+import { kafkaJs } from "../support/kafkajs.js";
+import { unlessAllVariants } from "../support/variants.js";
+
+// Makes each mistake on broker processes while a transactional producer writes, and undoes it with the command.
+
+const SEGMENTS = { "internal.segment.bytes": "20000" };
+const KINDS = {
+  plain: SEGMENTS,
+  compacted: { ...SEGMENTS, "cleanup.policy": "compact,delete", "min.cleanable.dirty.ratio": "0" },
+  tiered: { ...SEGMENTS, "remote.storage.enable": "true", "local.retention.bytes": "1" },
+};
+const MISTAKES = ["deleted", "recreated", "shortened"] as const;
+/** The gate has each mistake and each kind of topic once. */
+const IN_GATE = ["deleted plain", "recreated compacted", "shortened tiered"];
+
+let cli: CommandLine;
+let cluster: LocalCluster;
+
+before(async () => {
+  cli = await CommandLine.open();
+  const properties = {
+    "auto.create.topics.enable": "false",
+    "offsets.topic.num.partitions": "3",
+    "transaction.state.log.num.partitions": "3",
+    "log.retention.check.interval.ms": "200",
+    "log.cleaner.backoff.ms": "200",
+    "remote.log.storage.system.enable": "true",
+    "remote.log.manager.task.interval.ms": "200",
+    "rlmm.config.remote.log.metadata.topic.num.partitions": "1",
+    "rsm.config.dir": join(cli.scratch, "store"),
+  };
+  cluster = await startCluster({ dataDir: join(cli.scratch, "data"), properties });
+});
+after(async () => {
+  await cluster?.stopNow();
+  await cli?.close();
+});
+
+function out(...args: string[]): Promise<string> {
+  return cli.out(...args, "--bootstrap-server", cluster.bootstrapServers);
+}
+
+async function json<T>(...args: string[]): Promise<T> {
+  return JSON.parse(await out(...args, "--json")) as T;
+}
+
+/** Writes transactions to two partitions, and aborts every third. It ends at `stop`, or at its first error. */
+function startLoad(topic: string) {
+  /** The values that were committed or aborted, by "partition offset". */
+  const committed = new Map<string, { readonly key: string; readonly value: string }>();
+  const aborted = new Set<string>();
+  const producer = kafkaJs(cluster.bootstrapServers).producer({
+    transactionalId: topic,
+    idempotent: true,
+    maxInFlightRequests: 1,
+    retry: { retries: 3, initialRetryTime: 50 },
+  });
+  let isStopped = false;
+  async function run(): Promise<void> {
+    await producer.connect();
+    for (let round = 0; !isStopped; round++, await setImmediate()) {
+      const transaction = await producer.transaction();
+      const key = round % 2 === 0 ? "hot" : `key ${round}`;
+      const value = `${round} `.padEnd(900, "-");
+      try {
+        const sent = await transaction.send({
+          topic,
+          messages: [0, 1].map((partition) => ({ partition, key, value })),
+        });
+        if (round % 3 === 2) aborted.add(value);
+        await (round % 3 === 2 ? transaction.abort() : transaction.commit());
+        if (round % 3 === 2) continue;
+        for (const { partition, baseOffset } of sent) committed.set(`${partition} ${baseOffset}`, { key, value });
+      } catch {
+        // The topic is gone. The next producer with this id ends the transaction.
+        return;
+      }
+    }
+  }
+  const running = run();
+  const stop = async (): Promise<void> => {
+    isStopped = true;
+    await running;
+    await producer.disconnect();
+    const successor = kafkaJs(cluster.bootstrapServers).producer({ transactionalId: topic });
+    await successor.connect();
+    await successor.disconnect();
+  };
+  return { committed, aborted, stop };
+}
+
+/** Returns the committed values of a topic by "partition offset". */
+async function consume(topic: string): Promise<Map<string, string>> {
+  const lines = (await out("consume", topic, "--from-beginning", "--isolation", "read_committed", "--json"))
+    .split("\n")
+    .filter(Boolean);
+  const records = lines.map((line) => JSON.parse(line) as { partition: number; offset: number; value: string });
+  return new Map(records.map(({ partition, offset, value }) => [`${partition} ${offset}`, value]));
+}
+
+for (const mistake of MISTAKES) {
+  for (const [kind, configs] of Object.entries(KINDS)) {
+    const options = IN_GATE.includes(`${mistake} ${kind}`) ? {} : { skip: unlessAllVariants };
+    test(`a ${kind} topic that is ${mistake} under load is undone with a broker down`, options, async (context) => {
+      const topic = await makeTopic(cluster, `${mistake}-${kind}:2:3`, configs);
+      const load = startLoad(topic);
+      context.after(async () => {
+        await restartStopped(cluster);
+        await untilServing(cluster);
+      });
+      await until("several segments are full", 120_000, async () => load.committed.size >= 100);
+      await out("group", "reset", `${topic}-readers`, "--topic", topic, "--to-offset", "40");
+      if (mistake === "shortened") {
+        await out("topic", "alter", topic, "--config", "retention.ms=1");
+        await until("records are removed from both partitions", 120_000, async () => {
+          const entry = (await json<UndoList>("undo")).entries.find((each) => each.topic === topic);
+          return entry?.partitions.every(({ to }) => to > 0) === true;
+        });
+        await out("topic", "alter", topic, "--config", "retention.ms=-1");
+      } else await out("topic", "delete", topic);
+      await load.stop();
+      if (mistake === "recreated") await makeTopic(cluster, `${topic}:1:3`);
+      const live = mistake === "shortened" ? await consume(topic) : new Map<string, string>();
+      cluster.brokers[MISTAKES.indexOf(mistake)].kill();
+
+      const flags = mistake === "recreated" ? ["--replace"] : [];
+      const result = await json<UndoResult>("undo", "restore", topic, ...flags);
+      assert.deepEqual(result.groups, mistake === "shortened" ? [] : [`${topic}-readers`]);
+      const found = new Map([...live, ...(await consume(result.topic))]);
+      for (const [place, { key, value }] of load.committed)
+        if (kind !== "compacted" || key !== "hot" || found.has(place)) assert.equal(found.get(place), value, place);
+      assert.deepEqual(
+        [...found.values()].filter((value) => load.aborted.has(value)),
+        [],
+      );
+    });
+  }
+}
+
+test("the commands list, explain and purge what is kept", async () => {
+  const topic = await makeTopic(cluster, "secret:1:3");
+  const run = (...args: string[]) => cli.run([...args, "--bootstrap-server", cluster.bootstrapServers]);
+  await cli.run(["produce", topic, "--bootstrap-server", cluster.bootstrapServers], "one\ntwo\nthree\n");
+  await out("topic", "delete-records", topic, "--before-offset", "2", "--yes");
+  await out("topic", "delete", topic);
+  const listed = await out("undo");
+  assert.match(listed, /-deleted +secret +topic deleted +User:ANONYMOUS at 127\.0\.0\.1 +\S+Z +1 /);
+  assert.match(listed, /-removed +secret +records deleted +User:ANONYMOUS at 127\.0\.0\.1 +\S+Z +2 /);
+  assert.match((await run("undo", "restore", topic)).stderr, /Several things are kept of secret.*Give the id/s);
+  const id = /(\w+-deleted) +secret/.exec(listed)?.[1] ?? "";
+  assert.match(
+    (await run("undo", "restore", id, "--as", "__consumer_offsets")).stderr,
+    /is the name of an internal topic/,
+  );
+  assert.match((await run("undo", "purge", topic)).stderr, /--yes/);
+  assert.match(await out("undo", "purge", topic, "--yes"), /Purged/);
+  assert.match((await run("undo", "restore", topic)).stderr, /Nothing is kept of secret/);
+});

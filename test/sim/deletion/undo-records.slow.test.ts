@@ -1,0 +1,183 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { listUndoable, purgeKept, restoreKept } from "../../../src/admin/undo.js";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
+import { TIERED } from "../tiered-cluster.js";
+import { HOUR_MS, UndoCluster } from "./undo-cluster.js";
+
+// Tests `holdfast undo` for records that a request removes from a live topic.
+
+const WITH_STORE = { "remote.log.storage.system.enable": "true" };
+const KINDS = {
+  plain: () => new UndoCluster().withTopic(45),
+  tiered: () => {
+    const cluster = new UndoCluster(WITH_STORE).withTopic(45, TIERED);
+    for (const id of cluster.ids) cluster.untilOffloaded(40, id);
+    return cluster;
+  },
+};
+
+function untilStart(cluster: UndoCluster, offset: number): void {
+  const hasRisen = (): boolean => cluster.running().every((id) => cluster.log(id).logStartOffset >= offset);
+  cluster.until(hasRisen, 20_000, `the logs start at ${offset}`);
+  cluster.run(3000);
+}
+
+for (const [kind, start] of Object.entries(KINDS)) {
+  test(`deleted records of a ${kind} topic come back as a new topic, also without their leader`, async () => {
+    const cluster = start();
+    const before = cluster.consume();
+    cluster.deleteRecords(12);
+    cluster.deleteRecords(33);
+    untilStart(cluster, 33);
+    cluster.kill(cluster.partition().leader);
+    cluster.run(5000);
+    const [{ cause, by, partitions }] = await cluster.entries();
+    assert.deepEqual([cause, partitions], ["delete-records", [{ partition: 0, from: 0, to: 33, isComplete: true }]]);
+    assert.match(by, /^User:ANONYMOUS/);
+    await cluster.undo();
+    assert.deepEqual([cluster.consume("t-restored"), cluster.consume()], [before.slice(0, 33), before.slice(33)]);
+  });
+
+  test(`what a lowered retention removes from a ${kind} topic comes back after a restart, and is erased in the end`, async () => {
+    const cluster = start();
+    const before = cluster.consume();
+    const { topicId } = cluster.log();
+    cluster.alter({ "retention.ms": "1" });
+    untilStart(cluster, 45);
+    for (const id of cluster.ids) {
+      cluster.shutdown(id);
+      cluster.restart(id);
+      cluster.untilIsr(3);
+    }
+    assert.equal((await cluster.entries())[0].cause, "retention");
+    await cluster.undo();
+    cluster.run(5000);
+    assert.deepEqual([cluster.consume("t-restored"), cluster.offsetFor(-2)], [before, 45]);
+    cluster.skipTime(HOUR_MS);
+    cluster.untilErased();
+    cluster.until(() => cluster.stored.every(({ info }) => info.topicId !== topicId), 20_000, "the store is emptied");
+  });
+}
+
+test("only what the old retention would have kept is kept", async () => {
+  const cluster = new UndoCluster().withTopic(0, { "retention.ms": String(HOUR_MS) });
+  cluster.alter({ "holdfast.retention.hold": "true" }, 4, "");
+  cluster.produce(10, { timestamp: START_WALL_MS - 2 * HOUR_MS });
+  cluster.produce(15);
+  const before = cluster.consume();
+  cluster.alter({ "retention.ms": "1" });
+  cluster.alter({ "holdfast.retention.hold": "false" }, 4, "");
+  untilStart(cluster, 25);
+  await cluster.undo();
+  assert.deepEqual(cluster.consume("t-restored"), before.slice(10));
+});
+
+test("ordinary retention and compaction keep nothing, also after a raised limit", async () => {
+  const configs = { "retention.bytes": "15000", "cleanup.policy": "compact,delete", "min.cleanable.dirty.ratio": "0" };
+  const cluster = new UndoCluster().withTopic(0, configs);
+  cluster.alter({ "retention.bytes": "20000" });
+  for (let i = 0; i < 80; i++) cluster.produce(1, { key: `key ${i % 2 === 0 ? i : 0}` });
+  untilStart(cluster, 10);
+  assert.deepEqual([await cluster.entries(), cluster.leftovers(1)], [[], []]);
+});
+
+test("a lowered default of the cluster is undone, although a broker was down when it changed", async () => {
+  const cluster = new UndoCluster().withTopic(25);
+  const before = cluster.consume();
+  cluster.alter({ "holdfast.retention.hold": "true" }, 4, "");
+  cluster.shutdown(3);
+  cluster.alter({ "log.retention.ms": "1" }, 4, "");
+  cluster.restart(3);
+  cluster.alter({ "holdfast.retention.hold": "false" }, 4, "");
+  untilStart(cluster, 25);
+  assert.deepEqual(
+    cluster.ids.map((id) => cluster.leftovers(id).length),
+    [1, 1, 1],
+  );
+  await cluster.undo();
+  assert.deepEqual(cluster.consume("t-restored"), before);
+});
+
+test("a switch to compaction is undone, with the records that had no key", async () => {
+  const cluster = new UndoCluster().withTopic(5, { "min.cleanable.dirty.ratio": "0" });
+  for (let i = 0; i < 30; i++) cluster.produce(1, { key: `key ${i % 2}` });
+  const before = cluster.consume();
+  cluster.alter({ "cleanup.policy": "compact" });
+  cluster.run(5000);
+  for (let i = 0; i < 20; i++) cluster.produce(1, { key: `key ${i % 2}` });
+  cluster.run(5000);
+  assert.ok(cluster.consume().length < 10);
+  assert.equal((await cluster.entries())[0].cause, "compaction");
+  await cluster.undo();
+  const restored = cluster.consume("t-restored");
+  assert.deepEqual([restored.slice(0, 35), restored.length], [before, 50]);
+});
+
+test("a range that ends within a batch or a transaction has exactly the removed, committed records", async () => {
+  const cluster = new UndoCluster().withTopic(0);
+  const [commits, aborts] = [await cluster.begin("commits"), await cluster.begin("aborts")];
+  await cluster.begin("stays open");
+  cluster.send(["a", "b", "c"]);
+  commits(true);
+  aborts(false);
+  cluster.deleteRecords(5);
+  const { undecidedTransactions } = await cluster.undo();
+  assert.deepEqual([cluster.consume("t-restored"), undecidedTransactions], [["0 commits", "3 a", "4 b"], 1]);
+});
+
+test("removed records are still restored after their topic was deleted", async () => {
+  const cluster = new UndoCluster().withTopic(25);
+  const before = cluster.consume();
+  cluster.deleteRecords(14);
+  untilStart(cluster, 14);
+  cluster.deleteTopic();
+  const [, { id, topicId }] = await cluster.entries();
+  assert.match(id, /-removed$/);
+  await cluster.admin(async (admin) => {
+    for (const entry of (await listUndoable(admin)).entries) await restoreKept(admin, entry);
+    await purgeKept(admin, { topic: "t", topicId });
+  });
+  assert.deepEqual([cluster.consume("t-restored"), cluster.consume()], [before.slice(0, 14), before.slice(14)]);
+  cluster.untilErased();
+});
+
+test("each removal is kept for its own window", async () => {
+  const cluster = new UndoCluster().withTopic(45);
+  cluster.deleteRecords(15);
+  untilStart(cluster, 15);
+  cluster.skipTime(HOUR_MS / 2);
+  cluster.deleteRecords(35);
+  untilStart(cluster, 35);
+  cluster.skipTime(HOUR_MS / 2);
+  cluster.run(3000);
+  await cluster.undo();
+  assert.deepEqual(cluster.consume("t-restored"), cluster.written.map((value, at) => `${at} ${value}`).slice(15, 35));
+});
+
+test("after a purge, a retention that was lowered before it keeps nothing more", async () => {
+  const cluster = new UndoCluster().withTopic(25);
+  cluster.alter({ "retention.ms": "1" });
+  untilStart(cluster, 25);
+  const [entry] = await cluster.entries();
+  await cluster.admin((admin) => purgeKept(admin, entry));
+  cluster.produce(15);
+  untilStart(cluster, 40);
+  cluster.untilErased();
+  assert.deepEqual(await cluster.entries(), []);
+});
+
+test("removed records give way oldest first, so that the disk rejects no record", async () => {
+  const cluster = new UndoCluster({ "holdfast.journal.bytes": "0" });
+  for (const id of cluster.ids) cluster.disk(id).behaviour.capacityBytes = 4_000_000;
+  cluster.createTopic({ "internal.segment.bytes": "250000" }, [1, 2, 3]);
+  for (let end = 5; end <= 100; end += 5) {
+    for (let i = 0; i < 5; i++) assert.equal(cluster.send(["x".repeat(100_000)]), 0);
+    cluster.deleteRecords(end);
+    cluster.run(1500);
+  }
+  const [{ from, to }] = (await cluster.entries())[0].partitions;
+  assert.deepEqual([from > 60 && from < 85, to, cluster.partition().isr.length], [true, 100, 3]);
+  await assert.rejects(cluster.undo(), /has no room for both the kept and the restored records/);
+  assert.equal((await cluster.entries())[0].partitions[0].from, from, "the restore has not displaced its source");
+});

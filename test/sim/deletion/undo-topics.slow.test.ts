@@ -1,0 +1,287 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { listUndoable, purgeKept } from "../../../src/admin/undo.js";
+import { Apis } from "../../../src/core/protocol/apis.js";
+import { ErrorCode } from "../../../src/core/protocol/errors.js";
+import { TIERED } from "../tiered-cluster.js";
+import { HOUR_MS, UndoCluster } from "./undo-cluster.js";
+
+// Tests `holdfast undo` for deleted topics.
+
+const WITH_STORE = { "remote.log.storage.system.enable": "true" };
+
+test("a deleted topic comes back with its records, start, configs, outcomes and positions", async () => {
+  const cluster = new UndoCluster().withTopic(25, { "retention.ms": "999999999" });
+  (await cluster.begin("committed"))(true);
+  (await cluster.begin("aborted"))(false);
+  cluster.deleteRecords(3);
+  cluster.commit("readers", 17);
+  const before = cluster.consume();
+  cluster.deleteTopic();
+  cluster.run(500);
+  assert.deepEqual(cluster.positions("readers"), []);
+  const [{ cause, by, offsets, timeMs, untilMs, bytes }] = await cluster.entries();
+  assert.deepEqual([cause, offsets, untilMs - timeMs], ["delete-topic", 26, HOUR_MS]);
+  assert.match(by, /^User:ANONYMOUS at 10\./);
+  assert.ok(bytes > 20_000);
+
+  const result = await cluster.undo();
+  assert.deepEqual(result, { topic: "t", partitions: 1, offsets: 26, groups: ["readers"], undecidedTransactions: 0 });
+  assert.deepEqual(cluster.consume(), before);
+  assert.deepEqual([cluster.offsetFor(-2), cluster.offsetFor(-1), cluster.partition().isr.length], [3, 29, 3]);
+  assert.deepEqual(cluster.positions("readers"), ["t 17 mine"]);
+  assert.equal(cluster.log().config.retentionMs, 999999999);
+  assert.equal(cluster.send(["next"]), 0);
+  assert.equal((await cluster.undo()).topic, "t", "a repetition changes nothing");
+  assert.deepEqual(cluster.consume(), [...before, "29 next"]);
+});
+
+test("a producer's retry is recognized in the restored topic", async () => {
+  const cluster = new UndoCluster().withTopic(0);
+  const producer = { producerId: 7, producerEpoch: 0 };
+  for (const baseSequence of [0, 1]) cluster.send([`s${baseSequence}`], { ...producer, baseSequence });
+  cluster.deleteTopic();
+  await cluster.undo();
+  cluster.run(100);
+  for (const baseSequence of [1, 2]) assert.equal(cluster.send([`s${baseSequence}`], { ...producer, baseSequence }), 0);
+  assert.deepEqual(cluster.consume(), ["0 s0", "1 s1", "2 s2"]);
+});
+
+test("transactions that are open at the deletion get the outcome that their coordinator gives them later", async () => {
+  const cluster = new UndoCluster({ "transaction.max.timeout.ms": "20000" }).withTopic(0);
+  const [commits, aborts] = [await cluster.begin("commits"), await cluster.begin("aborts")];
+  await cluster.begin("times out");
+  cluster.deleteTopic();
+  cluster.run(200);
+  commits(true);
+  aborts(false);
+  const steps = new Set<string>();
+  const { undecidedTransactions } = await cluster.undo({ onProgress: ({ step }) => steps.add(step) });
+  assert.deepEqual([cluster.consume(), undecidedTransactions], [["0 commits"], 0]);
+  assert.ok(steps.has("transactions"));
+});
+
+test("a recreated topic blocks the name until it is replaced, and is then kept itself", async () => {
+  const cluster = new UndoCluster().withTopic(3);
+  const before = cluster.consume();
+  cluster.commit("readers", 2);
+  cluster.deleteTopic();
+  cluster.createTopic({}, [1, 2, 3]);
+  cluster.send(["interim"]);
+  cluster.commit("readers", 1);
+  await assert.rejects(cluster.undo(), /a topic named t exists/);
+  await cluster.undo({ name: "copy" });
+  await cluster.undo({ replace: true });
+  assert.deepEqual([cluster.consume("copy"), cluster.consume()], [before, before]);
+  assert.deepEqual(cluster.positions("readers").sort(), ["copy 2 mine", "t 2 mine"]);
+  await cluster.undo({ name: "interim" });
+  assert.deepEqual(cluster.consume("interim"), ["0 interim"]);
+});
+
+for (const down of [1, 2, 3]) {
+  test(`a topic is restored while broker ${down} is down`, async () => {
+    const cluster = new UndoCluster().withTopic(15);
+    cluster.commit("readers", 9);
+    cluster.deleteTopic();
+    cluster.run(100);
+    cluster.kill(down, true);
+    await cluster.undo();
+    cluster.assertReadable();
+    assert.deepEqual(cluster.positions("readers"), ["t 9 mine"]);
+  });
+}
+
+test("kept data survives a power failure of all brokers", async () => {
+  const cluster = new UndoCluster().withTopic(15);
+  cluster.commit("readers", 9);
+  cluster.deleteTopic();
+  cluster.run(100);
+  for (const id of cluster.ids) cluster.kill(id, true);
+  cluster.disconnect();
+  cluster.startAll();
+  cluster.untilReady(30_000);
+  await cluster.undo();
+  cluster.assertReadable();
+  assert.deepEqual(cluster.positions("readers"), ["t 9 mine"]);
+});
+
+test("records that were never committed do not come back", async () => {
+  const cluster = new UndoCluster().withTopic(3, { "min.insync.replicas": "3" });
+  const before = cluster.consume();
+  cluster.kill(3);
+  cluster.untilIsr(2);
+  assert.equal(cluster.send(["uncommitted"], { acks: 1 }), 0);
+  cluster.deleteTopic();
+  cluster.restart(3);
+  await cluster.undo();
+  assert.deepEqual(cluster.consume(), before);
+});
+
+test("the copy of a broker that had left the ISR is restored only if the loss is accepted", async () => {
+  const cluster = new UndoCluster({}, 5);
+  cluster.createTopic({ "min.insync.replicas": "1" }, [1, 2]);
+  cluster.produce(3);
+  const early = cluster.consume();
+  cluster.shutdown(2);
+  cluster.produce(2);
+  cluster.deleteTopic();
+  cluster.restart(2);
+  assert.match(cluster.leftovers(2).join(), /^t-0\.\w+-delete$/, "the broker keeps its log, and does not set it aside");
+  cluster.kill(1);
+  await assert.rejects(cluster.undo(), /no available copy of partition 0 is known to have all acknowledged records/);
+  await cluster.undo({ name: "partial", acceptLoss: true });
+  assert.deepEqual(cluster.consume("partial"), early);
+  cluster.disconnect();
+  cluster.restart(1);
+  await cluster.undo();
+  cluster.assertReadable();
+});
+
+test("a damaged copy gives way to another replica's", async () => {
+  const cluster = new UndoCluster().withTopic(15);
+  cluster.deleteTopic();
+  cluster.run(500);
+  const path = `/data/${cluster.leftovers(1)[0]}/00000000000000000000.log`;
+  cluster.prepare(1, ({ disk }) => disk.open(path, false).writeSync(Uint8Array.of(1), 5000));
+  await cluster.undo();
+  cluster.assertReadable();
+});
+
+test("a restore survives a kill of all brokers at each step, and its topic is closed until it ends", async () => {
+  let closed = 0;
+  for (let afterMs = 0, isDone = false; !isDone; afterMs += 7) {
+    const cluster = new UndoCluster().withTopic(12);
+    const end = await cluster.begin("open");
+    cluster.commit("readers", 9);
+    cluster.deleteTopic();
+    cluster.run(100);
+    end(true);
+    const [{ id, topicId }] = await cluster.entries();
+    const undo = { action: "restore", attempt: "first", id, topicId, name: "t" };
+    cluster.request(1, Apis.DescribeCluster, 2, { undo });
+    cluster.run(afterMs);
+    isDone = cluster.request(1, Apis.DescribeCluster, 2, { undo }).undo?.step === "done";
+    for (const each of cluster.ids) cluster.kill(each, afterMs % 2 === 0);
+    cluster.disconnect();
+    cluster.startAll();
+    cluster.untilReady(30_000);
+    if ((await cluster.entries())[0].restoringAs === "t") {
+      closed++;
+      cluster.until(() => cluster.partition().leader >= 0, 30_000, "the topic has a leader");
+      cluster.run(100);
+      const errors = [cluster.send(["early"]), cluster.fetch(0)[0].errorCode, cluster.listOffset(-2).errorCode];
+      assert.deepEqual(errors, Array(3).fill(ErrorCode.NOT_LEADER_OR_FOLLOWER));
+    }
+    await cluster.undo();
+    assert.deepEqual(cluster.consume(), [...cluster.written.map((value, at) => `${at} ${value}`), "12 open"]);
+    assert.deepEqual([cluster.offsetFor(-1), cluster.positions("readers")], [14, ["t 9 mine"]]);
+  }
+  assert.ok(closed > 2, `only ${closed} kills hit an unfinished restore`);
+});
+
+test("a compacted topic keeps its gaps", async () => {
+  const cluster = new UndoCluster().withTopic(0, { "cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0" });
+  for (let i = 0; i < 35; i++) cluster.produce(1, { key: `key ${i % 4}` });
+  cluster.run(5000);
+  const before = cluster.consume();
+  assert.ok(before.length < 15);
+  cluster.deleteTopic();
+  await cluster.undo();
+  assert.deepEqual(cluster.consume(), before);
+  cluster.shutdown(cluster.partition().leader);
+  cluster.run(1000);
+  assert.deepEqual(cluster.consume(), before, "a follower has the same records");
+});
+
+test("a topic whose records had all been deleted continues at its old offset", async () => {
+  const cluster = new UndoCluster().withTopic(5);
+  cluster.deleteRecords(5);
+  cluster.run(100);
+  cluster.deleteTopic();
+  await cluster.undo();
+  cluster.run(100);
+  cluster.send(["next"]);
+  assert.deepEqual([cluster.offsetFor(-2), cluster.consume()], [5, ["5 next"]]);
+});
+
+test("the remote segments of a deleted topic stay for the window, and are restored", async () => {
+  const cluster = new UndoCluster(WITH_STORE).withTopic(45, TIERED);
+  for (const id of cluster.ids) cluster.untilOffloaded(40, id);
+  const { topicId } = cluster.log();
+  const stored = (): number => cluster.stored.filter(({ info }) => info.topicId === topicId).length;
+  cluster.deleteTopic();
+  cluster.run(10_000);
+  assert.ok(stored() >= 4);
+  await cluster.undo();
+  assert.deepEqual(cluster.consume().length, 45);
+  cluster.skipTime(HOUR_MS);
+  cluster.until(() => stored() === 0, 30_000, "the old segments are removed");
+  cluster.untilErased();
+  assert.deepEqual(
+    cluster.consume(),
+    cluster.written.map((value, at) => `${at} ${value}`),
+  );
+});
+
+test("kept data is erased when the window ends, but not by one wrong clock or during a hold", async () => {
+  const cluster = new UndoCluster().withTopic(5);
+  cluster.commit("readers", 2);
+  cluster.deleteTopic();
+  for (const { machine } of cluster.nodes) {
+    machine.wallOffsetMs += 2 * HOUR_MS;
+    cluster.run(10_000);
+    machine.wallOffsetMs -= 2 * HOUR_MS;
+    cluster.run(5000);
+  }
+  cluster.alter({ "holdfast.retention.hold": "true" }, 4, "");
+  cluster.skipTime(HOUR_MS);
+  cluster.run(10_000);
+  assert.deepEqual(
+    cluster.ids.map((id) => cluster.leftovers(id).length),
+    [1, 1, 1],
+  );
+  cluster.alter({ "holdfast.retention.hold": "false" }, 4, "");
+  cluster.untilErased();
+  assert.deepEqual(await cluster.entries(), []);
+});
+
+test("a purge erases the copies now, and that of an absent broker when it returns", async () => {
+  const cluster = new UndoCluster(WITH_STORE).withTopic(25, TIERED);
+  cluster.untilOffloaded(20);
+  cluster.shutdown(3);
+  cluster.deleteTopic();
+  const purged = await cluster.admin(async (admin) => purgeKept(admin, (await listUndoable(admin)).entries[0]));
+  assert.deepEqual([purged.missingBrokers, await cluster.entries()], [[3], []]);
+  cluster.restart(3);
+  cluster.untilErased();
+  cluster.until(() => cluster.stored.length === 0, 10_000, "the remote segments are removed");
+});
+
+test("with the window off, a deleted topic is erased, and the metadata gets no notes", async () => {
+  const cluster = new UndoCluster({ "holdfast.undo.window.ms": "0" }).withTopic(5);
+  cluster.alter({ "retention.ms": "100000000" });
+  cluster.deleteTopic();
+  cluster.run(100);
+  cluster.untilErased();
+  assert.deepEqual(await cluster.admin(listUndoable), { windowMs: 0, missingBrokers: [], entries: [] });
+  assert.deepEqual([...(cluster.node(1).image?.configs.byResource.keys() ?? [])], ["4:"]);
+});
+
+for (const reserve of ["-1", "0"]) {
+  test(`a disk that fills with kept data rejects no record, with holdfast.disk.reserve.bytes=${reserve}`, async () => {
+    const cluster = new UndoCluster({ "holdfast.disk.reserve.bytes": reserve, "holdfast.journal.bytes": "0" });
+    for (const id of cluster.ids) cluster.disk(id).behaviour.capacityBytes = 4_000_000;
+    const topicIds: string[] = [];
+    for (let round = 0; round < 10; round++) {
+      cluster.createTopic({}, [1, 2, 3]);
+      topicIds.unshift(cluster.log().topicId);
+      for (let i = 0; i < 10; i++) assert.equal(cluster.send(["x".repeat(100_000)]), 0);
+      assert.equal(cluster.partition().isr.length, 3);
+      cluster.deleteTopic();
+    }
+    const kept = (await cluster.entries()).map(({ topicId }) => topicId);
+    assert.ok(kept.length >= 2 && kept.length <= 3);
+    assert.deepEqual(kept, topicIds.slice(0, kept.length), "the newest stay");
+    assert.match(cluster.transcript(2000), /erased early, because the disk is filling/);
+  });
+}
