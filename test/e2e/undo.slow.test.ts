@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
@@ -26,6 +27,7 @@ let cluster: LocalCluster;
 
 before(async () => {
   cli = await CommandLine.open();
+  await mkdir(join(cli.scratch, "store"));
   const properties = {
     "auto.create.topics.enable": "false",
     "offsets.topic.num.partitions": "3",

@@ -30,6 +30,8 @@ import type { StorageConfig } from "../../storage/log-config.js";
 import { openManager } from "../../storage/testing/opened.js";
 import { TestPorts } from "../../storage/testing/ports.js";
 import { Transactions } from "../../transactions/transactions.js";
+import { NotedRules } from "../../undo/keeping-rules.js";
+import { Undo } from "../../undo/undo.js";
 import { TransactionalAppends } from "../broker/transactional-appends.js";
 import { ForwardedRequests } from "../controller/forwarded-requests.js";
 import { NO_LATENCY } from "../disks/disk-probe.js";
@@ -222,6 +224,7 @@ export class FrontBench {
   groups: GroupCoordinator | null = null;
   transactions: Transactions | null = null;
   shares: Shares | null = null;
+  undo: Undo | null = null;
   appends: TransactionalAppends | null = null;
   authorizer: StandardAuthorizer | null = null;
   private readonly config: NodeConfig;
@@ -317,6 +320,9 @@ export class FrontBench {
       get shares() {
         return bench.shares;
       },
+      get undo() {
+        return bench.undo;
+      },
       get appends() {
         return bench.appends;
       },
@@ -370,7 +376,10 @@ export class FrontBench {
     this.appends = new TransactionalAppends(this.config, replicas, this.transactions.verifier);
     const createTopic = (name: string) => this.services.topicCreation.createInternal(name);
     this.shares = new Shares(this.ports, this.config, replicas, this.groups, createTopic);
-    this.publishers.push(replicas, this.groups, this.transactions, this.shares);
+    const { groups, channel } = this;
+    const rules = new NotedRules(this.config, replicas, logs.context, this.ports.clock);
+    this.undo = new Undo(this.ports, { replicas, groups, transactions: this.transactions.coordinator, channel, rules });
+    this.publishers.push(replicas, this.undo, this.groups, this.transactions, this.shares);
     replicas.start(this.cluster.image);
     this.groups.start(this.cluster.image);
     this.transactions.start(this.cluster.image);

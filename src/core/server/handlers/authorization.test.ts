@@ -57,6 +57,11 @@ const [topicConfigs, groupConfigs, clusterConfigs] = [
   resource(ConfigResource.broker, "1"),
 ];
 const loggerOf1 = resource(ConfigResource.brokerLogger, "1");
+const replaceOrders: Case = {
+  body: (bench) => ({
+    undo: { action: "restore", attempt: "a", id: "x", topicId: ordersId(bench), name: "orders", replaces: true },
+  }),
+};
 const produceBody = (isTransactional: boolean) => (bench: FrontBench) => {
   const producer = isTransactional ? { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional } : {};
   const partitionData = [{ index: 0, records: batchOf(["x"], producer) }];
@@ -185,6 +190,10 @@ const CASES: { readonly [A in ApiName]?: { readonly [R in keyof (typeof API_RULE
     disks: { body: { probeDisks: true } },
     clients: { body: { includeClients: true } },
     retention: { body: { includeRetention: true } },
+    restoreFrom: replaceOrders,
+    restoreAs: replaceOrders,
+    purge: replaceOrders,
+    kept: { body: { listKept: {} } },
     operations: {
       body: { includeClusterAuthorizedOperations: true },
       isDenied: (response) => !lacks('"clusterAuthorizedOperations":0')(response),
@@ -318,6 +327,8 @@ for (const api of Object.values(Apis) as Api[]) {
   if (name.endsWith("DelegationToken")) continue;
   const rules: Readonly<Record<string, Rule>> = API_RULES[name];
   for (const [key, rule] of Object.entries(rules)) {
+    // These filter what a whole cluster reports. test/e2e/undo-rights.slow.test.ts tests the first.
+    if (key === "undoable" || key === "restoredGroups") continue;
     const kind = rule.listener ?? (api.listeners.includes("broker") ? "broker" : "controller");
     const field = rule.field === undefined ? {} : { [rule.field]: PREFIXES[rule.rights[0].resourceType] };
     const { body, version, lacksOtherRights, isDenied }: Case = (
