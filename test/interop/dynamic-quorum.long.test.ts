@@ -112,7 +112,10 @@ test("the initial voters are stored in the same records that Apache Kafka's stor
       ...["--files", file, "--deep-iteration", "--cluster-metadata-decoder"],
     ]);
     assert.doesNotMatch(dump, /isvalid: false/);
-    dumps.push(dump.replace(/(CreateTime: |crc: |lastContainedLogTimestamp":)\d+/g, "$1").replace(/^Dumping .*$/m, ""));
+    assert.match(dump, /SnapshotFooter/);
+    // After the voters, Apache Kafka 4.4 writes the records that Holdfast keeps in the bootstrap file.
+    const [toVoters] = /^Snapshot end offset[\s\S]* KRaftVoters .*/m.exec(dump) ?? assert.fail(dump);
+    dumps.push(toVoters.replace(/(CreateTime: |crc: |lastContainedLogTimestamp":)\d+/g, "$1"));
     await nodes.end();
   }
   assert.match(dumps[0], /KRaftVersion .*"kRaftVersion":1/);
