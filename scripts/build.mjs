@@ -28,6 +28,7 @@ const IMPORTED_BY_PAGES = [
   "src/core/base/clock-bounds.ts",
   "src/core/base/events.ts",
   "src/core/base/text.ts",
+  "src/core/replication/conditional-append.ts",
   "src/learn/tab/chapter-replay.ts",
   "src/learn/tab/link.ts",
   "src/learn/tab/protocol.ts",

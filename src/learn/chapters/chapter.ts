@@ -157,6 +157,8 @@ export interface Chapter {
   readonly needsScratch?: true;
   /** Whether the chapter needs a scratch cluster with a remote store, which simulated brokers do not have. */
   readonly needsStore?: true;
+  /** Whether the chapter needs exactly three voters, and the active controller as its partition's leader. */
+  readonly needsQuorum?: true;
   readonly steps: readonly ChapterStep[];
   readonly end: string;
   /** What Holdfast and Apache Kafka each do, if the chapter touches one of docs/differences.md. */

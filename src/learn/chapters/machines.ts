@@ -222,6 +222,8 @@ export const quorum: Chapter = {
   title: "A majority decides",
   copies: 3,
   picture: "quorum",
+  // One move kills both the active controller and the partition's leader.
+  needsQuorum: true,
   scene:
     "Each broker here is also a controller. The controllers elect one of them, which chooses every partition's leader.",
   steps: [

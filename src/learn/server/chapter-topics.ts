@@ -93,8 +93,7 @@ export async function prepareChapterTopic(
     throw new Failure("This chapter needs three running brokers.", "Start all brokers.");
   onValid?.();
   const chapter = findChapter(topic.replace(/^lesson-/, ""));
-  // The chapter about the quorum kills the active controller and the partition's leader in one move.
-  const first = chapter?.picture === "quorum" ? await target.ask(awaitController) : up[0];
+  const first = chapter?.needsQuorum ? await target.ask(awaitController) : up[0];
   const replicas = [first, ...up.filter((id) => id !== first)].slice(0, copies);
   await recreateTopic(target, topic, replicas, configs, chapter?.partitions ?? 1);
   return replicas;

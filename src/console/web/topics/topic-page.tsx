@@ -59,7 +59,7 @@ export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean 
           </Link>
           <span aria-hidden="true">/</span>
           <h1>{name}</h1>
-          {isProtected ? <span className="tag">protected</span> : null}
+          {isProtected ? <span className="badge">protected</span> : null}
         </div>
         {topic === undefined ? null : (
           <div className="page-do">

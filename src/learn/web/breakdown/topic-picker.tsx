@@ -1,10 +1,8 @@
 import { useQuery } from "@tanstack/react-query";
 import type { Topic } from "../../../console/shapes";
+import { SCHEMAS_TOPIC } from "../../../core/replication/conditional-append";
 import { REPLICATED_TOPIC, SINGLE_REPLICA_TOPIC } from "../engine/actions";
 import type { Controls } from "./controls";
-
-/** Only the schema registry may write to this topic. */
-const SCHEMAS_TOPIC = "_schemas";
 
 /** Lets the learner choose the partition to show, from the page's own topics or any other topic. */
 export function TopicPicker({ store, onLocationChange }: Pick<Controls, "store" | "onLocationChange">) {
@@ -18,6 +16,7 @@ export function TopicPicker({ store, onLocationChange }: Pick<Controls, "store" 
     .filter(
       (each) =>
         !each.isInternal &&
+        // Only the schema registry may write to its topic.
         each.name !== SCHEMAS_TOPIC &&
         each.name !== REPLICATED_TOPIC &&
         each.name !== SINGLE_REPLICA_TOPIC,

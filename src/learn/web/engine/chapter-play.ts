@@ -24,8 +24,8 @@ export async function openChapter(store: StoryStore, chapter: Chapter, isAside =
   }
   // Simulated brokers are their own scratch cluster.
   const hasSecondCluster = here.scratch !== null && here.scratch !== "here";
-  const { needsStore = false, needsScratch = false } = chapter;
-  const needsThreeVoters = chapter.picture === "quorum" && here.brokers.length !== 3;
+  const { needsStore = false, needsScratch = false, needsQuorum = false } = chapter;
+  const needsThreeVoters = needsQuorum && here.brokers.length !== 3;
   const isScratch =
     needsStore || !here.ephemeral || (hasSecondCluster && (isAside || needsScratch || needsThreeVoters));
   // A cluster with a store ends with its lesson, even if the learner leaves while it starts.
