@@ -26,6 +26,9 @@ export const mistake: Chapter = {
     },
   ],
   end: "Replication is not a backup. It protects against broken machines, not against mistakes.",
+  difference:
+    "Apache Kafka cannot bring the topic back. Holdfast has an undo of its own, which can for a day. " +
+    "It is off in temporary clusters like this one, until you turn it on under Undo.",
 };
 
 /** A move that sends three orders, the second of which is invalid. */
