@@ -25,6 +25,7 @@ const IMPORTED_BY_PAGES = [
   "src/admin/registry/registry-reports.ts",
   "src/admin/registry/schema-choice.ts",
   "src/admin/reports.ts",
+  "src/admin/undo-reports.ts",
   "src/core/base/clock-bounds.ts",
   "src/core/base/events.ts",
   "src/core/base/text.ts",

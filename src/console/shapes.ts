@@ -12,6 +12,7 @@ import type {
   PartitionReport,
   TopicReport,
 } from "../admin/reports.js";
+import type { UndoEntry, UndoList, UndoProgress } from "../admin/undo-reports.js";
 
 export type { ClientMetric, ClientsReport, ConnectedClient } from "../admin/clients/client-reports.js";
 export type * from "../admin/groups/share-deliveries-report.js";
@@ -36,6 +37,7 @@ export type {
   TransactionReport,
   TransactionsReport,
 } from "../admin/reports.js";
+export type { UndoProgress, UndoResult } from "../admin/undo-reports.js";
 
 export interface TopicThrottle {
   /** Lowest replication throttle of any broker, in bytes per second; null if the topic is not throttled. */
@@ -430,4 +432,15 @@ export interface Acl {
 export interface User {
   readonly user: string;
   readonly mechanisms: readonly { readonly mechanism: string; readonly iterations: number }[];
+}
+
+export interface KeptEntry extends UndoEntry {
+  /** Name under which the entry is restored unless the user chooses another. */
+  readonly defaultName: string;
+  /** Progress of a restore that this console has started; null if there is none. */
+  readonly progress: UndoProgress | null;
+}
+
+export interface UndoReport extends UndoList {
+  readonly entries: readonly KeptEntry[];
 }

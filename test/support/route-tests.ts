@@ -45,6 +45,7 @@ export function routeTests(target: () => CommandTarget, { release, hasAuthorizer
       if (route === "/api/messages/decoded") return text.includes("refers to a schema");
       if (route === "/api/transactions" && release === "2.8") return text.includes("requires Apache Kafka 3.0");
       if (route === "/api/groups/:group/configs" && Number(release) < 4) return text.includes("Apache Kafka 4.0");
+      if (route === "/api/undo") return status === 200 || text.includes("Apache Kafka or an earlier release");
       if (route.endsWith("/deliveries")) return text.includes("is not a share group");
       if (/\/(acls|access)$/.test(route) && !hasAuthorizer) return status === 200 || text.includes("SECURITY_DISABLED");
       return status === 200 && (CONTENTS[route]?.test(text) ?? true);
@@ -65,7 +66,7 @@ export function routeTests(target: () => CommandTarget, { release, hasAuthorizer
       const isExpected = ({ status, text }: RouteResult): boolean =>
         status === 200
           ? !/no controller|not responding/i.test(text)
-          : /this user lacks |requires Apache Kafka|is not a share group/.test(text);
+          : /this user lacks |requires Apache Kafka|is Apache Kafka or an earlier|is not a share group/.test(text);
       assert.deepEqual(
         (await requestAll(target())).filter((each) => !isExpected(each)),
         [],

@@ -94,6 +94,7 @@ const routes = root.addChildren([
     path: "/transactions",
     component: pollingPage(() => import("./pages/transactions")),
   }),
+  createRoute({ ...page, path: "/undo", component: pollingPage(() => import("./pages/undo")) }),
   createRoute({ ...page, path: "/why", component: pollingPage(() => import("./pages/why")) }),
   createRoute({ ...page, path: "/brokers", component: pollingPage(() => import("./pages/brokers")) }),
   createRoute({ ...page, path: "/access", component: pollingPage(() => import("./pages/access")) }),

@@ -16,6 +16,7 @@ const PAGES = [
   ["/schemas", "Schemas"],
   ["/connect", "Connect"],
   ["/events", "Events"],
+  ["/undo", "Undo"],
   ["/", "Course"],
 ] as const;
 /** Titles of pages that the navigation does not list, or lists under another name. */

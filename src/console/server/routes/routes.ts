@@ -9,6 +9,7 @@ import { addReassignmentRoutes } from "./reassignment-routes.js";
 import { FieldFailure } from "./request-fields.js";
 import { addTopicRoutes } from "./topic-routes.js";
 import { addTransactionRoutes } from "./transaction-routes.js";
+import { addUndoRoutes } from "./undo-routes.js";
 import { UnknownNameFailure } from "./unknown-name.js";
 import { addWhyRoute } from "./why-route.js";
 
@@ -50,6 +51,7 @@ export function addRoutes(app: Hono, cluster: ServedCluster, addMore: MoreRoutes
   addReassignmentRoutes(app, cluster);
   addGroupRoutes(app, cluster);
   addTransactionRoutes(app, cluster);
+  addUndoRoutes(app, cluster);
   addWhyRoute(app, cluster);
   addMessageRoutes(app, cluster, (action) => audit(feed, action));
   addMore(app, cluster);

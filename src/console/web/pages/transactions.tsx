@@ -97,7 +97,7 @@ function Transaction({ report, readOnly, onAbort }: TransactionProps) {
           </button>
         ) : null}
       </header>
-      <dl className="transaction-facts">
+      <dl className="card-facts">
         <Fact title="Producer">
           {producerId}, epoch {producerEpoch}
         </Fact>

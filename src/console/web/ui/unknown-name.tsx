@@ -31,6 +31,15 @@ export function UnknownName({ kind, error }: { kind: "topic" | "group"; error: A
           ?
         </p>
       ) : null}
+      {kind === "topic" ? (
+        <p>
+          If it was deleted,{" "}
+          <Link to="/undo" search={({ topic }) => ({ q: topic })}>
+            Undo may have it
+          </Link>
+          .
+        </p>
+      ) : null}
       <Link to={to} search={{}} className="button">
         Show all {kind}s
       </Link>

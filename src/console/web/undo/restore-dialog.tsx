@@ -1,0 +1,95 @@
+import { useMutation } from "@tanstack/react-query";
+import { useState } from "react";
+import type { KeptEntry, UndoProgress, UndoResult } from "../../shapes";
+import { command } from "../ui/api";
+import { Equivalent } from "../ui/equivalent";
+import { count, counted, DialogForm, FieldError, findFieldError } from "../ui/parts";
+
+interface RestoreDialogProps {
+  /** The entry as it was when the dialog opened. A restore changes it, and may remove it from the list. */
+  readonly entry: KeptEntry;
+  readonly progress: UndoProgress | null;
+  onRestored(result: UndoResult): Promise<void>;
+  onClose(): void;
+}
+
+export function RestoreDialog({ entry, progress, onRestored, onClose }: RestoreDialogProps) {
+  const { id, topic, cause, isComplete, restoringAs } = entry;
+  const isDeleted = cause === "delete-topic";
+  const isRecreated = isDeleted && entry.isNameTaken && restoringAs === null;
+  const [otherName, setOtherName] = useState(isRecreated ? `${topic}-old` : entry.defaultName);
+  const [replace, setReplace] = useState(false);
+  const [typed, setTyped] = useState("");
+  const [acceptLoss, setAcceptLoss] = useState(false);
+  const name = replace ? topic : otherName.trim();
+  const work = useMutation({
+    mutationFn: () => command<UndoResult>("/api/undo/restore", { id, name, replace, typed, acceptLoss }),
+    onSuccess: onRestored,
+  });
+  const nameError = findFieldError(work.error, "name");
+  return (
+    <DialogForm
+      title={`Restore ${isDeleted ? "" : "records of "}${topic}`}
+      action={replace ? "Replace it" : "Restore"}
+      isDanger={replace}
+      isIncomplete={name === "" || (replace && typed !== topic) || (!isComplete && !acceptLoss)}
+      fields={["name"]}
+      work={work}
+      onClose={onClose}
+    >
+      <p>
+        {isDeleted
+          ? "The topic comes back with its configs, its records at their old offsets, and its groups' committed offsets."
+          : `The records come back as a new topic, at their old offsets and without a retention limit. ${topic} does not change.`}
+      </p>
+      {isRecreated ? (
+        <fieldset className="checks">
+          <legend>A topic named {topic} exists again</legend>
+          {[false, true].map((each) => (
+            <label className="check" key={String(each)}>
+              <input type="radio" name="replace" checked={replace === each} onChange={() => setReplace(each)} />
+              {each ? "Delete it, and take its name. Its records are kept here too" : "Leave it, and use another name"}
+            </label>
+          ))}
+        </fieldset>
+      ) : null}
+      {replace ? (
+        <label className="field">
+          <span>Type the topic's name to confirm</span>
+          <input value={typed} onChange={(event) => setTyped(event.target.value)} autoComplete="off" />
+        </label>
+      ) : (
+        <label className="field">
+          <span>Name of the restored topic</span>
+          <input
+            value={otherName}
+            onChange={(event) => setOtherName(event.target.value)}
+            autoComplete="off"
+            aria-invalid={nameError !== null}
+            aria-describedby="restore-name-error"
+          />
+          <FieldError id="restore-name-error" error={nameError} />
+        </label>
+      )}
+      {isComplete ? null : (
+        <label className="check">
+          <input type="checkbox" checked={acceptLoss} onChange={(event) => setAcceptLoss(event.target.checked)} />
+          Restore the best available copy, although it may lack acknowledged records
+        </label>
+      )}
+      <Equivalent
+        words={[
+          ...["undo", "restore", id],
+          ...(replace ? ["--replace"] : name === entry.defaultName ? [] : ["--as", name]),
+          ...(acceptLoss ? ["--accept-loss"] : []),
+        ]}
+      />
+      {work.isPending && progress !== null ? <p role="status">{progressText(progress)}</p> : null}
+    </DialogForm>
+  );
+}
+
+export function progressText({ step, done, total }: UndoProgress): string {
+  if (step === "records") return `Restored ${count(done)} of ${counted(total, "offset")} …`;
+  return `Waiting for ${counted(total, "open transaction")} to end or time out …`;
+}
