@@ -108,7 +108,8 @@ for (const broker of sample(CLEANLY_STOPPED)) {
   });
 
   test(`broker ${broker}: the bootstrap snapshot can be decoded`, async () => {
-    const output = await dump(files(broker, "", "bootstrap.checkpoint"), "--cluster-metadata-decoder");
+    const [folder, name] = engine === "kafka" ? ["__cluster_metadata-0", "0.checkpoint"] : ["", "bootstrap.checkpoint"];
+    const output = await dump(files(broker, folder, name), "--cluster-metadata-decoder");
     assert.match(output, /metadata\.version/);
     assert.match(output, /SnapshotHeader/);
     assert.match(output, /SnapshotFooter/);

@@ -115,7 +115,7 @@ export class KafkaTools {
 const CLIENTS = ["Exchange", "KeyedRate", "LogDirs", "ShareRate", "Tools", "TransactionRate"].map(
   (name) => `${name}.java`,
 );
-const FRAMEWORKS = ["Attached.java", "WordCount.java"];
+const FRAMEWORKS = ["AppInfoParser.java", "Attached.java", "WordCount.java"];
 
 /** Returns the `java` arguments that run a class from Apache Kafka or from this project. */
 export async function toolArguments(
@@ -178,7 +178,7 @@ export async function frameworkJars(): Promise<string[]> {
   if (existsSync(join(await kafkaJars(), `kafka-streams-${KAFKA_VERSION}.jar`))) return [];
   const artifacts: Artifact[] = [
     ["org.apache.kafka", "kafka-streams", KAFKA_VERSION],
-    // We have no artifact of 4.4.0's file source, and a worker runs the connectors of older releases.
+    // We have no artifact of 4.4.0's file source. AppInfoParser.java lets the older one run.
     ["org.apache.kafka", "connect-file", PREVIOUS_KAFKA_VERSION],
   ];
   const folder = await createOnce(join(CACHE, `kafka-frameworks-${KAFKA_VERSION}`), (target) =>
