@@ -73,10 +73,10 @@ async function inRounds(trial: Trial, rounds: readonly Round[]): Promise<Injecti
     }
   }
   const missed = done.find((each) => each.missed !== undefined)?.missed;
-  const last = done.findLast(({ when }) => when !== "");
+  const injected = done.filter(({ when }) => when !== "");
   // An aggregate is judged later, so any of the faults may be the cause.
-  const when = trial.options.aggregate ? done.flatMap((each) => each.when || []).join(" Later: ") : (last?.when ?? "");
-  return { ...last, when, missed };
+  if (trial.options.aggregate) return { when: injected.map(({ when }) => when).join(" Later: "), missed };
+  return { when: "", ...injected.at(-1), missed };
 }
 
 function noWrite({ label }: DependencyProxy): Injection {
