@@ -127,6 +127,10 @@ test("a client must reauthenticate as the same user within connections.max.reaut
   front.testPorts.advance(5000);
   late.send(Apis.Metadata, 12, METADATA);
   assert.equal(late.isClosed, true);
+  const { authentications, reauthentications, expiredConnectionsKilled } = front.front.metrics;
+  assert.deepEqual(authentications, { successful: 2, failed: 0 });
+  assert.deepEqual(reauthentications, { successful: 1, failed: 1 });
+  assert.equal(expiredConnectionsKilled, 1);
 });
 
 test("a client may reauthenticate right after its login, but not twice within a second", () => {

@@ -111,7 +111,28 @@ function exposeRaft(raft: RaftNode, into: Exposition): void {
     .sample(1, { state: stateLabel });
 }
 
+function exposeLogins(
+  { authentications, reauthentications, expiredConnectionsKilled }: ServerMetrics,
+  into: Exposition,
+): void {
+  const name = "kafka_server_socket_server_metrics";
+  into.counter(
+    `${name}_successful_authentication_total`,
+    "Logins with SASL or a certificate.",
+    authentications.successful,
+  );
+  into.counter(`${name}_failed_authentication_total`, "Failed SASL logins and TLS handshakes.", authentications.failed);
+  into.counter(`${name}_successful_reauthentication_total`, "Renewed SASL sessions.", reauthentications.successful);
+  into.counter(`${name}_failed_reauthentication_total`, "Failed renewals of SASL sessions.", reauthentications.failed);
+  into.counter(
+    `${name}_expired_connections_killed_count`,
+    "Connections closed because their SASL session had expired.",
+    expiredConnectionsKilled,
+  );
+}
+
 function exposeRequests(metrics: ServerMetrics, into: Exposition): void {
+  exposeLogins(metrics, into);
   into.gauge("kafka_server_socket_server_metrics_connection_count", "Open connections.", metrics.connections);
   into.counter(
     "kafka_server_socket_server_metrics_connection_creation_total",

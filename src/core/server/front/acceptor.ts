@@ -111,7 +111,7 @@ export class Acceptor implements ListenHandler, TimerTask {
   onHandshakeFailed(remoteAddress: string, error: NetworkError): void {
     const fields = { listener: this.info.name, remoteAddress, reason: error.message };
     this.front.rateLimitedLogger.warn("A client failed the TLS handshake.", fields);
-    this.front.auditHandshake(this.info, remoteAddress, null, error.message);
+    this.front.recordHandshake(this.info, remoteAddress, null, error.message);
   }
 
   onAccept(socket: Connection): ConnectionHandler {

@@ -230,11 +230,11 @@ export class ServerFront implements ConnectionFront, TimerTask {
         remoteAddress: address,
         reason,
       });
-      this.auditHandshake(info, address, null, reason);
+      this.recordHandshake(info, address, null, reason);
       return null;
     }
     if (authentication.isComplete && socket.peerCertificate)
-      this.auditHandshake(info, address, authentication.principal, null);
+      this.recordHandshake(info, address, authentication.principal, null);
     const mayStart = hasRoom && this.tryCreate(acceptor);
     const isServed = mayStart && this.served.has(info.kind);
     const id = this.nextConnectionId++;
@@ -325,12 +325,13 @@ export class ServerFront implements ConnectionFront, TimerTask {
   }
 
   /** Records a login with a client certificate, or a failed TLS handshake. */
-  auditHandshake(
+  recordHandshake(
     { name }: ListenerInfo,
     address: string,
     principal: KafkaPrincipal | null,
     failure: string | null,
   ): void {
+    this.metrics.authentications[failure === null ? "successful" : "failed"]++;
     this.scope.services.audit?.login({
       principal,
       address: javaAddress(address),

@@ -21,6 +21,12 @@ export class ServerMetrics {
   /** Connections closed immediately because of the per-address or total limit. */
   connectionsRefused = 0;
   connectionsIdleClosed = 0;
+  /** First logins on a connection, with SASL or TLS. */
+  readonly authentications = { successful: 0, failed: 0 };
+  /** Later SASL logins on a connection (KIP-368). */
+  readonly reauthentications = { successful: 0, failed: 0 };
+  /** Connections closed because they sent a request after their SASL session had expired. */
+  expiredConnectionsKilled = 0;
   /** Connections closed because of an invalid request. */
   protocolErrors = 0;
   /** Exceptions thrown by handlers. Each one is a bug. */

@@ -24,7 +24,7 @@ export const saslHandshake = sharedHandler({
     );
     const respond = (): void => request.respond({ errorCode, mechanisms: [...mechanisms] });
     if (failure !== null) {
-      auditLogin(connection, scope, failure);
+      recordLogin(connection, scope, failure, connection.authentication.isComplete);
       rejectLater(connection, scope, failure, respond);
       return;
     }
@@ -79,13 +79,14 @@ function authenticate(
   const { authentication } = connection;
   const evaluate = (): void => {
     if (!connection.isOpen) return;
+    const isRepeated = authentication.isComplete;
     const result = authentication.authenticate(token, scope.ports.clock.monotonicMs());
     const { isLast, failure, rejection = null } = result;
     if (rejection === null) {
-      if (isLast || failure !== null) auditLogin(connection, scope, failure, isIssuer);
+      if (isLast || failure !== null) recordLogin(connection, scope, failure, isRepeated, isIssuer);
     } else if (failure === null) {
       // Some clients never acknowledge a rejection, so it is recorded when it is sent.
-      auditLogin(connection, scope, rejection);
+      recordLogin(connection, scope, rejection, isRepeated);
       const { listener, remoteAddress } = connection;
       scope.services.denials.warn("Rejecting a login.", { listener: listener.name, remoteAddress, reason: rejection });
     }
@@ -110,7 +111,16 @@ function rejectLater(connection: ClientConnection, scope: ServerScope, reason: s
   });
 }
 
-function auditLogin(connection: ClientConnection, scope: ServerScope, failure: string | null, isIssuer = false): void {
+/** Counts a login, and adds it to the audit log. */
+function recordLogin(
+  connection: ClientConnection,
+  scope: ServerScope,
+  failure: string | null,
+  isRepeated: boolean,
+  isIssuer = false,
+): void {
+  const { authentications, reauthentications } = scope.services.metrics;
+  (isRepeated ? reauthentications : authentications)[failure === null ? "successful" : "failed"]++;
   const { mechanism = null, user = "" } = connection.authentication.claim ?? {};
   scope.services.audit?.login({
     principal: user === "" ? null : userPrincipal(user),
