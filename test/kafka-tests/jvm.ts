@@ -61,11 +61,11 @@ export class Jvm {
     this.lines = createInterface({ input: this.child.stdout! })[Symbol.asyncIterator]();
   }
 
-  /** Runs CLASS or CLASS#METHOD. If the JVM ends early, that is reported as a failure of the selection. */
-  async run(selection: string, onResult: (result: Result) => void): Promise<void> {
+  /** Runs CLASS or CLASS#METHOD, except some methods. If the JVM ends early, the selection is reported as failed. */
+  async run(selection: string, except: readonly string[], onResult: (result: Result) => void): Promise<void> {
     const watchdog = setTimeout(() => this.kill(), SILENCE_MS);
     try {
-      this.child.stdin!.write(`${selection}\n`);
+      this.child.stdin!.write(`${[selection, ...except].join(" ")}\n`);
       for (let line = await this.lines.next(); !line.done; line = await this.lines.next()) {
         if (line.value === "done") return;
         watchdog.refresh();

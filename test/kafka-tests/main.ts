@@ -8,7 +8,16 @@ import { clusterClasses } from "./classes.js";
 import { agentFlag, classPath, FOLDER, testJars } from "./harness.js";
 import { checkTools, Jvm } from "./jvm.js";
 import { RELEASES } from "./releases.js";
-import { isUnexpected, parseReasons, problemsOf, type Reasons, type Result, summaryOf, verdictOf } from "./results.js";
+import {
+  isUnexpected,
+  methodOf,
+  parseReasons,
+  problemsOf,
+  type Reasons,
+  type Result,
+  summaryOf,
+  verdictOf,
+} from "./results.js";
 import { parseTests, resolveSelection, sampleOf, shardOf } from "./selection.js";
 import { Store } from "./store.js";
 
@@ -66,10 +75,12 @@ async function main(): Promise<number> {
 
   await checkTools();
   const strict = values.strict ? ["all"] : parseTests(read("strict.txt"));
-  const flags = [agentFlag(jars), `-Dholdfast.strict=${strict.join()}`, "-cp", await classPath(release, jars)];
+  const wording = [...reasons].filter(([, { kind }]) => kind === "wording").map(([name]) => methodOf(name));
+  const lists = [`-Dholdfast.strict=${strict.join()}`, `-Dholdfast.wording=${wording.join()}`];
+  const flags = [agentFlag(jars), ...lists, "-cp", await classPath(release, jars)];
   const directory = resolve(values.results ?? mkdtempSync(join(tmpdir(), "holdfast-kafka-tests-")));
   const store = new Store(directory);
-  const queue = selections.flatMap((selection) => store.remaining(selection, reasons));
+  const queue = selections.filter((selection) => !store.isFinished(selection, reasons));
   const startJvm = () => new Jvm(flags, directory);
   await Promise.all(Array.from({ length: Number(values.jobs) }, () => work(queue, startJvm, store, reasons)));
 
@@ -95,8 +106,9 @@ async function work(queue: string[], startJvm: () => Jvm, store: Store, reasons:
     // A failed test can leave clients and system properties behind, so the next selection gets a new JVM.
     for (let isClean = true; isClean && queue.length > 0; ) {
       const selection = queue.shift()!;
-      const results: Result[] = [];
-      await jvm.run(selection, (result) => {
+      const results = store.settled(selection, reasons);
+      const settled = new Set(results.map(({ name }) => methodOf(name).split("#")[1]));
+      await jvm.run(selection, [...settled], (result) => {
         results.push(result);
         store.save(selection, results, false);
         print(result, reasons);

@@ -35,9 +35,10 @@ export const RELEASES: readonly Release[] = [
       ...kafka("4.4.0", "test", [...CORE, ...LIBRARIES, ...named("group-coordinator", "streams")]),
       ...kafka("4.4.0", "test-fixtures", [
         ...LIBRARIES,
-        ...named("group-coordinator", "server", "storage", "storage-api"),
+        ...named("group-coordinator", "server", "storage", "storage-api", "streams"),
       ]),
       ...OTHERS,
+      ["no.nav.security", "mock-oauth2-server", "3.0.1"],
     ],
   },
   {
@@ -45,7 +46,12 @@ export const RELEASES: readonly Release[] = [
     suites: CLIENTS,
     moved: new Map([["org.apache.kafka.storage.internals.log.LogManager", "kafka.log.LogManager"]]),
     artifacts: [
-      ...kafka("4.3.1", "", [...CORE, ...LIBRARIES, ...TEST_KITS, ...named("streams", "test-common-util")]),
+      ...kafka("4.3.1", "", [
+        ...CORE,
+        ...LIBRARIES,
+        ...TEST_KITS,
+        ...named("streams", "streams-scala_2.13", "test-common-util"),
+      ]),
       ...kafka("4.3.1", "test", [...CORE, ...LIBRARIES, ...CLIENTS, ...named("group-coordinator", "streams")]),
       ["org.junit.jupiter", "junit-jupiter", "5.13.1"],
       ["org.junit.platform", "junit-platform-launcher", "1.13.1"],

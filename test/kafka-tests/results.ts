@@ -10,40 +10,49 @@ export interface Result {
   /** The log files of the test's nodes. */
   readonly logs: readonly string[];
   readonly ms: number;
+  /** The lines of the failed assertions, if the test has run on to its end (see Wording.java). */
+  readonly lines?: readonly number[];
+}
+
+export interface Reason {
+  readonly kind: string;
+  /** For the kind `wording`, the lines of the assertions that fail. */
+  readonly lines: readonly number[];
 }
 
 /** The reason for each test that is expected to fail. */
-export type Reasons = ReadonlyMap<string, string>;
+export type Reasons = ReadonlyMap<string, Reason>;
 
 export type Verdict = "passed" | "skipped" | "failed as listed" | "FAILED" | "PASSED, BUT IS LISTED";
 
-const REASON = /^(java|difference): \S/;
-const TEST_NAME = /^ {2}([\w.$]+(#\w+(\[\d+\])?)?)$/;
+const REASON = /^(java|difference|wording|flaky): \S/;
+const TEST = /^ {2}([\w.$]+(?:#\w+(?:\[\d+\])?)?)((?: \d+)*)$/;
 
 /** Returns the reason for each test in the text of reasons.txt. Throws if a line is malformed. */
-export function parseReasons(text: string): Map<string, string> {
-  const reasons = new Map<string, string>();
-  let reason: string | null = null;
+export function parseReasons(text: string): Map<string, Reason> {
+  const reasons = new Map<string, Reason>();
+  let kind: string | undefined;
   for (const [index, line] of text.split("\n").entries()) {
     if (line.startsWith("#")) continue;
-    const name = TEST_NAME.exec(line)?.[1];
-    if (line === "") reason = null;
-    else if (REASON.test(line)) reason = line;
-    else if (name !== undefined && reason !== null && !reasons.has(name)) reasons.set(name, reason);
+    const [, name, numbers = ""] = TEST.exec(line) ?? [];
+    const lines = numbers.split(" ").slice(1).map(Number);
+    const isValid = name !== undefined && !reasons.has(name) && (kind === "wording") === lines.length > 0;
+    if (line === "" || REASON.test(line)) kind = REASON.exec(line)?.[1];
+    else if (isValid && kind !== undefined) reasons.set(name, { kind, lines });
     else {
       throw new Error(
-        `reasons.txt:${index + 1}: expected "java: …", "difference: …", or below these an indented test that is not listed yet, but found: ${line}`,
+        `reasons.txt:${index + 1}: expected "java: …", "difference: …", "wording: …" or "flaky: …", or below these an indented test that is not listed yet (with line numbers only for wording), but found: ${line}`,
       );
     }
   }
   return reasons;
 }
 
-export function verdictOf({ name, outcome }: Result, reasons: Reasons): Verdict {
+export function verdictOf({ name, outcome, lines = [] }: Result, reasons: Reasons): Verdict {
   if (outcome === "skipped") return outcome;
-  const isListed = reasonOf(name, reasons) !== undefined;
-  if (outcome === "passed") return isListed ? "PASSED, BUT IS LISTED" : "passed";
-  return isListed ? "failed as listed" : "FAILED";
+  const reason = reasonOf(name, reasons);
+  if (outcome === "passed") return reason === undefined || reason.kind === "flaky" ? "passed" : "PASSED, BUT IS LISTED";
+  return reason?.lines.join() === lines.join() ? "failed as listed" : "FAILED";
 }
 
 /** Returns why a run of these selections fails, or nothing if it passes. */
@@ -68,7 +77,7 @@ export function summaryOf(results: readonly Result[], reasons: Reasons): string 
   const counts = new Map<string, number>();
   for (const result of results) {
     const verdict = verdictOf(result, reasons);
-    const kind = verdict === "failed as listed" ? ` (${reasonOf(result.name, reasons)?.split(":")[0]})` : "";
+    const kind = verdict === "failed as listed" ? ` (${reasonOf(result.name, reasons)?.kind})` : "";
     const label = verdict === "passed" && result.logs.length === 0 ? "passed without a cluster" : verdict + kind;
     counts.set(label, (counts.get(label) ?? 0) + 1);
   }
@@ -82,7 +91,7 @@ export function isUnexpected(result: Result, reasons: Reasons): boolean {
   return ["FAILED", "PASSED, BUT IS LISTED"].includes(verdictOf(result, reasons));
 }
 
-function reasonOf(name: string, reasons: Reasons): string | undefined {
+function reasonOf(name: string, reasons: Reasons): Reason | undefined {
   return reasons.get(name) ?? reasons.get(methodOf(name));
 }
 

@@ -22,12 +22,19 @@ export class Store {
     return this.read(selection).results.filter(({ name }) => isSelected(name, selection));
   }
 
-  /** Returns the parts of `selection` that have not run, or whose result was not the expected one. */
-  remaining(selection: string, reasons: Reasons): string[] {
-    if (!this.read(selection).complete.some((each) => isSelected(selection, each))) return [selection];
-    const unexpected = this.resultsOf(selection).filter((result) => isUnexpected(result, reasons));
-    const parts = new Set(unexpected.map(({ name }) => methodOf(name)));
-    return parts.has(selection) ? [selection] : [...parts];
+  /** Returns whether `selection` has run to its end, with the expected results. */
+  isFinished(selection: string, reasons: Reasons): boolean {
+    return this.isComplete(selection) && !this.resultsOf(selection).some((result) => isUnexpected(result, reasons));
+  }
+
+  /** Returns the results of those methods of `selection` that need not run again. */
+  settled(selection: string, reasons: Reasons): Result[] {
+    const results = this.resultsOf(selection);
+    const open = results.filter((result) => isUnexpected(result, reasons));
+    // An interrupted run may have missed invocations of its last method.
+    if (!this.isComplete(selection)) open.push(...results.slice(-1));
+    const methods = new Set(open.map(({ name }) => methodOf(name)));
+    return results.filter(({ name }) => name.includes("#") && !methods.has(methodOf(name)));
   }
 
   /** Replaces the results of `selection`. Those of a method are replaced only by complete ones. */
@@ -41,6 +48,10 @@ export class Store {
     const path = this.pathOf(selection);
     writeFileSync(`${path}.part`, JSON.stringify(stored));
     renameSync(`${path}.part`, path);
+  }
+
+  private isComplete(selection: string): boolean {
+    return this.read(selection).complete.some((each) => isSelected(selection, each));
   }
 
   private read(selection: string): Stored {

@@ -47,7 +47,14 @@ test("a selection without tests fails a run of Kafka's tests", () => {
 
 test("every test in reasons.txt needs one reason of a known kind", () => {
   parseReasons(read("reasons.txt"));
-  for (const text of ["  a.T#x", "flaky: sometimes\n  a.T#x", "java: a\n\n  a.T#x", "java: a\n  a.T#x\n  a.T#x"])
+  for (const text of [
+    "  a.T#x",
+    "slow: sometimes\n  a.T#x",
+    "wording: a\n  a.T#x",
+    "java: a\n  a.T#x 7",
+    "java: a\n\n  a.T#x",
+    "java: a\n  a.T#x\n  a.T#x",
+  ])
     assert.throws(() => parseReasons(text), /^Error: reasons.txt:\d: expected/, text);
 });
 
@@ -76,22 +83,37 @@ test("the gate's sample depends only on its seed, and comes from triaged tests t
   for (const name of tests) assert.ok(triaged.includes(name.split("#")[0]) && !listed.includes(name), name);
 });
 
-test("a continued run of Kafka's tests repeats only unfinished classes and unexpected results", (context) => {
+test("a continued run of Kafka's tests repeats only unfinished methods and unexpected results", (context) => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-kafka-results-"));
   context.after(() => rmSync(folder, { recursive: true, force: true }));
-  const remaining = (selection: string) => new Store(folder).remaining(selection, reasons);
   const store = new Store(folder);
+  const settled = () => new Store(folder).settled("a.T", reasons).map(({ name }) => name);
   store.save("a.T", results(AS_LISTED), false);
-  assert.deepEqual(remaining("a.T"), ["a.T"]);
-  store.save("a.T", results({ ...AS_LISTED, "a.T#x[1]": "failed", "a.T#x[2]": "failed" }), true);
-  assert.deepEqual(remaining("a.T"), ["a.T#x"]);
+  assert.equal(store.isFinished("a.T", reasons), false);
+  assert.deepEqual(settled(), ["a.T#all[1]"]);
+  store.save("a.T", results({ ...AS_LISTED, "a.T#x[1]": "passed", "a.T#x[2]": "failed" }), true);
+  assert.equal(store.isFinished("a.T", reasons), false);
+  assert.deepEqual(settled(), Object.keys(AS_LISTED));
   store.save("a.T#x", results({ "a.T#x[1]": "passed" }), false);
-  assert.deepEqual(remaining("a.T"), ["a.T#x"]);
+  assert.equal(store.isFinished("a.T", reasons), false);
   store.save("a.T#x", results({ "a.T#x[1]": "passed", "a.T#x[2]": "passed" }), true);
-  assert.deepEqual(remaining("a.T"), []);
+  assert.equal(store.isFinished("a.T", reasons), true);
   assert.equal(store.resultsOf("a.T").length, 5);
   store.save("a.U#y", results({ "a.U#y": "passed" }), true);
-  assert.deepEqual(remaining("a.U"), ["a.U"]);
+  assert.equal(store.isFinished("a.U", reasons), false);
+});
+
+test("a test of Kafka that compares wording must run to its end, and fail only in the listed lines", () => {
+  const listed = parseReasons("wording: other words\n  a.T#x 10 20\n");
+  const [failed] = results({ "a.T#x": "failed" });
+  assert.deepEqual(problemsOf(["a.T"], [{ ...failed, lines: [10, 20] }], listed), []);
+  for (const result of [failed, { ...failed, lines: [10] }, { ...failed, lines: [10, 20, 30] }])
+    assert.match(problemsOf(["a.T"], [result], listed).join(), /^a.T#x failed/);
+});
+
+test("a flaky test of Kafka may pass or fail", () => {
+  const listed = parseReasons("flaky: Kafka marks it\n  a.T#x\n");
+  assert.deepEqual(problemsOf(["a.T"], results({ "a.T#x[1]": "failed", "a.T#x[2]": "passed" }), listed), []);
 });
 
 test("Kafka's tests that start no node are not counted as passed", () => {

@@ -68,9 +68,12 @@ public final class Node {
       var builder = new ProcessBuilder(node, System.getProperty("holdfast.bin"), "serve", "--config", file.toString());
       builder.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
       if (jaasFile != null) builder.environment().put("KAFKA_OPTS", "-D" + JAAS_PROPERTY + "=" + jaasFile);
+      // The node has no network beyond loopback, and loading certificates costs it a tenth of a second.
+      builder.environment().remove("NODE_EXTRA_CA_CERTS");
       int logged = Files.readString(log).length();
       process = builder.start();
       awaitReady(logged);
+      if (properties.get().containsKey(NodeProperties.HTTP)) new LoginMetrics(this).registerGauge();
     } catch (IOException | InterruptedException error) {
       throw new IllegalStateException(error);
     }

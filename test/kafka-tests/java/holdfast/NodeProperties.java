@@ -22,6 +22,7 @@ import org.apache.kafka.common.test.JaasUtils;
 
 /** Turns the configuration that a test gave to Kafka into Holdfast's properties. */
 final class NodeProperties {
+  static final String HTTP = "http.listeners";
   private static final String PROTOCOL_MAP = "listener.security.protocol.map";
   private static final String BUILDER = "principal.builder.class";
   private static final String STORE = "remote.log.storage.manager.class.name";
@@ -31,7 +32,7 @@ final class NodeProperties {
   private final CompletableFuture<Map<Integer, InetSocketAddress>> voters;
   private final String clusterId;
   private final Ports ports;
-  private final boolean isStrict = Scope.current().isStrict();
+  private final boolean isStrict = Scope.current().isListedIn("holdfast.strict");
   private final Properties properties = new Properties();
   private final Map<String, Object> controllerLogin = new HashMap<>();
   private final List<LoginProxy> proxies = new ArrayList<>();
@@ -58,6 +59,7 @@ final class NodeProperties {
     assignPorts();
     addKafkaDefaults();
     replaceTestStores();
+    Plugins.replaceIn(properties);
     String protocols = properties.getProperty(PROTOCOL_MAP, "");
     if (protocols.contains("CONTROLLER:SASL_PLAINTEXT")) {
       logInToController(JaasUtils.KAFKA_PLAIN_ADMIN, JaasUtils.KAFKA_PLAIN_ADMIN_PASSWORD);
@@ -66,6 +68,7 @@ final class NodeProperties {
     if (hasBuilder && !protocols.matches("|.*(SSL|SASL).*")) {
       replacePrincipalBuilder();
     }
+    if (properties.containsKey("authorizer.class.name")) properties.put(HTTP, "http://127.0.0.1:" + Ports.next());
     return properties;
   }
 
@@ -161,6 +164,7 @@ final class NodeProperties {
         throw new IllegalStateException(error);
       }
     });
+    properties.remove("inter.broker.listener.name");
     if (!advertised.isEmpty()) {
       String inner = address("INNER", Ports.next());
       users.put("INNER", self);
@@ -188,7 +192,9 @@ final class NodeProperties {
     if (builderClass == null) return KafkaPrincipal.ANONYMOUS.getName();
     try {
       var builder = (KafkaPrincipalBuilder) Class.forName(builderClass).getConstructor().newInstance();
-      return builder.build(new PlaintextAuthenticationContext(InetAddress.getLoopbackAddress(), listener)).getName();
+      var principal = builder.build(new PlaintextAuthenticationContext(InetAddress.getLoopbackAddress(), listener));
+      if (principal.getPrincipalType().equals(KafkaPrincipal.USER_TYPE)) return principal.getName();
+      throw new NeedsJava("principal builder, for principals of the type " + principal.getPrincipalType());
     } catch (ReflectiveOperationException | RuntimeException error) {
       throw new NeedsJava("principal builder (" + error + ")");
     }

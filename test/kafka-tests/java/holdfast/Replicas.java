@@ -30,6 +30,7 @@ import scala.jdk.javaapi.CollectionConverters;
 public final class Replicas {
   /** Before 4.4, `LogManager` was written in Scala (see releases.ts). */
   private static final boolean IS_SCALA = LogManager.class.getName().startsWith("kafka.");
+  private static final long CREATION_MS = 5000;
   private final Node node;
   private final Requests requests;
 
@@ -72,8 +73,22 @@ public final class Replicas {
         "leaderLogIfLocal", args -> option(ifLocal.map(each -> log))));
   }
 
-  private Optional<UnifiedLog> log(Object partition, boolean isFuture) {
+  /** Returns the log. A node creates it some time after it has stored the metadata, so this waits if one is due. */
+  private Optional<UnifiedLog> log(Object partition, boolean isFuture) throws InterruptedException {
     var id = (TopicPartition) partition;
+    for (long deadline = System.currentTimeMillis() + CREATION_MS; ; Thread.sleep(50)) {
+      var log = findLog(id, isFuture);
+      if (log.isPresent() || isFuture || !isAssigned(id) || System.currentTimeMillis() > deadline) return log;
+    }
+  }
+
+  private boolean isAssigned(TopicPartition id) {
+    var topic = node.metadata.cache().currentImage().topics().getTopic(id.topic());
+    var state = topic == null ? null : topic.partitions().get(id.partition());
+    return node.isRunning() && state != null && Arrays.stream(state.replicas).anyMatch(each -> each == node.config.nodeId());
+  }
+
+  private Optional<UnifiedLog> findLog(TopicPartition id, boolean isFuture) {
     return node.config.logDirs().stream()
         .flatMap(logDir -> filesIn(new File(logDir).getAbsoluteFile()).stream())
         .filter(each -> isFuture
@@ -93,6 +108,7 @@ public final class Replicas {
         "logSegments", args -> segments(directory).stream().map(Replicas::segment).toList(),
         "logStartOffset", args -> requests.offset(id, ListOffsetsRequest.EARLIEST_TIMESTAMP),
         "localLogStartOffset", args -> requests.offset(id, ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP),
+        "highWatermark", args -> requests.highWatermark(id),
         "logEndOffset", args -> logEndOffset(segments(directory))));
   }
 

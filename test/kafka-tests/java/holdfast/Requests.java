@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
@@ -30,10 +31,23 @@ import org.apache.kafka.common.utils.Utils;
 record Requests(Node node) {
   /** Returns an offset of the broker's own replica, even if that is a follower. */
   long offset(TopicPartition id, long timestamp) throws IOException {
+    return offset(id, timestamp, ListOffsetsRequest.DEBUGGING_REPLICA_ID);
+  }
+
+  /** Returns the high watermark. Only a leader tells it. */
+  long highWatermark(TopicPartition id) throws IOException {
+    try {
+      return offset(id, ListOffsetsRequest.LATEST_TIMESTAMP, ListOffsetsRequest.CONSUMER_REPLICA_ID);
+    } catch (NotLeaderOrFollowerException error) {
+      throw new NeedsJava("high watermark of a follower");
+    }
+  }
+
+  private long offset(TopicPartition id, long timestamp, int replicaId) throws IOException {
     var partition = new ListOffsetsPartition().setPartitionIndex(id.partition()).setTimestamp(timestamp);
     var topic = new ListOffsetsTopic().setName(id.topic()).setPartitions(List.of(partition));
     var request = ListOffsetsRequest.Builder
-        .forReplica(ApiKeys.LIST_OFFSETS.latestVersion(false), ListOffsetsRequest.DEBUGGING_REPLICA_ID)
+        .forReplica(ApiKeys.LIST_OFFSETS.latestVersion(false), replicaId)
         .setTargetTimes(List.of(topic))
         .build(ApiKeys.LIST_OFFSETS.latestVersion(false));
     var result = ((ListOffsetsResponse) send(request)).topics().get(0).partitions().get(0);

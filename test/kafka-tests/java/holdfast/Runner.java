@@ -8,6 +8,7 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.platform.engine.FilterResult;
@@ -25,8 +26,8 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
- * Runs the tests that each line of standard input names, as CLASS or CLASS#METHOD. Prints one line of JSON for each
- * result (see results.ts), and then "done". What the tests print goes to standard error.
+ * Runs the tests that each line of standard input names, as CLASS or CLASS#METHOD, followed by the methods to leave out.
+ * Prints one line of JSON for each result (see results.ts), and then "done". What the tests print goes to standard error.
  */
 public final class Runner implements TestExecutionListener {
   private static final PrintStream RESULTS = System.out;
@@ -37,17 +38,19 @@ public final class Runner implements TestExecutionListener {
     System.setIn(InputStream.nullInputStream());
     System.setOut(System.err);
     for (String line = selections.readLine(); line != null; line = selections.readLine()) {
-      run(line.split("#"));
+      var words = List.of(line.split(" "));
+      run(words.get(0).split("#"), words.subList(1, words.size()));
       RESULTS.println("done");
     }
     // Some tests leave threads behind.
     Runtime.getRuntime().halt(0);
   }
 
-  private static void run(String[] selection) {
-    PostDiscoveryFilter byMethod = test -> FilterResult.includedIf(selection.length == 1
-        || !(test.getSource().orElse(null) instanceof MethodSource method)
-        || method.getMethodName().equals(selection[1]));
+  private static void run(String[] selection, List<String> except) {
+    PostDiscoveryFilter byMethod = test -> FilterResult.includedIf(
+        !(test.getSource().orElse(null) instanceof MethodSource method)
+            || !except.contains(method.getMethodName())
+                && (selection.length == 1 || method.getMethodName().equals(selection[1])));
     var request = LauncherDiscoveryRequestBuilder.request()
         .selectors(DiscoverySelectors.selectClass(selection[0]))
         .filters(byMethod)
@@ -62,20 +65,21 @@ public final class Runner implements TestExecutionListener {
 
   @Override
   public void executionSkipped(TestIdentifier test, String reason) {
-    print(test, "skipped", reason, List.of(), 0);
+    print(test, "skipped", reason, Map.of("logs", List.of(), "ms", 0));
   }
 
   @Override
   public void executionStarted(TestIdentifier test) {
     Scope.enter(nameOf(test));
+    if (Scope.current().isListedIn("holdfast.wording")) Wording.install();
   }
 
   @Override
   public void executionFinished(TestIdentifier test, TestExecutionResult result) {
     // A timeout leaves the thread interrupted.
     Thread.interrupted();
-    List<String> logs = Scope.current().logs();
-    long ms = Scope.leave();
+    Scope scope = Scope.current();
+    var fields = new HashMap<String, Object>(Map.of("logs", scope.logs(), "ms", Scope.leave()));
     String outcome = switch (result.getStatus()) {
       case SUCCESSFUL -> "passed";
       case ABORTED -> "skipped";
@@ -83,13 +87,19 @@ public final class Runner implements TestExecutionListener {
     };
     if (!test.isTest() && outcome.equals("passed")) return;
     var trace = new StringWriter();
+    scope.passedOver.forEach(failure -> trace.append("Line " + failure.line() + ": " + failure.message() + "\n"));
+    if (outcome.equals("passed") && !scope.passedOver.isEmpty()) {
+      outcome = "failed";
+      fields.put("lines", scope.passedOver.stream().map(Wording.Failure::line).distinct().sorted().toList());
+    }
     result.getThrowable().ifPresent(error -> error.printStackTrace(new PrintWriter(trace)));
-    print(test, outcome, trace.toString().replaceAll("\tat (org.junit|java.base|scala|org.mockito).*\n", ""), logs, ms);
+    print(test, outcome, trace.toString().replaceAll("\tat (org.junit|java.base|scala|org.mockito).*\n", ""), fields);
   }
 
-  private static void print(TestIdentifier test, String outcome, String detail, List<String> logs, long ms) {
+  private static void print(TestIdentifier test, String outcome, String detail, Map<String, Object> fields) {
     try {
-      var result = Map.of("name", nameOf(test), "outcome", outcome, "detail", detail, "logs", logs, "ms", ms);
+      var result = new HashMap<>(fields);
+      result.putAll(Map.of("name", nameOf(test), "outcome", outcome, "detail", detail));
       RESULTS.println(JSON.writeValueAsString(result));
     } catch (IOException error) {
       throw new IllegalStateException(error);

@@ -3,6 +3,7 @@ package holdfast;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 
 /** The nodes of the running test, or of its class. Tests run one at a time. */
 final class Scope {
@@ -13,6 +14,7 @@ final class Scope {
   private final List<Node> nodes = new CopyOnWriteArrayList<>();
   /** Whether the test has its result, so that nodes need not shut down cleanly. */
   volatile boolean isEnding;
+  final List<Wording.Failure> passedOver = new CopyOnWriteArrayList<>();
 
   private Scope(Scope parent, String test) {
     this.test = test;
@@ -36,10 +38,10 @@ final class Scope {
     return ms;
   }
 
-  /** Returns whether the test's nodes have Kafka's races: the property lists classes and methods, or is "all". */
-  boolean isStrict() {
-    var strict = List.of(System.getProperty("holdfast.strict").split(","));
-    return strict.contains("all") || strict.contains(test.split("#")[0]) || strict.contains(test.split("\\[")[0]);
+  /** Returns whether a system property names the test's class or method, or is "all". */
+  boolean isListedIn(String property) {
+    var list = List.of(System.getProperty(property).split(","));
+    return Stream.of("all", test.split("#")[0], test.split("\\[")[0]).anyMatch(list::contains);
   }
 
   void add(Node node) {

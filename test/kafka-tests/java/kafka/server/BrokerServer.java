@@ -1,10 +1,12 @@
 package kafka.server;
 
+import holdfast.LoginMetrics;
 import holdfast.NeedsJava;
 import java.time.Duration;
 import kafka.network.SocketServer;
 import kafka.raft.KafkaRaftManager;
 import org.apache.kafka.common.internals.Plugin;
+import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
@@ -23,7 +25,7 @@ import scala.Option;
  */
 public class BrokerServer implements KafkaBroker {
   private final SharedServer shared;
-  private volatile boolean isRunning;
+  private volatile BrokerState state = BrokerState.NOT_RUNNING;
 
   public BrokerServer(SharedServer shared) {
     this.shared = shared;
@@ -31,7 +33,7 @@ public class BrokerServer implements KafkaBroker {
 
   public void startup() {
     shared.node.start();
-    isRunning = true;
+    state = BrokerState.RUNNING;
   }
 
   public void shutdown(Duration timeout) {
@@ -39,7 +41,8 @@ public class BrokerServer implements KafkaBroker {
     boolean isClosing = Thread.currentThread().getName().startsWith("kafka-cluster-test-kit");
     if (!shared.node.isCombined()) shared.node.stop();
     else if (!isClosing) throw new NeedsJava("ability to stop without the controller of the same node");
-    isRunning = false;
+    // Kafka's brokers keep this state after they have stopped.
+    state = BrokerState.SHUTTING_DOWN;
   }
 
   /** Returns a copy of the SCRAM credentials. Callers wait for a user in that copy, so the node gets a head start. */
@@ -63,13 +66,14 @@ public class BrokerServer implements KafkaBroker {
 
   public void shutdown() { shutdown(null); }
   public void awaitShutdown() {}
-  public boolean isShutdown() { return !isRunning; }
-  public BrokerState brokerState() { return isRunning ? BrokerState.RUNNING : BrokerState.NOT_RUNNING; }
+  public boolean isShutdown() { return state != BrokerState.RUNNING; }
+  public BrokerState brokerState() { return state; }
   public SharedServer sharedServer() { return shared; }
   public KafkaConfig config() { return shared.node.config; }
   public String clusterId() { return shared.clusterId(); }
   public int boundPort(ListenerName listener) { return shared.node.port(listener.value()); }
   public KRaftMetadataCache metadataCache() { return shared.node.metadata.cache(); }
+  public Metrics metrics() { return new LoginMetrics(shared.node).metrics(); }
   public SocketServer socketServer() { return shared.standIns.socketServer(); }
   public KafkaRaftManager<?> raftManager() { return shared.standIns.raftManager(); }
   public KafkaApis dataPlaneRequestProcessor() { return shared.standIns.apis(); }
