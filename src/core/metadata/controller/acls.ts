@@ -110,10 +110,10 @@ function creationError(creation: Creation): string | null {
   return null;
 }
 
-/** Returns why an ACL cannot have this host, or null if it can. Older metadata versions allow any text. */
+/** Returns why an ACL cannot have this host, or null if it can. Older metadata versions allow any other text. */
 function hostError(host: string, metadataVersion: number): string | null {
-  if (!supportsHostRanges(metadataVersion)) return null;
   if (host === "") return "Host pattern cannot be null or empty";
+  if (!supportsHostRanges(metadataVersion)) return null;
   if (!host.includes("/") || parseAddressRange(host) !== null) return null;
   return `Invalid CIDR notation '${host}': it must be like 10.0.0.0/8 or 2001:db8::/32`;
 }
