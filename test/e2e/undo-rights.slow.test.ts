@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { onTopic } from "../../src/admin/access/rights.js";
+import { onGroup, onTopic } from "../../src/admin/access/rights.js";
+import { commitOffsets } from "../../src/admin/groups/groups.js";
 import { createTopic, deleteTopicAndWait } from "../../src/admin/topics/topics.js";
 import { until } from "../support/cluster.js";
 import { CommandTarget, targetProperties } from "../support/command-target.js";
@@ -30,6 +31,8 @@ test("an undo needs exactly its documented rights, and is audited", async (conte
     createTopic(admin, { name, partitions: 1, replicationFactor: 1 }, configs, false);
   await create("orders");
   await create("taken", { "holdfast.protected": "true" });
+  for (const name of ["billing", "secret"])
+    await commitOffsets(admin, name, [{ topic: "orders", partition: 0, before: null, after: 0 }]);
   await deleteTopicAndWait(admin, "orders");
   const run = async (line: string, ...rights: Parameters<typeof target.grantOnly>[0]): Promise<string> => {
     await target.grantOnly(rights);
@@ -44,7 +47,10 @@ test("an undo needs exactly its documented rights, and is audited", async (conte
     /Read on the topic orders/,
   );
   assert.match(await run("undo restore orders --as copy", read), /Create on the topic copy/);
-  assert.match(await run("undo restore orders --as copy", read, onTopic("create", "copy")), /^Restored copy/);
+  assert.match(
+    await run("undo restore orders --as copy", read, onTopic("create", "copy"), onGroup("describe", "billing")),
+    /^Restored copy.*positions of 1 group: billing$/ms,
+  );
   const replace = "undo restore orders --as taken --replace";
   assert.match(await run(replace, read, onTopic("create", "taken")), /Delete on the topic taken/);
   assert.match(await run(replace, read, onTopic("create", "taken"), onTopic("delete", "taken")), /protected/);

@@ -327,7 +327,7 @@ for (const api of Object.values(Apis) as Api[]) {
   if (name.endsWith("DelegationToken")) continue;
   const rules: Readonly<Record<string, Rule>> = API_RULES[name];
   for (const [key, rule] of Object.entries(rules)) {
-    // These filter what a whole cluster reports. test/e2e/undo-rights.slow.test.ts tests the first.
+    // These filter what a whole cluster reports. test/e2e/undo-rights.slow.test.ts tests them.
     if (key === "undoable" || key === "restoredGroups") continue;
     const kind = rule.listener ?? (api.listeners.includes("broker") ? "broker" : "controller");
     const field = rule.field === undefined ? {} : { [rule.field]: PREFIXES[rule.rights[0].resourceType] };
