@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { findJava, runProgram } from "../../src/cluster/engines/kafka.js";
 import { repositoryRoot } from "../support/repository.js";
+import { FOLDER } from "./harness.js";
 import type { Result } from "./results.js";
 
 /**
@@ -18,9 +19,12 @@ const ISOLATED = [
 ];
 
 const JVM_FLAGS = [
-  ...["-Xmx2g", "-Xmn128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"],
+  ...["-Xmx2g", "-Xmn128m", "-XX:+UseSerialGC", "-XX:-UsePerfData"],
   // Verifying Kafka's classes only costs processor time.
   ...["-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", "-Djava.net.preferIPv4Stack=true"],
+  // The optimizing compiler pays off only for the RSA keys that tests with TLS generate.
+  `-XX:CompilerDirectivesFile=${join(FOLDER, "resources", "compiler.json")}`,
+  "-XX:-DisplayVMOutput",
   ...["--add-opens=java.base/java.util=ALL-UNNAMED", "--add-opens=java.base/java.lang=ALL-UNNAMED"],
 ];
 

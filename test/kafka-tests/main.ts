@@ -27,7 +27,7 @@ const USAGE = `Usage: npm run kafka-tests -- [OPTIONS] CLASS[#METHOD]… | --all
 
 Runs integration tests of Apache Kafka against Holdfast, for example CordonedLogDirsIntegrationTest.
   --all              run every class that starts a cluster
-  --triaged          run the classes in triaged.txt, for which reasons.txt is complete
+  --triaged          run the release's classes in triaged.txt, for which reasons.txt is complete
   --sample SEED      run ${SAMPLE_SIZE} of the tests in sample.txt
   --shard K/N        run only the Kth of N parts of the selection
   --release VERSION  4.4.0 (default) has the tests of brokers and tools, and 4.3.1 those of clients and Streams
@@ -65,7 +65,7 @@ async function main(): Promise<number> {
   const jars = await testJars(release);
   const classes = clusterClasses(release, jars);
   let words = values.all ? classes : positionals;
-  if (values.triaged) words = parseTests(read("triaged.txt"));
+  if (values.triaged) words = parseTests(read("triaged.txt")).filter((name) => classes.includes(name));
   if (values.sample !== undefined) words = sampleOf(parseTests(read("sample.txt")), values.sample, SAMPLE_SIZE);
   const selections = shardOf(words, values.shard).map((word) => resolveSelection(word, classes));
   if (values.list) {
