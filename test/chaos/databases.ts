@@ -36,9 +36,9 @@ export interface Database {
 
 /** Starts PostgreSQL until the test ends. The user and the database are both `postgres`. */
 export async function startPostgres(context: TestContext): Promise<Database> {
-  const folder = await mkdtemp(join(tmpdir(), "holdfast-postgres-"));
-  // PostgreSQL refuses to run as root.
+  // PostgreSQL refuses to run as root, and another user cannot enter the test's own temporary folder.
   const isRoot = process.getuid?.() === 0;
+  const folder = await mkdtemp(join(isRoot ? "/tmp" : tmpdir(), "holdfast-postgres-"));
   if (isRoot) chownSync(folder, NOBODY, NOBODY);
   const user: SpawnOptions = { cwd: folder, ...(isRoot && { uid: NOBODY, gid: NOBODY }) };
   const [port] = (await freePorts(1)).brokers;
