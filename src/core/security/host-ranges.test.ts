@@ -33,7 +33,8 @@ test("an ACL with an invalid range is rejected from metadata version 4.4-IV1 on"
     const { results } = cluster.send(Apis.CreateAcls.key, 3, { creations }) as ResponseOf<typeof Apis.CreateAcls>;
     return results.map(({ errorCode }) => errorCode);
   };
-  assert.deepEqual(errors(), [0, 0, 0, 0, 0]);
+  // Apache Kafka 4.4.0 rejects an empty host at every metadata version.
+  assert.deepEqual(errors(), [0, 0, 0, 0, 42]);
   const featureUpdates = [{ feature: "metadata.version", maxVersionLevel: 32, upgradeType: 1 }];
   cluster.send(Apis.UpdateFeatures.key, 2, { featureUpdates, validateOnly: false });
   assert.deepEqual(errors(), [0, 0, 42, 42, 42]);
