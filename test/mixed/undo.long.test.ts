@@ -40,6 +40,7 @@ test("a directory with kept data and a restored topic opens in Apache Kafka, whi
     (await readdir(nodes.node(1).plan.dataDir)).filter((name) => name.endsWith("-delete"));
   await nodes.format(1);
   await nodes.start();
+  await untilServing(nodes, LIMIT_MS);
   await run("topic create orders:1:1");
   await run("produce orders a b c");
   await run("group create billing --topic orders --to-latest");
