@@ -81,7 +81,10 @@ export class RetentionChecker {
 
   /** Returns an upper bound for a batch's age at `atMs`, including time that was skipped after it was written. */
   private ageMs(timestamp: number, atMs: number): number {
+    const { skips, totalMs } = this.world.skipped;
     const writtenMs = timestamp - CLOCK_ERROR_MS;
-    return this.world.skipped.skips.reduce((ms, skip) => ms + (skip.atMs > writtenMs ? skip.ms : 0), atMs - writtenMs);
+    // A marker has its broker's time, which includes the earlier skips.
+    if (writtenMs > this.nowMs) return atMs + totalMs - writtenMs;
+    return skips.reduce((ms, skip) => ms + (skip.atMs > writtenMs ? skip.ms : 0), atMs - writtenMs);
   }
 }
