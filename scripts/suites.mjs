@@ -132,6 +132,14 @@ export const SUITES = [
       ...background,
       commands: () => seedBatches("tiered seeds", commitSeed() + 1000, 10, 50, ["--tiered"]),
     },
+    {
+      name: "full-undo-seeds",
+      ...background,
+      commands: () => [
+        ...seedBatches("seeds with undos", commitSeed() + 1500, 8, 50, ["--undo"]),
+        ...seedBatches("tiered seeds with undos", commitSeed() + 1900, 2, 50, ["--undo", "--tiered"]),
+      ],
+    },
     // These two suites run in halves, one for each core.
     ...[0, 1].map((half) => ({
       name: "full-damage",
