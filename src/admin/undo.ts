@@ -29,7 +29,8 @@ const ADVICE: Readonly<Record<number, string>> = {
   [ErrorCode.TOPIC_ALREADY_EXISTS]:
     "Choose another name with --as. For a deleted topic, --replace deletes the present one, which is then kept too.",
   [ErrorCode.NOT_ENOUGH_REPLICAS]: "Start the missing brokers, or use --accept-loss to restore what is available.",
-  [ErrorCode.KAFKA_STORAGE_ERROR]: "Free some space, and run the command again to continue.",
+  [ErrorCode.KAFKA_STORAGE_ERROR]:
+    "Free some space, for example with `holdfast undo purge` of another topic. Then run the command again to continue.",
   [ErrorCode.REQUEST_TIMED_OUT]: "Check `holdfast status`, and run the command again to continue.",
 };
 

@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { UndoList } from "../../src/admin/undo.js";
+import { clusterDefaults } from "../../src/cluster/cluster-defaults.js";
+import { runProgram } from "../../src/cluster/engines/kafka.js";
+import { makeTopic, untilServing } from "../support/cluster.js";
+import { kafkaJs } from "../support/kafkajs.js";
+import { freePorts, holdfast, NodeGroup } from "../support/node-group.js";
+
+const UNSHARE = ["unshare", "--user", "--map-root-user", "--mount"];
+/** Runs `serve --config DIRECTORY.properties` with a copy of that directory on a file system of 64 MiB. */
+const ON_SMALL_DISK = `data=\${5%.properties}; cd "$data"; mount -t tmpfs -o size=64m tmpfs "$data"; cp -R . "$data"; exec "$@"`;
+const TOPICS = 10;
+const RECORDS = 100;
+const VALUE = "x".repeat(160_000);
+
+const { code } = await runProgram(UNSHARE[0], [...UNSHARE.slice(1), "true"]);
+const skip = code !== 0 && "this machine cannot create mount namespaces";
+
+test("disks that fill with kept data reject no record, and the newest topic is restored", { skip }, async (t) => {
+  const { brokers, controllers } = await freePorts(3);
+  const nodes = await NodeGroup.make(
+    brokers.map((port, index) => ({
+      id: index + 1,
+      port,
+      launcher: [...UNSHARE, "sh", "-ec", ON_SMALL_DISK, "sh"],
+      properties: {
+        ...clusterDefaults(3),
+        "process.roles": "broker,controller",
+        "controller.listener.names": "CONTROLLER",
+        "controller.quorum.voters": controllers.map((each, at) => `${at + 1}@127.0.0.1:${each}`).join(),
+        listeners: `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllers[index]}`,
+        "min.insync.replicas": "3",
+      },
+    })),
+  );
+  const producer = kafkaJs(nodes.bootstrapServers).producer({ retry: { retries: 0 } });
+  t.after(async () => {
+    await producer.disconnect();
+    await nodes.end();
+  });
+  const run = async (...args: string[]): Promise<string> => {
+    const outcome = await holdfast([...args, "--bootstrap-server", nodes.bootstrapServers]);
+    assert.equal(outcome.code, 0, outcome.stderr);
+    return outcome.stdout;
+  };
+  for (const { plan } of nodes.nodes) await nodes.format(plan.id);
+  await nodes.start();
+  await untilServing(nodes);
+  await producer.connect();
+
+  const deleted: string[] = [];
+  while (deleted.length < TOPICS) {
+    const topic = await makeTopic(nodes, `orders-${deleted.length}:1:3`);
+    for (let sent = 0; sent < RECORDS; sent++) await producer.send({ topic, messages: [{ value: VALUE }] });
+    await run("topic", "delete", topic);
+    deleted.unshift(topic);
+  }
+
+  const kept = (JSON.parse(await run("undo", "--json")) as UndoList).entries.map(({ topic }) => topic);
+  assert.ok(kept.length >= 2 && kept.length <= 3, kept.join());
+  assert.deepEqual(kept, deleted.slice(0, kept.length));
+  assert.match(await nodes.logOf(1), /erased early, because the disk is filling/);
+  const refused = await holdfast(["undo", "restore", deleted[0], "--bootstrap-server", nodes.bootstrapServers]);
+  assert.match(refused.stderr, /has no room for both the kept and the restored records.*undo purge/s);
+  for (const topic of kept.slice(1)) await run("undo", "purge", topic, "--yes");
+  await run("undo", "restore", deleted[0]);
+  assert.equal((await run("consume", deleted[0], "--from-beginning")).length, RECORDS * (VALUE.length + 1));
+});
