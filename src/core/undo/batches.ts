@@ -9,14 +9,13 @@ import {
   CODEC_MASK,
   CRC_AT,
   computeCrc,
+  LAST_OFFSET_DELTA_AT,
   LOG_OVERHEAD_BYTES,
+  RECORD_COUNT_AT,
 } from "../protocol/records/batch.js";
 import { buildBatch } from "../protocol/records/builder.js";
 import type { RecordCursor } from "../protocol/records/cursor.js";
 import { UndoError } from "./errors.js";
-
-const LAST_OFFSET_DELTA_AT = 23;
-const RECORD_COUNT_AT = 57;
 
 /** Yields the batches in `records`, which must be whole. */
 export function* batchesIn(records: Uint8Array): Generator<Uint8Array> {

@@ -25,6 +25,8 @@ export const LOG_OVERHEAD_BYTES = 12;
 export const MAGIC_AT = 16;
 export const CRC_AT = 17;
 export const ATTRIBUTES_AT = 21;
+export const LAST_OFFSET_DELTA_AT = 23;
+export const RECORD_COUNT_AT = 57;
 export const NO_TIMESTAMP = -1;
 export const NO_PRODUCER_ID = -1;
 export const NO_PRODUCER_EPOCH = -1;
@@ -54,7 +56,7 @@ export function baseOffset(b: Uint8Array, at: number): number {
 }
 
 export function lastOffset(b: Uint8Array, at: number): number {
-  return readInt64(b, at) + readInt32(b, at + 23);
+  return readInt64(b, at) + readInt32(b, at + LAST_OFFSET_DELTA_AT);
 }
 
 export function partitionLeaderEpoch(b: Uint8Array, at: number): number {
@@ -94,7 +96,7 @@ export function isControl(b: Uint8Array, at: number): boolean {
 }
 
 export function lastOffsetDelta(b: Uint8Array, at: number): number {
-  return readInt32(b, at + 23);
+  return readInt32(b, at + LAST_OFFSET_DELTA_AT);
 }
 
 export function baseTimestamp(b: Uint8Array, at: number): number {
@@ -131,11 +133,11 @@ export function baseSequence(b: Uint8Array, at: number): number {
  */
 export function lastSequence(b: Uint8Array, at: number): number {
   const first = readInt32(b, at + 53);
-  return first === NO_SEQUENCE ? NO_SEQUENCE : incrementSequence(first, readInt32(b, at + 23));
+  return first === NO_SEQUENCE ? NO_SEQUENCE : incrementSequence(first, readInt32(b, at + LAST_OFFSET_DELTA_AT));
 }
 
 export function recordCount(b: Uint8Array, at: number): number {
-  return readInt32(b, at + 57);
+  return readInt32(b, at + RECORD_COUNT_AT);
 }
 
 function incrementSequence(sequence: number, by: number): number {
@@ -198,7 +200,7 @@ export function batchFlaw(b: Uint8Array, at: number, end: number): BatchFlaw | n
   if (end - at < MAGIC_AT + 1) return "incomplete";
   if (b[at + MAGIC_AT] !== 2) return "magic";
   if (end - at < LOG_OVERHEAD_BYTES + length) return "incomplete";
-  if (!isSafeInt64(b, at) || readInt32(b, at) < 0 || readInt32(b, at + 23) < 0) return "offset";
+  if (!isSafeInt64(b, at) || readInt32(b, at) < 0 || readInt32(b, at + LAST_OFFSET_DELTA_AT) < 0) return "offset";
   if (!isSafeInt64(b, at + 43)) return "producer id";
   return null;
 }

@@ -27,6 +27,12 @@ const SASL = {
     'org.apache.kafka.common.security.plain.PlainLoginModule required username="b" password="c" user_alice="a";',
 };
 
+const CONTROLLER_CONFIG = nodeConfigOf({
+  ...{ "process.roles": "controller", "node.id": "1", "controller.quorum.voters": "1@127.0.0.1:9093" },
+  ...{ listeners: "CONTROLLER://127.0.0.1:9093", "controller.listener.names": "CONTROLLER", "log.dirs": "/data" },
+  ...{ ...KEY, "delegation.token.expiry.check.interval.ms": "1000" },
+});
+
 function asAlice(bench: FrontBench): TestClient {
   const client = bench.connect();
   client.call(Apis.SaslHandshake, 1, { mechanism: "PLAIN" });
@@ -112,15 +118,10 @@ test("the controller removes expired tokens at its check interval, however many 
   const handler = { api: Apis.CreateDelegationToken, decide: () => ({ records, response: {} }) };
   bench.cluster.controller.handle({ handler, version: 3, body: {}, timeoutMs: 1000 }, () => undefined);
   bench.cluster.commit();
-  const config = nodeConfigOf({
-    ...{ "process.roles": "controller", "node.id": "1", "controller.quorum.voters": "1@127.0.0.1:9093" },
-    ...{ listeners: "CONTROLLER://127.0.0.1:9093", "controller.listener.names": "CONTROLLER", "log.dirs": "/data" },
-    ...{ ...KEY, "delegation.token.expiry.check.interval.ms": "1000" },
-  });
   const { cluster } = bench;
   new TokenExpiry(
     bench.ports,
-    config,
+    CONTROLLER_CONFIG,
     cluster.controller,
     { wait: (_, __, onDone) => onDone() },
     () => 0,
@@ -137,14 +138,14 @@ test("a controller whose clock is ahead of the brokers' clocks removes no valid 
   const { cluster, ports } = bench;
   const trueMs = ports.clock.wallMs();
   bench.testPorts.advance(30 * 86_400_000);
-  const witnesses = new RetentionWitnesses(ports.clock, { number: () => 9000 } as never);
+  const witnesses = new RetentionWitnesses(ports.clock, CONTROLLER_CONFIG);
   const brokers = new Map([2, 3].map((id) => [id, { fenced: false }]));
   const clockLeadMs = () => witnesses.clockLeadMs(1, { cluster: { brokers } } as never);
   const expireAt = (timeMs: number): string[] => {
     for (const brokerId of brokers.keys())
       witnesses.onHeartbeat({ brokerId, timeMs, retentionDefaults: {} } as never, false);
     const propagation = { wait: (_: number, __: number, onDone: () => void) => onDone() };
-    new TokenExpiry(ports, {} as never, cluster.controller, propagation, clockLeadMs).expireNow();
+    new TokenExpiry(ports, CONTROLLER_CONFIG, cluster.controller, propagation, clockLeadMs).expireNow();
     cluster.commit();
     return [...cluster.image.delegationTokens.keys()];
   };

@@ -1,9 +1,10 @@
-import { type Task, wait } from "../../base/tasks.js";
+import type { Task } from "../../base/tasks.js";
 import type { Uuid } from "../../base/uuid.js";
-import { type Disk, type DiskCompletion, DiskError } from "../../ports/index.js";
+import type { Disk } from "../../ports/index.js";
 import { removeFile } from "../deletion/files.js";
 import { decodeCheckedText, encodeCheckedText } from "../files/checked-text.js";
 import { offsetName } from "../files/file-names.js";
+import { onDisk } from "../files/on-disk.js";
 import type { EpochEntry } from "../leader-epochs.js";
 
 /** The file that makes a `-delete` folder a kept copy. Apache Kafka and earlier releases delete the folder anyway. */
@@ -144,18 +145,6 @@ export class KeptCopy {
     const json = JSON.stringify({ state: this.state, segments });
     return encodeCheckedText(json.replace(/[^ -$&-~]+/g, encodeURIComponent));
   }
-}
-
-function* onDisk(start: (completion: DiskCompletion) => void): Task {
-  const error = yield* wait<DiskError | null>((onDiskDone) => {
-    try {
-      start({ onDiskDone });
-    } catch (thrown) {
-      if (!(thrown instanceof DiskError)) throw thrown;
-      onDiskDone(thrown);
-    }
-  });
-  if (error !== null) throw error;
 }
 
 function sizeOf(disk: Disk, path: string): number {
