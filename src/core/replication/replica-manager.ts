@@ -182,11 +182,16 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     // A deleted topic loses its configs before its replicas are removed. A lower minimum ISR would commit more records.
     if (partition.leaderEpoch >= 0 && !this.image.topics.byId.has(partition.topicId)) return;
     const values = this.options.topics.valuesOf(partition.topic, this.image);
-    partition.isRestoring = readNote(this.image.configs.byResource, "restoring", partition.topicId) !== null;
+    const notes = this.image.configs.byResource;
+    partition.isRestoring = readNote(notes, "restoring", partition.topicId) !== null;
     partition.minInsyncReplicas = values.minInsyncReplicas;
     partition.isLeaderThrottled = this.throttles.appliesTo("leader", partition.topic, partition.index, this.image);
     partition.isFollowerThrottled = this.throttles.appliesTo("follower", partition.topic, partition.index, this.image);
-    if (partition.log !== null) partition.log.updateConfig(values.log);
+    if (partition.log !== null) {
+      partition.log.updateConfig(values.log);
+      const [, end = 0] = readNote(notes, "restored", partition.topicId)?.ranges[partition.index] ?? [];
+      partition.log.producers.restoredEndOffset = end;
+    }
     this.tiers?.configure(partition);
     partition.onLocalEndMoved();
   }

@@ -70,7 +70,7 @@ export class RejectedBatches {
       clock.monotonicMs() - rejection.atMs > MAX_IN_FLIGHT_MS ||
       part.producerEpoch !== rejection.epoch ||
       (rejection.topicId !== "" && rejection.topicId !== log.topicId) ||
-      log.producers.lastEntry(part.producerId) !== undefined;
+      log.producers.knowsNextSequence(part.producerId);
     if (isOver) {
       this.rejections.delete(key);
       return false;
@@ -89,7 +89,7 @@ export class RejectedBatches {
    */
   mayPrecedeEarlier(part: SentBatch, log: Log): boolean {
     if (part.producerId < 0 || part.baseSequence === 0) return false;
-    return log.producers.lastEntry(part.producerId) === undefined && !this.rejections.has(rejectionKey(part));
+    return !log.producers.knowsNextSequence(part.producerId) && !this.rejections.has(rejectionKey(part));
   }
 
   /** Remembers that `part` was rejected, unless the producer will not resend it. */

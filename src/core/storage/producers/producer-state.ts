@@ -126,6 +126,8 @@ export class ProducerState {
   duplicate: ProducedBatch | null = null;
   /** Error message of the last failed check. */
   message: string | null = null;
+  /** End of the records that `holdfast undo` has copied from another topic; 0 if it has not. */
+  restoredEndOffset = 0;
   private readonly entries = new Map<number, ProducerEntry>();
   /**
    * Verification guards by producer id. Unlike the rest of the state, guards cannot be rebuilt from
@@ -143,6 +145,19 @@ export class ProducerState {
 
   lastEntry(id: number): ProducerEntry | undefined {
     return this.entries.get(id);
+  }
+
+  /**
+   * Returns whether the log shows which sequence a producer sends next. Restored batches do not, because the producer
+   * may have continued in a recreated topic since.
+   */
+  knowsNextSequence(id: number): boolean {
+    const entry = this.entries.get(id);
+    return entry !== undefined && !this.isRestored(entry);
+  }
+
+  private isRestored({ lastOffset }: ProducerEntry): boolean {
+    return this.restoredEndOffset > 0 && lastOffset < this.restoredEndOffset;
   }
 
   producers(): IterableIterator<ProducerEntry> {
@@ -209,11 +224,7 @@ export class ProducerState {
     const first = baseSequence(b, at);
     if (entry === undefined) {
       if (guard !== undefined && !this.isVerified(b, at, guard)) return this.unverifiedError(id);
-      // An unknown producer is not necessarily new, because the topic may have been recreated or
-      // the producer may have been idle for a long time. It is therefore allowed to continue its
-      // sequence.
-      const mayContinue = guard?.isV2 ? first === 0 : first <= (guard?.lowestSequence ?? first);
-      if (!fromClient || mayContinue) return 0;
+      if (!fromClient || mayBeginWith(first, guard)) return 0;
       return this.outOfOrderError(
         `Producer ${id} is not known here and starts its transaction with sequence ${first}.`,
       );
@@ -232,7 +243,7 @@ export class ProducerState {
     }
     if (epoch < entry.epoch) return this.staleEpochError(entry, epoch);
     if (guard !== undefined && !this.isVerified(b, at, guard)) return this.unverifiedError(id);
-    if (fromClient) {
+    if (fromClient && !(this.isRestored(entry) && mayBeginWith(first, guard))) {
       if (epoch !== entry.epoch) {
         if (first !== 0 && entry.epoch !== -1) {
           return this.outOfOrderError(`Epoch ${epoch} of producer ${id} must start with sequence 0, not ${first}.`);
@@ -409,6 +420,14 @@ export class ProducerState {
     }
     this.ongoing.sort((a, b) => a.firstOffset - b.firstOffset);
   }
+}
+
+/**
+ * An unknown producer is not necessarily new, because the topic may have been recreated or the
+ * producer may have been idle for a long time. It is therefore allowed to continue its sequence.
+ */
+function mayBeginWith(sequence: number, guard: BatchGuard | undefined): boolean {
+  return guard?.isV2 ? sequence === 0 : sequence <= (guard?.lowestSequence ?? sequence);
 }
 
 function isExpired(entry: ProducerEntry, clock: WallClock, expirationMs: number): boolean {
