@@ -1,4 +1,5 @@
 import type { EventFeed } from "../base/events.js";
+import type { CoordinatorResult } from "../coordinator/coordinator-result.js";
 import type { ShardContext } from "../coordinator/shard.js";
 import type { MetadataDelta } from "../metadata/delta.js";
 import type { ClassicProtocol } from "./classic/protocol.js";
@@ -20,6 +21,8 @@ export interface GroupManager<G extends Group = Group> {
   onUnloaded?(): void;
   /** Called when the group has accepted an OffsetCommit request. */
   onCommit?(group: G, memberId: string): void;
+  /** Returns the result that removes all members; absent if members keep no positions of their own. */
+  removeMembers?(group: G, reason: string): CoordinatorResult;
   /** Called before any group is deleted, because a group that has changed its type may have left timers behind. */
   onDelete?(groupId: string): void;
 }

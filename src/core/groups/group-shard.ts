@@ -40,6 +40,7 @@ import { commitOffsets, deleteAllOffsets } from "./offsets/commit.js";
 import { deleteOffsetsOfTopics, expireOffsets } from "./offsets/expiry.js";
 import { GroupOffsets } from "./offsets/group-offsets.js";
 import { KeptOffsets } from "./offsets/kept-offsets.js";
+import { replacingTopics } from "./offsets/replacing-topics.js";
 
 /** First version of OffsetCommit with a separate error code for an unknown group. */
 const GROUP_NOT_FOUND_VERSION = 9;
@@ -131,6 +132,7 @@ export class GroupShard implements CoordinatorShard, GroupHost {
     for (const manager of this.byType.values()) manager.onLoaded?.();
     this.scheduleExpiry();
     // A topic may have been deleted or restored while no broker had this shard.
+    for (const topic of replacingTopics(this.context.image).values()) this.removeConsumersOf(topic);
     this.commitAny(this.keptOffsets.keep(this.context.image, new Map()));
     this.commitAny(this.keptOffsets.follow(this.context.image, this.nowMs));
   }
@@ -145,7 +147,19 @@ export class GroupShard implements CoordinatorShard, GroupHost {
       this.commitAny(keptOffsets.keep(context.image, deleted));
       context.commit(resultOf(deleteOffsetsOfTopics(deleted, this.offsets), false));
     }
-    if (changesNotes(delta)) this.commitAny(keptOffsets.follow(context.image, this.nowMs));
+    if (!changesNotes(delta)) return;
+    for (const [topicId, topic] of replacingTopics(context.image))
+      if (delta.topics.changed.get(topicId)?.isNew) this.removeConsumersOf(topic);
+    this.commitAny(keptOffsets.follow(context.image, this.nowMs));
+  }
+
+  /** Makes the members of a topic's groups join again, so that they fetch the committed offsets instead of committing theirs. */
+  private removeConsumersOf(topic: string): void {
+    for (const group of [...this.groups.values()]) {
+      if (group.isEmpty || !group.isSubscribedTo(topic)) continue;
+      const result = this.managerOf(group)?.removeMembers?.(group, `${topic} was replaced by a restored topic`);
+      if (result !== undefined) this.context.commit(result);
+    }
   }
 
   /** Returns the records for the kept offsets that a topic that is being restored lacks. Adds its groups to `groups`. */

@@ -8,7 +8,7 @@ import { newGroupRecord, restoreGroup } from "../group-records.js";
 import type { GroupClient, JoinRequest, JoinResponse, Reply } from "../group-request.js";
 import { ClassicGroup } from "./group.js";
 import { ClassicJoin } from "./join.js";
-import { classicHeartbeat, classicLeave } from "./leave.js";
+import { classicHeartbeat, classicLeave, removeClassicMembers } from "./leave.js";
 import type { ClassicProtocol } from "./protocol.js";
 import { ClassicRebalance, joinErrorResponse } from "./rebalance.js";
 import { ClassicSync } from "./sync.js";
@@ -74,6 +74,16 @@ export class ClassicGroups implements GroupManager<ClassicGroup> {
     if (member !== undefined && (group.state === "Stable" || group.state === "PreparingRebalance")) {
       this.rebalance.restartSessionTimeout(group, member);
     }
+  }
+
+  removeMembers(group: ClassicGroup, reason: string): CoordinatorResult {
+    const sessionMs = [...group.members.values()].reduce((ms, member) => Math.max(ms, member.sessionTimeoutMs), 0);
+    group.hasUnawareMembers = true;
+    this.host.context.timers.schedule(`unaware ${group.groupId}`, sessionMs, () => {
+      group.hasUnawareMembers = false;
+      return EMPTY_RESULT;
+    });
+    return removeClassicMembers(group, reason, this.rebalance);
   }
 
   onDelete(groupId: string): void {

@@ -69,6 +69,8 @@ export class ClassicGroup implements Group {
    * Whether a member has joined during the initial rebalance delay. If so, the delay is extended.
    */
   newMemberAdded = false;
+  /** Whether all members were removed, and may not know it yet. */
+  hasUnawareMembers = false;
   /** Topics that the members subscribe to; null if unknown. */
   subscribedTopics: ReadonlySet<string> | null = null;
 
@@ -143,6 +145,7 @@ export class ClassicGroup implements Group {
       this.staticMembers.set(instanceId, memberId);
     }
     if (this.members.size === 0) this.protocolType = member.protocolType;
+    this.hasUnawareMembers = false;
     this.leaderId ??= memberId;
     this.members.set(memberId, member);
     this.setAwaitingJoin(member, awaitingJoin);
@@ -284,7 +287,8 @@ export class ClassicGroup implements Group {
   commitError(request: CommitRequest, _version: number, isTransactional: boolean): number {
     const { memberId, groupInstanceId, generationIdOrMemberEpoch: generationId } = request;
     if (this.state === "Dead") return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-    if (generationId < 0 && this.state === "Empty") return 0;
+    // When aiokafka learns of its removal, it commits its old positions without a generation.
+    if (generationId < 0 && this.state === "Empty") return this.hasUnawareMembers ? ErrorCode.UNKNOWN_MEMBER_ID : 0;
     if (generationId >= 0 || memberId !== "" || groupInstanceId !== null) {
       const error = this.memberError(memberId, groupInstanceId);
       if (error !== 0) return error;

@@ -35,11 +35,24 @@ export function classicLeave(
     if (errorCode === 0) removedCount++;
     results.push({ memberId, groupInstanceId, errorCode });
   }
-  if (removedCount === 0) return EMPTY_RESULT;
+  return removedCount === 0 ? EMPTY_RESULT : afterRemoval(group, leaveReason(removedCount), rebalance);
+}
+
+/** Removes all members, as if they had left. */
+export function removeClassicMembers(
+  group: ClassicGroup,
+  reason: string,
+  rebalance: ClassicRebalance,
+): CoordinatorResult {
+  for (const memberId of [...group.members.keys()]) remove(group, memberId, rebalance);
+  return afterRemoval(group, reason, rebalance);
+}
+
+function afterRemoval(group: ClassicGroup, reason: string, rebalance: ClassicRebalance): CoordinatorResult {
   switch (group.state) {
     case "Stable":
     case "CompletingRebalance":
-      return rebalance.rebalanceOrCompleteJoin(group, leaveReason(removedCount));
+      return rebalance.rebalanceOrCompleteJoin(group, reason);
     case "PreparingRebalance":
       return rebalance.completeIfAllJoined(group);
     default:

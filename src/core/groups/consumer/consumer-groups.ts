@@ -125,6 +125,11 @@ export class ConsumerGroups implements GroupManager<ConsumerGroup>, ConsumerGrou
     return this.finish(planRemoval(group, [...removed], reason, this.context.image.topics, this.nowMs), null);
   }
 
+  removeMembers(group: ConsumerGroup, reason: string): CoordinatorResult {
+    const members = [...group.members.values()];
+    return this.finish(planRemoval(group, members, reason, this.context.image.topics, this.nowMs), null);
+  }
+
   replay(type: number, key: Uint8Array, value: Uint8Array | null): void {
     replayConsumerRecord(this, type, key, value);
   }

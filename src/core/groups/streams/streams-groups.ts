@@ -112,6 +112,10 @@ export class StreamsGroups implements GroupManager<StreamsGroup>, StreamsGroupSt
     return this.published(groupId, removalRecords(group, known, this.context.ports.clock.wallMs()), reason);
   }
 
+  removeMembers({ groupId, members }: StreamsGroup, reason: string): CoordinatorResult {
+    return this.remove(groupId, [...members.keys()], reason);
+  }
+
   /** Returns the result that raises the group epoch although nothing has changed. */
   rebalance(group: StreamsGroup, reason: string): CoordinatorResult {
     return this.published(group.groupId, [groupEpochRecord(group.groupId, group.epoch + 1, group)], reason);
