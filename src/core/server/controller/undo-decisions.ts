@@ -98,7 +98,13 @@ function* begin(scope: HandlerScope, request: Begin): DecisionSteps {
   if (result.errorCode !== ErrorCode.NONE || result.topicId === undefined) return { records: [], response: result };
   const ranges = request.ranges.map(({ from, to }) => [from, to] as const);
   const plan = { timeMs: timeOf(scope), id, sourceId, kind, ranges };
-  return { records: [...noteRecords(configs, "restoring", result.topicId, plan), ...records], response: result };
+  // A retention that was lowered before the deletion comes back with the topic, so what it removes must be kept again.
+  const limits = kind === "deleted" ? readNote(configs, "limits", sourceId) : null;
+  const notes = [
+    ...noteRecords(configs, "restoring", result.topicId, plan),
+    ...noteRecords(configs, "limits", result.topicId, limits),
+  ];
+  return { records: [...notes, ...records], response: result };
 }
 
 function recordsFor(scope: HandlerScope, body: UndoRequest["body"]): MetadataRecord[] {
