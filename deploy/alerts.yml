@@ -179,6 +179,13 @@ groups:
         annotations:
           summary: "Broker {{ $labels.node_id }} has other retention configs than the others."
           runbook: docs/guide/three-machines.md#retentiondiffers
+      - alert: RestoreUnfinished
+        expr: max by (cause, node_id) (holdfast_health{job="holdfast", cause="restore-unfinished"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "A topic is closed to clients, because its restore has not finished."
+          runbook: docs/guide/three-machines.md#restoreunfinished
       - alert: RetentionHeld
         expr: max by (cause, node_id) (holdfast_health{job="holdfast", cause="retention-held"}) > 0
         for: 1h

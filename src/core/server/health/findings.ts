@@ -51,6 +51,7 @@ const RULES = {
   "min-isr-lowered": { level: "warning", alert: "MinIsrLowered" },
   "few-internal-replicas": { level: "warning", alert: "FewInternalReplicas" },
   "not-durable": { level: "warning", alert: "NotDurable" },
+  "restore-unfinished": { level: "warning", alert: "RestoreUnfinished" },
   "retention-held": { level: "notice", alert: "RetentionHeld" },
   "records-set-aside": { level: "notice", alert: "RecordsSetAside" },
   "undo-gave-way": { level: "notice", alert: "UndoGaveWay" },

@@ -184,6 +184,11 @@ export class NodeHealth {
     const { broker, clients } = this.sources;
     if (broker === null) return;
     const nowMs = this.clock.monotonicMs();
+    for (const { topic, index, isLeader, isRestoring } of broker.replicas.partitions()) {
+      if (!isRestoring || !isLeader || index > 0) continue;
+      const message = `Clients cannot use ${topic} until its restore has finished. \`holdfast undo\` shows what is being restored.`;
+      yield finding("restore-unfinished", null, message);
+    }
     yield* connectionFindings(config.nodeId, clients.uses(), nowMs);
     const sinceTimeoutMs = nowMs - broker.groups.memberTimeouts.lastMs;
     yield* memberFindings(config.nodeId, sinceTimeoutMs, config.number("holdfast.health.event.ms"));
