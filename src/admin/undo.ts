@@ -27,7 +27,7 @@ export interface RestoreOptions {
 
 const ADVICE: Readonly<Record<number, string>> = {
   [ErrorCode.TOPIC_ALREADY_EXISTS]:
-    "Choose another name with --as. For a deleted topic, --replace deletes the present one, which is then kept too.",
+    "Choose another name with --as. With --replace, the restore deletes that topic, which is then kept too.",
   [ErrorCode.NOT_ENOUGH_REPLICAS]: "Start the missing brokers, or use --accept-loss to restore what is available.",
   [ErrorCode.KAFKA_STORAGE_ERROR]:
     "Free some space, for example with `holdfast undo purge` of another topic. Then run the command again to continue.",

@@ -134,8 +134,9 @@ for (const mistake of MISTAKES) {
       cluster.brokers[MISTAKES.indexOf(mistake)].kill();
 
       const flags = mistake === "recreated" ? ["--replace"] : [];
-      const result = await json<UndoResult>("undo", "restore", topic, ...flags);
+      const result = await json<UndoResult & { id: string }>("undo", "restore", topic, ...flags);
       assert.deepEqual(result.groups, mistake === "shortened" ? [] : [`${topic}-readers`]);
+      assert.match(await out("undo", "restore", result.id), /has been restored already/);
       const found = new Map([...live, ...(await consume(result.topic))]);
       for (const [place, { key, value }] of load.committed)
         if (kind !== "compacted" || key !== "hot" || found.has(place)) assert.equal(found.get(place), value, place);
@@ -146,6 +147,31 @@ for (const mistake of MISTAKES) {
     });
   }
 }
+
+test("a producer and a consumer keep running while their recreated topic is replaced", async (context) => {
+  const topic = await makeTopic(cluster, "replaced:1:3");
+  const kafka = kafkaJs(cluster.bootstrapServers);
+  const producer = kafka.producer({ idempotent: true });
+  const consumer = kafka.consumer({ groupId: "behind", heartbeatInterval: 200, maxWaitTimeInMs: 100 });
+  context.after(() => Promise.all([producer.disconnect(), consumer.disconnect()]));
+  const send = (...values: string[]) => producer.send({ topic, messages: values.map((value) => ({ value })) });
+  const read = new Set<string>();
+  await producer.connect();
+  await send("old 0", "old 1", "old 2", "old 3");
+  await out("group", "reset", "behind", "--topic", topic, "--to-offset", "1");
+  await out("topic", "delete", topic);
+  await makeTopic(cluster, `${topic}:1:3`);
+  await send("interim 0", "interim 1", "interim 2");
+  await consumer.subscribe({ topic, fromBeginning: true });
+  await consumer.run({ eachMessage: async ({ message }) => void read.add(String(message.value)) });
+  await until("the consumer has read the recreated topic", 60_000, async () => read.has("interim 2"));
+
+  await out("undo", "restore", topic, "--replace");
+  await send("new");
+  const expected = ["old 1", "old 2", "old 3", "new"];
+  await until("the consumer has skipped nothing", 60_000, async () => expected.every((value) => read.has(value)));
+  assert.ok(!read.has("old 0"));
+});
 
 test("the commands list, explain and purge what is kept", async () => {
   const topic = await makeTopic(cluster, "secret:1:3");

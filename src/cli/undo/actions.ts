@@ -46,7 +46,9 @@ export async function list(options: CommonOptions): Promise<void> {
       if (!isComplete) note(`${id} may lack acknowledged records, because no complete copy is available.`);
       if (restoringAs !== null) note(`${restoringAs} is not fully restored yet, and is closed to clients until it is.`);
     }
-    const next = entries.find(({ restoredAs }) => restoredAs === null);
+    // A topic that a restore has replaced is the newest entry, but hardly the one that its user misses.
+    const restored = new Set(entries.map(({ restoredAs }) => restoredAs));
+    const next = entries.find(({ restoredAs, topic }) => restoredAs === null && !restored.has(topic));
     const isAmbiguous = entries.some((entry) => entry !== next && entry.topic === next?.topic);
     if (next !== undefined)
       note(`\nTo restore one, run for example \`holdfast undo restore ${isAmbiguous ? next.id : next.topic}\`.`);
@@ -62,6 +64,8 @@ export async function restore(target: string, options: RestoreCommandOptions): P
   });
   if (options.json) return printJson({ id: entry.id, ...result });
   const { topic, offsets, partitions, groups, undecidedTransactions } = result;
+  if (entry.restoredAs === topic && !(options.replace && entry.cause !== "delete-topic"))
+    return print(`${topic} has been restored already. To get another copy, choose a name with --as.`);
   print(`Restored ${topic}: ${counted(offsets, "offset")} in ${counted(partitions, "partition")}.`);
   if (groups.length > 0) print(`Restored the positions of ${counted(groups.length, "group")}: ${groups.join(", ")}`);
   if (undecidedTransactions > 0)

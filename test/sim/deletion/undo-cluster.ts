@@ -9,6 +9,8 @@ import {
 } from "../../../src/admin/undo.js";
 import { AbortedBatches } from "../../../src/core/client/aborted-batches.js";
 import { Apis } from "../../../src/core/protocol/apis.js";
+import { encode } from "../../../src/core/protocol/codec.js";
+import { ConsumerProtocolSubscription } from "../../../src/core/protocol/consumer-protocol/subscription.js";
 import { lastOffset } from "../../../src/core/protocol/records/batch.js";
 import { buildBatch } from "../../../src/core/protocol/records/builder.js";
 import { RecordCursor } from "../../../src/core/protocol/records/cursor.js";
@@ -18,6 +20,7 @@ import { readRecords, splitBatches } from "../../../src/sim/workload/records.js"
 import { IncidentCluster } from "./incident-cluster.js";
 
 export const HOUR_MS = 3_600_000;
+export const SESSION_MS = 10_000;
 export const SMALL_SEGMENTS = { "internal.segment.bytes": "10000" };
 
 interface BatchOptions {
@@ -111,12 +114,61 @@ export class UndoCluster extends IncidentCluster {
     return found;
   }
 
-  commit(groupId: string, committedOffset: number): void {
+  /** Commits an offset without a generation, and returns the error code. */
+  tryCommit(groupId: string, committedOffset: number): number {
     const topics = [{ name: "t", partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: "mine" }] }];
-    const commit = (): number =>
-      this.request(this.coordinatorOf(groupId), Apis.OffsetCommit, 8, { groupId, topics }).topics[0].partitions[0]
-        .errorCode;
-    this.until(() => commit() === 0, 10_000, "the offset is committed");
+    return this.request(this.coordinatorOf(groupId), Apis.OffsetCommit, 8, { groupId, topics }).topics[0].partitions[0]
+      .errorCode;
+  }
+
+  commit(groupId: string, committedOffset: number): void {
+    this.until(() => this.tryCommit(groupId, committedOffset) === 0, 10_000, "the offset is committed");
+  }
+
+  /** Adds a member that subscribes to "t". Returns a function that sends its heartbeat, and returns the error code. */
+  join(groupId: string, protocol: "classic" | "consumer" | "streams"): () => number {
+    if (protocol === "classic") return this.joinClassic(groupId);
+    const topology = { epoch: 1, subtopologies: [{ subtopologyId: "0", sourceTopics: ["t"] }] };
+    const first =
+      protocol === "consumer"
+        ? { subscribedTopicNames: ["t"], topicPartitions: [] }
+        : { topology, processId: "process", activeTasks: [], standbyTasks: [], warmupTasks: [] };
+    let memberEpoch = 0;
+    const heartbeat = (): number => {
+      const id = this.coordinatorOf(groupId);
+      const body = {
+        groupId,
+        memberId: "member",
+        memberEpoch,
+        rebalanceTimeoutMs: 30_000,
+        ...(memberEpoch === 0 && first),
+      };
+      const response =
+        protocol === "consumer"
+          ? this.request(id, Apis.ConsumerGroupHeartbeat, 1, body)
+          : this.request(id, Apis.StreamsGroupHeartbeat, 0, body);
+      memberEpoch = response.memberEpoch;
+      return response.errorCode;
+    };
+    assert.equal(heartbeat(), 0);
+    return heartbeat;
+  }
+
+  private joinClassic(groupId: string): () => number {
+    const id = this.coordinatorOf(groupId);
+    const metadata = Buffer.concat([Buffer.alloc(2), encode(ConsumerProtocolSubscription, 0, { topics: ["t"] })]);
+    const protocols = [{ name: "range", metadata }];
+    const body = {
+      groupId,
+      sessionTimeoutMs: SESSION_MS,
+      rebalanceTimeoutMs: 30_000,
+      protocolType: "consumer",
+      protocols,
+    };
+    const { memberId, generationId } = this.request(id, Apis.JoinGroup, 3, body);
+    const member = { groupId, memberId, generationId };
+    assert.equal(this.request(id, Apis.SyncGroup, 3, member).errorCode, 0);
+    return () => this.request(this.coordinatorOf(groupId), Apis.Heartbeat, 3, member).errorCode;
   }
 
   /** Returns a group's committed offsets, as "topic offset metadata". */

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { clusterStatus } from "../../../src/admin/status.js";
 import { listUndoable, purgeKept } from "../../../src/admin/undo.js";
 import { Apis } from "../../../src/core/protocol/apis.js";
 import { ErrorCode } from "../../../src/core/protocol/errors.js";
 import { TIERED } from "../tiered-cluster.js";
-import { HOUR_MS, UndoCluster } from "./undo-cluster.js";
+import { HOUR_MS, SESSION_MS, UndoCluster } from "./undo-cluster.js";
 
 // Tests `holdfast undo` for deleted topics.
 
@@ -76,6 +77,72 @@ test("a recreated topic blocks the name until it is replaced, and is then kept i
   assert.deepEqual(cluster.positions("readers").sort(), ["copy 2 mine", "t 2 mine"]);
   await cluster.undo({ name: "interim" });
   assert.deepEqual(cluster.consume("interim"), ["0 interim"]);
+  assert.ok(cluster.positions("readers").includes("interim 1 mine"));
+});
+
+test("a producer continues its sequence from the recreated topic, and then may leave no gap", async () => {
+  const cluster = new UndoCluster().withTopic(0);
+  const send = (baseSequence: number): number =>
+    cluster.send([`s${baseSequence}`], { producerId: 7, producerEpoch: 0, baseSequence });
+  assert.equal(send(0), 0);
+  cluster.deleteTopic();
+  cluster.createTopic({}, [1, 2, 3]);
+  assert.deepEqual([send(1), send(2)], [0, 0]);
+  await cluster.undo({ replace: true });
+  cluster.run(100);
+  assert.deepEqual([send(3), send(5)], [0, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER]);
+  assert.deepEqual(cluster.consume(), ["0 s0", "1 s3"]);
+});
+
+for (const protocol of ["classic", "consumer", "streams"] as const) {
+  test(`a member with the ${protocol} protocol must join again if its topic is replaced, and only then`, async () => {
+    const cluster = new UndoCluster({ "group.initial.rebalance.delay.ms": "0" }).withTopic(3);
+    cluster.commit("readers", 2);
+    const heartbeat = cluster.join("readers", protocol);
+    cluster.deleteTopic();
+    cluster.createTopic({}, [1, 2, 3]);
+    await cluster.undo({ name: "copy" });
+    assert.equal(heartbeat(), 0);
+    await cluster.undo({ replace: true });
+    assert.equal(heartbeat(), ErrorCode.UNKNOWN_MEMBER_ID);
+    if (protocol === "classic") assert.equal(cluster.tryCommit("readers", 3), ErrorCode.UNKNOWN_MEMBER_ID);
+    assert.deepEqual(cluster.positions("readers").sort(), ["copy 2 mine", "t 2 mine"]);
+    cluster.run(SESSION_MS);
+    assert.equal(cluster.tryCommit("readers", 3), 0);
+  });
+}
+
+test("a member is also removed if its coordinator is killed as the topic is replaced", async () => {
+  for (let afterMs = 0; afterMs < 8; afterMs++) {
+    const cluster = new UndoCluster().withTopic(3);
+    cluster.commit("readers", 2);
+    const heartbeat = cluster.join("readers", "consumer");
+    cluster.deleteTopic();
+    cluster.createTopic({}, [1, 2, 3]);
+    const [{ id, topicId }] = await cluster.entries();
+    const coordinator = cluster.coordinatorOf("readers");
+    const undo = { action: "restore", attempt: "first", id, topicId, name: "t", replaces: true };
+    cluster.request((coordinator % 3) + 1, Apis.DescribeCluster, 2, { undo });
+    cluster.run(afterMs);
+    cluster.kill(coordinator);
+    cluster.run(1000);
+    const isRestored = async () => (await cluster.entries()).some(({ restoredAs }) => restoredAs === "t");
+    for (let waits = 0; !(await isRestored()); waits++, cluster.run(1000)) assert.ok(waits < 20, "the restore ends");
+    assert.deepEqual([heartbeat(), cluster.positions("readers")], [ErrorCode.UNKNOWN_MEMBER_ID, ["t 2 mine"]]);
+  }
+});
+
+test("what a retention that was lowered before the deletion removes from the restored topic is kept again", async () => {
+  const cluster = new UndoCluster().withTopic(25, { "retention.ms": "-1" });
+  const before = cluster.consume();
+  cluster.alter({ "holdfast.retention.hold": "true" }, 4, "");
+  cluster.alter({ "retention.ms": "1" });
+  cluster.deleteTopic();
+  await cluster.undo();
+  cluster.alter({ "holdfast.retention.hold": "false" }, 4, "");
+  cluster.until(() => cluster.log().logStartOffset === 25, 60_000, "the records expire");
+  await cluster.undo();
+  assert.deepEqual(cluster.consume("t-restored"), before);
 });
 
 for (const down of [1, 2, 3]) {
@@ -171,6 +238,7 @@ test("a restore survives a kill of all brokers at each step, and its topic is cl
       cluster.run(100);
       const errors = [cluster.send(["early"]), cluster.fetch(0)[0].errorCode, cluster.listOffset(-2).errorCode];
       assert.deepEqual(errors, Array(3).fill(ErrorCode.NOT_LEADER_OR_FOLLOWER));
+      assert.ok((await cluster.admin(clusterStatus)).findings.some(({ cause }) => cause === "restore-unfinished"));
     }
     await cluster.undo();
     assert.deepEqual(cluster.consume(), [...cluster.written.map((value, at) => `${at} ${value}`), "12 open"]);
