@@ -148,8 +148,10 @@ export class UndoRun {
   }
 
   private *lowerRetention(admin: TaskClient, { topic }: Round): Task {
+    // The local retention must not exceed the total one.
+    const local = this.world.scenario.tiers === undefined ? [] : [{ name: "local.retention.ms", value: "1" }];
     for (const value of ["1", "-1"]) {
-      const configs = [{ name: "retention.ms", value, configOperation: 0 }];
+      const configs = [{ name: "retention.ms", value }, ...local].map((config) => ({ ...config, configOperation: 0 }));
       const body = { resources: [{ resourceType: 2, resourceName: topic, configs }] };
       yield* admin.until(function* () {
         const response = yield* admin.call(admin.client.anyLink(), Apis.IncrementalAlterConfigs, 1, body);

@@ -3,12 +3,19 @@ import { test } from "node:test";
 import { productionParts, runSeed } from "../../../src/sim/index.js";
 
 /** Seeds that once failed. */
-const SEEDS = [{ seed: 1000, story: "a marker that is written after skipped time expires" }];
+const SEEDS = [
+  { seed: 1000, isTiered: false, story: "a marker that is written after skipped time expires" },
+  { seed: 2045, isTiered: true, story: "the retention of a tiered topic is lowered" },
+];
 
-for (const { seed, story } of SEEDS) {
+for (const { seed, isTiered, story } of SEEDS) {
   test(`mistakes are undone under random faults: ${story}`, () => {
-    const result = runSeed(seed, productionParts(), { verbose: false, hasUndo: true }, () => false);
-    assert.equal(result.violation?.message, undefined, `npm run sim -- --undo --seed ${seed}`);
+    const result = runSeed(seed, productionParts(), { verbose: false, hasUndo: true, isTiered }, () => false);
+    assert.equal(
+      result.violation?.message,
+      undefined,
+      `npm run sim -- --undo --seed ${seed}${isTiered ? " --tiered" : ""}`,
+    );
     assert.ok(result.counters.has("restored records checked"));
   });
 }
