@@ -182,8 +182,11 @@ export class TierChecker {
       );
       if (isLeader && lost !== undefined && !this.isRecent(truth))
         truth.fail(45, `after healing, the store still lacks the segment with offset ${lost.from}`);
-      if (isLeader && !this.isRecent(truth) && this.savedEnd(nodeId, log) !== copiedEnd)
-        truth.fail(47, `after healing, the saved state ends at ${this.savedEnd(nodeId, log)} instead of ${copiedEnd}`);
+      if (!isLeader || this.isRecent(truth)) continue;
+      const savedEnd = this.savedEnd(nodeId, log);
+      // An earlier leader may have saved a deletion of records that this one has not learned of.
+      if (savedEnd < copiedEnd || savedEnd > Math.max(copiedEnd, truth.deletableBelow))
+        truth.fail(47, `after healing, the saved state ends at ${savedEnd} instead of ${copiedEnd}`);
     }
     const image = this.world.checker.committed;
     const owners = image?.topics.byName.get(REMOTE_METADATA_TOPIC)?.partitions ?? [];
