@@ -58,7 +58,7 @@ export class DamageChecker {
 
   /** A file of ends that has gone back in time denies a new log's first records, so the broker must distrust them. */
   onLoaded({ name }: PartitionChecker, log: LogProbe): void {
-    if (this.areEndsHit && log.damage !== null && log.logEndOffset === 0) this.hitFolders.add(name);
+    if (this.areEndsHit && log.damage !== null && log.logEndOffset === log.logStartOffset) this.hitFolders.add(name);
   }
 
   onRecovered(): void {
