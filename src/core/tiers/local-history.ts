@@ -1,5 +1,5 @@
 import type { Task } from "../base/tasks.js";
-import { baseOffset, batchBytes, producerId } from "../protocol/records/batch.js";
+import { baseOffset, batchBytes, lastOffset, producerId } from "../protocol/records/batch.js";
 import type { Log } from "../storage/log.js";
 import { ProducerState } from "../storage/producers/producer-state.js";
 import { readLocal, release } from "./local-reads.js";
@@ -46,7 +46,7 @@ export function* producersAt(log: Log, end: number): Task<ProducerState> {
     const read = yield* readLocal(log, from, end);
     for (const batches of read.chunks) {
       for (let at = 0; at < batches.length; at += batchBytes(batches, at))
-        if (baseOffset(batches, at) >= from && producerId(batches, at) >= 0)
+        if (lastOffset(batches, at) >= from && producerId(batches, at) >= 0)
           state.update(batches, at, log.context.cursor);
     }
     release(read);

@@ -5,6 +5,7 @@ import { productionParts, runSeed } from "../../../src/sim/index.js";
 /** Seeds that once failed. */
 const SEEDS = [
   { seed: 1000, isTiered: false, story: "a marker that is written after skipped time expires" },
+  { seed: 1344, isTiered: false, story: "a log that starts within a batch is truncated" },
   { seed: 2044, isTiered: true, story: "only a former leader has deleted records" },
   { seed: 2045, isTiered: true, story: "the retention of a tiered topic is lowered" },
   { seed: 2096, isTiered: true, story: "an outdated file of ends denies a new log whose start has risen" },

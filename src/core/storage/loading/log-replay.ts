@@ -1,4 +1,4 @@
-import { baseOffset, batchBytes, computeCrc, crc, producerId } from "../../protocol/records/batch.js";
+import { batchBytes, computeCrc, crc, lastOffset, producerId } from "../../protocol/records/batch.js";
 import { BatchPlacement } from "../batch-placement.js";
 import type { Log } from "../log.js";
 import type { LogDamage } from "../log-listener.js";
@@ -24,7 +24,7 @@ export function rebuildProducers(log: Log): void {
       segment,
       from > segment.baseOffset ? segment.offsetIndex.positionFor(from) : 0,
       (bytes, at) => {
-        if (baseOffset(bytes, at) >= from && producerId(bytes, at) >= 0) producers.update(bytes, at, context.cursor);
+        if (lastOffset(bytes, at) >= from && producerId(bytes, at) >= 0) producers.update(bytes, at, context.cursor);
       },
     );
     if (!isIntact) requireReplay(log, i);
@@ -100,7 +100,7 @@ export function replayRepaired(log: Log): void {
 function replaySegment(log: Log, segment: Segment, state: ProducerState, isIndexed: boolean): boolean {
   const from = isIndexed ? 0 : state.endOffset;
   return visitBatches(log, segment, 0, (bytes, at) => {
-    if (baseOffset(bytes, at) < from || producerId(bytes, at) < 0) return;
+    if (lastOffset(bytes, at) < from || producerId(bytes, at) < 0) return;
     const ended = state.update(bytes, at, log.context.cursor);
     if (!isIndexed || ended?.isAborted !== true) return;
     segment.transactionIndex.append(ended.producerId, ended.firstOffset, ended.lastOffset, ended.lastStableOffset);

@@ -90,6 +90,17 @@ test("truncation rebuilds the producer state from the remaining log", () => {
   }
 });
 
+test("a transaction stays open after a truncation, although the log starts within its only batch", () => {
+  const { log } = openLog();
+  produce(log, 0, 0, 3, true);
+  appendTexts(log, "plain");
+  log.setHighWatermark(3);
+  log.advanceStart(1, "delete-records");
+  log.truncateTo(3, "diverged");
+  assert.equal(mark(log, false).error, 0);
+  assert.deepEqual(log.abortedTransactions(1, 4), [{ producerId: 9, firstOffset: 0 }]);
+});
+
 test("the last stable offset does not pass a transaction until its marker is replicated", () => {
   const { log } = openLog();
   appendTexts(log, "plain");
