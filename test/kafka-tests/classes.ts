@@ -4,7 +4,9 @@ import { readZip } from "../conformance/zip.js";
 import type { Release } from "./releases.js";
 
 /** A class starts a cluster if it or a superclass mentions one of Kafka's test kits. */
-const TEST_KITS = /api\/ClusterTest|api\/ClusterTemplate|KafkaClusterTestKit|QuorumTestHarness|EmbeddedKafkaCluster/;
+const TEST_KITS = /api\/Cluster(Test|Template)|KafkaClusterTestKit|QuorumTestHarness|Embedded(KafkaCluster|Connect)/;
+/** Superclasses without tests, which are not declared abstract. */
+const BASES = ["kafka/api/AbstractAuthorizerIntegrationTest", "kafka/server/BaseFetchRequestTest"];
 const ABSTRACT = 0x400;
 
 /** Bytes after the tag of each constant that has a fixed size (The Java Virtual Machine Specification, 4.4). */
@@ -31,7 +33,7 @@ export function clusterClasses({ suites, version }: Release, jars: string): stri
   };
   const sizeOf = (name: string) => lineage(name).reduce((sum, { bytes }) => sum + bytes, 0);
   return [...files]
-    .filter(([name, file]) => name.endsWith("Test") && !file.isAbstract)
+    .filter(([name, file]) => name.endsWith("Test") && !file.isAbstract && !BASES.includes(name))
     .map(([name]) => name)
     .filter((name) => lineage(name).some(({ hasTestKit }) => hasTestKit))
     .sort((a, b) => sizeOf(b) - sizeOf(a) || (a < b ? -1 : 1))

@@ -5,7 +5,7 @@ import { basename, delimiter, join } from "node:path";
 import { copyWithMaven, runProgram } from "../../src/cluster/engines/kafka.js";
 import { repositoryRoot } from "../support/repository.js";
 import { CACHE, createOnce } from "../support/tools.js";
-import type { Release } from "./releases.js";
+import { CONNECT, type Release } from "./releases.js";
 
 export const FOLDER = join(repositoryRoot(), "test", "kafka-tests");
 
@@ -25,8 +25,11 @@ export function agentFlag(jars: string): string {
 }
 
 /** Returns the class path, on which the harness's classes come first and so shadow Kafka's. */
-export async function classPath({ moved }: Release, jars: string): Promise<string> {
-  const sources = javaFiles(join(FOLDER, "java"));
+export async function classPath({ moved, suites }: Release, jars: string): Promise<string> {
+  const connect = join(FOLDER, "java", "org", "apache", "kafka", "connect");
+  const sources = javaFiles(join(FOLDER, "java")).filter(
+    (path) => suites.includes(CONNECT) || !path.startsWith(connect),
+  );
   const stubs = join(FOLDER, "stubs");
   const state = hashOf([jars, ...[...sources, ...javaFiles(stubs)].map((path) => readFileSync(path, "utf8"))]);
   const classes = await createOnce(join(repositoryRoot(), "dist", `java-${state}`), async (folder) => {

@@ -23,14 +23,13 @@ import { Store } from "./store.js";
 
 const SAMPLE_SIZE = 5;
 
-const USAGE = `Usage: npm run kafka-tests -- [OPTIONS] CLASS[#METHOD]… | --all | --triaged | --sample SEED
+const USAGE = `Usage: npm run kafka-tests -- [OPTIONS] CLASS[#METHOD]… | --all | --sample SEED
 
 Runs integration tests of Apache Kafka against Holdfast, for example CordonedLogDirsIntegrationTest.
   --all              run every class that starts a cluster
-  --triaged          run the release's classes in triaged.txt, for which reasons.txt is complete
   --sample SEED      run ${SAMPLE_SIZE} of the tests in sample.txt
   --shard K/N        run only the Kth of N parts of the selection
-  --release VERSION  4.4.0 (default) has the tests of brokers and tools, and 4.3.1 those of clients and Streams
+  --release VERSION  4.4.0 (default) has the tests of brokers, tools and Connect, and 4.3.1 those of clients and Streams
   --jobs N           number of JVMs (default: 1)
   --results FOLDER   keep results and logs there, and run only what has no result or an unexpected one
   --list             print the selection instead of running it
@@ -38,6 +37,7 @@ Runs integration tests of Apache Kafka against Holdfast, for example CordonedLog
 
 const OPTIONS = {
   all: { type: "boolean" },
+  /** An earlier name of `--all`. */
   triaged: { type: "boolean" },
   shard: { type: "string", default: "1/1" },
   sample: { type: "string" },
@@ -51,7 +51,8 @@ const OPTIONS = {
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
-  const choices = [positionals.length > 0, values.all, values.triaged, values.sample !== undefined].filter(Boolean);
+  const isAll = values.all || values.triaged;
+  const choices = [positionals.length > 0, isAll, values.sample !== undefined].filter(Boolean);
   if (values.help || choices.length !== 1) {
     console.log(USAGE);
     return values.help ? 0 : 2;
@@ -64,8 +65,7 @@ async function main(): Promise<number> {
   const reasons = parseReasons(read("reasons.txt"));
   const jars = await testJars(release);
   const classes = clusterClasses(release, jars);
-  let words = values.all ? classes : positionals;
-  if (values.triaged) words = parseTests(read("triaged.txt")).filter((name) => classes.includes(name));
+  let words = isAll ? classes : positionals;
   if (values.sample !== undefined) words = sampleOf(parseTests(read("sample.txt")), values.sample, SAMPLE_SIZE);
   const selections = shardOf(words, values.shard).map((word) => resolveSelection(word, classes));
   if (values.list) {

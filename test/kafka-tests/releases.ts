@@ -13,6 +13,7 @@ export interface Release {
 
 const CORE = ["kafka_2.13", "kafka-server", "kafka-storage", "kafka-tools"];
 const CLIENTS = ["kafka-clients-integration-tests", "kafka-streams-integration-tests"];
+export const CONNECT = "connect-runtime";
 const LIBRARIES = named("clients", "metadata", "raft", "server-common");
 const TEST_KITS = named("test-common-runtime", "test-common-internal-api", "streams-test-utils");
 
@@ -28,7 +29,7 @@ const OTHERS: readonly Artifact[] = [
 export const RELEASES: readonly Release[] = [
   {
     version: "4.4.0",
-    suites: CORE,
+    suites: [...CORE, CONNECT],
     moved: new Map(),
     artifacts: [
       ...kafka("4.4.0", "", [...CORE, ...LIBRARIES, ...TEST_KITS, "kafka-streams"]),
@@ -37,6 +38,7 @@ export const RELEASES: readonly Release[] = [
         ...LIBRARIES,
         ...named("group-coordinator", "server", "storage", "storage-api", "streams"),
       ]),
+      ...["", "test", "test-fixtures"].flatMap((classifier) => kafka("4.4.0", classifier, [CONNECT])),
       ...OTHERS,
       ["no.nav.security", "mock-oauth2-server", "3.0.1"],
     ],

@@ -73,14 +73,13 @@ test("the shards of Kafka's tests contain each class once", () => {
   for (const shard of ["0/2", "3/2", "1", "x/y"]) assert.throws(() => shardOf(classes, shard), /Invalid shard/);
 });
 
-test("the gate's sample depends only on its seed, and comes from triaged tests that pass", () => {
+test("the gate's sample depends only on its seed, and comes from tests that pass", () => {
   assert.deepEqual(parseTests("# comment\na.T one\n  two\n\na.U\n"), ["a.T#one", "a.T#two", "a.U"]);
   const tests = parseTests(read("sample.txt"));
   assert.deepEqual(sampleOf(tests, "1", 5), sampleOf([...tests].reverse(), "1", 5));
   assert.notDeepEqual(sampleOf(tests, "1", 5), sampleOf(tests, "2", 5));
-  const triaged = parseTests(read("triaged.txt"));
   const listed = [...parseReasons(read("reasons.txt")).keys()].map((name) => name.split("[")[0]);
-  for (const name of tests) assert.ok(triaged.includes(name.split("#")[0]) && !listed.includes(name), name);
+  for (const name of tests) assert.ok(!listed.includes(name), name);
 });
 
 test("a continued run of Kafka's tests repeats only unfinished methods and unexpected results", (context) => {

@@ -4,11 +4,15 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import kafka.server.KafkaConfig;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.metadata.properties.MetaPropertiesEnsemble;
 
@@ -27,6 +31,7 @@ public final class Node {
   private final Scope scope = Scope.current();
   private final String jaasFile = System.getProperty(JAAS_PROPERTY);
   private final MetaPropertiesEnsemble ensemble;
+  private final Map<Map<String, Object>, KafkaConfig> currentConfigs = new ConcurrentHashMap<>();
   private volatile Process process;
 
   public Node(
@@ -51,6 +56,21 @@ public final class Node {
 
   public int port(String listener) {
     return properties.port(listener);
+  }
+
+  /** Returns the config with the dynamic values that the node's metadata log has. */
+  public KafkaConfig currentConfig() {
+    var image = metadata.cache().currentImage().configs();
+    var dynamic = new HashMap<String, Object>();
+    for (String name : List.of("", String.valueOf(config.nodeId()))) {
+      dynamic.putAll(image.configMapForResource(new ConfigResource(ConfigResource.Type.BROKER, name)));
+    }
+    if (dynamic.isEmpty()) return config;
+    return currentConfigs.computeIfAbsent(dynamic, overrides -> {
+      var all = new HashMap<>(config.originals());
+      all.putAll(overrides);
+      return new KafkaConfig(all, false);
+    });
   }
 
   /** Starts the process unless it runs, and waits until the node is ready. */

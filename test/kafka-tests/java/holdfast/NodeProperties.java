@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import kafka.server.KafkaConfig;
@@ -18,6 +19,7 @@ import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.KafkaPrincipalBuilder;
 import org.apache.kafka.common.security.auth.PlaintextAuthenticationContext;
+import org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler;
 import org.apache.kafka.common.test.JaasUtils;
 
 /** Turns the configuration that a test gave to Kafka into Holdfast's properties. */
@@ -64,10 +66,7 @@ final class NodeProperties {
     if (protocols.contains("CONTROLLER:SASL_PLAINTEXT")) {
       logInToController(JaasUtils.KAFKA_PLAIN_ADMIN, JaasUtils.KAFKA_PLAIN_ADMIN_PASSWORD);
     }
-    boolean hasBuilder = properties.stringPropertyNames().stream().anyMatch(name -> name.endsWith(BUILDER));
-    if (hasBuilder && !protocols.matches("|.*(SSL|SASL).*")) {
-      replacePrincipalBuilder();
-    }
+    if (hasBuilder(properties.stringPropertyNames()) && !protocols.matches("|.*(SSL|SASL).*")) replacePrincipalBuilder();
     if (properties.containsKey("authorizer.class.name")) properties.put(HTTP, "http://127.0.0.1:" + Ports.next());
     return properties;
   }
@@ -87,6 +86,10 @@ final class NodeProperties {
 
   void close() {
     proxies.forEach(LoginProxy::close);
+  }
+
+  private static boolean hasBuilder(Set<String> names) {
+    return names.stream().anyMatch(name -> name.endsWith(BUILDER));
   }
 
   private static String textOf(Object value) {
@@ -124,6 +127,12 @@ final class NodeProperties {
     properties.putIfAbsent("broker.session.timeout.ms", "9000");
     properties.putIfAbsent("replica.lag.time.max.ms", "30000");
     properties.putIfAbsent("controller.quorum.fetch.timeout.ms", "2000");
+    if (properties.getProperty("sasl.enabled.mechanisms", "").equals("OAUTHBEARER")) {
+      String validator = OAuthBearerUnsecuredValidatorCallbackHandler.class.getName();
+      properties.putIfAbsent("sasl.server.callback.handler.class", validator);
+      String withClaim = "OAuthBearerLoginModule required unsecuredLoginStringClaim_sub=broker;";
+      properties.replaceAll((name, value) -> value.toString().replace("OAuthBearerLoginModule required ;", withClaim));
+    }
     // Holdfast ignores Kafka's no-op persister, so its state topic must fit the cluster.
     if (!properties.getProperty("group.share.persister.class.name", "Default").contains("Default")) {
       for (String name : List.of("replication.factor", "min.isr", "num.partitions")) {
@@ -144,11 +153,14 @@ final class NodeProperties {
 
   /** Replaces a Java class that maps listeners to users by SASL listeners, behind proxies that log in as them. */
   private void replacePrincipalBuilder() {
-    String self = userOf(controllerListener());
+    // Some tests give the class only to their brokers, so that the controller needs no login.
+    boolean isControllerOpen = Scope.current().nodes().stream().anyMatch(node ->
+        node.config.getList("process.roles").contains("controller") && !hasBuilder(node.config.originals().keySet()));
+    String self = userOf(isControllerOpen ? config.interBrokerListenerName().value() : controllerListener());
     Map<String, String> users = new TreeMap<>();
     List<String> listeners = new ArrayList<>();
     List<String> advertised = new ArrayList<>();
-    users.put(controllerListener(), self);
+    if (!isControllerOpen) users.put(controllerListener(), self);
     ports.all().forEach((name, port) -> {
       if (name.equals(controllerListener())) {
         listeners.add(address(name, port));
@@ -175,14 +187,15 @@ final class NodeProperties {
       properties.put("advertised.listeners", String.join(",", advertised));
     }
     properties.put("listeners", String.join(",", listeners));
-    properties.put(PROTOCOL_MAP, String.join(":SASL_PLAINTEXT,", users.keySet()) + ":SASL_PLAINTEXT");
+    String open = isControllerOpen ? controllerListener() + ":PLAINTEXT," : "";
+    properties.put(PROTOCOL_MAP, open + String.join(":SASL_PLAINTEXT,", users.keySet()) + ":SASL_PLAINTEXT");
     users.forEach((listener, user) -> properties.put(
         "listener.name." + listener.toLowerCase(Locale.ROOT) + ".plain.sasl.jaas.config",
         plainLogin(user, LoginProxy.PASSWORD) + " user_" + user + "=\"" + LoginProxy.PASSWORD + "\";"));
     properties.put("sasl.enabled.mechanisms", "PLAIN");
     properties.put("sasl.mechanism.inter.broker.protocol", "PLAIN");
     properties.put("sasl.mechanism.controller.protocol", "PLAIN");
-    logInToController(self, LoginProxy.PASSWORD);
+    if (!isControllerOpen) logInToController(self, LoginProxy.PASSWORD);
     properties.keySet().removeIf(name -> name.toString().endsWith(BUILDER));
   }
 

@@ -1,6 +1,5 @@
 package holdfast;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
@@ -33,7 +32,12 @@ final class Scope {
   static long leave() {
     long ms = System.currentTimeMillis() - current.startMs;
     current.isEnding = true;
-    current.nodes.forEach(Node::dispose);
+    // Some of Connect's tests start a cluster for the rest of their class.
+    boolean maySurvive = current.test.matches(".*\\.connect\\..*#.*");
+    for (Node node : current.nodes) {
+      if (maySurvive && node.isRunning()) current.parent.add(node);
+      else node.dispose();
+    }
     current = current.parent;
     return ms;
   }
@@ -48,10 +52,12 @@ final class Scope {
     nodes.add(node);
   }
 
-  /** Returns the log files of the nodes of this scope and of those around it. */
+  /** Returns the nodes of this scope and of those around it. */
+  List<Node> nodes() {
+    return Stream.concat(parent == null ? Stream.empty() : parent.nodes().stream(), nodes.stream()).toList();
+  }
+
   List<String> logs() {
-    List<String> logs = new ArrayList<>(parent == null ? List.of() : parent.logs());
-    nodes.forEach(node -> logs.add(node.log.toString()));
-    return logs;
+    return nodes().stream().map(node -> node.log.toString()).toList();
   }
 }

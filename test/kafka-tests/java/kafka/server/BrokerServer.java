@@ -69,7 +69,7 @@ public class BrokerServer implements KafkaBroker {
   public boolean isShutdown() { return state != BrokerState.RUNNING; }
   public BrokerState brokerState() { return state; }
   public SharedServer sharedServer() { return shared; }
-  public KafkaConfig config() { return shared.node.config; }
+  public KafkaConfig config() { return shared.node.currentConfig(); }
   public String clusterId() { return shared.clusterId(); }
   public int boundPort(ListenerName listener) { return shared.node.port(listener.value()); }
   public KRaftMetadataCache metadataCache() { return shared.node.metadata.cache(); }
