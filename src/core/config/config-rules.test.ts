@@ -183,9 +183,10 @@ test("topics inherit values from the node's properties file", () => {
 });
 
 test("`effectiveTopicConfigs` returns the configs of a new topic with their sources", () => {
-  const configs = createRules().effectiveTopicConfigs(
+  const configs = createRules({ "log.roll.hours": "2" }).effectiveTopicConfigs(
     new Map([["retention.ms", "5"]]),
     new Map([["min.insync.replicas", "1"]]),
+    new Map([["log.cleaner.delete.retention.ms", "34"]]),
   );
   const of = (name: string) => configs.find((config) => config.name === name);
   assert.deepEqual(of("retention.ms"), {
@@ -196,5 +197,7 @@ test("`effectiveTopicConfigs` returns the configs of a new topic with their sour
     isSensitive: false,
   });
   assert.deepEqual([of("min.insync.replicas")?.value, of("min.insync.replicas")?.source], ["1", 3]);
+  assert.deepEqual([of("delete.retention.ms")?.value, of("delete.retention.ms")?.source], ["34", 2]);
+  assert.deepEqual([of("segment.ms")?.value, of("segment.ms")?.source], ["7200000", 4]);
   assert.deepEqual([of("segment.bytes")?.value, of("segment.bytes")?.source], ["1073741824", 5]);
 });

@@ -14,7 +14,7 @@ import {
   type TopicNames,
   topicDefinitions,
 } from "./catalogue.js";
-import { describeTopic } from "./describe.js";
+import { ConfigSource, describeTopic } from "./describe.js";
 import { groupRanges } from "./group-ranges.js";
 import { validateAddressLimits } from "./node-checks.js";
 import type { NodeConfig } from "./node-config.js";
@@ -148,14 +148,24 @@ export class ConfigRules {
     return resource.textOf(definition) ?? "";
   }
 
-  effectiveTopicConfigs(overrides: Overrides, clusterOverrides: Overrides): readonly EffectiveEntry[] {
-    const broker = { cluster: clusterOverrides, broker: NO_OVERRIDES };
+  effectiveTopicConfigs(
+    overrides: Overrides,
+    clusterOverrides: Overrides,
+    nodeOverrides: Overrides = NO_OVERRIDES,
+  ): readonly EffectiveEntry[] {
+    const broker = { cluster: clusterOverrides, broker: nodeOverrides };
     const options = { keys: null, includeSynonyms: false, includeDocumentation: false };
+    // Unlike DescribeConfigs, Kafka's CreateTopics also counts a static value in another unit, such as `log.roll.hours`.
+    const isStatic = (name: string): boolean =>
+      topicDefinitions.get(name)?.synonyms.some((synonym) => this.node.properties.has(synonym)) ?? false;
     return describeTopic(overrides, broker, this.node, options).map((config) => ({
       name: config.name,
       value: config.value,
       readOnly: config.readOnly,
-      source: config.configSource,
+      source:
+        config.configSource === ConfigSource.default && isStatic(config.name)
+          ? ConfigSource.staticBroker
+          : config.configSource,
       isSensitive: config.isSensitive,
     }));
   }

@@ -13,7 +13,7 @@ import { baseConfigName, brokerSynonyms } from "./synonyms.js";
 import { canonicalText } from "./values.js";
 
 /** Ids of DescribeConfigsResponse.ConfigSource. */
-const ConfigSource = {
+export const ConfigSource = {
   topic: 1,
   dynamicBroker: 2,
   dynamicDefaultBroker: 3,

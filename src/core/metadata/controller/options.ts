@@ -115,6 +115,7 @@ export interface ControllerConfigs {
   effectiveTopicConfigs(
     overrides: ReadonlyMap<string, string>,
     clusterOverrides: ReadonlyMap<string, string>,
+    nodeOverrides: ReadonlyMap<string, string>,
   ): readonly EffectiveConfig[];
 }
 

@@ -141,6 +141,7 @@ function* createTopic(
   const effective = scope.options.configs.effectiveTopicConfigs(
     overrides,
     scope.state.configsOf(ConfigResource.broker, ""),
+    scope.state.configsOf(ConfigResource.broker, String(scope.options.nodeId)),
   );
   results.push({
     name: topic.name,
