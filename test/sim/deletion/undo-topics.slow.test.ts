@@ -325,6 +325,16 @@ test("a purge erases the copies now, and that of an absent broker when it return
   cluster.until(() => cluster.stored.length === 0, 10_000, "the remote segments are removed");
 });
 
+test("a purge also erases a copy that a slow disk is still saving", async () => {
+  const cluster = new UndoCluster().withTopic(5);
+  const { topicId } = cluster.log();
+  cluster.disk(3).behaviour.syncUs = 300_000;
+  cluster.deleteTopic();
+  cluster.until(() => cluster.leftovers(3).length > 0, 5000, "the slow broker keeps its copy");
+  await cluster.admin((admin) => purgeKept(admin, { topic: "t", topicId }));
+  cluster.untilErased();
+});
+
 test("with the window off, a deleted topic is erased, and the metadata gets no notes", async () => {
   const cluster = new UndoCluster({ "holdfast.undo.window.ms": "0" }).withTopic(5);
   cluster.alter({ "retention.ms": "100000000" });
