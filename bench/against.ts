@@ -3,7 +3,6 @@ import { join } from "node:path";
 import type { Build } from "../test/support/commit-build.js";
 import type { BenchArguments } from "./arguments.js";
 import type { Contender } from "./measure.js";
-import { KEYED } from "./rows/keyed.js";
 
 type Figures = Record<string, number>;
 
@@ -39,11 +38,7 @@ export async function measureBuild(
   settings: BenchArguments,
 ): Promise<Record<string, number>> {
   const sizes = ["--records", String(settings.records), "--gigabytes", String(settings.gigabytes)];
-  // Older commits do not know the options of the keyed rows. They reject the row before they reach these.
-  const { partitions, producers, seconds } = settings;
-  const cells = ["--partitions", partitions.join(), "--producers", producers.join(), "--seconds", String(seconds)];
-  const options = [...sizes, ...(row in KEYED ? cells : [])];
-  const args = ["--rows", row, "--engines", "holdfast", "--rounds", "1", "--json", ...options];
+  const args = ["--rows", row, "--engines", "holdfast", "--rounds", "1", "--json", ...sizes];
   const { code, output, errors } = await runForOutput(
     process.execPath,
     [join("dist", "bench", "main.js"), ...args],

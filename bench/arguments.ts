@@ -10,24 +10,17 @@ export interface BenchArguments {
   readonly engines: readonly EngineName[];
   /** Commit of Holdfast to compare with the working tree; null to compare the engines. */
   readonly against: string | null;
-  /** Number of records in each run of the producer test. */
+  /** Number of records that the row `unread` sends. */
   readonly records: number;
   /** Total size of all brokers' logs before the restart is measured, in GB. */
   readonly gigabytes: number;
-  /** Partition counts of the keyed rows, in ascending order. */
-  readonly partitions: readonly number[];
-  /** Producer counts of the keyed rows, in ascending order. */
-  readonly producers: readonly number[];
-  /** Time for which each cell of a keyed row is measured, in s. Its warm-ups are proportional to this time. */
+  /** Time for which each turn on a warm cluster is measured, in s. */
   readonly seconds: number;
   readonly json: boolean;
 }
 
-/** The cells of each keyed row. */
-export const KEYED_CELLS = { partitions: [12, 100, 1000], producers: [1, 50] };
-
 export const USAGE =
-  "usage: npm run bench -- [--rounds 3] [--rows ROW,…] [--engines holdfast,kafka | --against COMMIT] [--records 100000] [--gigabytes 1] [--partitions 12,100,1000] [--producers 1,50] [--seconds 15] [--json]";
+  "usage: npm run bench -- [--rounds 3] [--rows ROW,…] [--engines holdfast,kafka | --against COMMIT] [--records 100000] [--gigabytes 1] [--seconds 8] [--json]";
 
 /**
  * Parses the arguments. Returns an error message if they are invalid. If the arguments name no
@@ -45,8 +38,7 @@ export function parseArguments(
     against: null as string | null,
     records: 100_000,
     gigabytes: 1,
-    ...KEYED_CELLS,
-    seconds: 15,
+    seconds: 8,
     json: false,
   };
   let areEnginesNamed = false;
@@ -70,12 +62,6 @@ export function parseArguments(
       areEnginesNamed = true;
     } else if (option === "--against") {
       result.against = value;
-    } else if (option === "--partitions" || option === "--producers") {
-      const name = option === "--partitions" ? "partitions" : "producers";
-      const counts = value.split(",").map(Number);
-      if (!counts.every((count) => KEYED_CELLS[name].includes(count)))
-        return `${option} ${value} is not a selection from ${KEYED_CELLS[name].join()}`;
-      result[name] = KEYED_CELLS[name].filter((count) => counts.includes(count));
     } else if (["--rounds", "--records", "--gigabytes", "--seconds"].includes(option)) {
       const number = Number(value);
       if (!(number > 0)) return `${option} ${value} is not a positive number`;

@@ -1,13 +1,16 @@
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import type { BrokerLink } from "../src/admin/client/broker-link.js";
 import { produceBatch, rejectionReason } from "../src/admin/records/produce-batch.js";
 import { createTopic } from "../src/admin/topics/topics.js";
 import type { EngineName } from "../src/cluster/engine.js";
-import { DEFAULT_OPTIONS, LocalCluster, type LocalClusterOptions } from "../src/cluster/local-cluster.js";
+import type { LocalCluster, LocalClusterOptions } from "../src/cluster/local-cluster.js";
 import { clientPropertiesPath } from "../src/cluster/security/cluster-security.js";
 import { nameOf, type TopicPartition } from "../src/core/base/topic-partition.js";
 import { ErrorCode } from "../src/core/protocol/errors.js";
 import { untilInSync, withAdmin } from "../test/support/cluster.js";
+import { THIS_TREE } from "../test/support/commit-build.js";
 import { kafkaTool } from "../test/support/java.js";
 import { noteTurnsOf } from "./longest-turns.js";
 
@@ -22,19 +25,21 @@ const LATENCY_SECONDS = 20;
  */
 const LATENCY_FIRST_SECONDS = 5;
 
+/** Starts a cluster, by default of three brokers, with the build in `root`. */
+export async function startClusterOf(root: string, options: Partial<LocalClusterOptions>): Promise<LocalCluster> {
+  const { DEFAULT_OPTIONS, LocalCluster }: typeof import("../src/cluster/local-cluster.js") = await import(
+    pathToFileURL(join(root, "dist", "src", "cluster", "local-cluster.js")).href
+  );
+  return LocalCluster.start({ ...DEFAULT_OPTIONS, anyPort: true, consolePort: null, ...options });
+}
+
 /** Runs `work` with a cluster of three brokers, and then stops the cluster. */
 export async function onCluster<R>(
   engine: EngineName,
   options: Partial<LocalClusterOptions>,
   work: (cluster: LocalCluster) => Promise<R>,
 ): Promise<R> {
-  const cluster = await LocalCluster.start({
-    ...DEFAULT_OPTIONS,
-    engine,
-    anyPort: true,
-    consolePort: null,
-    ...options,
-  });
+  const cluster = await startClusterOf(THIS_TREE.root, { engine, ...options });
   try {
     const result = await work(cluster);
     await noteTurnsOf(cluster);

@@ -7,10 +7,11 @@ import { takeLongestTurn } from "./longest-turns.js";
 import { type Contender, measureRows, turnFigures } from "./measure.js";
 import { writeReport } from "./report.js";
 import { ROWS } from "./rows/all.js";
+import { stopWarmClusters } from "./warm/clusters.js";
 
 /**
  * Runs `npm run bench`. Within each round, the contenders take turns, so that other load on the
- * machine affects all of them. The report contains medians and ratios.
+ * machine affects all of them. The report contains medians, ranges and ratios.
  */
 async function main(words: readonly string[]): Promise<void> {
   const names = Object.keys(ROWS);
@@ -35,7 +36,7 @@ async function main(words: readonly string[]): Promise<void> {
   }
   const measured = await measureRows(contenders, parsed.rows, parsed.rounds, ROWS, (progress) =>
     process.stderr.write(`${progress}\n`),
-  );
+  ).finally(stopWarmClusters);
   const engines = contenders.map(({ name }) => name);
   process.exitCode = writeReport(engines, measured, parsed, process.stdout, process.stderr);
 }
@@ -72,7 +73,7 @@ function helpText(): string {
     });
     return `  ${name}${isOnDemand ? "  only if requested by name" : ""}\n${lines.join("\n")}`;
   });
-  return `${USAGE}\n\nRows, what they measure, and the requirements for Holdfast:\n${rows.join("\n")}\n\nEach row with brokers of Holdfast also reports the longest turn of their event loops.`;
+  return `${USAGE}\n\nRows, what they measure, and the requirements for Holdfast:\n${rows.join("\n")}\n\nEach row that starts its own brokers of Holdfast also reports the longest turn of their event loops.`;
 }
 
 await main(process.argv.slice(2));

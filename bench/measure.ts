@@ -1,6 +1,6 @@
 import { messageOf } from "../src/runtime/failure.js";
 import { median } from "../test/support/statistics.js";
-import { failureText, type Measurements, type RowFailure } from "./report.js";
+import { failureText, formatNumber, type Measurements, type RowFailure } from "./report.js";
 import type { Row } from "./rows/row.js";
 
 /** One side of a comparison: an engine, or the build of a commit. */
@@ -31,11 +31,11 @@ export async function measureRows(
   const samples = new Map<string, number[]>();
   const units = new Map<string, Row["figures"][string]>();
   const failures: RowFailure[] = [];
-  for (let round = 1; round <= rounds; round++) {
-    const ordered = round % 2 === 1 ? contenders : [...contenders].reverse();
-    for (const row of rows) {
-      const { wall, cpu } = turnFigures(row);
-      const figures: Row["figures"] = { ...known[row].figures, [wall]: TURN, [cpu]: TURN };
+  for (const row of rows) {
+    const { wall, cpu } = turnFigures(row);
+    const figures: Row["figures"] = { ...known[row].figures, [wall]: TURN, [cpu]: TURN };
+    for (let round = 1; round <= rounds; round++) {
+      const ordered = round % 2 === 1 ? contenders : [...contenders].reverse();
       for (const { name, measure } of ordered) {
         if (failures.some((failure) => failure.row === row && failure.contender === name)) continue;
         report(`round ${round} of ${rounds}, ${row}, ${name} …`);
@@ -51,6 +51,7 @@ export async function measureRows(
         for (const [figure, value] of Object.entries(values)) {
           // Skip figures that only the other commit reports, because they cannot be compared.
           if (figures[figure] === undefined) continue;
+          report(`  ${figure}: ${formatNumber(value)} ${figures[figure].unit}`);
           units.set(figure, figures[figure]);
           const key = `${figure}\n${name}`;
           samples.set(key, [...(samples.get(key) ?? []), value]);

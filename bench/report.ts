@@ -47,7 +47,7 @@ export function failureText({ row, contender, round, reason }: RowFailure): stri
 }
 
 /**
- * Formats one line per figure, with the medians, the factor by which the first engine beats the
+ * Formats one line per figure, with the medians and ranges, the factor by which the first engine beats the
  * second, and the requirement.
  */
 function reportText(engines: readonly string[], lines: readonly ReportLine[]): string {
@@ -64,7 +64,7 @@ function reportText(engines: readonly string[], lines: readonly ReportLine[]): s
     return [
       line.figure,
       line.unit,
-      ...line.medians.map(formatNumber),
+      ...line.medians.map((median, at) => formatNumber(median) + rangeText(line.samples[at])),
       ...(engines.length === 2 ? [`${formatNumber(ratio)} ×`] : []),
       line.bound,
     ];
@@ -72,7 +72,11 @@ function reportText(engines: readonly string[], lines: readonly ReportLine[]): s
   return `\n${table(header, rows)}\n`;
 }
 
-function formatNumber(value: number): string {
+function rangeText(samples: readonly number[]): string {
+  return samples.length < 2 ? "" : ` (${formatNumber(Math.min(...samples))}–${formatNumber(Math.max(...samples))})`;
+}
+
+export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return "–";
   return value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(2);
 }

@@ -1,13 +1,11 @@
 import { connect } from "node:net";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { BrokerLink } from "../../src/admin/client/broker-link.js";
 import type { EngineName } from "../../src/cluster/engine.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { ErrorCode, errorName } from "../../src/core/protocol/errors.js";
 import { decodeResponse, FrameReader } from "../../src/core/protocol/frames.js";
 import { untilInSync } from "../../test/support/cluster.js";
-import { PARTITIONS } from "../instruments.js";
+import { PARTITIONS, startClusterOf } from "../instruments.js";
 import { Feed } from "./feed.js";
 import { framesOf, type Load, PRODUCE_VERSION, type Target, TOPIC } from "./load.js";
 
@@ -22,11 +20,7 @@ const FETCHES = /^kafka_network_requestmetrics_requests_total\{request="Fetch"\}
  * the bare processes.
  */
 export async function startBrokers(root: string, engine: EngineName, load: Load, brokers = 3): Promise<Target> {
-  const { DEFAULT_OPTIONS, LocalCluster }: typeof import("../../src/cluster/local-cluster.js") = await import(
-    pathToFileURL(join(root, "dist", "src", "cluster", "local-cluster.js")).href
-  );
-  const options = { engine, brokers, anyPort: true, consolePort: null, properties: PROPERTIES };
-  const cluster = await LocalCluster.start({ ...DEFAULT_OPTIONS, ...options });
+  const cluster = await startClusterOf(root, { engine, brokers, properties: PROPERTIES });
   try {
     const { host } = cluster.plan;
     const { port, httpPort } = cluster.broker(1).plan;

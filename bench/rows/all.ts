@@ -2,19 +2,20 @@ import { CONSOLE } from "./console.js";
 import { COORDINATORS } from "./coordinators.js";
 import { FAILURES } from "./failures.js";
 import { FEATURES } from "./features.js";
-import { KEYED } from "./keyed.js";
 import { RECORDS } from "./records.js";
 import type { Rows } from "./row.js";
 import { SCALE } from "./scale.js";
 import { STARTS } from "./starts.js";
+import { WARM } from "./warm.js";
 
 export const ROWS: Rows = {
   ...STARTS,
   ...FAILURES,
   ...RECORDS,
-  ...KEYED,
   ...SCALE,
   ...COORDINATORS,
   ...FEATURES,
   ...CONSOLE,
+  // These come last, because their clusters keep running.
+  ...WARM,
 };

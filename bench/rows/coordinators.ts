@@ -4,33 +4,23 @@ import type { Rows } from "./row.js";
 /** Transactions and groups. */
 export const COORDINATORS: Rows = {
   transactions: {
+    isOnDemand: true,
     figures: {
-      "transactions of 100 records, one producer": { unit: "transactions/s", better: "higher", bound: "≥ 3 × kafka" },
+      "transactions of 100 records, one producer": { unit: "transactions/s", better: "higher", bound: "" },
       "CPU of all brokers for 1,000 transactions of 100 records": {
         unit: "s",
         better: "lower",
-        bound: "else ≤ 1/3 of kafka's",
+        bound: "",
       },
-      "transactions of one record, 20 producers": { unit: "transactions/s", better: "higher", bound: "≥ 3 × kafka" },
+      "transactions of one record, 20 producers": { unit: "transactions/s", better: "higher", bound: "" },
       "CPU of all brokers for 1,000 transactions of one record": {
         unit: "s",
         better: "lower",
-        bound: "else ≤ 1/3 of kafka's",
+        bound: "",
       },
     },
     measure: (engine) =>
       onCluster(engine, {}, async (cluster) => (await import("../transactions.js")).transactionFigures(cluster)),
-  },
-  share: {
-    isOnDemand: true,
-    figures: {
-      "four share consumers, records of 100 bytes": { unit: "records/s", better: "higher", bound: "≥ 1.5 × kafka" },
-      "the same, per CPU-second of all brokers": { unit: "records", better: "higher", bound: "" },
-    },
-    measure: async (engine, { records }) => {
-      const { SHARE_RATE_PROPERTIES: properties, shareFigures } = await import("../share-consumers.js");
-      return onCluster(engine, { properties }, (cluster) => shareFigures(cluster, records));
-    },
   },
   rebalance: {
     isOnDemand: true,

@@ -1,7 +1,5 @@
-import { THIS_TREE } from "../../test/support/commit-build.js";
 import { failoverFigures, restartSeconds, silenceFigures } from "../failover.js";
 import { onCluster } from "../instruments.js";
-import { syncedRestartFigures } from "../synced-restart.js";
 import { throttleErrorPercent } from "../throttled-move.js";
 import type { Rows } from "./row.js";
 
@@ -52,16 +50,5 @@ export const FAILURES: Rows = {
       onCluster(engine, {}, async (cluster) => ({
         "all killed with logs on disk, to the first acks=all record": await restartSeconds(cluster, settings.gigabytes),
       })),
-  },
-  "restart-synced": {
-    isOnDemand: true,
-    figures: {
-      "all killed with fsync, to an acks=all record on each partition": { unit: "s", better: "lower", bound: "" },
-      "CPU of the three brokers until then": { unit: "s", better: "lower", bound: "" },
-      "size of their journals at the kill": { unit: "MB", better: "lower", bound: "" },
-    },
-    measure: async (engine, { gigabytes }) =>
-      engine === "kafka" ? {} : syncedRestartFigures(THIS_TREE.root, gigabytes),
-    measureBuild: (root, { gigabytes }) => syncedRestartFigures(root, gigabytes),
   },
 };

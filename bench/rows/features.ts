@@ -1,4 +1,3 @@
-import { onCluster } from "../instruments.js";
 import { registryStartCost } from "../startup.js";
 import type { Rows } from "./row.js";
 
@@ -58,15 +57,6 @@ export const FEATURES: Rows = {
       return { "unused registry: extra CPU of a start": mean, "unused registry: half of the 95 % interval": half };
     },
   },
-  "large-schemas": {
-    isOnDemand: true,
-    figures: { "schemas of 1 MB: slowest request": { unit: "ms", better: "lower", bound: "" } },
-    measure: async (engine): Promise<Record<string, number>> => {
-      if (engine === "kafka") return {};
-      const { slowestLargeRequestMs } = await import("../large-schemas.js");
-      return { "schemas of 1 MB: slowest request": await onCluster(engine, {}, slowestLargeRequestMs) };
-    },
-  },
   feed: {
     isOnDemand: true,
     figures: {
@@ -83,6 +73,7 @@ export const FEATURES: Rows = {
     },
   },
   simulator: {
+    isOnDemand: true,
     figures: { "seeds of the simulator that count": { unit: "a CPU-minute", better: "higher", bound: "≥ 100" } },
     measure: async (engine): Promise<Record<string, number>> =>
       engine === "kafka"

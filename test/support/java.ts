@@ -112,9 +112,7 @@ export class KafkaTools {
   }
 }
 
-const CLIENTS = ["Exchange", "KeyedRate", "LogDirs", "ShareRate", "Tools", "TransactionRate"].map(
-  (name) => `${name}.java`,
-);
+const CLIENTS = ["Exchange", "LogDirs", "ProducerRate", "Tools", "TransactionRate"].map((name) => `${name}.java`);
 const FRAMEWORKS = ["AppInfoParser.java", "Attached.java", "WordCount.java"];
 
 /** Returns the `java` arguments that run a class from Apache Kafka or from this project. */

@@ -5,6 +5,7 @@ import { parseArguments } from "../../bench/arguments.js";
 import { noteTurn, takeLongestTurn, turnIn } from "../../bench/longest-turns.js";
 import { type Contender, measureRows, turnFigures } from "../../bench/measure.js";
 import { writeReport } from "../../bench/report.js";
+import { warmUp } from "../../bench/warm/warm-up.js";
 import { Exposition } from "../../src/runtime/metrics/exposition.js";
 import { exposeTurns } from "../../src/runtime/metrics/turn-metrics.js";
 import { NodeClock } from "../../src/runtime/time/clock.js";
@@ -47,11 +48,27 @@ test("a failed benchmark row is reported with exit code 1 without discarding the
   assert.equal(failures[0].row, "second");
 });
 
-test("cells of the keyed rows are selected in ascending order, and unknown ones are rejected", () => {
-  const parsed = parseArguments(["--partitions", "1000,12", "--producers", "50"], [], []);
-  assert.ok(typeof parsed !== "string");
-  assert.deepEqual([parsed.partitions, parsed.producers], [[12, 1000], [50]]);
-  assert.equal(parseArguments(["--partitions", "13"], [], []), "--partitions 13 is not a selection from 12,100,1000");
+test("a warm-up continues through a noisy pass and a slow fall, and ends when the cost stays flat", async () => {
+  const costs = [Number.POSITIVE_INFINITY, 292, 180, 190, 100, 98, 96, 94, 92, 93, 91, 5];
+  await warmUp(() => Promise.resolve(costs.shift() as number));
+  assert.deepEqual(costs, [5]);
+  await assert.rejects(
+    warmUp((pass) => Promise.resolve(0.5 ** pass)),
+    /not warm after 30 passes/,
+  );
+});
+
+test("the report has the median and the range of each contender's rounds", async () => {
+  const contender = (name: string, values: number[]): Contender => ({
+    name,
+    measure: () => Promise.resolve({ one: values.shift() as number }),
+  });
+  const contenders = [contender("holdfast", [300, 100, 200]), contender("kafka", [400, 900, 350])];
+  const measured = await measureRows(contenders, ["first"], 3, ROWS, () => {});
+  const output: string[] = [];
+  const sink = { write: (text: string) => output.push(text) };
+  writeReport(["holdfast", "kafka"], measured, { json: false, rounds: 3 }, sink, sink);
+  assert.match(output[0], /^one +ms +200 \(100–300\) +400 \(350–900\) +2\.00 ×/m);
 });
 
 test("a row that measures builds side by side runs once per round, and each build gets its own figures", async () => {

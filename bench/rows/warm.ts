@@ -1,0 +1,73 @@
+import { THIS_TREE } from "../../test/support/commit-build.js";
+import { runWarm } from "../warm/clusters.js";
+import * as loads from "../warm/loads.js";
+import type { SetupName } from "../warm/setups.js";
+import type { Outcome } from "../warm/turn.js";
+import type { Row, Rows } from "./row.js";
+
+interface WarmFigure {
+  readonly name: string;
+  readonly unit: string;
+  readonly better: "lower" | "higher";
+  /** The requirement for each of Holdfast's setups, in their order. */
+  readonly bounds?: readonly string[];
+  /** Takes the figure from the outcomes of the row's loads. */
+  of(outcomes: readonly Outcome[]): number;
+}
+
+const RATE: WarmFigure = { name: "rate", unit: "records/s", better: "higher", of: ([first]) => first.perSecond };
+const REQUIRED_RATE: WarmFigure = { ...RATE, bounds: ["≥ kafka", "≥ 0.85 × kafka"] };
+const OTHER_RATE: WarmFigure = { ...RATE, name: "the other's rate", of: ([, other]) => other.perSecond };
+const CPU: WarmFigure = { name: "CPU per record", unit: "µs", better: "lower", of: ([first]) => first.cpuMicros };
+const P50: WarmFigure = { name: "p50", unit: "ms", better: "lower", of: ([first]) => first.p50Ms };
+const P99: WarmFigure = { ...P50, name: "p99", of: ([first]) => first.p99Ms };
+const KEYED_P99: WarmFigure = { ...P99, bounds: ["≤ 1.2 × kafka", "≤ 1.2 × kafka"] };
+const QUIET_P99: WarmFigure = { ...P99, bounds: ["≤ kafka", "≤ kafka"] };
+const STALL: WarmFigure = { ...P50, name: "longest stall", bounds: ["", "≤ 1000"], of: ([first]) => first.stallMs };
+
+/** Rates and latencies of warm clusters. Apache Kafka never syncs, so its figure stands next to each of Holdfast's. */
+export const WARM: Rows = {
+  bulk: warmRow("12 partitions", [loads.BULK], [REQUIRED_RATE, CPU]),
+  keyed: warmRow("keys, 100 partitions", [loads.KEYED_100], [REQUIRED_RATE, CPU, KEYED_P99]),
+  "keyed-1000": warmRow("keys, 1,000 partitions", [loads.KEYED_1000], [REQUIRED_RATE, CPU]),
+  "first-writes": warmRow("1,000 new partitions", [loads.FIRST_WRITES], [STALL]),
+  producer: warmRow("Java's producer", [loads.JAVA], [RATE, CPU]),
+  latency: warmRow("500 records/s", [loads.SINGLE_RECORDS], [P50, P99]),
+  quiet: warmRow("quiet beside a producer", [loads.QUIET, loads.KEYED_100], [QUIET_P99]),
+  consumer: warmRow("quiet beside a reader", [loads.QUIET, loads.OLD_READER], [QUIET_P99, OTHER_RATE]),
+  "keyed-slow": { ...warmRow("keys, 1,000 partitions", [loads.KEYED_1000], [RATE], ["slow-disk"]), isOnDemand: true },
+};
+
+function warmRow(
+  title: string,
+  rowLoads: readonly loads.Load[],
+  figures: readonly WarmFigure[],
+  setups: readonly SetupName[] = ["unsynced", "fsync"],
+): Row {
+  const nameOf = (setup: SetupName, { name }: WarmFigure): string => `${title}, ${setup}: ${name}`;
+  const collect = async (outcomesOf: (setup: SetupName) => Promise<Outcome[]>): Promise<Record<string, number>> => {
+    const values: Record<string, number> = {};
+    for (const setup of setups) {
+      const outcomes = await outcomesOf(setup);
+      for (const figure of figures) values[nameOf(setup, figure)] = figure.of(outcomes);
+    }
+    return values;
+  };
+  const measureBuild: NonNullable<Row["measureBuild"]> = (root, { seconds }) =>
+    collect((setup) => runWarm(setup, root, rowLoads, seconds));
+  const descriptions = setups.flatMap((setup, at) =>
+    figures.map((each) => [
+      nameOf(setup, each),
+      { unit: each.unit, better: each.better, bound: each.bounds?.[at] ?? "" },
+    ]),
+  );
+  return {
+    figures: Object.fromEntries(descriptions),
+    measureBuild,
+    measure(engine, settings) {
+      if (engine === "holdfast") return measureBuild(THIS_TREE.root, settings);
+      const outcomes = runWarm("kafka", THIS_TREE.root, rowLoads, settings.seconds);
+      return collect(() => outcomes);
+    },
+  };
+}

@@ -1,0 +1,49 @@
+import { statfsSync } from "node:fs";
+import { tmpdir } from "node:os";
+import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import { stopJvm } from "./clients.js";
+import { JAVA, KEYED_1000, type Load, SINGLE_RECORDS } from "./loads.js";
+import { type SetupName, startSetup } from "./setups.js";
+import { type Outcome, runTurn } from "./turn.js";
+import { warmUp } from "./warm-up.js";
+
+/** These loads spend the most time in code that must be compiled. */
+const WARM_UP_LOADS = [JAVA, KEYED_1000, SINGLE_RECORDS];
+const TMPFS_MAGIC = 0x01021994;
+
+/** Clusters run until the benchmark ends. Between their turns, they have no topics. */
+const running: LocalCluster[] = [];
+const warm = new Map<string, Promise<LocalCluster>>();
+
+/** Runs one turn on a cluster of the build in `root`. The first call starts the cluster and warms it up. */
+export async function runWarm(
+  setup: SetupName,
+  root: string,
+  loads: readonly Load[],
+  seconds: number,
+): Promise<Outcome[]> {
+  const key = `${setup} ${root}`;
+  const cluster = warm.get(key) ?? startWarm(setup, root, seconds);
+  warm.set(key, cluster);
+  return runTurn(await cluster, loads, seconds);
+}
+
+async function startWarm(setup: SetupName, root: string, seconds: number): Promise<LocalCluster> {
+  if (statfsSync(tmpdir()).type === TMPFS_MAGIC)
+    throw new Error(`${tmpdir()} is in memory; set TMPDIR to a folder on the disk to measure`);
+  const cluster = await startSetup(setup, root);
+  running.push(cluster);
+  await warmUp(async (pass) => {
+    const costs: number[] = [];
+    for (const load of WARM_UP_LOADS) costs.push((await runTurn(cluster, [load], seconds))[0].cpuMicros);
+    const text = costs.map((cost) => cost.toFixed(1)).join(" · ");
+    process.stderr.write(`  warm-up ${pass}, ${setup}: ${text} µs per record\n`);
+    return costs.reduce((product, cost) => product * cost) ** (1 / costs.length);
+  });
+  return cluster;
+}
+
+export async function stopWarmClusters(): Promise<void> {
+  warm.clear();
+  await Promise.all([stopJvm(), ...running.splice(0).map((cluster) => cluster.stopNow())]);
+}
