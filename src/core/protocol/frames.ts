@@ -238,11 +238,11 @@ export class FrameReader {
 
   /**
    * Collects the incomplete frame in a separate buffer, so that the memory of received data can be
-   * reused.
+   * reused. `memory` must have room for the frame.
    */
-  gather(): void {
+  gather(memory?: Uint8Array): void {
     if (this.gathered !== null) return;
-    const frame = new Uint8Array(this.frameBytes);
+    const frame = memory?.subarray(0, this.frameBytes) ?? new Uint8Array(this.frameBytes);
     const { pieces, at } = this;
     this.pieces = [];
     this.at = 0;

@@ -88,7 +88,7 @@ export class Log implements LocalLog {
   readonly offsets = new LogOffsets();
   readonly segments = new LogSegments(this.offsets);
   readonly checkpoint = new LogCheckpoint();
-  readonly tail = new LogTail();
+  readonly tail = new LogTail(this.offsets);
   readonly reader = new LogReader(this);
   readonly writer: LogWriter;
   readonly syncer: LogSyncer;

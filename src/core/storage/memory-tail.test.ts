@@ -12,17 +12,17 @@ function addEntry(tail: MemoryTail, bytes: Uint8Array): Uint8Array {
   return entry.bytes;
 }
 
-test("records do not pin their receive buffer unless they fill most of it", () => {
+test("records do not pin their receive buffer unless they are huge and fill most of it", () => {
   const tail = new MemoryTail(1_000_000);
-  const message = new Uint8Array(1_000_000).fill(7);
-  for (const end of [16_100, 300_100]) {
+  const message = new Uint8Array(6_000_000).fill(7);
+  for (const end of [16_100, 300_100, 2_500_100]) {
     const batch = message.subarray(100, end);
     const copy = addEntry(tail, batch);
     assert.notEqual(copy.buffer, message.buffer);
     assert.deepEqual(copy, batch);
   }
   assert.equal(tail.keptCount, 0);
-  const most = message.subarray(100, 900_000);
+  const most = message.subarray(100, 5_000_000);
   assert.equal(addEntry(tail, most), most);
   assert.equal(tail.keptCount, 1, "the caller can see that its buffer is still in use");
 });
@@ -100,4 +100,22 @@ test("records that are truncated before they are written release their memory", 
   ports.settle();
   assert.equal(log.logEndOffset, 1);
   assert.ok(manager.context.tail.bytes < 100);
+});
+
+test("large batches stay in memory until they are committed, and their memory is then reused", () => {
+  const { ports, log } = openLog();
+  const blocks = new Set<ArrayBufferLike>();
+  const append = (): void => {
+    appendTexts(log, "x".repeat(1_000_000));
+    blocks.add(log.tail.at(log.tail.length - 1).bytes.buffer);
+    ports.settle();
+  };
+  for (let i = 0; i < 20; i++) append();
+  assert.equal(log.tail.startOffset, 0, "followers need not wait for a read from the disk");
+  for (let i = 0; i < 20; i++) {
+    log.setHighWatermark(log.appendEndOffset);
+    append();
+  }
+  assert.equal(log.tail.length, 8);
+  assert.ok(blocks.size <= 6, `${blocks.size} blocks`);
 });

@@ -84,6 +84,15 @@ export class LogTail {
   /** The part of `unwrittenBytes` that counts towards `MemoryTail.occupiedBytes`. */
   occupiedBytes = 0;
   private readonly queue = new Fifo<TailEntry>();
+  private readonly offsets: { readonly highWatermark: number };
+
+  constructor(offsets: { readonly highWatermark: number }) {
+    this.offsets = offsets;
+  }
+
+  isCommitted({ endOffset }: TailEntry): boolean {
+    return endOffset <= this.offsets.highWatermark;
+  }
 
   /** First offset in memory; −1 if no records are in memory. */
   get startOffset(): number {
@@ -138,9 +147,13 @@ export class LogTail {
  * the end of the log, and fits in the CPU caches.
  */
 const MAX_WRITTEN_BYTES = 8388608;
+/** Uncommitted entries may take this many times as much, because followers are about to fetch them. */
+const UNCOMMITTED_FACTOR = 4;
 /** Number of ticks after which entries are evicted, even if there is room. */
 const KEPT_TICKS = 8;
-/** Batches larger than the block size divided by this value are allocated separately. */
+/** Batches that are too large for the usual blocks get blocks of this many times the size. */
+const LARGE_SLAB_FACTOR = 16;
+/** A block takes batches of up to its size divided by this value. */
 const SLAB_DIVISOR = 2;
 /**
  * A large batch stays in its receive buffer if it fills at least half of that buffer. Otherwise the
@@ -176,13 +189,17 @@ export class MemoryTail {
    */
   private occupiedBytes = 0;
   private readonly maxWrittenBytes: number;
+  private readonly maxUncommittedBytes: number;
   private readonly queue = new Fifo<TailEntry>();
   private readonly slabs: Slabs;
+  private readonly largeSlabs: Slabs;
 
   constructor(limit: number, { observer, smallSizes }: Partial<Ports> = {}) {
     this.limit = limit;
     this.maxWrittenBytes = Math.min(limit, smallSizes?.tailBytes ?? MAX_WRITTEN_BYTES);
+    this.maxUncommittedBytes = Math.min(limit, UNCOMMITTED_FACTOR * this.maxWrittenBytes);
     this.slabs = new Slabs(smallSizes?.tailBytes, observer);
+    this.largeSlabs = new Slabs(LARGE_SLAB_FACTOR * this.slabs.slabBytes, observer);
   }
 
   /** Whether there is no room left for unwritten entries. */
@@ -269,9 +286,10 @@ export class MemoryTail {
   private copyOutOfReceiveBuffer(entry: TailEntry): void {
     const { bytes, slab } = entry;
     if (slab !== null) return;
+    const slabs = bytes.length * SLAB_DIVISOR <= this.slabs.slabBytes ? this.slabs : this.largeSlabs;
     if (entry.mustEvictWhenWritten) entry.bytes = bytes.slice();
-    else if (bytes.length * SLAB_DIVISOR <= this.slabs.slabBytes) {
-      entry.slab = this.slabs.withRoom(bytes.length);
+    else if (bytes.length * SLAB_DIVISOR <= slabs.slabBytes) {
+      entry.slab = slabs.withRoom(bytes.length);
       entry.slab.use();
       entry.bytes = entry.slab.put(bytes);
     } else if (bytes.length * KEEP_DIVISOR < bytes.buffer.byteLength) entry.bytes = bytes.slice();
@@ -283,6 +301,7 @@ export class MemoryTail {
     this.age++;
     this.evict(this.age - KEPT_TICKS);
     this.slabs.shrink();
+    this.largeSlabs.shrink();
   }
 
   private evict(olderThan: number): void {
@@ -290,7 +309,8 @@ export class MemoryTail {
     while (queue.length > 0) {
       const entry = queue.items[queue.head];
       if (!entry.isDropped) {
-        if (this.bytes - this.unwrittenBytes <= this.maxWrittenBytes && entry.age >= olderThan) return;
+        const maxBytes = entry.tail.isCommitted(entry) ? this.maxWrittenBytes : this.maxUncommittedBytes;
+        if (this.bytes - this.unwrittenBytes <= maxBytes && entry.age >= olderThan) return;
         if (entry.isWritten) this.drop(entry);
         else this.leaveSharedBlock(entry);
       }

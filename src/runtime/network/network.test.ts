@@ -227,6 +227,22 @@ test("a socket that recycles large messages receives each of them in one buffer"
   await server.waitUntil(() => server.closed);
 });
 
+test("responses of several megabytes are received in the same two buffers", async () => {
+  const { client, server } = await pair();
+  const message = new Uint8Array(4_000_000);
+  for (let count = 1; count <= 6; count++) {
+    if (count === 2) client.pieces.length = 0;
+    client.onBytes = () => {
+      if (client.bytes === count * message.length) client.connection?.recycle?.(true);
+    };
+    server.connection?.send([message]);
+    await client.waitUntil(() => client.bytes === count * message.length);
+  }
+  client.connection?.destroy();
+  await server.waitUntil(() => server.closed);
+  assert.equal(new Set(client.pieces.map(({ buffer }) => buffer)).size, 2);
+});
+
 test("connecting to a closed port fails with an error code, whether by address or by host name", async () => {
   const testListener = new TestListener();
   const port = await testListener.port;

@@ -4,10 +4,12 @@ const READ_BYTES = 64 * 1024;
 const BUSY_READ_BYTES = 16 * 1024;
 const OWN_BUFFER_BYTES = 256 * 1024;
 /**
- * Size of the own buffers of a socket that fills them before it recycles them. A message that spans
- * two buffers must be copied.
+ * Size up to which the own buffers of a socket grow if it fills them before it recycles them. A
+ * message that spans two buffers must be copied.
  */
 const LARGE_BUFFER_BYTES = 1024 * 1024;
+/** Size up to which those buffers grow for responses. It exceeds the default of `replica.fetch.response.max.bytes`. */
+const RESPONSE_BUFFER_BYTES = 12 * 1024 * 1024;
 /**
  * Minimum free space in a socket's own buffer. Below this, the buffer is replaced, because small
  * reads cost as much as large ones.
@@ -83,7 +85,7 @@ export class SocketReader {
   private buffer: Uint8Array;
   private hasOwnBuffer = false;
   private ownBufferReads = 0;
-  /** The whole of the socket's own buffer, which is being filled and holds the latest message. */
+  /** The whole of the socket's own buffer, in which the latest message begins. */
   private ownBuffer: Uint8Array;
   /**
    * Whether the receiver keeps some of the bytes in the socket's own buffer, in which case the
@@ -95,6 +97,9 @@ export class SocketReader {
    */
   private previousBuffer: Uint8Array | null = null;
   private bytesSinceRecycled = 0;
+  /** Size of the buffers between which the socket alternates. It grows with the messages. */
+  private recycledBytes: number = OWN_BUFFER_BYTES;
+  private maxRecycledBytes: number = LARGE_BUFFER_BYTES;
   /** Buffer for the next read; undefined if the buffer has not changed. */
   private next: Uint8Array | undefined = undefined;
 
@@ -102,6 +107,11 @@ export class SocketReader {
     this.buffers = buffers;
     this.buffer = buffers.shared;
     this.ownBuffer = buffers.shared;
+  }
+
+  /** Lets the buffers grow to hold a follower's whole fetch response. */
+  expectResponses(): void {
+    this.maxRecycledBytes = RESPONSE_BUFFER_BYTES;
   }
 
   get current(): Uint8Array {
@@ -120,9 +130,7 @@ export class SocketReader {
     }
     this.ownBufferReads++;
     this.bytesSinceRecycled += count;
-    if (buffer.length - count >= MIN_REMAINING_BYTES) this.buffer = this.next = buffer.subarray(count);
-    else if (this.ownBufferReads > MAX_OWN_READS) this.release();
-    else this.startOwnBuffer();
+    this.buffer = this.next = buffer.subarray(count);
     return buffer.subarray(0, count);
   }
 
@@ -133,11 +141,14 @@ export class SocketReader {
     this.previousBuffer = null;
     if (!isUnused) {
       this.isOwnBufferRetained = true;
+      this.recycledBytes = OWN_BUFFER_BYTES;
+      this.bytesSinceRecycled = 0;
       return;
     }
     if (this.bytesSinceRecycled >= BUSY_READ_BYTES) this.ownBufferReads = 0;
-    const size =
-      this.bytesSinceRecycled > OWN_BUFFER_BYTES - MIN_REMAINING_BYTES ? LARGE_BUFFER_BYTES : OWN_BUFFER_BYTES;
+    const neededBytes = this.bytesSinceRecycled + MIN_REMAINING_BYTES;
+    if (neededBytes > this.recycledBytes) this.recycledBytes = Math.min(2 * neededBytes, this.maxRecycledBytes);
+    const size = this.recycledBytes;
     this.bytesSinceRecycled = 0;
     if (this.ownBufferReads > MAX_OWN_READS) {
       this.release();
@@ -152,6 +163,12 @@ export class SocketReader {
     this.readInto(allocate(OWN_BUFFER_BYTES));
   }
 
+  /** Continues in memory that is used only once. The own buffer, which may be much larger, can still be recycled. */
+  private overflow(): void {
+    this.ownBufferReads = 0;
+    this.buffer = this.next = allocate(OWN_BUFFER_BYTES);
+  }
+
   /** Directs subsequent reads into `ownBuffer`, starting at its beginning. */
   private readInto(ownBuffer: Uint8Array): void {
     this.ownBuffer = this.buffer = this.next = ownBuffer;
@@ -163,6 +180,12 @@ export class SocketReader {
    * after each read.
    */
   nextBuffer(): Uint8Array | undefined {
+    // A full buffer is replaced only now, because the receiver may have recycled it.
+    if (this.hasOwnBuffer && this.buffer.length < MIN_REMAINING_BYTES) {
+      if (this.ownBufferReads > MAX_OWN_READS) this.release();
+      else if (this.isOwnBufferRetained) this.startOwnBuffer();
+      else this.overflow();
+    }
     const { next } = this;
     this.next = undefined;
     return next;
@@ -172,6 +195,7 @@ export class SocketReader {
   private release(): void {
     this.hasOwnBuffer = false;
     this.buffers.releaseOwn();
+    this.recycledBytes = OWN_BUFFER_BYTES;
     this.previousBuffer = null;
     this.ownBuffer = this.buffer = this.next = this.buffers.shared;
   }

@@ -131,6 +131,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   connectTo({ host, port, timeoutMs, tls, lookup }: ConnectTarget, timers: Timers): void {
     this.remoteAddress = host;
     this.remotePort = port;
+    this.reader.expectResponses();
     const options = {
       host,
       port,

@@ -1,4 +1,5 @@
 import type { Clock, Loop, Timers } from "../../ports/index.js";
+import type { ReadBuffers } from "../../storage/files/read-buffers.js";
 import type { BufferedResponses } from "./buffered-responses.js";
 import type { Dispatcher } from "./dispatcher.js";
 import type { HeldConnections } from "./held-connections.js";
@@ -16,6 +17,8 @@ export interface ConnectionFront {
   readonly metrics: ServerMetrics;
   readonly bufferedResponses: BufferedResponses;
   readonly memory: RequestMemory;
+  /** Memory in which large requests are gathered. */
+  readonly requestBuffers: ReadBuffers;
   readonly reserve: NodeReserve;
   readonly held: HeldConnections;
   readonly dispatcher: Dispatcher;

@@ -7,6 +7,7 @@ import { ProtocolError } from "../../protocol/protocol-error.js";
 import type { Value } from "../../protocol/schema.js";
 import { RejectedBatches } from "../../replication/operations/rejected-batches.js";
 import type { Authentication } from "../../security/authentication.js";
+import type { ReadBuffer } from "../../storage/files/read-buffers.js";
 import type { Loan } from "../../storage/files/slabs.js";
 import { unknownVersionResponse } from "./advertised.js";
 import type { ConnectionFront } from "./connection-front.js";
@@ -23,9 +24,12 @@ import {
 import type { RequestContext } from "./request-context.js";
 import { type MemoryUser, UNCOUNTED_BYTES } from "./request-memory.js";
 
-/** Maximum number and total size of the requests in progress on one connection. */
+/**
+ * Maximum number and total size of the requests in progress on one connection. More bytes would only
+ * wait for the followers, ahead of other producers' records.
+ */
 const MAX_REQUESTS = 64;
-const MAX_REQUEST_BYTES = 32 * 1024 * 1024;
+const MAX_REQUEST_BYTES = 4 * 1024 * 1024;
 /**
  * Maximum input to buffer while no request may start, in bytes. Above this limit, the socket is
  * paused.
@@ -97,6 +101,8 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   private isDataInUse = false;
   /** State of the incomplete request's reservation in `front.memory`. */
   private memoryState: "none" | "waiting" | "reserved" = "none";
+  /** The memory in which the next request is gathered; null if that request is small. */
+  private requestBuffer: ReadBuffer | null = null;
 
   constructor(
     front: ConnectionFront,
@@ -339,8 +345,16 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     if (unfinishedBytes <= UNCOUNTED_BYTES || unfinishedApiKey < 0) return;
     const isProduce = unfinishedApiKey === Apis.Produce.key;
     const mayRead = this.isOnControllerListener || this.front.memory.reserve(this, unfinishedBytes, isProduce);
-    this.memoryState = mayRead ? "reserved" : "waiting";
-    if (mayRead) reader.gather();
+    if (mayRead) this.gather();
+    else this.memoryState = "waiting";
+  }
+
+  private gather(): void {
+    this.memoryState = "reserved";
+    // The rest of the request may have arrived before the socket was paused.
+    if (this.nextFrame !== null) return;
+    this.requestBuffer = this.front.requestBuffers.take(this.reader.unfinishedBytes);
+    this.reader.gather(this.requestBuffer.memory);
   }
 
   /** Whether the connection uses a controller listener, whose requests never wait for memory. */
@@ -363,8 +377,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   }
 
   onMemoryReserved(): void {
-    this.memoryState = "reserved";
-    this.reader.gather();
+    this.gather();
     this.advance();
   }
 
@@ -383,6 +396,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     const frame = this.nextFrame ?? this.reader.next();
     if (frame === null) return false;
     if (this.onToken !== null) {
+      this.requestBuffer = null;
       this.onToken(frame);
       return true;
     }
@@ -397,7 +411,10 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     }
     this.nextFrame = null;
     this.cancelMemory();
-    this.start(handler, header, frame, isPipelined);
+    const { requestBuffer } = this;
+    this.requestBuffer = null;
+    if (this.start(handler, header, frame, isPipelined)) requestBuffer?.release();
+    else if (requestBuffer === null) this.isDataInUse = true;
     return true;
   }
 
@@ -419,20 +436,21 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     return handler;
   }
 
-  private start(handler: Handler, header: DecodedRequestHeader, frame: Uint8Array, isPipelined: boolean): void {
+  /** Starts a request. Returns whether the memory of its frame is no longer needed. */
+  private start(handler: Handler, header: DecodedRequestHeader, frame: Uint8Array, isPipelined: boolean): boolean {
     const { api } = handler;
     const { apiVersion: version } = header;
     if (version < api.minVersion || version > api.maxVersion) {
       this.startUnknownVersion(api, header, frame);
-      return;
+      return true;
     }
     this.front.loop.beginWork("request", api.name, header.clientId);
     const body = decode(api.request, version, frame, header.bodyAt);
     const request = this.addRequest(api, header, body, frame.length);
     this.allowsPipelining = isPipelined;
     this.front.dispatcher.dispatch(handler, request);
-    if (!request.isCopied) this.isDataInUse = true;
     if (!request.isDone && !request.isReleased && this.isOpen) request.hold(this.front.memory);
+    return request.isCopied;
   }
 
   /**
@@ -488,6 +506,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     for (const request of this.inFlight) request.release();
     this.cancelMemory();
     const unfinished = this.reader.clear();
+    this.requestBuffer = null;
     if (unfinished !== null) this.socket.free?.(unfinished);
     this.inFlight = [];
     this.responses = [];

@@ -6,6 +6,7 @@ import type { Clock, Connection, Handshake, Loop, Ports, Timer, Timers, TimerTas
 import type { ListenerKind } from "../../protocol/apis.js";
 import { createAuthenticator } from "../../security/authenticators.js";
 import type { KafkaPrincipal } from "../../security/principal.js";
+import { ReadBuffers } from "../../storage/files/read-buffers.js";
 import { Acceptor, type ListenObserver } from "./acceptor.js";
 import type { BufferedResponses } from "./buffered-responses.js";
 import type { ConnectionFront } from "./connection-front.js";
@@ -38,6 +39,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
   readonly metrics: ServerMetrics;
   readonly bufferedResponses: BufferedResponses;
   readonly memory: RequestMemory;
+  readonly requestBuffers: ReadBuffers;
   readonly reserve: NodeReserve;
   readonly held: HeldConnections;
   readonly clock: Clock;
@@ -85,6 +87,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
     this.maxRequestBytes = config.number("socket.request.max.bytes");
     this.maxLoginBytes = config.number("sasl.server.max.receive.size");
     this.memory = new RequestMemory(requestMemoryLimit(config), ports.loop, ports.timers);
+    this.requestBuffers = new ReadBuffers(ports.observer);
     this.held = new HeldConnections(ports.timers, () => scope.raft.contact.isInDoubt);
     const configs = new ImageConfigs(config);
     const hosts = new HostAddresses(ports);
@@ -378,6 +381,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
     const stallMs = Math.max(stalledMs - this.lastStalledMs, now - this.lastCheckMs - 2 * IDLE_CHECK_MS);
     this.lastCheckMs = now;
     this.lastStalledMs = stalledMs;
+    this.requestBuffers.shrink();
     // `max.connections` may have been raised, so admit waiting connections.
     this.admitWaiting();
     for (const connection of [...this.connections, ...this.waiting]) {

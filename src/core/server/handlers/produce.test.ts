@@ -5,7 +5,7 @@ import { ConfigResource } from "../../metadata/image.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { Log } from "../../storage/log.js";
-import { batchOf } from "../../storage/testing/batches.js";
+import { batchOf, readNow } from "../../storage/testing/batches.js";
 import { FrontBench, type TestClient } from "../front/front.test.support.js";
 
 // Such records bypassed the ACLs of Apache Kafka before the fix for CVE-2018-17196.
@@ -182,4 +182,27 @@ test("after a timeout, an idempotent producer's later batch is not appended befo
     assert.deepEqual(results(client), [0, sequence + 1]);
   }
   assert.equal(log().appendEndOffset, 3);
+});
+
+test("large requests share their memory, unless a log still uses it", (t) => {
+  const bench = new FrontBench({ "message.max.bytes": "10000000" });
+  bench.startReplicas();
+  bench.cluster.join(1);
+  bench.cluster.createTopicWithReplicas("a", [1]);
+  bench.testPorts.settle();
+  const take = t.mock.method(bench.front.requestBuffers, "take");
+  const client = bench.connect();
+  const values = [900_000, 600_000, 900_000, 2_500_000, 2_500_000].map((bytes, at) => String(at).repeat(bytes));
+  for (const value of values) {
+    const topicData = [{ name: "a", partitionData: [{ index: 0, records: batchOf([value]) }] }];
+    const request = client.encode(Apis.Produce, 9, { acks: 1, timeoutMs: 1000, topicData });
+    for (let at = 0; at < request.length; at += 100_000) client.sendRaw(request.slice(at, at + 100_000));
+    bench.testPorts.settle();
+  }
+  assert.equal(new Set(take.mock.calls.map(({ result }) => result)).size, 3);
+  const log = bench.replicas?.partition("a", 0)?.log as Log;
+  for (const [offset, value] of values.entries()) {
+    const [batch] = readNow(bench.testPorts, log, offset).chunks;
+    assert.ok(Buffer.from(batch.subarray(-1 - value.length, -1)).toString() === value, `record ${offset} has changed`);
+  }
 });

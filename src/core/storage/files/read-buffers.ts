@@ -4,12 +4,13 @@ import type { Loan } from "./slabs.js";
 /** A reused buffer may be larger than requested by up to this factor. */
 const MAX_SIZE_FACTOR = 2;
 /**
- * Maximum number of unused buffers that are kept for reuse. Buffers held by reads in progress or by
+ * Limits on the unused buffers that are kept for reuse. Buffers held by reads in progress or by
  * outgoing responses do not count.
  */
-const MAX_UNUSED_BUFFERS = 16;
+const MAX_UNUSED_BUFFERS = 64;
+const MAX_UNUSED_BYTES = 64 * 1024 * 1024;
 
-/** A buffer for one disk read. The buffer is reused once its data is no longer needed. */
+/** A buffer for one disk read or large request. The buffer is reused once its data is no longer needed. */
 export class ReadBuffer implements Loan {
   readonly memory: Uint8Array;
   private readonly buffers: ReadBuffers;
@@ -50,7 +51,12 @@ export class ReadBuffers {
 
   onUnused(buffer: ReadBuffer): void {
     this.observer?.onMemoryReleased?.(buffer.memory);
-    if (this.unused.push(buffer) > MAX_UNUSED_BUFFERS) this.unused.shift();
+    const { unused } = this;
+    unused.push(buffer);
+    let bytes = 0;
+    for (const { memory } of unused) bytes += memory.length;
+    while (unused.length > MAX_UNUSED_BUFFERS || bytes > MAX_UNUSED_BYTES)
+      bytes -= (unused.shift() as ReadBuffer).memory.length;
   }
 
   /** Releases half of the unused buffers. Called every few seconds. */
