@@ -10,6 +10,7 @@ import type { Segment } from "./segment.js";
 /** The part of `Log` that the syncs before its first write use. */
 export interface FirstSyncOwner extends LocalLog {
   readonly writer: LogWriter;
+  readonly flushAfterWrite: boolean;
 }
 
 /**
@@ -58,6 +59,8 @@ export class RecoverySync implements DiskCompletion {
 export class PartitionMetadataTask implements DiskCompletion {
   private readonly log: FirstSyncOwner;
   private isFileWritten = false;
+  /** The segment whose file is created early, so that the same sync covers its name; null if there is none. */
+  private segment: Segment | null = null;
 
   constructor(log: FirstSyncOwner) {
     this.log = log;
@@ -66,7 +69,11 @@ export class PartitionMetadataTask implements DiskCompletion {
   start(): void {
     const { log } = this;
     claimFolder(log);
-    log.context.logsBeingCreated++;
+    if (log.flushAfterWrite) {
+      this.segment = log.segments.active;
+      log.context.ports.disk.open(this.segment.path, true).close();
+    }
+    log.context.newFolders.syncing++;
     log.writer.hold();
     const path = `${log.directory}/${PARTITION_METADATA}`;
     log.context.ports.disk.writeFileAtomically(path, encodePartitionMetadata(log.topicId), this);
@@ -76,12 +83,12 @@ export class PartitionMetadataTask implements DiskCompletion {
     const { log } = this;
     if (!this.isFileWritten && error === null && log.failure === null) {
       this.isFileWritten = true;
+      if (this.segment !== null) this.segment.nameDirty = false;
       log.context.ports.disk.syncDirectory(log.parentDirectory, this);
       return;
     }
-    log.context.logsBeingCreated--;
-    if (log.failure !== null) return;
     if (error !== null) log.fail(error, false);
-    else log.writer.release();
+    else if (log.failure === null) log.writer.release();
+    log.context.newFolders.onSynced();
   }
 }

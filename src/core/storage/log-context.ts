@@ -46,8 +46,6 @@ export class LogContext {
   hasTiers = false;
   /** Whether the logs belong to a broker, whose partitions give them their topics' configs. */
   hasPartitions = false;
-  /** Number of new logs whose directories are being synced. */
-  logsBeingCreated = 0;
   /** Feed for events about validated client batches and compactions; null if there is none. */
   events: EventFeed | null = null;
   readonly repairStats = new RepairStats();

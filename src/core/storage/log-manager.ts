@@ -73,12 +73,6 @@ export interface CloseCompletion {
 }
 
 /**
- * Maximum number of new logs whose directories are created immediately. Any further log creates its
- * directory on its first write.
- */
-const MAX_EAGER_DIRECTORIES = 64;
-
-/**
  * Manages the logs in a broker's log directories: loading, creation, deletion, maintenance and
  * shutdown.
  */
@@ -337,11 +331,7 @@ export class LogManager implements CheckpointerOwner {
     for (const directory of this.openDirectories) directory.listedLogs.clear();
   }
 
-  /**
-   * Creates an empty log. If only a few logs are being created, the directory is created and synced
-   * immediately, so that the first records do not have to wait. If thousands are, each directory is
-   * created on its log's first write. Throws DiskError.
-   */
+  /** Creates an empty log, whose directory may follow later (see `NewFolders`). Throws DiskError. */
   create(topic: string, topicId: Uuid, partition: number, options: CreateLogOptions): Log {
     assert(this.log(topic, partition) === undefined, "a log must be created only once");
     const directory = this.directoryFor(options.directoryId);
@@ -360,7 +350,7 @@ export class LogManager implements CheckpointerOwner {
     for (const each of this.openDirectories) each.listedLogs.delete(key);
     this.byName.set(key, log);
     this.byDirectory.get(directory)?.set(key, log);
-    if (this.context.logsBeingCreated < MAX_EAGER_DIRECTORIES) log.makeDirectory();
+    this.context.newFolders.prepare(log);
     if (directory.staleCheckpoints.delete(key)) {
       log.writer.hold();
       this.checkpointer.onReplaced(log, () => log.writer.release());

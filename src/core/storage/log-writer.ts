@@ -134,7 +134,11 @@ export class LogWriter implements TurnTask, DiskCompletion {
     this.writingTruncations = this.log.truncations;
     try {
       segment.truncateExcess();
-      if (segment.writtenBytes === 0) this.log.endSlot?.noteFirstBatch(segment.baseOffset, segment.firstCrc);
+      if (segment.writtenBytes === 0) {
+        this.log.endSlot?.noteFirstBatch(segment.baseOffset, segment.firstCrc);
+        // Nothing else notices the loss of an empty file, which this write would create again.
+        segment.nameDirty ||= !this.context.ports.disk.exists(segment.path);
+      }
       segment.file.open(true).write(segment.writtenBytes, chunks, this);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;

@@ -62,3 +62,47 @@ test("a trickle of records does not rewrite a log's idle producers, which a rest
   const reopened = reopenAfterCrash(opened).log;
   for (const producerId of [0, 5009]) assert.equal(reopened.appendAsLeader(sendAs(producerId), 0).isDuplicate, true);
 });
+
+function emptyDurableLogs(count: number) {
+  const ports = new TestPorts();
+  const manager = openManager(ports, { flushAfterWrite: true, journalBytes: 0 });
+  const logs = Array.from({ length: count }, (_, i) =>
+    manager.create("t", TEST_TOPIC_ID, i, { config: DEFAULT_LOG_CONFIG }),
+  );
+  /** Returns the slow disk operations until a record of the last log is durable. */
+  const firstWrite = (): string[] => {
+    const operations: string[] = [];
+    ports.disk.fail = (name) => {
+      if (/^sync|Atomically/.test(name)) operations.push(name);
+      return null;
+    };
+    appendTexts(logs[count - 1], "first");
+    ports.settle();
+    assert.equal(logs[count - 1].durableOffset, 1);
+    return operations;
+  };
+  return { ports, manager, logs, firstWrite };
+}
+
+test("many durable logs get their files in the background, so that a first record waits for only one sync", () => {
+  const { ports, logs, firstWrite } = emptyDurableLogs(300);
+  assert.ok(logs.filter((log) => log.hasDirectory).length < 100);
+  ports.settle();
+  assert.deepEqual(firstWrite(), ["sync"]);
+});
+
+test("if a durable log's empty file has vanished, its first record also waits for the new name", () => {
+  const { ports, logs, firstWrite } = emptyDurableLogs(1);
+  ports.settle();
+  ports.disk.remove(logs[0].activeSegment.path);
+  assert.deepEqual(firstWrite(), ["sync", "syncDirectory"]);
+});
+
+test("a stop does not wait for the folders of empty durable logs, but keeps a record that came before its folder", () => {
+  const { ports, manager, logs } = emptyDurableLogs(300);
+  appendTexts(logs[299], "first");
+  closeCleanly({ ports, manager });
+  const reopened = openManager(ports.afterCrash());
+  assert.ok([...reopened.logs()].length < 100);
+  assert.equal(reopened.log("t", 299)?.logEndOffset, 1);
+});

@@ -2,17 +2,24 @@ import type { Ports, TimerTask } from "../../ports/index.js";
 
 /** The part of `Log` that waits for its folder. */
 export interface NewLog {
+  readonly flushAfterWrite: boolean;
   readonly writer: { hold(): void; release(): void };
   makeDirectory(): void;
 }
 
 /** Number of folders that are created in one turn. Each takes several system calls. */
 const FOLDERS_PER_TURN = 32;
+/** Number of folders that may be waiting for their syncs before the folders of empty logs are postponed. */
+const MAX_SYNCING = 64;
 
-/** Creates the folders of logs that get their first records. If there are thousands, most wait for a later turn. */
+/** Creates the folders of new logs. If there are thousands, most wait for a later turn, or for their first records. */
 export class NewFolders implements TimerTask {
+  /** Number of new folders that are being synced. */
+  syncing = 0;
   private readonly ports: Ports;
   private readonly waiting = new Set<NewLog>();
+  /** Empty logs whose folders are created in the background. */
+  private readonly postponed = new Set<NewLog>();
   /** Number of folders that were created since the last timer. */
   private created = 0;
 
@@ -20,6 +27,25 @@ export class NewFolders implements TimerTask {
     this.ports = ports;
   }
 
+  /**
+   * Creates the folder of an empty log, so that its first records do not have to wait. Among many
+   * new logs, that is worth it only with durable acknowledgement.
+   */
+  prepare(log: NewLog): void {
+    if (this.syncing < MAX_SYNCING) log.makeDirectory();
+    else if (log.flushAfterWrite) this.postponed.add(log);
+  }
+
+  onSynced(): void {
+    this.syncing--;
+    for (const log of this.postponed) {
+      if (this.syncing >= MAX_SYNCING) return;
+      this.postponed.delete(log);
+      log.makeDirectory();
+    }
+  }
+
+  /** Creates the folder of a log that gets its first records. */
   add(log: NewLog): void {
     if (this.created < FOLDERS_PER_TURN) {
       if (this.created++ === 0) this.ports.timers.schedule(0, this);
@@ -35,8 +61,9 @@ export class NewFolders implements TimerTask {
     this.create(FOLDERS_PER_TURN);
   }
 
-  /** Creates all remaining folders, before a shutdown. */
+  /** Creates all folders that records are waiting for, before a shutdown. */
   finish(): void {
+    this.postponed.clear();
     this.create(Number.POSITIVE_INFINITY);
   }
 
