@@ -9,12 +9,15 @@ const FOLLOWERS = [2, 3];
 /** Time in which a response reaches a follower, in ms. */
 const TRANSIT_MS = 0.5;
 
-/** Starts a cluster with the topic `t`, whose two partitions broker 1 leads. */
-function start(properties: Record<string, string> = {}): SimulatedCluster {
+/** Starts a cluster with the topic `t`, whose partitions broker 1 leads. */
+function start(properties: Record<string, string> = {}, partitions = 2): SimulatedCluster {
   const cluster = new SimulatedCluster({ properties });
   cluster.startAll();
   cluster.untilReady();
-  const assignments = [0, 1].map((partitionIndex) => ({ partitionIndex, brokerIds: [1, ...FOLLOWERS] }));
+  const assignments = Array.from({ length: partitions }, (_, partitionIndex) => ({
+    partitionIndex,
+    brokerIds: [1, ...FOLLOWERS],
+  }));
   const topics = [{ name: "t", numPartitions: -1, replicationFactor: -1, assignments }];
   cluster.request(1, Apis.CreateTopics, 7, { topics, timeoutMs: 5000 });
   cluster.run(100);
@@ -74,4 +77,27 @@ test("with a replica selector, followers learn of every commit immediately", () 
   produce(selecting, 0, 10);
   selecting.run(TRANSIT_MS);
   assert.deepEqual(readableOnFollowers(selecting, 0), [10, 10]);
+});
+
+test("a follower that has caught up takes at most 4 MiB at a time, unless its limit is configured", () => {
+  const largestStep = (properties: Record<string, string>): number => {
+    const busy = start(properties, 8);
+    produce(busy, 0, 1);
+    const partitionData = Array.from({ length: 8 }, (_, index) => ({ index, records: batchOf(["x".repeat(1e6)]) }));
+    let isDone = false;
+    busy.call(1, Apis.Produce, 9, { acks: -1, timeoutMs: 5000, topicData: [{ name: "t", partitionData }] }, () => {
+      isDone = true;
+    });
+    const copied = (): number =>
+      partitionData.filter(({ index }) => (busy.node(2).replicas?.partition("t", index)?.log?.sizeInBytes ?? 0) > 1e6)
+        .length;
+    let largest = 0;
+    while (!isDone) {
+      const before = copied();
+      busy.run(0.05);
+      largest = Math.max(largest, copied() - before);
+    }
+    return largest;
+  };
+  assert.deepEqual([largestStep({}), largestStep({ "replica.fetch.response.max.bytes": "10485760" })], [4, 8]);
 });

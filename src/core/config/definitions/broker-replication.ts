@@ -33,9 +33,15 @@ export const brokerReplication = [
     "high",
     "Maximum time that a leader waits for replica.fetch.min.bytes of data.",
   ),
-  int("replica.fetch.response.max.bytes", 10485760, "medium", "Maximum number of bytes in one follower fetch.", {
-    min: 0,
-  }),
+  int(
+    "replica.fetch.response.max.bytes",
+    10485760,
+    "medium",
+    "Maximum number of bytes in one follower fetch. If it is not set, a follower that has caught up asks for only 4 MiB, so that busy topics do not delay quiet ones. Set it if brokers are far apart.",
+    {
+      min: 0,
+    },
+  ),
   int("replica.fetch.backoff.ms", 1000, "medium", "Delay before a follower retries a partition after an error.", {
     min: 0,
   }),

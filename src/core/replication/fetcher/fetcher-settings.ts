@@ -10,6 +10,8 @@ export interface FetcherSettings {
   readonly minBytes: number;
   /** Maximum response size, in bytes. A single batch may exceed this limit. */
   readonly maxBytes: number;
+  /** Whether the user has set `replica.fetch.response.max.bytes`. If so, in-sync followers use all of it. */
+  readonly isMaxBytesSet: boolean;
   readonly maxPartitionBytes: number;
   /** Maximum backoff after errors, in ms. */
   readonly maxBackoffMs: number;
@@ -22,6 +24,7 @@ export function fetcherSettings(config: NodeConfig): FetcherSettings {
     waitMs: config.number("replica.fetch.wait.max.ms"),
     minBytes: config.number("replica.fetch.min.bytes"),
     maxBytes: config.number("replica.fetch.response.max.bytes"),
+    isMaxBytesSet: config.properties.has("replica.fetch.response.max.bytes"),
     maxPartitionBytes: config.number("replica.fetch.max.bytes"),
     maxBackoffMs: config.number("replica.fetch.backoff.ms"),
   };

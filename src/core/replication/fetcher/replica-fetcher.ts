@@ -42,6 +42,8 @@ const WRITE_WAIT_MS = 100;
 /** Duration above which a fetch has probably waited at the leader for new data, in ms. */
 const LONG_POLL_MS = 5;
 const BACKED_UP_RETRY_MS = 5;
+/** Default limit on a response while no partition is catching up. Each acknowledgement waits for about two responses. */
+const IN_SYNC_RESPONSE_BYTES = 4 * 1024 * 1024;
 /**
  * How long to wait beyond the fetch's maximum wait before trying a new connection, in ms. It
  * doubles with each timeout, because the leader's disk may be slow.
@@ -323,7 +325,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
         replicaState: { replicaId: manager.nodeId, replicaEpoch: manager.options.controller.brokerEpoch },
         maxWaitMs: Math.min(this.settings.waitMs, Math.ceil(dueMs - now)),
         minBytes: this.settings.minBytes,
-        maxBytes: Math.min(this.settings.maxBytes, this.catchUpThrottle.responseBytes),
+        maxBytes: this.responseBytes(catchingUp),
         sessionId: session.id,
         sessionEpoch: session.epoch,
         topics: [...topics].map(([topicId, partitions]) => ({ topicId, partitions })),
@@ -360,6 +362,12 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       // Without room, the records would probably be dropped, so request as few as possible.
       partitionMaxBytes: fetchState.lacksRoom && log.reserve.isLow ? 1 : Math.min(maxPartitionBytes, catchUpBytes),
     };
+  }
+
+  private responseBytes(catchingUp: number): number {
+    const { maxBytes, isMaxBytesSet } = this.settings;
+    if (catchingUp === 0 && !isMaxBytesSet) return IN_SYNC_RESPONSE_BYTES;
+    return Math.min(maxBytes, this.catchUpThrottle.responseBytes);
   }
 
   private get responseTimeoutMs(): number {
