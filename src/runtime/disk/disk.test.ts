@@ -353,3 +353,14 @@ test("syncs are skipped while data does not need to survive a machine crash", {
   assert.notEqual(await sync(), null);
   file.close();
 });
+
+test("a file that a rename replaces is freed in the background, because that may wait for the disk", {
+  skip: process.platform === "win32" && "Windows cannot replace an open file",
+}, () => {
+  const path = `${folder()}/file`;
+  writeFileSync(path, "old");
+  writeFileSync(`${path}.tmp`, "new");
+  const before = processDescriptors().openCount;
+  disk.rename(`${path}.tmp`, path);
+  assert.deepEqual([readFileSync(path, "utf8"), processDescriptors().openCount], ["new", before + 1]);
+});

@@ -64,13 +64,14 @@ export class NodeDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    withDiskErrors(from, () => renameWithOpenFiles(from, to));
+    withDiskErrors(from, () => unlinkNow(to, this.descriptors, () => renameWithOpenFiles(from, to)));
   }
 
   remove(path: string, freesNow = false): void {
+    const unlink = (): void => retryWhileHeld(() => fs.unlinkSync(path));
     try {
-      if (freesNow) retryWhileHeld(() => fs.unlinkSync(path));
-      else unlinkNow(path, this.descriptors);
+      if (freesNow) unlink();
+      else unlinkNow(path, this.descriptors, unlink);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw diskError(error, path);
     }

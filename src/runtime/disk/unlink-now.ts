@@ -1,6 +1,5 @@
 import * as fs from "node:fs";
 import type { Descriptors } from "./descriptors.js";
-import { retryWhileHeld } from "./held-files.js";
 
 /** On Windows, the name of a deleted file may remain in use while the file is open. */
 const LEAVES_OPEN_FILES = process.platform === "win32";
@@ -9,14 +8,14 @@ const deletedDescriptors: number[] = [];
 let isFreeing = false;
 
 /**
- * Unlinks a file synchronously. Its blocks are freed later, when the thread pool closes its last
- * descriptor, one file at a time. Freeing a large file can take tens of milliseconds on a file
- * system that discards freed blocks. Throws system errors.
+ * Runs `unlink`, which synchronously removes or replaces the file at `path`. The file's blocks are
+ * freed later, when the thread pool closes its last descriptor, one file at a time. A file system
+ * that discards freed blocks waits for the disk, which takes a second if that is busy.
  */
-export function unlinkNow(path: string, descriptors: Descriptors): void {
+export function unlinkNow(path: string, descriptors: Descriptors, unlink: () => void): void {
   const fd = LEAVES_OPEN_FILES || descriptors.closesSynchronously ? -1 : openIfPossible(path);
   try {
-    retryWhileHeld(() => fs.unlinkSync(path));
+    unlink();
   } finally {
     if (fd >= 0) {
       descriptors.onOpened();
