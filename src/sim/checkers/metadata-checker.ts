@@ -112,6 +112,8 @@ export class MetadataChecker {
     const to = raft.highWatermark;
     const shadow = this.log.shadow(node.id);
     if (to <= this.log.trueHighWatermark) {
+      // A node starts at its snapshot. If it has found its log damaged, it replaces the log without reading it.
+      if (this.lastStates[node.index].highWatermark <= 0 && raft.log?.damage) return;
       this.runLogCheck(() =>
         this.log.onFollowerHighWatermark(node.id, Math.max(0, this.lastStates[node.index].highWatermark), to),
       );
