@@ -9,12 +9,13 @@ interface WarmFigure {
   readonly name: string;
   readonly unit: string;
   readonly better: "lower" | "higher";
-  /** The requirement for each of Holdfast's setups, in their order. */
+  /** The requirement for each of `SETUPS`. */
   readonly bounds?: readonly string[];
   /** Takes the figure from the outcomes of the row's loads. */
   of(outcomes: readonly Outcome[]): number;
 }
 
+const SETUPS: readonly SetupName[] = ["unsynced", "fsync"];
 const RATE: WarmFigure = { name: "rate", unit: "records/s", better: "higher", of: ([first]) => first.perSecond };
 const REQUIRED_RATE: WarmFigure = { ...RATE, bounds: ["≥ kafka", "≥ 0.85 × kafka"] };
 const OTHER_RATE: WarmFigure = { ...RATE, name: "the other's rate", of: ([, other]) => other.perSecond };
@@ -35,19 +36,13 @@ export const WARM: Rows = {
   latency: warmRow("500 records/s", [loads.SINGLE_RECORDS], [P50, P99]),
   quiet: warmRow("quiet beside a producer", [loads.QUIET, loads.KEYED_100], [QUIET_P99]),
   consumer: warmRow("quiet beside a reader", [loads.QUIET, loads.OLD_READER], [QUIET_P99, OTHER_RATE]),
-  "keyed-slow": { ...warmRow("keys, 1,000 partitions", [loads.KEYED_1000], [RATE], ["slow-disk"]), isOnDemand: true },
 };
 
-function warmRow(
-  title: string,
-  rowLoads: readonly loads.Load[],
-  figures: readonly WarmFigure[],
-  setups: readonly SetupName[] = ["unsynced", "fsync"],
-): Row {
+function warmRow(title: string, rowLoads: readonly loads.Load[], figures: readonly WarmFigure[]): Row {
   const nameOf = (setup: SetupName, { name }: WarmFigure): string => `${title}, ${setup}: ${name}`;
   const collect = async (outcomesOf: (setup: SetupName) => Promise<Outcome[]>): Promise<Record<string, number>> => {
     const values: Record<string, number> = {};
-    for (const setup of setups) {
+    for (const setup of SETUPS) {
       const outcomes = await outcomesOf(setup);
       for (const figure of figures) values[nameOf(setup, figure)] = figure.of(outcomes);
     }
@@ -55,7 +50,7 @@ function warmRow(
   };
   const measureBuild: NonNullable<Row["measureBuild"]> = (root, { seconds }) =>
     collect((setup) => runWarm(setup, root, rowLoads, seconds));
-  const descriptions = setups.flatMap((setup, at) =>
+  const descriptions = SETUPS.flatMap((setup, at) =>
     figures.map((each) => [
       nameOf(setup, each),
       { unit: each.unit, better: each.better, bound: each.bounds?.[at] ?? "" },
