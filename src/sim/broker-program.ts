@@ -14,7 +14,7 @@ import type { WorkerObserver, WorkerPlan } from "./sim-worker.js";
 
 export const CLUSTER_ID: Uuid = "c2ltdWxhdGVkLWNsdXN0ZA";
 export const BROKER_PORT = 9092;
-const CONTROLLER_PORT = 9093;
+export const CONTROLLER_PORT = 9093;
 
 export interface BrokerOptions extends Pick<Ports, "observer" | "smallSizes" | "tieredStorage"> {
   /** Broker properties other than the node id and the addresses. */

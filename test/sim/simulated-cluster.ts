@@ -13,17 +13,16 @@ import type { Input } from "../../src/core/protocol/schema.js";
 import { formatNode } from "../../src/core/server/format.js";
 import { HoldfastNode } from "../../src/core/server/node.js";
 import { runDueChecks } from "../../src/core/server/test-hooks.js";
-import { BROKER_PORT, CLUSTER_ID } from "../../src/sim/broker-program.js";
+import { BROKER_PORT, CLUSTER_ID, CONTROLLER_PORT } from "../../src/sim/broker-program.js";
 import { SimCluster } from "../../src/sim/cluster.js";
 import type { SimDisk } from "../../src/sim/disk/sim-disk.js";
 import type { Machine } from "../../src/sim/kernel/machine.js";
 import type { SimProcess } from "../../src/sim/kernel/process.js";
 import { START_WALL_MS } from "../../src/sim/kernel/simulation.js";
 import { formatLine } from "../../src/sim/log-ring.js";
+import type { FirewallRule } from "../../src/sim/network/sim-network.js";
 import { createSimPorts } from "../../src/sim/ports.js";
 import type { Program, SimNode } from "../../src/sim/sim-node.js";
-
-const CONTROLLER_PORT = 9093;
 
 export interface SimulatedClusterOptions {
   readonly seed?: number;
@@ -234,9 +233,18 @@ export class SimulatedCluster extends SimCluster {
    * refers to the clients' machine.
    */
   cut(from: number | "clients", to: number | "clients"): () => void {
-    const [a, b] = [from, to].map((end) => (end === "clients" ? this.client : this.nodes[end - 1].machine));
+    const [a, b] = [from, to].map((end) => this.machineOf(end));
     this.network.cut(a, b);
     return () => this.network.restore(a, b);
+  }
+
+  /** Blocks the connections that `from` opens to one port of a node, or to all, until the returned function is called. */
+  block(from: number | "clients", to: number, action: FirewallRule["action"], port?: number): () => void {
+    return this.network.block({ from: this.machineOf(from), to: this.machineOf(to), action, port });
+  }
+
+  private machineOf(id: number | "clients"): Machine {
+    return id === "clients" ? this.client : this.nodes[id - 1].machine;
   }
 
   /** Resets all connections between two nodes. Data in transit is lost. */

@@ -3,7 +3,7 @@ import { EVENT_CONNECTION, EVENT_DATA, type EventKind, SimEvent } from "../kerne
 import type { Machine } from "../kernel/machine.js";
 import type { ProcessResource, SimProcess } from "../kernel/process.js";
 import { CallbackEvent } from "../kernel/simulation.js";
-import type { SimNetwork } from "./sim-network.js";
+import type { FirewallRule, SimNetwork } from "./sim-network.js";
 
 /**
  * Size of the simulated socket buffer. `Connection.bufferedBytes` counts only unacknowledged bytes
@@ -57,14 +57,16 @@ export class ConnectionAttempt {
       endpoint.fail(new NetworkError("ENOTFOUND", `no such host: ${endpoint.remoteAddress}`), 1);
       return;
     }
-    if (!target.powered || this.network.isCut(ownMachine, target) || this.network.isCut(target, ownMachine)) {
+    const action = this.network.firewallAction(ownMachine, target, this.port);
+    const isCut = this.network.isCut(ownMachine, target) || this.network.isCut(target, ownMachine);
+    if (!target.powered || isCut || action === "drop") {
       if (this.network.simulation.nowUs >= this.deadlineUs) {
         endpoint.fail(new NetworkError("ETIMEDOUT", `no response from ${target.address}:${this.port}`), 1);
       } else this.runAfter(1_000_000, () => this.arrive());
       return;
     }
     const listener = this.network.listenerAt(target, this.port);
-    if (listener === null) {
+    if (listener === null || action === "reset") {
       const error = new NetworkError("ECONNREFUSED", `connection refused by ${target.address}:${this.port}`);
       endpoint.fail(error, this.network.latencyUs());
       return;
@@ -107,6 +109,11 @@ export class EndpointPair {
     this.client = client;
     this.server = server;
     this.id = network.addPair(this);
+  }
+
+  get firewallAction(): FirewallRule["action"] | null {
+    const { client, server } = this;
+    return this.network.firewallAction(client.process.machine, server.process.machine, server.localPort);
   }
 
   other(endpoint: Endpoint): Endpoint {
@@ -287,6 +294,11 @@ class Endpoint implements Connection, ProcessResource {
     if (pair === null) return;
     const network = this.network;
     const to = pair.other(this);
+    if (pair.firewallAction === "reset" && !pair.client.closed) {
+      pair.client.fail(new NetworkError("ECONNRESET", "connection reset by the other side"), network.latencyUs());
+      pair.client.hold({ bytes: null, reset: true });
+      return;
+    }
     if (this.blockedPackets.length > 0 || this.isBlocked(to)) {
       this.hold(packet);
       return;
@@ -300,7 +312,7 @@ class Endpoint implements Connection, ProcessResource {
   private isBlocked(to: Endpoint): boolean {
     const ownMachine = this.process.machine;
     const peerMachine = to.process.machine;
-    return !peerMachine.powered || this.network.isCut(ownMachine, peerMachine);
+    return !peerMachine.powered || this.network.isCut(ownMachine, peerMachine) || this.pair?.firewallAction !== null;
   }
 
   /**

@@ -128,3 +128,35 @@ test("a process crash resets connections, whereas a power loss leaves them half-
     assert.equal(client.error?.code, "ECONNRESET");
   }
 });
+
+test("a firewall that drops holds back only its own port and direction", () => {
+  const { simulation, network, a, b, server, clientProcess, connect, after } = createWorld(7);
+  network.block({ from: a, to: b, action: "drop" });
+  network.block({ from: b, to: a, port: 9093, action: "drop" });
+  const connection = connect();
+  simulation.runAs(clientProcess, () => connection.send([Uint8Array.of(1)]));
+  after(500);
+  const lift = network.block({ from: b, to: a, port: 9092, action: "drop" });
+  simulation.runAs(clientProcess, () => connection.send([Uint8Array.of(2)]));
+  after(3000);
+  assert.deepEqual(server.received, [1]);
+  lift();
+  after(2000);
+  assert.deepEqual(server.received, [1, 2]);
+});
+
+test("a firewall that resets looks like a dead process, and the server notices only afterwards", () => {
+  const { simulation, network, a, b, server, client, clientProcess, connect, after } = createWorld(8);
+  const connection = connect();
+  after(500);
+  network.block({ from: b, to: a, action: "reset" });
+  simulation.runAs(clientProcess, () => connection.send([Uint8Array.of(1)]));
+  after(500);
+  assert.equal(client.error?.code, "ECONNRESET");
+  connect();
+  after(500);
+  assert.deepEqual([client.error?.code, server.closed], ["ECONNREFUSED", false]);
+  network.restoreAll();
+  after(2000);
+  assert.deepEqual([server.received, server.error?.code], [[], "ECONNRESET"]);
+});

@@ -26,6 +26,19 @@ export interface NetworkBehaviour {
   spikeUs: number;
 }
 
+/** A rule against the connections that one machine opens to another. Those in the other direction keep working. */
+export interface FirewallRule {
+  readonly from: Machine;
+  readonly to: Machine;
+  /** The port on `to`; undefined for all ports. */
+  readonly port?: number;
+  /**
+   * `drop` is silent. `reset` refuses new connections as if nothing were listening, and resets an open one at its
+   * next packet. Only `from` sees that reset.
+   */
+  readonly action: "drop" | "reset";
+}
+
 const SLAB_BYTES = 64 * 1024;
 /**
  * The network between all machines. Links can be blocked in one direction, and connections deliver
@@ -49,6 +62,7 @@ export class SimNetwork {
    * because faults can overlap.
    */
   private readonly blockCounts: number[][] = [];
+  private rules: readonly FirewallRule[] = [];
   private nextPort = 40000;
   private connectionCount = 0;
   private slab: Uint8Array = new Uint8Array(SLAB_BYTES);
@@ -90,12 +104,29 @@ export class SimNetwork {
     this.resumeHeld();
   }
 
+  /** Applies a rule until the returned function or `restoreAll` is called. */
+  block(rule: FirewallRule): () => void {
+    this.rules = [...this.rules, rule];
+    return () => {
+      this.rules = this.rules.filter((each) => each !== rule);
+      this.resumeHeld();
+    };
+  }
+
+  /** Returns the action of the first rule against such a connection; null if there is none. */
+  firewallAction(from: Machine, to: Machine, port: number): FirewallRule["action"] | null {
+    for (const rule of this.rules)
+      if (rule.from === from && rule.to === to && (rule.port ?? port) === port) return rule.action;
+    return null;
+  }
+
   /**
    * Restores all links and stops latency spikes, so that the cluster can recover within a limited
    * time.
    */
   restoreAll(): void {
     this.spikeOneOf = 0;
+    this.rules = [];
     for (const row of this.blockCounts) row.fill(0);
     this.resumeHeld();
   }
