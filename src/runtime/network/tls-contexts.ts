@@ -2,7 +2,7 @@ import type { ConnectionOptions, SecureContext, Server, TlsOptions } from "node:
 import { isDeepStrictEqual } from "node:util";
 import { ListenerValues, type NamedValues } from "../../core/config/listener-values.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
-import { usesTls } from "../../core/config/security/login-settings.js";
+import { tlsListenersOf } from "../../core/config/security/login-settings.js";
 import { isListenerTlsStore } from "../../core/config/synonyms.js";
 import type { TlsReplacement, TlsStores } from "../../core/ports/index.js";
 import type { ListenerCertificate } from "../../core/ports/tls-stores.js";
@@ -18,6 +18,7 @@ const HANDSHAKE_TIMEOUT_MS = 10_000;
 interface Contexts {
   readonly servers: ReadonlyMap<string, TlsOptions>;
   readonly clients: ReadonlyMap<string, ConnectionOptions>;
+  readonly probeProblem?: string | undefined;
 }
 
 const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
@@ -52,6 +53,11 @@ export class TlsContexts implements TlsStores {
   /** Returns a context for outgoing connections only, under the name "client". */
   static ofClient(values: NamedValues): TlsContexts {
     return new TlsContexts(null, { servers: new Map(), clients: new Map([["client", clientOptions(values)]]) });
+  }
+
+  /** Why a node that is only a controller cannot use the settings of the brokers' listener; undefined if it can. */
+  get probeProblem(): string | undefined {
+    return this.contexts.probeProblem;
   }
 
   server(name: string): TlsOptions {
@@ -140,21 +146,24 @@ export class TlsContexts implements TlsStores {
 function buildContexts(config: NodeConfig, overrides: ReadonlyMap<string, string>): Contexts {
   const properties = new Map(config.properties);
   for (const [name, value] of overrides) if (isListenerTlsStore(name)) properties.set(name, value);
-  const ownListeners = new Set(config.listeners.map(({ name }) => name));
-  const peers = new Set([
-    config.controllerListenerNames[0],
-    ...(config.isBroker ? [config.interBrokerListenerName] : []),
-  ]);
-  const servers = new Map<string, TlsOptions>();
+  const names = tlsListenersOf(config);
+  const valuesOf = (name: string): ListenerValues => new ListenerValues({ properties }, name);
+  const servers = new Map(
+    names.servers.map((name) => [name, serverOptions(valuesOf(name), config.protocols.get(name) === 3)]),
+  );
   const clients = new Map<string, ConnectionOptions>();
-  for (const name of new Set([...ownListeners, ...peers])) {
-    const protocol = config.protocols.get(name) ?? 0;
-    if (!usesTls(protocol)) continue;
-    const values = new ListenerValues({ properties }, name);
-    if (ownListeners.has(name)) servers.set(name, serverOptions(values, protocol === 3));
-    if (peers.has(name)) clients.set(name, clientOptions(values));
+  let probeProblem: string | undefined;
+  for (const name of names.clients) {
+    try {
+      clients.set(name, clientOptions(valuesOf(name)));
+    } catch (error) {
+      if (config.isBroker || !(error instanceof TlsSettingError)) throw error;
+      // Apache Kafka's controllers never connect to brokers, so their configs may name files that only brokers have.
+      probeProblem = error.message;
+      clients.set(name, { ca: [] });
+    }
   }
-  return { servers, clients };
+  return { servers, clients, probeProblem };
 }
 
 /** Sets the option that Node's servers do not pass on to their context. */

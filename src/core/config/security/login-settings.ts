@@ -13,6 +13,18 @@ export function usesSasl(protocol: SecurityProtocol): boolean {
   return protocol >= 2;
 }
 
+/**
+ * Returns the listeners with TLS that a node serves, and those that it connects to. A controller connects to the
+ * brokers' listener too, to probe them.
+ */
+export function tlsListenersOf(config: NodeConfig): { servers: string[]; clients: string[] } {
+  const hasTls = (name: string): boolean => usesTls(config.protocols.get(name) ?? 0);
+  return {
+    servers: config.listeners.map(({ name }) => name).filter(hasTls),
+    clients: [config.controllerListenerNames[0], config.interBrokerListenerName].filter(hasTls),
+  };
+}
+
 /** Returns the mechanisms that clients of a listener may use, and reports errors to `onProblem`. */
 export function listenerMechanisms(
   config: Pick<NodeConfig, "properties">,
