@@ -36,6 +36,8 @@ export interface Ports {
   readonly tieredStorage?: TieredStorage;
   /** Looks up the addresses of a host; none if that fails. Absent in the simulator, which has no names. */
   readonly resolveHost?: (host: string, done: (addresses: readonly string[]) => void) => void;
+  /** Makes the network look up a host and remember its addresses. Absent where all nodes share a process. */
+  readonly refreshHost?: (host: string) => void;
   /** Absent if every unexpected error must stop the node, as in tests. */
   readonly failures?: FailureSink;
   /** Only the simulator provides these two. */

@@ -33,6 +33,7 @@ import type { MetadataDelay } from "./metadata-delay.js";
 import type { NodeListeners } from "./node-listeners.js";
 import type { NodeOptions } from "./node-options.js";
 import { metadataLogConfig, storageConfig } from "./node-storage.js";
+import { PeerNames } from "./peer-names.js";
 import { StorageSettings } from "./storage-settings.js";
 import { TlsStoreSettings } from "./tls-store-settings.js";
 import { withUndoWindow } from "./undo-window.js";
@@ -135,6 +136,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
   const authorizer = createAuthorizer(config, ({ offset }) => raft.hasLeader && offset + 1 >= raft.highWatermark);
   if (authorizer !== null) loader.addPublisher(authorizer);
   loader.addPublisher(new AckAfterPublisher(ports, config, logs));
+  loader.addPublisher(new PeerNames(ports, config));
   loader.addPublisher(new StorageSettings(config, logs));
   if (tlsStores !== null) loader.addPublisher(new TlsStoreSettings(config, tlsStores, ports.logger));
   const producerIds = new ProducerIdPool(ports, config, channel);

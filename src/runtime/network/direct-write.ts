@@ -8,11 +8,11 @@ import type { Socket } from "node:net";
 const IS_SUPPORTED = process.platform === "linux";
 
 /**
- * Writes to the socket's descriptor, which costs much less than Node's stream. Returns how many
+ * Writes to a plaintext socket's descriptor, which costs much less than Node's stream. Returns how many
  * bytes the kernel took. The stream must send the rest, and reports any error.
  */
 export function writeDirectly(socket: Socket, chunks: readonly Uint8Array[]): number {
-  if (!IS_SUPPORTED || "encrypted" in socket || !socket.writable || socket.writableLength > 0) return 0;
+  if (!IS_SUPPORTED || !socket.writable || socket.writableLength > 0) return 0;
   const fd = (socket as unknown as { _handle: { fd?: number } | null })._handle?.fd ?? -1;
   if (fd < 0) return 0;
   try {

@@ -1,7 +1,7 @@
 import { createServer, type Server, type ServerOpts, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { NodeConfig } from "../../core/config/node-config.js";
-import type { ConnectionHandler, ListenHandler, Network, NetworkListener } from "../../core/ports/index.js";
+import type { ConnectionHandler, ListenHandler, Logger, Network, NetworkListener } from "../../core/ports/index.js";
 import type { NodeLoop } from "../time/loop.js";
 import type { NodeTimers } from "../time/timers.js";
 import { Handshakes } from "./handshakes.js";
@@ -44,13 +44,14 @@ export function networkSettings(config: NodeConfig): NetworkSettings {
 
 /** Implements the Network port with Node's TCP sockets. */
 export class NodeNetwork implements Network {
-  readonly hostNames: HostNames = new HostNames();
+  readonly hostNames: HostNames;
   private readonly loop: NodeLoop;
   private readonly timers: NodeTimers;
   private readonly buffers = new ReceiveBuffers();
   private readonly settings: NetworkSettings;
 
-  constructor(loop: NodeLoop, timers: NodeTimers, settings: NetworkSettings = DEFAULT_NETWORK) {
+  constructor(loop: NodeLoop, timers: NodeTimers, settings: NetworkSettings = DEFAULT_NETWORK, logger?: Logger) {
+    this.hostNames = new HostNames(timers, logger);
     this.settings = settings;
     this.loop = loop;
     this.timers = timers;
@@ -69,7 +70,7 @@ export class NodeNetwork implements Network {
       port,
       timeoutMs: this.settings.connectTimeoutMs,
       tls: options,
-      lookup: this.hostNames.lookup,
+      names: this.hostNames,
     };
     return connectSocket(this.loop, this.timers, this.buffers, target, handler);
   }

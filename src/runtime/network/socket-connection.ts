@@ -1,4 +1,4 @@
-import { connect, isIP, type LookupFunction, Socket } from "node:net";
+import { connect, isIP, Socket } from "node:net";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import {
   type Connection,
@@ -12,12 +12,21 @@ import {
 } from "../../core/ports/index.js";
 import { remainingChunks } from "../disk/disk-file.js";
 import type { NodeLoop } from "../time/loop.js";
+import { AddressWatch } from "./address-watch.js";
 import { writeDirectly } from "./direct-write.js";
 import { freeMemory } from "./free-memory.js";
+import type { HostNames } from "./host-names.js";
 import { allocate, type ReceiveBuffers, type SocketReader } from "./receive-buffers.js";
 
 /** Idle time after which the kernel probes whether the peer's machine is alive, in ms. */
 export const KEEP_ALIVE_MS = 60_000;
+/** The same for outgoing connections. They are few, and a firewall must not forget them before a failover needs them. */
+const OUTGOING_KEEP_ALIVE_MS = 5_000;
+/**
+ * Maximum size of one write to a TLS socket, in bytes. Node encrypts a write at once, and keeps the memory of the
+ * largest one until the connection closes.
+ */
+const TLS_WRITE_BYTES = 256 * 1024;
 /** Number of queued bytes above which `onDrain` is called once the queue has drained. */
 const DRAIN_MARK_BYTES = 256 * 1024;
 /**
@@ -50,6 +59,9 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   private state: State = "connecting";
   private outbox: Uint8Array[] = [];
   private outboxBytes = 0;
+  /** Data that has been flushed, but waits for the TLS socket's current write. */
+  private unwritten: Uint8Array[] = [];
+  private unwrittenBytes = 0;
   private isFlushScheduled = false;
   private isEnding = false;
   private isPaused = false;
@@ -57,6 +69,8 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   private hasPassedDrainMark = false;
   private error: NetworkError | null = null;
   private deadline: Timer | null = null;
+  /** Null unless this side connected to a host name. */
+  private watch: AddressWatch | null = null;
   private readonly onWritten: () => void;
 
   constructor(loop: NodeLoop, buffers: ReceiveBuffers, handler: ConnectionHandler) {
@@ -67,7 +81,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   }
 
   get bufferedBytes(): number {
-    return this.outboxBytes + (this.socket?.writableLength ?? 0);
+    return this.outboxBytes + this.unwrittenBytes + (this.socket?.writableLength ?? 0);
   }
 
   send(chunks: readonly Uint8Array[]): void {
@@ -108,8 +122,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
 
   destroy(): void {
     this.isEnding = true;
-    this.outbox.length = 0;
-    this.outboxBytes = 0;
+    this.discardOutput();
     this.socket?.destroy();
   }
 
@@ -117,7 +130,11 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   onTimer(): void {
     this.deadline = null;
     if (this.state !== "connecting") return;
-    this.error = new NetworkError("ETIMEDOUT", `no response from ${this.remoteAddress}:${this.remotePort}`);
+    this.fail(new NetworkError("ETIMEDOUT", `no response from ${this.remoteAddress}:${this.remotePort}`));
+  }
+
+  private fail(error: NetworkError): void {
+    this.error = error;
     this.socket?.destroy();
   }
 
@@ -125,20 +142,21 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.isFlushScheduled = false;
     if (this.state !== "open" || this.socket === null) return;
     if (this.outboxBytes > 0) this.flush(this.socket);
-    if (this.isEnding) this.socket.destroySoon();
+    if (this.isEnding && this.unwrittenBytes === 0) this.socket.destroySoon();
   }
 
-  connectTo({ host, port, timeoutMs, tls, lookup }: ConnectTarget, timers: Timers): void {
+  connectTo({ host, port, timeoutMs, tls, names }: ConnectTarget, timers: Timers): void {
     this.remoteAddress = host;
     this.remotePort = port;
     this.reader.expectResponses();
+    if (isIP(host) === 0) this.watch = new AddressWatch(names, timers, host, (error) => this.fail(error));
     const options = {
       host,
       port,
-      lookup,
+      lookup: this.watch?.lookup,
       noDelay: true,
       keepAlive: true,
-      keepAliveInitialDelay: KEEP_ALIVE_MS,
+      keepAliveInitialDelay: OUTGOING_KEEP_ALIVE_MS,
       onread: this.onread(),
     };
     const socket = tls === null ? connect(options) : connectTls({ ...tls, ...options });
@@ -215,12 +233,14 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.localAddress = plainAddress(socket.localAddress ?? "");
     this.localPort = socket.localPort ?? 0;
     this.remoteAddress = plainAddress(socket.remoteAddress ?? this.remoteAddress);
+    this.watch?.onResponded();
     if (this.isPaused) socket.pause();
     if (this.outboxBytes > 0) this.scheduleFlush();
   }
 
   private onSocketData(bytes: Uint8Array): void {
     if (this.isEnding || this.state !== "open") return;
+    this.watch?.onResponded();
     this.isReceiving = true;
     this.handler.onData(bytes);
     this.isReceiving = false;
@@ -232,12 +252,19 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.deadline?.cancel();
     this.deadline = null;
     this.reader.close();
-    this.outbox.length = 0;
-    this.outboxBytes = 0;
+    this.watch?.close();
+    this.discardOutput();
     // Ignore errors that occur while this side is closing the connection.
     const error = this.isEnding ? null : this.error;
     this.isEnding = true;
     this.handler.onClose(error);
+  }
+
+  private discardOutput(): void {
+    this.outbox.length = 0;
+    this.outboxBytes = 0;
+    this.unwritten.length = 0;
+    this.unwrittenBytes = 0;
   }
 
   private scheduleFlush(): void {
@@ -252,12 +279,29 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     const chunks = isJoined ? [joinChunks(this.outbox, bytes)] : this.outbox;
     this.outbox = [];
     this.outboxBytes = 0;
+    this.watch?.onSent();
+    if ("encrypted" in socket) {
+      for (let i = 0; i < chunks.length; i++) if (chunks[i].length > 0) this.unwritten.push(chunks[i]);
+      this.unwrittenBytes += bytes;
+      this.writeEncrypted(socket);
+    } else this.writePlain(socket, chunks, bytes);
+    // Set the flag even if the kernel accepted everything immediately, because a caller that saw
+    // the data queued expects `onDrain`.
+    if (bytes > DRAIN_MARK_BYTES || this.bufferedBytes > DRAIN_MARK_BYTES) this.hasPassedDrainMark = true;
+  }
+
+  private writePlain(socket: Socket, chunks: readonly Uint8Array[], bytes: number): void {
     const written = writeDirectly(socket, chunks);
     if (written < bytes) this.writeToStream(socket, written === 0 ? chunks : remainingChunks(chunks, written));
     else if (this.hasPassedDrainMark || bytes > DRAIN_MARK_BYTES) process.nextTick(this.onWritten);
-    // Set the flag even if the kernel accepted everything immediately, because a caller that saw
-    // the data queued expects `onDrain`.
-    if (bytes > DRAIN_MARK_BYTES || socket.writableLength > DRAIN_MARK_BYTES) this.hasPassedDrainMark = true;
+  }
+
+  /** Writes the next piece of `unwritten`, unless a write is in progress. */
+  private writeEncrypted(socket: Socket): void {
+    if (socket.writableLength > 0 || !socket.writable) return;
+    const bytes = Math.min(this.unwrittenBytes, TLS_WRITE_BYTES);
+    this.unwrittenBytes -= bytes;
+    this.writeToStream(socket, takeBytes(this.unwritten, bytes));
   }
 
   private writeToStream(socket: Socket, chunks: readonly Uint8Array[]): void {
@@ -269,6 +313,10 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   }
 
   private onChunksWritten(): void {
+    if (this.unwrittenBytes > 0) {
+      this.writeEncrypted(this.socket as Socket);
+      if (this.isEnding && this.unwrittenBytes === 0) this.scheduleFlush();
+    }
     if (!this.hasPassedDrainMark || this.state !== "open" || this.isEnding || this.bufferedBytes > 0) return;
     this.hasPassedDrainMark = false;
     this.handler.onDrain();
@@ -277,7 +325,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
 
 /** Address and options of an outgoing connection. */
 export interface ConnectTarget {
-  readonly lookup: LookupFunction;
+  readonly names: HostNames;
   readonly host: string;
   readonly port: number;
   readonly timeoutMs: number;
@@ -302,7 +350,7 @@ function connectTls(options: ConnectionOptions): Socket {
   const servername = isIP(options.host ?? "") === 0 ? options.host : undefined;
   const socket = process.getBuiltinModule("node:tls").connect({ servername, ...options });
   // Node does not apply these two options to TLS sockets.
-  return socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_MS);
+  return socket.setNoDelay(true).setKeepAlive(true, OUTGOING_KEEP_ALIVE_MS);
 }
 
 export function acceptSocket(loop: NodeLoop, buffers: ReceiveBuffers, socket: Socket, handler: ListenHandler): void {
@@ -323,6 +371,19 @@ function joinChunks(chunks: readonly Uint8Array[], bytes: number): Uint8Array {
     joinAt += chunks[i].length;
   }
   return joinSlab.subarray(from, joinAt);
+}
+
+/** Removes the first `bytes` bytes from `chunks`, and returns them. */
+function takeBytes(chunks: Uint8Array[], bytes: number): Uint8Array[] {
+  let count = 0;
+  let left = bytes;
+  while (left > 0 && chunks[count].length <= left) left -= chunks[count++].length;
+  const taken = chunks.splice(0, count);
+  if (left > 0) {
+    taken.push(chunks[0].subarray(0, left));
+    chunks[0] = chunks[0].subarray(left);
+  }
+  return taken;
 }
 
 /** Removes the IPv6 prefix that a dual-stack socket adds to IPv4 addresses. */

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import { createPrivateKey, generateKeyPairSync } from "node:crypto";
+import { createPrivateKey, generateKeyPairSync, randomBytes } from "node:crypto";
 import { EventEmitter, on, once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, test } from "node:test";
+import { after, type TestContext, test } from "node:test";
 import { connect as connectTls, createServer, type TLSSocket } from "node:tls";
 import { CertificateAuthority } from "../../cluster/security/certificates.js";
-import type { Handshake, ListenHandler } from "../../core/ports/index.js";
+import type { Connection, Handshake, ListenHandler } from "../../core/ports/index.js";
 import { certificateFindings } from "../../core/server/health/resource-findings.js";
 import { KEY_STORES } from "./key-stores/examples.test.support.js";
 import { contexts, exchange, networkWith } from "./tls.test.support.js";
@@ -317,4 +317,73 @@ test("a client names the host that it connects to, unless that is an address", a
     connection.destroy();
   }
   listener.close();
+});
+
+const PEM_STORES = {
+  "ssl.keystore.type": "PEM",
+  "ssl.keystore.location": store,
+  "ssl.truststore.type": "PEM",
+  "ssl.truststore.location": trusted,
+};
+const ONLY_CONTROLLER = { "process.roles": "controller", listeners: "CONTROLLER://127.0.0.1:9093" };
+
+test("a node that is only a controller connects to brokers that use TLS", async () => {
+  const broker = contexts({ ...PEM_STORES, "ssl.client.auth": "required" });
+  const controller = contexts({ ...PEM_STORES, ...ONLY_CONTROLLER });
+  assert.deepEqual(await exchange(broker, controller), { received: "hello", subject: "CN=broker" });
+});
+
+test("a controller without the brokers' key store starts, and only its probes fail", async () => {
+  const controller = contexts({ ...PEM_STORES, ...ONLY_CONTROLLER, "ssl.keystore.location": join(folder, "absent") });
+  assert.match(controller.probeProblem ?? "", /ssl\.keystore\.location/);
+  await assert.rejects(exchange(contexts(PEM_STORES), controller), /certificate/);
+});
+
+/** Starts a TLS listener that passes each connection to `serve`, and returns a function that connects to it. */
+function listen(
+  t: TestContext,
+  serve: (connection: Connection) => void,
+  onDrain = (): void => {},
+): Promise<() => TLSSocket> {
+  return new Promise((resolve, reject) => {
+    const handler: ListenHandler = {
+      onListening: (port) =>
+        resolve(() => {
+          const socket = connectTls({ host: "127.0.0.1", port, ca: authority.certificate });
+          t.after(() => socket.destroy());
+          return socket;
+        }),
+      onListenError: reject,
+      onAccept(connection) {
+        serve(connection);
+        return { onOpen() {}, onData() {}, onDrain, onClose() {} };
+      },
+    };
+    const listener = networkWith(contexts(PEM_STORES)).listen("127.0.0.1", 0, handler, "SSL");
+    t.after(() => listener.close());
+  });
+}
+
+test("large sends over TLS arrive in order, are followed by onDrain, and are complete before the end", async (t) => {
+  const chunks = [0, 1, 262_143, 262_144, 0, 262_145, 5_000_000, 7, 0].map((size) => randomBytes(size));
+  let accepted: Connection;
+  const sendFirst = (connection: Connection): void => {
+    accepted = connection;
+    connection.send(chunks);
+  };
+  const connectClient = await listen(t, sendFirst, () => {
+    assert.equal(accepted.bufferedBytes, 0);
+    accepted.send(chunks);
+    accepted.end();
+  });
+  assert.ok(Buffer.concat(await connectClient().toArray()).equals(Buffer.concat([...chunks, ...chunks])));
+});
+
+test("TLS connections hold no copy of a large response", async (t) => {
+  const response = Buffer.alloc(32 * 1024 * 1024, 1);
+  const connectClient = await listen(t, (connection) => connection.send([response]));
+  const before = process.memoryUsage.rss();
+  await Promise.all(Array.from({ length: 10 }, () => once(connectClient(), "readable")));
+  const growth = process.memoryUsage.rss() - before;
+  assert.ok(growth < 2 * response.length, `ten connections took ${growth} bytes`);
 });

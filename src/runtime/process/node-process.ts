@@ -122,6 +122,7 @@ export class NodeProcess {
       oauth: new NodeOAuth({ load: loadOAuth, logger }),
       tieredStorage,
       resolveHost,
+      refreshHost: this.ports.network.hostNames.refresh,
     };
     this.volatileDisk = this.permit === null ? null : new VolatileDisk(this.ports.disk, this.permit.powerLosses);
     if (this.volatileDisk !== null) this.ports = { ...this.ports, disk: this.volatileDisk };
@@ -147,6 +148,12 @@ export class NodeProcess {
     });
     this.registryOptions = { tls: network.tls, load: loadRegistry, run: (turn) => turn() };
     if (network.tls !== undefined) new LinkedStores(network.tls, logger).watch();
+    const error = network.tls?.probeProblem;
+    if (error !== undefined)
+      logger.warn("This controller cannot probe brokers, so a silent one is fenced only when its session expires.", {
+        component: "process",
+        error,
+      });
     this.warn(loaded);
     if (advice !== null) this.ports.logger.warn(advice, { component: "process", openFiles });
   }

@@ -49,7 +49,7 @@ export function createNodePorts(options: NodePortsOptions): NodePorts {
     timers,
     loop,
     disk: new NodeDisk(loop, options.needsSync, logger),
-    network: new NodeNetwork(loop, timers, options.network),
+    network: new NodeNetwork(loop, timers, options.network, logger),
     random: new NodeRandom(),
     compression: new NodeCompression(),
     digest: loadDigest(),
