@@ -1,5 +1,4 @@
 import type { CallHandler } from "../client/peer-link.js";
-import type { LeaderRecoveryState } from "../metadata/image.js";
 import type { Timer, TimerTask, TurnTask } from "../ports/index.js";
 import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.js";
 import { ErrorCode } from "../protocol/errors.js";
@@ -141,9 +140,9 @@ export class IsrProposals implements TurnTask, TimerTask, CallHandler<AlterParti
     const { partition } = proposal;
     switch (result.errorCode) {
       case ErrorCode.NONE:
-        if (result.leaderEpoch !== partition.leaderEpoch || result.partitionEpoch < partition.partitionEpoch) return;
-        partition.partitionEpoch = result.partitionEpoch;
-        partition.setIsr(result.isr, result.leaderRecoveryState as LeaderRecoveryState);
+        // A new ISR counts once the metadata has it, because `min.insync.replicas` may have risen just before it.
+        if (result.partitionEpoch !== proposal.partitionEpoch) return;
+        partition.dropProposal();
         partition.advanceHighWatermark();
         break;
       case ErrorCode.INELIGIBLE_REPLICA:

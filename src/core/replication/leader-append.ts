@@ -1,4 +1,4 @@
-import { assert } from "../base/assert.js";
+import { AssertionError } from "../base/assert.js";
 import { ErrorCode } from "../protocol/errors.js";
 import type { CheckedBatch, RecordError } from "../protocol/records/validate.js";
 import type { AppendOrigin } from "../storage/log-append.js";
@@ -91,7 +91,8 @@ export function appendAsLeader(partition: Partition, batch: BatchToAppend, optio
   const { records, guard, checked } = batch;
   if (!admitOrHandOver(partition, log, origin === "client" ? "producer" : "coordinator", records.length))
     return reject(partition, ErrorCode.KAFKA_STORAGE_ERROR, `The disk of broker ${manager.nodeId} is nearly full.`);
-  assert(log.damage === null, "a damaged log must not take records from clients");
+  if (log.damage !== null)
+    throw partition.broken(new AssertionError("a damaged log must not take records from clients"), "append");
   const result = log.appendAsLeader(records, epoch, origin, requestVersion, transactionVersion, guard, checked);
   const { message, recordErrors, firstOffset: baseOffset, logAppendTime } = result;
   const { logStartOffset } = log;

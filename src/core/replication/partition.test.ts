@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { fatalWorkOf } from "../base/containment.js";
 import { DiskError } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
+import type { MetadataRecord } from "../protocol/metadata-records.js";
 import { removeSilentFollowers } from "./isr-changes.js";
 import { registration, TestReplicas, TOPIC } from "./replica-manager.test.support.js";
 
@@ -138,7 +140,7 @@ test("the high watermark waits for a caught-up follower as soon as it is propose
   replicas.ports.settle();
   assert.equal(partition.highWatermark, 1);
   replicas.controller.respond({ isr: [1, 2, 3], partitionEpoch: 1 });
-  replicas.ports.settle();
+  replicas.change({ isr: [1, 2, 3] });
   assert.deepEqual([...partition.isr], [1, 2, 3]);
   assert.equal(partition.highWatermark, 1);
   replicas.replicaFetch(3, 2);
@@ -181,7 +183,7 @@ test("the high watermark waits for a slow follower until the controller has remo
   assert.deepEqual(replicas.controller.isrs, [[1, 2]]);
   assert.equal(partition.highWatermark, 0);
   replicas.controller.respond({ isr: [1, 2], partitionEpoch: 1 });
-  replicas.ports.settle();
+  replicas.change({ isr: [1, 2] });
   assert.equal(partition.highWatermark, 1);
   assert.equal(append.only.error, ErrorCode.REQUEST_TIMED_OUT, "the request had timed out before");
 });
@@ -268,15 +270,15 @@ test("an ISR change is retried only if the controller's error is retriable", () 
   assert.deepEqual([...partition.maximalIsr], [1, 2]);
 });
 
-test("metadata that repeats the controller's response does not cancel a newer ISR proposal", () => {
+test("a response that repeats the metadata does not cancel a newer ISR proposal", () => {
   const replicas = new TestReplicas();
   const partition = replicas.create({ leader: 1, isr: [1] });
   replicas.replicaFetch(2, 0);
   replicas.ports.settle();
-  replicas.controller.respond({ isr: [1, 2], partitionEpoch: 1 });
-  replicas.replicaFetch(3, 0);
-  replicas.ports.settle();
   replicas.change({ isr: [1, 2] });
+  replicas.replicaFetch(3, 0);
+  replicas.controller.respond({ isr: [1, 2], partitionEpoch: 1 });
+  replicas.ports.settle();
   assert.deepEqual([...partition.maximalIsr], [1, 2, 3]);
 });
 
@@ -321,10 +323,56 @@ test("the high watermark waits for a silent follower until the controller has re
   assert.equal(append.isCompleted, false);
   assert.deepEqual([...partition.maximalIsr], [1, 2, 3]);
   replicas.controller.respond({ isr: [1, 2], partitionEpoch: 1 });
-  replicas.ports.settle();
+  replicas.change({ isr: [1, 2] });
   assert.deepEqual([...partition.isr], [1, 2]);
   // Without follower 2, the ISR would have fewer members than min.insync.replicas.
   removeSilentFollowers(partition, [2]);
   assert.deepEqual([...partition.maximalIsr], [1, 2]);
   assert.equal(partition.proposal, null);
+});
+
+function setMinIsr(replicas: TestReplicas, minIsr: number): MetadataRecord {
+  replicas.minInsyncReplicas = minIsr;
+  const value = { resourceType: 2, resourceName: TOPIC, name: "min.insync.replicas", value: String(minIsr) };
+  return { kind: "ConfigRecord", version: 0, value };
+}
+
+test("a leader commits nothing without a replica that a newly raised minimum has kept eligible", () => {
+  const replicas = new TestReplicas();
+  const partition = replicas.create({ leader: 1 });
+  replicas.append(-1);
+  replicas.replicaFetch(2, 1);
+  removeSilentFollowers(partition, [3]);
+  replicas.ports.settle();
+  replicas.controller.respond({ isr: [1, 2], partitionEpoch: 1 });
+  replicas.apply([setMinIsr(replicas, 3)]);
+  replicas.change({ isr: [1, 2], eligibleLeaderReplicas: [3] });
+  assert.equal(partition.highWatermark, 0);
+  replicas.change({ eligibleLeaderReplicas: [] }, setMinIsr(replicas, 2));
+  assert.equal(partition.highWatermark, 1);
+});
+
+test("a leader that learns of its replacement and of a lower minimum together commits nothing", () => {
+  const replicas = new TestReplicas({ minInsyncReplicas: 3 });
+  replicas.create({ leader: 1 });
+  const append = replicas.append(-1);
+  replicas.replicaFetch(2, 1);
+  replicas.change({ isr: [1, 2], eligibleLeaderReplicas: [3] });
+  replicas.change({ leader: -1, isr: [], eligibleLeaderReplicas: [1, 2, 3] }, setMinIsr(replicas, 2));
+  assert.equal(append.only.error, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+});
+
+test("no request can contain an error that interrupts a commit, an ISR change or a resignation", (t) => {
+  const replicas = new TestReplicas();
+  const partition = replicas.create({ leader: 1, isr: [1, 2] });
+  replicas.append(-1);
+  replicas.ports.settle();
+  const fail = (): never => assert.fail("planted");
+  const stopsNodeIn = (job: string) => (error: unknown) => fatalWorkOf(error)?.job === job;
+  t.mock.method(partition.commitWaits, "completeTo", fail);
+  assert.throws(() => replicas.replicaFetch(2, 1), stopsNodeIn("commit"));
+  t.mock.method(partition.manager.proposals, "add", fail);
+  assert.throws(() => replicas.replicaFetch(3, 1), stopsNodeIn("ISR change"));
+  t.mock.method(partition.commitWaits, "fail", fail);
+  assert.throws(() => partition.resignsFor(2, 5, 1), stopsNodeIn("resignation"));
 });

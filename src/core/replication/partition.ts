@@ -1,4 +1,5 @@
 import { assert } from "../base/assert.js";
+import { fatal } from "../base/containment.js";
 import type { Uuid } from "../base/uuid.js";
 import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERED, RECOVERING } from "../metadata/image.js";
 import type { DiskError } from "../ports/index.js";
@@ -19,7 +20,7 @@ import {
 } from "./partition-waits.js";
 import { RemoteReplica } from "./remote-replica.js";
 import type { ReplicaContext } from "./replica-context.js";
-import { mustResign } from "./replica-rules.js";
+import { mustResign, nextHighWatermark } from "./replica-rules.js";
 import type { TopicStats, TopicStatsTable } from "./topic-stats.js";
 
 /** The part of `ReplicaManager` that a partition uses. */
@@ -78,7 +79,7 @@ export class Partition implements LogListener {
   epochStartOffset = 0;
   /** `activeMs` since which the leader's oldest uncommitted records have waited without any commit. */
   progressMs = 0;
-  /** The committed ISR, from the metadata or a newer response from the controller. */
+  /** The committed ISR. */
   isr: readonly number[];
   recoveryState: LeaderRecoveryState = RECOVERED;
   /** Requested ISR change that has no result yet; null if there is none. */
@@ -160,13 +161,20 @@ export class Partition implements LogListener {
     return null;
   }
 
+  /**
+   * Marks an error that has interrupted a change of this replica, so that it stops the node. Every change that a request
+   * or another job can cause must pass its errors through here, because that job would contain them.
+   */
+  broken(error: unknown, job: string): Error {
+    return fatal(error, { job, topic: this.topic, partition: this.index });
+  }
+
   /** Applies the partition's state from the metadata, unless it is older than the known state. */
   update(image: PartitionImage): void {
     if (image.leaderEpoch < this.leaderEpoch) return;
     if (image.leaderEpoch === this.leaderEpoch && image.partitionEpoch < this.partitionEpoch) return;
     const isNewEpoch = image.leaderEpoch !== this.leaderEpoch;
-    // The response to an ISR proposal may already have reported this state. Applying it again would
-    // drop a newer proposal.
+    // Applying a known state again would drop a newer proposal.
     const isKnown = !isNewEpoch && image.partitionEpoch === this.partitionEpoch;
     this.image = image;
     this.leaderId = image.leader;
@@ -225,10 +233,14 @@ export class Partition implements LogListener {
     this.isLeader = false;
     this.proposal = null;
     this.replicas = [];
-    this.failAppends(error);
-    for (const wait of this.deleteWaits.splice(0)) wait.finish(error);
-    this.manager.coordinators.onStoppedLeading(this);
-    this.wakeAll();
+    try {
+      this.failAppends(error);
+      for (const wait of this.deleteWaits.splice(0)) wait.finish(error);
+      this.manager.coordinators.onStoppedLeading(this);
+      this.wakeAll();
+    } catch (error) {
+      throw this.broken(error, "resignation");
+    }
   }
 
   /** Fails all waiting appends with `error`. */
@@ -247,7 +259,7 @@ export class Partition implements LogListener {
 
   // --- the ISR
 
-  setIsr(isr: readonly number[], recoveryState: LeaderRecoveryState): void {
+  private setIsr(isr: readonly number[], recoveryState: LeaderRecoveryState): void {
     const now = this.manager.activeMs();
     // A follower that leaves the ISR must catch up again before it can rejoin.
     for (const replica of this.replicas)
@@ -263,7 +275,7 @@ export class Partition implements LogListener {
     this.markMaximalIsr();
   }
 
-  /** Drops the ISR proposal after the controller rejected it. */
+  /** Drops the ISR proposal after the controller has changed nothing. */
   dropProposal(): void {
     this.proposal = null;
     this.markMaximalIsr();
@@ -281,10 +293,14 @@ export class Partition implements LogListener {
    * replicas in `maximal`.
    */
   propose(isr: readonly number[], maximal: readonly number[], cause: string, successor: number = NO_LEADER): void {
-    assert(this.isLeader && this.proposal === null, "only a leader proposes an ISR, and only one at a time");
-    this.proposal = new IsrProposal(this, isr, maximal, successor);
-    this.markMaximalIsr();
-    this.manager.proposals.add(this.proposal);
+    try {
+      assert(this.isLeader && this.proposal === null, "only a leader proposes an ISR, and only one at a time");
+      this.proposal = new IsrProposal(this, isr, maximal, successor);
+      this.markMaximalIsr();
+      this.manager.proposals.add(this.proposal);
+    } catch (error) {
+      throw this.broken(error, "ISR change");
+    }
     const { events } = this.manager;
     if (events.active) {
       const { topic, index: partition, leaderEpoch: epoch } = this;
@@ -312,17 +328,21 @@ export class Partition implements LogListener {
     const log = this.log as Log;
     const before = replica.endOffset;
     const startBefore = replica.logStartOffset;
-    replica.onFetch(offset, logStartOffset, brokerEpoch, log.appendEndOffset, this.manager.activeMs());
-    if (!replica.inMaximalIsr) expandIsr(this, replica, log);
-    if (offset !== before) {
-      const { events } = this.manager;
-      if (events.wantsTraffic) {
-        const { topic, index: partition, leaderEpoch: epoch } = this;
-        events.emit({ kind: "replica-fetched", topic, partition, epoch, offset, peer: replica.brokerId });
+    try {
+      replica.onFetch(offset, logStartOffset, brokerEpoch, log.appendEndOffset, this.manager.activeMs());
+      if (!replica.inMaximalIsr) expandIsr(this, replica, log);
+      if (offset !== before) {
+        const { events } = this.manager;
+        if (events.wantsTraffic) {
+          const { topic, index: partition, leaderEpoch: epoch } = this;
+          events.emit({ kind: "replica-fetched", topic, partition, epoch, offset, peer: replica.brokerId });
+        }
+        this.advanceHighWatermark();
       }
-      this.advanceHighWatermark();
+      if (startBefore !== logStartOffset) this.completeDeletes();
+    } catch (error) {
+      throw this.broken(error, "replication");
     }
-    if (startBefore !== logStartOffset) this.completeDeletes();
   }
 
   /**
@@ -334,43 +354,39 @@ export class Partition implements LogListener {
   resignsFor(witnessId: number, committedEnd: number, matchingEnd: number): boolean {
     if (!mustResign({ isr: this.isr, elr: this.image.elr }, witnessId, this.isConfirmed)) return false;
     const detail = `broker ${witnessId} has committed records up to offset ${committedEnd} that this log lacks`;
-    this.log?.markDamaged({ offset: matchingEnd, reason: "missing bytes", expectedEnd: committedEnd, detail });
+    try {
+      this.log?.markDamaged({ offset: matchingEnd, reason: "missing bytes", expectedEnd: committedEnd, detail });
+    } catch (error) {
+      throw this.broken(error, "resignation");
+    }
     return true;
   }
 
   // --- the high watermark
 
-  /**
-   * Advances the high watermark to the lowest end offset of the leader, the maximal ISR and the
-   * followers that are about to join it. Completes the operations that were waiting for the new
-   * high watermark.
-   */
+  /** Advances the high watermark if possible, and completes the operations that were waiting for that. */
   advanceHighWatermark(): void {
     const log = this.log;
-    if (!this.isLeader || log === null || this.isr.length < this.effectiveMinIsr) return;
-    let offset = this.localEndOffset;
-    const before = log.highWatermark;
-    if (offset <= before) return;
-    for (const replica of this.replicas) {
-      if (replica.endOffset >= offset) continue;
-      if (!replica.inMaximalIsr && !this.isJoining(replica, log)) continue;
-      offset = replica.endOffset;
-      if (offset <= before) return;
+    if (!this.isLeader || log === null) return;
+    try {
+      const offset = nextHighWatermark(this);
+      if (offset === log.highWatermark) return;
+      assert(log.damage === null, "a damaged log must not commit records");
+      log.setHighWatermark(offset);
+      this.onHighWatermarkMoved(offset);
+    } catch (error) {
+      throw this.broken(error, "commit");
     }
-    assert(log.damage === null, "a damaged log must not commit records");
-    log.setHighWatermark(offset);
-    this.onHighWatermarkMoved(offset);
   }
 
-  private isJoining(replica: RemoteReplica, log: Log): boolean {
-    return isAboutToJoin(this, replica, log);
+  isJoining(replica: RemoteReplica): boolean {
+    return isAboutToJoin(this, replica, this.log as Log);
   }
 
   private onHighWatermarkMoved(offset: number): void {
     this.progressMs = this.manager.activeMs();
     this.reportHighWatermark(offset);
-    const isUnderMinIsr = this.isr.length < this.effectiveMinIsr;
-    this.commitWaits.completeTo(offset, isUnderMinIsr ? ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND : ErrorCode.NONE);
+    this.commitWaits.completeTo(offset, ErrorCode.NONE);
     this.wakeConsumers();
     this.completeFollowerFetches(this.streak.highWatermarkWaitMs);
     this.manager.coordinators.onHighWatermark(this);
@@ -529,15 +545,23 @@ export class Partition implements LogListener {
     });
     this.stopLeading(ErrorCode.KAFKA_STORAGE_ERROR);
     this.log = null;
-    this.manager.onOffline(this);
-    this.wakeAll();
+    try {
+      this.manager.onOffline(this);
+      this.wakeAll();
+    } catch (error) {
+      throw this.broken(error, "resignation");
+    }
   }
 
   onLogDamaged(): void {
     this.stopLeading(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    this.fetchState?.fetcher.markStale(this.fetchState);
-    this.manager.onDamaged(this);
-    this.wakeAll();
+    try {
+      this.fetchState?.fetcher.markStale(this.fetchState);
+      this.manager.onDamaged(this);
+      this.wakeAll();
+    } catch (error) {
+      throw this.broken(error, "resignation");
+    }
   }
 
   onLogHole(): void {

@@ -212,7 +212,8 @@ export class TestReplicas {
     return created;
   }
 
-  change(change: Change): void {
+  /** Commits a change of the partition, and then `others` in the same batch. */
+  change(change: Change, ...others: MetadataRecord[]): void {
     const value = {
       partitionId: 0,
       topicId: TOPIC_ID,
@@ -227,7 +228,7 @@ export class TestReplicas {
       lastKnownElr: null,
       ...change,
     };
-    this.apply([{ kind: "PartitionChangeRecord", version: 2, value }]);
+    this.apply([{ kind: "PartitionChangeRecord", version: 2, value }, ...others]);
   }
 
   /** Starts an append. Nothing is written before `ports.settle()`. */

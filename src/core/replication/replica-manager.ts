@@ -135,8 +135,9 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   onMetadata(delta: MetadataDelta, image: MetadataImage): void {
     if (!this.isStarted || this.isStopped) return;
     this.image = image;
-    if (delta.configsChanged.size > 0) this.onConfigsChanged(delta);
+    const configured = delta.configsChanged.size > 0 ? this.onConfigsChanged(delta) : [];
     this.changes.apply(delta);
+    if (configured.length > 0) this.changes.whenApplied(() => this.lowerMinIsrs(configured));
     if (delta.brokersChanged.size > 0) {
       this.fetchers.onBrokersChanged(delta.brokersChanged, image);
       for (const partition of this.partitionSet.all()) if (partition.isLeader) partition.onBrokersChanged();
@@ -166,16 +167,25 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.options.hooks.onStarted?.();
   }
 
-  private onConfigsChanged(delta: MetadataDelta): void {
+  /** Applies changed configs, and returns the partitions that they affect. */
+  private onConfigsChanged(delta: MetadataDelta): Partition[] {
     this.throttles.updateRates(this.image);
     if (changesNotes(delta)) for (const each of this.partitionSet.all()) if (each.isRestoring) this.configure(each);
-    for (const key of delta.configsChanged) {
+    const affected = [...delta.configsChanged].flatMap((key) => {
       const { type, name } = parseConfigKey(key);
-      if (type === ConfigResource.topic) {
-        for (const partition of this.partitionSet.ofTopic(name)) if (partition !== undefined) this.configure(partition);
-      } else if (type === ConfigResource.broker && (name === "" || name === String(this.nodeId))) {
-        for (const partition of this.partitionSet.all()) this.configure(partition);
-      }
+      if (type === ConfigResource.topic) return this.partitionSet.ofTopic(name).filter((each) => each !== undefined);
+      const isDefault = type === ConfigResource.broker && (name === "" || name === String(this.nodeId));
+      return isDefault ? this.partitionSet.all() : [];
+    });
+    for (const partition of affected) this.configure(partition);
+    return affected;
+  }
+
+  /** A lower minimum waits for the partitions' changes, because a replaced leader would commit with its old ISR. */
+  private lowerMinIsrs(partitions: readonly Partition[]): void {
+    for (const partition of partitions) {
+      partition.minInsyncReplicas = this.options.topics.valuesOf(partition.topic, this.image).minInsyncReplicas;
+      partition.advanceHighWatermark();
     }
   }
 
@@ -188,12 +198,12 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   }
 
   private applyConfigs(partition: Partition): void {
-    // A deleted topic loses its configs before its replicas are removed. A lower minimum ISR would commit more records.
+    // A deleted topic loses its configs before its replicas are removed.
     if (partition.leaderEpoch >= 0 && !this.image.topics.byId.has(partition.topicId)) return;
     const values = this.options.topics.valuesOf(partition.topic, this.image);
     const notes = this.image.configs.byResource;
     partition.isRestoring = readNote(notes, "restoring", partition.topicId) !== null;
-    partition.minInsyncReplicas = values.minInsyncReplicas;
+    partition.minInsyncReplicas = Math.max(partition.minInsyncReplicas, values.minInsyncReplicas);
     partition.isLeaderThrottled = this.throttles.appliesTo("leader", partition.topic, partition.index, this.image);
     partition.isFollowerThrottled = this.throttles.appliesTo("follower", partition.topic, partition.index, this.image);
     if (partition.log !== null) {

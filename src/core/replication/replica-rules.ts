@@ -3,6 +3,35 @@ import { DIRECTORY_LOST } from "../base/uuid.js";
 import { NO_LEADER, type PartitionImage } from "../metadata/image.js";
 import { directoryOf, isEligible } from "../metadata/partition.js";
 
+export interface FollowerProgress {
+  /** Offset of the last fetch; −1 if there was none. */
+  readonly endOffset: number;
+  /** Whether the follower is in the ISR, or proposed for it. */
+  readonly inMaximalIsr: boolean;
+}
+
+export interface LeaderProgress<Follower extends FollowerProgress> {
+  readonly highWatermark: number;
+  readonly localEndOffset: number;
+  readonly isr: readonly number[];
+  readonly effectiveMinIsr: number;
+  readonly replicas: readonly Follower[];
+  isJoining(follower: Follower): boolean;
+}
+
+/**
+ * Returns a leader's new high watermark: the lowest end offset of the leader, the maximal ISR and the followers that are
+ * about to join it. Below the minimum ISR it stays, so that the ELR has every committed record.
+ */
+export function nextHighWatermark<Follower extends FollowerProgress>(leader: LeaderProgress<Follower>): number {
+  if (leader.isr.length < leader.effectiveMinIsr) return leader.highWatermark;
+  let offset = leader.localEndOffset;
+  for (const follower of leader.replicas)
+    if (follower.endOffset < offset && (follower.inMaximalIsr || leader.isJoining(follower)))
+      offset = follower.endOffset;
+  return Math.max(offset, leader.highWatermark);
+}
+
 /**
  * Returns whether a follower's log is long enough for the ISR. A new leader's high watermark may be outdated, so the
  * follower also needs all records of earlier epochs.
