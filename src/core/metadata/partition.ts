@@ -73,10 +73,10 @@ export function isEligible({ isr, elr }: Pick<PartitionImage, "isr" | "elr">, br
 }
 
 /**
- * Returns the replicas that are known to have had every committed record: the eligible ones, and those that have lost
- * their eligibility since the high watermark stopped.
+ * Returns the replicas that have had every committed record: the eligible ones, and those that have lost their
+ * eligibility since the high watermark stopped.
  */
-export function lastEligible(partition: PartitionImage): number[] {
+export function holdersOf(partition: PartitionImage): number[] {
   return partition.replicas.filter((id) => isEligible(partition, id) || partition.lastKnownElr.includes(id));
 }
 

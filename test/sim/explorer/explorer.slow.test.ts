@@ -1,24 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { sample } from "../../support/variants.js";
 import { explore } from "./explore.js";
-import { hasCompleteLeader, keepsRecords, waitsOnlyAsDocumented } from "./invariants.js";
+import { hasCompleteLeader, keepsRecords } from "./invariants.js";
 import { PRODUCT_RULES, type Rules } from "./rules.js";
-import type { Bounds } from "./steps.js";
+import { assertNoViolation, CONFIGS, SMALL_SEARCHES } from "./searches.js";
 
-const SMALL: Bounds = { records: 1, faults: 2, hasDelays: false };
-const BOUNDS: readonly Bounds[] = [SMALL, { records: 2, faults: 1, hasDelays: true }];
-
-for (const bounds of sample(BOUNDS))
-  test(`no history loses a committed record or waits needlessly: ${JSON.stringify(bounds)}`, (t) => {
-    const { states, violation } = explore(bounds, [keepsRecords, hasCompleteLeader, waitsOnlyAsDocumented]);
-    t.diagnostic(`${states} states`);
-    assert.ok(violation === "", violation);
-  });
+test("no history loses a committed record, waits needlessly or leaves a follower behind", (t) => {
+  for (const search of SMALL_SEARCHES) assertNoViolation(t, search);
+});
 
 function lossWith(changes: Partial<Rules>): string {
   const without = /clean stop|crash of \d(,\d)?$|without its epoch|damage|old copy|takes over|preferred/;
-  return explore({ ...SMALL, without }, [keepsRecords], { ...PRODUCT_RULES, ...changes }).violation;
+  return explore({ records: 1, faults: 2, without }, [keepsRecords], { ...PRODUCT_RULES, ...changes }).violation;
 }
 
 test("trusting an unchanged boot id loses a record after a remount", () => {
@@ -36,4 +29,21 @@ test("electing without a comparison, as Apache Kafka does, loses a record throug
 
 test("letting any two intact replicas elect loses a record", () => {
   assert.match(lossWith({ electsFromAnyTwo: true }), /forgot.*is in no log$/s);
+});
+
+test("counting reports with a raised min.insync.replicas elects a stale replica, without any bad disk", () => {
+  const { violation } = explore(CONFIGS, [hasCompleteLeader], { ...PRODUCT_RULES, countsWithCurrentMinIsr: true });
+  assert.match(violation, /the minimum ISR becomes 3.*the leader lacks a committed record$/s);
+});
+
+test("known limit: with min.insync.replicas=1, the only holder leads although its disk forgot", () => {
+  const without = /clean stop|shrinks|its epoch|damage|old copy|takes over|preferred|unregistered|becomes 3/;
+  const bounds = { records: 1, faults: 1, operations: 1, beyond: "forgets as the only holder", without } as const;
+  assert.match(explore(bounds, [hasCompleteLeader]).violation, /becomes 1.*forgot.*lacks a committed record$/s);
+});
+
+test("known limit: a disk that goes back to truncated records of a later epoch wins an election", () => {
+  const without = /clean stop|crash of \d(,\d)?$|shrinks|its epoch|damage|forgot|takes over|fences \d(,\d)?$|no record/;
+  const bounds = { records: 2, faults: 3, beyond: "goes back to a later epoch", without } as const;
+  assert.match(explore(bounds, [hasCompleteLeader]).violation, /old copy.*lacks a committed record$/s);
 });

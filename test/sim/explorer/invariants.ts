@@ -1,5 +1,5 @@
 import { NO_LEADER } from "../../../src/core/metadata/image.js";
-import { lastEligible } from "../../../src/core/metadata/partition.js";
+import { holdersOf } from "../../../src/core/metadata/partition.js";
 import { BROKERS } from "./controller.js";
 import { startsWith, type World } from "./world.js";
 
@@ -16,17 +16,41 @@ export const hasCompleteLeader: Invariant = ({ replicas, committed }) =>
     ? "the leader lacks a committed record"
     : null;
 
+export const keepsWitnessedRecords: Invariant = ({ hasTruncatedCommitted }) =>
+  hasTruncatedCommitted ? "an eligible follower has truncated a record that it knew to be committed" : null;
+
 /**
- * A partition has a leader if all brokers serve, or two that were among the last eligible ones and have good disks.
- * If any replica is still eligible, one of the two must be.
+ * A partition with several holders has a leader if all brokers serve, or two holders with good disks, of which one is
+ * eligible.
  */
 export const waitsOnlyAsDocumented: Invariant = (world) => {
   const { partition, fenced } = world.metadata;
   if (partition.leader !== NO_LEADER) return null;
+  const holders = holdersOf(partition);
+  if (holders.length < 2 && partition.elr.length === 0) return null;
   const serving = BROKERS.filter((id) => world.isServing(id));
   if (serving.length === BROKERS.length) return "all brokers serve, but none leads";
-  if (serving.length < 2 || fenced.length === 0 || serving.includes(world.badDisk)) return null;
-  if (partition.elr.length > 0 && !serving.some((id) => partition.elr.includes(id))) return null;
-  const last = lastEligible(partition);
-  return serving.every((id) => last.includes(id)) ? "two of the last eligible replicas serve, but neither leads" : null;
+  const good = serving.filter((id) => holders.includes(id) && id !== world.badDisk);
+  const isEnough = good.length > 1 && fenced.length > 0 && good.some((id) => partition.elr.includes(id));
+  return isEnough ? "two holders serve, but neither leads" : null;
+};
+
+/** Once the absent brokers are fenced, fetches alone bring the others into the ISR, and commit all records. */
+export const followersCatchUp: Invariant = (world) => {
+  const serving = BROKERS.filter((id) => world.isServing(id));
+  if (serving.length < 2 || serving.length + world.metadata.fenced.length < BROKERS.length) return null;
+  const next = world.clone();
+  // Each record may have to be truncated and replaced, and again after the leader has resigned.
+  for (let round = 0; round < 4 * world.produced + 4; round++) {
+    const { leader, isr } = next.metadata.partition;
+    if (leader === NO_LEADER) return null;
+    const { log, highWatermark, minIsr } = next.replica(leader);
+    const isInSync = (id: number): boolean => isr.includes(id) && startsWith(next.replica(id).log, log);
+    if (serving.every(isInSync) && (highWatermark === log.length || isr.length < minIsr)) return null;
+    for (const id of serving) {
+      if (next.canFetch(id)) next.fetch(id, 1);
+      next.settle();
+    }
+  }
+  return "the followers never catch up, or their records are never committed";
 };

@@ -26,6 +26,8 @@ export interface Rules {
   readonly comparesReplicas: boolean;
   /** Whether any two replicas that know of no damage elect the more complete one. */
   readonly electsFromAnyTwo?: boolean;
+  /** Whether a new minimum ISR clears the ELR, and then decides how many reports an election needs. */
+  readonly countsWithCurrentMinIsr?: boolean;
 }
 
 export const PRODUCT_RULES: Rules = {

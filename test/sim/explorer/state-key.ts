@@ -8,11 +8,12 @@ import type { Records, World } from "./world.js";
  * order of leader epochs.
  */
 export function keyOf(world: World): string {
-  const { metadata, committed, produced, badDisk, hasOverwritten } = world;
+  const { metadata, committed, produced, operations, badDisk } = world;
   const { partition } = metadata;
   const traits = BROKERS.map((id) => traitsOf(world, id));
   const ids = BROKERS.toSorted((a, b) => traits[a - 1] - traits[b - 1]);
-  const values = [ids.indexOf(badDisk) + 1, produced, Number(hasOverwritten), partition.leaderRecoveryState];
+  const values = [ids.indexOf(badDisk) + 1, produced, operations, metadata.minIsr, partition.leaderRecoveryState];
+  values.push(bits(world.hasOverwritten, world.hasTruncatedCommitted));
   const epochs = [partition.leaderEpoch];
   const addRecords = (records: Records): void => {
     values.push(records.length);
@@ -20,16 +21,16 @@ export function keyOf(world: World): string {
   };
   addRecords(committed);
   for (const id of ids) {
-    const { log, abandoned, unsynced, highWatermark, lostEnd, view, leadership } = world.replica(id);
+    const { log, abandoned, unsynced, highWatermark, lostEnd, view, minIsr, leadership } = world.replica(id);
     const report = metadata.evidence[id - 1];
     values.push(traits[id - 1] & 255, (traits[id - 1] >> 8) & 255, unsynced, highWatermark, lostEnd + 1);
     addRecords(log);
     addRecords(badDisk === 0 || badDisk === id ? abandoned : []);
-    if (typeof report === "string") values.push(["expected", "never", "none"].indexOf(report));
+    if (typeof report === "string") values.push(["expected", "never", "none", "unregistered"].indexOf(report));
     else if (partition.leader !== NO_LEADER || report.leaderEpoch !== partition.leaderEpoch)
-      values.push(3 + Number(report.isUnverified));
+      values.push(4 + Number(report.isUnverified));
     else {
-      values.push(5 + Number(report.isUnverified), report.endOffset, report.highWatermark, report.lostEndOffset + 1);
+      values.push(6 + Number(report.isUnverified), report.endOffset, report.highWatermark, report.lostEndOffset + 1);
       epochs.push(report.lastEpoch);
     }
     if (view !== null) {
@@ -38,7 +39,7 @@ export function keyOf(world: World): string {
     }
     if (leadership === null) continue;
     const { epochStart, fetched, proposal, restarted } = leadership;
-    values.push(epochStart);
+    values.push(epochStart, minIsr);
     for (const each of ids)
       values.push(
         Math.max(fetched[each - 1], highWatermark),

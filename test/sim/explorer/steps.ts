@@ -1,4 +1,5 @@
-import { BROKERS } from "./controller.js";
+import { holdersOf } from "../../../src/core/metadata/partition.js";
+import { BROKERS, type Request } from "./controller.js";
 import type { Standing, Stop } from "./rules.js";
 import { type Records, startsWith, type World } from "./world.js";
 
@@ -7,8 +8,12 @@ export interface Bounds {
   /** Maximum number of `faults` in one history. */
   readonly faults: number;
   /** Whether messages between brokers and the controller may be delayed. */
-  readonly hasDelays: boolean;
-  /** Leaves out the steps whose text matches, to find a known violation sooner. */
+  readonly hasDelays?: boolean;
+  /** Maximum number of an operator's requests in one history. */
+  readonly operations?: number;
+  /** Adds something that the bad disk does, and that the promise does not cover. */
+  readonly beyond?: "reverts after a clean stop" | "forgets as the only holder" | "goes back to a later epoch";
+  /** Leaves out the steps whose text matches, so that the others can go deeper. */
   readonly without?: RegExp;
 }
 
@@ -23,7 +28,7 @@ export function* freeSteps(world: World, bounds: Bounds): Iterable<Step> {
   for (const id of BROKERS) {
     const { stop, leadership, isDelayed, view, log } = world.replica(id);
     if (stop !== null) {
-      yield* starts(world, id, stop);
+      yield* starts(world, bounds, id, stop);
       continue;
     }
     if (leadership !== null && world.produced < bounds.records) yield [`${id} appends`, (next) => next.produce(id)];
@@ -43,11 +48,32 @@ export function* freeSteps(world: World, bounds: Bounds): Iterable<Step> {
     } else if (fenced.includes(id)) yield [`${id} is unfenced`, (next) => next.heartbeat(id)];
   }
   const isIntact = (id: number): boolean => world.isServing(id) && world.replica(id).lostEnd < 0;
-  if (world.rules.electsFromAnyTwo && BROKERS.filter(isIntact).length > 1)
+  if (BROKERS.filter(isIntact).length >= wrongQuorum(world))
     yield ["the more complete replica is elected", (next) => next.send({ kind: "elect" })];
   for (const ids of GROUPS)
     if (ids.every((id) => !fenced.includes(id) && !world.isServing(id)))
       yield [`the controller fences ${ids}`, (next) => next.send({ kind: "fence", ids })];
+  if (world.operations < (bounds.operations ?? 0)) yield* operations(world);
+}
+
+/** Returns the number of intact replicas that may elect by a wrong rule. */
+function wrongQuorum({ rules, metadata }: World): number {
+  if (rules.electsFromAnyTwo) return 2;
+  const counts = rules.countsWithCurrentMinIsr && holdersOf(metadata.partition).length === 0;
+  return counts ? BROKERS.length - metadata.minIsr + 1 : Number.POSITIVE_INFINITY;
+}
+
+function* operations({ metadata, replicas, rules }: World): Iterable<Step> {
+  const send = (request: Request) => (next: World) => {
+    next.operations++;
+    next.send(request);
+    if (rules.countsWithCurrentMinIsr && request.kind === "configure") next.send({ kind: "clear" });
+  };
+  for (const minIsr of [1, 2, 3])
+    if (minIsr !== metadata.minIsr) yield [`the minimum ISR becomes ${minIsr}`, send({ kind: "configure", minIsr })];
+  for (const id of BROKERS)
+    if (replicas[id - 1].stop !== null && metadata.evidence[id - 1] !== "unregistered")
+      yield [`${id} is unregistered`, send({ kind: "unregister", id })];
 }
 
 /** Yields the steps whose number is bounded. */
@@ -72,7 +98,7 @@ export function* faults(world: World, { hasDelays }: Bounds): Iterable<Step> {
   yield ["another controller takes over", (next) => next.send({ kind: "failover" })];
 }
 
-function* starts(world: World, id: number, stop: Stop): Iterable<Step> {
+function* starts(world: World, { beyond }: Bounds, id: number, stop: Stop): Iterable<Step> {
   const { log, unsynced } = world.replica(id);
   const standingAfter = (isSameBoot: boolean, isCopy = false): Standing =>
     world.rules.standingAfter({ stop, isSameBoot, isCopy });
@@ -94,19 +120,24 @@ function* starts(world: World, id: number, stop: Stop): Iterable<Step> {
     for (let lost = 1; lost <= unsynced; lost++) yield start(how, log.slice(0, -lost), standing);
   }
   if (world.badDisk !== 0 && world.badDisk !== id) return;
-  for (const found of earlierLogs(world, id)) {
+  const isOnlyHolder = holdersOf(world.metadata.partition).every((each) => each === id);
+  const mayForget =
+    stop === "clean"
+      ? beyond === "reverts after a clean stop"
+      : !isOnlyHolder || beyond === "forgets as the only holder";
+  for (const found of earlierLogs(world, id, beyond === "goes back to a later epoch")) {
     yield start("on an old copy", found, standingAfter(false, true), id);
     if (startsWith(log, found)) yield start("and finds damage", found, { ...rebooted, isDamaged: true }, id);
-    if (stop === "crash")
+    if (mayForget)
       for (const [how, standing] of boots) yield start(`${how}, on a disk that forgot`, found, standing, id);
   }
 }
 
-function* earlierLogs(world: World, id: number): Iterable<Records> {
+function* earlierLogs(world: World, id: number, mayBeLater: boolean): Iterable<Records> {
   const { log, abandoned } = world.replica(id);
   for (let end = 0; end < log.length; end++) yield log.slice(0, end);
   // A truncated record of a later epoch would win the comparison, which is a known limit.
   const isLater =
     (abandoned.at(-1) ?? -1) > (log.at(-1) ?? -1) || (abandoned.at(-1) ?? -1) > (world.committed.at(-1) ?? -1);
-  if (!startsWith(log, abandoned) && !isLater) yield abandoned;
+  if (!startsWith(log, abandoned) && (mayBeLater || !isLater)) yield abandoned;
 }

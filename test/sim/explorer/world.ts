@@ -7,13 +7,12 @@ import {
   hasAllCommitted,
   mustReport,
   mustResign,
+  nextHighWatermark,
 } from "../../../src/core/replication/replica-rules.js";
 import { LeaderEpochs } from "../../../src/core/storage/leader-epochs.js";
 import type { Log } from "../../../src/core/storage/log.js";
 import { BROKERS, type Evidence, type ExploredController, type Metadata, type Request } from "./controller.js";
 import type { Rules, Standing, Stop } from "./rules.js";
-
-const MIN_ISR = 2;
 
 /** The leader epoch of each record. Epoch and offset identify a record. */
 export type Records = readonly number[];
@@ -44,6 +43,8 @@ export interface Replica {
   readonly isDelayed: boolean;
   /** The outdated state that a delayed broker still has; null if it has the current one. */
   readonly view: PartitionImage | null;
+  /** The `min.insync.replicas` that the broker knows. */
+  readonly minIsr: number;
   readonly leadership: Leadership | null;
 }
 
@@ -57,6 +58,7 @@ const EMPTY: Replica = {
   lostEnd: -1,
   isDelayed: false,
   view: null,
+  minIsr: 2,
   leadership: null,
 };
 
@@ -65,13 +67,16 @@ export class World {
   readonly rules: Rules;
   metadata: Metadata;
   replicas: Replica[] = [EMPTY, EMPTY, EMPTY];
-  /** The records that some leader has committed. Only the invariants read them. */
+  /** The records that some leader has committed with a minimum ISR above 1. Only the invariants read them. */
   committed: Records = [];
   produced = 0;
+  operations = 0;
   /** Id of the one broker whose disk has forgotten something; 0 if there is none yet. */
   badDisk = 0;
   /** Whether a leader has committed another record in place of a committed one. */
   hasOverwritten = false;
+  /** Whether an eligible follower has truncated below its high watermark. */
+  hasTruncatedCommitted = false;
   /** The order of the replicas during the current step: see `ExploredController.handle`. */
   rotation = 0;
   private readonly controller: ExploredController;
@@ -88,6 +93,7 @@ export class World {
     next.replicas = this.replicas.slice();
     next.committed = this.committed;
     next.produced = this.produced;
+    next.operations = this.operations;
     next.badDisk = this.badDisk;
     return next;
   }
@@ -135,6 +141,7 @@ export class World {
     const leadership = { epochStart: kept?.epochStart ?? old.log.length, fetched, proposal: null, restarted: [] };
     this.change(id, {
       view: null,
+      minIsr: this.metadata.minIsr,
       isUnverified: old.isUnverified && !isr.includes(id),
       leadership: leader === id && old.lostEnd < 0 ? leadership : null,
     });
@@ -146,7 +153,11 @@ export class World {
     for (let before: Metadata | null = null; before !== this.metadata; ) {
       before = this.metadata;
       for (const id of BROKERS) {
-        const { stop, isDelayed, lostEnd } = this.replica(id);
+        const { stop, isDelayed, lostEnd, minIsr } = this.replica(id);
+        if (!isDelayed && minIsr !== this.metadata.minIsr) {
+          this.change(id, { minIsr: this.metadata.minIsr });
+          this.advanceHighWatermark(id);
+        }
         if (stop !== null || isDelayed) continue;
         if (lostEnd >= 0 !== this.isLost(id, id)) this.send({ kind: "assign", id, isLost: lostEnd >= 0 });
         if (this.replica(id).leadership !== null && this.viewOf(id).leaderRecoveryState === RECOVERING)
@@ -268,6 +279,7 @@ export class World {
       }
       if (divergenceAction({ ...facts, isWitness: true }) === "wait") return;
     }
+    this.hasTruncatedCommitted ||= affectsCommitted && facts.isEligible;
     this.change(id, {
       log: log.slice(0, offset),
       abandoned: log,
@@ -294,15 +306,26 @@ export class World {
 
   /** The leader syncs its own records as late as possible, which is just before it commits them. */
   private advanceHighWatermark(id: number): void {
-    const { log, leadership, highWatermark, unsynced } = this.replica(id);
-    if (leadership === null || highWatermark === log.length || this.viewOf(id).isr.length < MIN_ISR) return;
-    const end = Math.min(
-      ...this.maximalIsr(id).map((each) => (each === id ? log.length : leadership.fetched[each - 1])),
-    );
-    if (end <= highWatermark) return;
+    const { log, leadership, highWatermark, unsynced, minIsr } = this.replica(id);
+    if (leadership === null) return;
+    const maximal = this.maximalIsr(id);
+    const followers = BROKERS.filter((each) => each !== id);
+    const end = nextHighWatermark({
+      highWatermark,
+      localEndOffset: log.length,
+      isr: this.viewOf(id).isr,
+      effectiveMinIsr: minIsr,
+      replicas: followers.map((each) => ({
+        endOffset: leadership.fetched[each - 1],
+        inMaximalIsr: maximal.includes(each),
+      })),
+      // Safety must not depend on this wait, which times out.
+      isJoining: () => false,
+    });
+    if (end === highWatermark) return;
     this.change(id, { highWatermark: end, unsynced: Math.min(unsynced, log.length - end) });
     if (!startsWith(log, this.committed.slice(0, end))) this.hasOverwritten = true;
-    else if (end > this.committed.length) this.committed = log.slice(0, end);
+    else if (end > this.committed.length && minIsr > 1) this.committed = log.slice(0, end);
   }
 }
 

@@ -9,6 +9,7 @@ import { topicNameError } from "../topic-names.js";
 import type { HandlerScope } from "./handler.js";
 import type { Input } from "./input.js";
 import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.js";
+import { forgetHolders } from "./partition-change.js";
 import { ProtectedConfigs } from "./protected-configs.js";
 
 /** Ids of Kafka's AlterConfigOp.OpType. */
@@ -103,7 +104,30 @@ function alterResources<C>(
     if (error === null) for (const record of changed) records.push(record);
     addResult(type, name, error ?? NO_ERROR);
   }
-  return { records: validateOnly ? [] : records, response: { responses } };
+  return { records: validateOnly ? [] : [...outdatedHolders(scope, records), ...records], response: { responses } };
+}
+
+/**
+ * Yields the changes of partitions that must precede a new `min.insync.replicas` in `records`. Apache Kafka clears
+ * every ELR instead (KIP-966), even where it is all that is known about who has the committed records.
+ */
+function* outdatedHolders({ state }: HandlerScope, records: readonly MetadataRecord[]): Iterable<MetadataRecord> {
+  const changed = new Map<string, string | null>();
+  for (const { kind, value } of records)
+    if (kind === "ConfigRecord" && value.name === MIN_ISR)
+      changed.set(configKey(value.resourceType, value.resourceName), value.value);
+  if (changed.size === 0 || !state.isElrEnabled) return;
+  const nextValue = (type: number, name: string): string | null | undefined => {
+    const key = configKey(type, name);
+    return changed.has(key) ? changed.get(key) : state.configsOf(type, name).get(MIN_ISR);
+  };
+  for (const { id, name, partitions } of state.topics.values()) {
+    const minIsr = Number(nextValue(ConfigResource.topic, name) ?? nextValue(ConfigResource.broker, "") ?? 1);
+    for (const partition of partitions) {
+      const record = forgetHolders(state, id, partition, minIsr);
+      if (record !== null) yield record;
+    }
+  }
 }
 
 function resourceError(scope: HandlerScope, type: number, name: string): ApiError | null {
@@ -151,7 +175,6 @@ export function applyOverrides(
   const current = scope.state.configsOf(type, name);
   const overrides = new Map(current);
   const changed: MetadataRecord[] = [];
-  let changesMinIsr = false;
   for (const change of changes) {
     const value = newValue(scope, type, change, overrides.get(change.name) ?? null);
     if (value !== null && typeof value === "object") return value;
@@ -164,7 +187,6 @@ export function applyOverrides(
     if (indexError !== null) return indexError;
     if (value === null) overrides.delete(change.name);
     else overrides.set(change.name, value);
-    changesMinIsr ||= change.name === MIN_ISR;
     changed.push({
       kind: "ConfigRecord",
       version: 0,
@@ -173,12 +195,6 @@ export function applyOverrides(
   }
   const error = scope.options.configs.validate(type, name, overrides, current);
   if (error !== null) return error;
-  // Replicas that were eligible under the old minimum ISR may not be eligible under the new minimum
-  // (KIP-966). A new topic has no eligible replicas yet.
-  if (changesMinIsr && scope.state.isElrEnabled && !isNewTopic) {
-    const topicName = type === ConfigResource.topic ? name : "";
-    changed.push({ kind: "ClearElrRecord", version: 0, value: { topicName } });
-  }
   for (const record of changed) records.push(record);
   return null;
 }

@@ -216,7 +216,7 @@ test("fencing a broker writes records only for its own partitions", () => {
   assert.deepEqual(kinds, ["PartitionChangeRecord", "BrokerRegistrationChangeRecord"]);
 });
 
-test("changing the minimum ISR clears the ELR, because its members may no longer be eligible", () => {
+test("lowering the minimum ISR clears the ELR where the leader can now commit without it", () => {
   const c = createCluster();
   c.createTopicWithReplicas("t", [1, 2]);
   c.createTopicWithReplicas("u", [1, 2]);
@@ -227,4 +227,24 @@ test("changing the minimum ISR clears the ELR, because its members may no longer
   assert.equal(c.describe("u"), "1 | isr 1 | elr 2 | last -");
   assert.equal(c.setConfig(ConfigResource.broker, "", "min.insync.replicas", "1").errorCode, 0);
   assert.equal(c.describe("u"), "1 | isr 1 | elr - | last -");
+});
+
+for (const value of ["1", "2", "3"])
+  test(`setting the minimum ISR to ${value} keeps the holders of a partition without a leader`, () => {
+    const c = createCluster();
+    c.createTopicWithReplicas("t", [1, 2, 3]);
+    kill(c, 1, 2, 3);
+    assert.equal(c.setConfig(ConfigResource.broker, "", "min.insync.replicas", value).errorCode, 0);
+    assert.equal(c.setConfig(ConfigResource.topic, "t", "min.insync.replicas", value).errorCode, 0);
+    assert.equal(c.describe("t"), "- | isr - | elr 2,3 | last 3");
+  });
+
+test("a partition keeps its holders although the topic's first partition has one replica", () => {
+  const c = createCluster();
+  c.createTopicWithReplicas("t", [1, 2], [1, 2]);
+  const topics = [{ name: "t", partitions: [{ partitionIndex: 0, replicas: [1] }] }];
+  c.send(45, 1, { timeoutMs: 1000, allowReplicationFactorChange: true, topics });
+  assert.deepEqual(c.partition("t").replicas, [1]);
+  kill(c, 2);
+  assert.equal(c.describe("t", 1), "1 | isr 1 | elr 2 | last -");
 });

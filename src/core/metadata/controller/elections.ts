@@ -6,7 +6,7 @@ import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import { ConfigResource, NO_LEADER, type PartitionImage } from "../image.js";
 import { directoryOf, hasPreferredLeader } from "../partition.js";
 import { hasOnlineDirectory } from "../registration.js";
-import { awaitsAddedReplica, mostCompleteLeader, provenLeader } from "./evidence-election.js";
+import { awaitsAddedReplica, mostCompleteLeader, reportedLeader } from "./evidence-election.js";
 import type { HandlerScope } from "./handler.js";
 import type { Input } from "./input.js";
 import { type ApiError, NO_ERROR } from "./options.js";
@@ -38,8 +38,7 @@ function committedTopicValue({ state, options }: HandlerScope, topic: string, ke
 }
 
 export function effectiveMinIsr(scope: HandlerScope, topic: TopicState): number {
-  const minIsr = Number(effectiveTopicValue(scope, topic.name, "min.insync.replicas"));
-  return Math.min(minIsr, topic.partitions[0].replicas.length);
+  return Number(effectiveTopicValue(scope, topic.name, "min.insync.replicas"));
 }
 
 export function isUncleanElectionEnabled(scope: HandlerScope, topic: string): boolean {
@@ -234,7 +233,7 @@ export function electReportedLeaders(scope: HandlerScope, brokerId: number, reco
         : changePartition(state, topic.id, partition, minIsr, leaderPredicate(scope, partition), targets);
     const record =
       change({}) ??
-      change(provenLeader(scope, topic.id, partition, minIsr)) ??
+      change(reportedLeader(scope, topic.id, partition)) ??
       (isUncleanElectionEnabled(scope, topic.name) ? change(mostCompleteLeader(scope, topic.id, partition)) : null);
     if (record !== null) records.push(record);
   }

@@ -1,6 +1,7 @@
 import { DIRECTORY_LOST, type Uuid } from "../../base/uuid.js";
-import { ConfigResource, type PartitionImage } from "../image.js";
-import { directoryOf, lastEligible } from "../partition.js";
+import { electionVerdict, mostComplete, type ReplicaFacts } from "../election-verdict.js";
+import type { PartitionImage } from "../image.js";
+import { directoryOf, isEligible } from "../partition.js";
 import { hasOnlineDirectory } from "../registration.js";
 import type { HandlerScope } from "./handler.js";
 import type { PartitionTargets } from "./partition-change.js";
@@ -11,78 +12,31 @@ interface Candidate extends ReplicaReport {
   readonly brokerId: number;
 }
 
-/**
- * Returns the change that elects the most complete replica of a partition without a leader, once
- * the reports prove that no other can have more committed records. Returns null until then.
- */
-export function provenLeader(
-  scope: HandlerScope,
-  topicId: Uuid,
-  partition: PartitionImage,
-  minIsr: number,
-): PartitionTargets | null {
-  const candidates = candidatesOf(scope, topicId, partition);
-  if (candidates.length === 0) return null;
-  const intact = candidates.filter(({ lostEndOffset }) => lostEndOffset < 0);
-  const eligible = [...partition.isr, ...partition.elr].filter((id) => directoryOf(partition, id) !== DIRECTORY_LOST);
-  // Each eligible replica had every committed record, and only one of two can have a bad disk.
-  const compared = intact.filter(({ brokerId }) => eligible.includes(brokerId));
-  const isAlone = eligible.length === 1 && compared.some((only) => !needsWitness(scope, partition, only, minIsr));
-  if (compared.length > 1 || isAlone) return electionOf(partition, compared);
-  // The same goes for those that have lost their eligibility, whereas any other replica may have been lagging.
-  const last = minIsr > 1 ? lastEligible(partition) : [];
-  const holders = [...new Set([...compared, ...intact.filter(({ brokerId }) => last.includes(brokerId))])];
-  const silent = partition.replicas.filter((id) => candidates.every(({ brokerId }) => brokerId !== id));
-  if (eligible.length > 0 && compared.length === 0) return null;
-  const isAwaited = (id: number): boolean => last.includes(id) && canWitness(scope, partition, id);
-  if (holders.length < 2 && (eligible.length > 1 || silent.some(isAwaited))) return null;
-  // Every committed record is on `minIsr` replicas, so any larger set than the rest includes one.
-  const isEnough = intact.length > partition.replicas.length - minIsr;
-  const hasLastLeader = intact.some(({ brokerId }) => partition.lastKnownElr.includes(brokerId));
-  if (isEnough || (hasLastLeader && (minIsr === 1 || silent.length === 0))) {
-    if (silent.some((id) => isAboutToReport(scope, id, partition))) return null;
-    const best = last.length > 1 && holders.length > 0 ? mostComplete(holders) : null;
-    const others = intact.filter((each) => best === null || continues(each, best));
-    // The eligible replica comes first, so that it wins a tie.
-    const winner = mostComplete([...holders, ...others]);
-    const isCompared = holders.length > 1 && (compared.length > 0 || (silent.length === 0 && isDurable(scope)));
-    // In a copy of the whole cluster, the logs are no older than the metadata.
-    const isCopy = scope.state.evidence.isClusterCopy && intact.length === candidates.length;
-    const showsLoss = candidates.some((each) => Math.max(each.lostEndOffset, each.highWatermark) > winner.endOffset);
-    return {
-      ...electionOf(partition, [winner]),
-      completeness: (isCompared || isCopy) && !showsLoss ? "proven" : "likely",
-    };
-  }
-  const isAllEmpty = candidates.every(({ endOffset, lostEndOffset }) => endOffset === 0 && lostEndOffset <= 0);
-  return silent.length === 0 && isAllEmpty ? electionOf(partition, candidates) : null;
+/** Returns the change that `electionVerdict` allows for a partition without a leader; null if it must wait. */
+export function reportedLeader(scope: HandlerScope, topicId: Uuid, partition: PartitionImage): PartitionTargets | null {
+  const candidates = new Map(candidatesOf(scope, topicId, partition).map((each) => [each.brokerId, each]));
+  const replicas = partition.replicas.map((brokerId) => ({
+    brokerId,
+    role: roleOf(partition, brokerId),
+    log: candidates.get(brokerId) ?? absenceOf(scope, partition, brokerId),
+  }));
+  const verdict = electionVerdict(replicas, scope.state.evidence.isClusterCopy);
+  if (verdict === null) return null;
+  return { ...electionOf(partition, candidates.get(verdict.leader) as Candidate), verdict };
 }
 
-/**
- * Returns whether a log is known to have all committed records of `other`. A later epoch does not show that, because
- * its leader may have been replaced before it committed anything.
- */
-function continues(log: Candidate, other: Candidate): boolean {
-  return (
-    log.highWatermark >= other.endOffset || (log.lastEpoch === other.lastEpoch && log.endOffset >= other.endOffset)
-  );
+function roleOf(partition: PartitionImage, brokerId: number): ReplicaFacts["role"] {
+  if (isEligible(partition, brokerId)) return "eligible";
+  return partition.lastKnownElr.includes(brokerId) ? "former" : "outsider";
 }
 
-/** Without durable acknowledgement, all replicas may have lost the same records. */
-function isDurable({ state }: HandlerScope): boolean {
-  return state.configsOf(ConfigResource.broker, "").get("holdfast.ack.after") === "fsync";
-}
-
-function canWitness({ state }: HandlerScope, partition: PartitionImage, brokerId: number): boolean {
-  return state.evidence.isReporting(brokerId) && directoryOf(partition, brokerId) !== DIRECTORY_LOST;
-}
-
-/**
- * Returns whether the only eligible replica may have lost its last records unnoticed, while another one that has
- * lost its eligibility could show that. If another replica is damaged, this one has a good disk.
- */
-function needsWitness(scope: HandlerScope, partition: PartitionImage, only: Candidate, minIsr: number): boolean {
-  return only.isUnverified && minIsr > 1 && partition.replicas.every((id) => canWitness(scope, partition, id));
+/** Returns why a replica has no report. */
+function absenceOf(scope: HandlerScope, partition: PartitionImage, brokerId: number): ReplicaFacts["log"] {
+  const { state } = scope;
+  if (isAboutToReport(scope, brokerId, partition)) return "starting";
+  const runsKafka = state.isActive(brokerId) && !state.evidence.isReporting(brokerId);
+  const isLost = directoryOf(partition, brokerId) === DIRECTORY_LOST;
+  return isLost || (runsKafka && !isEligible(partition, brokerId)) ? "excused" : "silent";
 }
 
 /**
@@ -95,7 +49,7 @@ export function mostCompleteLeader(
   partition: PartitionImage,
 ): PartitionTargets | null {
   const candidates = candidatesOf(scope, topicId, partition);
-  return candidates.length === 0 ? null : electionOf(partition, candidates);
+  return candidates.length === 0 ? null : electionOf(partition, mostComplete(candidates));
 }
 
 /** Returns whether a running broker that was added to a leaderless partition has yet to report the log that it brings. */
@@ -127,16 +81,7 @@ function isAboutToReport({ state, sessions }: HandlerScope, brokerId: number, pa
   return !broker.inControlledShutdown && (directory === DIRECTORY_LOST || broker.directories.includes(directory));
 }
 
-function mostComplete(candidates: readonly Candidate[]): Candidate {
-  // A leader may commit records of an earlier epoch, so the latest epoch alone proves nothing.
-  const committed = Math.max(...candidates.map(({ highWatermark }) => highWatermark));
-  return candidates
-    .filter(({ endOffset }) => endOffset >= committed)
-    .sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset || a.lostEndOffset - b.lostEndOffset)[0];
-}
-
-function electionOf(partition: PartitionImage, candidates: readonly Candidate[]): PartitionTargets {
-  const { brokerId, directoryId } = mostComplete(candidates);
+function electionOf(partition: PartitionImage, { brokerId, directoryId }: Candidate): PartitionTargets {
   const isLost = directoryOf(partition, brokerId) === DIRECTORY_LOST;
   return isLost ? { leader: brokerId, directory: { brokerId, id: directoryId } } : { leader: brokerId };
 }

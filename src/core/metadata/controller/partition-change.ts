@@ -1,11 +1,12 @@
 import { DIRECTORY_LOST, type Uuid } from "../../base/uuid.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
+import type { ElectionVerdict } from "../election-verdict.js";
 import { bumpsLeaderEpochOnShrink, partitionRecordVersion, supportsDirectories } from "../feature-levels.js";
 import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERING } from "../image.js";
 import {
   directoryOf,
+  holdersOf,
   isEligible,
-  lastEligible,
   mergePartitionChange,
   NO_LEADER_CHANGE,
   NO_RECOVERY_CHANGE,
@@ -24,8 +25,8 @@ export interface PartitionTargets {
   readonly election?: Election;
   /** Replica to elect, which the caller has chosen from the brokers' reports. */
   readonly leader?: number;
-  /** How sure the reports make it that `leader` has all committed records; absent if a loss is accepted. */
-  readonly completeness?: "proven" | "likely";
+  /** The verdict that has chosen `leader`; absent if a loss is accepted. */
+  readonly verdict?: ElectionVerdict;
   readonly isr?: readonly number[];
   readonly replicas?: readonly number[];
   readonly removing?: readonly number[];
@@ -53,7 +54,7 @@ interface TargetState {
  * if possible. Otherwise, the new leader comes from the ISR or, failing that, from the ELR. If
  * neither has a live replica, the new leader is the last known leader or, in an unclean election,
  * any live replica. A broker that reports its replicas is not elected on trust: neither as the last
- * known leader, nor from the ELR while its log is unverified. See `provenLeader`.
+ * known leader, nor from the ELR while its log is unverified. See `electionVerdict`.
  */
 export function buildPartitionChange(
   state: ControllerState,
@@ -100,13 +101,33 @@ export function buildPartitionChange(
   setAssignment(record, state, partition, target, targets);
   const recovery = targets.leaderRecoveryState ?? partition.leaderRecoveryState;
   if (recovery !== partition.leaderRecoveryState) record.leaderRecoveryState = recovery;
-  if (isNoOp(record)) return null;
-  return { kind: "PartitionChangeRecord", version: partitionRecordVersion(state.metadataVersion), value: record };
+  return isNoOp(record) ? null : versioned(state, record);
+}
+
+function versioned({ metadataVersion }: ControllerState, value: PartitionChangeRecord): MetadataRecord {
+  return { kind: "PartitionChangeRecord", version: partitionRecordVersion(metadataVersion), value };
+}
+
+/**
+ * Returns the record that forgets the holders outside the ISR, if a new `minIsr` lets the leader commit without them.
+ * Otherwise they still have every committed record, and the result is null.
+ */
+export function forgetHolders(
+  state: ControllerState,
+  topicId: Uuid,
+  partition: PartitionImage,
+  minIsr: number,
+): MetadataRecord | null {
+  const { isr, index } = partition;
+  if (isr.length < minIsr || containsAll(isr, holdersOf(partition))) return null;
+  const lastKnownElr = partition.lastKnownElr.filter((id) => isr.includes(id));
+  return versioned(state, { ...emptyChange(topicId, index), eligibleLeaderReplicas: [], lastKnownElr });
 }
 
 /**
  * Returns whether removing the replicas in `leaving` would delete committed records that fewer than `minIsr`
- * others are known to have. One lost disk could then lose them, and the elections would not notice.
+ * others are known to have. One lost disk could then lose them, and the elections would not notice. Of three replicas,
+ * two must always have them, because the minimum may have been higher when they were committed.
  */
 export function leavesTooFewCopies(
   partition: PartitionImage,
@@ -115,9 +136,9 @@ export function leavesTooFewCopies(
   minIsr: number,
 ): boolean {
   const hasAll = (id: number): boolean => isr.includes(id) || partition.elr.includes(id);
-  if (!leaving.some((id) => hasAll(id) || partition.isr.includes(id))) return false;
+  if (!leaving.some((id) => isr.includes(id) || holdersOf(partition).includes(id))) return false;
   const staying = replicas.filter((id) => !leaving.includes(id));
-  return staying.filter(hasAll).length < Math.min(minIsr, staying.length);
+  return staying.filter(hasAll).length < Math.min(staying.length > 2 ? Math.max(minIsr, 2) : minIsr, staying.length);
 }
 
 /**
@@ -134,7 +155,8 @@ export const changePartition: typeof buildPartitionChange = (state, topicId, par
   if (state.isElrEnabled) {
     const after = mergePartitionChange(partition, record.value);
     // Apache Kafka's controller elects its last known leader only if no other replica is listed.
-    const remembers = after.isr.length < minIsr && minIsr > 1 && replicas.every((id) => state.evidence.isReporting(id));
+    const runsKafka = (id: number): boolean => state.brokers.has(id) && !state.evidence.isReporting(id);
+    const remembers = after.isr.length < minIsr && !replicas.some(runsKafka);
     const last = lastKnownElr(partition, after, targets, remembers);
     record.value.lastKnownElr = sameItems(last, partition.lastKnownElr) ? null : last;
   }
@@ -145,20 +167,18 @@ export const changePartition: typeof buildPartitionChange = (state, topicId, par
 function lastKnownElr(
   before: PartitionImage,
   after: PartitionImage,
-  { completeness }: PartitionTargets,
+  { verdict }: PartitionTargets,
   remembers: boolean,
 ): number[] {
   const { leader } = after;
   const isOutsider = leader !== NO_LEADER && !isEligible(before, leader);
-  if (isOutsider && completeness === undefined) return [];
+  if (isOutsider && verdict === undefined) return [];
   const former = remembers
-    ? lastEligible(before).filter((id) => after.replicas.includes(id) && !isEligible(after, id))
+    ? holdersOf(before).filter((id) => after.replicas.includes(id) && !isEligible(after, id))
     : [];
   if (leader === NO_LEADER)
     return [...new Set([...(before.leader === NO_LEADER ? before.lastKnownElr : [before.leader]), ...former])];
-  const isProven = isOutsider
-    ? completeness === "proven"
-    : before.lastKnownElr[0] === leader && before.leader === leader;
+  const isProven = isOutsider ? verdict?.isProven : before.lastKnownElr[0] === leader && before.leader === leader;
   return isProven && after.leaderRecoveryState === RECOVERING ? [leader, ...former] : former;
 }
 

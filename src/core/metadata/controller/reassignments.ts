@@ -9,7 +9,7 @@ import type {
 } from "../../protocol/messages/46-list-partition-reassignments.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import type { PartitionImage } from "../image.js";
-import { isReassigning } from "../partition.js";
+import { holdersOf, isReassigning } from "../partition.js";
 import { replicasError } from "./assignments.js";
 import { effectiveMinIsr, isUncleanElectionEnabled, leaderPredicate } from "./elections.js";
 import type { HandlerScope } from "./handler.js";
@@ -77,8 +77,8 @@ function reassign(
   }
   // The new replicas of a replaced reassignment must still catch up if they stay. Otherwise they are
   // dropped at once, unless committed records may depend on them.
-  const { addingReplicas, isr, elr, leader } = partition;
-  const isSpare = (id: number) => addingReplicas.includes(id) && leader >= 0 && !isr.includes(id) && !elr.includes(id);
+  const { addingReplicas, leader } = partition;
+  const isSpare = (id: number) => addingReplicas.includes(id) && leader >= 0 && !holdersOf(partition).includes(id);
   const removing = partition.replicas.filter((id) => !target.includes(id) && !isSpare(id)).sort((a, b) => a - b);
   const adding = target
     .filter((id) => !partition.replicas.includes(id) || addingReplicas.includes(id))

@@ -104,9 +104,10 @@ function* rebuiltRecords(image: MetadataImage, survivorId: number): Generator<Me
   const restored = new MetadataFloors().restore({ ...image, producerIds: { nextProducerId } });
   for (const record of withRetentionHold(restored)) {
     if (record.kind === "PartitionRecord") {
-      const { isr, eligibleLeaderReplicas: elr, leaderEpoch } = record.value;
+      const { isr, eligibleLeaderReplicas: elr, lastKnownElr: former, leaderEpoch } = record.value;
+      const lastKnownElr = [...new Set([...(elr ?? []), ...(former ?? [])])];
       // The survivor may have left the ISR since, so the replicas must be compared before one leads.
-      const unproven = isr.length === 0 && elr?.length ? { eligibleLeaderReplicas: [], lastKnownElr: elr } : {};
+      const unproven = isr.length === 0 && elr?.length ? { eligibleLeaderReplicas: [], lastKnownElr } : {};
       yield { ...record, value: { ...record.value, ...unproven, leaderEpoch: leaderEpoch + EPOCH_MARGIN } };
     } else if (record.kind === "RegisterBrokerRecord" && record.value.brokerId !== survivorId) {
       // A broker that has run in another cluster may have been given the same epoch there, and would
