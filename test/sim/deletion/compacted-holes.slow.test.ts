@@ -71,7 +71,10 @@ test("a deleted key stays deleted if a segment goes back to before its tombstone
   assert.deepEqual(storedValues(cluster, 3, ["first", "the-key"]), ["first"]);
 });
 
-test("a deleted key stays deleted if its tombstone was in a hole, and the other replicas have removed theirs", () => {
+const TOMBSTONE = "/data/t-0/00000000000000000013.log";
+
+/** Returns a cluster in which only node 3 still has a deleted record, and its tombstone in the next segment. */
+function withLateCleaner(): RetentionCluster {
   const cluster = new RetentionCluster().fill(COMPACTED, 0);
   cluster.shutdown(3);
   cluster.startWith(3, { "log.cleaner.enable": "false" });
@@ -80,9 +83,32 @@ test("a deleted key stays deleted if its tombstone was in a hole, and the other 
   cluster.run(1100);
   send(cluster, "the-key", null);
   churn(cluster);
-  damageNode3(cluster, (damage) => damage.empty("/data/t-0/00000000000000000013.log"));
+  return cluster;
+}
+
+test("a deleted key stays deleted if its tombstone was in a hole, and the other replicas have removed theirs", () => {
+  const cluster = withLateCleaner();
+  damageNode3(cluster, (damage) => damage.empty(TOMBSTONE));
   assert.deepEqual(storedValues(cluster, 3, ["the-key"]), []);
 });
+
+for (const killed of [[3], [1, 2]])
+  test(`a deleted key stays deleted if nodes ${killed} are killed after a repair has replaced one segment`, () => {
+    const cluster = withLateCleaner();
+    cluster.shutdown(3);
+    new DiskDamage(cluster.disk(3), new SeededRandom(1)).empty(TOMBSTONE);
+    cluster.start(3);
+    const log = () => cluster.node(3).replicas?.partition("t", 0)?.log;
+    cluster.until(() => log() != null, 10_000, "the log is loaded");
+    const segments = [...(log()?.segments.all ?? [])];
+    cluster.until(() => segments.some(({ isRemoved }) => isRemoved), 10_000, "a segment is replaced");
+    for (const id of killed) cluster.kill(id);
+    cluster.run(5000);
+    for (const id of killed) cluster.start(id);
+    cluster.run(15_000);
+    assert.deepEqual(log()?.holes.all, []);
+    assert.deepEqual(storedValues(cluster, 3, ["the-key"]), []);
+  });
 
 test("a kill after compaction has merged a deleted segment with a live one leaves no hole", () => {
   const cluster = new RetentionCluster({ "log.retention.check.interval.ms": String(HOUR_MS) });

@@ -115,11 +115,21 @@ export class HoleRepairs implements TimerTask {
       this.repairSegments(partition, repair, segments);
     } else {
       const { truncations } = log;
+      const suppliers = new Set<number>();
       const source: HoleSource = (from, to, done, isOptional) =>
         this.ask(
           partition,
           log,
-          { from, to, segment, truncations, isOptional, isAccepted: repair.accepting.length > 0, answers: [] },
+          {
+            from,
+            to,
+            segment,
+            truncations,
+            suppliers,
+            isOptional,
+            isAccepted: repair.accepting.length > 0,
+            answers: [],
+          },
           done,
         );
       new SegmentRepair(log, segment, source).start(() => this.repairSegments(partition, repair, segments));
@@ -154,24 +164,32 @@ export class HoleRepairs implements TimerTask {
     for (const done of accepting) done(error);
   }
 
-  /** Asks the other replicas in turn, starting with the leader, until one has the batches. */
+  /** Asks the other replicas in turn, starting with earlier suppliers and the leader, until one has the batches. */
   private ask(partition: Partition, log: Log, search: Search, done: (filling: Filling | null) => void): void {
     const { nodeId, image, ports } = this.manager;
-    const rank = (id: number): number =>
-      id === partition.leaderId ? 0 : image.cluster.brokers.get(id)?.fenced === false ? 1 : 2;
+    const preferences = [
+      (id: number) => search.suppliers.has(id),
+      (id: number) => id === partition.leaderId,
+      (id: number) => image.cluster.brokers.get(id)?.fenced === false,
+      () => true,
+    ];
+    const rank = (id: number): number => preferences.findIndex((applies) => applies(id));
     const others = partition.image.replicas.filter(
       (id) => id !== nodeId && search.answers.every(([asked]) => asked !== id),
     );
     const [next] = others.sort((a, b) => rank(a) - rank(b));
     if (next === undefined || this.isStopped) {
       ports.timers.schedule(0, {
-        onTimer: () => done(this.isStopped || search.isOptional ? null : this.withoutBatches(partition, log, search)),
+        onTimer: () => done(this.isStopped ? null : this.withoutBatches(partition, log, search)),
       });
       return;
     }
     this.peers.fetch(next, log, search.from, search.to, (answer) => {
       search.answers.push([next, answer]);
-      if (answer.kind === "batches") done(hasRoomToRepair(log, answer.filling.batches.length) ? answer.filling : null);
+      if (answer.kind === "batches") {
+        search.suppliers.add(next);
+        done(hasRoomToRepair(log, answer.filling.batches.length) ? answer.filling : null);
+      } else if (answer.kind === "unavailable" && search.suppliers.has(next)) done(null);
       else this.ask(partition, log, search, done);
     });
   }
@@ -180,12 +198,13 @@ export class HoleRepairs implements TimerTask {
   private withoutBatches(
     partition: Partition,
     log: Log,
-    { from, to, segment, truncations, isAccepted, answers }: Search,
+    { from, to, segment, truncations, isOptional, isAccepted, answers }: Search,
   ): Filling | null {
     const flaw = log.holes.of(segment);
     if (flaw === undefined || segment.isRemoved || log.failure !== null || to > log.appendEndOffset) return null;
     if (log.truncations !== truncations) return null;
     const isAnswered = answers.every(([, { kind }]) => kind !== "unavailable");
+    if (isOptional) return isAnswered || isAccepted ? { batches: EMPTY_BYTES, nextOffset: to, isMissing: true } : null;
     const ofLeader = answers.find(([id]) => id === partition.leaderId)?.[1];
     const deleted = (isAnswered ? answers.map(([, answer]) => answer) : [ofLeader]).find(
       (each) => each?.kind === "deleted",
@@ -234,6 +253,8 @@ interface Search {
   readonly segment: Segment;
   /** `Log.truncations` when the search began. After a truncation, the answers are about other records. */
   readonly truncations: number;
+  /** The brokers that have supplied this repair. If one fails, it starts again, so as not to mix their compactions. */
+  readonly suppliers: Set<number>;
   readonly isOptional: boolean;
   readonly isAccepted: boolean;
   readonly answers: [brokerId: number, answer: PeerAnswer][];

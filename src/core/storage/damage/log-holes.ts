@@ -16,14 +16,12 @@ export interface SegmentFlaw {
    */
   holes: readonly LogHole[];
   isSurveyed: boolean;
-  /** Whether the file is missing or has the wrong size, so that its end cannot be trusted. */
+  /** Whether the file is missing or has the wrong size, so that its end cannot be trusted. This survives a restart. */
   isCut: boolean;
   /** Whether the only sign of damage is a gap after the segment, in a log that had no inventory. */
   readonly isUnlistedGap: boolean;
   /** Whether every other replica has reported that it cannot fill a hole. */
   isIrreparable: boolean;
-  /** Whether the whole segment should come from another replica. See `addMixed`. */
-  isMixed?: boolean;
 }
 
 /**
@@ -101,16 +99,6 @@ export class LogHoles implements Holes {
     if (segment.isRemoved || this.of(segment) !== undefined) return;
     this.log.context.ports.logger.warn("A file of a segment is damaged or missing, and will be rebuilt.", { path });
     this.flag(segment, { holes: [], isSurveyed: false, isCut: false, isUnlistedGap: false, isIrreparable: false });
-  }
-
-  /**
-   * Records that the closed segments below `end` are from replicas that have compacted at different times. They
-   * stay readable, and are fetched again if another replica has them.
-   */
-  addMixed(end: number): void {
-    const intact = { holes: [], isSurveyed: false, isCut: false, isUnlistedGap: false, isIrreparable: false };
-    for (const segment of this.log.segments.all.slice(0, -1))
-      if (segment.baseOffset < end) this.flag(segment, { ...(this.of(segment) ?? intact), isMixed: true });
   }
 
   onTruncated(segment: Segment, endOffset: number): void {

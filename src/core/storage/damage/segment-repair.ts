@@ -19,6 +19,7 @@ import { INDEX_REPAIR, recordRepair } from "./repair-stats.js";
 import { SegmentRewrite } from "./segment-rewrite.js";
 import { type IntactRun, SegmentSurvey } from "./segment-survey.js";
 
+const INTACT: SegmentFlaw = { holes: [], isSurveyed: false, isCut: false, isUnlistedGap: false, isIrreparable: false };
 const COPY_BYTES = 1048576;
 const MAX_SEGMENT_BYTES = 2147483647;
 
@@ -30,6 +31,8 @@ export interface Filling {
   readonly isLost?: boolean;
   /** Whether `batches` is this replica's own batch, with a flipped bit corrected. */
   readonly isCorrected?: boolean;
+  /** Whether no other replica has these optional offsets, so that `batches` is empty. */
+  readonly isMissing?: boolean;
 }
 
 /**
@@ -49,6 +52,10 @@ class RepairEnded extends Error {}
 /**
  * Repairs one segment: finds its intact batches, fetches the others, and replaces the segment. If
  * the source cannot fill a hole, nothing changes.
+ *
+ * Replicas compact at different times, and a mixture of two states could have a record without its tombstone or abort
+ * marker. In that case, all compacted segments are replaced, and the damaged one last. Until then, its hole stops
+ * readers and the cleaner, and makes an interrupted repair start again.
  */
 export class SegmentRepair {
   private readonly log: Log;
@@ -66,18 +73,26 @@ export class SegmentRepair {
   constructor(log: Log, segment: Segment, source: HoleSource) {
     this.log = log;
     this.segment = segment;
-    this.flaw = log.holes.of(segment) as SegmentFlaw;
+    this.flaw = log.holes.of(segment) ?? INTACT;
     this.source = source;
     this.truncations = log.truncations;
   }
 
   /** Starts the repair. Calls `done` in a later turn, with whether the segment is now intact. */
   start(done: (isRepaired: boolean) => void): void {
-    new TaskRunner(RepairEnded).run(attempt(this.repair(), DiskError), (error) => {
+    new TaskRunner(RepairEnded).run(attempt(this.orAbort(this.repair()), DiskError), (error) =>
+      done(error === undefined),
+    );
+  }
+
+  private *orAbort(task: Task): Task {
+    try {
+      yield* task;
+    } catch (error) {
       if (error instanceof DiskError) this.log.fail(error, false);
-      if (error !== undefined) this.rewrite?.abort();
-      done(error === undefined);
-    });
+      this.rewrite?.abort();
+      throw error;
+    }
   }
 
   /** Waits until `start` reports whether it has succeeded. Throws RepairEnded if not, or if the log has changed. */
@@ -107,8 +122,7 @@ export class SegmentRepair {
       }
       log.roll();
     }
-    if (log.flushedOffset < log.segments.endOffsetOf(segment))
-      yield* this.step((resume) => log.flush({ onLogDone: () => resume(true) }));
+    yield* this.flush();
     // The cleaner does not start on a log with holes, but it may still be running.
     log.compaction?.abort();
     if (log.compaction !== null) throw new RepairEnded();
@@ -118,8 +132,54 @@ export class SegmentRepair {
     while (!survey.step()) yield* this.nextTurn();
     flaw.holes = survey.holes;
     flaw.isSurveyed = true;
-    const whole = flaw.isMixed ? yield* attempt(this.fetchWhole(), RepairEnded) : null;
-    const rewrite = whole instanceof SegmentRewrite ? whole : yield* this.assemble(survey);
+    const rewrite = yield* this.assemble(survey);
+    const compacted = this.mayDifferInCompaction(survey, rewrite) ? yield* this.replaceableSegments() : [];
+    if (compacted.length === 0) return yield* this.swap(survey, rewrite);
+    rewrite.abort();
+    flaw.isCut = true;
+    for (const each of [...compacted.filter((other) => other !== segment), segment]) {
+      yield* this.nextTurn();
+      const repair = new SegmentRepair(log, each, this.source);
+      yield* repair.orAbort(repair.replace());
+    }
+  }
+
+  private *flush(): Task {
+    const { log, segment } = this;
+    if (log.flushedOffset < log.segments.endOffsetOf(segment))
+      yield* this.step((resume) => log.flush({ onLogDone: () => resume(true) }));
+  }
+
+  /** Returns the compacted segments and this one. Returns none unless the other replicas can supply them all. */
+  private *replaceableSegments(): Task<Segment[]> {
+    const { log, segment } = this;
+    const limit = Math.max(log.offsets.gapsEnd, segment.baseOffset + 1);
+    const segments = log.segments.all.slice(0, -1).filter(({ baseOffset }) => baseOffset < limit);
+    for (const [from, to] of segments.map((each) => [each.baseOffset, log.segments.endOffsetOf(each)])) {
+      for (let offset = from, bytes = 0; offset < to; ) {
+        const { batches, nextOffset, isMissing } = yield* this.fetch(offset, to, true);
+        bytes += batches.length;
+        if (isMissing === true || bytes > MAX_SEGMENT_BYTES) return [];
+        offset = nextOffset;
+      }
+    }
+    return segments;
+  }
+
+  /** Replaces the whole segment with fetched batches. */
+  private *replace(): Task {
+    const { log, segment, flaw } = this;
+    if (segment.isRemoved) return;
+    yield* this.flush();
+    const survey = new SegmentSurvey(log, segment, flaw.isCut);
+    const rewrite = new SegmentRewrite(log, segment);
+    this.rewrite = rewrite;
+    yield* this.fill(rewrite, { from: segment.baseOffset, to: log.segments.endOffsetOf(segment) }, true);
+    yield* this.swap(survey, rewrite);
+  }
+
+  private *swap(survey: SegmentSurvey, rewrite: SegmentRewrite): Task {
+    const { log, segment, flaw } = this;
     const isMixed = this.mayDifferInCompaction(survey, rewrite);
     if (isMixed) log.offsets.onRefilled(segment.baseOffset);
     // Compaction drops the index entries of aborted records, which the other replica may still have.
@@ -128,10 +188,7 @@ export class SegmentRepair {
     const corrected = this.correctedBatches > 0 ? "an operator had a flipped bit corrected" : null;
     const reason = this.lostOffsets > 0 ? "an operator gave up its damaged records" : corrected;
     yield* this.step((resume) => rewrite.finish(reason, resume));
-    const isRefetch = flaw.isMixed === true && flaw.holes.length === 0;
-    if (isMixed && !isRefetch && !flaw.isUnlistedGap)
-      log.holes.addMixed(Math.max(log.offsets.gapsEnd, segment.baseOffset + 1));
-    if (isRefetch) log.context.repairStats.repairedBytes += this.fetchedBytes;
+    if (flaw === INTACT) log.context.repairStats.repairedBytes += this.fetchedBytes;
     else this.report();
   }
 
@@ -145,19 +202,8 @@ export class SegmentRepair {
     return wasCompacted && this.lostOffsets === 0 && (hasOtherSize || target.size !== segment.size);
   }
 
-  private *fetchWhole(): Task<SegmentRewrite> {
-    const { log, segment } = this;
-    this.rewrite = new SegmentRewrite(log, segment);
-    yield* this.fill(this.rewrite, { from: segment.baseOffset, to: log.segments.endOffsetOf(segment) }, true);
-    return this.rewrite;
-  }
-
   /** Copies the intact batches, and fetches the others. */
   private *assemble({ parts }: SegmentSurvey): Task<SegmentRewrite> {
-    if (this.rewrite !== null) {
-      this.rewrite.abort();
-      yield* this.nextTurn();
-    }
     const rewrite = new SegmentRewrite(this.log, this.segment);
     this.rewrite = rewrite;
     for (const part of parts) yield* "from" in part ? this.fill(rewrite, part) : this.copy(rewrite, part);
@@ -193,7 +239,8 @@ export class SegmentRepair {
   private *fill(rewrite: SegmentRewrite, hole: Pick<LogHole, "from" | "to">, isOptional = false): Task {
     const { log } = this;
     for (let offset = hole.from; offset < hole.to; ) {
-      const { batches, nextOffset, isLost, isCorrected } = yield* this.fetch(offset, hole.to, isOptional);
+      const { batches, nextOffset, isLost, isCorrected, isMissing } = yield* this.fetch(offset, hole.to, isOptional);
+      if (isMissing === true) throw new RepairEnded();
       assert(nextOffset > offset && nextOffset <= hole.to, "a repair must advance, and stay within its hole");
       if (isLost === true) this.lostOffsets += nextOffset - offset;
       else if (isCorrected === true) this.correctedBatches++;
