@@ -44,9 +44,11 @@ test("the error for a wrong password names the user", { skip }, async () => {
 async function watch(url: string): Promise<() => Promise<string>> {
   const { status, body } = await fetch(url, { headers: { ...login, "Last-Event-ID": "0" } });
   assert.equal(status, 200, url);
+  // Node cancels a body that has no reader when its response is garbage-collected.
+  const chunks = body?.values() ?? [];
   return async () => {
     let text = "";
-    for await (const chunk of body ?? []) {
+    for await (const chunk of chunks) {
       text += Buffer.from(chunk).toString();
       if (text.includes(LAST_TOPIC)) return text;
     }

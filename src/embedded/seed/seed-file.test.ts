@@ -29,7 +29,8 @@ test("the error for an invalid seed names the place, but no password", () => {
     [withRecord('{"value":{"base64":"","base64":""}}'), /value.base64" is given twice/],
     [
       `{"topics":[{"name":"a","configs":{"b":${"[".repeat(20_000)}${"]".repeat(20_000)}}}]}`,
-      /^topics\[0\].configs, for b, is a value that is too large or too deeply nested to show, but must be a string/,
+      // Node 26 can convert any depth to JSON.
+      /^topics\[0\].configs, for b, is (a value .* too deeply nested to show|\[+… .* …\]+), but must be a string/,
     ],
     ['{"topics":"a"}', /^topics is "a", but must be an array/],
     ['{"topics":["a","a:2"]}', /^topics\[1\] is "a", but must be a topic that appears only once/],
