@@ -1,14 +1,14 @@
-# What `run` and `full` share: they source this file, call `set_up` and `step`, and end with `finish`.
+# What `run` and `full` share: they source this file, set `limit`, call `set_up` and `step`, and end with `finish`.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
-export CI=true
+export CI=true HOLDFAST_PACKAGE_NODES=${HOLDFAST_PACKAGE_NODES-20.19.0,26}
 exec < /dev/null
 
-passed=0
-failed=0
-reports=$(mktemp -d)
-trap 'rm -rf "$reports"' EXIT
-touch "$reports/failures"
+passed=0 failed=0 skipped=0 failures="" running="" limit=0
+sudo=$([ "$(id -u)" = 0 ] || echo "sudo -n")
+scratch=$(mktemp -d)
+log=$scratch/step
+trap '[ -z "$running" ] || kill "$running"; rm -rf "$scratch"' EXIT
 
 note() { printf '\n=== %s (%s s)\n' "$*" "$SECONDS"; }
 
@@ -16,19 +16,15 @@ note() { printf '\n=== %s (%s s)\n' "$*" "$SECONDS"; }
 need() {
   command -v "$1" > /dev/null && return 0
   note "installing $2"
-  local sudo=""
-  [ "$(id -u)" = 0 ] || sudo="sudo -n"
   $sudo apt-get update -qq && DEBIAN_FRONTEND=noninteractive $sudo apt-get install -y -qq --no-install-recommends "$2" > /dev/null
 }
 
 # Installing Prometheus would start a server. Before Debian 13, its package also has promtool.
 unpack_prometheus() {
   command -v prometheus > /dev/null && return 0
-  local sudo=""
-  [ "$(id -u)" = 0 ] || sudo="sudo -n"
   $sudo apt-get update -qq &&
-    (cd "$reports" && apt-get download -qq prometheus && dpkg-deb -x prometheus_*.deb prometheus) &&
-    export PATH="$PATH:$reports/prometheus/usr/bin"
+    (cd "$scratch" && apt-get download -qq prometheus && dpkg-deb -x prometheus_*.deb prometheus) &&
+    export PATH="$PATH:$scratch/prometheus/usr/bin"
 }
 
 # Debian has no package of Helm.
@@ -36,34 +32,34 @@ install_helm() {
   command -v helm > /dev/null && return 0
   command -v micromamba > /dev/null || { echo "neither helm nor micromamba, which would install it, is on the PATH"; return 1; }
   note "installing kubernetes-helm"
-  micromamba create --quiet --yes --prefix "$reports/helm" --channel conda-forge kubernetes-helm &&
-    export PATH="$PATH:$reports/helm/bin"
+  micromamba create --quiet --yes --prefix "$scratch/helm" --channel conda-forge kubernetes-helm &&
+    export PATH="$PATH:$scratch/helm/bin"
 }
 
-# step NAME SECONDS COMMAND…: runs a command, and adds the counts from the last "N passed, N failed"
-# line that it prints. A command without such a line counts as one test. The limit only ends a
-# command that hangs.
+# Puts the Node of the image first on the PATH. Some tests run it as another user.
+use_shipped_node() {
+  local package
+  package=node-linux-$(node --print process.arch)
+  step "install the Node of the image" npm install --prefix "$scratch" --no-audit --no-fund "$package@$(cat scripts/release/node-version)" &&
+    chmod a+rx "$scratch" && export PATH="$scratch/node_modules/$package/bin:$PATH"
+}
+
+# step NAME COMMAND…: runs a command until SECONDS reaches `limit`, and adds the counts from the last
+# "N passed, N failed" line that it prints. A command without such a line counts as one test.
 step() {
-  local name=$1 limit=$2 log="$reports/step" code line ok=0 bad=0
-  shift 2
-  note "$name"
+  local code ok bad left
+  note "$1"
   # A pipe would keep the step waiting for any process that the command leaves behind.
-  timeout --kill-after=10 "$limit" "$@" > "$log" 2>&1
-  code=$?
-  cat "$log"
-  line=$(grep -aE '^[0-9]+ passed, [0-9]+ failed$' "$log" | tail -n 1)
-  if [ -n "$line" ]; then
-    read -r ok _ bad _ <<< "$line"
-  elif [ "$code" = 0 ]; then ok=1; fi
-  [ "$code" = 0 ] || [ "$bad" != 0 ] || bad=1
-  passed=$((passed + ok))
-  failed=$((failed + bad))
-  [ "$bad" = 0 ] && return
-  {
-    printf '\n=== FAILED: %s (exit code %s)\n' "$name" "$code"
-    # The test runner prints its failures last. For other commands, show the end of the output.
-    if grep -aq '^FAILED: ' "$log"; then sed -n '/^FAILED: /,$p' "$log" | grep -av '^[0-9]* passed, '; else tail -n 100 "$log"; fi
-  } >> "$reports/failures"
+  : > "$log"
+  timeout --kill-after=10 $((limit > SECONDS ? limit - SECONDS : 1)) "${@:2}" >> "$log" 2>&1 &
+  running=$!
+  tail --follow --lines=+1 --sleep-interval=0.2 --pid="$running" "$log"
+  wait "$running"
+  code=$? running=""
+  read -r ok _ bad _ left _ < <(grep -aE '^[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped)?$' "$log" | tail -n 1) || ok=$((code == 0))
+  ((code == 0 || bad > 0)) || bad=1
+  ((passed += ok, failed += bad, skipped += left))
+  ((bad == 0)) || { failures+="FAILED: $1 (exit code $code)"$'\n'; return 1; }
 }
 
 # Installs the tools that the tests need, and builds the project.
@@ -84,14 +80,13 @@ set_up() {
   need promtool promtool || echo "no promtool: the alerts cannot be checked"
   install_helm || echo "no Helm: the chart's tests will fail"
   need mvn maven || echo "no Maven: Apache Kafka's jars must come from KAFKA_HOME"
-  step "install, check types and build" 600 node scripts/run.mjs prepare
-  step "download Apache Kafka and the clients" 900 node dist/test/support/download-tools.js
+  step "install, check types and build" node scripts/run.mjs prepare &&
+    step "download Apache Kafka and the clients" node dist/test/support/download-tools.js
 }
 
-# Repeats all failures, prints the counts and exits.
+# Names the failed steps, prints the counts and exits.
 finish() {
   note "done"
-  cat "$reports/failures"
-  echo "$passed passed, $failed failed"
+  echo "$failures$passed passed, $failed failed, $skipped skipped"
   exit $((failed > 0))
 }

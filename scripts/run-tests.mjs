@@ -1,100 +1,116 @@
 // Turns the arguments of `npm test` into jobs, runs them and prints the summary.
 import { join, relative, sep } from "node:path";
+import { parseArgs } from "node:util";
 import { collect, root } from "./build.mjs";
 import { joinTestFiles } from "./join-tests.mjs";
-import { turnOfCommit } from "./rotation.mjs";
-import { SUITES } from "./suites.mjs";
-import { isNamed, planFiles } from "./test-plan.mjs";
-import { runQueue, saveTimes } from "./test-queue.mjs";
-import { printJob, printSummary } from "./test-summary.mjs";
+import { DRAWN_SEED } from "./seeds.mjs";
+import { emulationEnvironment, SUITES } from "./suites.mjs";
+import { withoutRunning } from "./test-job.mjs";
+import { changedPaths, filesOf, hasVariants, isNamed, suitesCovering } from "./test-plan.mjs";
+import { longestFirst, runQueue, saveTimes, shortestFirst } from "./test-queue.mjs";
+import { printFailures, printJob, printOrder, printSummary } from "./test-summary.mjs";
 import { missingTool } from "./test-tools.mjs";
 
-const FLAGS = ["--all", "--list", "--verbose", "--save-times"];
-/**
- * Time limits for a job of a quick suite and of any other suite, in ms. They are several times the
- * duration of the longest job, and only end a job that hangs.
- */
-const QUICK_TIMEOUT_MS = 600_000;
-const TIMEOUT_MS = 1_200_000;
-const OTHER_TURN = "another commit's turn; its suite or HOLDFAST_TEST_VARIANTS=all runs it";
+const FLAGS = ["all", "changed", "variants", "strict", "list", "verbose", "save-times"];
+/** The options that have a value, with its pattern and description. */
+const VALUES = {
+  minutes: [/^\d+$/, "a whole number"],
+  engine: [/^(holdfast|kafka)$/, "holdfast or kafka"],
+  emulate: [/^(win32|darwin)$/, "win32 or darwin"],
+};
+/** The options that change the conditions of all jobs, with their environment variables. */
+const CONDITIONS = {
+  engine: (engine) => ({ HOLDFAST_TEST_ENGINE: engine }),
+  emulate: emulationEnvironment,
+  strict: () => ({ HOLDFAST_TEST_STRICT: "true" }),
+  variants: () => ({ HOLDFAST_TEST_VARIANTS: "all" }),
+};
+const CHANGED_MINUTES = 10;
 
-/**
- * Runs the suites, stages and paths that `words` name. `options` are the arguments that a command
- * needs in order to repeat a job under the same conditions. Returns the exit code.
- */
-export async function runTests(words, options = []) {
-  const flags = words.filter((word) => word.startsWith("--"));
-  const paths = words.filter((word) => word.includes("/"));
-  const names = words.filter((word) => !flags.includes(word) && !paths.includes(word));
-  const suites = SUITES.filter((suite) =>
-    names.length > 0 ? isNamed(suite, names) : suite.stage === "quick" || flags.includes("--all") || paths.length > 0,
-  );
-  const files = testFiles().filter((file) => paths.length === 0 || paths.some((path) => file.startsWith(path)));
-  const problem = usageProblem(flags, names, paths, files);
-  if (problem !== null) return fail(problem);
-  const jobs = [];
-  const notRun = [];
-  const turn = names.includes("gate") && process.env.HOLDFAST_TEST_VARIANTS !== "all" ? turnOfCommit() : null;
-  // A path alone runs each file once.
-  const withRepeats = names.length > 0 || paths.length === 0;
-  for (const { suite, due, waiting } of planFiles(suites, files, { turn, withRepeats })) {
-    for (const file of waiting) notRun.push(withoutRunning(suite, "skip", file, OTHER_TURN));
-    const commands = paths.length === 0 ? (suite.commands?.() ?? []) : [];
-    if (due.length + commands.length === 0) continue;
-    const missing = missingTool(suite.needs);
-    if (missing === null || (suite.optionalNeeds && process.env.CI !== "true"))
-      jobs.push(...jobsOf(suite, due, commands, options));
-    else notRun.push(withoutRunning(suite, process.env.CI === "true" ? "fail" : "skip", "could not run", missing));
-  }
-  if (jobs.length + notRun.length === 0) return fail(`No test matches ${words.join(" ")}.`);
-  if (flags.includes("--list")) {
-    for (const { repeat } of jobs) process.stdout.write(`${repeat}\n`);
+/** Runs the suites, stages and paths that `args` name. Returns the exit code. */
+export async function runTests(args) {
+  const options = parse(args);
+  const ordered = plan(options);
+  if (ordered.length === 0) fail(`No test matches ${args.join(" ")}.`);
+  if (options.list) {
+    console.log(ordered.map(({ repeat }) => repeat).join("\n"));
     return 0;
   }
-  const outcomes = await runQueue(jobs, (outcome) => printJob(outcome, flags.includes("--verbose")));
-  if (flags.includes("--save-times")) saveTimes(outcomes);
+  const isCi = process.env.CI === "true";
+  const canRun = ({ needs, optionalNeeds }) => (optionalNeeds && !isCi) || missingTool(needs) === null;
+  const [jobs, unable] = [ordered.filter(canRun), ordered.filter((job) => !canRun(job))];
+  const onDone = (outcome) => {
+    printJob(outcome, options.verbose);
+    if (jobs.length > 1) printFailures(outcome);
+  };
+  if (!options.changed) printOrder(jobs, DRAWN_SEED);
+  const minutes = Number(options.minutes ?? (options.changed ? CHANGED_MINUTES : Infinity));
+  const outcomes = await runQueue(jobs, onDone, minutes * 60_000);
+  if (options["save-times"]) saveTimes(outcomes);
+  const notRun = unable.map((job) => withoutRunning(job, isCi ? "fail" : "skip", missingTool(job.needs)));
   return printSummary([...outcomes, ...notRun]) === 0 ? 0 : 1;
 }
 
-/** Returns the sources of all tests, relative to the root. */
-function testFiles() {
-  return ["src", "test"]
-    .flatMap((folder) => collect(join(root, "dist", folder), /\.test\.js$/))
-    .map((path) => relative(join(root, "dist"), path).split(sep).join("/").replace(/\.js$/, ".ts"))
-    .sort();
+function parse(args) {
+  const options = Object.fromEntries(Object.keys(VALUES).map((name) => [name, { type: "string" }]));
+  const { values, positionals } = parseArgs({ args, options, strict: false });
+  const known = [...FLAGS, ...Object.keys(VALUES)];
+  for (const [name, value] of Object.entries(values)) {
+    if (!known.includes(name)) fail(`Unknown option: --${name}. Available: --${known.join(", --")}.`);
+    const [pattern, allowed] = VALUES[name] ?? [/^true$/, "given without a value"];
+    if (!pattern.test(value)) fail(`--${name} is ${value === true ? "empty" : value}, but must be ${allowed}.`);
+  }
+  if (values.emulate && process.platform !== "linux") fail("--emulate only works on Linux.");
+  if (!Number.isSafeInteger(DRAWN_SEED))
+    fail(`HOLDFAST_TEST_SEED is ${process.env.HOLDFAST_TEST_SEED}, but must be a whole number.`);
+  const names = positionals.filter((word) => !word.includes("/"));
+  for (const name of names.filter((each) => !SUITES.some((suite) => isNamed(suite, [each]))))
+    fail(`Unknown suite: ${name}. Available: ${[...new Set(SUITES.map((each) => each.name))].join(", ")}.`);
+  return { ...values, names, paths: positionals.filter((word) => word.includes("/")) };
 }
 
-function usageProblem(flags, names, paths, files) {
-  const flag = flags.find((each) => !FLAGS.includes(each));
-  if (flag !== undefined) return `Unknown option: ${flag}. Available: ${FLAGS.join(", ")}, --engine, --emulate.`;
-  const name = names.find((each) => !SUITES.some((suite) => isNamed(suite, [each])));
-  if (name !== undefined)
-    return `Unknown suite: ${name}. Available: ${[...new Set(SUITES.map((each) => each.name))].join(", ")}.`;
-  const path = paths.find((each) => !files.some((file) => file.startsWith(each)));
-  return path === undefined ? null : `No test file begins with ${path}. Paths are relative to the repository's root.`;
+/** Returns the jobs in the order in which they start. */
+function plan({ names, paths, ...options }) {
+  const changed = options.changed ? changedPaths() : null;
+  const covering = ["quick", ...(changed ?? []).flatMap(suitesCovering)];
+  const isDefault = (suite) => options.all || paths.length > 0 || (suite.stage !== "full" && isNamed(suite, covering));
+  const suites = SUITES.filter((suite) => (names.length > 0 ? isNamed(suite, names) : isDefault(suite)));
+  const files = testFiles(paths).filter((file) => !options.variants || hasVariants(file));
+  // A path alone runs each file once.
+  const withRepeats = names.length > 0 || paths.length === 0;
+  const jobs = suites.flatMap((suite) =>
+    jobsOf(suite, filesOf(suite, files, withRepeats), paths.length === 0 ? (suite.commands ?? []) : [], options),
+  );
+  return changed === null ? longestFirst(jobs, DRAWN_SEED) : shortestFirst(jobs, changed);
+}
+
+/** Returns the sources of the tests that begin with one of `paths`, or of all tests, relative to the root. */
+function testFiles(paths) {
+  const files = ["src", "test"]
+    .flatMap((folder) => collect(join(root, "dist", folder), /\.test\.js$/))
+    .map((path) => relative(join(root, "dist"), path).split(sep).join("/").replace(/\.js$/, ".ts"));
+  for (const path of paths.filter((each) => !files.some((file) => file.startsWith(each))))
+    fail(`No test file begins with ${path}. Paths are relative to the repository's root.`);
+  return files.filter((file) => paths.length === 0 || paths.some((path) => file.startsWith(path))).sort();
 }
 
 function jobsOf(suite, files, commands, options) {
-  const { environment, isBackground, lane, stage } = suite;
-  const timeoutMs = suite.timeoutMs ?? (stage === "quick" ? QUICK_TIMEOUT_MS : TIMEOUT_MS);
-  const isQuick = stage === "quick";
-  const common = { suite: suite.name, environment, isBackground, isQuick, lane, timeoutMs };
+  const conditions = Object.entries(options).filter(([name]) => name in CONDITIONS);
+  const variables = conditions.map(([name, value]) => CONDITIONS[name](value));
+  const environment = Object.assign({}, ...variables, suite.environment);
+  const flags = conditions.map(([name, value]) => (value === true ? `--${name}` : `--${name} ${value}`));
+  const command = `${suite.isSearch ? `HOLDFAST_TEST_SEED=${DRAWN_SEED} ` : ""}npm test --`;
+  const isQuick = suite.stage === "quick";
   const groups = isQuick ? joinTestFiles(files) : files.map((file) => ({ name: file, members: [file], paths: [file] }));
   const fileJobs = groups.map(({ name, members, paths }) => ({
     name,
     files: members.map((file) => join(root, "dist", file.replace(/\.ts$/, ".js"))),
-    repeat: ["npm test --", suite.name, ...paths, ...options].join(" "),
+    repeat: [command, suite.name, ...paths, ...flags].join(" "),
   }));
-  return [...fileJobs, ...commands].map((job) => ({ ...common, ...job }));
-}
-
-/** Returns the outcome of tests that a suite does not run. */
-function withoutRunning({ name }, kind, title, reason) {
-  const event = { kind, name: title, detail: reason };
-  return { job: { suite: name, name, repeat: `npm test -- ${name}` }, events: [event], output: "", ms: 0, cpuMs: null };
+  return [...fileJobs, ...commands].map((job) => ({ ...suite, suite: suite.name, environment, isQuick, ...job }));
 }
 
 function fail(message) {
-  process.stderr.write(`${message}\n`);
-  return 2;
+  console.error(message);
+  process.exit(2);
 }

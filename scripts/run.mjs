@@ -21,7 +21,6 @@ import { build, root, scopeOfStart } from "./build.mjs";
 import { install, isBuildNeeded } from "./install.mjs";
 import { onInterruption } from "./interruption.mjs";
 import { simulatorArguments } from "./seeds.mjs";
-import { emulationEnvironment } from "./suites.mjs";
 
 const [verb = "help", ...words] = process.argv.slice(2);
 const parent = process.ppid;
@@ -45,22 +44,12 @@ switch (verb) {
     await prepare();
     await prepareTab();
     break;
-  case "test": {
-    const engine = takeOption("--engine", ["holdfast", "kafka"]);
-    const system = takeOption("--emulate", ["win32", "darwin"]);
-    if (system.length > 0 && process.platform !== "linux") fail("--emulate only works on Linux.");
-    const isStrict = words.includes("--strict");
-    if (isStrict) words.splice(words.indexOf("--strict"), 1);
+  case "test":
     await prepare();
     // Several tests run `npm start` or `npm pack`, which would otherwise build it at the same time.
     await prepareTab();
-    // On Apache Kafka's own brokers, the client tests show whether the tests themselves are right.
-    if (engine.length > 0) process.env.HOLDFAST_TEST_ENGINE = engine[1];
-    if (system.length > 0) Object.assign(process.env, emulationEnvironment(system[1]));
-    if (isStrict) process.env.HOLDFAST_TEST_STRICT = "true";
-    await test(words, [...engine, ...system, ...(isStrict ? ["--strict"] : [])]);
+    await test(words);
     break;
-  }
   case "check":
     if ((await biome(["ci", "--error-on-warnings"])) !== 0)
       fail("The format or lint check failed. `npx biome check --write` fixes most problems.");
@@ -100,19 +89,10 @@ switch (verb) {
     process.exitCode = 2;
 }
 
-/** Removes an option and its value from the arguments. Returns both, or nothing if it is absent. */
-function takeOption(name, allowed) {
-  const at = words.indexOf(name);
-  if (at < 0) return [];
-  const taken = words.splice(at, 2);
-  if (!allowed.includes(taken[1])) fail(`${name} is ${taken[1]}, but must be ${allowed.join(" or ")}.`);
-  return taken;
-}
-
-async function test(selection, options) {
+async function test(args) {
   // The summary imports a module that exists only after the build.
   const { runTests } = await import("./run-tests.mjs");
-  process.exitCode = await runTests(selection, options);
+  process.exitCode = await runTests(args);
 }
 
 async function prepare(scope = "all") {

@@ -1,32 +1,18 @@
-// Chooses the simulator's seeds for the test suites.
-import { spawnSync } from "node:child_process";
+// Chooses the seeds for the test suites.
+import { randomInt } from "node:crypto";
 import { join } from "node:path";
-import { root } from "./build.mjs";
 
-/** The commit's seeds start above this number, so that they never repeat the fixed ones. */
-const LOWEST = 1_000_000;
+/** Orders the long files, and starts the searches of `.ci/full`. It is higher than all fixed seeds. */
+export const DRAWN_SEED = Number(process.env.HOLDFAST_TEST_SEED || randomInt(1e6, 1e9));
 
-/** Returns a seed that depends only on the current commit. Outside a repository, it is constant. */
-export function commitSeed() {
-  const { status, stdout } = spawnSync("git", ["rev-parse", "HEAD"], { cwd: root, encoding: "utf8" });
-  return LOWEST + (status === 0 ? Number.parseInt(stdout.slice(0, 7), 16) : 0);
+/** Returns the command that runs `count` of the simulator's seeds, starting at `from`. */
+export function seedBatch(from, count) {
+  const options = ["--from", String(from), "--seeds", String(count)];
+  const repeat = `npm run sim -- ${options.join(" ")}`;
+  return { name: `seeds ${from} to ${from + count - 1}`, args: simulatorArguments(options), count, repeat };
 }
 
-/** Returns commands that run `count` consecutive batches of `size` seeds, starting at `from`. `flags` add features. */
-export function seedBatches(name, from, count, size, flags = []) {
-  return Array.from({ length: count }, (_, index) => {
-    const options = ["--from", String(from + index * size), "--seeds", String(size), ...flags];
-    return {
-      name: count === 1 ? name : `${name}, batch ${index + 1}`,
-      args: simulatorArguments(options),
-      repeat: `npm run sim -- ${options.join(" ")}`,
-    };
-  });
-}
-
-/** Returns Node's arguments for running the simulator with `options`. */
+/** Returns Node's arguments for the simulator. Parallel garbage collection would take cores from other processes. */
 export function simulatorArguments(options) {
-  // Each seed runs on one thread. Parallel garbage collection would take cores away from other
-  // processes.
   return ["--single-threaded-gc", join("dist", "src", "cli", "sim.js"), ...options];
 }

@@ -2,10 +2,10 @@
 //
 //   x.test.ts        in `npm test` if its suite is quick, otherwise in every gate
 //   x.slow.test.ts   in every gate
-//   x.long.test.ts   in every fourth gate (rotation.mjs)
+//   x.long.test.ts   at the end of every gate, in a random order
 import { join } from "node:path";
 import { root } from "./build.mjs";
-import { commitSeed, seedBatches } from "./seeds.mjs";
+import { DRAWN_SEED, seedBatch } from "./seeds.mjs";
 
 /** Returns the environment variables that make Linux emulate another operating system. */
 export function emulationEnvironment(system) {
@@ -19,7 +19,6 @@ const KAFKA_CLUSTERS = { atOnce: 1 };
 const JAVA_CLIENTS = { atOnce: 2 };
 const BROWSERS = { atOnce: 2 };
 
-const HALF_HOUR_MS = 1_800_000;
 const JAVA = ["java", "kafka"];
 const ALL_CLIENTS = [...JAVA, "kcat", "python", "go"];
 const OTHER_CLIENTS = ["go-", "javascript-", "kafkajs", "kcat", "python-"].map((name) => `test/interop/${name}`);
@@ -30,41 +29,39 @@ const PLATFORM = ["test/platform/", "src/runtime/disk/disk.test."];
 
 const isLinux = process.platform === "linux";
 const onKafka = { lane: KAFKA_CLUSTERS, environment: { HOLDFAST_TEST_ENGINE: "kafka" } };
+const strictly = { lane: JAVA_CLIENTS, environment: { HOLDFAST_TEST_STRICT: "true" } };
 const emulating = (system, paths) => ({ environment: emulationEnvironment(system), repeats: isLinux ? paths : [] });
-const background = { isBackground: true, timeoutMs: HALF_HOUR_MS };
+const search = (name, path, environment) => ({ name, repeats: [path], environment, isSearch: true });
+const KAFKA_TESTS_SAMPLE = {
+  name: "a sample of Apache Kafka's own tests",
+  args: [join("dist", "test", "kafka-tests", "main.js"), "--sample", "1"],
+  repeat: "npm run kafka-tests -- --sample 1",
+};
 
 /**
  * The test suites.
  *
- * - `stage`: `npm test` runs "quick", and `.ci/run` adds "gate". The parts of `.ci/full` run both with
- *   all their variants (test/support/variants.ts), and add "full".
+ * - `stage`: `npm test` runs "quick", and `.ci/run` adds "gate". `.ci/full` runs their variants, and "full".
  * - `owns` has the beginnings of paths. Each file has one owner: see `ownerOf`.
  * - `repeats` selects files of other suites in the same way, to run them under other conditions. `except` leaves some out.
- * - `commands` returns programs that count as one test each.
+ * - `commands` has programs that count as one test each, or as `count` tests.
  * - `needs` names the tools that a suite requires. If one is missing, the suite fails in CI (CI=true).
  *   Elsewhere it is reported as skipped, or runs without the tool if `optionalNeeds` is set.
  * - `isBackground` lowers the priority of tests that have their own clock. They use the processor
  *   time that is left over by tests that wait for real processes.
- * - `environment` is added to the environment of this process. `timeoutMs` limits each file or command.
+ * - `environment` is added to the environment of this process.
  */
 export const SUITES = [
-  ...inStage("quick", [
+  ...inStage("quick", 15, [
     { name: "house", owns: ["test/house/"] },
     { name: "unit", owns: IN_PROCESS },
     { name: "embedded", owns: ["test/embedded/"] },
     { name: "e2e", owns: ["test/e2e/"] },
   ]),
-  ...inStage("gate", [
+  ...inStage("gate", 30, [
     { name: "conformance", owns: ["test/conformance/"], needs: JAVA, optionalNeeds: true },
-    { name: "sim", owns: IN_PROCESS, ...background },
-    {
-      name: "seeds",
-      isBackground: true,
-      commands: () => [
-        ...seedBatches("fixed seeds", 1, 1, 5),
-        ...seedBatches("the commit's seeds", commitSeed(), 1, 10),
-      ],
-    },
+    { name: "sim", owns: IN_PROCESS, isBackground: true },
+    { name: "seeds", commands: [seedBatch(1, 15)], isBackground: true },
     { name: "embedded-slow", owns: ["test/embedded/"] },
     { name: "e2e-slow", owns: ["test/e2e/"] },
     { name: "platform", owns: ["test/platform/"], repeats: isLinux ? [] : COMMAND_LINE, lane: DEFAULT_PORTS },
@@ -73,13 +70,7 @@ export const SUITES = [
     { name: "interop-kcat", owns: ["test/interop/kcat."], needs: ["kcat"] },
     { name: "interop-python", owns: ["test/interop/python-clients."], needs: ["python"] },
     { name: "interop-go", owns: ["test/interop/go-client."], needs: ["go"] },
-    {
-      name: "interop-on-kafka",
-      // With `--engine kafka`, its owner already runs this file on Apache Kafka.
-      repeats: process.env.HOLDFAST_TEST_ENGINE === "kafka" ? [] : ["test/interop/strict."],
-      needs: JAVA,
-      ...onKafka,
-    },
+    { name: "interop-on-kafka", repeats: ["test/interop/strict."], needs: JAVA, ...onKafka },
     {
       name: "mixed",
       owns: ["test/mixed/", "test/browser/kafka."],
@@ -87,106 +78,57 @@ export const SUITES = [
       lane: KAFKA_CLUSTERS,
     },
     { name: "kafka-versions", owns: ["test/kafka-versions/"], needs: JAVA, lane: KAFKA_CLUSTERS },
-    {
-      name: "moving-in",
-      owns: ["test/kafka-versions/moving-in."],
-      needs: JAVA,
-      lane: KAFKA_CLUSTERS,
-      timeoutMs: HALF_HOUR_MS,
-    },
-    { name: "kafka-tests", needs: ["java", "maven", "namespaces"], commands: () => [kafkaTestsSample()] },
+    { name: "moving-in", owns: ["test/kafka-versions/moving-in."], needs: JAVA, lane: KAFKA_CLUSTERS },
+    { name: "kafka-tests", needs: ["java", "maven", "namespaces"], commands: [KAFKA_TESTS_SAMPLE] },
     ...Object.entries({ node: [], python: ["python"], java: ["java", "maven"], go: ["go"] }).map(
       ([language, needs]) => ({ name: `bindings-${language}`, owns: [`test/bindings/${language}.`], needs }),
     ),
-    { name: "chaos", owns: ["test/chaos/"], timeoutMs: HALF_HOUR_MS },
-    { name: "chaos-frameworks", owns: ["test/chaos/frameworks/"], timeoutMs: HALF_HOUR_MS },
-    { name: "stalls", owns: ["test/stalls/"], needs: [...JAVA, "python"], timeoutMs: HALF_HOUR_MS },
-    { name: "package", owns: ["test/package/"], lane: DEFAULT_PORTS, timeoutMs: HALF_HOUR_MS },
-    { name: "image", owns: ["test/image/"], timeoutMs: HALF_HOUR_MS },
+    { name: "chaos", owns: ["test/chaos/"] },
+    { name: "chaos-frameworks", owns: ["test/chaos/frameworks/"] },
+    { name: "stalls", owns: ["test/stalls/"], needs: [...JAVA, "python"] },
+    { name: "package", owns: ["test/package/"], lane: DEFAULT_PORTS },
+    { name: "image", owns: ["test/image/"] },
     { name: "chart", owns: ["test/chart/"], needs: ["helm"] },
     { name: "browser", owns: ["test/browser/"], needs: ["chromium"], lane: BROWSERS },
   ]),
-  ...inStage("full", [
+  ...inStage("full", 39, [
     { name: "platform-macos", ...emulating("darwin", PLATFORM), lane: DEFAULT_PORTS },
-    { name: "kubernetes", owns: ["test/kubernetes/"], needs: ["kcat", "python"], timeoutMs: 2 * HALF_HOUR_MS },
-    { name: "dockerfile", owns: ["test/image/dockerfile."], timeoutMs: HALF_HOUR_MS },
+    { name: "kubernetes", owns: ["test/kubernetes/"], needs: ["kcat", "python"] },
+    { name: "dockerfile", owns: ["test/image/dockerfile."] },
     { name: "full-windows", ...emulating("win32", [...COMMAND_LINE, ...EMBEDDED_API]) },
     { name: "full-macos", ...emulating("darwin", [...COMMAND_LINE, ...EMBEDDED_API]) },
     // Apache Kafka's brokers show whether the tests themselves are right.
     { name: "full-on-kafka", repeats: [...OTHER_CLIENTS, "test/embedded/why."], needs: ALL_CLIENTS, ...onKafka },
     { name: "full-java-on-kafka", repeats: ["test/interop/"], except: OTHER_CLIENTS, needs: ALL_CLIENTS, ...onKafka },
-    {
-      name: "full-strict",
-      repeats: ["test/interop/"],
-      needs: ALL_CLIENTS,
-      lane: JAVA_CLIENTS,
-      environment: { HOLDFAST_TEST_STRICT: "true" },
-    },
-    {
-      name: "full-nodes",
-      repeats: ["test/package/first-hour."],
-      timeoutMs: HALF_HOUR_MS,
-      environment: { HOLDFAST_PACKAGE_NODES: "20.19.0,22,24,26" },
-    },
-    {
-      name: "full-seeds",
-      ...background,
-      commands: () => [
-        ...seedBatches("more fixed seeds", 6, 1, 45),
-        ...seedBatches("more seeds", commitSeed(), 16, 50),
-        ...seedBatches("seeds with directory moves", commitSeed() + 800, 4, 50, ["--directory-moves"]),
-      ],
-    },
-    {
-      name: "full-tiered-seeds",
-      ...background,
-      commands: () => seedBatches("tiered seeds", commitSeed() + 1000, 10, 50, ["--tiered"]),
-    },
-    {
-      name: "full-undo-seeds",
-      ...background,
-      commands: () => [
-        ...seedBatches("seeds with undos", commitSeed() + 1500, 8, 50, ["--undo"]),
-        ...seedBatches("tiered seeds with undos", commitSeed() + 1900, 2, 50, ["--undo", "--tiered"]),
-      ],
-    },
-    {
-      name: "full-inputs",
-      repeats: ["test/sim/inputs/seeds."],
-      ...background,
-      get environment() {
-        return { HOLDFAST_INPUT_SEED: String(commitSeed()), HOLDFAST_INPUT_REQUESTS: "1000000" };
-      },
-    },
-    // These two suites run in halves, one for each core.
-    ...[0, 1].map((half) => ({
-      name: "full-damage",
-      repeats: ["test/sim/damage-matrix."],
-      ...background,
-      get environment() {
-        return { HOLDFAST_DAMAGE_SAMPLE: `1000:${commitSeed() + half}` };
-      },
-    })),
-    ...["1-50", "51-100"].map((seeds) => ({
-      name: "full-combinations",
-      repeats: ["test/embedded/combinations.slow."],
-      timeoutMs: HALF_HOUR_MS,
-      environment: { HOLDFAST_COMBINATIONS: seeds },
-    })),
+    { name: "full-strict", repeats: ["test/interop/"], needs: ALL_CLIENTS, ...strictly },
+    { name: "full-nodes", repeats: ["test/package/first-hour."], environment: { HOLDFAST_PACKAGE_NODES: "22,24" } },
+    // Each of these is one round of a search, with a job for each of two cores. `.ci/full` repeats them.
+    ...[DRAWN_SEED, DRAWN_SEED + 1000].flatMap((seed) => [
+      { name: "full-seeds", aliases: ["full-tiered-seeds", "full-undo-seeds"], commands: [seedBatch(seed, 25)] },
+      search("full-inputs", "test/sim/inputs/seeds.", { HOLDFAST_INPUT_SEED: seed, HOLDFAST_INPUT_REQUESTS: 50_000 }),
+      search("full-damage", "test/sim/damage-matrix.", { HOLDFAST_DAMAGE_SAMPLE: `100:${seed}` }),
+      search("full-combinations", "test/embedded/combinations.slow.", { HOLDFAST_COMBINATIONS: `${seed}-${seed + 4}` }),
+    ]),
   ]),
 ];
 
-function kafkaTestsSample() {
-  const options = ["--sample", String(commitSeed())];
-  return {
-    name: "a sample of Apache Kafka's own tests",
-    args: [join("dist", "test", "kafka-tests", "main.js"), ...options],
-    repeat: `npm run kafka-tests -- ${options.join(" ")}`,
-  };
-}
+/** The suites that `--changed` adds to the quick ones. The first pattern that matches a changed path counts. */
+export const COVERAGE = [
+  [/^(docs\/guide\/|README|examples\/)/, ["e2e-slow", "embedded-slow", "package"]],
+  [/^(docs|bench|\.ci|\.github|test\/house)\/|\.md$/, []],
+  [/^src\/(console|learn)\/|^site\//, ["browser", "sim"]],
+  [/^src\/sim\//, ["sim", "seeds"]],
+  [/^src\/core\//, ["sim", "seeds", "conformance", "embedded-slow", "e2e-slow", "interop", "mixed"]],
+  [/^src\/(cli\/)?chaos\//, ["chaos", "chaos-frameworks"]],
+  [/^src\/cli\//, ["e2e-slow", "platform", "package", "image"]],
+  [/^src\/embedded\/|^bindings\//, ["embedded-slow", "bindings"]],
+  [/^src\//, ["gate"]],
+  [/^(deploy|proof)\//, ["e2e-slow", "chart"]],
+];
 
-function inStage(stage, suites) {
-  return suites.map((suite) => Object.assign(suite, { stage }));
+/** `limitMinutes` applies to each file or command, and only ends one that hangs. */
+function inStage(stage, limitMinutes, suites) {
+  return suites.map((suite) => ({ stage, timeoutMs: limitMinutes * 60_000, isBackground: false, ...suite }));
 }
 
 export function isLong(file) {

@@ -12,26 +12,24 @@ const BACKGROUND_NICENESS = 5;
 /**
  * V8's flags for the processes of test files, but not for the programs that they start. Most tests
  * end before optimized code has paid for its compilation, so optimizing later saves a seventh of
- * their processor time. Newer versions of Node do not have that flag.
+ * their processor time. The flag for that depends on Node's major version.
  */
-const V8_FLAGS = ["--interrupt-budget=400000", "--single-threaded-gc"];
-/** Quick tests also gain from cheaper optimization and fewer garbage collections. Sizes are in MB. */
-const QUICK_V8_FLAGS = [
-  "--no-turbo-inlining",
-  "--no-flush-bytecode",
-  "--min-semi-space-size=32",
-  "--max-semi-space-size=32",
-  "--initial-old-space-size=512",
-];
+const V8_FLAGS = {
+  20: ["--single-threaded-gc", "--interrupt-budget=400000"],
+  26: ["--single-threaded-gc", "--invocation-count-for-turbofan=30000"],
+}[Number.parseInt(process.versions.node, 10)];
+/** Quick and simulated tests also gain from fewer garbage collections. Sizes are in MB. */
+const HEAP_FLAGS = ["--min-semi-space-size=32", "--max-semi-space-size=32", "--initial-old-space-size=512"];
+const QUICK_FLAGS = [...HEAP_FLAGS, "--no-turbo-inlining", "--no-flush-bytecode"];
 /** Unit of the times in /proc, which is the same on every Linux. */
 const MS_PER_TICK = 10;
 
 /**
  * Runs a job and returns its outcome. The job's process imports the test `files`, or runs Node with
- * `args`, which counts as one test. If a hanging test or an open handle keeps the process running
- * past `timeoutMs`, it is terminated along with the processes that it started, and the job fails.
+ * `args`. After `timeoutMs`, the process is terminated along with those that it started, and the job
+ * fails. If `remainingMs` pass first, the rest of the job counts as skipped.
  */
-export async function runJob(job) {
+export async function runJob(job, remainingMs) {
   const { args, environment, timeoutMs, isBackground } = job;
   const scratch = mkdtempSync(join(tmpdir(), "holdfast-tests-"));
   // The report and the output are outside the temporary folder, which belongs to the tests.
@@ -39,25 +37,21 @@ export async function runJob(job) {
   const [report, log] = [join(results, "report.jsonl"), join(results, "output")];
   const begin = Date.now();
   const descriptor = openSync(log, "a");
-  const temporary = { TMPDIR: scratch, TEMP: scratch, TMP: scratch };
-  const child = spawn(process.execPath, args ?? testArguments(job, report), {
-    cwd: root,
-    stdio: ["ignore", descriptor, descriptor],
-    env: {
-      ...inheritedEnvironment(),
-      HOLDFAST_TEST_STOP_ON_BUG: "true",
-      ...environment,
-      ...temporary,
-      HOLDFAST_TESTED_CLONE: root,
-    },
-  });
+  const own = { TMPDIR: scratch, TEMP: scratch, TMP: scratch, HOLDFAST_TESTED_CLONE: root };
+  const env = { ...inheritedEnvironment(), HOLDFAST_TEST_STOP_ON_BUG: "true", ...environment, ...own };
+  const stdio = ["ignore", descriptor, descriptor];
+  const child = spawn(process.execPath, args ?? testArguments(job, report), { cwd: root, stdio, env });
   closeSync(descriptor);
   if (isBackground) setPriority(child.pid, Math.max(getPriority(), BACKGROUND_NICENESS));
   const forget = onInterruption(() => clearScratch(scratch, child).then(() => removeScratch(results)));
   let clearing = null;
-  const timer = setTimeout(() => {
+  let events = null;
+  const end = () => {
+    // Tests that fail only because their processes are terminated do not count.
+    events = readEvents(report);
     clearing = clearScratch(scratch, child);
-  }, timeoutMs);
+  };
+  const timer = setTimeout(end, Math.min(timeoutMs, remainingMs));
   const { exit, cpuMs } = await new Promise((resolve) =>
     child.on("close", (code, signal) => {
       // After an interruption, the promise never settles, so that no other job starts.
@@ -67,25 +61,32 @@ export async function runJob(job) {
   clearTimeout(timer);
   await clearing;
   forget();
-  const events = args === undefined ? readEvents(report) : commandEvents(exit);
+  events ??= args === undefined ? readEvents(report) : commandEvents(job, exit);
+  const isSkipped = clearing !== null && remainingMs < timeoutMs;
   const problem = clearing === null ? unreportedProblem(events, exit) : `timed out after ${timeoutMs} ms`;
-  if (problem !== null) events.push({ kind: "fail", name: "", detail: problem });
+  if (isSkipped) events.push({ kind: "skip", name: job.name, detail: "still running at the deadline" });
+  else if (problem !== null) events.push({ kind: "fail", name: "", detail: problem });
   const output = readFileSync(log, "utf8");
   removeScratch(scratch);
   removeScratch(results);
-  return { job, events, output, ms: Date.now() - begin, cpuMs };
+  return { job, events, output, ms: Date.now() - begin, cpuMs, isSkipped };
+}
+
+/** Returns the outcome of a job that does not start. `kind` is "skip" or "fail". */
+export function withoutRunning(job, kind, detail) {
+  return { job, events: [{ kind, name: job.name, detail }], output: "", ms: 0, cpuMs: null, isSkipped: true };
 }
 
 /**
  * Returns Node's arguments for running test files. Source maps stay off, because reading them takes
  * longer than most unit tests. The summary maps the stack traces of failures instead.
  */
-function testArguments({ files, isQuick }, report) {
+function testArguments({ files, isQuick, isBackground }, report) {
   // Node mistakes the drive letter of a Windows path for a URL scheme.
   const reporter = new URL("reporter.mjs", import.meta.url);
   reporter.searchParams.set("report", report);
   const program = files.length === 1 ? [] : [join(root, "scripts", "import-all.mjs")];
-  const flags = process.versions.node.startsWith("20.") ? [...V8_FLAGS, ...(isQuick ? QUICK_V8_FLAGS : [])] : [];
+  const flags = V8_FLAGS?.concat(isQuick ? QUICK_FLAGS : isBackground ? HEAP_FLAGS : []) ?? [];
   return [...flags, `--test-reporter=${reporter}`, ...program, ...files];
 }
 
@@ -104,8 +105,8 @@ function readEvents(report) {
   return lines.map((line) => JSON.parse(line));
 }
 
-function commandEvents(exit) {
-  return exit === 0 ? [{ kind: "pass", name: "" }, { kind: "end" }] : [];
+function commandEvents({ count = 1 }, exit) {
+  return exit === 0 ? [...Array(count).fill({ kind: "pass", name: "" }), { kind: "end" }] : [];
 }
 
 /** Returns what went wrong with the process beyond its failed tests, or null if nothing did. */
@@ -129,11 +130,7 @@ let countedMs = 0;
  */
 export function takeProcessorTime() {
   if (!existsSync("/proc/self/stat")) return null;
-  const stat = readFileSync("/proc/self/stat", "utf8");
-  const [user, system] = stat
-    .slice(stat.lastIndexOf(")") + 2)
-    .split(" ")
-    .slice(13, 15);
+  const [user, system] = readFileSync("/proc/self/stat", "utf8").split(") ").at(-1).split(" ").slice(13, 15);
   const before = countedMs;
   countedMs = (Number(user) + Number(system)) * MS_PER_TICK;
   return countedMs - before;

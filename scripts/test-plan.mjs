@@ -1,27 +1,45 @@
 // Decides which suites run which test files.
-import { turnOfFile } from "./rotation.mjs";
-import { isLong, ownerOf } from "./suites.mjs";
+import { execFileSync } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { join, posix } from "node:path";
+import { root } from "./build.mjs";
+import { COVERAGE, ownerOf } from "./suites.mjs";
 
-/**
- * Returns whether a suite is selected by its name or its stage. "interop" selects all "interop-…"
- * suites, and so do "platform" and "bindings" for theirs.
- */
-export function isNamed({ name, stage }, names) {
+/** Returns whether a suite is selected by its name or stage, or by its family, such as "interop" for "interop-go". */
+export function isNamed({ name, stage, aliases = [] }, names) {
   const family = /^(interop|platform|bindings)-/.exec(name)?.[1];
-  return [name, stage, family].some((each) => names.includes(each));
+  return [name, stage, family, ...aliases].some((each) => names.includes(each));
 }
 
-/**
- * Returns for each suite its files that are `due`, and the long ones that are `waiting` for another
- * turn. If `turn` is null, all are due.
- */
-export function planFiles(suites, files, { turn, withRepeats }) {
-  const owners = new Map(files.map((file) => [file, ownerOf(file)]));
+/** Returns those of `files` that a suite runs. */
+export function filesOf(suite, files, withRepeats) {
   const isBelow = (file, paths = []) => paths.some((path) => file.startsWith(path));
-  const isDue = (file) => turn === null || !isLong(file) || turnOfFile(file) === turn;
-  return suites.map((suite) => {
-    const isRepeated = (file) => withRepeats && isBelow(file, suite.repeats) && !isBelow(file, suite.except);
-    const own = files.filter((file) => owners.get(file) === suite || isRepeated(file));
-    return { suite, due: own.filter(isDue), waiting: own.filter((file) => !isDue(file)) };
-  });
+  const isRepeated = (file) => withRepeats && isBelow(file, suite.repeats) && !isBelow(file, suite.except);
+  return files.filter((file) => (isBelow(file, suite.owns) && ownerOf(file) === suite) || isRepeated(file));
+}
+
+/** Returns whether a test file or one of its helpers has variants. @type {(file: string) => boolean} */
+export function hasVariants(file) {
+  const modules = new Set([file]);
+  for (const path of modules)
+    for (const [, target] of readFileSync(join(root, path), "utf8").matchAll(/ from "(\..*)\.js"/g)) {
+      const imported = posix.join(path, "..", `${target}.ts`);
+      if (imported.startsWith("test/") && existsSync(join(root, imported))) modules.add(imported);
+    }
+  return modules.has("test/support/variants.ts");
+}
+
+/** Returns the paths that have changed since the branch left main. @type {(cwd?: string) => string[]} */
+export function changedPaths(cwd = root) {
+  const git = (...args) => execFileSync("git", args, { cwd, encoding: "utf8" }).split("\n").filter(Boolean);
+  const [main = "main"] = git("for-each-ref", "--format=%(refname)", "refs/remotes/origin/main");
+  const untracked = git("ls-files", "--others", "--exclude-standard");
+  return [...git("diff", "--name-only", "--no-renames", "--merge-base", main), ...untracked];
+}
+
+/** Returns the names of the suites that cover a path, besides the quick ones. @type {(path: string) => string[]} */
+export function suitesCovering(path) {
+  if (path.endsWith(".test.ts")) return [ownerOf(path)?.name ?? "quick"];
+  // A helper belongs to the slow tests next to it.
+  return COVERAGE.find(([pattern]) => pattern.test(path))?.[1] ?? [ownerOf(`${path}.slow.test.ts`)?.name ?? "gate"];
 }

@@ -1,41 +1,57 @@
-// Runs jobs from one queue, the longest first, so that no long job is left to run alone at the end.
+// Orders jobs, and runs them from one queue.
 import { readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { runJob, takeProcessorTime } from "./test-job.mjs";
+import { digest } from "./build.mjs";
+import { isLong } from "./suites.mjs";
+import { runJob, takeProcessorTime, withoutRunning } from "./test-job.mjs";
 
 /** Seconds that the longer jobs took in an earlier run. They only decide the order. */
 const TIMES = new URL("test-times.json", import.meta.url);
+const times = JSON.parse(readFileSync(TIMES, "utf8"));
 const SHORTEST_SAVED_S = 3;
 /** One job more than there are cores, because tests often wait. Each job can start a cluster. */
 const SLOTS = Math.min(availableParallelism() + 1, 6);
 
+const secondsOf = ({ name }) => times[name] ?? 0;
+
+/** Puts the longest jobs first, so that none runs alone at the end. Long files follow in the order that `seed` gives. */
+export function longestFirst(jobs, seed) {
+  const lot = ({ name }) => (isLong(name) ? digest([`${seed} ${name}`]) : "");
+  return jobs.toSorted(
+    (a, b) => lot(a).localeCompare(lot(b)) || a.isBackground - b.isBackground || secondsOf(b) - secondsOf(a),
+  );
+}
+
+/** Puts the quick suites and the `changed` files first, and then the shortest jobs. */
+export function shortestFirst(jobs, changed) {
+  const rank = (job) => (job.isQuick || changed.includes(job.name) ? -1 : secondsOf(job));
+  return jobs.toSorted((a, b) => rank(a) - rank(b));
+}
+
 /**
- * Runs the jobs. A job waits while `lane.atOnce` jobs of its `lane` are running. Background jobs have
- * one extra slot, and use the others only when no other job can start. Calls `onDone` with each
- * outcome, and returns all outcomes.
+ * Runs the jobs in their order until `deadline`, a time of `performance.now()`. A job waits while
+ * `lane.atOnce` jobs of its `lane` are running. Background jobs have one extra slot. Calls `onDone`
+ * for each job that has run, and returns all outcomes.
  */
-export async function runQueue(jobs, onDone) {
-  const times = JSON.parse(readFileSync(TIMES, "utf8"));
-  const waiting = jobs.toSorted((a, b) => (times[b.name] ?? 0) - (times[a.name] ?? 0));
+export async function runQueue(jobs, onDone, deadline = Infinity) {
+  const waiting = [...jobs];
   const running = new Map();
   const hasRoom = ({ lane }) =>
     lane === undefined || [...running.keys()].filter((job) => job.lane === lane).length < lane.atOnce;
   const indexOfNext = () => {
+    if (performance.now() >= deadline) return -1;
     const hasBackground = [...running.keys()].some((job) => job.isBackground);
     const background = waiting.findIndex((job) => job.isBackground);
     if (!hasBackground && background >= 0) return background;
-    if (running.size >= SLOTS + (hasBackground ? 1 : 0)) return -1;
-    const foreground = waiting.findIndex((job) => !job.isBackground && hasRoom(job));
-    return foreground < 0 && running.size < SLOTS ? background : foreground;
+    return running.size < SLOTS + (hasBackground ? 1 : 0) ? waiting.findIndex(hasRoom) : -1;
   };
   const outcomes = [];
   // The build must not count as part of the first job.
   takeProcessorTime();
-  while (outcomes.length < jobs.length) {
-    const next = indexOfNext();
+  for (let next = indexOfNext(); next >= 0 || running.size > 0; next = indexOfNext()) {
     if (next >= 0) {
       const [job] = waiting.splice(next, 1);
-      running.set(job, runJob(job));
+      running.set(job, runJob(job, deadline - performance.now()));
     } else {
       const outcome = await Promise.race(running.values());
       running.delete(outcome.job);
@@ -43,13 +59,12 @@ export async function runQueue(jobs, onDone) {
       onDone(outcome);
     }
   }
-  return outcomes;
+  return [...outcomes, ...waiting.map((job) => withoutRunning(job, "skip", "not started before the deadline"))];
 }
 
-/** Saves the durations of these jobs for ordering later runs. */
+/** Saves the durations of the finished jobs for ordering later runs. */
 export function saveTimes(outcomes) {
-  const times = JSON.parse(readFileSync(TIMES, "utf8"));
-  for (const { job, ms } of outcomes) times[job.name] = Math.round(ms / 1000);
+  for (const { job, ms, isSkipped } of outcomes) if (!isSkipped) times[job.name] = Math.round(ms / 1000);
   const saved = Object.entries(times).filter(([, seconds]) => seconds >= SHORTEST_SAVED_S);
   saved.sort(([a], [b]) => (a < b ? -1 : 1));
   writeFileSync(TIMES, `${JSON.stringify(Object.fromEntries(saved), null, 2)}\n`);

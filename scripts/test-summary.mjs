@@ -1,5 +1,6 @@
 // Prints the results of a test run. Failures come last, so that the end of a log explains them.
 import { mapStackTrace } from "../dist/src/runtime/process/source-positions.js";
+import { isLong } from "./suites.mjs";
 
 /** Number of jobs in the list of those that used the most processor time. */
 const COSTLIEST = 15;
@@ -11,10 +12,15 @@ const eventsOf = (outcomes, kind) => outcomes.flatMap(({ events }) => events.fil
 const seconds = (ms) => `${(ms / 1000).toFixed(1)} s`;
 const cpuMsOf = (outcomes) => outcomes.reduce((sum, { cpuMs }) => sum + cpuMs, 0);
 
+export function printOrder(jobs, seed) {
+  const names = jobs.map(({ name }) => name).filter(isLong);
+  if (names.length > 1) print(`Long files, in the order of HOLDFAST_TEST_SEED=${seed}:\n${indent(names.join("\n"))}`);
+}
+
 /** Prints a job's result, duration and processor time. With `verbose`, also those of its tests. */
 export function printJob(outcome, verbose = false) {
-  const { job, ms, cpuMs } = outcome;
-  const result = eventsOf([outcome], "fail").length === 0 ? "ok" : "FAILED";
+  const { job, ms, cpuMs, isSkipped } = outcome;
+  const result = eventsOf([outcome], "fail").length > 0 ? "FAILED" : isSkipped ? "ended" : "ok";
   const cpu = cpuMs === null ? "" : `${seconds(cpuMs).padStart(9)} CPU`;
   print(`${result.padEnd(6)}${seconds(ms).padStart(9)}${cpu}  ${job.name} (${job.suite})`);
   if (verbose)
@@ -38,12 +44,12 @@ export function printSummary(outcomes) {
   }
   if (measured.length > 0) print(`Processor time in all: ${seconds(cpuMsOf(measured))}`);
   for (const outcome of outcomes) printFailures(outcome);
-  const failed = eventsOf(outcomes, "fail").length;
-  print(`\n${eventsOf(outcomes, "pass").length} passed, ${failed} failed`);
+  const [passed, failed, skipped] = ["pass", "fail", "skip"].map((kind) => eventsOf(outcomes, kind).length);
+  print(`\n${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ""}`);
   return failed;
 }
 
-function printFailures(outcome) {
+export function printFailures(outcome) {
   const { job, output } = outcome;
   const failures = eventsOf([outcome], "fail");
   if (failures.length === 0) return;

@@ -4,33 +4,24 @@ import { existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 
+const probe = (reason, command, ...args) => (spawnSync(command, args).status === 0 ? null : reason);
+
 /** For each tool, a function that returns why it is missing, or null if it is installed. */
 const TOOLS = {
-  java: () =>
-    spawnSync("javac", ["-version"]).status === 0
-      ? null
-      : "a Java 17 development kit (java and javac) is not on the PATH",
+  java: () => probe("a Java 17 development kit (java and javac) is not on the PATH", "javac", "-version"),
   kafka: () => {
     const home = process.env.KAFKA_HOME;
     if (home) return hasJars(join(home, "libs")) ? null : `KAFKA_HOME is ${home}, which contains no libs/*.jar`;
     const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "holdfast", "kafka-4.4.0");
     if (hasJars(cache)) return null;
-    if (spawnSync("mvn", ["-v"]).status === 0) return null;
-    return "Apache Kafka 4.4.0 is needed: set KAFKA_HOME, or install Maven, which fetches it";
+    return probe("Apache Kafka 4.4.0 is needed: set KAFKA_HOME, or install Maven, which fetches it", "mvn", "-v");
   },
-  maven: () => (spawnSync("mvn", ["-v"]).status === 0 ? null : "Maven (mvn) is not on the PATH"),
-  namespaces: () =>
-    spawnSync("unshare", ["--user", "--map-root-user", "--net", "true"]).status === 0
-      ? null
-      : "Linux with `unshare` and the right to create namespaces is needed",
-  kcat: () => (spawnSync("kcat", ["-V"]).status === 0 ? null : "kcat is not on the PATH"),
-  // The clients are downloaded once and then cached.
-  python: () =>
-    spawnSync("python3", ["-m", "pip", "--version"]).status === 0
-      ? null
-      : "Python 3 with pip (python3 -m pip) is not on the PATH",
-  go: () => (spawnSync("go", ["version"]).status === 0 ? null : "Go is not on the PATH"),
-  helm: () => (spawnSync("helm", ["version"]).status === 0 ? null : "Helm is not on the PATH"),
+  maven: () => probe("Maven (mvn) is not on the PATH", "mvn", "-v"),
+  namespaces: () => probe("Linux with the right to create namespaces is needed", "unshare", "-r", "--net", "true"),
+  kcat: () => probe("kcat is not on the PATH", "kcat", "-V"),
+  python: () => probe("Python 3 with pip (python3 -m pip) is not on the PATH", "python3", "-m", "pip", "--version"),
+  go: () => probe("Go is not on the PATH", "go", "version"),
+  helm: () => probe("Helm is not on the PATH", "helm", "version"),
   chromium: () => {
     const path = process.env.CHROMIUM_PATH ?? "/usr/bin/chromium";
     return existsSync(path) ? null : "Chromium is needed: install it, or set CHROMIUM_PATH";

@@ -11,7 +11,7 @@ permissions:
 jobs:
   check:
     runs-on: ubuntu-latest
-    timeout-minutes: 260
+    timeout-minutes: 90
     container:
       # The scripts install Debian's packages. Some tests mount file systems, leave the network or run
       # podman, and others wait for orphaned processes to disappear.
@@ -20,7 +20,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The number of commits decides which long files run.
+          # The tests of upgrades build earlier commits.
           fetch-depth: 0
           ref: ${{ github.event.pull_request.head.sha }}
       - uses: actions/setup-go@v5

@@ -9,9 +9,6 @@ permissions:
 defaults:
   run:
     shell: bash
-env:
-  # The executables, images and runtime jars contain this Node.
-  NODE_VERSION: "26.15.1"
 jobs:
   gate:
     uses: ./.github/workflows/check.yml
@@ -25,7 +22,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: ${{ env.NODE_VERSION }}
+          node-version-file: scripts/release/node-version
       - uses: actions/setup-python@v5
         with:
           python-version: "3.12"
@@ -60,7 +57,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: ${{ env.NODE_VERSION }}
+          node-version-file: scripts/release/node-version
       - uses: actions/setup-java@v4
         with:
           distribution: temurin

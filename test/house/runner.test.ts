@@ -8,12 +8,12 @@ import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { isAlive } from "../../src/cluster/process-identity.js";
 import { until } from "../support/cluster.js";
-import { read, root } from "./source.js";
+import { root } from "./source.js";
 
 const skip = process.platform === "linux" ? false : "processes of a run are found through /proc, which only Linux has";
 
 /** Returns a program that runs the jobs and prints their summary, as `npm test` does. */
-function runner(jobs: readonly object[]): string[] {
+function runner(jobs: readonly object[], deadline = Infinity): string[] {
   const url = (name: string) => JSON.stringify(pathToFileURL(join(root, "scripts", name)));
   const program = `
     import { runQueue } from ${url("test-queue.mjs")};
@@ -21,12 +21,12 @@ function runner(jobs: readonly object[]): string[] {
     const lane = { atOnce: 1 };
     const common = { suite: "x", timeoutMs: 60_000, repeat: "the command" };
     const jobs = ${JSON.stringify(jobs)}.map((job) => ({ ...common, ...job, lane: job.lane && lane }));
-    printSummary(await runQueue(jobs, printJob));`;
+    printSummary(await runQueue(jobs, printJob, performance.now() + ${deadline}));`;
   return ["--input-type=module", "-e", program];
 }
 
 /** Runs test files with the given names and contents. Returns what the runner prints. */
-function outputOf(contents: Readonly<Record<string, string>>, settings: object = {}): string {
+function outputOf(contents: Readonly<Record<string, string>>, settings: object = {}, deadline = Infinity): string {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-failures-"));
   try {
     const jobs = Object.entries(contents).map(([name, code]) => {
@@ -34,7 +34,7 @@ function outputOf(contents: Readonly<Record<string, string>>, settings: object =
       writeFileSync(file, `import { after, test } from "node:test"; ${code}`);
       return { name, files: [file], ...settings };
     });
-    return execFileSync(process.execPath, runner(jobs), { encoding: "utf8" });
+    return execFileSync(process.execPath, runner(jobs, deadline), { encoding: "utf8" });
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -68,19 +68,24 @@ test("each way in which a test file can fail is counted, and explained after the
   assert.match(failures, /^FAILED: hook.*\n.*no cleanup/m);
   assert.match(failures, /^FAILED: exits\n +the process exited without finishing its tests$/m);
   assert.match(failures, /^FAILED: broken\n +the process exited with 1\n.*Error: cannot load/ms);
-  assert.match(failures, /\n3 passed, 5 failed\n$/);
+  assert.match(failures, /\n3 passed, 5 failed, 1 skipped\n$/);
 });
 
-test("a lane runs one job at a time, the longest first, and a command counts as one test", () => {
-  const times: Record<string, number> = JSON.parse(read("scripts/test-times.json"));
-  const [longest] = Object.keys(times).sort((a, b) => times[b] - times[a]);
+test("the deadline ends a running file, starts no other, and names both as skipped", () => {
+  const hangs = 'test("hangs", () => new Promise(() => setInterval(() => {}, 1000)));';
+  const output = outputOf({ first: hangs, second: hangs }, { lane: true }, 1000);
+  assert.match(output, /skipped: first: still running at the deadline\n +skipped: second: not started before/);
+  assert.match(output, /\n0 passed, 0 failed, 2 skipped\n$/);
+});
+
+test("a lane runs one job at a time, and a command counts as one test", () => {
   const jobs = [
+    { name: "long", lane: true, args: ["-e", "setTimeout(() => {}, 300)"] },
     { name: "short", lane: true, args: ["-e", "process.exit(3)"] },
-    { name: longest, lane: true, args: ["-e", ""] },
   ];
   const output = execFileSync(process.execPath, runner(jobs), { encoding: "utf8" });
   const [first, second] = output.split("\n");
-  assert.ok(first.startsWith("ok") && first.endsWith(`${longest} (x)`), output);
+  assert.ok(first.startsWith("ok") && first.endsWith("long (x)"), output);
   assert.match(second, /^FAILED .* short \(x\)$/);
   assert.match(output, /\n1 passed, 1 failed\n$/);
 });
@@ -89,7 +94,7 @@ test("a file whose tests are all variants fails, because the gate would run none
   const variant = 'test("variant", { skip: "a variant, which HOLDFAST_TEST_VARIANTS=all runs" }, () => {});';
   const output = outputOf({ only: variant, mixed: `${variant} test("passes", () => {});` });
   assert.match(output, /^FAILED: only\n +all its tests are variants/m);
-  assert.match(output, /\n1 passed, 1 failed\n$/);
+  assert.match(output, /\n1 passed, 1 failed, 2 skipped\n$/);
 });
 
 for (const signal of ["SIGINT", "SIGTERM"] as const) {

@@ -1,39 +1,93 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { filesBelow, read, root } from "./source.js";
 
 const script = (name: string) => pathToFileURL(join(root, "scripts", name)).href;
-const { SUITES } = await import(script("suites.mjs"));
-const { TURNS, turnOfCommit } = await import(script("rotation.mjs"));
+const { SUITES, isLong, ownerOf } = await import(script("suites.mjs"));
+const { changedPaths, hasVariants, isNamed, suitesCovering } = await import(script("test-plan.mjs"));
+const { PARTS, testingDocument } = await import(script("parts.mjs"));
+const parts: { name: string; minutes: number; command: string }[] = PARTS;
 const files = ["src", "test"].flatMap((folder) => filesBelow(folder, /\.test\.ts$/));
-const needsBash = process.platform === "win32" && "the scripts in .ci/ need bash";
+const skip = process.platform !== "linux" && "the scripts in .ci/ need Linux";
 
-test("the gates of four consecutive commits run all but two test files, and each long file once", async (context) => {
-  const { planFiles } = await import(script("test-plan.mjs"));
-  const folder = mkdtempSync(join(tmpdir(), "holdfast-rotation-"));
-  context.after(() => rmSync(folder, { recursive: true, force: true }));
+function listed(args: string[], seed = ""): { status: number | null; stdout: string; stderr: string } {
+  const program = `import("${script("run-tests.mjs")}").then((m) => m.runTests(${JSON.stringify(["--list", ...args])}))`;
+  const env = { ...process.env, HOLDFAST_TEST_SEED: seed };
+  return spawnSync(process.execPath, ["-e", program], { env, encoding: "utf8" });
+}
+
+/** Creates a repository with the scripts of `.ci/`, in which nothing is installed. */
+function repository(context: TestContext) {
+  const cwd = mkdtempSync(join(tmpdir(), "holdfast-ci-"));
+  context.after(() => rmSync(cwd, { recursive: true, force: true }));
+  for (const path of [".ci", "scripts/parts.mjs", "docs/development/testing.md"])
+    cpSync(join(root, path), join(cwd, path), { recursive: true });
+  appendFileSync(join(cwd, ".ci/common.sh"), "set_up() { :; }; use_shipped_node() { :; }");
+  const write = (path: string, text: string) => writeFileSync(join(cwd, path), text, { mode: 0o755 });
   const git = (...args: string[]) =>
-    execFileSync("git", ["-c", "user.name=a", "-c", "user.email=a@example.com", ...args], { cwd: folder });
-  git("init", "--quiet");
-  const onlyInFull = ["test/image/dockerfile.test.ts", "test/kubernetes/pods.test.ts"];
-  const runs = new Map(files.map((file) => [file, 0]));
-  const gate = SUITES.filter(({ stage }: { stage: string }) => stage !== "full");
-  for (let commit = 0; commit < TURNS; commit++) {
-    git("commit", "--quiet", "--allow-empty", "--no-gpg-sign", "--message", "x");
-    const plan: { due: string[] }[] = planFiles(gate, files, { turn: turnOfCommit(folder), withRepeats: false });
-    for (const file of plan.flatMap(({ due }) => due)) runs.set(file, (runs.get(file) ?? 0) + 1);
-  }
-  assert.deepEqual(
-    [...runs].filter(([file, count]) => count !== (file.endsWith(".long.test.ts") ? 1 : TURNS)).sort(),
-    onlyInFull.map((file) => [file, 0]),
+    String(execFileSync("git", ["-c", "user.name=a", "-c", "user.email=a@example.com", ...args], { cwd })).trim();
+  const commit = () => {
+    git("add", ".");
+    git("commit", "--quiet", "--no-gpg-sign", "--message", "x");
+  };
+  const env = { ...process.env, PATH: `${cwd}:${process.env.PATH}` };
+  const bash = (...args: string[]) => spawnSync("bash", args, { cwd, env, encoding: "utf8" });
+  git("init", "--quiet", "--initial-branch=main");
+  return { cwd, write, git, commit, bash };
+}
+
+test("the gate plans every file, and the long ones last, in an order that its seed repeats", () => {
+  const plan = (seed?: string): string[] => listed(["gate"], seed).stdout.match(/\S+\.test\.ts/g) ?? [];
+  const planned = plan();
+  assert.deepEqual(files.filter((file) => !planned.includes(file) && ownerOf(file)?.stage !== "quick").sort(), [
+    "test/image/dockerfile.test.ts",
+    "test/kubernetes/pods.test.ts",
+  ]);
+  assert.ok(planned.slice(planned.findIndex(isLong)).every(isLong));
+  assert.notDeepEqual(plan(), planned);
+  assert.deepEqual(plan("7"), plan("7"));
+});
+
+test("the gate stops at a failed step, and ends with the counts", { skip }, (context) => {
+  const { write, bash } = repository(context);
+  for (const lint of ["npx", ".ci/lint"]) write(lint, "#!/bin/sh\n");
+  write("npm", "#!/bin/sh\necho 5 passed, 2 failed, 1 skipped; exit 1");
+  const { status, stdout } = bash(".ci/run");
+  assert.equal(status, 1);
+  assert.match(stdout, /\nFAILED: npm test.*\n7 passed, 2 failed, 1 skipped\n$/);
+  assert.doesNotMatch(stdout, /other suites/);
+});
+
+test("invalid arguments of `npm test` are named", () => {
+  assert.equal(listed(["--minutes", "soon"]).stderr, "--minutes is soon, but must be a whole number.\n");
+  assert.match(listed(["--chnaged"]).stderr, /^Unknown option: --chnaged. Available: --all, --changed/);
+  assert.equal(listed(["sedes"]).status, 2);
+});
+
+test("--changed finds committed, edited and new files", (context) => {
+  const { cwd, write, git, commit } = repository(context);
+  commit();
+  git("switch", "--quiet", "--create", "branch");
+  write("committed", "");
+  commit();
+  write(".ci/parts", "");
+  write("new", "");
+  assert.deepEqual(changedPaths(cwd), [".ci/parts", "committed", "new"]);
+});
+
+test("--changed runs the suites that cover a path: changed files first, and then the shortest", async () => {
+  const paths = ["src/sim/world.ts", "test/browser/looks.ts", "test/e2e/up.slow.test.ts", "CHANGELOG.md", "new/folder"];
+  assert.deepEqual(paths.map(suitesCovering), [["sim", "seeds"], ["browser"], ["e2e-slow"], [], ["gate"]]);
+  const { shortestFirst } = await import(script("test-queue.mjs"));
+  const [changed, long, short] = ["test/package/first-hour.test.ts", "test/package/package.test.ts", "untimed"].map(
+    (name) => ({ name }),
   );
-  git("clone", "--quiet", "--depth=1", pathToFileURL(folder).href, "shallow");
-  assert.equal(turnOfCommit(join(folder, "shallow")), null, "a shallow clone must run all long files");
+  assert.deepEqual(shortestFirst([long, short, changed], [changed.name]), [changed, short, long]);
 });
 
 test("every path in a suite selects a test file", () => {
@@ -44,20 +98,49 @@ test("every path in a suite selects a test file", () => {
   );
 });
 
-test("every suite is in a part of `.ci/full`", async () => {
-  const { isNamed } = await import(script("test-plan.mjs"));
-  const names = [...read(".ci/full").matchAll(/ suites ([a-z0-9 -]+)/g)].flatMap(([, words]) => words.split(" "));
+test("each file with variants, and each suite outside the gate, is in one part of `.ci/full`", () => {
+  const countOf = (suite: object, pattern: RegExp) =>
+    parts.filter(({ command }) => isNamed(suite, pattern.exec(command)?.[1].split(" ") ?? [])).length;
+  const varied = files.filter(hasVariants);
+  assert.ok(varied.includes("test/chaos/python.test.ts"), "variants in a helper count too");
   assert.deepEqual(
-    SUITES.filter((suite: object) => !isNamed(suite, names)),
+    varied.filter((file) => countOf(ownerOf(file), /run test --variants ([\w -]+)/) !== 1),
+    [],
+  );
+  assert.deepEqual(
+    SUITES.filter((suite: { stage: string }) => suite.stage === "full" && countOf(suite, /run test ([\w -]+)/) !== 1),
     [],
   );
 });
 
-test("`.ci/full` lists its parts, and rejects an unknown one before it runs any", { skip: needsBash }, () => {
-  const full = (...args: string[]) => spawnSync(join(root, ".ci", "full"), args, { encoding: "utf8" });
-  const parts = full("--list").stdout.trim().split("\n");
-  for (const part of parts)
-    assert.ok(read("docs/development/testing.md").includes(`\`${part}\``), `${part} is not documented`);
-  const { status, stdout, stderr } = full(parts[0], "sedes");
-  assert.deepEqual([status, stdout, stderr], [2, "", `Unknown part: sedes. Available: ${parts.join(" ")}.\n`]);
+test("`.ci/full` plans at most six hours, in parts of at most 40 minutes", () => {
+  assert.ok(parts.every(({ minutes }) => minutes <= 40));
+  assert.ok(parts.reduce((sum, { minutes }) => sum + minutes, 0) <= 360);
+});
+
+test("the docs describe each part, and have its latest result (if not, run `node scripts/parts.mjs`)", () => {
+  const page = read("docs/development/testing.md");
+  for (const { name } of parts) assert.ok(page.split("### Results")[0].includes(`\`${name}\``), `${name} is missing`);
+  assert.equal(page, testingDocument());
+});
+
+test("`.ci/full` records each part's result, and --due chooses those that passed longest ago", { skip }, (context) => {
+  const { cwd, write, git, commit, bash } = repository(context);
+  write(".ci/results.json", "{}");
+  write(
+    ".ci/parts",
+    "seeds 1 step x true\nolder 1 step x echo 3 passed, 0 failed\nbroken 5 search step x false\nnew 9 :",
+  );
+  commit();
+  const ran = bash(".ci/full", "older", "undo-seeds", "broken");
+  assert.equal(ran.status, 1);
+  assert.match(ran.stdout, /\n4 passed, 1 failed, 0 skipped\n$/);
+  const page = readFileSync(join(cwd, "docs/development/testing.md"), "utf8");
+  const id = git("rev-parse", "--short=8", "HEAD");
+  assert.match(page, new RegExp(`older.* 3 passed, 0 failed.* ${id} . v\\d.*\n.*broken.*failed:.*\n.*new.*not run`));
+  assert.equal(bash(".ci/full", "--list", "--due", "60").stdout, "broken\nnew\nolder\nseeds\n");
+  assert.equal(bash(".ci/full", "--list", "--due", "8").stdout, "broken\nolder\nseeds\n");
+  assert.equal(bash(".ci/full", "--due", "1h").stderr, '--due is "1h", but must be in minutes.\n');
+  const { status, stdout, stderr } = bash(".ci/full", "older", "sedes");
+  assert.deepEqual([status, stdout, stderr], [2, "", "Unknown part: sedes. Available: seeds older broken new.\n"]);
 });

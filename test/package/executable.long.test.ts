@@ -12,6 +12,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
+import { read } from "../house/source.js";
 import { Program, skipWithoutProc } from "../support/project.js";
 import { unlessAllVariants } from "../support/variants.js";
 import { shellExamplesOf } from "./guide-examples.js";
@@ -24,7 +25,8 @@ describe("the single executable, without Node on the PATH", { skip: skipWithoutP
 
   before(() => {
     folder = mkdtempSync(join(tmpdir(), "executable ü-"));
-    const archive = run(folder, "npm", "pack", "--silent", REVALIDATE, `node-linux-${process.arch}@26.15.1`).trim();
+    const version = read("scripts/release/node-version").trim();
+    const archive = run(folder, "npm", "pack", "--silent", REVALIDATE, `node-linux-${process.arch}@${version}`).trim();
     run(folder, "tar", "-xzf", archive, "package/bin/node", "package/LICENSE");
     const node = join(folder, "package", "bin", "node");
     runWithNode(node, root, "sh", "-c", build.replace("dist/release", `'${folder}/bin'`));

@@ -143,7 +143,7 @@ export class Workplace {
    * allowed to run.
    */
   node(version: string): string {
-    if (version === "") return process.execPath;
+    if (version === "" || process.version.startsWith(`v${version}.`)) return process.execPath;
     const at = join(this.top, `node-${version}`);
     if (!existsSync(at)) {
       mkdirSync(at);
