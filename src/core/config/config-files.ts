@@ -4,3 +4,6 @@ export interface ConfigFiles {
   read(path: string): { readonly text: string } | { readonly problem: string };
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
+
+/** The problem that `ConfigFiles.read` reports for a path without a file. */
+export const MISSING_FILE = "the file does not exist";

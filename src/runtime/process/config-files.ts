@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import type { ConfigFiles } from "../../core/config/config-files.js";
+import { type ConfigFiles, MISSING_FILE } from "../../core/config/config-files.js";
 import { decodeTextFile } from "../../core/config/file-text.js";
 
 /** The files and the environment of this process. */
@@ -19,5 +19,5 @@ export const PROCESS_FILES: ConfigFiles = {
 /** Returns why a file could not be read, given the error that reading it threw. */
 export function readProblem(error: unknown): string {
   const { code } = error as NodeJS.ErrnoException;
-  return code === "ENOENT" ? "the file does not exist" : `the file cannot be read (${code})`;
+  return code === "ENOENT" ? MISSING_FILE : `the file cannot be read (${code})`;
 }

@@ -1,4 +1,4 @@
-import type { ConfigFiles } from "../config-files.js";
+import { type ConfigFiles, MISSING_FILE } from "../config-files.js";
 import { ListenerValues } from "../listener-values.js";
 import type { NodeConfig } from "../node-config.js";
 import { formatJaas, jaasPropertyName } from "./jaas.js";
@@ -12,6 +12,8 @@ import { findMechanism, MECHANISMS } from "./mechanisms/registry.js";
 
 const SECRETS_FOLDER = "/etc/kafka/secrets";
 const BITNAMI_FOLDERS = ["/opt/bitnami/kafka/config/certs", "/bitnami/kafka/config/certs"];
+/** The file that Bitnami's image generates from its variables, unless one is mounted. */
+const BITNAMI_JAAS = /^\/opt\/bitnami\/kafka\/conf(ig)?\/kafka_jaas\.conf$/;
 const FILE_NAMES: Readonly<Record<string, string>> = {
   KAFKA_SSL_KEYSTORE_FILENAME: "ssl.keystore.location",
   KAFKA_SSL_TRUSTSTORE_FILENAME: "ssl.truststore.location",
@@ -132,7 +134,7 @@ class Variables {
       const name = jaasPropertyName(listener, enabled);
       const mechanism = findMechanism(enabled);
       if (mechanism === null || config.properties.has(name)) continue;
-      this.jaasFile ??= JaasFile.load(this.files);
+      this.jaasFile ??= hasUsers !== undefined && this.namesGeneratedJaas() ? null : JaasFile.load(this.files);
       const file = this.jaasFile;
       if (typeof file === "string") {
         // A listener needs no JAAS line to accept SCRAM.
@@ -143,6 +145,12 @@ class Variables {
       } else if (hasUsers !== undefined && mechanism.passwordStore !== null)
         this.deriveBitnamiLogin(name, mechanism, role, `KAFKA_${hasUsers}`);
     }
+  }
+
+  private namesGeneratedJaas(): boolean {
+    const path = JaasFile.pathIn(this.files.environment) ?? "";
+    const file = BITNAMI_JAAS.test(path) ? this.files.read(path) : null;
+    return file !== null && "problem" in file && file.problem === MISSING_FILE;
   }
 
   private deriveBitnamiLogin(name: string, mechanism: SaslMechanism, role: string | null, variable: string): void {

@@ -17,17 +17,19 @@ export class JaasFile {
     this.sections = sections;
   }
 
+  /** Returns the path that the JVM's options name, if any. */
+  static pathIn(environment: ConfigFiles["environment"]): string | undefined {
+    return systemProperties(environment)
+      .get(PROPERTY)
+      ?.value.replace(/^file:(\/\/)?/, "");
+  }
+
   /** Returns the file, null if no variable names one, or an error message. */
   static load(files: ConfigFiles): JaasFile | string | null {
-    const properties = new Map<string, { readonly value: string; readonly variable: string }>();
-    for (const variable of VARIABLES) {
-      for (const [, name, double, single, bare] of (files.environment[variable] ?? "").matchAll(SYSTEM_PROPERTY))
-        properties.set(name, { value: double ?? single ?? bare, variable });
-    }
-    const named = properties.get(PROPERTY);
-    if (named === undefined) return null;
-    const path = named.value.replace(/^file:(\/\/)?/, "");
-    const origin = `the JAAS file ${path} in ${named.variable}`;
+    const path = JaasFile.pathIn(files.environment);
+    if (path === undefined) return null;
+    const properties = systemProperties(files.environment);
+    const origin = `the JAAS file ${path} in ${properties.get(PROPERTY)?.variable}`;
     const file = files.read(path);
     const sections = "text" in file ? parseJaasFile(file.text, (name) => properties.get(name)?.value) : file.problem;
     return typeof sections === "string" ? `${origin}: ${sections}` : new JaasFile(origin, sections);
@@ -40,4 +42,13 @@ export class JaasFile {
     if (entries.length === 0) return null;
     return formatJaas({ module, options: new Map(entries.flatMap(({ options }) => [...options])) });
   }
+}
+
+function systemProperties(environment: ConfigFiles["environment"]): Map<string, { value: string; variable: string }> {
+  const properties = new Map<string, { value: string; variable: string }>();
+  for (const variable of VARIABLES) {
+    for (const [, name, double, single, bare] of (environment[variable] ?? "").matchAll(SYSTEM_PROPERTY))
+      properties.set(name, { value: double ?? single ?? bare, variable });
+  }
+  return properties;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type JaasEntry, parseJaas } from "./jaas.js";
+import { type JaasEntry, parseJaas, parseJaasFile } from "./jaas.js";
 
 const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule";
 
@@ -34,5 +34,13 @@ test("a malformed JAAS line is rejected without revealing its secrets", () => {
     assert.equal(typeof result, "string", line);
     assert.match(result as string, reason);
     assert.doesNotMatch(result as string, /canary/);
+  }
+});
+
+test("a comment ends at any kind of line end", () => {
+  for (const end of ["\n", "\r\n", "\r"]) {
+    const entry = parseJaas(["// users", `${PLAIN} required // user_old="x"`, 'user_new="y";'].join(end));
+    assert.deepEqual(entry, { module: "plain", options: new Map([["user_new", "y"]]) });
+    assert.match(parseJaasFile(["A {", "// a", "# b", "};"].join(end), () => undefined) as string, /^line 3: /);
   }
 });

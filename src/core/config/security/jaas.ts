@@ -18,9 +18,13 @@ const JAAS = "sasl.jaas.config";
 const FLAGS = ["required", "requisite", "sufficient", "optional"];
 const FORM = 'CLASS required NAME="VALUE" …;';
 
-/** Skips whitespace and comments, then matches a quoted string, a word, or one of `=;{}`. */
-const TOKEN =
-  /(?:\s|\/\/[^\n]*(?![^\n])|\/\*(?:[^*]|\*(?!\/))*\*\/)*(?:"((?:\\[\s\S]|[^"\\])*)"|'((?:\\[\s\S]|[^'\\])*)'|([\p{L}\p{N}._$*-]+)|([=;{}])|$)/uy;
+/** Whitespace and comments. */
+const BLANK = /(?:\s|\/\/[^\r\n]*(?![^\r\n])|\/\*(?:[^*]|\*(?!\/))*\*\/)*/;
+/** Skips blanks, then matches a quoted string, a word, or one of `=;{}`. */
+const TOKEN = new RegExp(
+  BLANK.source + /(?:"((?:\\[\s\S]|[^"\\])*)"|'((?:\\[\s\S]|[^'\\])*)'|([\p{L}\p{N}._$*-]+)|([=;{}])|$)/u.source,
+  "uy",
+);
 
 interface Token {
   readonly text: string;
@@ -33,7 +37,7 @@ interface Token {
  */
 export function parseJaas(line: string): JaasEntry | string {
   const tokens = tokenize(line);
-  if (tokens === null) return `it must have the form ${FORM}, with values in quotes`;
+  if (typeof tokens === "number") return `it must have the form ${FORM}, with values in quotes`;
   if (tokens[0].kind === "end") return `it is empty; it must have the form ${FORM}`;
   const module = moduleNamed(tokens[0]);
   if (module === undefined) {
@@ -56,7 +60,7 @@ export function parseJaasFile(
 ): Map<string, JaasEntry[]> | string {
   const form = `it must have the form SECTION { ${FORM} };`;
   const tokens = tokenize(text);
-  if (tokens === null) return `${form} with values in quotes`;
+  if (typeof tokens === "number") return `line ${tokens}: ${form} with values in quotes, and // before comments`;
   const sections = new Map<string, JaasEntry[]>();
   for (let at = 0; tokens[at].kind !== "end"; at += 2) {
     const section = tokens[at].text;
@@ -137,12 +141,13 @@ export function quoteJaasValue(text: string): string {
   return `"${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n").replaceAll("\r", "\\r")}"`;
 }
 
-/** Splits the line into tokens. Returns null if it contains an invalid character. */
-function tokenize(line: string): Token[] | null {
+/** Splits the text into tokens. If it contains an invalid character, returns the number of its line. */
+function tokenize(line: string): Token[] | number {
   const tokens: Token[] = [];
   for (TOKEN.lastIndex = 0; ; ) {
+    const start = TOKEN.lastIndex;
     const match = TOKEN.exec(line);
-    if (match === null) return null;
+    if (match === null) return (line.slice(0, start) + BLANK.exec(line.slice(start))?.[0]).split(/\r\n?|\n/).length;
     const [, double, single, word, sign] = match;
     const quoted = double ?? single;
     if (quoted !== undefined) tokens.push({ text: quoted.replace(/\\([\s\S])/g, unescapeCharacter), kind: "quoted" });

@@ -184,3 +184,16 @@ test("any options survive formatting as a JAAS line, and no text makes the JAAS 
   }
   assert.equal(typeof parseJaasFile(`${" /**/ // a\n".repeat(200)}#`, () => undefined), "string", "no backtracking");
 });
+
+test("Bitnami's variables stand in only for the JAAS file that its image would generate", () => {
+  const path = "/opt/bitnami/kafka/config/kafka_jaas.conf";
+  const naming = (file: string) => ({
+    ...{ KAFKA_CLIENT_USERS: "shop", KAFKA_CLIENT_PASSWORDS: "s" },
+    ...{ KAFKA_INTER_BROKER_USER: "b", KAFKA_INTER_BROKER_PASSWORD: "p" },
+    KAFKA_OPTS: `-Djava.security.auth.login.config=${file}`,
+  });
+  assert.deepEqual(usersOf(load("SASL_PLAINTEXT", USES_PLAIN, naming(path)).config, "APPS"), { shop: "s" });
+  const files = { [path]: `KafkaServer { ${PLAIN} username=b password=p user_b=p; };` };
+  assert.deepEqual(usersOf(load("SASL_PLAINTEXT", USES_PLAIN, naming(path), files).config, "APPS"), { b: "p" });
+  assert.match(load("SASL_PLAINTEXT", USES_PLAIN, naming("/etc/jaas.conf")).messages, /does not exist/);
+});
