@@ -25,10 +25,10 @@ const WRITABLE = [
   // A new volume gets the owner of the folder that it covers.
   ...["bitnami", "opt/bitnami/kafka/data", "tmp/kafka-logs", "tmp/kraft-combined-logs"],
 ];
-/** Those that src/cli/kafka-tools implements, and those for which it names a replacement. */
+/** Those that src/cli/kafka-tools implements. */
 const KAFKA_TOOLS = [
   ...["acls", "broker-api-versions", "cluster", "configs", "console-consumer", "console-producer", "consumer-groups"],
-  ...["get-offsets", "topics", "metadata-quorum", "server-start"],
+  ...["get-offsets", "topics", "metadata-quorum"],
 ].map((name) => `kafka-${name}`);
 const SECOND_NS = 1_000_000_000;
 const READ_ONLY = ["--owner=0", "--mode=a+rX,go-w"];
@@ -91,7 +91,7 @@ function linkKafkaTools(system) {
   };
   link("usr/bin/cub", "kafka-tool");
   for (const name of KAFKA_TOOLS) link(`usr/bin/${name}`, "kafka-tool");
-  for (const name of [...KAFKA_TOOLS, "kafka-storage"]) link(`usr/bin/${name}.sh`, name);
+  for (const name of [...KAFKA_TOOLS, "kafka-storage", "kafka-server-start"]) link(`usr/bin/${name}.sh`, name);
   for (const home of ["opt/kafka", "opt/bitnami/kafka"]) link(`${home}/bin`, "/usr/bin");
   link("opt/bitnami/scripts/kafka/run.sh", "/etc/kafka/docker/run");
 }

@@ -1,16 +1,19 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { checkNodeFiles } from "../../src/cli/doctor/node-files.js";
 import { judgeAnswers } from "../../src/cli/doctor/running-kafka.js";
 import type { MoveFinding } from "../../src/cli/doctor/verdict.js";
+import { readOnlyPorts } from "../../src/cli/recovery/stopped-nodes.js";
 import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
 import { ConfigRules } from "../../src/core/config/config-rules.js";
 import { nodeConfigOf } from "../../src/core/config/node-config-from.js";
 import { formatProperties } from "../../src/core/config/properties.js";
 import { ConfigResource } from "../../src/core/metadata/image.js";
+import { ALLOW_WEAKER_ACCESS } from "../../src/core/security/recorded-protection.js";
+import { isAdoption } from "../../src/runtime/process/adoption-check.js";
 import { packFiles, readRecording, unpackRecording } from "../kafka-versions/moving-in/recording.js";
 import { startMain } from "../support/main-process.js";
 import { freePorts } from "../support/node-group.js";
@@ -48,6 +51,8 @@ function propertiesOf(port: number, controllerPort: number): Record<string, stri
     listeners: `CLIENTS://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`,
     "listener.security.protocol.map": "CLIENTS:PLAINTEXT,CONTROLLER:PLAINTEXT",
     "inter.broker.listener.name": "CLIENTS",
+    // The recorded cluster has logins.
+    [ALLOW_WEAKER_ACCESS]: "true",
   };
 }
 
@@ -58,7 +63,7 @@ function stoppedKafka(context: TestContext, properties = propertiesOf(9092, 9093
   unpackRecording(data);
   writeFileSync(config, formatProperties({ ...properties, "log.dirs": data }));
   const check = (...set: string[]) => checkNodeFiles({ config, set: [`${CLIENT_AUTH}=required`, ...set] });
-  return { data, config, check };
+  return { directory, data, config, check };
 }
 
 test("a running Apache Kafka 3.9 and its files get the same warnings about defaults and topics", async (context) => {
@@ -68,7 +73,7 @@ test("a running Apache Kafka 3.9 and its files get the same warnings about defau
     assert.equal(textOf(findings, "obstacle"), "");
     return textOf(findings, "warning")
       .split("\n")
-      .filter((line) => !line.startsWith("config:"))
+      .filter((line) => !/^(config|access):/.test(line))
       .sort()
       .join("\n");
   });
@@ -181,3 +186,51 @@ test("an adoption does not replace a missing dynamic trust store with the file's
   const tls = { "ssl.keystore.type": "PEM", "ssl.keystore.key": key, "ssl.keystore.certificate.chain": certificate };
   await assertBothRefuse(context, { ...properties, ...tls, [CLIENT_AUTH]: "required" }, /dynamic.*missing\.pem/);
 });
+
+test("a start without Apache Kafka's logins is refused, until the operator allows it once", async (context) => {
+  const { brokers, controllers } = await freePorts(1);
+  const properties = {
+    ...propertiesOf(brokers[0], controllers[0]),
+    [ALLOW_WEAKER_ACCESS]: "false",
+    "log.retention.ms": "-1",
+    [CLIENT_AUTH]: "required",
+  };
+  const { data, config, check } = stoppedKafka(context, properties);
+  const reason = /CLIENTS \(SASL_PLAINTEXT, port \d+\) would become CLIENTS \(PLAINTEXT.*CONTROLLER \(SASL/s;
+  assert.match(textOf(await check(), "obstacle"), reason);
+  const before = packFiles(data);
+  const refused = await serveOnce(["--config", config]);
+  assert.equal(refused.code, 1);
+  assert.match(refused.stderr, reason);
+  assert.deepEqual(packFiles(data), before);
+  const allowed = await serveOnce(["--config", config, "--set", `${ALLOW_WEAKER_ACCESS}=true`]);
+  assert.equal(allowed.code, 0, allowed.stderr);
+  assert.match(allowed.stderr, reason);
+
+  const { disk } = await readOnlyPorts();
+  const node = nodeConfigOf({ ...properties, "log.dirs": data });
+  assert.equal(isAdoption(disk, node), false);
+  // Apache Kafka has run on the directory again.
+  writeFileSync(join(data, ".kafka_cleanshutdown"), '{"version":0,"brokerEpoch":99999}');
+  assert.equal(isAdoption(disk, node), true);
+});
+
+test("a mounted config that the image does not read is named, and guards Holdfast's own data too", async (context) => {
+  const { directory, data } = stoppedKafka(context);
+  writeFileSync(join(data, "holdfast.version"), "format=1\nrelease=0.1.0\n");
+  mkdirSync(join(directory, "etc/kafka"), { recursive: true });
+  writeFileSync(join(directory, "etc/kafka/node.properties"), "log.retention.hours=-1");
+  const environment = { HOLDFAST_IMAGE_ROOT: directory, KAFKA_LOG_DIRS: data };
+  const doctor = await startMain(["doctor", "--container"], environment).ended;
+  assert.match(doctor.stdout, /^no +mounted file: .*node\.properties .*log\.retention\.hours/m);
+  const { code, stderr } = await serveOnce([], environment);
+  assert.equal(code, 1);
+  assert.match(stderr, /node\.properties is a broker's config.*less protection/s);
+});
+
+/** Starts a node, and stops it if it becomes ready. */
+function serveOnce(options: readonly string[], environment: Record<string, string> = {}) {
+  const { child, ended } = startMain(["serve", "--container", ...options], environment);
+  child.stdout?.once("data", () => child.kill("SIGTERM"));
+  return ended;
+}

@@ -3,6 +3,7 @@ import { ExitCode, Failure } from "../../runtime/failure.js";
 import { withCommandPrefix } from "../invocation.js";
 import { assignment, type ClusterChoice, each, nonEmpty } from "../options.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import { addIgnoreVariables } from "./serve.js";
 
 interface Finding {
   readonly what: string;
@@ -15,12 +16,13 @@ interface DoctorOptions extends CommonOptions {
   readonly config?: string;
   readonly set: string[];
   readonly container?: boolean;
+  readonly ignoreVariables?: boolean;
 }
 
 const CLUSTER_OPTIONS = ["bootstrapServer", "cluster"];
 
 export function define(): Command {
-  return addCommonOptions(new Command("doctor"))
+  const command = addCommonOptions(new Command("doctor"))
     .description(
       "check whether this machine can run a cluster well, whether a running cluster is healthy and durable, or whether Holdfast can take over from Apache Kafka",
     )
@@ -38,7 +40,8 @@ export function define(): Command {
       "with --config or --container, override one property; repeatable",
       each(assignment("--set")),
       [],
-    )
+    );
+  return addIgnoreVariables(command)
     .addHelpText("after", "\nExample:\n  holdfast doctor --json | jq '.[] | select(.ok | not)'")
     .action(async (options: DoctorOptions) => {
       const isNode = options.config !== undefined || options.container === true;

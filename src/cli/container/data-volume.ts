@@ -1,4 +1,5 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
+import { mountPoints } from "./mounts.js";
 
 export const DEFAULT_DATA_DIRECTORY = "/var/lib/kafka/data";
 
@@ -10,13 +11,11 @@ const OTHER_IMAGES: ReadonlyMap<string, readonly string[]> = new Map([
     [path],
   ]),
 ]);
-const MOUNTS = "/proc/self/mountinfo";
 
 /** Returns the directory for a node without `log.dirs`: the one that has its data, or else the one on a volume. */
 export function findDataDirectory(): string {
-  if (existsSync(`${DEFAULT_DATA_DIRECTORY}/meta.properties`) || !existsSync(MOUNTS)) return DEFAULT_DATA_DIRECTORY;
-  const lines = readFileSync(MOUNTS, "utf8").split("\n");
-  const mounted = new Set(lines.map((line) => line.split(" ")[4]));
+  if (existsSync(`${DEFAULT_DATA_DIRECTORY}/meta.properties`)) return DEFAULT_DATA_DIRECTORY;
+  const mounted = new Set(mountPoints());
   const found = [...OTHER_IMAGES].find(([, paths]) => paths.some((path) => mounted.has(path)));
   return found?.[0] ?? DEFAULT_DATA_DIRECTORY;
 }

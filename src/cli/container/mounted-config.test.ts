@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { applyMountedConfig } from "./mounted-config.js";
+import { findUnusedFiles } from "./unused-files.js";
 
 const BITNAMI = "/bitnami/kafka/config/server.properties";
 const APACHE = "/mnt/shared/config/server.properties";
@@ -61,4 +62,43 @@ test("Apache's default file applies without variables, and Bitnami's flags overr
   const root = mount(t, { [DEFAULTS]: "log.retention.ms=-1" });
   const environment = { KAFKA_BROKERS: "localhost:9092", KAFKA_EXTRA_FLAGS: "--override a=1 --override=b=2" };
   assert.deepEqual(applyMountedConfig(root, environment), { config: root + DEFAULTS, set: ["a=1", "b=2"] });
+});
+
+test("the file of kafka-server-start replaces the other files and the variables", (t) => {
+  const root = mount(t, { "/own.properties": "num.partitions=3", [APACHE]: "log.retention.ms=1" });
+  const [own, environment] = [`${root}/own.properties`, { KAFKA_NUM_PARTITIONS: "9" }];
+  assert.equal(applyMountedConfig(root, environment, own).config, own);
+  assert.equal(environment.KAFKA_NUM_PARTITIONS, undefined);
+  assert.throws(() => applyMountedConfig(root, { KAFKA_SUPER_USERS: "User:a" }, own), /super.users/);
+});
+
+test("unused configs and scripts are found at any mounted path", (t) => {
+  const mounts = ["/", "/etc/resolv.conf", "/my\\040files", "/kafka_config", "/volume", "/key.jks"];
+  const root = mount(t, {
+    "/proc/self/mountinfo": mounts.map((path) => `1 1 0:1 / ${path} rw\n`).join(""),
+    "/docker-entrypoint-initdb.d/acls.sh": "",
+    "/etc/resolv.conf": "",
+    "/kafka_config": Buffer.from("\ufefflog.retention.ms=-1\r\nsuper.users=User:a\r\n", "utf16le"),
+    "/key.jks": "",
+    "/my files/client.properties": "sasl.mechanism=PLAIN",
+    "/my files/deep/logins.conf": "KafkaServer {};",
+    "/my files/secrets.properties": "",
+    "/my files/start.sh": "",
+    "/opt/kafka/config/kraft/broker.properties": "node.id=1",
+    "/volume/data/meta.properties": "node.id=1",
+    [APACHE]: "node.id=1",
+  });
+  const given = { "super.users": "User:a", "ssl.key.password": `\${file:${root}/my files/secrets.properties:key}` };
+  const unused = findUnusedFiles(root, root + APACHE, new Map(Object.entries(given)));
+  assert.deepEqual(
+    unused.map(({ path, kind, lost }) => [path.slice(root.length), kind, ...lost]),
+    [
+      ["/docker-entrypoint-initdb.d/acls.sh", "init script"],
+      ["/kafka_config", "broker config", "log.retention.ms"],
+      ["/my files/client.properties", "other config"],
+      ["/my files/deep/logins.conf", "JAAS file"],
+      ["/my files/start.sh", "script"],
+      ["/opt/kafka/config/kraft/broker.properties", "broker config"],
+    ],
+  );
 });

@@ -11,7 +11,7 @@ import { note } from "../output/output.js";
 /** Bitnami's image copies the mounted folder here, so configs name their files at this path. */
 const BITNAMI_CONFIG = "/opt/bitnami/kafka/config";
 /** Configs that decide who has access, where the data is, or how long it stays. */
-const GUARDED =
+export const GUARDED: RegExp =
   /listener|ssl|sasl|security|principal|authorizer|super\.users|\.acl\.|retention|cleanup|cleaner|log\.dir/;
 /** Configs that no other image knows, so that their variables always apply. */
 const OWN = /^(holdfast\.|http\.listeners$)/;
@@ -37,9 +37,10 @@ export interface MountedConfig {
 
 /**
  * Finds the configuration that is mounted below `root`, and makes `environment` agree with its image's precedence.
+ * `onlyFile` replaces all other files and the variables, like the argument of kafka-server-start.
  * Throws a usage `Failure` if a setting for access or retention would have no effect.
  */
-export function applyMountedConfig(root: string, environment: NodeJS.ProcessEnv): MountedConfig {
+export function applyMountedConfig(root: string, environment: NodeJS.ProcessEnv, onlyFile?: string): MountedConfig {
   const folder = environment.KAFKA_MOUNTED_CONF_DIR ?? `${root}/bitnami/kafka/config`;
   const relocate = (path: string): string => {
     const mounted = folder + path.slice(BITNAMI_CONFIG.length);
@@ -47,7 +48,9 @@ export function applyMountedConfig(root: string, environment: NodeJS.ProcessEnv)
   };
   const flags = environment.KAFKA_EXTRA_FLAGS ?? "";
   for (const name of ["KAFKA_MOUNTED_CONF_DIR", "KAFKA_EXTRA_FLAGS"]) delete environment[name];
-  const { config, properties } = chooseFile(mountedFiles(root, folder), environment);
+  const files: MountedFile[] =
+    onlyFile === undefined ? mountedFiles(root, folder) : [{ path: onlyFile, variables: "are ignored" }];
+  const { config, properties } = chooseFile(files, environment);
   const jaas = [folder, root + BITNAMI_CONFIG].map((each) => `${each}/kafka_jaas.conf`).find(existsSync);
   const options = (environment.KAFKA_OPTS ?? "").replace(/(?<==["']?)\/[^\s"']+/g, relocate);
   environment.KAFKA_OPTS = jaas === undefined ? options : `${options} -Djava.security.auth.login.config="${jaas}"`;
@@ -102,7 +105,9 @@ function chooseFile(
 function settingsIn({ path }: MountedFile): Shadowed[] {
   const file = PROCESS_FILES.read(path);
   if ("problem" in file) {
-    const advice = `Run the container as the file's owner, which is user 1001 for Bitnami's image.`;
+    const advice = isDenied(path)
+      ? "Run the container as the file's owner, which is user 1001 for Bitnami's image."
+      : "Mount the node's config as a file at this path. This image has none of Kafka's sample configs.";
     throw new Failure(`${path}: ${file.problem}.`, advice, ExitCode.usage);
   }
   return [...parseProperties(file.text)].map(([name, { value }]) => ({ name, value: value.trim(), origin: path }));

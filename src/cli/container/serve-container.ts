@@ -8,7 +8,7 @@ import type { Seed } from "../../embedded/seed/seed-file.js";
 import { Failure, messageOf } from "../../runtime/failure.js";
 import { PROCESS_FILES } from "../../runtime/process/config-files.js";
 import type { ServeOptions } from "../../runtime/process/node-process.js";
-import { print } from "../output/output.js";
+import { note, print } from "../output/output.js";
 import { newClusterId } from "./container-cluster-id.js";
 import { containerProperties, isProbablyAlone, isSingleNode } from "./container-properties.js";
 import { takeSeed } from "./container-seed.js";
@@ -16,6 +16,7 @@ import { findDataDirectory } from "./data-volume.js";
 import { FirstStart } from "./first-start.js";
 import { applyMountedConfig } from "./mounted-config.js";
 import { addOwnLogin, checkSingleNode } from "./single-node.js";
+import { describeUnusedFile, findUnusedFiles, type UnusedFile } from "./unused-files.js";
 
 const FIELDS = { component: "container" };
 const LEGACY_ADDRESS_VARIABLES = ["KAFKA_", "KAFKA_CFG_"].flatMap((prefix) => [
@@ -23,13 +24,22 @@ const LEGACY_ADDRESS_VARIABLES = ["KAFKA_", "KAFKA_CFG_"].flatMap((prefix) => [
   `${prefix}ADVERTISED_PORT`,
 ]);
 
+/** The kinds of unused files that a start reports. `doctor` reports all. */
+const NOTABLE: readonly UnusedFile["kind"][] = ["broker config", "JAAS file", "init script"];
+
+export interface ContainerCommand extends ServeOptions {
+  readonly ignoreVariables?: boolean;
+}
+
 /** Returns the options of `serve --container`, and adds the image's defaults to the environment. */
-export async function containerOptions(command: ServeOptions): Promise<ServeOptions> {
+export async function containerOptions(command: ContainerCommand): Promise<ServeOptions> {
   const readyFile = process.env.HOLDFAST_READY_FILE;
   const removeReadyFile = (): void => void (readyFile && rmSync(readyFile, { force: true }));
   removeReadyFile();
   const seed = await takeSeed(process.env);
-  const { options, given, isSingle } = applyImageDefaults(command);
+  const { options, given, isSingle, unused } = applyImageDefaults(command);
+  for (const file of unused) if (NOTABLE.includes(file.kind)) note(describeUnusedFile(file));
+  const hasUnusedConfig = options.config === undefined && unused.some(({ lost }) => lost.length > 0);
   const directories = directoriesOf(given);
   const storedId = directories.map((each) => propertiesIn(`${each}/meta.properties`).get("cluster.id")).find(Boolean);
   const firstStart = new FirstStart(directories[0], storedId !== undefined);
@@ -52,16 +62,18 @@ export async function containerOptions(command: ServeOptions): Promise<ServeOpti
   const clusterId = options.clusterId ?? storedId ?? newClusterId(voters ?? founders);
   // A node that is not among the initial controllers joins their quorum.
   const isFounder = founders?.split(",").some((each) => Number.parseInt(each, 10) === Number(given.get("node.id")));
-  return { ...options, clusterId, initialControllers: isFounder && founders, onReady };
+  return { ...options, clusterId, initialControllers: isFounder && founders, hasUnusedConfig, onReady };
 }
 
 /** Adds the mounted files to the options, and the image's defaults to the environment. Changes no file. */
-export function applyImageDefaults(command: ServeOptions): {
+export function applyImageDefaults(command: ContainerCommand): {
   options: ServeOptions;
   given: ReadonlyMap<string, string>;
   isSingle: boolean;
+  unused: readonly UnusedFile[];
 } {
-  const options = withMountedConfig(command);
+  const root = mountRoot(command);
+  const options = root === undefined ? command : withMountedConfig(command, root);
   const overrides = parseAssignments(options.set, "--set");
   const given = new Map([
     ...(options.config === undefined ? [] : propertiesIn(options.config)),
@@ -79,14 +91,19 @@ export function applyImageDefaults(command: ServeOptions): {
   }
   // The node would warn that it ignores these variables.
   if (given.has("advertised.host.name")) for (const name of LEGACY_ADDRESS_VARIABLES) delete process.env[name];
-  return { options: { ...options, set }, given, isSingle };
+  const unused = root === undefined ? [] : findUnusedFiles(root, options.config, given);
+  return { options: { ...options, set }, given, isSingle, unused };
 }
 
 /** Only the image looks for mounted files, because elsewhere these paths may belong to an installed Apache Kafka. */
-function withMountedConfig(options: ServeOptions): ServeOptions {
+function mountRoot({ config, ignoreVariables }: ContainerCommand): string | undefined {
   const root = process.env.HOLDFAST_IMAGE_ROOT?.replace(/\/$/, "");
-  if (root === undefined || options.config !== undefined) return options;
-  const { config, set } = applyMountedConfig(root, process.env);
+  if (ignoreVariables === true) return root ?? "";
+  return config === undefined ? root : undefined;
+}
+
+function withMountedConfig(options: ServeOptions, root: string): ServeOptions {
+  const { config, set } = applyMountedConfig(root, process.env, options.config);
   return { ...options, config, set: [...set, ...options.set] };
 }
 

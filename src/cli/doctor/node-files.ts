@@ -8,6 +8,11 @@ import { ConfigResource, type MetadataImage, parseConfigKey } from "../../core/m
 import { ImageConfigs } from "../../core/metadata/image-configs.js";
 import { DiskError, type Ports } from "../../core/ports/index.js";
 import { ProtocolError } from "../../core/protocol/protocol-error.js";
+import {
+  ALLOW_WEAKER_ACCESS,
+  compareProtection,
+  WEAKER_ACCESS_REMEDY,
+} from "../../core/security/recorded-protection.js";
 import { salvageMetadata } from "../../core/server/recovery/metadata-salvage.js";
 import { checkAdoptable } from "../../core/storage/directories/directory-owner.js";
 import { readMetaProperties } from "../../core/storage/directories/meta-properties.js";
@@ -21,7 +26,7 @@ import { StartFailure } from "../../runtime/process/start-failure.js";
 import { RELEASE } from "../../runtime/release.js";
 import { clusterIdInEnvironment } from "../commands/serve.js";
 import { takeSeed } from "../container/container-seed.js";
-import { applyImageDefaults } from "../container/serve-container.js";
+import { applyImageDefaults, type ContainerCommand } from "../container/serve-container.js";
 import { readOnlyPorts } from "../recovery/stopped-nodes.js";
 import {
   checkDefaults,
@@ -32,18 +37,20 @@ import {
 } from "./config-checks.js";
 import { checkExpiry } from "./expiry.js";
 import { kafkaDefaults } from "./kafka-defaults.js";
+import { judgeUnusedFiles } from "./mounted-files.js";
 import { finding, located, type MoveFinding, startObstacle } from "./verdict.js";
 
 /** Checks what `holdfast serve` would find with the same options. Changes no file, and takes no lock. */
 export async function checkNodeFiles(
-  command: ConfigOptions & { readonly container?: boolean },
+  command: ContainerCommand & { readonly container?: boolean },
 ): Promise<MoveFinding[]> {
   const ports = await readOnlyPorts();
   try {
     if (command.container !== true) return checkNode(ports, command);
     process.env.HOLDFAST_IMAGE_ROOT ??= "/";
     await takeSeed(process.env);
-    return checkNode(ports, applyImageDefaults(command).options);
+    const { options, unused } = applyImageDefaults(command);
+    return [...checkNode(ports, options), ...judgeUnusedFiles(unused, options.config !== undefined)];
   } catch (error) {
     if (error instanceof StartFailure) throw new Failure(error.message, "", error.exitCode);
     return [asObstacle("config", error)];
@@ -123,22 +130,23 @@ function checkMetadata(config: NodeConfig, image: MetadataImage): MoveFinding[] 
       ? located(`group ${name}`, checkResourceConfigs(values, groupDefinitions))
       : [];
   });
-  const isOpen = image.acls.size > 0 && config.text("authorizer.class.name") === "";
   return [
     checkFeatures(features),
-    ...(isOpen
-      ? [
-          finding(
-            "warning",
-            "access",
-            "The cluster has ACLs, but this node has no authorizer, so it would allow everything.",
-            "Give the node the authorizer.class.name and the listeners that Apache Kafka had.",
-          ),
-        ]
-      : []),
+    ...checkProtection(config, image),
     ...checkDynamicConfigs(overrides, config),
     ...checkDefaults(kafkaDefaults(features.metadataVersion), overrides, config, cluster.brokers.size),
     ...ofResources,
+  ];
+}
+
+function checkProtection(config: NodeConfig, image: MetadataImage): MoveFinding[] {
+  const { losses, doubts } = compareProtection(config, image);
+  const isAllowed = config.boolean(ALLOW_WEAKER_ACCESS);
+  const remedy = isAllowed ? `${ALLOW_WEAKER_ACCESS} allows this.` : WEAKER_ACCESS_REMEDY;
+  const advice = "The metadata does not show whether that was so before. Compare with Apache Kafka's config.";
+  return [
+    ...losses.map((detail) => finding(isAllowed ? "warning" : "obstacle", "access", detail, remedy)),
+    ...doubts.map((detail) => finding("warning", "access", detail, advice)),
   ];
 }
 

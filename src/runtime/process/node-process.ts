@@ -24,6 +24,7 @@ import { RELEASE } from "../release.js";
 import { LongTurnLog } from "../time/long-turn-log.js";
 import { performance } from "../time/real-time.js";
 import { SkippingClock } from "../time/skipping-clock.js";
+import { isAdoption, requireRecordedProtection } from "./adoption-check.js";
 import { AuditFile } from "./audit-file.js";
 import { containsBugs, crashReport } from "./bugs.js";
 import { machineProblem, reportEnd } from "./end-report.js";
@@ -41,6 +42,8 @@ import { followSupervisor } from "./supervisor-messages.js";
 export interface ServeOptions extends ConfigOptions, InitialControllers {
   /** Cluster id with which to format empty directories. */
   readonly clusterId?: string;
+  /** Whether a config may have been left behind, so that any data is checked like Apache Kafka's. */
+  readonly hasUnusedConfig?: boolean;
   /** Called when the node is ready to serve. */
   onReady?(config: NodeConfig, logger: Logger): void;
 }
@@ -104,6 +107,8 @@ export class NodeProcess {
       needsSync: () => isSynced || this.acksAfterSync,
       ...(this.permit === null ? {} : { clock: new SkippingClock(this.permit.skips) }),
     });
+    if (options.hasUnusedConfig || isAdoption(this.ports.disk, this.config))
+      requireRecordedProtection(this.ports, this.config);
     if (options.clusterId !== undefined) {
       const { disk } = this.ports;
       const hasQuorum = options.initialControllers !== undefined;

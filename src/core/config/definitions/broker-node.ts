@@ -258,6 +258,12 @@ export const brokerNode = [
     "How long `holdfast status` and the alerts warn of a past event, such as repaired damage or an unclean election. The time runs from the first report.",
     { min: 1000 },
   ),
+  boolean(
+    "holdfast.allow.weaker.access",
+    false,
+    "low",
+    "Whether a node may start on Apache Kafka's data although it lacks TLS, logins or an authorizer that the metadata records.",
+  ),
   text(
     "holdfast.force.configs",
     "",

@@ -1,0 +1,79 @@
+// Another image's command or scripts may have read a file at any path, so files are recognized by their content.
+import { basename, resolve } from "node:path";
+import { brokerDefinitions } from "../../core/config/catalogue.js";
+import { parseProperties } from "../../core/config/properties.js";
+import { JaasFile } from "../../core/config/security/jaas-file.js";
+import { baseConfigName } from "../../core/config/synonyms.js";
+import { PROCESS_FILES } from "../../runtime/process/config-files.js";
+import { GUARDED } from "./mounted-config.js";
+import { CONFIG_OR_SCRIPT, searchMounts } from "./mounts.js";
+
+/** Configs that neither clients nor Kafka's other services have. */
+const BROKER_ONLY =
+  /^(process\.roles|(node|broker)\.id|advertised\.listeners|super\.users|num\.partitions|ssl\.client\.auth|sasl\.enabled|(log|listener|controller|authorizer|offsets|allow|auto|min|default)\.)/;
+
+export interface UnusedFile {
+  readonly path: string;
+  readonly kind: "broker config" | "JAAS file" | "init script" | "script" | "other config" | "unchecked";
+  /** Names of its settings for access or retention that the node lacks or contradicts. */
+  readonly lost: readonly string[];
+}
+
+/** Returns the configs and scripts below `root` that a node with the file `config` and these properties does not use. */
+export function findUnusedFiles(
+  root: string,
+  config: string | undefined,
+  given: ReadonlyMap<string, string>,
+): UnusedFile[] {
+  const { files, unsearched } = searchMounts(root);
+  const ofVariables = Object.entries(process.env).flatMap(([name, value]) =>
+    /^(HOLDFAST_|KAFKA_.*_FILE$)/.test(name) ? value : [],
+  );
+  const references = [
+    config,
+    config && resolve(config),
+    JaasFile.pathIn(process.env),
+    ...given.values(),
+    ...ofVariables,
+  ];
+  // A config provider's reference has a colon after the path.
+  const isUsed = (path: string): boolean => references.some((text) => text === path || text?.includes(`${path}:`));
+  return [
+    ...files.flatMap((path) => (isUsed(path) ? [] : (classify(path, given) ?? []))),
+    ...unsearched.map((path): UnusedFile => ({ path, kind: "unchecked", lost: [] })),
+  ];
+}
+
+/** Returns null for a file that is neither a config nor a script, such as a certificate. */
+function classify(path: string, given: ReadonlyMap<string, string>): UnusedFile | null {
+  const as = (kind: UnusedFile["kind"], lost: readonly string[] = []): UnusedFile => ({ path, kind, lost });
+  const file = PROCESS_FILES.read(path);
+  if ("problem" in file) return as("unchecked");
+  if (file.text.startsWith("#!") || /\.(ba)?sh$/.test(path))
+    return as(path.includes("/docker-entrypoint-initdb.d/") ? "init script" : "script");
+  if (/KafkaServer\s*\{/.test(file.text)) return as("JAAS file");
+  const properties = parseProperties(file.text);
+  const settings = [...properties].filter(([name]) => brokerDefinitions.has(baseConfigName(name) ?? name));
+  const isOfClient = [...properties.keys()].some((name) => /^(kafkastore\.)?bootstrap\.servers$/.test(name));
+  const isOfBroker = settings.some(([name]) => BROKER_ONLY.test(name)) || basename(path) === "server.properties";
+  if (!isOfBroker || isOfClient) return CONFIG_OR_SCRIPT.test(path) ? as("other config") : null;
+  const lost = settings.filter(([name, { value }]) => GUARDED.test(name) && given.get(name)?.trim() !== value.trim());
+  return as(
+    "broker config",
+    lost.map(([name]) => name),
+  );
+}
+
+const OUTCOMES: Readonly<Record<UnusedFile["kind"], string>> = {
+  "broker config": "is a broker's config, but the node does not read it",
+  "JAAS file": "has logins for a broker, but the node does not read it",
+  "init script": "is an init script, which this image does not run",
+  script: "runs only if the container's command or health check calls it",
+  "other config": "is not read by the node",
+  unchecked: "is unreadable or too large, so it may hide a config",
+};
+
+/** It has no values, because they may be passwords. */
+export function describeUnusedFile({ path, kind, lost }: UnusedFile): string {
+  return `${path} ${OUTCOMES[kind]}.${lost.length === 0 ? "" : ` The node lacks or contradicts its ${lost.join(", ")}.`}`;
+}

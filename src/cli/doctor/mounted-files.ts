@@ -1,0 +1,21 @@
+import { describeUnusedFile, type UnusedFile } from "../container/unused-files.js";
+import { finding, type MoveFinding } from "./verdict.js";
+
+const REMEDIES: Readonly<Record<UnusedFile["kind"], string>> = {
+  "broker config":
+    "If the container runs kafka-server-start on it, check with --config FILE --ignore-variables. Otherwise mount it as /mnt/shared/config/server.properties, or remove it.",
+  "JAAS file": "Name it in KAFKA_OPTS, with -Djava.security.auth.login.config=FILE.",
+  "init script": "Run it in an init container, or use HOLDFAST_SEED_FILE.",
+  script: "If it changes the node's config, this check has not seen the result.",
+  "other config": "",
+  unchecked: "Look for configs and scripts there yourself.",
+};
+
+/** If the node reads a file, then other brokers' configs are probably samples, or those of its peers. */
+export function judgeUnusedFiles(files: readonly UnusedFile[], readsFile: boolean): MoveFinding[] {
+  return files.map((file) => {
+    const isObstacle = file.lost.length > 0 && !readsFile;
+    const level = isObstacle ? "obstacle" : file.kind === "other config" ? "note" : "warning";
+    return finding(level, "mounted file", describeUnusedFile(file), REMEDIES[file.kind]);
+  });
+}

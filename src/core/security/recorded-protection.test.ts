@@ -1,0 +1,76 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { NodeConfig } from "../config/node-config.js";
+import { nodeConfigFrom } from "../config/node-config-from.js";
+import { parseProperties } from "../config/properties.js";
+import { STANDARD_AUTHORIZER } from "../config/unsupported.js";
+import { emptyImage, type MetadataImage } from "../metadata/image.js";
+import { compareProtection } from "./recorded-protection.js";
+
+/** `listeners` has entries of NAME:PROTOCOL:PORT. The one named C is the controller's. */
+function configOf(listeners: string, more = ""): NodeConfig {
+  const entries = `${listeners}${listeners.includes("C:") ? "" : " C:PLAINTEXT:9"}`
+    .split(" ")
+    .map((each) => each.split(":"));
+  const text = `node.id=1
+    process.roles=broker,controller
+    controller.listener.names=C
+    controller.quorum.voters=1@host:9
+    sasl.enabled.mechanisms=SCRAM-SHA-512
+    inter.broker.listener.name=${entries[0][0]}
+    listeners=${entries.map(([name, , port]) => `${name}://host:${port}`)}
+    listener.security.protocol.map=${entries.map(([name, protocol]) => `${name}:${protocol}`)}
+    ${more}`;
+  return nodeConfigFrom({ properties: parseProperties(text), workingDirectory: "/" }).parsed as NodeConfig;
+}
+
+function imageOf(listeners: string, { nodeId = 1, acls = 0, users = 0 } = {}): MetadataImage {
+  const [brokers, controllers] = [false, true].map((isController) => {
+    const own = configOf(listeners).listeners.filter(({ name }) => (name === "C") === isController);
+    return new Map([[nodeId, { listeners: new Map(own.map((each) => [each.name, each])) }]]);
+  });
+  return Object.assign(emptyImage(), {
+    cluster: { brokers, controllers },
+    acls: { size: acls },
+    scram: { size: users },
+  });
+}
+
+test("a listener may gain TLS or a login, but lose neither, whatever its name and port", () => {
+  const allowed: Record<string, string[]> = {
+    PLAINTEXT: ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"],
+    SSL: ["SSL", "SASL_SSL"],
+    SASL_PLAINTEXT: ["SASL_PLAINTEXT", "SASL_SSL"],
+    SASL_SSL: ["SASL_SSL"],
+  };
+  for (const [before, expected] of Object.entries(allowed))
+    for (const form of ["A:#:1", "A:#:2", "B:#:1", "B:#:2"])
+      for (const nodeId of [1, 2]) {
+        const image = imageOf(`A:${before}:1`, { nodeId });
+        const passes = (now: string) => compareProtection(configOf(form.replace("#", now)), image).losses.length === 0;
+        assert.deepEqual(allowed.PLAINTEXT.filter(passes), expected, `${before} to ${form}`);
+      }
+});
+
+test("an open listener does not excuse the loss of another's protection", () => {
+  const image = imageOf("A:PLAINTEXT:1 B:SASL_SSL:2 C:SASL_PLAINTEXT:9");
+  const losses = (listeners: string, more = "") => compareProtection(configOf(listeners, more), image).losses.join();
+  assert.equal(losses("A:PLAINTEXT:1 B:SASL_SSL:2 C:SASL_PLAINTEXT:9"), "");
+  assert.equal(losses("B:SSL:2 C:SASL_SSL:9", "listener.name.b.ssl.client.auth=required"), "");
+  assert.match(losses("A:PLAINTEXT:2 B:SASL_SSL:1 C:SASL_SSL:9"), /B \(SASL_SSL, port 2\) would become A/);
+  assert.match(losses("A:PLAINTEXT:1 C:SASL_SSL:9"), /B .* is gone/);
+  assert.match(losses("A:PLAINTEXT:1 B:SASL_SSL:2"), /would become C \(PLAINTEXT/);
+});
+
+test("ACLs need an authorizer, and what the metadata cannot show is a doubt", () => {
+  const image = imageOf("A:SSL:1", { acls: 2, users: 1 });
+  assert.match(compareProtection(configOf("A:SSL:1"), image).losses.join(), /2 ACLs/);
+  const authorizer = `authorizer.class.name=${STANDARD_AUTHORIZER}\n`;
+  const { losses, doubts } = compareProtection(
+    configOf("A:SSL:1", `${authorizer}allow.everyone.if.no.acl.found=true`),
+    image,
+  );
+  assert.deepEqual(losses, []);
+  assert.match(doubts.join(), /without a certificate.*SCRAM users.*allow\.everyone/);
+  assert.deepEqual(compareProtection(configOf("A:SASL_SSL:1", authorizer), image), { losses: [], doubts: [] });
+});

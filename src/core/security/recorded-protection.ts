@@ -1,0 +1,97 @@
+// Compares a node's config with the protection that the cluster's metadata records.
+import { counted } from "../base/text.js";
+import { ListenerValues } from "../config/listener-values.js";
+import type { ListenerConfig, NodeConfig, SecurityProtocol } from "../config/node-config.js";
+import { listenerMechanisms, usesSasl, usesTls } from "../config/security/login-settings.js";
+import type { Endpoint, MetadataImage } from "../metadata/image.js";
+
+export const ALLOW_WEAKER_ACCESS = "holdfast.allow.weaker.access";
+export const WEAKER_ACCESS_REMEDY: string = `Give the node the listeners and the authorizer that it had, or set ${ALLOW_WEAKER_ACCESS}=true.`;
+
+const PROTOCOL_NAMES = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
+
+/** The differences, as sentences. */
+export interface ProtectionChanges {
+  /** Protection that the metadata records and the config lacks. */
+  readonly losses: string[];
+  /** Settings that may be a loss, although the metadata cannot show it. */
+  readonly doubts: string[];
+}
+
+type Registrations = ReadonlyMap<number, { readonly listeners: ReadonlyMap<string, Endpoint> }>;
+
+export function compareProtection(config: NodeConfig, image: MetadataImage): ProtectionChanges {
+  const isForControllers = ({ name }: ListenerConfig): boolean => config.controllerListenerNames.includes(name);
+  // A registration has the advertised ports.
+  const all = config.listeners.map((own) => config.advertisedListeners.find(({ name }) => name === own.name) ?? own);
+  const forClients = all.filter((each) => !isForControllers(each));
+  const losses = [
+    ...listenerLosses(config, forClients, formerListeners(image.cluster.brokers, config.nodeId)),
+    ...listenerLosses(config, all.filter(isForControllers), formerListeners(image.cluster.controllers, config.nodeId)),
+  ];
+  if (image.acls.size > 0 && config.text("authorizer.class.name") === "")
+    losses.push(`The cluster has ${counted(image.acls.size, "ACL")}, but this node has no authorizer.class.name.`);
+  return { losses, doubts: findDoubts(config, image) };
+}
+
+/** Returns the listeners of a node's last registration. If it has none, those of its peers stand in. */
+function formerListeners(registrations: Registrations, nodeId: number): ListenerConfig[] {
+  const own = registrations.get(nodeId);
+  return (own === undefined ? [...registrations.values()] : [own]).flatMap(({ listeners }) =>
+    [...listeners].map(([name, each]) => ({
+      ...each,
+      name,
+      securityProtocol: each.securityProtocol as SecurityProtocol,
+    })),
+  );
+}
+
+/** Compares the listeners of one role. */
+function listenerLosses(
+  config: NodeConfig,
+  current: readonly ListenerConfig[],
+  former: readonly ListenerConfig[],
+): string[] {
+  if (current.length === 0 || former.length === 0) return [];
+  const keeps = (now: ListenerConfig, { securityProtocol: before }: ListenerConfig): boolean =>
+    (usesTls(now.securityProtocol) || !usesTls(before)) && (requiresLogin(config, now) || !usesSasl(before));
+  const weakened = current.flatMap((now) => {
+    const replaced = predecessorsOf(now, former).find((before) => !keeps(now, before));
+    if (replaced !== undefined) return `The listener ${describe(replaced)} would become ${describe(now)}.`;
+    if (former.some((before) => keeps(now, before))) return [];
+    return `The listener ${describe(now)} is weaker than every recorded one, such as ${describe(former[0])}.`;
+  });
+  if (weakened.length > 0) return weakened;
+  // An open listener next to a protected one is usually private, but it cannot stay so as the only one.
+  const dropped = former.find((before) => !current.some((now) => keeps(now, before)));
+  return dropped === undefined ? [] : [`The listener ${describe(dropped)} is gone, and only weaker ones are left.`];
+}
+
+/** Returns the former listener with the same name and port, or else those that share either. */
+function predecessorsOf(now: ListenerConfig, former: readonly ListenerConfig[]): ListenerConfig[] {
+  const same = former.filter(({ name, port }) => name === now.name && port === now.port);
+  return same.length > 0 ? same : former.filter(({ name, port }) => name === now.name || port === now.port);
+}
+
+function requiresLogin(config: NodeConfig, { name, securityProtocol }: ListenerConfig): boolean {
+  if (usesSasl(securityProtocol)) return true;
+  return usesTls(securityProtocol) && new ListenerValues(config, name).text("ssl.client.auth") === "required";
+}
+
+function describe({ name, securityProtocol, port }: ListenerConfig): string {
+  return `${name} (${PROTOCOL_NAMES[securityProtocol]}, port ${port})`;
+}
+
+function findDoubts(config: NodeConfig, { acls, scram }: MetadataImage): string[] {
+  const doubts = config.listeners
+    .filter((each) => usesTls(each.securityProtocol) && !requiresLogin(config, each))
+    .map(({ name }) => `The listener ${name} admits clients without a certificate (ssl.client.auth).`);
+  const acceptsScram = config.listeners
+    .flatMap(({ name, securityProtocol }) => (usesSasl(securityProtocol) ? listenerMechanisms(config, name) : []))
+    .some(({ mechanism }) => mechanism.passwordStore === "metadata");
+  if (scram.size > 0 && config.isBroker && !acceptsScram)
+    doubts.push("The cluster has SCRAM users, but no listener lets them log in.");
+  if (acls.size > 0 && config.boolean("allow.everyone.if.no.acl.found"))
+    doubts.push("allow.everyone.if.no.acl.found opens every resource that has no ACL.");
+  return doubts;
+}

@@ -1,0 +1,65 @@
+import { describeDiskError } from "../../core/base/system-error.js";
+import type { NodeConfig } from "../../core/config/node-config.js";
+import type { MetadataImage } from "../../core/metadata/image.js";
+import { type Disk, DiskError, type Ports } from "../../core/ports/index.js";
+import { ProtocolError } from "../../core/protocol/protocol-error.js";
+import {
+  ALLOW_WEAKER_ACCESS,
+  compareProtection,
+  WEAKER_ACCESS_REMEDY,
+} from "../../core/security/recorded-protection.js";
+import { salvageMetadata } from "../../core/server/recovery/metadata-salvage.js";
+import { directoryVerdict } from "../../core/storage/directories/directory-verdict.js";
+import { META_PROPERTIES, readVersionStamp } from "../../core/storage/directories/meta-properties.js";
+import { readPreviousRun } from "../../core/storage/directories/previous-run.js";
+import { readInventory } from "../../core/storage/inventory/inventory-file.js";
+import { ExitCode, StartFailure } from "./start-failure.js";
+
+/** Returns whether Apache Kafka was the last to serve one of a node's directories. */
+export function isAdoption(disk: Disk, config: NodeConfig): boolean {
+  return [...new Set([config.metadataLogDir, ...config.logDirs])].some((path) => {
+    try {
+      const stamp = readVersionStamp(disk, path);
+      if (stamp === null) return disk.exists(`${path}/${META_PROPERTIES}`);
+      if (stamp.isAdopting) return true;
+      const run = readPreviousRun(disk, path, readInventory(disk, path), stamp.isListed);
+      return directoryVerdict(run).listing === "outdated" && !run.hasEarlierRelease;
+    } catch (error) {
+      // The node reports a directory that it cannot read, and serves nothing from it.
+      if (error instanceof DiskError) return false;
+      throw error;
+    }
+  });
+}
+
+/**
+ * Throws a StartFailure if the config protects the data less than its metadata records. Call this before the node
+ * starts, because its registration replaces that record.
+ */
+export function requireRecordedProtection(ports: Ports, config: NodeConfig): void {
+  const image = readImage(ports, config);
+  if (image === null) return;
+  const { losses, doubts } = compareProtection(config, image);
+  if (losses.length > 0 && !config.boolean(ALLOW_WEAKER_ACCESS)) {
+    const text = `This config would serve the data with less protection than it had. ${losses.join(" ")}`;
+    throw new StartFailure(`${text} ${WEAKER_ACCESS_REMEDY}`, ExitCode.failure);
+  }
+  for (const reason of [...losses, ...doubts])
+    ports.logger.warn("The data may have had more protection than this config gives it.", {
+      component: "config",
+      reason,
+    });
+}
+
+/** Returns null if there is no metadata, or if it is unreadable and the operator allows any config. */
+function readImage(ports: Ports, config: NodeConfig): MetadataImage | null {
+  try {
+    const { image, endOffset } = salvageMetadata(ports, config.metadataLogDir);
+    return endOffset === 0 ? null : image;
+  } catch (error) {
+    if (!(error instanceof DiskError || error instanceof ProtocolError)) throw error;
+    if (config.boolean(ALLOW_WEAKER_ACCESS)) return null;
+    const why = error instanceof DiskError ? describeDiskError(error) : error.message;
+    throw new StartFailure(`The metadata in ${config.metadataLogDir} cannot be read. ${why}`, ExitCode.failure);
+  }
+}
