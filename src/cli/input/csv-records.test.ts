@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { formatRow, markText, RECORD_COLUMNS } from "../../admin/spreadsheet-text.js";
 import { SeededRandom } from "../../core/base/random.js";
 import { type CsvFormat, recordsOfCsv } from "./csv-records.js";
 import { cut, inputOf } from "./input.test.support.js";
@@ -172,4 +173,22 @@ test("an error includes its line number, and the preceding rows are still return
     assert.match(found.error, error, text);
     assert.equal(found.rows.length, sent, text);
   }
+});
+
+test("a table that the console has copied has only text, and reads back unchanged", async () => {
+  for (const text of ["=1+1", " @a", "+49", "-a", "007", "1e5", "3/4", "12345678901234567", "TRUE", "SEPT2", "'a"])
+    assert.equal(markText(text), `'${text}`);
+  for (const text of ["42", "order-7", "a=b", "{}"]) assert.equal(markText(text), text);
+  const random = new SeededRandom(1);
+  const text = () => Array.from({ length: random.below(6) }, () => random.pick([..."=+-@'\" \t\r\n,;#01aü"])).join("");
+  const rows = Array.from({ length: 2000 }, () => ({
+    partition: "0",
+    offset: "1",
+    time: "",
+    key: text(),
+    value: text(),
+  }));
+  const lines = [RECORD_COLUMNS, ...rows.map((row) => Object.values(row).map(markText))];
+  assert.deepEqual((await read(lines.map((cells) => formatRow(cells, "\t")).join(""))).rows, rows);
+  assert.deepEqual((await read("key,value\n'=a,'007\n")).rows, [{ key: "'=a", value: "'007" }]);
 });

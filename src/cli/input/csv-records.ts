@@ -1,3 +1,4 @@
+import { RECORD_COLUMNS, unmarkText } from "../../admin/spreadsheet-text.js";
 import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.js";
 import { counted } from "../../core/base/text.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
@@ -82,6 +83,8 @@ class Columns {
   /** Converts the cells of a row to the record's value. */
   private toJson: (cells: readonly string[]) => string = () => "";
   private keyIndex = -1;
+  /** Whether this is the console's table of records, whose cells may be marked as text. */
+  private isCopiedTable = false;
   /** Indexes of the columns that have no name, and have been empty so far. */
   private unnamed: readonly number[] = [];
 
@@ -98,7 +101,8 @@ class Columns {
     for (const { cells, line } of rows) {
       try {
         if (this.names === null) this.readHeader(cells);
-        else if (cells.some((cell) => cell.trim() !== "")) records.push(this.toRecord(cells, this.names));
+        else if (cells.some((cell) => cell.trim() !== ""))
+          records.push(this.toRecord(this.isCopiedTable ? cells.map(unmarkText) : cells, this.names));
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
         return new Failure(`line ${line}: ${error.message}`, error.advice, error.exitCode);
@@ -129,6 +133,7 @@ class Columns {
     const { keyColumn } = format;
     this.keyIndex = keyColumn === null ? -1 : columnIndex("--key", keyColumn, names);
     this.names = names;
+    this.isCopiedTable = names.join() === RECORD_COLUMNS.join();
     const split = names.length === 1 ? "" : `, separated by ${separatorName(layout.separator)}`;
     format.onNote(`Columns from line ${layout.headerLine}${split}: ${names.filter(Boolean).join(", ")}.`);
     if (layout.wideTitles > 0) format.onNote(`Left out ${counted(layout.wideTitles, "row")} above the header.`);

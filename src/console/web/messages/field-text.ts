@@ -1,5 +1,6 @@
 // Converts the fields of records to text.
 
+import { formatRow, markText, RECORD_COLUMNS } from "../../../admin/spreadsheet-text";
 import { formatTimestampIso } from "../../moment";
 import { toBytes } from "../../record-search";
 import type { Message, Shown } from "../../shapes";
@@ -9,22 +10,26 @@ export function recordId({ partition, offset }: Pick<Message, "partition" | "off
   return `${partition}-${offset}`;
 }
 
-/** Returns all that was loaded of a key or header. */
+/** Returns all that was loaded of a key, value or header. */
 export function fullText(shown: Shown): string {
-  return `${previewText(shown, Number.POSITIVE_INFINITY)}${shown.cut ? "…" : ""}`;
+  const { cut } = shown.decoded?.json ? shown.decoded : shown;
+  return `${previewText(shown, Number.POSITIVE_INFINITY)}${cut ? "…" : ""}`;
 }
 
 /**
- * Converts records to text for a spreadsheet, with one line per record and the same fields as in
+ * Converts records to text for a spreadsheet, with one row per record and the same fields as in
  * the list.
  */
 export function toSpreadsheetText(records: readonly Message[]): string {
-  const field = (shown: Shown | null): string =>
-    shown === null ? "" : previewText(shown, 2000).replace(/[\t\r\n]+/g, " ");
-  const lines = records.map(({ partition, offset, timestamp, exactTimestamp, key, value }) =>
-    [partition, offset, exactTimestamp ?? formatTimestampIso(timestamp), field(key), field(value)].join("\t"),
-  );
-  return ["partition\toffset\ttime\tkey\tvalue", ...lines, ""].join("\n");
+  const field = (shown: Shown | null): string => (shown === null ? "" : markText(fullText(shown)));
+  const rows = records.map(({ partition, offset, timestamp, exactTimestamp, key, value }) => [
+    partition,
+    markText(String(offset)),
+    exactTimestamp ? markText(exactTimestamp) : formatTimestampIso(timestamp),
+    field(key),
+    field(value),
+  ]);
+  return [RECORD_COLUMNS, ...rows].map((cells) => formatRow(cells, "\t")).join("");
 }
 
 /** Returns whether a value contains invalid UTF-8 or invisible characters. */
