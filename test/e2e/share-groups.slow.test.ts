@@ -99,15 +99,31 @@ test("`consume --share` takes only the records that it prints, and `group` descr
   assert.equal(await holdfast(CONSUME), "a\nb\nc\nd\n");
 });
 
-test("`trace` and a shift take a share group that has finished all records to be at the end of the log", async () => {
+test("`trace`, an export and a shift take a share group to be at its first unfinished record", async () => {
   await holdfast(`${CONSUME} --max-messages 1`);
-  assert.match(await holdfast("trace jobs:0@0"), /^Group workers committed 0\.$/m);
+  assert.match(await holdfast("trace jobs:0@0"), /^Group workers committed 1 and has read the record\.$/m);
+  assert.equal(await holdfast("group export workers"), "jobs,0,1\n");
   await holdfast(CONSUME);
   assert.match(await holdfast("trace jobs:0@3"), /^Group workers committed 4 and has read the record\.$/m);
   await holdfast("group reset workers --topic jobs --shift-by -1");
   assert.equal(await holdfast(CONSUME), "d\n");
   await commitOffsets(admin, "workers", [{ topic: "jobs", partition: 0, before: null, after: 1000 }]);
   assert.match(await why(3), /^offset-beyond-log: The start offset, 1000, is beyond the end of the log, 4\./);
+});
+
+test("an export says that a share group has finished records behind an unfinished one", async () => {
+  const ann = await joinWorkers();
+  await ann.fetch();
+  await ann.acknowledge(0, [accept, release, accept, reject]);
+  const { stdout, stderr } = await cli.run([
+    "group",
+    "export",
+    "workers",
+    "--bootstrap-server",
+    cluster.bootstrapServers,
+  ]);
+  assert.equal(stdout, "jobs,0,1\n");
+  assert.match(stderr, /finished up to 2 records of jobs-0 from offset 1 on/);
 });
 
 test("`consume --share` releases the records that it cannot print, says so, and leaves its group", async () => {

@@ -9,6 +9,7 @@ import { errorFailure } from "../error-failure.js";
 import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.js";
 import { type CommittedOffset, type CommittedOffsets, fetchCommitted } from "./committed-offsets.js";
 import { alterStartOffsets, deleteStartOffsets, type PartitionErrors } from "./share-offsets.js";
+import { type GroupPosition, skipFinished } from "./share-progress.js";
 
 export interface GroupListing {
   readonly group: string;
@@ -55,17 +56,22 @@ export async function committedOffsets(admin: Admin, group: string): Promise<Map
 
 /**
  * Returns a group's committed offsets. A share group stores its start offset only with the next
- * acknowledgement, so if it has finished all records of a partition, the end of the log replaces that offset.
+ * acknowledgement, so its first unfinished offset replaces that.
  */
-export async function groupPositions(admin: Admin, group: string): Promise<readonly CommittedOffset[]> {
+export async function groupPositions(admin: Admin, group: string): Promise<readonly GroupPosition[]> {
   const offsets = await fetchOffsets(admin, group);
-  const finished = offsets.filter(({ unfinished }) => unfinished === 0);
-  if (finished.length === 0) return offsets;
-  const ends = await offsetsAt(admin, finished, LATEST);
+  const shared = offsets.filter(({ unfinished }) => unfinished !== undefined);
+  if (shared.length === 0) return offsets;
+  const ends = await offsetsAt(admin, shared, LATEST);
   // Only a lag that is read after the end proves that the group has reached it.
-  return (await fetchOffsets(admin, group)).map((each) =>
-    each.unfinished === 0 ? { ...each, committed: Math.max(each.committed, ends.get(nameOf(each)) ?? 0) } : each,
-  );
+  const atEnd = new Set((await fetchOffsets(admin, group)).filter(({ unfinished }) => unfinished === 0).map(nameOf));
+  const positions = offsets.map((each) => {
+    const { committed, unfinished } = each;
+    const end = Math.max(committed, ends.get(nameOf(each)) ?? 0);
+    if (atEnd.has(nameOf(each))) return { ...each, committed: end, unfinished: 0 };
+    return unfinished === undefined ? each : { ...each, finishedAhead: Math.max(0, end - committed - unfinished) };
+  });
+  return skipFinished(admin, group, positions);
 }
 
 export function byPartitionName(offsets: readonly CommittedOffset[]): Map<string, number> {

@@ -1,13 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeOffsetsFile, formatOffsets, parseOffsets } from "./offsets-file.js";
+import { SeededRandom } from "../../core/base/random.js";
+import { decodeTextFile } from "../../core/config/file-text.js";
+import { formatOffsets } from "./offsets-file.js";
+import { parseAllOffsets, parseOffsets } from "./offsets-reader.js";
 
 const PLAIN = "orders,0,1200\norders,1,7\n";
 
 test("saved offsets are read as tools, shells and spreadsheets write them", () => {
   for (const text of [
     PLAIN,
-    decodeOffsetsFile(Buffer.from(`\ufeff${PLAIN}`, "utf16le")),
+    '\ufeffsep=;\r# saved\r"orders" ; 0 ; 1200\rorders;1;7',
+    'note\ttopic\tpartition\toffset\n"two\nlines"\torders\t0\t1200\n\t"orders"\t1\t7',
+    decodeTextFile(Buffer.from(`\ufeff${PLAIN}`, "utf16le")),
     "orders 0 1200\r\norders  1  7",
     'Saved on Monday\n\nOffset;Topic;Partition;Note\n"1200";orders;0;a, b\n;;;\n7;orders;1;',
     'billing,orders,0,1200\n"a,b",orders,0,3\nbilling,orders,1,7',
@@ -22,7 +27,35 @@ test("an ambiguous or incomplete file is rejected with its line", () => {
     ["orders,0", /offset in line 1 is ""/],
     [`${PLAIN}orders,0,5`, /line 3 has a second offset for orders-0/],
     ["a,orders,0,1\nb,orders,0,2", /no offsets for group billing/],
+    ["audit,orders,0,9", /no offsets for group billing, only for "audit"/],
+    ["audit,orders,0,9\n,orders,1,9", /only some lines name their group/],
+    ['orders,0,1\n"orders,1,2\norders,2,3', /quotation mark in or after line 2/],
+    ["orders;0;1,200", /offset in line 1 is "1,200"/],
     ["", /no offsets/],
   ] as const)
     assert.throws(() => parseOffsets(text, "billing", "file"), problem);
+});
+
+test("exported names never begin as formulas, and read back unchanged", () => {
+  const random = new SeededRandom(1);
+  const name = (letters: string) =>
+    Array.from({ length: random.between(1, 6) }, () => random.pick([...letters])).join("");
+  for (let round = 0; round < 300; round++) {
+    const offsets = [0, 1].map((partition) => ({
+      group: name("=+-@'\" \t\r\n,;|#1aü"),
+      topic: name("-._1a"),
+      partition,
+      offset: round,
+    }));
+    const text = formatOffsets(offsets);
+    assert.doesNotMatch(text, /^"?\s*[=+\-@]/);
+    assert.deepEqual(parseAllOffsets(text, "file"), offsets, text);
+  }
+  assert.equal(formatOffsets([{ topic: "-a", partition: 0, offset: 1 }]), "'-a,0,1\n");
+});
+
+test("the lines of other groups are left out with a note", () => {
+  const notes: string[] = [];
+  parseOffsets("Billing,orders,0,1\nbilling,orders,1,2", "billing", "file", (text) => notes.push(text));
+  assert.deepEqual(notes, ['Left out the offsets of other groups: "Billing".']);
 });

@@ -1,4 +1,5 @@
-import { groupPartitionsByTopic, nameOf } from "../../core/base/topic-partition.js";
+import { counted } from "../../core/base/text.js";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
 import { Failure } from "../../runtime/failure.js";
 import type { Admin } from "../admin.js";
 import { comparePartitions } from "./group-lags.js";
@@ -8,15 +9,26 @@ import type { SavedOffset } from "./offsets-file.js";
 /** Partitions of some topics; null for all. */
 type Scope = readonly { readonly topic: string; readonly partitions: readonly number[] | null }[] | null;
 
-/** Returns a group's committed offsets within `scope`. Throws a `Failure` if there are none. */
-export async function exportOffsets(admin: Admin, group: string, scope: Scope = null): Promise<SavedOffset[]> {
+/**
+ * Returns a group's committed offsets within `scope`, and tells `onNote` of progress that they cannot express.
+ * Throws a `Failure` if there are none.
+ */
+export async function exportOffsets(
+  admin: Admin,
+  group: string,
+  scope: Scope = null,
+  onNote?: (text: string) => void,
+): Promise<SavedOffset[]> {
   const positions = [...(await groupPositions(admin, group))].sort(comparePartitions);
   if (positions.length === 0)
     throw new Failure(`Group ${group} has no committed offsets.`, "`holdfast group list` shows all groups.");
-  return within(
-    scope,
-    positions.map(({ topic, partition, committed }) => ({ topic, partition, offset: committed })),
-  );
+  return within(scope, positions).map(({ topic, partition, committed: offset, finishedAhead }) => {
+    if (finishedAhead)
+      onNote?.(
+        `Group ${group} has finished up to ${counted(finishedAhead, "record")} of ${nameOf({ topic, partition })} from offset ${offset} on, which a reset to that offset delivers again.`,
+      );
+    return { topic, partition, offset };
+  });
 }
 
 /** Plans a reset to the saved offsets within `scope`. `notes` names those that are outside their logs. */
@@ -33,13 +45,18 @@ export async function planImport(
   const committed = byPartitionName(await groupPositions(admin, group));
   return {
     resets: plans.map((each) => ({ ...each, before: committed.get(nameOf(each)) ?? null })),
-    notes: plans.flatMap((each) =>
-      each.before === each.after ? [] : `Offset ${each.before} is outside ${nameOf(each)}, so ${each.after} is used.`,
-    ),
+    notes: describeClamped(plans),
   };
 }
 
-function within(scope: Scope, offsets: readonly SavedOffset[]): SavedOffset[] {
+/** Names the saved offsets, which are the plans' `before`, that lie outside their logs. */
+export function describeClamped(plans: readonly ResetPlan[]): string[] {
+  return plans.flatMap((each) =>
+    each.before === each.after ? [] : `Offset ${each.before} is outside ${nameOf(each)}, so ${each.after} is used.`,
+  );
+}
+
+function within<Offset extends TopicPartition>(scope: Scope, offsets: readonly Offset[]): Offset[] {
   const chosen = scope?.flatMap(({ topic, partitions }) =>
     (partitions ?? [null]).flatMap((partition) => {
       const found = offsets.filter((each) => each.topic === topic && (partition ?? each.partition) === each.partition);

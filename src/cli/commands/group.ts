@@ -4,7 +4,7 @@ import { onGroup, onTopic } from "../../admin/access/rights.js";
 import type { Admin } from "../../admin/admin.js";
 import { withFormerNames } from "../../admin/former-names.js";
 import type { Reset, ResetTarget } from "../../admin/groups/groups.js";
-import { decodeOffsetsFile, formatOffsets, parseOffsets, type SavedOffset } from "../../admin/groups/offsets-file.js";
+import { formatOffsets, type SavedOffset } from "../../admin/groups/offsets-file.js";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
 import { formatTime, timeParser } from "../instant.js";
 import { assignment, each, integer, nonEmpty, nonEmptyName } from "../options.js";
@@ -198,7 +198,8 @@ async function plan(admin: Admin, name: string, options: ResetOptions, target: T
   const [{ planReset }, { note }] = await loadModules();
   if (target.kind !== "file" && target.kind !== "group") return planReset(admin, name, chosenTopics(options), target);
   const { exportOffsets, planImport } = await import("../../admin/groups/saved-offsets.js");
-  const saved = target.kind === "file" ? target.offsets : await exportOffsets(admin, target.name);
+  const saved =
+    target.kind === "file" ? target.offsets : await exportOffsets(admin, target.name, chosenTopics(options), note);
   const { resets, notes } = await planImport(admin, name, saved, chosenTopics(options));
   for (const text of notes) note(text);
   return resets.map(({ topic, partition, before, after }) => ({ topic, partition, before, after }));
@@ -206,8 +207,8 @@ async function plan(admin: Admin, name: string, options: ResetOptions, target: T
 
 async function printOffsets(name: string, options: ResetOptions): Promise<void> {
   const { exportOffsets } = await import("../../admin/groups/saved-offsets.js");
-  const { print, printJson } = await import("../output/output.js");
-  const offsets = await withAdmin(options, (admin) => exportOffsets(admin, name, chosenTopics(options)));
+  const { note, print, printJson } = await import("../output/output.js");
+  const offsets = await withAdmin(options, (admin) => exportOffsets(admin, name, chosenTopics(options), note));
   if (options.json) printJson(offsets);
   else print(formatOffsets(offsets).trimEnd());
 }
@@ -216,7 +217,10 @@ async function readOffsets(path: string, group: string): Promise<SavedOffset[]> 
   const bytes = await readFile(path).catch((error: unknown) => {
     throw new Failure(`--from-file ${path} cannot be read: ${messageOf(error)}`, "", ExitCode.usage);
   });
-  return parseOffsets(decodeOffsetsFile(bytes), group, `--from-file ${path}`);
+  const { parseOffsets } = await import("../../admin/groups/offsets-reader.js");
+  const { decodeTextFile } = await import("../../core/config/file-text.js");
+  const { note } = await import("../output/output.js");
+  return parseOffsets(decodeTextFile(bytes), group, `--from-file ${path}`, note);
 }
 
 function chosenTopics({ topic }: ResetOptions): ReturnType<typeof parseTopicAndPartitions>[] | null {

@@ -2,6 +2,8 @@
 
 import type { Admin } from "../../admin/admin.js";
 import { commitOffsets, planReset, planResets, type Reset, type ResetTarget } from "../../admin/groups/groups.js";
+import { formatOffsets, type SavedOffset } from "../../admin/groups/offsets-file.js";
+import { describeClamped } from "../../admin/groups/saved-offsets.js";
 import { describeIfExists } from "../../admin/lookups.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import { Failure } from "../../runtime/failure.js";
@@ -27,10 +29,11 @@ type Planner = (admin: Admin, group: string) => Promise<Reset[]>;
 
 export async function resetOffsets(admin: Admin, groups: readonly string[], args: Arguments): Promise<void> {
   const option = args.oneOf(TARGETS.map((each) => each.replace("=", "")));
-  const plan = option === "from-file" ? filePlanner(args) : targetPlanner(args, parseTarget(option, args));
+  const plan =
+    option === "from-file" ? await filePlanner(args, groups) : targetPlanner(args, parseTarget(option, args));
   if (args.has("execute")) args.forbid(["dry-run"], "with --execute");
   else if (!args.has("dry-run")) note("WARN: Nothing is changed without --execute.");
-  const rows: (string | number)[][] = [];
+  const rows: SavedOffset[] = [];
   for (const group of groups) {
     const found = await describeIfExists(admin, group);
     if (found?.isShareGroup) throw new Failure(`Group ${group} is a share group.`, "See `holdfast group --help`.");
@@ -40,20 +43,18 @@ export async function resetOffsets(admin: Admin, groups: readonly string[], args
     } else if (option === "from-file" || args.has("topic") || found?.committed.length) {
       const resets = await plan(admin, group);
       if (args.has("execute") && resets.length > 0) await commitOffsets(admin, group, resets);
-      for (const { topic, partition, after } of resets) rows.push([group, topic, partition, after]);
+      for (const { topic, partition, after } of resets) rows.push({ group, topic, partition, offset: after });
     }
   }
   if (args.has("export")) {
-    const first = args.all("group").length === 1 ? 1 : 0;
-    print(rows.map((row) => `${row.slice(first).map(csvCell)}\n`).join(""));
+    print(formatOffsets(args.all("group").length === 1 ? rows.map(({ group: _, ...rest }) => rest) : rows));
   } else {
     print("");
-    printColumns({ GROUP: 15, TOPIC: 15, PARTITION: 10, "NEW-OFFSET": 0 }, rows);
+    printColumns(
+      { GROUP: 15, TOPIC: 15, PARTITION: 10, "NEW-OFFSET": 0 },
+      rows.map(({ group, topic, partition, offset }) => [group, topic, partition, offset]),
+    );
   }
-}
-
-function csvCell(cell: string | number): string {
-  return /[", ]/.test(String(cell)) ? `"${String(cell).replaceAll('"', '""')}"` : String(cell);
 }
 
 /** Parses each `--topic NAME` or `--topic NAME:0,1`. */
@@ -96,27 +97,21 @@ function durationMs(text: string): number {
 }
 
 /** Reads what --export prints. As in Kafka's tool, the file alone selects the partitions. */
-function filePlanner(args: Arguments): Planner {
-  const onlyGroup = args.all("group").length === 1 ? args.text("group") : undefined;
-  const lines = args
-    .file("from-file")
-    .split(/\r?\n/)
-    .filter((line) => line.trim() !== "");
-  const rows = lines.map((line) => {
-    const [, quoted, plain, topic, partition, offset] =
-      /^(?:"(.*)",|([^,]*),)?"?([\w.-]+)"?,(\d{1,9}),(\d+)\s*$/.exec(line) ?? [];
-    const group = quoted?.replaceAll('""', '"') ?? plain ?? onlyGroup;
-    if (topic === undefined || group === undefined)
-      throw usage(
-        `--from-file has an invalid line: ${line}`,
-        "Use GROUP,TOPIC,PARTITION,OFFSET; with one --group, GROUP is optional.",
-      );
-    return { group, topic, partition: Number(partition), offset: Number(offset) };
-  });
+async function filePlanner(args: Arguments, groups: readonly string[]): Promise<Planner> {
+  const { describeLeftOut, describeMissingGroup, offsetsOf, parseAllOffsets } = await import(
+    "../../admin/groups/offsets-reader.js"
+  );
+  const source = `--from-file ${args.text("from-file")}`;
+  const all = parseAllOffsets(args.file("from-file"), source);
+  if (args.all("group").length !== 1 && all.some(({ group }) => group === undefined))
+    throw usage(`${source}: it names no groups.`, "Use lines of GROUP,TOPIC,PARTITION,OFFSET, or only one --group.");
+  for (const text of describeLeftOut(groups, all)) note(text);
   return async (admin, group) => {
-    const own = new Map(rows.filter((row) => row.group === group).map((row) => [nameOf(row), row]));
-    if (own.size === 0) note(`--from-file has no offsets for group ${group}.`);
-    const offsets = new Map([...own].map(([name, { offset }]) => [name, offset]));
-    return planResets(admin, group, offsets, [...own.values()], { kind: "current" });
+    const own = offsetsOf(group, all);
+    if (own.length === 0) note(`${source}: ${describeMissingGroup(group, all)}.`);
+    const offsets = new Map(own.map((each) => [nameOf(each), each.offset]));
+    const plans = await planResets(admin, group, offsets, own, { kind: "current" });
+    for (const text of describeClamped(plans)) note(text);
+    return plans;
   };
 }

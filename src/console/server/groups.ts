@@ -18,7 +18,6 @@ import {
   planResets,
   type ResetTarget,
 } from "../../admin/groups/groups.js";
-import { parseOffsets } from "../../admin/groups/offsets-file.js";
 import { partitionLag } from "../../admin/groups/partition-lag.js";
 import { exportOffsets, planImport } from "../../admin/groups/saved-offsets.js";
 import { missingTopics } from "../../admin/lookups.js";
@@ -208,8 +207,16 @@ async function planMoves(
   const scope = only
     ? [{ topic: only.topic, partitions: only.partition === undefined ? null : [only.partition] }]
     : null;
-  if (to === "group") return planImport(admin, group, await exportOffsets(admin, source), scope);
-  if (to === "file") return planImport(admin, group, parseOffsets(source, group, "Invalid file"), scope);
+  if (to === "group" || to === "file") {
+    const notes: string[] = [];
+    const onNote = (text: string): void => void notes.push(text);
+    const saved =
+      to === "group"
+        ? await exportOffsets(admin, source, scope, onNote)
+        : (await import("../../admin/groups/offsets-reader.js")).parseOffsets(source, group, "Invalid file", onNote);
+    const plan = await planImport(admin, group, saved, scope);
+    return { ...plan, notes: [...notes, ...plan.notes] };
+  }
   const committed = byPartitionName(await groupPositions(admin, group));
   const places =
     scope === null ? committedPartitions(committed).sort(comparePartitions) : await expandTopics(admin, scope);

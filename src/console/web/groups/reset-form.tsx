@@ -1,6 +1,7 @@
 import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
-import { decodeOffsetsFile, formatOffsets, type SavedOffset } from "../../../admin/groups/offsets-file";
+import { formatOffsets, type SavedOffset } from "../../../admin/groups/offsets-file";
+import { decodeTextFile } from "../../../core/config/file-text";
 import type { Reading } from "../../shapes";
 import { partitionName } from "../../why-lag";
 import { ask, command } from "../ui/api";
@@ -157,7 +158,7 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
 }
 
 async function requestValue(to: string, value: string, file: File | undefined): Promise<string | number> {
-  if (file !== undefined) return decodeOffsetsFile(new Uint8Array(await file.arrayBuffer()));
+  if (file !== undefined) return decodeTextFile(new Uint8Array(await file.arrayBuffer()));
   if (to === "time") return new Date(value).getTime();
   return to === "group" ? value : Number(value);
 }
