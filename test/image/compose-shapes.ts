@@ -1,4 +1,4 @@
-// Thirty ways in which public compose files run the images of Apache, Confluent and Bitnami. Each case has the
+// Ways in which public compose files run the images of Apache, Confluent and Bitnami. Each case has the
 // listeners, variables, health check, volume and init container of one file, with our own names.
 
 export interface Shape {
@@ -84,7 +84,28 @@ const create = (tool: string, at: string, flags = "--if-not-exists --partitions 
   `${tool} --bootstrap-server ${at} --create --topic orders ${flags}`;
 const [TOPICS_SH, VERSIONS_SH] = [`${APACHE}/kafka-topics.sh`, `${APACHE}/kafka-broker-api-versions.sh`];
 
+const KRAFT_FILE = "/opt/kafka/config/kraft/server.properties";
+
 const APACHE_SHAPES: Shape[] = [
+  {
+    name: "its own command on a mounted file, and a check of the controller",
+    variables: {},
+    files: {
+      [KRAFT_FILE]: Object.entries({ ...kraft(), ...LOCAL, ...ONE, LOG_DIRS: DATA })
+        .map(([name, value]) => `${name.toLowerCase().replaceAll("_", ".")}=${value}\n`)
+        .join(""),
+    },
+    service: {
+      command: [
+        "sh",
+        "-c",
+        `${APACHE}/kafka-storage.sh format -g -t ${CLUSTER_ID} -c ${KRAFT_FILE} && exec ${APACHE}/kafka-server-start.sh ${KRAFT_FILE} --override num.partitions=1`,
+      ],
+    },
+    health: `${APACHE}/kafka-metadata-quorum.sh --bootstrap-controller :9093 describe --status && ${list(TOPICS_SH, ":9092")}`,
+    volumes: [DATA],
+    published: SAME_PORT,
+  },
   {
     name: "a host listener and an internal one",
     variables: { ...kraft(), ...HOST_AND_INTERNAL, ...ONE, ...MANUAL_TOPICS, LOG_DIRS: DATA },

@@ -146,7 +146,7 @@ test("what is not implemented is refused by name, and --help lists the rest", as
     ["console-consumer --topic t --consumer-property client.rack=a", /Unsupported property: client.rack/],
     ["console-consumer --topic t", /Unsupported auto.offset.reset: none/, "auto.offset.reset=none"],
     ["console-producer --topic t", /Unsupported property: partitioner.class in /, "partitioner.class=Own"],
-    ["metadata-quorum describe", /does not have this tool.*\n.*holdfast status/],
+    ["metadata-quorum add-controller", /only the command describe/],
   ];
   for (const [line, message, properties] of cases) {
     const { code, errors } = await call(line, properties);
@@ -154,4 +154,14 @@ test("what is not implemented is refused by name, and --help lists the rest", as
     assert.match(errors, message);
   }
   assert.match(await out("console-consumer --help"), /--timeout-ms=VALUE.*print\.key.*isolation\.level/s);
+});
+
+test("kafka-consumer-groups reads a spreadsheet's offsets, and names the group that they belong to", async () => {
+  await makeTopic(cluster, "sheet:1:1");
+  await out("console-producer --topic sheet", "", "a\nb\n");
+  const file = join(folder, "sheet.csv");
+  writeFileSync(file, '\ufeffGroup;Topic;Offset;Partition\r\nclerks;sheet;"1";0\r\n', "utf16le");
+  const reset = `consumer-groups --reset-offsets --from-file ${file} --export --group`;
+  assert.equal(await out(`${reset} clerks`), "sheet,0,1\n\n");
+  assert.match((await call(`${reset} others`)).errors, /only for "clerks"/);
 });

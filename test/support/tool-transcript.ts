@@ -22,6 +22,7 @@ const CLASSES: Record<string, string> = {
   "console-producer": "ConsoleProducer",
   "consumer-groups": "consumer.group.ConsumerGroupCommand",
   "get-offsets": "GetOffsetShell",
+  "metadata-quorum": "MetadataQuorumCommand",
   topics: "TopicCommand",
 };
 const RENAMED_IN_4: Record<string, string> = { "--broker-list": "--bootstrap-server", "--whitelist": "--include" };
@@ -104,13 +105,18 @@ async function makeCall(call: string, run: ToolRunner, servers: string, folder: 
   const given = call.split("\n").filter((line) => /^[$*<?] /.test(line));
   const after = (mark: string): string | undefined => given.find((line) => line[0] === mark)?.slice(2);
   const line = given[0].slice(2);
-  const words = (line.includes("SERVERS") ? line : `${line} --bootstrap-server SERVERS`)
+  const words = (/SERVERS|:PORT/.test(line) ? line : `${line} --bootstrap-server SERVERS`)
     .split(" ")
-    .map((word) => (word in FILES ? join(folder, word) : word.replace("SERVERS", servers)));
+    .map((word) =>
+      word in FILES
+        ? join(folder, word)
+        : word.replace("SERVERS", servers).replace(":PORT", servers.replace(/.*:/, ":")),
+    );
   const { code, output } = await run(words, JSON.parse(after("<") ?? '""'));
   const wanted = new RegExp(after("?") ?? "");
   const lines = output
     .replaceAll(servers, "SERVERS")
+    .replace(/(?<="CONTROLLER:\/\/)[^"]+/g, "…")
     .replace(/(?<=SERVERS {2}\(1\)) +/, " ")
     .replace(/(?<=TopicId: |Cluster ID: |Time:)[\w-]+|[\da-f]{8}-[\da-f-]{27}/g, "…")
     .split(/(?<=\n)/)

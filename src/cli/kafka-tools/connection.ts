@@ -1,4 +1,5 @@
 import { Admin } from "../../admin/admin.js";
+import type { ClientRuntime } from "../../admin/client/client-runtime.js";
 import { securedRuntime } from "../../admin/client/client-security.js";
 import { NotAcceptedFailure } from "../../admin/client/connection-advice.js";
 import { unfencedBrokers } from "../../admin/client/metadata-views.js";
@@ -32,8 +33,12 @@ export async function whenReachable(
   work: (admin: Admin) => Promise<void>,
   timeoutMs = TIMEOUT_MS,
 ): Promise<void> {
-  // Kafka's clients ignore a prefix such as PLAINTEXT://.
-  const admin = await connect(servers.replace(/\w+:\/\//g, ""), client, performance.now() + timeoutMs);
+  const addresses = plainAddresses(servers);
+  const runtime = await runtimeFor(addresses, client);
+  const admin = await untilAnswered(
+    () => Admin.connect(addresses, client.get("client.id"), undefined, runtime),
+    timeoutMs,
+  );
   try {
     await work(admin);
   } finally {
@@ -41,13 +46,24 @@ export async function whenReachable(
   }
 }
 
-async function connect(bootstrapServer: string, client: Properties, deadlineMs: number): Promise<Admin> {
-  const clientId = client.get("client.id");
+/** Kafka's clients ignore a prefix such as PLAINTEXT://, and take a missing host for this machine. */
+export function plainAddresses(servers: string): string {
+  return servers.replace(/[\w.-]*:\/\//g, "").replace(/(^|,)\s*(?=:\d)/g, "$1localhost");
+}
+
+export async function runtimeFor(bootstrapServer: string, client: Properties): Promise<ClientRuntime> {
   const local = client.has("security.protocol") ? undefined : (await chosenAccess({ bootstrapServer })).runtime;
-  const runtime = { ...(local ?? securedRuntime(client, client.source, clientId)), onThrottle: throttleReporter(note) };
-  for (; ; await pause(POLL_MS)) {
+  return {
+    ...(local ?? securedRuntime(client, client.source, client.get("client.id"))),
+    onThrottle: throttleReporter(note),
+  };
+}
+
+/** Repeats `attempt` while nothing responds, for at most `timeoutMs`. */
+export async function untilAnswered<Result>(attempt: () => Promise<Result>, timeoutMs = TIMEOUT_MS): Promise<Result> {
+  for (const deadlineMs = performance.now() + timeoutMs; ; await pause(POLL_MS)) {
     try {
-      return await Admin.connect(bootstrapServer, clientId, undefined, runtime);
+      return await attempt();
     } catch (error) {
       const mayChange = error instanceof NoResponseFailure && !(error instanceof NotAcceptedFailure);
       if (!mayChange || performance.now() >= deadlineMs) throw error;

@@ -9,6 +9,7 @@ import { consumerGroups } from "./groups-tool.js";
 import { getOffsets } from "./offsets-tool.js";
 import { consoleProducer } from "./producer-tool.js";
 import { CLIENT_HELP } from "./properties.js";
+import { metadataQuorum } from "./quorum-tool.js";
 import { topics } from "./topics-tool.js";
 
 const TOOLS: ReadonlyMap<string, Tool> = new Map([
@@ -21,20 +22,14 @@ const TOOLS: ReadonlyMap<string, Tool> = new Map([
   ["kafka-console-producer", consoleProducer],
   ["kafka-consumer-groups", consumerGroups],
   ["kafka-get-offsets", getOffsets],
+  ["kafka-metadata-quorum", metadataQuorum],
   ["kafka-topics", topics],
-]);
-
-/** Holdfast's commands for the scripts that the image lacks. */
-const REPLACEMENTS: ReadonlyMap<string, string> = new Map([
-  ["kafka-metadata-quorum", "status"],
-  ["kafka-server-start", "serve"],
 ]);
 
 /** Runs one of Kafka's scripts. Throws a usage `Failure` for a script or an option that is not implemented. */
 export async function runTool(name: string, words: readonly string[]): Promise<void> {
   const tool = TOOLS.get(name);
-  if (tool === undefined)
-    throw usage("This image does not have this tool.", `See \`holdfast ${REPLACEMENTS.get(name) ?? "help"} --help\`.`);
+  if (tool === undefined) throw usage("This image does not have this tool.", "See `holdfast --help`.");
   if (words.includes("--version")) print(`Holdfast ${RELEASE}`);
   else if (words.includes("--help")) print(helpText(name, tool));
   else await tool.run(new Arguments(words, tool));
