@@ -88,25 +88,6 @@ const KRAFT_FILE = "/opt/kafka/config/kraft/server.properties";
 
 const APACHE_SHAPES: Shape[] = [
   {
-    name: "its own command on a mounted file, and a check of the controller",
-    variables: {},
-    files: {
-      [KRAFT_FILE]: Object.entries({ ...kraft(), ...LOCAL, ...ONE, LOG_DIRS: DATA })
-        .map(([name, value]) => `${name.toLowerCase().replaceAll("_", ".")}=${value}\n`)
-        .join(""),
-    },
-    service: {
-      command: [
-        "sh",
-        "-c",
-        `${APACHE}/kafka-storage.sh format -g -t ${CLUSTER_ID} -c ${KRAFT_FILE} && exec ${APACHE}/kafka-server-start.sh ${KRAFT_FILE} --override num.partitions=1`,
-      ],
-    },
-    health: `${APACHE}/kafka-metadata-quorum.sh --bootstrap-controller :9093 describe --status && ${list(TOPICS_SH, ":9092")}`,
-    volumes: [DATA],
-    published: SAME_PORT,
-  },
-  {
     name: "a host listener and an internal one",
     variables: { ...kraft(), ...HOST_AND_INTERNAL, ...ONE, ...MANUAL_TOPICS, LOG_DIRS: DATA },
     others: { CLUSTER_ID },
@@ -537,4 +518,23 @@ export const SHAPES: readonly Shape[] = [
   ...APACHE_SHAPES.map((shape) => ({ ...shape, name: `apache/kafka, ${shape.name}` })),
   ...CONFLUENT_SHAPES.map((shape) => ({ ...shape, name: `cp-kafka, ${shape.name}` })),
   ...BITNAMI_SHAPES.map((shape): Shape => ({ ...shape, name: `Bitnami, ${shape.name}`, prefix: "KAFKA_CFG_" })),
+  {
+    name: "any image, its own command on a mounted file, and a check of the controller",
+    variables: {},
+    files: {
+      [KRAFT_FILE]: Object.entries({ ...kraft(), ...LOCAL, ...ONE, LOG_DIRS: DATA })
+        .map(([name, value]) => `${name.toLowerCase().replaceAll("_", ".")}=${value}\n`)
+        .join(""),
+    },
+    service: {
+      command: [
+        "sh",
+        "-c",
+        `${APACHE}/kafka-storage.sh format -g -t ${CLUSTER_ID} -c ${KRAFT_FILE} && exec ${APACHE}/kafka-server-start.sh ${KRAFT_FILE} --override num.partitions=1`,
+      ],
+    },
+    health: `${APACHE}/kafka-metadata-quorum.sh --bootstrap-controller :9093 describe --status && ${list(TOPICS_SH, ":9092")}`,
+    volumes: [DATA],
+    published: SAME_PORT,
+  },
 ];
