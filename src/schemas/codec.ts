@@ -1,5 +1,6 @@
 import { decodeAvro } from "./avro/avro-decoder.js";
 import { encodeAvro } from "./avro/avro-encoder.js";
+import { logicalValues } from "./avro/avro-logical-values.js";
 import { avroOutline } from "./avro/avro-outline.js";
 import { parseAvro } from "./avro/avro-parser.js";
 import { typeName } from "./avro/avro-types.js";
@@ -32,6 +33,8 @@ export interface Codec {
    * lenient, so that such a value can still be inspected.
    */
   validate(bytes: Uint8Array): void;
+  /** Decodes only the times, decimals and UUIDs, as text. Absent if the schema has no logical types. */
+  readonly logicalValues?: ((bytes: Uint8Array) => ShownValue) | undefined;
   /** Describes the values that `encode` takes. */
   outline(message?: string | null): Outline;
 }
@@ -47,10 +50,12 @@ export function createCodec(type: string, text: string, references: readonly Ref
 function avroCodec(text: string, references: readonly Reference[]): Codec {
   // Some registries store the name of a type without quotes.
   const { root } = parseAvro(text.trim().replace(/^[\w.]+$/, '"$&"'), references);
+  const hasLogicalTypes = [{ text }, ...references].some((each) => each.text.includes("logicalType"));
   return {
     decode: (bytes) => ({ name: typeName(root), value: decodeAvro(root, bytes) }),
     encode: (json) => encodeAvro(root, parseValue(json)),
     validate: (bytes) => void decodeAvro(root, bytes, true),
+    logicalValues: hasLogicalTypes ? (bytes) => logicalValues(root, decodeAvro(root, bytes)) : undefined,
     outline: () => avroOutline(root),
   };
 }

@@ -2,6 +2,7 @@
 
 export const NANOS_PER_DAY = 86_400_000_000_000n;
 const NANOS_PER_MINUTE = 60_000_000_000n;
+const NANOS_PER_SECOND = 1_000_000_000n;
 const MS_PER_DAY = 86_400_000;
 
 /** Returns the days since 1970 of a date like 2026-01-31. */
@@ -32,4 +33,12 @@ export function parseIsoInstant(text: string): bigint | undefined {
   const nanos = parseIsoLocal(local);
   const offset = (BigInt(hours) * 60n + BigInt(minutes)) * NANOS_PER_MINUTE;
   return nanos === undefined ? undefined : sign === "-" ? nanos + offset : nanos - offset;
+}
+
+/** The opposite of `parseIsoLocal`, for the years 0 to 9999. */
+export function formatIsoLocal(nanos: bigint): string | undefined {
+  const fraction = ((nanos % NANOS_PER_SECOND) + NANOS_PER_SECOND) % NANOS_PER_SECOND;
+  const date = new Date(Number((nanos - fraction) / NANOS_PER_SECOND) * 1000);
+  const year = date.getUTCFullYear();
+  return year >= 0 && year <= 9999 ? date.toISOString().slice(0, 20) + String(fraction).padStart(9, "0") : undefined;
 }

@@ -1,5 +1,4 @@
 import { concatBytes, writeInt32 } from "../core/base/bytes.js";
-import { DecodingError } from "./shown-value.js";
 
 /**
  * Headers in which serializers may store the id of a key's or value's schema. Otherwise, the id
@@ -68,19 +67,9 @@ export function prependSchemaId(id: number, body: Uint8Array): Uint8Array {
   return concatBytes([start, body]);
 }
 
-/**
- * Returns the index of the Protobuf message followed by the message. Throws a `DecodingError` if
- * the header contains no index.
- */
-export function protobufBody({ inHeader, body, rest }: DataWithSchemaId): Uint8Array {
-  if (!inHeader) return body;
-  if (rest.length === 0) throw new DecodingError("the header lacks the index of the message");
-  return concatBytes([rest, body]);
-}
-
 function readIdOrGuid(bytes: Uint8Array): number | string | null {
   if (bytes[0] === GUID_FOLLOWS && bytes.length >= GUID_END)
-    return formatGuid(Buffer.from(bytes.subarray(1, GUID_END)).toString("hex"));
+    return formatGuid(Array.from(bytes.subarray(1, GUID_END), (byte) => byte.toString(16).padStart(2, "0")).join(""));
   return bytes[0] === ID_FOLLOWS ? readId(bytes) : null;
 }
 

@@ -16,7 +16,7 @@ const MAX_DEPTH = 64;
 export const MAX_ELEMENTS = 1_000_000;
 
 export const MAX_SCALE = 1000;
-const MAX_DECIMAL_BYTES = 1024;
+export const MAX_DECIMAL_BYTES = 1024;
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** An error in the data or its schema. */

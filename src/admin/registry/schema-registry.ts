@@ -1,11 +1,13 @@
+import { concatBytes } from "../../core/base/bytes.js";
 import { contextOf } from "../../registry/subject-names.js";
 import { Failure } from "../../runtime/failure.js";
 import { setTimeout, wallMs } from "../../runtime/time/real-time.js";
 import type { Codec } from "../../schemas/codec.js";
 import { compactJson } from "../../schemas/json-text.js";
 import { MAX_REFERENCES } from "../../schemas/limits.js";
+import { indexBytes, protobufBody } from "../../schemas/message-index.js";
 import type { Outline } from "../../schemas/outline.js";
-import { type DataWithSchemaId, prependSchemaId, protobufBody } from "../../schemas/schema-id.js";
+import { type DataWithSchemaId, prependSchemaId } from "../../schemas/schema-id.js";
 import { type DecodedValue, DecodingError, type ShownValue } from "../../schemas/shown-value.js";
 import { EncodingError, type Reference } from "../../schemas/typed-value.js";
 import type { RegistryAccess } from "./registry-access.js";
@@ -57,7 +59,7 @@ export interface SchemaEncoder {
 
 type SchemaText = Pick<SchemaVersion, "type" | "schema" | "references">;
 
-interface Schema {
+interface Schema extends Pick<Codec, "logicalValues"> {
   readonly type: string;
   decode(named: DataWithSchemaId): DecodedValue;
 }
@@ -209,7 +211,8 @@ export class SchemaRegistry {
     return this.warnings(subject, schema, latest);
   }
 
-  private async readableLatest(subject: string): Promise<SchemaText | null> {
+  /** Returns the latest schema of a subject; null if there is none, or it cannot be read. */
+  async readableLatest(subject: string): Promise<SchemaText | null> {
     try {
       const { schemaType = "AVRO", schema, references = [] } = await this.subjects.fetchVersion(subject, "latest");
       return { type: schemaType, schema, references };
@@ -257,6 +260,12 @@ export class SchemaRegistry {
     return { ...about, json: isJson ? compactJson(new TextDecoder().decode(named.body)) : JSON.stringify(value) };
   }
 
+  /** Returns the times, decimals and UUIDs of data that `decode` has accepted; undefined if its schema has none. */
+  logicalValues({ id, body }: DataWithSchemaId, subject: string): ShownValue | undefined {
+    const known = id === null ? undefined : this.known.get(cacheKey({ id, subject }));
+    return known !== undefined && "schema" in known ? known.schema.logicalValues?.(body) : undefined;
+  }
+
   /**
    * Encodes JSON with the chosen schema, like Confluent's serializers. Throws an `EncodingError` if
    * the JSON does not match the schema or the schema cannot be used.
@@ -273,14 +282,10 @@ export class SchemaRegistry {
         path,
         version === "latest" ? `subject ${subject}` : `version ${version} of ${subject}`,
       );
-      const { id, schema, schemaType = "AVRO" } = stored;
+      const { id, schema } = stored;
       if (id === undefined || schema === undefined)
         throw new EncodingError(`${this.shownUrl} returned no schema for ${subject}.`);
-      const rule =
-        findEncodingRule(stored) ??
-        stored.ruleSet?.domainRules?.find((each) => !each.disabled && each.type === "ENCRYPT");
-      if (rule !== undefined) throw new EncodingError(`The schema cannot be used: ${unsupportedRule(rule)}.`);
-      const codec = await loadCodec(schemaType, schema, await this.loadReferences(stored));
+      const codec = await this.encodingCodec(stored);
       const encode = (json: string): Uint8Array => {
         try {
           return prependSchemaId(id, codec.encode(json, message));
@@ -294,6 +299,34 @@ export class SchemaRegistry {
     }
   }
 
+  /** Encodes JSON as a replacement for `named.body`, with the same schema and message. Returns why if it cannot. */
+  async encodeLike(named: DataWithSchemaId, subject: string, json: string): Promise<Uint8Array | string> {
+    if (named.id === null) return named.problem ?? "";
+    try {
+      const stored = await this.fetchSchema({ id: named.id, subject });
+      const codec = await this.encodingCodec(stored);
+      if (stored.schemaType !== "PROTOBUF") return codec.encode(json);
+      // The record keeps its own index of the message, because serializers number messages differently.
+      const before = protobufBody(named);
+      const after = codec.encode(json, codec.decode(before).name);
+      return concatBytes([
+        before.subarray(0, named.inHeader ? 0 : indexBytes(before)),
+        after.subarray(indexBytes(after)),
+      ]);
+    } catch (error) {
+      if (!(error instanceof DecodingError || error instanceof EncodingError)) throw error;
+      return error.message;
+    }
+  }
+
+  private async encodingCodec(stored: StoredSchema): Promise<Codec> {
+    const rule =
+      findEncodingRule(stored) ??
+      stored.ruleSet?.domainRules?.find((each) => !each.disabled && each.type === "ENCRYPT");
+    if (rule !== undefined) throw new EncodingError(`The schema cannot be used: ${unsupportedRule(rule)}.`);
+    return loadCodec(stored.schemaType ?? "AVRO", stored.schema ?? "", await this.loadReferences(stored));
+  }
+
   private async loadSchema(key: SchemaKey): Promise<Schema> {
     const { id } = key;
     const stored = await this.fetchSchema(key);
@@ -303,8 +336,12 @@ export class SchemaRegistry {
     try {
       const rule = findEncodingRule(stored);
       if (rule !== undefined) throw new DecodingError(unsupportedRule(rule));
-      const { decode } = await loadCodec(type, text, type === "JSON" ? [] : await this.loadReferences(stored));
-      return { type, decode: (named) => decode(type === "PROTOBUF" ? protobufBody(named) : named.body) };
+      const { decode, logicalValues } = await loadCodec(
+        type,
+        text,
+        type === "JSON" ? [] : await this.loadReferences(stored),
+      );
+      return { type, logicalValues, decode: (named) => decode(type === "PROTOBUF" ? protobufBody(named) : named.body) };
     } catch (error) {
       if (!(error instanceof DecodingError) || error instanceof UnavailableError || error instanceof DeniedError)
         throw error;

@@ -128,7 +128,7 @@ function isUnambiguous(union: AvroUnion, branch: AvroType, value: ShownValue): b
 }
 
 /** Converts as much of a value as the choice of a branch depends on. */
-function outlineOf(value: ShownValue, levels: number): Json {
+export function outlineOf(value: ShownValue, levels: number): Json {
   if (typeof value === "number") return new JsonNumber(String(value));
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return [];

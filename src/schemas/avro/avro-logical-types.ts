@@ -1,10 +1,19 @@
 // The logical types of Avro 1.12 other than `decimal`. As the specification demands, a logical type
 // that is unknown or annotates the wrong type has no effect.
+
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { ByteSource } from "../byte-source.js";
-import { NANOS_PER_DAY, parseIsoDate, parseIsoInstant, parseIsoLocal, parseIsoTime } from "../iso-times.js";
+import {
+  formatIsoLocal,
+  NANOS_PER_DAY,
+  parseIsoDate,
+  parseIsoInstant,
+  parseIsoLocal,
+  parseIsoTime,
+} from "../iso-times.js";
 import { type Json, JsonNumber } from "../json-tree.js";
-import { DecodingError } from "../shown-value.js";
+import { formatGuid } from "../schema-id.js";
+import { DecodingError, MAX_DECIMAL_BYTES, toShownDecimal } from "../shown-value.js";
 import { parseDecimal, twosComplement } from "../typed-value.js";
 import type { AvroType } from "./avro-types.js";
 
@@ -17,6 +26,8 @@ export interface LogicalType {
   readonly expected: string;
   /** Converts the form in which people write a value, such as 2026-01-31. Returns undefined for any other. */
   parse?(text: string): Underlying | undefined;
+  /** The opposite of `parse`. Returns undefined if the value has no such form. */
+  format?(value: Underlying): string | undefined;
   /** Returns whether a value of the underlying type is valid. Default: all are. */
   allows?(value: Underlying): boolean;
 }
@@ -34,7 +45,15 @@ type Unit = (typeof UNITS)[keyof typeof UNITS];
 
 /** Logical types by their name and the type that they annotate. */
 const LOGICAL_TYPES = new Map<string, LogicalType>([
-  ["date int", { kind: "date", expected: "a date like 2026-01-31, or the days since 1970", parse: parseIsoDate }],
+  [
+    "date int",
+    {
+      kind: "date",
+      expected: "a date like 2026-01-31, or the days since 1970",
+      parse: parseIsoDate,
+      format: formatDate,
+    },
+  ],
   ["time-millis int", timeOfDay(UNITS.millis)],
   ["time-micros long", timeOfDay(UNITS.micros)],
   ...Object.entries(UNITS).flatMap(([suffix, unit]): [string, LogicalType][] => [
@@ -42,12 +61,18 @@ const LOGICAL_TYPES = new Map<string, LogicalType>([
     [`local-timestamp-${suffix} long`, timestamp("local", unit)],
   ]),
   ["uuid string", { kind: "other", expected: UUID_EXAMPLE, allows: (value) => UUID.test(textOf(value)) }],
-  ["uuid fixed 16", { kind: "other", expected: `${UUID_EXAMPLE}, or 16 bytes like 0x00ff`, parse: parseUuid }],
+  [
+    "uuid fixed 16",
+    { kind: "other", expected: `${UUID_EXAMPLE}, or 16 bytes like 0x00ff`, parse: parseUuid, format: formatUuid },
+  ],
   [
     "duration fixed 12",
     { kind: "other", expected: "a duration like P1M2DT3.5S, or 12 bytes like 0x00ff", parse: parseDuration },
   ],
-  ["big-decimal bytes", { kind: "number", expected: "a number", parse: parseBigDecimal, allows: isBigDecimal }],
+  [
+    "big-decimal bytes",
+    { kind: "number", expected: "a number", parse: parseBigDecimal, format: formatBigDecimal, allows: isBigDecimal },
+  ],
 ]);
 
 export function logicalTypeOf(type: AvroType): LogicalType | undefined {
@@ -68,6 +93,7 @@ function timeOfDay(unit: Unit): LogicalType {
     kind: "time",
     expected: `a time like 09:30:00${unit.fraction}, or 0 to ${end - 1n} ${unit.name}`,
     parse: (text) => inUnit(parseIsoTime(text), unit),
+    format: (value) => formatIsoLocal((value as bigint) * unit.nanos)?.split("1970-01-01T")[1],
     allows: (value) => (value as bigint) >= 0n && (value as bigint) < end,
   };
 }
@@ -78,6 +104,7 @@ function timestamp(kind: "instant" | "local", unit: Unit): LogicalType {
     kind,
     expected: `a time ${zone} a time zone, like 2026-01-31T09:30:00${unit.fraction}${suffix}, or the ${unit.name} since 1970`,
     parse: (text) => inUnit(parse(text), unit),
+    format: (value) => formatIsoLocal((value as bigint) * unit.nanos)?.concat(suffix),
   };
 }
 
@@ -90,6 +117,14 @@ function inUnit(nanos: bigint | undefined, unit: Unit): bigint | undefined {
 
 function textOf(value: Underlying): string {
   return Buffer.from(value as Uint8Array).toString();
+}
+
+function formatDate(days: Underlying): string | undefined {
+  return formatIsoLocal((days as bigint) * NANOS_PER_DAY)?.slice(0, 10);
+}
+
+function formatUuid(value: Underlying): string {
+  return formatGuid(Buffer.from(value as Uint8Array).toString("hex"));
 }
 
 function parseUuid(text: string): Uint8Array | undefined {
@@ -113,6 +148,12 @@ function parseBigDecimal(text: string): Uint8Array | undefined {
   if (decimal === undefined) return undefined;
   const unscaled = twosComplement(decimal.unscaled) as Buffer;
   return new BinaryWriter().sint32(unscaled.length).raw(unscaled).sint32(decimal.scale).finish();
+}
+
+function formatBigDecimal(value: Underlying): string | undefined {
+  const source = new ByteSource(value as Uint8Array);
+  if (source.left > MAX_DECIMAL_BYTES || !isBigDecimal(value)) return undefined;
+  return toShownDecimal(source.take(source.checkedLength(source.zigzag())), Number(source.zigzag()));
 }
 
 function isBigDecimal(value: Underlying): boolean {
