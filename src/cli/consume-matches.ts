@@ -1,16 +1,20 @@
 import type { Admin } from "../admin/admin.js";
 import { recordPorts } from "../admin/client/record-ports.js";
 import { type ReadRecord, RecordReader } from "../admin/records/record-reader.js";
-import { compileFilter } from "../admin/search/record-filter.js";
+import type { RecordDecoder } from "../admin/registry/record-decoder.js";
+import { Matcher, type RecordFilter } from "../admin/search/record-filter.js";
 import { type SearchOptions, searchBounds, searchRecords } from "../admin/search/search-records.js";
 import { searchStep } from "../admin/search/search-step.js";
 import { type StepRequest, steppedSearch } from "../admin/search/stepped-search.js";
+import { undecidedLines } from "../admin/search/verdict.js";
 import { count, counted } from "../console/units.js";
 import { Failure } from "../runtime/failure.js";
 import { note } from "./output/output.js";
 import { ProgressLine } from "./output/progress-line.js";
 
 export interface MatchOptions extends SearchOptions {
+  readonly filter: RecordFilter;
+  readonly decoder: Pick<RecordDecoder, "prepare" | "decodeForFilter"> | null;
   readonly partitions: readonly number[] | null;
   /** The existing matches to print: all, none, or this many of the newest. */
   readonly existing: "all" | "none" | number;
@@ -24,13 +28,21 @@ type Offsets = ReadonlyMap<number, number>;
 /** Runs `consume` with a filter. */
 export async function consumeMatches(admin: Admin, topic: string, options: MatchOptions, show: Show): Promise<void> {
   const { existing, follow, filter, decoder } = options;
-  const from = existing === "none" ? undefined : await showExisting(admin, topic, options, show);
+  const matcher = new Matcher(filter, decoder?.decodeForFilter);
+  const search = { ...options, matches: matcher.matches, since: filter.since, prepare: decoder?.prepare };
+  const from = existing === "none" ? undefined : await showExisting(admin, topic, search, show);
+  for (const line of matcher.notes()) note(line);
   if (from === null || !follow) return;
   if (existing === "none" && process.stderr.isTTY)
     note("Waiting for new records. To search the existing ones, add --from-beginning.");
-  const matches = compileFilter(filter, (record: ReadRecord) => decoder?.decode(record));
-  const range = { ...options, from, fromBeginning: false, prepare: decoder?.prepare };
-  await new RecordReader(admin, topic, await recordPorts(), range).read((record) => !matches(record) || show(record));
+  await new RecordReader(admin, topic, await recordPorts(), { ...search, from, fromBeginning: false }).read(
+    (record) => {
+      const reasons = matcher.undecided.length;
+      if (matcher.matches(record)) return show(record);
+      for (const line of undecidedLines(matcher.undecided.slice(reasons))) note(`${line} This is reported only once.`);
+      return true;
+    },
+  );
 }
 
 /** Prints matches while it shows the progress. Returns the end offsets; null if no more records are wanted. */
@@ -71,14 +83,12 @@ async function showNewest(
   limit: number,
   show: Show,
 ): Promise<Offsets> {
-  const { filter, decoder, isolation, onProgress } = options;
+  const { matches = () => true, prepare, isolation, onProgress } = options;
   const ports = await recordPorts();
   const { next, ends } = await searchBounds(admin, topic, options);
   const ranges = Array.from(next, ([partition, first]) => [partition, first, ends.get(partition) as number] as const);
   const total = ranges.reduce((sum, [, first, end]) => sum + end - first, 0);
-  const matches = compileFilter(filter, (record: ReadRecord) => decoder?.decode(record));
-  const step = (request: StepRequest) =>
-    searchStep(admin, topic, ports, { ...request, matches, isolation, prepare: decoder?.prepare });
+  const step = (request: StepRequest) => searchStep(admin, topic, ports, { ...request, matches, isolation, prepare });
   let newest: readonly ReadRecord[] = [];
   for await (const { found, done, problems } of steppedSearch(ranges, { isNewestFirst: true, limit }, step)) {
     if (problems.length > 0) throw new Failure(`Topic ${topic}: ${problems[0]}`);
@@ -86,7 +96,7 @@ async function showNewest(
     onProgress?.({ done, total });
   }
   for (const record of newest.toReversed()) {
-    await decoder?.prepare(record);
+    await prepare?.(record);
     if (!show(record)) break;
   }
   return ends;

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
-import { compileFilter, type RecordFilter } from "../admin/search/record-filter.js";
+import { parseCondition } from "../admin/search/condition.js";
+import type { RecordFilter } from "../admin/search/record-filter.js";
 import { ExitCode, Failure } from "../runtime/failure.js";
 import { wallMs } from "../runtime/time/real-time.js";
 import { parseDuration } from "./commands/time.js";
@@ -31,7 +32,7 @@ export function filterOf({ contains, key, header, where, since, until }: RecordF
   if (since !== undefined && until !== undefined && since >= until)
     throw new Failure(`--since ${formatTime(since)} must be before --until ${formatTime(until)}.`, "", ExitCode.usage);
   const filter = { contains, key, header, where, since, until };
-  compileFilter(filter);
+  for (const each of where ?? []) parseCondition(each);
   return filter;
 }
 

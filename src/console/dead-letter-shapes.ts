@@ -1,13 +1,16 @@
 // The requests and responses of the routes for dead letters.
 
-import type { DeadLetterContext } from "../admin/dead-letters/formats.js";
-import type { ErrorGroup, LetterState, ResendReport } from "../admin/dead-letters/reports.js";
+import type { DeadLetterContext } from "../admin/dead-letters/context.js";
+import type { ContentSource, ErrorGroup, LetterState, ResendReport } from "../admin/dead-letters/reports.js";
 import type { Message } from "./shapes.js";
 
 export interface LetterSelection {
   readonly topic: string;
   readonly filter: { readonly contains?: string; readonly where?: readonly string[] };
   readonly errorGroup?: string | undefined;
+  /** The user's own header names, each as ROLE=NAME. */
+  readonly headerNames?: readonly string[] | undefined;
+  readonly content?: ContentSource | undefined;
   /** Single dead letters, each as PARTITION@OFFSET. */
   readonly records?: readonly string[] | undefined;
 }
@@ -16,6 +19,8 @@ export interface ShownLetter {
   readonly record: Message;
   readonly context: DeadLetterContext | null;
   readonly state: LetterState;
+  /** The record that failed; absent unless it was read from the origin, which only single dead letters are. */
+  readonly original?: Message;
 }
 
 export interface LetterList {
@@ -27,15 +32,20 @@ export interface LetterList {
   /** Number of offsets that were not read in the time allowed. */
   readonly unread: number;
   readonly ledgerProblem: string | null;
+  /** Sentences about the dead letters for which the filter cannot tell. */
+  readonly notes: readonly string[];
 }
 
 export type OffsetRanges = readonly (readonly [partition: number, from: number, to: number])[];
 
 export interface ResendRequest extends LetterSelection {
   readonly to?: string | undefined;
-  /** Corrected value. With `subject`, it is JSON that is encoded with that subject's latest schema. */
+  /** Corrected value. It is encoded with the latest schema of `subject`, or else with the record's own. */
   readonly value?: string | undefined;
   readonly subject?: string | undefined;
+  /** Whether to send `value` without a schema. */
+  readonly raw?: boolean | undefined;
+  readonly overwrite?: boolean;
   readonly failedAgain?: boolean;
   readonly force?: boolean;
   /** Default: true. */

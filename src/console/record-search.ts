@@ -1,4 +1,4 @@
-import { compileFilter, type RecordFilter } from "../admin/search/record-filter.js";
+import { Matcher, type RecordFilter } from "../admin/search/record-filter.js";
 import type { DecodedParts, SearchedRecord } from "../admin/search/record-view.js";
 import type { StepRequest } from "../admin/search/stepped-search.js";
 import type { Message, Shown } from "./shapes.js";
@@ -14,21 +14,31 @@ const UTF8 = new TextEncoder();
 export interface SearchRequest extends StepRequest {
   readonly topic: string;
   readonly filter: RecordFilter;
-  /** JavaScript filter that `compileSimpleScript` accepts. */
+  /** Former way to pass one more condition of `filter.where`. */
   readonly script?: string | undefined;
 }
 
-/** Like `compileFilter`, for records that were converted for the page. */
-export function compileMessageFilter(filter: RecordFilter): (record: Message) => boolean {
-  const matches = compileFilter(filter, (record: SearchedRecord & { decoded: DecodedParts }) => record.decoded);
-  return ({ key, value, headers, ...place }) =>
-    matches({
+/** Tests records that were converted for the page. `notes` are about the answers, as in `Matcher`. */
+export function matchMessages(
+  filter: RecordFilter,
+  records: readonly Message[],
+): { matches: boolean[]; notes: string[] } {
+  const matcher = new Matcher(filter, (record: SearchedRecord & { decoded: DecodedParts }) => record.decoded);
+  const matches = records.map(({ key, value, headers, ...place }) =>
+    matcher.matches({
       ...place,
       key: key && toBytes(key),
       value: value && toBytes(value),
       headers: headers.map((each) => ({ key: UTF8.encode(each.key), value: each.value && toBytes(each.value) })),
-      decoded: { key: key?.decoded?.json ?? undefined, value: value?.decoded?.json ?? undefined },
-    });
+      decoded: {
+        key: key?.decoded?.json ?? undefined,
+        value: value?.decoded?.json ?? undefined,
+        reason: value?.decoded?.problem ?? key?.decoded?.problem ?? undefined,
+        logicalValues: (part) => ({ key, value })[part]?.decoded?.logicalValues,
+      },
+    }),
+  );
+  return { matches, notes: matcher.notes() };
 }
 
 export function toBytes({ text, hex }: Shown): Uint8Array {
@@ -47,6 +57,6 @@ export function isTruncated({ key, value }: Message): boolean {
  */
 export function keepMatches<T extends { readonly records: readonly Message[] }>(slice: T, text: string): T {
   if (text === "") return slice;
-  const matches = compileMessageFilter({ contains: text });
-  return { ...slice, records: slice.records.filter((each) => matches(each) || isTruncated(each)) };
+  const { matches } = matchMessages({ contains: text }, slice.records);
+  return { ...slice, records: slice.records.filter((each, index) => matches[index] || isTruncated(each)) };
 }

@@ -240,6 +240,8 @@ export interface Decoded {
   readonly doubt?: string;
   /** Decoded value; null if it could not be decoded (see `problem`). */
   readonly json: string | null;
+  /** The times, decimals and UUIDs of an Avro value as text, for filters. */
+  readonly logicalValues?: unknown;
   readonly cut: boolean;
   readonly problem: string | null;
 }

@@ -519,14 +519,13 @@ test("a field of an open record can be searched for, and the search can be limit
   await page.route("**/api/messages/search", (route) =>
     route.request().postDataJSON().topicId ? undefined : route.continue(),
   );
-  await page.getByLabel("Filter by").selectOption("javascript");
-  await page.getByLabel("Expression").fill('key === "k1"');
+  await page.getByLabel("Condition").fill('key === "k1"');
   await page.keyboard.press("Enter");
   await expect(page.getByRole("progressbar")).toHaveAttribute("value", "1000");
   await shoot(page, "search-running");
   await page.getByRole("button", { name: "Stop", exact: true }).press("Enter");
   await expect(page.getByText("Stopped at 1,000 of about 2,000 records in partition 0: 1 match.")).toBeFocused();
-  // The server cannot take over this filter.
+  await page.getByLabel("Filter by").selectOption("javascript");
   await page.getByLabel("Expression").fill("offset % 100 === 1");
   await page.keyboard.press("Enter");
   await searched("15 matches").waitFor();

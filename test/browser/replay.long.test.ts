@@ -104,6 +104,41 @@ test("Spring's dead letter is readable among the messages, and is sent twice onl
   await checkEachLook(page, "dead-letter", LOOKS);
 });
 
+test("the pages count what a filter cannot tell, and correct the original of a changed key only on request", async () => {
+  const dlq = await DeadLetterTopic.create(admin, "prices", 1, { "cleanup.policy": "compact" });
+  await dlq.write(
+    dlq.origin,
+    ['{"n":1,"unit":"kg"}', "sold out"].map((value) => ({ key: "tea", value })),
+  );
+  const headers = { src: "prices", p: "0", at: "0", why: "status 503" };
+  await dlq.write(dlq.topic, [{ key: "tea", value: '{"n":1}', headers }, { value: "{" }]);
+  const page = await stage.visit("topics?topic=prices-dlt&tab=messages");
+  const note = page.getByText("Left out 1 record (0@1) for which the filter cannot tell: The value is not valid JSON.");
+  await page.getByLabel("Filter by").selectOption("field");
+  await page.getByLabel("Condition").fill("json.n != 2");
+  await note.waitFor();
+  await page.keyboard.press("Enter");
+  await page.getByText("Searched about 2 records in partition 0: 1 match.").waitFor();
+  await note.waitFor();
+  if (!unlessAllVariants) await checkEachLook(page, "undecided", LOOKS);
+  await page.getByRole("link", { name: "Dead letters" }).click();
+  await page.getByLabel("Own headers").fill("topic=src partition=p offset=at message=why");
+  await page.getByLabel("Condition").fill('json.unit == "kg"');
+  await page.keyboard.press("Enter");
+  await note.waitFor();
+  await page.getByRole("button", { name: "Open 0@0" }).click();
+  await page.getByText("prices is compacted, and the key now has another value.").waitFor();
+  await page.getByLabel("Correct the value").check();
+  await expect(page.getByLabel("New value")).toHaveValue('{"n":1,"unit":"kg"}');
+  await page.getByLabel("New value").fill("fixed");
+  await page.getByLabel("Replace newer values").check();
+  await page.getByText("headers from the origin").waitFor();
+  if (!unlessAllVariants) await checkEachLook(page, "overwrite", LOOKS);
+  await page.getByRole("button", { name: "Send 1 record" }).click();
+  await page.getByText("Sent 1 dead letter to prices.").waitFor();
+  assert.deepEqual(await dlq.arrived(), ['{"n":1,"unit":"kg"} sold out fixed', ""]);
+});
+
 test("a group's offsets are exported, reset in one topic, copied from another group and imported", async () => {
   const dlq = await DeadLetterTopic.create(admin, "bills", 1);
   const topics = [dlq.origin, dlq.topic];

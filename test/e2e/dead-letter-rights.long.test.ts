@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { onTopic, rightText } from "../../src/admin/access/rights.js";
 import { Admin } from "../../src/admin/admin.js";
+import { ledgerTopic } from "../../src/admin/dead-letters/ledger-names.js";
 import { CommandTarget, targetProperties } from "../support/command-target.js";
 import { DeadLetterTopic, interruptedAt, Killed } from "../support/dead-letters.js";
 import { freePorts, NodeGroup } from "../support/node-group.js";
@@ -27,8 +28,11 @@ test("`dlq` names each missing right, and continues a killed run without Read on
 
   const read = onTopic("read", "orders-dlt");
   await target.grantOnly([read]);
-  assert.match((await target.run("dlq list orders-dlt")).text, /2 +0 +orders .*lacks Read on topic holdfast-resent/s);
-  const onLedger = (["create", "read", "write"] as const).map((each) => onTopic(each, "holdfast-resent-orders-dlt"));
+  assert.match(
+    (await target.run("dlq list orders-dlt")).text,
+    /2 +0 +orders .*lacks Read on topic orders-holdfast-resent/s,
+  );
+  const onLedger = (["create", "read", "write"] as const).map((each) => onTopic(each, ledgerTopic(dlq.topic)));
   const rights = [...onLedger, read, onTopic("write", "orders")];
   for (const missing of rights) {
     await target.grantOnly(rights.filter((right) => right !== missing));
@@ -44,4 +48,17 @@ test("`dlq` names each missing right, and continues a killed run without Read on
   assert.match((await dlq.resend({}, { dryRun: true }, late)).problems[0].reason, /needs Read on the topic/);
   assert.equal((await target.run("dlq resend orders-dlt --all")).code, 0);
   assert.deepEqual(await dlq.arrived(), ["a", "b"]);
+
+  // Rights on the former name still suffice, and a team that cannot see that ledger does not repeat its resends.
+  const bills = await DeadLetterTopic.create(target.admin, "bills", 1);
+  await bills.add([{ value: "a" }]);
+  const resendWith = async (ledger: string): Promise<string> => {
+    await target.grantOnly(
+      ["bills", "bills-dlt", ledger].flatMap((name) => onLedger.map((each) => ({ ...each, name }))),
+    );
+    return (await target.run("dlq resend bills-dlt --all")).text;
+  };
+  assert.match(await resendWith("holdfast-resent-bills-dlt"), /Sent 1/);
+  assert.match(await resendWith(ledgerTopic(bills.topic)), /bills:0@0 looks like a dead letter that was resent/);
+  assert.deepEqual(await bills.arrived(), ["a", ""]);
 });

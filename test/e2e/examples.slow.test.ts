@@ -64,7 +64,7 @@ const PREPARATIONS: Readonly<Record<string, string>> = {
   "docs/guide/cli.md": "npx holdfast up",
   "docs/guide/client-metrics.md": "npx holdfast up",
   "docs/guide/dead-letters.md":
-    "npx holdfast up --topic orders:1:3\nnpx holdfast produce orders-dlt tea --header kafka_dlt-original-topic=orders --header kafka_dlt-exception-message=timeout",
+    "npx holdfast up --topic orders:1:3 --topic holdfast-resent-orders-dlt:1:3\nnpx holdfast produce orders-dlt tea --header kafka_dlt-original-topic=orders --header kafka_dlt-exception-message=timeout",
   "docs/guide/disk-faults.md": "npx holdfast up --topic orders:1:3\nnpx holdfast produce orders hello",
   "docs/guide/operations.md":
     "npx holdfast up --data-dir kafka-data --topic orders:3:3\nnpx holdfast produce orders hello",

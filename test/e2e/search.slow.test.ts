@@ -79,6 +79,59 @@ test("records with a schema are previewed and found with their exact values", as
   }
 });
 
+test("dead letters with a schema are selected by their dates, and corrected in that schema", async () => {
+  const day = { name: "day", type: { type: "int", logicalType: "date" } };
+  for (const [topic, message, schema] of [
+    ["visits.avsc", "", JSON.stringify({ type: "record", name: "Visit", fields: [day] })],
+    ["visits.proto", "#Visit", 'syntax = "proto3"; message Other {} message Visit { string day = 1; }'],
+  ]) {
+    const [file, dlt, correction] = [join(cli.scratch, topic), `${topic}-dlt`, '{"day":"2026-03-01"}'];
+    const read = async (): Promise<{ value: string | { base64: string } }[]> =>
+      (await cli.out("consume", topic, "--from-beginning", "--raw", "--json"))
+        .trim()
+        .split("\n")
+        .map((line) => JSON.parse(line));
+    await writeFile(file, schema);
+    await cli.out("schema", "register", `${topic}-value`, file);
+    await cli.out(
+      "produce",
+      topic,
+      "--partition",
+      "0",
+      "--schema",
+      `${topic}-value${message}`,
+      '{"day":"2026-01-31"}',
+      correction,
+    );
+    const bytesOf = ({ value }: Awaited<ReturnType<typeof read>>[number]): Buffer =>
+      typeof value === "string" ? Buffer.from(value) : Buffer.from(value.base64, "base64");
+    const [wrong, right] = (await read()).map(bytesOf);
+    const idBytes = message ? 7 : 5;
+    const part = (from: number, to?: number): object => ({ base64: wrong.subarray(from, to).toString("base64") });
+    const headers = { "dead-letter-topic": topic, "dead-letter-partition": "0" };
+    const letters = [
+      { value: part(0), headers },
+      { value: part(idBytes), headers: { ...headers, __value_schema_id: part(0, idBytes) } },
+    ];
+    await cli.run(["produce", dlt, "--partition", "0", "--input", "json"], JSON.stringify(letters));
+    const refused = await cli.run(["dlq", "resend", dlt, "--record", "0@0", "--value", '{"day":[]}']);
+    assert.match(refused.stderr, /cannot be encoded with the record's schema/);
+    for (const place of ["0@0", "0@1"])
+      await cli.out(
+        "dlq",
+        "resend",
+        dlt,
+        "--record",
+        place,
+        "--where",
+        'json.day < "2026-02-01"',
+        "--value",
+        correction,
+      );
+    assert.deepEqual((await read()).slice(2).map(bytesOf), [right, right.subarray(idBytes)]);
+  }
+});
+
 test("consume rejects invalid filters and combinations", async () => {
   for (const [options, message] of [
     ["--where n==1", /Invalid condition: expected one of json/],

@@ -74,7 +74,7 @@ test("metrics named in the guides are documented", () => {
   // The fixtures and settings of the pytest plugin look like metrics.
   const pytestNames = new Set(read("bindings/python/src/holdfast/pytest_plugin.py").match(/\bholdfast_\w+/g));
   const named = filesBelow("docs/guide", /\.md$/).flatMap(
-    (path) => read(path).match(/\b(kafka|holdfast|process|nodejs)_[a-z_]+[a-z]\b/g) ?? [],
+    (path) => read(path).match(/\b(kafka|holdfast|process|nodejs)_[a-z_]+[a-z]\b(?!-)/g) ?? [],
   );
   assert.deepEqual(
     named.filter((name) => !pytestNames.has(name) && !listed.includes(`\`${name}\``)),

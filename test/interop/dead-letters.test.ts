@@ -51,7 +51,10 @@ test("`dlq` lists, shows, previews, resends and corrects dead letters", () =>
       cli.out("dlq", action, "orders-dlt", ...rest, "--bootstrap-server", cluster.bootstrapServers);
     assert.match(await dlq("resend", "--error", "timeout", "--dry-run"), /^Would send 2 dead letters to orders/);
     assert.equal(await dlq("resend", "--error", "timeout"), "Sent 2 dead letters to orders.\n");
-    assert.match(await dlq("list"), /0 +2 +orders +DataException: timeout #\n +1 +0 +orders +DataException: no total/);
+    assert.match(
+      await dlq("list"),
+      /0 +2 +orders [-\d: ]+DataException: timeout #\n +1 +0 +orders [-\d: ]+DataException: no total/,
+    );
     assert.match(await dlq("show", "--contains", "v1"), /^0@1: waiting\n +origin +orders:0@9999 .*no total.*v1\n$/s);
     await dlq("resend", "--record", "0@1", "--value", "fixed");
     const { state, value, headers } = JSON.parse(await dlq("show", "--record", "0@1", "--json"));
@@ -178,8 +181,11 @@ async function checkResend(topic: string, error: RegExp): Promise<void> {
     await contents(),
     originals.map((each) => [...each, ...each]),
   );
-  const [{ error: name, ...counts }] = JSON.parse(await cli.out("dlq", "list", dlt, ...options));
+  const [{ error: name, firstTimestamp, lastTimestamp, ...counts }] = JSON.parse(
+    await cli.out("dlq", "list", dlt, ...options),
+  );
   assert.match(name, error);
+  assert.ok(firstTimestamp < lastTimestamp);
   assert.deepEqual(counts, { origins: [topic], waiting: 0, sent: COUNT, unconfirmed: 0, failedAgain: COUNT });
 }
 

@@ -77,7 +77,7 @@ async function testedRecords(topic: string): Promise<number[]> {
   const ports = await simulated.admin((admin) => admin.runtime.recordPorts());
   const all: number[] = [];
   await simulated.admin((admin) =>
-    searchRecords(admin, topic, ports, { filter: {}, isolation }, (each) => all.push(each.timestamp) > 0),
+    searchRecords(admin, topic, ports, { isolation }, (each) => all.push(each.timestamp) > 0),
   );
   all.sort((a, b) => a - b);
   for (const isNewestFirst of [true, false]) {
@@ -141,8 +141,7 @@ test("a search continues if records are deleted meanwhile, but not in a recreate
 test("the route rejects code and invalid fields", async () => {
   const cursors = [{ partition: 0, first: 0, low: 0, next: 0, end: 1 }];
   for (const [change, message] of [
-    [{ script: "json.n % 2 == 0" }, /may only compare fields with constants/],
-    [{ script: "json.a.b == 0" }, /failed at offset 0 of partition 0: TypeError/],
+    [{ script: "json.n % 2 == 0" }, /Invalid condition/],
     [{ filter: { where: ["n"] } }, /Invalid condition/],
     [{ cursors: [null] }, /cursors must list/],
     [{ limit: 1001 }, /limit is 1001/],

@@ -1,7 +1,7 @@
 import type { Admin } from "../../src/admin/admin.js";
 import type { BrokerLink } from "../../src/admin/client/broker-link.js";
 import type { RecordPorts } from "../../src/admin/client/client-runtime.js";
-import { type Selection, surveyLetters } from "../../src/admin/dead-letters/letters.js";
+import { type Selection, type Survey, surveyLetters } from "../../src/admin/dead-letters/letters.js";
 import type { LetterState, ResendReport } from "../../src/admin/dead-letters/reports.js";
 import { type ResendOptions, resendLetters } from "../../src/admin/dead-letters/resend.js";
 import { isInSync, waitOnEveryBroker } from "../../src/admin/every-broker.js";
@@ -18,7 +18,14 @@ interface Failed {
   readonly offset?: number;
 }
 
-type TextRecord = { readonly value: string | null; readonly headers: Readonly<Record<string, string | Uint8Array>> };
+type HeaderValue = string | Uint8Array;
+
+export interface TextRecord {
+  readonly key?: string | null;
+  readonly value: string | null;
+  readonly timestamp?: number;
+  readonly headers?: Readonly<Record<string, HeaderValue>> | { key: string; value: HeaderValue }[];
+}
 
 /** A topic with two partitions, and its dead-letter topic with one. */
 export class DeadLetterTopic {
@@ -34,10 +41,16 @@ export class DeadLetterTopic {
     this.topic = `${origin}-dlt`;
   }
 
-  static async create(admin: Admin, origin: string, replicationFactor: number, configs = {}): Promise<DeadLetterTopic> {
+  static async create(
+    admin: Admin,
+    origin: string,
+    replicationFactor: number,
+    configs = {},
+    ownConfigs = {},
+  ): Promise<DeadLetterTopic> {
     const created = new DeadLetterTopic(admin, await admin.runtime.recordPorts(), origin);
     await createTopic(admin, { name: origin, partitions: 2, replicationFactor }, configs, false);
-    await createTopic(admin, { name: created.topic, partitions: 1, replicationFactor }, {}, false);
+    await createTopic(admin, { name: created.topic, partitions: 1, replicationFactor }, ownConfigs, false);
     await waitOnEveryBroker(admin, [origin, created.topic], isInSync, 60_000);
     return created;
   }
@@ -57,15 +70,18 @@ export class DeadLetterTopic {
     return this.write(this.topic, records);
   }
 
-  async write(topic: string, records: readonly TextRecord[]): Promise<void> {
+  async write(topic: string, records: readonly TextRecord[], partition = 0): Promise<void> {
     const sender = new RecordSender(this.admin, topic, this.ports, 0);
     await sender.open();
-    const inputs = records.map(({ value, headers }) => ({
-      key: null,
+    const inputs = records.map(({ key = null, value, timestamp, headers = {} }) => ({
+      timestamp,
+      key: key === null ? null : Buffer.from(key),
       value: value === null ? null : Buffer.from(value),
-      headers: Object.entries(headers).map(([name, text]) => ({ key: Buffer.from(name), value: Buffer.from(text) })),
+      headers: (Array.isArray(headers) ? headers.map((each) => [each.key, each.value]) : Object.entries(headers)).map(
+        ([name, text]) => ({ key: Buffer.from(name), value: Buffer.from(text) }),
+      ),
     }));
-    await sender.sendTo(0, inputs);
+    await sender.sendTo(partition, inputs);
   }
 
   async resend(
@@ -76,24 +92,30 @@ export class DeadLetterTopic {
     return (await resendLetters(admin, this.ports, { topic: this.topic, filter: {}, ...selection }, options)).report;
   }
 
+  survey(onLetter?: Parameters<typeof surveyLetters>[3]): Promise<Survey> {
+    return surveyLetters(this.admin, this.ports, { topic: this.topic, filter: {} }, onLetter);
+  }
+
+  async read(topic: string): Promise<(TextRecord & { partition: number })[]> {
+    const records: (TextRecord & { partition: number })[] = [];
+    const text = (bytes: Uint8Array | null): string => Buffer.from(bytes ?? []).toString();
+    await searchRecords(this.admin, topic, this.ports, {}, ({ partition, key, value, headers }) => {
+      const own = headers.map((each) => ({ key: text(each.key), value: text(each.value) }));
+      return records.push({ partition, key: key && text(key), value: value && text(value), headers: own }) > 0;
+    });
+    return records;
+  }
+
   async states(): Promise<LetterState[]> {
     const states: LetterState[] = [];
-    await surveyLetters(
-      this.admin,
-      this.ports,
-      { topic: this.topic, filter: {} },
-      (_, state) => states.push(state) > 0,
-    );
+    await this.survey((_, state) => states.push(state) > 0);
     return states;
   }
 
   /** Returns the values of each partition of the origin, separated by spaces. Uncommitted records count. */
   async arrived(): Promise<string[]> {
     const values: string[][] = [[], []];
-    await searchRecords(this.admin, this.origin, this.ports, { filter: {} }, ({ partition, value }) => {
-      values[partition].push(value === null ? "null" : Buffer.from(value).toString());
-      return true;
-    });
+    for (const { partition, value } of await this.read(this.origin)) values[partition].push(String(value));
     return values.map((each) => each.join(" "));
   }
 }

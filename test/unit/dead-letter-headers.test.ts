@@ -11,7 +11,8 @@ import {
   mentionsError,
   ownHeaders,
   textHeaders,
-} from "../../src/admin/dead-letters/formats.js";
+} from "../../src/admin/dead-letters/context.js";
+import { ledgerTopic } from "../../src/admin/dead-letters/ledger-names.js";
 import { repositoryRoot } from "../support/repository.js";
 
 function recorded(name: string): Header[] {
@@ -65,4 +66,61 @@ test("an error is found in any cause, but a full class name is not found in a me
 test("a record that has failed in two frameworks goes back to the second", () => {
   const headers = [...recorded("spring"), ...recorded("connect")];
   assert.equal(deadLetterContext(textHeaders(headers))?.origin.topic, "connect");
+});
+
+test("the headers in the sources of other frameworks yield an origin and an error, and all are removed", () => {
+  for (const [framework, text, cause] of [
+    ["Micronaut", "micronaut-kafka-original-topic=t micronaut-kafka-exception-message=no", "no"],
+    ["Silverback", "x-source-topic=t x-source-offset=3 x-failure-reason=no x-failed-attempts=1", "no"],
+    ["Wolverine", "exception-type=E exception-message=no failed-at=1 original-destination=kafka://topic/t", "E: no"],
+    ["Brighter", "OriginalTopic=t RejectionTimestamp=1 RejectionReason=DeliveryError", "DeliveryError"],
+    ["Watermill", "reason_poisoned=no topic_poisoned=t handler_poisoned=h subscriber_poisoned=s", "no"],
+    ["Karafka", "source_topic=t source_partition=1 source_attempts=2", ""],
+    ["Karafka", "original_topic=t original_consumer_group=g", ""],
+  ]) {
+    const headers = text.split(" ").map((each) => ({ name: each.split("=")[0], text: each.split("=")[1] }));
+    const context = deadLetterContext(headers);
+    assert.deepEqual(
+      [context?.framework, context?.origin.topic, context?.cause, context?.addedHeaders.length],
+      [framework, "t", cause, headers.length],
+    );
+  }
+  const mixed = ["dead-letter-reason", "dead-letter-topic", "x-original-topic"].map((name) => ({ name, text: "t" }));
+  assert.equal(deadLetterContext(mixed)?.framework, "Quarkus");
+  assert.equal(deadLetterContext([{ name: "source_topic", text: "an ordinary header" }]), null);
+});
+
+test("errors are grouped without their ids, but not across statuses and codes", () => {
+  const group = (text: string): string => errorGroup(deadLetterContext([{ name: "why", text }], { message: ["why"] }));
+  for (const text of [
+    "status 503",
+    'statusCode":400',
+    "HTTP 429",
+    "503 Service Unavailable",
+    "404 Not Found",
+    "FeignException: [502] during GET",
+    "shop returned 500",
+    "SQLState: 23505",
+    "SQLSTATE 40P01",
+    "ORA-00001",
+    "E11000 duplicate key",
+  ])
+    assert.equal(group(`${text} for order 417`), `${text} for order #`);
+  for (const text of ["Order 404 not found", "timeout after 500 ms", "barcode 4006381333931"])
+    assert.equal(group(text), text.replace(/\d+/, "#"));
+});
+
+test("a ledger's name keeps a team's prefix, lacks the words of dead-letter topics, and never changes", () => {
+  const topics = [
+    "shop.orders.DLT",
+    "shop.orders.dlq",
+    "shop.DeadLetters",
+    "shop.error.mail",
+    "shop.rejects",
+    `shop.${"x".repeat(244)}`,
+  ];
+  const names = topics.map((each) => ledgerTopic(each));
+  assert.equal(new Set(names).size, topics.length);
+  for (const name of names) assert.match(name, /^(?!.*(dl[qt]|dead|error))shop\..{1,244}$/i);
+  assert.equal(ledgerTopic("a"), `a.holdfast-resent-${0xaf63dc4c8601ec8cn}`);
 });

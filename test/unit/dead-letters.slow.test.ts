@@ -30,6 +30,7 @@ scenario("runs with overlapping filters send each dead letter once, and a dry ru
   assert.deepEqual(reportLines(await dlq.resend({ error: "TIMEOUT" }, { dryRun: true }), true), [
     `Would send 3 dead letters to ${dlq.origin}.`,
     "  3 with DataException: timeout after # ms",
+    "The bytes of 3 records come from the dead letter, because the origin no longer has the record.",
   ]);
   assert.deepEqual(await dlq.arrived(), ["", ""]);
   await dlq.resend({ error: "45 ms" });

@@ -70,10 +70,15 @@ export async function findDelivery(admin: Admin, claim: Claim): Promise<number |
 }
 
 /** Fetches from the leader. The result has an error only if the offset is out of range or reading is denied. */
-export async function fetchAt(admin: Admin, place: TopicPartition, offset: number): Promise<FetchedPartition> {
-  const positions = [{ partition: place.partition, offset, bytes: FETCH_BYTES }];
+export async function fetchAt(
+  admin: Admin,
+  place: TopicPartition,
+  offset: number,
+  bytes = FETCH_BYTES,
+): Promise<FetchedPartition> {
+  const positions = [{ partition: place.partition, offset, bytes }];
   const fetched = await onLeader(admin, place, async (link) => {
-    const [found] = await fetchFrom(link, place.topic, positions, { bytes: FETCH_BYTES, waitMs: 2_000 });
+    const [found] = await fetchFrom(link, place.topic, positions, { bytes, waitMs: 2_000 });
     if (found === undefined) throw new Failure(`The leader returned nothing for ${nameOf(place)}.`);
     return found;
   });

@@ -1,158 +1,166 @@
 // The headers that frameworks add to a dead letter. The console's pages use this file too.
 
-export interface Header {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array | null;
+import { ExitCode, Failure } from "../../runtime/failure.js";
+
+/** What a header can say. The first four describe the record that failed. */
+export const HEADER_ROLES = [
+  "topic",
+  "partition",
+  "offset",
+  "timestamp",
+  "consumer",
+  "exception",
+  "message",
+  "stacktrace",
+  "other",
+] as const;
+export type HeaderRole = (typeof HEADER_ROLES)[number] | "causeException" | "causeMessage";
+
+/** Header names by role. Of several names, the first that a record has counts. */
+export type HeaderNames = { readonly [role in HeaderRole]?: readonly string[] };
+
+export interface Format extends HeaderNames {
+  readonly framework: string;
+  /** Pattern of the further headers that the framework adds. */
+  readonly added?: RegExp;
+  /** Header that identifies the format, if ordinary records may have a header named like `topic`. */
+  readonly marker?: string;
+  /** Header that shows that the record passed retry topics, each of which may have added an origin. */
+  readonly retried?: string;
+  /** Set if a new failure's headers precede the existing ones. */
+  readonly prepends?: true;
+  /** Set if the framework copies bytes. Others may serialize the application's objects again. */
+  readonly copiesBytes?: true;
 }
 
-export interface TextHeader {
-  readonly name: string;
-  readonly text: string;
+function origin(prefix: string): HeaderNames {
+  return { topic: [`${prefix}topic`], partition: [`${prefix}partition`], offset: [`${prefix}offset`] };
 }
 
-/** What a dead letter's headers say. Texts are empty, and numbers null, if their header is missing or invalid. */
-export interface DeadLetterContext {
-  readonly framework: "Spring Kafka" | "Kafka Connect" | "Kafka Streams" | "share group";
-  readonly origin: { readonly topic: string; readonly partition: number | null; readonly offset: number | null };
-  /** Group or connector that gave up on the record. */
-  readonly consumer: string;
-  /** Outermost exception, with its message. */
-  readonly exception: string;
-  /** Innermost exception, with its message. */
-  readonly cause: string;
-  readonly stackTrace: string;
-}
-
-/** A framework's header names. */
-interface Format {
-  readonly framework: DeadLetterContext["framework"];
-  /** Pattern of all headers that the framework adds. */
-  readonly added: RegExp;
-  /** Prefix of the headers "topic", "partition" and "offset". */
-  readonly origin: string;
-  readonly consumer?: string;
-  readonly exception?: readonly string[];
-  readonly message: readonly string[];
-  readonly stackTrace?: readonly string[];
-}
-
-function spring(prefix: string): Format {
+function spring(framework: string, prefix: string): Format {
   const names = (part: string): string[] => [`${prefix}exception-${part}`, `${prefix}key-exception-${part}`];
   return {
-    framework: "Spring Kafka",
+    framework,
     added: /^(kafka_(dlt-|original-|(key-)?exception-)|retry_topic-|springDeserializerException)/,
-    origin: `${prefix}original-`,
-    consumer: "kafka_dlt-original-consumer-group",
+    retried: "retry_topic-attempts",
+    ...origin(`${prefix}original-`),
+    timestamp: [`${prefix}original-timestamp`],
+    consumer: ["kafka_dlt-original-consumer-group"],
     exception: [...names("cause-fqcn"), ...names("fqcn")],
     message: names("message"),
-    stackTrace: names("stacktrace"),
+    stacktrace: names("stacktrace"),
+    other: [`${prefix}original-timestamp-type`],
   };
 }
 
-const FORMATS: readonly Format[] = [
-  spring("kafka_dlt-"),
+function quarkus(prefix: string): Format {
+  return {
+    framework: "Quarkus",
+    added: /^(dead-letter|delayed-retry|deserialization-failure)-/,
+    retried: "delayed-retry-count",
+    prepends: true,
+    ...origin(prefix),
+    timestamp: [`${prefix}original-timestamp`],
+    exception: [`${prefix}exception-class-name`],
+    message: [`${prefix}reason`],
+    causeException: [`${prefix}cause-class-name`],
+    causeMessage: [`${prefix}cause`, "deserialization-failure-reason"],
+  };
+}
+
+function karafka(prefix: string, marker: string): Format {
+  const other = [`${prefix}attempts`, `${prefix}trace_id`];
+  return { framework: "Karafka", marker, ...origin(prefix), consumer: [`${prefix}consumer_group`], other };
+}
+
+export const FORMATS: readonly Format[] = [
+  spring("Spring Kafka", "kafka_dlt-"),
   // Spring's retry topics use these names.
-  spring("kafka_"),
+  spring("Spring Kafka", "kafka_"),
+  spring("Spring Cloud Stream", "x-"),
+  quarkus("dead-letter-"),
+  quarkus("delayed-retry-"),
+  {
+    framework: "Micronaut",
+    added: /^micronaut-kafka-(original|exception|retry)-/,
+    ...origin("micronaut-kafka-original-"),
+    exception: ["micronaut-kafka-exception-class"],
+    message: ["micronaut-kafka-exception-message"],
+  },
   {
     framework: "Kafka Connect",
     added: /^__connect\.errors\./,
-    origin: "__connect.errors.",
-    consumer: "__connect.errors.connector.name",
+    copiesBytes: true,
+    ...origin("__connect.errors."),
+    consumer: ["__connect.errors.connector.name"],
     exception: ["__connect.errors.exception.class.name"],
     message: ["__connect.errors.exception.message"],
-    stackTrace: ["__connect.errors.exception.stacktrace"],
+    stacktrace: ["__connect.errors.exception.stacktrace"],
   },
   {
     framework: "Kafka Streams",
     added: /^__streams\.errors\./,
-    origin: "__streams.errors.",
+    copiesBytes: true,
+    ...origin("__streams.errors."),
     exception: ["__streams.errors.exception"],
     message: ["__streams.errors.message"],
-    stackTrace: ["__streams.errors.stacktrace"],
+    stacktrace: ["__streams.errors.stacktrace"],
   },
   {
     framework: "share group",
     added: /^__dlq\.errors\./,
-    origin: "__dlq.errors.",
-    consumer: "__dlq.errors.group",
+    copiesBytes: true,
+    ...origin("__dlq.errors."),
+    consumer: ["__dlq.errors.group"],
     message: ["__dlq.errors.message"],
   },
+  {
+    framework: "Silverback",
+    marker: "x-failure-reason",
+    ...origin("x-source-"),
+    consumer: ["x-source-consumer-group-id"],
+    message: ["x-failure-reason"],
+    other: ["x-source-timestamp", "x-failed-attempts"],
+  },
+  {
+    framework: "Wolverine",
+    marker: "exception-type",
+    ...origin("original-"),
+    topic: ["original-destination"],
+    exception: ["exception-type"],
+    message: ["exception-message"],
+    stacktrace: ["exception-stack"],
+    other: ["failed-at", "failure-group", "failure-title"],
+  },
+  {
+    framework: "Brighter",
+    marker: "RejectionTimestamp",
+    topic: ["OriginalTopic"],
+    exception: ["RejectionReason"],
+    message: ["RejectionMessage"],
+    other: ["RejectionTimestamp", "OriginalType"],
+  },
+  {
+    framework: "Watermill",
+    topic: ["topic_poisoned"],
+    consumer: ["handler_poisoned"],
+    message: ["reason_poisoned"],
+    other: ["subscriber_poisoned"],
+  },
+  karafka("source_", "source_attempts"),
+  karafka("original_", "original_consumer_group"),
 ];
 
-const SPRING_NUMBER = /^(kafka_(dlt-)?original-(partition|offset|timestamp)|retry_topic-(attempts|\w+-timestamp))$/;
-const MAX_GROUP_CHARS = 200;
-const UTF8 = new TextDecoder();
-
-/** Returns the decimal form of a header that Spring writes as a big-endian integer; null for other headers. */
-export function numberInHeader(name: string, value: Uint8Array | null): string | null {
-  if (value === null || value.length === 0 || value.length > 8 || !SPRING_NUMBER.test(name)) return null;
-  // Programs in other languages write these headers as text.
-  if (value.every((byte) => byte >= 0x30 && byte <= 0x39)) return null;
-  const unsigned = value.reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n);
-  return String(BigInt.asIntN(value.length * 8, unsigned));
-}
-
-export function textHeaders(headers: readonly Header[]): TextHeader[] {
-  return headers.map(({ key, value }) => {
-    const name = UTF8.decode(key);
-    return { name, text: value === null ? "" : (numberInHeader(name, value) ?? UTF8.decode(value)) };
-  });
-}
-
-/** Returns the context of the record's latest failure; null if no header names an origin. */
-export function deadLetterContext(headers: readonly TextHeader[]): DeadLetterContext | null {
-  const format = headers.flatMap(({ name }) => FORMATS.filter(({ origin }) => name === `${origin}topic`)).at(-1);
-  if (format === undefined) return null;
-  const all = (wanted?: string): string[] => headers.filter(({ name }) => name === wanted).map(({ text }) => text);
-  const last = (names: readonly string[] = []): string => names.map((name) => all(name).at(-1)).find(Boolean) ?? "";
-  // Each retry topic may add another origin, and only the first is the application's own topic.
-  const index = format.framework === "Spring Kafka" && all("retry_topic-attempts").length > 0 ? 0 : -1;
-  const origin = (part: string): string => all(`${format.origin}${part}`).at(index) ?? "";
-  const number = (part: string): number | null => (/^\d{1,15}$/.test(origin(part)) ? Number(origin(part)) : null);
-  const [type, message, stackTrace] = [format.exception, format.message, format.stackTrace].map(last);
-  // Some handlers repeat the message after the exception's class.
-  const exception = type.includes(": ") ? type : [type, message].filter(Boolean).join(": ");
-  return {
-    framework: format.framework,
-    origin: { topic: origin("topic"), partition: number("partition"), offset: number("offset") },
-    consumer: all(format.consumer).at(index) ?? "",
-    exception,
-    cause: causesIn(stackTrace).at(-1) ?? exception,
-    stackTrace,
-  };
-}
-
-function causesIn(stackTrace: string): string[] {
-  return Array.from(stackTrace.matchAll(/^Caused by: (.+)/gm), ([, cause]) => cause);
-}
-
-/** Returns whether any exception in the chain contains `text`. A full class name matches only that class. */
-export function mentionsError(context: DeadLetterContext | null, text: string): boolean {
-  const { exception = "", stackTrace = "" } = context ?? {};
-  const chain = [exception, ...stackTrace.split("\n", 1), ...causesIn(stackTrace)].map((each) => each.toLowerCase());
-  const wanted = text.toLowerCase();
-  if (/^(\w+\.){2,}[\w$]*(exception|error)$/.test(wanted))
-    return chain.some((each) => each.split(/[:\s]/, 1)[0] === wanted);
-  return [errorGroup(context).toLowerCase(), ...chain].some((each) => each.includes(wanted));
-}
-
-/** Returns the name that similar errors share: the cause without its package, and with "#" for numbers and ids. */
-export function errorGroup(context: DeadLetterContext | null): string {
-  if (context === null) return "(no dead-letter headers)";
-  const [line] = context.cause.slice(0, 4 * MAX_GROUP_CHARS).split("\n");
-  const name = line
-    .replace(/^(?:[a-z]\w*\.)+(?=[A-Z])/, "")
-    .replace(/\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b|\b(?=[a-f]*\d)[\da-f]+\b|\d+\b/gi, "#");
-  return name.slice(0, MAX_GROUP_CHARS).trim() || "(unknown error)";
-}
-
-/** Returns the headers that the record had before it failed. */
-export function ownHeaders(headers: readonly Header[], context: DeadLetterContext | null): Header[] {
-  const added = FORMATS.find(({ framework }) => framework === context?.framework)?.added;
-  return headers.filter(({ key }) => added?.test(UTF8.decode(key)) !== true);
-}
-
-/** Formats the origin as TOPIC:PARTITION@OFFSET, as far as it is known. */
-export function originText({ origin: { topic, partition, offset } }: DeadLetterContext): string {
-  return partition === null ? topic : `${topic}:${partition}${offset === null ? "" : `@${offset}`}`;
+/** Parses a user's own header names, each as ROLE=NAME. Throws a `Failure` if one is invalid. */
+export function parseHeaderNames(pairs: readonly string[]): HeaderNames {
+  const names: { [role in HeaderRole]?: string[] } = {};
+  for (const pair of pairs) {
+    const role = HEADER_ROLES.find((each) => pair.startsWith(`${each}=`) && pair !== `${each}=`);
+    if (role === undefined) {
+      const advice = `Use ROLE=NAME with one of the roles ${HEADER_ROLES.join(", ")}.`;
+      throw new Failure(`Invalid --dlq-header: ${JSON.stringify(pair)}.`, advice, ExitCode.usage);
+    }
+    names[role] = [...(names[role] ?? []), pair.slice(role.length + 1)];
+  }
+  return names;
 }

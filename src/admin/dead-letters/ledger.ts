@@ -1,15 +1,16 @@
 import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { Failure } from "../../runtime/failure.js";
+import { DeniedFailure, onTopic } from "../access/rights.js";
 import { requireTopicRight } from "../access/topic-rights.js";
 import type { Admin } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import { waitOnEveryBroker } from "../every-broker.js";
-import { topicExists } from "../lookups.js";
 import { type ReadRecord, RecordReader, requireTopic } from "../records/record-reader.js";
 import { RecordSender } from "../records/record-sender.js";
 import { createTopic } from "../topics/topics.js";
-import type { DeadLetterContext } from "./formats.js";
+import type { DeadLetterContext } from "./context.js";
+import { formerLedgerTopic, ledgerTopic } from "./ledger-names.js";
 import type { LetterState } from "./reports.js";
 
 /** Identity of a dead letter. The timestamp distinguishes those of a recreated topic, and survives a restore. */
@@ -36,11 +37,18 @@ export interface Outcome extends TopicPartition {
   readonly baseOffset: number;
 }
 
-const MAX_TOPIC_CHARS = 249;
+const NOT_FOUND: ReadonlySet<number> = new Set([
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+]);
 const KEEP_FOREVER = { "cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1" };
 
-export function ledgerTopic(deadLetterTopic: string): string {
-  return `holdfast-resent-${deadLetterTopic}`.slice(0, MAX_TOPIC_CHARS);
+/** One topic of a ledger. There are several only after a move, or if their writers could not see each other's. */
+interface LedgerLog {
+  readonly topic: string;
+  /** The `batchId` of each claimed dead letter. */
+  readonly holders: Map<string, string>;
+  next: number;
 }
 
 export function letterId({ partition, offset, timestamp }: ReadRecord): LetterId {
@@ -61,27 +69,53 @@ export class Ledger {
   private readonly admin: Admin;
   private readonly ports: RecordPorts;
   private readonly deadLetterTopic: string;
-  private readonly topic: string;
-  /** The `batchId` of each claimed dead letter. */
-  private readonly holders = new Map<string, string>();
+  /** Names under which the ledger may be created, in order of preference. */
+  private readonly names: readonly string[];
+  /** The existing topics. New entries go to the last one. */
+  private logs: LedgerLog[] = [];
+  /** Usual names of the ledger that this user may not describe. */
+  private hidden: string[] = [];
   /** Offsets of the resent records, by partition name. */
   private readonly arrivals = new Map<string, Set<number>>();
   private sender: RecordSender | null = null;
-  private next = 0;
 
-  constructor(admin: Admin, ports: RecordPorts, deadLetterTopic: string) {
+  constructor(admin: Admin, ports: RecordPorts, deadLetterTopic: string, prefix?: string) {
     this.admin = admin;
     this.ports = ports;
     this.deadLetterTopic = deadLetterTopic;
-    this.topic = ledgerTopic(deadLetterTopic);
+    // Rights may have been granted on the former name alone.
+    this.names = [
+      ledgerTopic(deadLetterTopic, prefix),
+      ...(prefix === undefined ? [formerLedgerTopic(deadLetterTopic)] : []),
+    ];
   }
 
   async load(): Promise<void> {
-    if (await topicExists(this.admin, this.topic)) await this.read();
+    await this.find();
+    await this.read();
+  }
+
+  /** Finds the ledger under its former name and under any prefix. */
+  private async find(): Promise<void> {
+    const { admin, deadLetterTopic } = this;
+    const [former, ending] = [formerLedgerTopic(deadLetterTopic), ledgerTopic(deadLetterTopic, "")];
+    const usual = (await admin.metadata([ledgerTopic(deadLetterTopic), former])).topics;
+    const namesWith = (topics: typeof usual, fits: (errorCode: number) => boolean): string[] =>
+      topics.flatMap(({ name, errorCode }) => (name !== null && fits(errorCode) ? name : []));
+    this.hidden = namesWith(usual, (code) => code === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    const all = new Set(namesWith([...usual, ...(await admin.metadata(null)).topics], (code) => !NOT_FOUND.has(code)));
+    const found = [...(all.delete(former) ? [former] : []), ...[...all].filter((name) => name.endsWith(ending)).sort()];
+    this.logs = found.map((topic) => ({ topic, holders: new Map(), next: 0 }));
+  }
+
+  /** Why dead letters may have been sent although this user sees no ledger; null if that is ruled out. */
+  get doubt(): string | null {
+    if (this.logs.length > 0 || this.hidden.length === 0) return null;
+    return `This user lacks Read on topic ${this.hidden.join(" and ")}, where earlier resends may be recorded.`;
   }
 
   stateOf(record: ReadRecord, context: DeadLetterContext | null): LetterState {
-    const holder = this.holders.get(String(letterId(record)));
+    const holder = this.holderOf(record);
     if (holder !== undefined) return this.open.has(holder) ? "unconfirmed" : "sent";
     if (context === null) return "waiting";
     const { topic, partition, offset } = context.origin;
@@ -90,7 +124,7 @@ export class Ledger {
   }
 
   openClaimOn(record: ReadRecord): Claim | undefined {
-    return this.open.get(this.holders.get(String(letterId(record))) ?? "");
+    return this.open.get(this.holderOf(record) ?? "");
   }
 
   /** Appends entries, and reads the log to its end. Creates the topic if necessary. */
@@ -102,17 +136,39 @@ export class Ledger {
     await this.read();
   }
 
-  private async openSender(): Promise<RecordSender> {
-    const { admin, topic } = this;
-    if (!(await topicExists(admin, topic))) {
-      const [{ replicaNodes }] = (await requireTopic(admin, this.deadLetterTopic)).partitions;
-      await createTopic(
-        admin,
-        { name: topic, partitions: 1, replicationFactor: replicaNodes.length },
-        KEEP_FOREVER,
-        true,
-      );
+  private holderOf(record: ReadRecord): string | undefined {
+    const holders = this.logs.flatMap((log) => log.holders.get(String(letterId(record))) ?? []);
+    return holders.find((each) => !this.open.has(each)) ?? holders.at(-1);
+  }
+
+  /** Creates the topic under the first name that this user may create, and returns that name. */
+  private async create(): Promise<string> {
+    const [{ replicaNodes }] = (await requireTopic(this.admin, this.deadLetterTopic)).partitions;
+    const visible = this.names.filter((name) => !this.hidden.includes(name));
+    let denial = new DeniedFailure("The ledger cannot be used", onTopic("read", this.names[0]));
+    for (const name of visible) {
+      try {
+        await createTopic(
+          this.admin,
+          { name, partitions: 1, replicationFactor: replicaNodes.length },
+          KEEP_FOREVER,
+          true,
+        );
+        return name;
+      } catch (error) {
+        if (!(error instanceof DeniedFailure)) throw error;
+        if (name === visible[0]) denial = error;
+      }
     }
+    throw new Failure(denial.message, `${denial.advice}. Or choose a name that you may use, with --ledger-prefix.`);
+  }
+
+  private async openSender(): Promise<RecordSender> {
+    const { admin } = this;
+    // Another run may have created the ledger meanwhile, under another name.
+    if (this.logs.length === 0) await this.find();
+    if (this.logs.length === 0) this.logs.push({ topic: await this.create(), holders: new Map(), next: 0 });
+    const { topic } = this.logs[this.logs.length - 1];
     await waitOnEveryBroker(admin, [topic], ({ errorCode }) => errorCode === ErrorCode.NONE, admin.retryLimitMs);
     await requireTopicRight(admin, "read", topic);
     const sender = new RecordSender(admin, topic, this.ports, 0);
@@ -121,21 +177,25 @@ export class Ledger {
   }
 
   private async read(): Promise<void> {
-    const options = { partitions: [0], fromBeginning: true, follow: false, from: new Map([[0, this.next]]) };
-    await new RecordReader(this.admin, this.topic, this.ports, options).read((record) => {
+    for (const log of this.logs) await this.readLog(log);
+  }
+
+  private async readLog(log: LedgerLog): Promise<void> {
+    const options = { partitions: [0], fromBeginning: true, follow: false, from: new Map([[0, log.next]]) };
+    await new RecordReader(this.admin, log.topic, this.ports, options).read((record) => {
       const entry = parseEntry(record);
-      if (entry.type === "claim") this.applyClaim(entry);
+      if (entry.type === "claim") this.applyClaim(entry, log);
       else this.applyOutcome(entry);
-      this.next = record.offset + 1;
+      log.next = record.offset + 1;
       return true;
     });
   }
 
-  private applyClaim(claim: Claim): void {
+  private applyClaim(claim: Claim, { holders }: LedgerLog): void {
     const letters = claim.letters.map(String);
-    if (!claim.isForced && letters.some((each) => this.holders.has(each))) return;
+    if (!claim.isForced && letters.some((each) => holders.has(each))) return;
     const id = batchId(claim);
-    for (const each of letters) this.holders.set(each, id);
+    for (const each of letters) holders.set(each, id);
     this.open.set(id, claim);
   }
 
@@ -145,7 +205,8 @@ export class Ledger {
     const letters = this.open.get(id)?.letters ?? [];
     this.open.delete(id);
     if (outcome.type === "rejected") {
-      for (const each of letters.map(String)) if (this.holders.get(each) === id) this.holders.delete(each);
+      for (const { holders } of this.logs)
+        for (const each of letters.map(String)) if (holders.get(each) === id) holders.delete(each);
     } else if (outcome.baseOffset >= 0) {
       const offsets = this.arrivals.get(nameOf(outcome)) ?? new Set();
       for (const index of letters.keys()) offsets.add(outcome.baseOffset + index);

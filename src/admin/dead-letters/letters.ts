@@ -1,23 +1,40 @@
 // Selects the dead letters of a topic, and groups them by error.
 
 import { Failure } from "../../runtime/failure.js";
-import { DeniedFailure, needing, onTopic } from "../access/rights.js";
+import { DeniedFailure } from "../access/rights.js";
 import type { Admin } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import type { ReadRecord } from "../records/record-reader.js";
-import { type SearchBounds, type SearchOptions, searchBounds, searchRecords } from "../search/search-records.js";
-import { type DeadLetterContext, deadLetterContext, errorGroup, mentionsError, textHeaders } from "./formats.js";
-import { Ledger, ledgerTopic } from "./ledger.js";
-import { type ErrorGroup, type LetterPlace, type LetterState, OTHER_ERRORS, placeText } from "./reports.js";
-
-export interface DeadLetter {
-  readonly record: ReadRecord;
-  readonly context: DeadLetterContext | null;
-}
+import type { RecordDecoder } from "../registry/record-decoder.js";
+import { hasFilter, Matcher, type RecordFilter } from "../search/record-filter.js";
+import type { SearchedRecord } from "../search/record-view.js";
+import { type SearchBounds, searchBounds, searchRecords } from "../search/search-records.js";
+import { copyRecord } from "../search/search-step.js";
+import { countReason, every, isDoubt, type Verdict } from "../search/verdict.js";
+import { deadLetterContext, errorGroup, mentionsError, textHeaders } from "./context.js";
+import type { HeaderNames } from "./formats.js";
+import { Ledger } from "./ledger.js";
+import { type DeadLetter, Originals } from "./originals.js";
+import {
+  type ContentSource,
+  type ErrorGroup,
+  type LetterPlace,
+  type LetterState,
+  OTHER_ERRORS,
+  placeText,
+} from "./reports.js";
 
 /** Dead letters of a topic. Each must match every part that is set. */
-export interface Selection extends Pick<SearchOptions, "filter" | "decoder" | "stop"> {
+export interface Selection {
   readonly topic: string;
+  /** Tests the content of the record that failed, and the place, time and headers of its dead letter. */
+  readonly filter: RecordFilter;
+  readonly decoder?: RecordDecoder | null;
+  readonly headerNames?: HeaderNames | undefined;
+  /** Default: the origin if it has the very record, and otherwise the dead letter. */
+  readonly content?: ContentSource | undefined;
+  /** Returns whether to stop reading. */
+  readonly stop?: () => boolean;
   /** Text in the exception, its causes or its group's name, ignoring case. */
   readonly error?: string | undefined;
   /** Exact name of an error group. */
@@ -29,6 +46,8 @@ export interface Survey {
   readonly groups: ErrorGroup[];
   /** Why it is not known which dead letters were sent; null if it is known. */
   readonly ledgerProblem: string | null;
+  /** Sentences about the dead letters for which the selection cannot tell. */
+  readonly notes: readonly string[];
   readonly rest: SearchBounds;
 }
 
@@ -38,7 +57,7 @@ const isolation = "read_committed";
 
 /** Returns the offsets that hold the selection now. Throws a `Failure` if a named record is outside the log. */
 export async function selectionBounds(admin: Admin, { topic, records }: Selection): Promise<SearchBounds> {
-  const all = await searchBounds(admin, topic, { filter: {}, isolation });
+  const all = await searchBounds(admin, topic, { isolation });
   for (const place of records ?? []) {
     const [start, end] = [all.next, all.ends].map((offsets) => offsets.get(place.partition) ?? 0);
     if (place.offset < start || place.offset >= end)
@@ -61,34 +80,65 @@ export function remaining({ next, ends }: SearchBounds): number {
   return [...next].reduce((sum, [partition, offset]) => sum + Math.max(0, (ends.get(partition) ?? 0) - offset), 0);
 }
 
-/** Calls `onLetter` for each selected dead letter within `bounds`, until it returns false. Returns the rest. */
-export async function readLetters(
-  admin: Admin,
-  ports: RecordPorts,
-  selection: Selection,
-  bounds: SearchBounds,
-  onLetter: (letter: DeadLetter) => boolean,
-): Promise<SearchBounds> {
-  if (remaining(bounds) === 0) return bounds;
-  const places = selection.records && new Set(selection.records.map(placeText));
-  const range = { partitions: [...bounds.next.keys()], from: bounds.next, to: bounds.ends };
-  return searchRecords(admin, selection.topic, ports, { ...selection, ...range, isolation }, (record) => {
-    if (places?.has(placeText(record)) === false) return true;
-    const context = deadLetterContext(textHeaders(record.headers));
-    return !hasError(context, selection) || onLetter({ record, context });
-  });
+/** Reads the dead letters of a selection. */
+export class LetterReader {
+  readonly originals: Originals;
+  readonly matcher: Matcher<ReadRecord & SearchedRecord>;
+  private readonly admin: Admin;
+  private readonly ports: RecordPorts;
+  private readonly selection: Selection;
+
+  constructor(admin: Admin, ports: RecordPorts, selection: Selection) {
+    this.admin = admin;
+    this.ports = ports;
+    this.selection = selection;
+    this.originals = new Originals(admin, ports, selection.content);
+    this.matcher = new Matcher(selection.filter, selection.decoder?.decodeForFilter);
+  }
+
+  /** Calls `onLetter` for each selected dead letter within `bounds`, until it returns false. Returns the rest. */
+  async read(
+    bounds: SearchBounds,
+    onLetter: (letter: DeadLetter) => boolean | Promise<boolean>,
+    onDoubt = ({ record }: DeadLetter, reason: string): void => countReason(this.matcher.undecided, record, reason),
+  ): Promise<SearchBounds> {
+    if (remaining(bounds) === 0) return bounds;
+    const { topic, records, headerNames, filter, stop } = this.selection;
+    const places = records && new Set(records.map(placeText));
+    const range = { partitions: [...bounds.next.keys()], from: bounds.next, to: bounds.ends, since: filter.since };
+    const matches = (record: ReadRecord): boolean => places?.has(placeText(record)) ?? true;
+    return searchRecords(this.admin, topic, this.ports, { ...range, matches, isolation }, async (record) => {
+      const letter = { record, context: deadLetterContext(textHeaders(record.headers, headerNames), headerNames) };
+      const byError = this.hasError(letter);
+      const verdict = byError && every([byError, await this.passesFilter(letter)], (each) => each);
+      if (isDoubt(verdict)) onDoubt(letter, verdict.reason);
+      return (verdict !== true || (await onLetter(letter))) && stop?.() !== true;
+    });
+  }
+
+  private hasError({ context }: DeadLetter): Verdict {
+    const { error, errorGroup: group } = this.selection;
+    if (group !== undefined && errorGroup(context) !== group) return false;
+    if (error === undefined || mentionsError(context, error)) return true;
+    return !context?.cause && { reason: "No known header has the error. Name it with --dlq-header message=NAME." };
+  }
+
+  private async passesFilter(letter: DeadLetter): Promise<Verdict> {
+    const { filter, decoder } = this.selection;
+    const { record } = letter;
+    if (!hasFilter({ ...filter, since: undefined, until: undefined })) return this.matcher.verdictOn(record);
+    const content = await this.originals.contentOf(letter);
+    if (typeof content === "string")
+      return this.matcher.verdictOn({ ...record, key: null, value: null, unknown: { reason: content } });
+    const failed = { ...content.record, headers: [...record.headers, ...content.record.headers] };
+    await decoder?.prepare(failed);
+    return this.matcher.verdictOn(failed);
+  }
 }
 
 /** Copies a dead letter's bytes, which would otherwise keep their whole fetch in memory. */
 export function detached({ record, context }: DeadLetter): DeadLetter {
-  const copy = (bytes: Uint8Array | null): Uint8Array | null => bytes && new Uint8Array(bytes);
-  const headers = record.headers.map(({ key, value }) => ({ key: new Uint8Array(key), value: copy(value) }));
-  return { record: { ...record, key: copy(record.key), value: copy(record.value), headers }, context };
-}
-
-function hasError(context: DeadLetterContext | null, selection: Selection): boolean {
-  if (selection.errorGroup !== undefined && errorGroup(context) !== selection.errorGroup) return false;
-  return selection.error === undefined || mentionsError(context, selection.error);
+  return { record: copyRecord(record), context };
 }
 
 /** Counts the selected dead letters by error and state, until `onLetter` returns false. The largest group is first. */
@@ -96,29 +146,49 @@ export async function surveyLetters(
   admin: Admin,
   ports: RecordPorts,
   selection: Selection,
-  onLetter: (letter: DeadLetter, state: LetterState, error: string) => boolean = () => true,
+  onLetter: (
+    letter: DeadLetter,
+    state: LetterState,
+    error: string,
+    originals: Originals,
+  ) => boolean | Promise<boolean> = () => true,
 ): Promise<Survey> {
   const bounds = await selectionBounds(admin, selection);
   const ledger = new Ledger(admin, ports, selection.topic);
-  let ledgerProblem: string | null = null;
+  let doubt: string | null;
   try {
-    await needing([onTopic("read", ledgerTopic(selection.topic))], () => ledger.load());
+    await ledger.load();
+    doubt = ledger.doubt;
   } catch (error) {
     if (!(error instanceof DeniedFailure)) throw error;
-    ledgerProblem = `Dead letters that were sent count as waiting here. ${error.message}`;
+    doubt = error.message;
   }
+  const ledgerProblem = doubt && `Dead letters that were sent may count as waiting here. ${doubt}`;
+  const reader = new LetterReader(admin, ports, selection);
   const groups = new Map<string, ErrorGroup>();
-  const rest = await readLetters(admin, ports, selection, bounds, (letter) => {
+  const rest = await reader.read(bounds, (letter) => {
     const own = errorGroup(letter.context);
     const error = groups.has(own) || groups.size < MAX_GROUPS ? own : OTHER_ERRORS;
-    const group = groups.get(error) ?? { error, origins: [], waiting: 0, sent: 0, unconfirmed: 0, failedAgain: 0 };
+    const group = groups.get(error) ?? emptyGroup(error);
     groups.set(error, group);
     const state = ledger.stateOf(letter.record, letter.context);
     group[state]++;
+    group.firstTimestamp = Math.min(group.firstTimestamp, letter.record.timestamp);
+    group.lastTimestamp = Math.max(group.lastTimestamp, letter.record.timestamp);
     const origin = letter.context?.origin.topic;
     if (origin && group.origins.length < MAX_ORIGINS && !group.origins.includes(origin)) group.origins.push(origin);
-    return onLetter(letter, state, own);
+    return onLetter(letter, state, own, reader.originals);
   });
   const size = (group: ErrorGroup): number => group.waiting + group.sent + group.unconfirmed + group.failedAgain;
-  return { groups: [...groups.values()].sort((a, b) => size(b) - size(a)), ledgerProblem, rest };
+  return {
+    groups: [...groups.values()].sort((a, b) => size(b) - size(a)),
+    ledgerProblem,
+    notes: reader.matcher.notes(),
+    rest,
+  };
+}
+
+function emptyGroup(error: string): ErrorGroup {
+  const counts = { waiting: 0, sent: 0, unconfirmed: 0, failedAgain: 0 };
+  return { error, origins: [], ...counts, firstTimestamp: Infinity, lastTimestamp: -Infinity };
 }

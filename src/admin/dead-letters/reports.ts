@@ -1,6 +1,14 @@
 // What commands and pages learn about dead letters.
 
 import { counted } from "../../core/base/text.js";
+import { addReasons, type ReasonCount, undecidedLines } from "../search/verdict.js";
+
+/** Where the user wants the bytes of resent records to come from. */
+export const CONTENT_SOURCES = ["origin", "dead-letter"] as const;
+export type ContentSource = (typeof CONTENT_SOURCES)[number];
+
+/** The end of each reason for holding back a record whose key has changed. */
+export const OVERWRITE_ADVICE = "--overwrite sends it anyway.";
 
 export interface LetterPlace {
   readonly partition: number;
@@ -27,6 +35,9 @@ export interface ErrorGroup extends Record<LetterState, number> {
   readonly error: string;
   /** The first few topics that these dead letters came from. */
   readonly origins: string[];
+  /** Lowest and highest timestamp of these dead letters, in ms since 1970. */
+  firstTimestamp: number;
+  lastTimestamp: number;
 }
 
 export interface ResendReport {
@@ -35,23 +46,38 @@ export interface ResendReport {
   readonly targets: { readonly topic: string; count: number }[];
   /** The same records by error group. */
   readonly errors: { readonly error: string; count: number }[];
+  /** The same records by where their bytes come from. */
+  readonly sources: ReasonCount[];
   /** Number of selected dead letters that another run has sent. */
   alreadySent: number;
   /** Number of selected dead letters that were held back because they failed again. */
   failedAgain: number;
-  /** Why dead letters cannot be sent. `first` is PARTITION@OFFSET. */
-  readonly problems: { readonly reason: string; readonly first: string; count: number }[];
+  /** Why dead letters cannot be sent. */
+  readonly problems: ReasonCount[];
+  /** The unsent dead letters for which the filter cannot tell. */
+  readonly undecided: ReasonCount[];
+  /** Sentences about risks that could not be ruled out. */
+  readonly warnings: string[];
 }
 
-const MAX_PROBLEMS = 20;
 const MAX_ERRORS = 20;
 
 export function emptyReport(): ResendReport {
-  return { sent: 0, targets: [], errors: [], alreadySent: 0, failedAgain: 0, problems: [] };
+  return {
+    sent: 0,
+    targets: [],
+    errors: [],
+    sources: [],
+    alreadySent: 0,
+    failedAgain: 0,
+    problems: [],
+    undecided: [],
+    warnings: [],
+  };
 }
 
 export function addReport(total: ResendReport, more: Partial<ResendReport>): void {
-  const { targets, errors, problems } = total;
+  const { targets, errors, warnings } = total;
   total.alreadySent += more.alreadySent ?? 0;
   total.failedAgain += more.failedAgain ?? 0;
   for (const { topic, count } of more.targets ?? []) {
@@ -65,11 +91,8 @@ export function addReport(total: ResendReport, more: Partial<ResendReport>): voi
     if (known !== undefined) known.count += count;
     else errors.push({ error: errors.length < MAX_ERRORS ? error : OTHER_ERRORS, count });
   }
-  for (const problem of more.problems ?? []) {
-    const known = problems.find(({ reason }) => reason === problem.reason) ?? problems.at(MAX_PROBLEMS);
-    if (known !== undefined) known.count += problem.count;
-    else problems.push({ ...problem, reason: problems.length < MAX_PROBLEMS ? problem.reason : "Other reasons." });
-  }
+  for (const list of ["sources", "problems", "undecided"] as const) addReasons(total[list], more[list]);
+  for (const each of more.warnings ?? []) if (!warnings.includes(each)) warnings.push(each);
 }
 
 export function placeText({ partition, offset }: LetterPlace): string {
@@ -83,18 +106,24 @@ export function parsePlace(text: string): LetterPlace | null {
 }
 
 export function reportLines(
-  { targets, errors, alreadySent, failedAgain, problems }: ResendReport,
+  { targets, errors, sources, alreadySent, failedAgain, problems, undecided, warnings }: ResendReport,
   isDryRun: boolean,
 ): string[] {
   const letters = (count: number): string => counted(count, "dead letter");
   const lines = [
     ...targets.map(({ topic, count }) => `${isDryRun ? "Would send" : "Sent"} ${letters(count)} to ${topic}.`),
     ...(isDryRun ? errors.map(({ error, count }) => `  ${count} with ${error}`) : []),
+    ...(isDryRun ? sourceLines(sources) : []),
     ...(alreadySent > 0 ? [`Already sent: ${letters(alreadySent)}.`] : []),
     ...(failedAgain > 0 ? [`Held back: ${letters(failedAgain)} that failed again after a resend.`] : []),
     ...problems.map(
       ({ reason, first, count }) => `Cannot send ${first}${count > 1 ? ` and ${count - 1} more` : ""}: ${reason}`,
     ),
+    ...undecidedLines(undecided),
   ];
-  return lines.length > 0 ? lines : ["No dead letter matches."];
+  return [...(lines.length > 0 ? lines : ["No dead letter matches."]), ...warnings];
+}
+
+export function sourceLines(sources: readonly ReasonCount[]): string[] {
+  return sources.map(({ reason, count }) => `The bytes of ${counted(count)} come ${reason}.`);
 }

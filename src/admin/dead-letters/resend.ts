@@ -7,20 +7,17 @@ import type { RecordPorts } from "../client/client-runtime.js";
 import { LATEST, offsetsAt } from "../records/partition-offsets.js";
 import { initProducerId, rejectionReason } from "../records/produce-batch.js";
 import type { SearchBounds } from "../search/search-records.js";
+import { countReason } from "../search/verdict.js";
+import { errorGroup } from "./context.js";
+import type { Correction } from "./correction.js";
 import { deliver, findDelivery } from "./delivery.js";
-import { errorGroup } from "./formats.js";
+import { findEarlierResend } from "./earlier-resends.js";
 import { batchId, type Claim, Ledger, letterId, type Outcome } from "./ledger.js";
-import {
-  boundsAround,
-  type DeadLetter,
-  detached,
-  readLetters,
-  remaining,
-  type Selection,
-  selectionBounds,
-} from "./letters.js";
+import { boundsAround, detached, LetterReader, remaining, type Selection, selectionBounds } from "./letters.js";
+import { findOutdated } from "./newer-values.js";
+import type { DeadLetter } from "./originals.js";
 import { addReport, emptyReport, placeText, type ResendReport } from "./reports.js";
-import { type Correction, type Restored, Restorer } from "./restorer.js";
+import { type Restored, Restorer } from "./restorer.js";
 
 export interface ResendOptions {
   /** Topic to send to instead of each record's origin. */
@@ -31,6 +28,10 @@ export interface ResendOptions {
   readonly failedAgain?: boolean | undefined;
   /** Whether to send `Selection.records` even if they were sent before. */
   readonly force?: boolean | undefined;
+  /** Whether to send records to a compacted topic although their keys have changed. */
+  readonly overwrite?: boolean | undefined;
+  /** Beginning of the ledger's name, if this run creates it. */
+  readonly ledgerPrefix?: string | undefined;
   /** Offsets to read. Default: the dead letters that exist at the start, so that new failures cannot cause a loop. */
   readonly bounds?: SearchBounds | undefined;
   /** Called after each round. Returns whether to continue. */
@@ -40,7 +41,7 @@ export interface ResendOptions {
 /** Limits of a round, which sends at most one batch to each partition. */
 const ROUND_LETTERS = 500;
 const ROUND_BYTES = 4 * 1024 * 1024;
-const FORCE_ADVICE = "--record with --force sends a dead letter in any case.";
+const FORCE_ADVICE = "--record with --force sends a dead letter even so.";
 
 /** Sends the selected dead letters that no run has sent yet. Returns what it did, and the offsets that are left. */
 export async function resendLetters(
@@ -69,6 +70,7 @@ class Resend {
   private readonly selection: Selection;
   private readonly options: ResendOptions;
   private readonly ledger: Ledger;
+  private readonly reader: LetterReader;
   private readonly restorer: Restorer;
   /** Why other runs' claims cannot be completed, by `batchId`. */
   private readonly stuck = new Map<string, string>();
@@ -80,32 +82,51 @@ class Resend {
     this.ports = ports;
     this.selection = selection;
     this.options = options;
-    this.ledger = new Ledger(admin, ports, selection.topic);
-    this.restorer = new Restorer(admin, ports);
+    this.ledger = new Ledger(admin, ports, selection.topic, options.ledgerPrefix);
+    this.reader = new LetterReader(admin, ports, selection);
+    this.restorer = new Restorer(admin, this.reader.originals, this.warn);
   }
 
   async run(): Promise<SearchBounds> {
-    const { admin, ports, selection, options, ledger } = this;
+    const { admin, selection, options, ledger } = this;
     let rest = options.bounds ?? (await selectionBounds(admin, selection));
     await ledger.load();
+    await this.checkFields();
+    await this.checkHiddenLedger();
     // Open claims come first, because their offsets reveal which dead letters have failed again.
     for (const claim of [...ledger.open.values()]) {
       if (!options.force && (await this.lettersOf(claim, selection)).length > 0) await this.complete(claim);
     }
     while (remaining(rest) > 0) {
-      const letters: DeadLetter[] = [];
-      let bytes = 0;
-      rest = await readLetters(admin, ports, selection, rest, (letter) => {
-        if (!this.isDue(letter)) return true;
-        bytes += recordBytes(letter.record, 0, 0);
-        return letters.push(detached(letter)) < ROUND_LETTERS && bytes < ROUND_BYTES;
-      });
-      await this.sendRound(letters);
-      // The log may have been truncated below the bounds.
-      if (letters.length === 0) return { ...rest, next: rest.ends };
+      rest = await this.sendRound(rest);
       if (options.onRound?.(this.report, rest) === false) break;
     }
     return rest;
+  }
+
+  /** Throws a `Failure` if no dead letter has a compared field, because != would then select all of them. */
+  private async checkFields(): Promise<void> {
+    const { admin, ports, selection } = this;
+    const stop = (): boolean => reader.matcher.hasSeenAllFields;
+    const all = { ...unfiltered(selection), filter: { where: selection.filter.where }, stop };
+    const reader: LetterReader = new LetterReader(admin, ports, all);
+    if (stop()) return;
+    await reader.read(await selectionBounds(admin, all), () => true);
+    const [field] = reader.matcher.absentFields();
+    if (field === undefined) return;
+    const advice = `Check its spelling. If it may be missing, also compare it with null, as in \`${field} == null || …\`.`;
+    throw new Failure(`No record in ${selection.topic} has \`${field}\`.`, advice, ExitCode.usage);
+  }
+
+  private async checkHiddenLedger(): Promise<void> {
+    const { doubt } = this.ledger;
+    if (doubt === null) return;
+    this.warn(doubt);
+    if (this.options.ledgerPrefix !== undefined) return;
+    const copy = await findEarlierResend(this.admin, this.ports, this.selection);
+    if (copy === null) return;
+    const advice = "Ask for Read and Write on it. If it does not exist, start a ledger with --ledger-prefix PREFIX.";
+    throw new Failure(`${copy} looks like a dead letter that was resent. ${doubt}`, advice);
   }
 
   /** Returns whether a dead letter is still to be sent. If not, counts it in the report. */
@@ -123,15 +144,34 @@ class Resend {
     return false;
   }
 
-  private async sendRound(letters: readonly DeadLetter[]): Promise<void> {
+  /** Sends the first due dead letters within `bounds`, and returns the rest. */
+  private async sendRound(bounds: SearchBounds): Promise<SearchBounds> {
+    const { to, correction, dryRun, force } = this.options;
     const restored: Restored[] = [];
-    for (const letter of letters) {
-      const result = await this.restorer.restore(letter, this.options.to, this.options.correction);
+    let [letters, bytes] = [0, 0];
+    const onLetter = async (letter: DeadLetter): Promise<boolean> => {
+      if (!this.isDue(letter)) return true;
+      const result = await this.restorer.restore(detached(letter), to, correction);
       if (typeof result === "string") this.countProblem(letter, result);
-      else restored.push(result);
-    }
-    if (this.options.dryRun) this.countSent(restored);
-    else await this.send(restored);
+      else {
+        restored.push(result);
+        bytes += Math.max(recordBytes(letter.record, 0, 0), recordBytes(result.record, 0, 0));
+      }
+      return ++letters < ROUND_LETTERS && bytes < ROUND_BYTES;
+    };
+    const rest = await this.reader.read(bounds, onLetter, ({ record, context }, reason) => {
+      if (force || this.ledger.stateOf(record, context) !== "sent") countReason(this.report.undecided, record, reason);
+    });
+    const outdated = await this.outdatedAmong(restored);
+    for (const [{ letter }, reason] of outdated) this.countProblem(letter, reason);
+    const current = restored.filter((each) => !outdated.has(each));
+    if (dryRun) this.countSent(current);
+    else await this.send(current);
+    return rest;
+  }
+
+  private outdatedAmong(records: readonly Restored[]): Promise<Map<Restored, string>> {
+    return findOutdated(this.admin, this.ports, this.options.overwrite ? [] : records, this.warn);
   }
 
   private async send(candidates: readonly Restored[]): Promise<void> {
@@ -223,7 +263,7 @@ class Resend {
   /** Returns the claim's whole batch, because a broker recognizes only that as a duplicate, or why it cannot. */
   private async rebuild(claim: Claim): Promise<Restored[] | string> {
     const { to, correction } = this.options;
-    const letters = await this.lettersOf(claim, { topic: this.selection.topic, filter: {} });
+    const letters = await this.lettersOf(claim, unfiltered(this.selection));
     if (letters.length < claim.letters.length) return "Part of its batch has since been deleted or sent by force.";
     const batch: Restored[] = [];
     for (const letter of letters) {
@@ -233,17 +273,18 @@ class Resend {
       if (typeof result === "string") return result;
       batch.push(result);
     }
-    return batch;
+    const [outdated] = await this.outdatedAmong(batch);
+    return outdated ? `Its batch includes ${placeText(outdated[0].letter.record)}: ${outdated[1]}` : batch;
   }
 
   /** Returns the dead letters of `selection` that the claim holds. */
   private async lettersOf(claim: Claim, selection: Selection): Promise<DeadLetter[]> {
     const { admin, ports, ledger } = this;
-    const { ends } = await selectionBounds(admin, { topic: selection.topic, filter: {} });
+    const { ends } = await selectionBounds(admin, unfiltered(selection));
     const places = claim.letters.map(([partition, offset]) => ({ partition, offset }));
     const bounds = boundsAround(places.filter(({ partition, offset }) => offset < (ends.get(partition) ?? 0)));
     const found = new Map<string, DeadLetter>();
-    await readLetters(admin, ports, selection, bounds, (letter) => {
+    await new LetterReader(admin, ports, selection).read(bounds, (letter) => {
       if (ledger.openClaimOn(letter.record) === claim) found.set(placeText(letter.record), detached(letter));
       return true;
     });
@@ -255,11 +296,24 @@ class Resend {
       targets: records.map(({ topic }) => ({ topic, count: 1 })),
       errors: records.map(({ letter }) => ({ error: errorGroup(letter.context), count: 1 })),
     });
+    for (const { content } of records)
+      countReason(
+        this.report.sources,
+        content.record,
+        this.options.correction ? `from the correction, and the key and headers ${content.source}` : content.source,
+      );
   }
 
   private countProblem({ record }: DeadLetter, reason: string): void {
-    addReport(this.report, { problems: [{ reason, first: placeText(record), count: 1 }] });
+    countReason(this.report.problems, record, reason);
   }
+
+  private readonly warn = (text: string): void => addReport(this.report, { warnings: [text] });
+}
+
+/** Returns the selection of all dead letters, which are read in the same way. */
+function unfiltered({ topic, decoder, headerNames, content }: Selection): Selection {
+  return { topic, decoder, headerNames, content, filter: {} };
 }
 
 function outcomeOf({ topic, partition, producerId }: Claim, type: Outcome["type"], baseOffset: number): Outcome {

@@ -1,6 +1,7 @@
 import { Failure } from "../../runtime/failure.js";
 import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "../../schemas/schema-id.js";
 import type { ReadRecord } from "../records/record-reader.js";
+import type { DecodedParts } from "../search/record-view.js";
 import type { RegistryAccess } from "./registry-access.js";
 import type { SchemaRegistry } from "./schema-registry.js";
 
@@ -101,6 +102,20 @@ export class RecordDecoder {
     }
     return decoded;
   }
+
+  /** Like `decode`, with what a filter needs in addition. */
+  readonly decodeForFilter = (record: ReadRecord): DecodedParts => {
+    const decoded = this.decode(record);
+    return {
+      ...decoded,
+      // The place is left out, so that records can be counted by reason.
+      reason: decoded.problem?.slice(decoded.problem.indexOf(": ") + 2),
+      logicalValues: (part) => {
+        const named = decoded[part] === undefined ? null : framed(record, part);
+        return named && this.registry?.logicalValues(named, `${record.topic}-${part}`);
+      },
+    };
+  };
 
   private noteNumbering(id: number | string | null, doubt: string | undefined, evidence: string | undefined): void {
     const before = this.numberings.get(id) ?? {};

@@ -3,9 +3,9 @@ import { test } from "node:test";
 import { SeededRandom } from "../../core/base/random.js";
 import { Failure } from "../../runtime/failure.js";
 import { equalityCondition } from "./condition.js";
-import { compileFilter } from "./record-filter.js";
-import { RecordView, type SearchedRecord } from "./record-view.js";
-import { compileSimpleScript } from "./simple-script.js";
+import { Matcher } from "./record-filter.js";
+import type { SearchedRecord } from "./record-view.js";
+import { isDoubt, type Verdict } from "./verdict.js";
 
 // Properties of conditions, on generated input. HOLDFAST_CONDITION_SEEDS sets the number of seeds.
 
@@ -28,8 +28,8 @@ function record(value: string): SearchedRecord {
   return { partition: 0, offset: 1, timestamp: 2, key: null, value: Buffer.from(value), headers };
 }
 
-function matches(condition: string, value: string): boolean {
-  return compileFilter({ where: [condition] })(record(value));
+function matches(condition: string, value: string): Verdict {
+  return new Matcher({ where: [condition] }).verdictOn(record(value));
 }
 
 function some(random: SeededRandom, pieces: readonly string[], bound: number): string {
@@ -70,7 +70,11 @@ test("the condition for a field finds its record, whatever its names and value c
       );
     const value = random.chance(0.5) ? JSON.stringify(text()) : random.pick(LITERALS);
     const condition = equalityCondition("json", names, value);
-    assert.deepEqual([matches(condition, nest(value)), matches(condition, nest('"other"'))], [true, false], condition);
+    assert.deepEqual(
+      [matches(condition, nest(value)), matches(condition, nest('"other"')) === true],
+      [true, false],
+      condition,
+    );
   });
 });
 
@@ -86,36 +90,10 @@ test("numbers of any size and notation compare as BigInt does", () => {
   });
 });
 
-test("a script that the server takes over has the same result as in JavaScript", () => {
-  const outcome = (run: () => unknown): boolean | string => {
-    try {
-      return Boolean(run());
-    } catch (error) {
-      assert.match(String(error), /TypeError/);
-      return "fails";
-    }
-  };
-  forEachSeed((random) => {
-    const [valid, value] = [randomCondition(random), randomJson(random)];
-    assert.ok(compileSimpleScript(valid), valid);
-    for (const script of [valid, mutate(random, valid)]) {
-      const ours = compileSimpleScript(script);
-      if (ours === null) continue;
-      const real = new Function("json", "key", "value", "headers", "offset", `"use strict"; return (${script}\n);`);
-      const expected = outcome(() => real(JSON.parse(value), null, value, { a: "1" }, 1));
-      assert.equal(
-        outcome(() => ours(new RecordView(record(value)))),
-        expected,
-        `${script} on ${value}`,
-      );
-    }
-  });
-});
-
 test("a mutated condition is rejected with a reason, or works on any record", () => {
   forEachSeed((random) => {
     const [condition, value] = [mutate(random, randomCondition(random)), mutate(random, randomJson(random))];
-    assert.ok(compileFilter({ contains: value.slice(0, 9).replace(/\p{Cs}.*/su, "") })(record(value)), value);
+    assert.ok(new Matcher({ contains: value.slice(0, 9).replace(/\p{Cs}.*/su, "") }).matches(record(value)), value);
     try {
       matches(condition, value);
     } catch (error) {
@@ -123,6 +101,7 @@ test("a mutated condition is rejected with a reason, or works on any record", ()
       assert.match(error.message, /^Invalid condition: /);
       return;
     }
-    assert.notEqual(matches(`!(${condition})`, value), matches(condition, value), condition);
+    const verdict = matches(condition, value);
+    assert.deepEqual(matches(`!(${condition})`, value), isDoubt(verdict) ? verdict : !verdict, condition);
   });
 });

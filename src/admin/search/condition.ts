@@ -1,7 +1,7 @@
-// Parses conditions such as `json.total > 100 && key != null`. Except for `[*]`, the syntax is a subset of
-// JavaScript's, so that the console's server can take over simple JavaScript filters without running any code.
+// Parses conditions such as `json.total > 100 && key != null`.
 
 import { ExitCode, Failure } from "../../runtime/failure.js";
+import { DECIMAL, parseTime } from "./scalars.js";
 
 const ROOTS = ["json", "key", "value", "headers", "partition", "offset", "timestamp"] as const;
 const COMPARISONS = ["==", "!=", "===", "!==", "<", "<=", ">", ">="] as const;
@@ -10,17 +10,12 @@ const MAX_LENGTH = 20_000;
 const MAX_DEPTH = 50;
 const NAME = /^[\p{ID_Start}_$][\p{ID_Continue}$]*$/u;
 const TOKEN =
-  /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|-?\d(?:[eE][+-]|[\w.])*|[\p{ID_Continue}$]+|[=!]==?|[<>]=|&&|\|\||\?\.|\S/gu;
+  /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|\d{4}-\d\d-[\w:.+-]+|-?\d(?:[eE][+-]|[\w.])*|[\p{ID_Continue}$]+|[=!]==?|[<>]=|&&|\|\||\?\.|\S/gu;
 
-/** A number in JSON: its sign, whole part, fraction and exponent. */
-export const JSON_NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
+export const JSON_NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
 
-export interface PathStep {
-  /** Name of a member or index of an item; null for any item of an array. */
-  readonly name: string | null;
-  /** Whether the step was written with `?.`. */
-  readonly isOptional: boolean;
-}
+/** Name of a member or index of an item; null for any item of an array. */
+export type PathStep = string | null;
 
 export interface Path {
   readonly root: (typeof ROOTS)[number];
@@ -34,6 +29,8 @@ export interface Comparison {
   readonly value: string | number | boolean | null;
   /** The value as text, in which a number has all its digits. */
   readonly text: string;
+  /** Whether a key or header must have this very text, even if it is a time. */
+  readonly isExact?: true;
 }
 
 export type Condition =
@@ -45,15 +42,67 @@ export type Condition =
 export function parseCondition(text: string): Condition {
   if (text.length > MAX_LENGTH)
     throw invalid(`it has ${text.length} characters, but at most ${MAX_LENGTH} are allowed`);
-  return new ConditionParser(text).parse();
+  const condition = new ConditionParser(text).parse();
+  const [flaw] = comparisonsIn(condition).flatMap((each) => flawOf(each) ?? []);
+  if (flaw !== undefined) throw new Failure(`Invalid condition: ${flaw}.`, "", ExitCode.usage);
+  return condition;
 }
 
 /** Returns the condition that a field equals the JSON value `json`. In `names`, null is any item of an array. */
-export function equalityCondition(root: Path["root"], names: readonly (string | null)[], json: string): string {
-  const steps = names.map((name) =>
-    name === null ? "[*]" : NAME.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`,
+export function equalityCondition(root: Path["root"], names: readonly PathStep[], json: string): string {
+  return `${pathText(root, names)} == ${json}`;
+}
+
+export function pathText(root: string, steps: readonly PathStep[]): string {
+  const index = (name: string): string => (/^(0|[1-9]\d{0,8})$/.test(name) ? name : JSON.stringify(name));
+  return (
+    root + steps.map((name) => (name === null ? "[*]" : NAME.test(name) ? `.${name}` : `[${index(name)}]`)).join("")
   );
-  return `${root}${steps.join("")} == ${json}`;
+}
+
+export function comparisonsIn(condition: Condition): Comparison[] {
+  if (condition.kind === "comparison") return [condition];
+  return condition.kind === "not" ? comparisonsIn(condition.operand) : condition.operands.flatMap(comparisonsIn);
+}
+
+export function isMethod(operator: string): operator is (typeof METHODS)[number] {
+  return (METHODS as readonly string[]).includes(operator);
+}
+
+/** Returns whether `root` is one of the numbers that every record has. */
+export function isPlace(root: Path["root"]): root is "partition" | "offset" | "timestamp" {
+  return root === "partition" || root === "offset" || root === "timestamp";
+}
+
+/** Returns why a comparison cannot work on any record, with the right spelling; null if it can. */
+function flawOf(comparison: Comparison): string | null {
+  const { path, operator, value, text } = comparison;
+  const field = pathText(path.root, path.steps);
+  if (isPlace(path.root)) return flawOfPlace(comparison);
+  if (!/^[<>]/.test(operator)) return null;
+  if (value === null || /^(true|false)$/.test(text))
+    return `${text} has no order. Write ${field} == ${text}, or use !=`;
+  if (/^-?[\d.]+,[\d,.]+$/.test(text)) return `"${text}" is not a number. Write it like ${field} ${operator} 1234.5`;
+  const isLikeDate = /^(\d\d?[./-]\d\d?[./-]\d{4}\b|\d{4}-\d\d?-\d\d?($|[T ]\d+:))/.test(text);
+  if (!isLikeDate || parseTime(text) !== null) return null;
+  return `"${text}" is not a valid time. Write it like ${field} ${operator} "2026-01-31T12:00:00Z"`;
+}
+
+function flawOfPlace({ path: { root, steps }, operator, text }: Comparison): string | null {
+  const write = (constant: string): string => `Write ${root} ${isMethod(operator) ? ">=" : operator} ${constant}`;
+  const example = `${write(root === "timestamp" ? '"2026-01-31T12:00:00Z"' : "2")}, for example`;
+  if (steps.length > 0 || isMethod(operator)) return `${root} has no fields or methods. ${example}`;
+  if (root !== "timestamp") {
+    const fits =
+      DECIMAL.test(text) && (/^[<>]/.test(operator) || (Number.isInteger(Number(text)) && Number(text) >= 0));
+    return fits ? null : `${root} is a whole number from 0, but ${text} is not. ${example}`;
+  }
+  if (/^[12]\d{9}$/.test(text)) return `timestamp counts ms, so ${text} is in January 1970. ${write(`${text}000`)}`;
+  const time = parseTime(text);
+  if (DECIMAL.test(text) || time?.instant !== undefined) return null;
+  if (time?.kind !== "date") return `timestamp is a time, but ${text} is not. ${example}`;
+  const inUtc = `"${text}${text.includes(":") ? "" : "T00:00"}Z"`;
+  return `"${text}" needs a time zone. ${write(inUtc)} for UTC, or an offset such as +01:00 instead of the Z`;
 }
 
 function invalid(why: string): Failure {
@@ -104,10 +153,10 @@ class ConditionParser {
       const isOptional = this.accept("?.");
       if (this.accept("[")) {
         const name = this.accept("*") ? null : String(this.literal().value);
-        steps.push(this.closedBy("]", { name, isOptional }));
+        steps.push(this.closedBy("]", name));
       } else if (isOptional || this.accept(".")) {
         if (!NAME.test(this.peek())) throw this.unexpected("a field's name");
-        steps.push({ name: this.tokens[this.at++][0], isOptional });
+        steps.push(this.tokens[this.at++][0]);
       } else break;
     }
     if (this.peek().startsWith("-")) throw invalid('a name with a hyphen needs brackets, as in headers["trace-id"]');
@@ -116,6 +165,7 @@ class ConditionParser {
 
   private literal(): Pick<Comparison, "value" | "text"> {
     const token = this.peek();
+    if (parseTime(token) !== null) throw invalid(`a time needs quotation marks, as in "${token}"`);
     let value: Comparison["value"];
     try {
       value = JSON.parse(/^['"]./s.test(token) ? doubleQuoted(token) : token) as Comparison["value"];

@@ -1,124 +1,125 @@
-// Tests records against conditions. A comparison holds if any value at its path fits, and != is the opposite of ==.
-// A missing field counts as null. Numbers are compared exactly, also with strings that contain a number, because keys,
-// headers and Protobuf's 64-bit integers are strings.
+// The evaluator of conditions. A comparison holds if any value at its path fits, and != is the opposite of ==.
 
-import { type Comparison, type Condition, JSON_NUMBER, type Path, type PathStep } from "./condition.js";
-import type { PartView, RecordTest, RecordView } from "./record-view.js";
+import { type Comparison, type Condition, isMethod, isPlace, JSON_NUMBER, type Path, pathText } from "./condition.js";
+import { Constant } from "./constant.js";
+import { member, similarName, testFields } from "./field-walk.js";
+import type { PartView, RecordTest } from "./record-view.js";
+import { DECIMAL, normalize, parseTime } from "./scalars.js";
+import { every, isDoubt, not, some, type Verdict } from "./verdict.js";
 
-/** Tests a value. For a number, `digits` returns its exact text, which is expensive. */
-type ValueTest = (value: unknown, digits: () => string) => boolean;
+/** Number of records that a comparison must have decided before it rules out others without parsing them. */
+const PARSED_RECORDS = 1_000;
 
-/** Compiles a condition. `compile` gives its comparisons their meaning. */
-export function compileCondition(condition: Condition, compile = compileComparison): RecordTest {
-  if (condition.kind === "comparison") return compile(condition);
+/** Compiles a condition. `isNegated` says that a "no" will select the record. */
+export function compileCondition(condition: Condition, isNegated = false): RecordTest {
   if (condition.kind === "not") {
-    const test = compileCondition(condition.operand, compile);
-    return (view) => !test(view);
+    const test = compileCondition(condition.operand, !isNegated);
+    return (view) => not(test(view));
   }
-  const tests = condition.operands.map((each) => compileCondition(each, compile));
-  if (condition.kind === "and") return (view) => tests.every((test) => test(view));
-  return (view) => tests.some((test) => test(view));
+  if (condition.kind !== "comparison") {
+    const tests = condition.operands.map((each) => compileCondition(each, isNegated));
+    const combine = condition.kind === "and" ? every : some;
+    return (view) => combine(tests, (test) => test(view));
+  }
+  if (condition.operator.startsWith("!"))
+    return compileCondition({ kind: "not", operand: { ...condition, operator: "==" } }, isNegated);
+  const test = compileComparison(condition);
+  return isNegated ? test : withShortcut(condition, test);
+}
+
+/** Returns a test whether a record has anything but null at `path`. */
+export function presenceTest(path: Path): RecordTest {
+  const { name, steps } = splitPath(path);
+  return partsTest(path, (part) => {
+    if (part === null || steps.length === 0 || isLengthOfText(part, path)) return part !== null;
+    return part.json === undefined ? part.whyNoJson(name) : testFields(part.json, name, steps, (each) => each !== null);
+  });
 }
 
 function compileComparison(comparison: Comparison): RecordTest {
-  const { path, operator, text } = comparison;
-  if (operator === "!=" || operator === "!==")
-    return compileCondition({ kind: "not", operand: { ...comparison, operator: "==" } });
-  const binaryAs = text.startsWith("0x") ? "hex" : JSON_NUMBER.test(text) ? "integer" : "text";
-  const test = pathTest(path, valueTest(comparison), binaryAs);
-  const mayOccur = quickTest(comparison);
-  if (mayOccur !== null) return (view) => mayOccur(view.value?.text ?? "") && test(view);
-  if (operator !== "includes") return test;
-  const items = { ...path, steps: [...path.steps, { name: null, isOptional: false }] };
-  const hasItem = path.root === "json" ? compileComparison({ ...comparison, path: items, operator: "==" }) : null;
-  return (view) => test(view) || hasItem?.(view) === true;
+  const { path, operator, value: wanted, text } = comparison;
+  const { root } = path;
+  if (isPlace(root)) {
+    const nanos = parseTime(text)?.instant;
+    const constant = new Constant(nanos === undefined ? comparison : { ...comparison, text: `${nanos}e-6` });
+    return ({ record }) =>
+      constant.test(record[root], () => String((root === "timestamp" ? record.exactTimestamp : null) ?? record[root]));
+  }
+  const [constant, item] = [new Constant(comparison), new Constant({ ...comparison, operator: "==" })];
+  const { name, steps } = splitPath(path);
+  return partsTest(path, (part) => {
+    if (part === null) return constant.test(null, String);
+    if (steps.length === 0 && root !== "json" && !part.isScalar) return testWhole(part, name, comparison, constant);
+    if (isLengthOfText(part, path)) return testField(constant, part, [...part.text].length, ["length"]);
+    // `json == null` finds the values that are not JSON.
+    if (part.json === undefined) return (steps.length === 0 && wanted === null && !part.doubt) || part.whyNoJson(name);
+    return testFields(part.json, name, steps, (value, names) =>
+      operator === "includes" && Array.isArray(value)
+        ? some(value, (each, index) => testField(item, part, each, [...names, String(index)]))
+        : testField(constant, part, value, names),
+    );
+  });
 }
 
-/** Returns a test that rules out most JSON texts without parsing them; null if the comparison has none. */
-function quickTest({ path, operator, value, text }: Comparison): ((json: string) => boolean) | null {
-  if (path.root !== "json" || !operator.startsWith("=") || value === null || path.steps.at(-1)?.name === "length")
-    return null;
-  // An escape sequence can stand for any character.
-  if (!JSON_NUMBER.test(text)) return (json) => json.includes(text) || json.includes("\\");
+/** Splits a path into the name of a key, value or header, and the steps within it. */
+function splitPath({ root, steps }: Path): { name: string; steps: Path["steps"] } {
+  const outer = root === "headers" ? 1 : 0;
+  return { name: pathText(root, steps.slice(0, outer)), steps: steps.slice(outer) };
+}
+
+function partsTest({ root, steps }: Path, test: (part: PartView | null) => Verdict): RecordTest {
+  if (root !== "headers") return (view) => view.unknown ?? test(root === "key" ? view.key : view.value);
+  const name = steps[0] ?? null;
+  return (view) => {
+    const parts = view.headers(name);
+    if (parts.length > 0) return some(parts, test);
+    const similar = name === null ? undefined : similarName(view.headerNames(), name);
+    if (similar === undefined) return view.unknown ?? test(null);
+    return { reason: `There is no header ${name}. Write \`${pathText(root, [similar])}\`.` };
+  };
+}
+
+function isLengthOfText(part: PartView, { root, steps }: Path): boolean {
+  if (root === "json" || steps.at(-1) !== "length" || steps.length !== (root === "headers" ? 2 : 1)) return false;
+  return !part.isBinary && member(part.json, "length") === undefined;
+}
+
+function testField(constant: Constant, part: PartView, value: unknown, names: readonly string[]): Verdict {
+  const digits = (): string => String(names.at(-1) === "length" ? value : names.reduce(member, part.exactJson()));
+  const verdict = constant.test(value, digits);
+  const logical = isDoubt(verdict) ? names.reduce(member, part.logicalValues()) : null;
+  return typeof logical === "string" ? constant.testLogical(logical) : verdict;
+}
+
+/** Tests a key, value or header as text or, if it is binary, in the form that the constant has. */
+function testWhole(part: PartView, name: string, comparison: Comparison, constant: Constant): Verdict {
+  const { operator, value: wanted, text, isExact } = comparison;
+  if (wanted === null) return false;
+  if (!part.isBinary && part.doubt === null) return isExact ? part.text === text : constant.testUntyped(part.text);
+  if (text.startsWith("0x")) return constant.testUntyped(part.hex ?? part.text);
+  const integer = JSON_NUMBER.test(text) ? part.integer : null;
+  if (integer !== null && (integer === text || !part.mayBeAvroNumber)) return constant.testUntyped(integer);
+  if (isMethod(operator) ? part.text[operator](text) : part.text === text) return constant.testUntyped(part.text);
+  return part.doubt ?? { reason: `\`${name}\` is binary. Compare it with bytes, such as "0x00ff".` };
+}
+
+/** Parsing takes most of a search's time, and an object whose text lacks a constant has no field that equals it. */
+function withShortcut({ path, operator, value, text }: Comparison, test: RecordTest): RecordTest {
+  const hasOneSpelling = value !== null && !/^(true|false)$/i.test(text) && parseTime(text) === null;
+  if (path.root !== "json" || !operator.startsWith("=") || !hasOneSpelling || path.steps.at(-1) === "length")
+    return test;
   // Every notation of a number has its significant digits, perhaps with a point among them.
-  const digits = new RegExp([...normalize(text).digits.slice(0, 20).replace(/0+$/, "")].join("\\.?"));
-  return (json) => digits.test(json) || json.includes("\\u");
-}
-
-function pathTest({ root, steps }: Path, test: ValueTest, binaryAs: "hex" | "integer" | "text"): RecordTest {
-  const testPart = (part: PartView | null, inner: readonly PathStep[]): boolean => {
-    if (part === null) return test(null, String);
-    if (inner.length === 0 && root !== "json") {
-      const isScalar = part.hasSchema && !/^[{[]/.test(part.text);
-      return test(isScalar ? part.json : (part[binaryAs] ?? part.text), () => part.text);
-    }
-    let exact: unknown[] | undefined;
-    return valuesAt(part.json, inner).some((value, index) =>
-      test(value, () => {
-        exact ??= valuesAt(part.exactJson(), inner);
-        return String(exact[index]);
-      }),
-    );
-  };
-  if (root === "json" || root === "value") return (view) => testPart(view.value, steps);
-  if (root === "key") return (view) => testPart(view.key, steps);
-  if (root === "headers") {
-    const [header, ...inner] = steps;
-    return (view) => {
-      const parts = view.headers(header?.name ?? null);
-      return parts.length === 0 ? testPart(null, inner) : parts.some((part) => testPart(part, inner));
-    };
-  }
-  return ({ record }: RecordView) =>
-    test(steps.length === 0 ? record[root] : null, () =>
-      String((root === "timestamp" ? record.exactTimestamp : null) ?? record[root]),
-    );
-}
-
-function valuesAt(json: unknown, steps: readonly PathStep[]): unknown[] {
-  let values = [json];
-  for (const { name } of steps) {
-    if (name === null) values = values.flatMap((each) => (Array.isArray(each) ? each : []));
-    else for (let index = 0; index < values.length; index++) values[index] = member(values[index], name);
-  }
-  return values;
-}
-
-function member(json: unknown, name: string): unknown {
-  const exists = typeof json === "object" && json !== null && Object.hasOwn(json, name);
-  return exists ? (json as Record<string, unknown>)[name] : null;
-}
-
-function valueTest({ operator, value: wanted, text }: Comparison): ValueTest {
-  if (operator === "includes" || operator === "startsWith" || operator === "endsWith")
-    return (value) => typeof value === "string" && value[operator](text);
-  const [below, equal, above] = ["<", "=", ">"].map((sign) => operator.includes(sign));
-  if (wanted === null || typeof wanted === "boolean") return (value) => equal && (value ?? null) === wanted;
-  const number = JSON_NUMBER.test(text) ? Number(text) : null;
-  return (value, digits) => {
-    const isText = typeof value === "string";
-    if (isText && typeof wanted === "string") return value === wanted ? equal : value < wanted ? below : above;
-    if (number === null || !(isText ? JSON_NUMBER.test(value) : typeof value === "number")) return false;
-    // Rounding preserves the order, so only a tie needs the digits.
-    const order = Number(value) === number ? compareDecimals(isText ? value : digits(), text) : Number(value) - number;
-    return order === 0 ? equal : order < 0 ? below : above;
-  };
-}
-
-function compareDecimals(left: string, right: string): number {
-  const [a, b] = [normalize(left), normalize(right)];
-  if (a.sign !== b.sign || a.sign === 0) return a.sign - b.sign;
-  const [x, y] = [a.digits.padEnd(b.digits.length, "0"), b.digits.padEnd(a.digits.length, "0")];
-  return a.sign * (a.exponent - b.exponent || (x === y ? 0 : x < y ? -1 : 1));
-}
-
-/** Returns a JSON number as sign × 0.digits × 10 ^ exponent. */
-function normalize(text: string): { sign: number; digits: string; exponent: number } {
-  const [, minus, whole, fraction = "", power = "0"] = JSON_NUMBER.exec(text) as RegExpExecArray;
-  const digits = (whole + fraction).replace(/^0+/, "");
-  return {
-    sign: digits === "" ? 0 : minus ? -1 : 1,
-    digits,
-    exponent: digits.length - fraction.length + Number(power),
+  const digits =
+    DECIMAL.test(text) && new RegExp([...normalize(text).digits.slice(0, 20).replace(/0+$/, "")].join("\\.?"));
+  // An escape sequence can stand for any character.
+  const mayOccur = (json: string): boolean =>
+    digits ? digits.test(json) || json.includes("\\u") : json.includes(text) || json.includes("\\");
+  let decided = 0;
+  return (view) => {
+    const json = decided >= PARSED_RECORDS && !view.unknown && view.value?.hasSchema === false ? view.value.text : "";
+    if (json.startsWith("{") && json.endsWith("}") && !mayOccur(json)) return false;
+    const verdict = test(view);
+    decided = isDoubt(verdict) ? 0 : decided + 1;
+    return verdict;
   };
 }

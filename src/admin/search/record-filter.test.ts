@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { compileFilter, parseFilter, type RecordFilter } from "./record-filter.js";
+import { Matcher, parseFilter, type RecordFilter } from "./record-filter.js";
 import type { SearchedRecord } from "./record-view.js";
 
 const ORDER: SearchedRecord = {
@@ -28,6 +28,8 @@ test("each condition accepts a record, and its near miss does not", () => {
     ["json.total == 1.25e1", "json.total == 12.500000000000000001"],
     ["json.long == 77", 'json.long == "77.0"'],
     ["json.city == 'Köln'", "json.city == 'köln'"],
+    ['timestamp == "1970-01-01T01:00:01+01:00"', 'timestamp > "1970-01-01T00:00:01Z"'],
+    ["json.note.length == 5 && key.length == 2", "json.note.length > 5"],
     ["json.paid == true", "json.paid == 1"],
     ['json.items[*].sku == "b"', 'json.items[0].sku == "b"'],
     ['json.items[*].sku != "c"', 'json.items[*].sku != "b"'],
@@ -39,7 +41,7 @@ test("each condition accepts a record, and its near miss does not", () => {
     ["offset == 7 || offset == 1 && partition == 1", "(offset == 7 || offset == 1) && partition == 1"],
   ])
     assert.deepEqual(
-      pair.map((each) => compileFilter({ where: [each] })(ORDER)),
+      pair.map((each) => new Matcher({ where: [each] }).matches(ORDER)),
       [true, false],
       pair.join(" / "),
     );
@@ -61,7 +63,7 @@ test("a record must match the text, key, headers and times of a filter", () => {
   ];
   for (const pair of pairs)
     assert.deepEqual(
-      pair.map((each) => compileFilter(each)(ORDER)),
+      pair.map((each) => new Matcher(each).matches(ORDER)),
       [true, false],
       JSON.stringify(pair),
     );
@@ -69,7 +71,7 @@ test("a record must match the text, key, headers and times of a filter", () => {
 
 test("keys and values with a schema are matched as they are shown", () => {
   const matches = (filter: RecordFilter, key: string): boolean =>
-    compileFilter(filter, () => ({ key, value: '{"n":5}' }))(ORDER);
+    new Matcher(filter, () => ({ key, value: '{"n":5}' })).matches(ORDER);
   assert.ok(matches({ key: "ada", where: ["json.n == 5"], contains: '"n": 5' }, '"ada"'));
   assert.ok(matches({ key: '{"id":1}', where: ["key.id == 1"] }, '{"id":1}'));
   assert.ok(!matches({ key: "42" }, "43"));
@@ -77,8 +79,8 @@ test("keys and values with a schema are matched as they are shown", () => {
 
 test("tombstones and values that are not JSON have no fields", () => {
   for (const value of [null, Buffer.from('{"id":1'), Buffer.from("id 1"), Uint8Array.of(255)]) {
-    assert.equal(compileFilter({ where: ["json.id == 1"] })({ ...ORDER, value }), false);
-    assert.equal(compileFilter({ where: ["value == null"] })({ ...ORDER, value }), value === null);
+    assert.equal(new Matcher({ where: ["json.id == 1"] }).matches({ ...ORDER, value }), false);
+    assert.equal(new Matcher({ where: ["value == null"] }).matches({ ...ORDER, value }), value === null);
   }
 });
 
@@ -89,9 +91,61 @@ test("an invalid filter is rejected with what was expected", () => {
     ["json.a == open", /a string in quotation marks/],
     ["(json.a == 1", /expected \) at the end/],
     ["headers.trace-id == 1", /needs brackets/],
+    ['timestamp > "2026-01-31"', /Write timestamp > "2026-01-31T00:00Z"/],
+    ["timestamp > 1785816252", /Write timestamp > 1785816252000/],
+    ["json.at > 2026-01-31", /needs quotation marks/],
+    ['json.at > "31.01.2026"', /not a valid time/],
+    ['json.at > "2026-02-30"', /not a valid time/],
+    ['json.total > "9,50"', /not a number/],
+    ["json.paid > false", /Write json.paid == false/],
+    ['partition != "two"', /whole number/],
     ["(".repeat(10_000), /nested more than 50/],
   ] as const)
-    assert.throws(() => compileFilter({ where: [condition] }), message);
+    assert.throws(() => new Matcher({ where: [condition] }), message);
   assert.throws(() => parseFilter({ since: "now" }), /filter.since is "now", but must be a time/);
   assert.throws(() => parseFilter({ text: "a" }), /Unknown filter: text/);
+});
+
+test("a filter that cannot tell selects the record neither way, and says why", () => {
+  for (const [condition, reason, value] of [
+    ['json.tags == "new"', "`json.tags[*]`"],
+    ['json.items.sku == "a"', "`json.items[*].sku`"],
+    ["json.Total > 1", "`json.total`"],
+    ["headers.traceId == 1", '`headers["trace-id"]`'],
+    ['json.id > "2000-01-01"', "946684800000"],
+    ['json.long == "77.0"', "without quotation marks"],
+    ['headers.raw == "a"', "is binary"],
+    ["json.n == 5", "`json.n.long`", '{"n":{"long":5}}'],
+    ["json.by.last == 5", "`json.by.Card.last`", '\ufeff{"by":{"Card":{"last":5}}}'],
+    ['json.at == "2026-01-31"', "whole day", '{"at":"2026-01-31T09:00:00Z"}'],
+    ['value == "tea"', "--schema-registry", "\0\0\0\0\x01\x06tea"],
+  ]) {
+    for (const each of [condition, `!(${condition})`]) {
+      const matcher = new Matcher({ where: [each] });
+      assert.equal(matcher.matches(value ? { ...ORDER, value: Buffer.from(value) } : ORDER), false, each);
+      assert.ok(matcher.notes()[0].includes(reason), matcher.notes()[0]);
+    }
+  }
+});
+
+test("a field that no record has is reported, unless the condition expects that", () => {
+  const notes = ["json.sum != 1", "json.sum == null || json.sum != 1", "json.total != 1"].map((each) => {
+    const matcher = new Matcher({ where: [each] });
+    assert.ok(matcher.matches(ORDER));
+    return matcher.notes();
+  });
+  assert.deepEqual(notes, [["None of the records has `json.sum`, so it counted as null."], [], []]);
+});
+
+test("a long search still finds other spellings, and does not select broken JSON", () => {
+  for (const [condition, json, expected] of [
+    ["json.n == 1250", "1.25e3", true],
+    ['json.n == "ö"', '"\\u00f6"', true],
+    ['json.n == "2026-01-31T12:00Z"', '"2026-01-31T13:00+01:00"', true],
+    ["json.n != 5", "", false],
+  ] as const) {
+    const { matches } = new Matcher({ where: [condition] });
+    for (let count = 0; count < 1100; count++) matches({ ...ORDER, value: Buffer.from("{}") });
+    assert.equal(matches({ ...ORDER, value: Buffer.from(`{"n":${json}}`) }), expected, condition);
+  }
 });

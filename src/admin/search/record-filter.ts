@@ -1,7 +1,8 @@
 import { Failure } from "../../runtime/failure.js";
-import { equalityCondition, parseCondition } from "./condition.js";
-import { compileCondition } from "./field-match.js";
+import { type Condition, comparisonsIn, type Path, parseCondition, pathText } from "./condition.js";
+import { compileCondition, presenceTest } from "./field-match.js";
 import { type DecodedParts, PartView, type RecordTest, RecordView, type SearchedRecord } from "./record-view.js";
+import { countReason, every, isDoubt, type ReasonCount, undecidedLines, type Verdict } from "./verdict.js";
 
 /** The records to find. A record must match every part that is set. */
 export interface RecordFilter {
@@ -41,37 +42,83 @@ export function parseFilter(json: unknown = {}): RecordFilter {
   return json;
 }
 
-/**
- * Returns a function that tests records. `decode` provides the JSON of keys and values with a schema.
- * Throws a `Failure` if a condition is invalid.
- */
-export function compileFilter<T extends SearchedRecord>(
-  { contains, key, header = [], where = [], since = -Infinity, until = Infinity }: RecordFilter,
-  decode?: (record: T) => DecodedParts | undefined,
-): (record: T) => boolean {
-  const tests = [
-    ...(key === undefined ? [] : [conditionTest(equalityCondition("key", [], JSON.stringify(key)))]),
-    ...header.map(headerTest),
-    ...(contains ? [textTest(contains)] : []),
-    ...where.map(conditionTest),
-  ];
-  const needsDecoding = tests.length > header.length;
-  return (record) => {
-    if (record.timestamp < since || record.timestamp >= until) return false;
-    const view = new RecordView(record, needsDecoding ? decode?.(record) : undefined);
-    for (const test of tests) if (!test(view)) return false;
-    return true;
+/** Tests records against a filter, and keeps what the user must know about the answers. */
+export class Matcher<T extends SearchedRecord> {
+  /** The records for which the filter could not tell. */
+  readonly undecided: ReasonCount[] = [];
+  private readonly filter: RecordFilter;
+  private readonly tests: readonly RecordTest[];
+  private readonly decode: ((record: T) => DecodedParts | undefined) | undefined;
+  /** Tests for the compared fields that no record has had so far, by path. */
+  private readonly unseen: Map<string, RecordTest>;
+  /** Paths of the fields that a readable record has lacked. */
+  private readonly missed = new Set<string>();
+
+  /** `decode` provides the JSON of keys and values with a schema. Throws a `Failure` if a condition is invalid. */
+  constructor(filter: RecordFilter, decode?: (record: T) => DecodedParts | undefined) {
+    const { contains, key, header = [], where = [] } = filter;
+    const conditions = where.map(parseCondition);
+    this.filter = filter;
+    this.tests = [
+      ...(key === undefined ? [] : [exactTest({ root: "key", steps: [] }, key)]),
+      ...header.map(headerTest),
+      ...(contains ? [textTest(contains)] : []),
+      ...conditions.map((each) => compileCondition(each)),
+    ];
+    this.decode = this.tests.length > header.length ? decode : undefined;
+    this.unseen = expectedFields(conditions);
+  }
+
+  /** Returns whether the answer is yes. Counts the record if the filter cannot tell. */
+  readonly matches = (record: T): boolean => {
+    const verdict = this.verdictOn(record);
+    if (isDoubt(verdict)) countReason(this.undecided, record, verdict.reason);
+    return verdict === true;
   };
+
+  verdictOn(record: T): Verdict {
+    const { since = -Infinity, until = Infinity } = this.filter;
+    if (record.timestamp < since || record.timestamp >= until) return false;
+    const view = new RecordView(record, this.decode?.(record));
+    for (const [field, test] of this.unseen) {
+      const isPresent = test(view);
+      if (isPresent === true) this.unseen.delete(field);
+      else if (isPresent === false) this.missed.add(field);
+    }
+    return every(this.tests, (test) => test(view));
+  }
+
+  get hasSeenAllFields(): boolean {
+    return this.unseen.size === 0;
+  }
+
+  /** Returns the compared fields that none of the records had, which are probably misspelt. */
+  absentFields(): string[] {
+    return [...this.missed].filter((field) => this.unseen.has(field));
+  }
+
+  notes(): string[] {
+    const absent = this.absentFields().map((field) => `None of the records has \`${field}\`, so it counted as null.`);
+    return [...undecidedLines(this.undecided), ...absent];
+  }
 }
 
-function conditionTest(text: string): RecordTest {
-  return compileCondition(parseCondition(text));
+/** Returns a test for each compared field, except those that a comparison with null shows to be optional. */
+function expectedFields(conditions: readonly Condition[]): Map<string, RecordTest> {
+  const comparisons = conditions.flatMap(comparisonsIn).filter(({ path }) => path.steps.length > 0);
+  const fields = new Map(comparisons.map(({ path }) => [pathText(path.root, path.steps), presenceTest(path)]));
+  for (const { path, value } of comparisons) if (value === null) fields.delete(pathText(path.root, path.steps));
+  return fields;
+}
+
+function exactTest(path: Path, text: string): RecordTest {
+  return compileCondition({ kind: "comparison", path, operator: "==", value: text, text, isExact: true });
 }
 
 function headerTest(header: string): RecordTest {
   const at = header.indexOf("=");
-  if (at < 0) return (view) => view.headers(header).length > 0;
-  return conditionTest(equalityCondition("headers", [header.slice(0, at)], JSON.stringify(header.slice(at + 1))));
+  if (at < 0) return (view) => view.headers(header).length > 0 || (view.unknown ?? false);
+  return exactTest({ root: "headers", steps: [header.slice(0, at)] }, header.slice(at + 1));
 }
 
 function textTest(text: string): RecordTest {
@@ -85,10 +132,13 @@ function textTest(text: string): RecordTest {
     if (isIn(lower) || (lower.includes("\\") && isIn(withoutEscapes(part.text).toLowerCase()))) return true;
     return mayBeHex && (wanted.startsWith("0x") || lower.includes("\ufffd")) && part.hex?.includes(wanted) === true;
   };
+  // A large integer only seems to begin with a schema id.
+  const doubtOf = (part: PartView | null): Verdict | null => (part?.integer === null ? part.doubt : null);
   return (view) =>
     has(view.value) ||
     has(view.key) ||
-    view.record.headers.some(({ key, value }) => has(new PartView(key)) || has(value && new PartView(value)));
+    view.record.headers.some(({ key, value }) => has(new PartView(key)) || has(value && new PartView(value))) ||
+    (view.unknown ?? doubtOf(view.value) ?? doubtOf(view.key) ?? false);
 }
 
 /** Resolves JSON's escapes, which Python, for one, writes for every character outside ASCII. */

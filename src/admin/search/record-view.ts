@@ -1,4 +1,6 @@
 import { tokenize } from "../../schemas/json-text.js";
+import { type SchemaPart, splitSchemaId } from "../../schemas/schema-id.js";
+import type { Doubt, Verdict } from "./verdict.js";
 
 /** The parts of a record that a filter can test. */
 export interface SearchedRecord {
@@ -9,33 +11,79 @@ export interface SearchedRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   readonly headers: readonly { readonly key: Uint8Array; readonly value: Uint8Array | null }[];
+  /** Set if the record only stands for another one, whose content is unknown. */
+  readonly unknown?: Doubt;
 }
 
 /** The JSON of a record's key and value, as far as they have a schema. */
 export interface DecodedParts {
   readonly key?: string | undefined;
   readonly value?: string | undefined;
+  /** Why a part that has a schema was not decoded. */
+  readonly reason?: string | undefined;
+  /** Returns the JSON of a part with its times and decimals as text, if its schema stores them otherwise. */
+  readonly logicalValues?: (part: SchemaPart) => unknown;
 }
 
-export type RecordTest = (view: RecordView) => boolean;
+export type RecordTest = (view: RecordView) => Verdict;
 
 const UTF8 = new TextDecoder("utf-8", { ignoreBOM: true });
+const NO_REGISTRY = "Name its registry with --schema-registry URL.";
+/** Data that seems to begin with a higher schema id is taken for another binary format. */
+const MAX_SCHEMA_ID = 2 ** 24;
 const UNPARSED = Symbol("unparsed");
 const JSON_START = /^\s*(?:[{["]|[-\d][-+.\deE]*\s*$|true|false|null)/;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: finds control characters
 const BINARY = /[\0-\x08\x0e-\x1f\ufffd]/;
 
+interface PartOwner {
+  readonly part: SchemaPart;
+  readonly record: SearchedRecord;
+  readonly decoded: DecodedParts | undefined;
+}
+
 /** A key, value or header. It is converted only when a filter needs it, and only once. */
 export class PartView {
   readonly bytes: Uint8Array;
   readonly hasSchema: boolean;
+  private readonly owner: PartOwner | undefined;
   private knownText: string | undefined;
   private knownJson: unknown = UNPARSED;
+  private knownExact: unknown;
+  private knownLogical: unknown = UNPARSED;
 
-  constructor(bytes: Uint8Array, decoded?: string) {
+  constructor(bytes: Uint8Array, owner?: PartOwner) {
     this.bytes = bytes;
-    this.hasSchema = decoded !== undefined;
-    this.knownText = decoded;
+    this.owner = owner;
+    this.knownText = owner?.decoded?.[owner.part];
+    this.hasSchema = this.knownText !== undefined;
+  }
+
+  /** Why the content is unknown, if the part has a schema but was not decoded; otherwise null. */
+  get doubt(): Doubt | null {
+    if (this.hasSchema || this.owner === undefined) return null;
+    const { part, record, decoded } = this.owner;
+    const named = splitSchemaId(part, this.bytes, record.headers);
+    if (named === null || !(named.inHeader || (typeof named.id === "number" && named.id < MAX_SCHEMA_ID))) return null;
+    return { reason: `The ${part} seems to have a schema, but was not decoded. ${decoded?.reason ?? NO_REGISTRY}` };
+  }
+
+  whyNoJson(name: string): Doubt {
+    return this.doubt ?? { reason: `${name === "json" ? "The value" : `\`${name}\``} is not valid JSON.` };
+  }
+
+  /** Whether a schema has decoded the part to a single value. */
+  get isScalar(): boolean {
+    return this.hasSchema && !/^[{[]/.test(this.text) && this.json !== undefined;
+  }
+
+  get isBinary(): boolean {
+    return !this.hasSchema && BINARY.test(this.text);
+  }
+
+  /** Whether the eight bytes of `integer` may instead be a schema id with a number, or with two digits as a string. */
+  get mayBeAvroNumber(): boolean {
+    return this.doubt !== null && /(043\d3\d|([89a-f].){2}[0-7].)$/.test(this.hex ?? "");
   }
 
   /** The decoded JSON if there is a schema, and otherwise the bytes as UTF-8. */
@@ -46,7 +94,7 @@ export class PartView {
 
   /** Binary data as the console shows it, such as 0x002a; null for text. */
   get hex(): string | null {
-    if (this.hasSchema || !BINARY.test(this.text)) return null;
+    if (!this.isBinary) return null;
     let hex = "0x";
     for (const byte of this.bytes) hex += byte.toString(16).padStart(2, "0");
     return hex;
@@ -67,9 +115,15 @@ export class PartView {
 
   /** Returns `json` with each number as a string of all its digits. The text must be JSON. */
   exactJson(): unknown {
-    return JSON.parse(
-      Array.from(tokenize(this.text), (token) => (/^[-\d]/.test(token) ? `"${token}"` : token)).join(""),
+    this.knownExact ??= JSON.parse(
+      Array.from(tokenize(this.text.trimStart()), (token) => (/^[-\d]/.test(token) ? `"${token}"` : token)).join(""),
     );
+    return this.knownExact;
+  }
+
+  logicalValues(): unknown {
+    if (this.knownLogical === UNPARSED) this.knownLogical = this.owner?.decoded?.logicalValues?.(this.owner.part);
+    return this.knownLogical;
   }
 }
 
@@ -81,8 +135,16 @@ export class RecordView {
 
   constructor(record: SearchedRecord, decoded?: DecodedParts) {
     this.record = record;
-    this.key = record.key && new PartView(record.key, decoded?.key);
-    this.value = record.value && new PartView(record.value, decoded?.value);
+    this.key = record.key && new PartView(record.key, { part: "key", record, decoded });
+    this.value = record.value && new PartView(record.value, { part: "value", record, decoded });
+  }
+
+  get unknown(): Doubt | undefined {
+    return this.record.unknown;
+  }
+
+  headerNames(): string[] {
+    return this.record.headers.map(({ key }) => UTF8.decode(key));
   }
 
   /** Returns the values of the headers with this name, or of all headers if it is null. */
@@ -97,7 +159,8 @@ function parseJson(text: string): unknown {
   // An exception costs more than the rest of the search, so plain text is not parsed.
   if (!JSON_START.test(text)) return undefined;
   try {
-    return JSON.parse(text);
+    // Trimming also removes a byte order mark.
+    return JSON.parse(text.trimStart());
   } catch {
     // A topic may mix JSON with other formats, which have no fields.
     return undefined;

@@ -1,19 +1,24 @@
 import { nameOf } from "../../core/base/topic-partition.js";
+import { Failure } from "../../runtime/failure.js";
 import type { Admin } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.js";
-import { type ReadOptions, type ReadRecord, RecordReader, requireTopic } from "../records/record-reader.js";
-import type { RecordDecoder } from "../registry/record-decoder.js";
-import { compileFilter, type RecordFilter } from "./record-filter.js";
+import { type ReadOptions, requireTopic } from "../records/record-reader.js";
+import { type StepOptions, searchStep } from "./search-step.js";
+import { MAX_STEP_PARTITIONS, type SearchCursor } from "./stepped-search.js";
+
+const RETRY_LIMIT_MS = 60_000;
 
 type ReaderOptions = Pick<
   ReadOptions,
-  "partitions" | "from" | "to" | "isolation" | "stop" | "onGap" | "onStorageError"
+  "partitions" | "from" | "to" | "isolation" | "stop" | "onGap" | "onStorageError" | "prepare"
 >;
 
 export interface SearchOptions extends Partial<ReaderOptions> {
-  readonly filter: RecordFilter;
-  readonly decoder?: Pick<RecordDecoder, "prepare" | "decode"> | null;
+  /** Default: all records match. */
+  readonly matches?: StepOptions["matches"];
+  /** Time of the first record to read in each partition, in ms since 1970. */
+  readonly since?: number | undefined;
   /** Called between fetches with the number of offsets that were searched, and of all offsets to search. */
   readonly onProgress?: (progress: { readonly done: number; readonly total: number }) => void;
 }
@@ -33,41 +38,62 @@ export async function searchRecords(
   topic: string,
   ports: RecordPorts,
   options: SearchOptions,
-  onMatch: (record: ReadRecord) => boolean,
+  onMatch: NonNullable<StepOptions["onMatch"]>,
 ): Promise<SearchBounds> {
-  const { filter, decoder, onProgress, stop } = options;
-  const matches = compileFilter(filter, (record: ReadRecord) => decoder?.decode(record));
+  const { matches = () => true, onProgress, stop } = options;
   const { next: from, ends } = await searchBounds(admin, topic, options);
-  const endOf = (partition: number): number => ends.get(partition) ?? 0;
+  const cursors = [...from]
+    .map(
+      ([partition, first]): SearchCursor => ({
+        partition,
+        first,
+        low: first,
+        next: first,
+        end: ends.get(partition) ?? 0,
+      }),
+    )
+    .filter(({ next, end }) => next < end);
   const reached = (): Map<number, number> =>
-    new Map([...from, ...reader.nextOffsets()].map(([each, offset]) => [each, Math.min(offset, endOf(each))]));
-  const report = (): void => onProgress?.({ done: distance(from, reached()), total: distance(from, ends) });
-  const reader: RecordReader = new RecordReader(admin, topic, ports, {
+    new Map([...ends, ...cursors.map(({ partition, next }) => [partition, next] as const)]);
+  const storageErrors = new Set<string>();
+  let wantsMore = true;
+  const step: Omit<StepOptions, "cursors"> = {
     ...options,
-    partitions: [...from.keys()],
-    fromBeginning: true,
-    follow: false,
-    from,
-    to: ends,
-    prepare: decoder?.prepare,
-    stop() {
-      if (reader.hasFetched) report();
-      return stop?.() === true;
+    matches,
+    isNewestFirst: false,
+    limit: 0,
+    retryLimitMs: RETRY_LIMIT_MS,
+    async onMatch(record) {
+      wantsMore = await onMatch(record);
+      return wantsMore;
     },
-  });
-  await reader.read((record) => !matches(record) || record.offset >= endOf(record.partition) || onMatch(record));
-  report();
+    onStorageError(text) {
+      if (!storageErrors.has(text)) options.onStorageError?.(text);
+      storageErrors.add(text);
+    },
+  };
+  for (let topicId: string | undefined; cursors.length > 0 && wantsMore && stop?.() !== true; ) {
+    const result = await searchStep(admin, topic, ports, {
+      ...step,
+      topicId,
+      cursors: cursors.splice(0, MAX_STEP_PARTITIONS),
+    });
+    if (result.problems.length > 0) throw new Failure(`Topic ${topic}: ${result.problems[0]}`);
+    topicId = result.topicId;
+    cursors.push(...result.cursors);
+    onProgress?.({ done: distance(from, reached()), total: distance(from, ends) });
+  }
   return { next: reached(), ends };
 }
 
 /**
- * Returns the offsets that a search must read. `filter.until` does not lower the ends, because a later
+ * Returns the offsets that a search must read. A filter's `until` cannot lower the ends, because a later
  * record may have an earlier timestamp.
  */
 export async function searchBounds(
   admin: Admin,
   topic: string,
-  { filter: { since = 0 }, partitions, from, to, isolation }: SearchOptions,
+  { since = 0, partitions, from, to, isolation }: SearchOptions,
 ): Promise<SearchBounds> {
   const all = (await requireTopic(admin, topic)).partitions.map((each) => each.partitionIndex);
   const places = [...new Set(partitions ?? all)].map((partition) => ({ topic, partition }));
@@ -78,7 +104,7 @@ export async function searchBounds(
   for (const place of places) {
     const { partition } = place;
     const start = starts.get(nameOf(place)) as number;
-    const end = to?.get(partition) ?? (latest.get(nameOf(place)) as number);
+    const end = Math.min(to?.get(partition) ?? Infinity, latest.get(nameOf(place)) as number);
     bounds.next.set(partition, start < 0 ? end : Math.min(end, Math.max(start, from?.get(partition) ?? 0)));
     bounds.ends.set(partition, end);
   }

@@ -1,6 +1,16 @@
+// The reader of every search, forward or backward, for commands and the console.
+
 import { AbortedBatches } from "../../core/client/aborted-batches.js";
 import { ErrorCode, errorMessage, errorName, isRetriable } from "../../core/protocol/errors.js";
-import { baseOffset, batchBytes, hasBatch, isControl, lastOffset } from "../../core/protocol/records/batch.js";
+import {
+  baseOffset,
+  batchBytes,
+  hasBatch,
+  isControl,
+  isLogAppendTime,
+  lastOffset,
+  recordCount,
+} from "../../core/protocol/records/batch.js";
 import { RecordCursor } from "../../core/protocol/records/cursor.js";
 import { Failure } from "../../runtime/failure.js";
 import { DeniedFailure, onTopic } from "../access/rights.js";
@@ -27,8 +37,14 @@ const MAX_WAIT_MS = 500;
 const RETRY_PAUSE_MS = 200;
 const RETRY_LIMIT_MS = 20_000;
 
-export interface StepOptions extends StepRequest, Pick<ReadOptions, "isolation" | "prepare"> {
+export interface StepOptions
+  extends StepRequest,
+    Pick<ReadOptions, "isolation" | "prepare" | "onGap" | "onStorageError"> {
   readonly matches: (record: ReadRecord) => boolean;
+  /** Receives each match instead of the result. Returns whether to continue. */
+  readonly onMatch?: (record: ReadRecord) => boolean | Promise<boolean>;
+  /** Time after which a failing partition is given up, in ms. */
+  readonly retryLimitMs?: number;
 }
 
 /** Runs one step of `steppedSearch`. Throws a `Failure` if the topic is gone or may not be read. */
@@ -51,6 +67,7 @@ class SearchStep {
   private readonly problems: string[] = [];
   private found: ReadRecord[] = [];
   private turnBytes = 0;
+  private wantsMore = true;
 
   constructor(admin: Admin, topic: string, ports: RecordPorts, options: StepOptions) {
     this.admin = admin;
@@ -77,6 +94,7 @@ class SearchStep {
     for (const response of responses) {
       const isEmpty = response.every(({ records }) => !records?.length);
       for (const fetched of response) {
+        if (!this.wantsMore) break;
         const cursor = cursors.find((each) => each.partition === fetched.partition) as SearchCursor;
         if (fetched.errorCode !== ErrorCode.NONE) await this.onError(cursor, leaderOf(cursor), fetched.errorCode);
         else if (!isEmpty) await this.search(cursor, fetched);
@@ -122,12 +140,15 @@ class SearchStep {
     }
     const abortedBatches = new AbortedBatches(aborted, this.batch);
     for (let at = 0; cursor.next < cursor.end && hasBatch(records, at); ) {
+      const after = lastOffset(records, at) + 1;
+      // An empty batch stands for records that were compacted or given up.
+      this.reportGap(cursor, recordCount(records, at) === 0 ? after : baseOffset(records, at));
       if (!abortedBatches.has(records, at) && !isControl(records, at)) {
         this.batch.reset(records, at);
-        await this.searchBatch(cursor);
+        await this.searchBatch(cursor, isLogAppendTime(records, at));
+        if (!this.wantsMore) return;
         if (this.batch.flaw !== null) return this.giveUp(cursor, `A record batch is damaged: ${this.batch.flaw}.`);
       }
-      const after = lastOffset(records, at) + 1;
       at += batchBytes(records, at);
       cursor.next = Math.min(cursor.end, Math.max(cursor.next, after));
       cursor.bytesPerOffset = at / (after - start);
@@ -137,7 +158,7 @@ class SearchStep {
     this.queue.add(cursor);
   }
 
-  private async searchBatch(cursor: SearchCursor): Promise<void> {
+  private async searchBatch(cursor: SearchCursor, hasAppendTime: boolean): Promise<void> {
     const { batch, topic, options } = this;
     const { partition } = cursor;
     while (batch.next() && batch.offset < cursor.end) {
@@ -147,8 +168,13 @@ class SearchStep {
       if (!options.isNewestFirst || cursor.timestamp === undefined) cursor.timestamp = timestamp;
       const loading = options.prepare?.(record);
       if (loading) await loading;
-      if (options.matches(record)) this.found.push(record);
       this.turnBytes += batch.end - batch.start;
+      cursor.next = offset + 1;
+      if (!options.matches(record)) continue;
+      const match: ReadRecord = hasAppendTime ? { ...record, isLogAppendTime: true } : record;
+      if (options.onMatch === undefined) this.found.push(match);
+      else this.wantsMore = await options.onMatch(match);
+      if (!this.wantsMore) return;
     }
     if (this.turnBytes < TURN_BYTES) return;
     this.turnBytes = 0;
@@ -164,18 +190,29 @@ class SearchStep {
     }
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
       // Retention or an unclean election has removed records since the search began.
-      for (const { start, end } of (await logOffsets(this.admin, [place])).values())
+      for (const { start, end } of (await logOffsets(this.admin, [place])).values()) {
+        this.reportGap(cursor, start);
         for (const name of ["first", "low", "next", "end"] as const)
           cursor[name] = Math.max(start, Math.min(end, cursor[name]));
+      }
     } else if (!isRetriable(errorCode))
       throw errorFailure(errorCode, null, `Topic ${this.topic}`, onTopic("read", this.topic));
-    this.retry(cursor, `${errorMessage(errorCode)} (${errorName(errorCode)})`);
+    const reason = `${errorMessage(errorCode)} (${errorName(errorCode)})`;
+    if (errorCode === ErrorCode.KAFKA_STORAGE_ERROR)
+      this.options.onStorageError?.(
+        `${this.topic}-${cursor.partition} cannot be read at offset ${cursor.next}: ${reason} Trying again.`,
+      );
+    this.retry(cursor, reason);
+  }
+
+  private reportGap({ partition, next, end }: SearchCursor, to: number): void {
+    if (to > next) this.options.onGap?.(partition, { from: next, to: Math.min(to, end) });
   }
 
   private retry(cursor: SearchCursor, reason: string): void {
     const nowMs = this.admin.runtime.wallMs();
     cursor.failingSinceMs ??= nowMs;
-    if (nowMs - cursor.failingSinceMs > RETRY_LIMIT_MS) this.giveUp(cursor, reason);
+    if (nowMs - cursor.failingSinceMs > (this.options.retryLimitMs ?? RETRY_LIMIT_MS)) this.giveUp(cursor, reason);
   }
 
   private giveUp(cursor: SearchCursor, reason: string): void {
@@ -198,7 +235,7 @@ function unread(cursors: readonly SearchCursor[]): number {
 }
 
 /** Copies a record's bytes, so that a match does not keep its whole response in memory. */
-function copyRecord(record: ReadRecord): ReadRecord {
+export function copyRecord(record: ReadRecord): ReadRecord {
   const copy = (bytes: Uint8Array | null): Uint8Array | null => bytes && new Uint8Array(bytes);
   const headers = record.headers.map(({ key, value }) => ({ key: new Uint8Array(key), value: copy(value) }));
   return { ...record, key: copy(record.key), value: copy(record.value), headers };

@@ -1,6 +1,8 @@
 // Finds the oldest or newest matches in steps of one fetch per leader. All state is in the cursors, so the console's
 // page can drive a search, and cancels it by not requesting the next step.
 
+import { addReasons, type ReasonCount } from "./verdict.js";
+
 /** Maximum number of partitions in one step. */
 export const MAX_STEP_PARTITIONS = 100;
 
@@ -43,6 +45,8 @@ export interface StepResult<T> {
   readonly offsets: number;
   /** Sentences about records that could not be searched. */
   readonly problems: readonly string[];
+  /** The records for which the filter could not tell. */
+  readonly undecided?: readonly ReasonCount[];
 }
 
 export interface SearchState<T> {
@@ -50,6 +54,8 @@ export interface SearchState<T> {
   /** Number of offsets covered so far. */
   readonly done: number;
   readonly problems: readonly string[];
+  /** The records for which the filter could not tell. */
+  readonly undecided?: readonly ReasonCount[];
 }
 
 interface Placed {
@@ -79,6 +85,7 @@ export async function* steppedSearch<T extends Placed>(
       found: result.records.length === 0 ? state.found : firstMatches([...state.found, ...result.records], order),
       done: state.done + result.offsets,
       problems: [...new Set([...state.problems, ...result.problems])],
+      undecided: addReasons(addReasons([], state.undecided), result.undecided),
     };
     const last = state.found.at(order.limit - 1);
     cursors = [...cursors, ...result.cursors].filter((each) => last === undefined || !hasPassed(each, last, order));

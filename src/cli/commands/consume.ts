@@ -5,10 +5,10 @@ import { ISOLATIONS, type Isolation } from "../../admin/records/isolation.js";
 import type { ReadOptions, ReadRecord } from "../../admin/records/record-reader.js";
 import { RecordDecoder } from "../../admin/registry/record-decoder.js";
 import { hasFilter, type RecordFilter } from "../../admin/search/record-filter.js";
-import type { SearchOptions } from "../../admin/search/search-records.js";
 import { counted } from "../../core/base/text.js";
 import { ASSIGNORS, type Assignor } from "../../core/client/assignors.js";
 import { ExitCode, Failure, NoResponseFailure } from "../../runtime/failure.js";
+import type { MatchOptions } from "../consume-matches.js";
 import { addFilterOptions, filterOf } from "../filter-options.js";
 import { fitsFormat, formatKey, type KeyFormat } from "../input/number-keys.js";
 import { nonEmpty, schemaRegistryOption, topicName, wholeNumber } from "../options.js";
@@ -110,6 +110,7 @@ Keys and values with a schema in the registry are printed as JSON, and all other
 
 A record must match all filters. --where compares json (the value's fields), key, value, headers, partition, offset or timestamp
 with a constant. It has == != < <= > >=, .includes() .startsWith() .endsWith(), && || ! and parentheses; [*] is any item of an array.
+Times are written like "2026-01-31T12:00:00Z". A note counts the records for which a filter cannot tell; they are left out.
 
 Examples:
   holdfast consume orders --from-beginning          all existing records, then exit
@@ -190,12 +191,12 @@ async function decoderFor(options: ConsumeOptions): Promise<RecordDecoder | null
 }
 
 /** Lets a filter see numeric keys as they are printed. A key of another length stays as it is. */
-function withKeyFormat(decoder: RecordDecoder | null, format: KeyFormat): SearchOptions["decoder"] {
+function withKeyFormat(decoder: RecordDecoder | null, format: KeyFormat): MatchOptions["decoder"] {
   if (format === "text") return decoder;
   return {
     prepare: (record) => decoder?.prepare(record) ?? null,
-    decode: (record) => ({
-      ...decoder?.decode(record),
+    decodeForFilter: (record) => ({
+      ...decoder?.decodeForFilter(record),
       key:
         record.key === null || !fitsFormat(record.key, format)
           ? undefined
@@ -254,7 +255,7 @@ async function readMatches(
   admin: Admin,
   topic: string,
   { partition, offset, fromBeginning, since, until, last, follow, isolation }: ConsumeOptions,
-  search: SearchOptions,
+  search: Pick<MatchOptions, "filter" | "decoder">,
   { show, onGap }: Output,
 ): Promise<void> {
   const { consumeMatches } = await import("../consume-matches.js");

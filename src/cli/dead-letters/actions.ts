@@ -1,11 +1,19 @@
 import { readFile } from "node:fs/promises";
 import { onTopic } from "../../admin/access/rights.js";
-import { ledgerTopic } from "../../admin/dead-letters/ledger.js";
+import { NO_HEADERS, UNKNOWN_ERROR } from "../../admin/dead-letters/context.js";
+import type { Correction } from "../../admin/dead-letters/correction.js";
+import { parseHeaderNames } from "../../admin/dead-letters/formats.js";
 import { remaining, type Selection, type Survey, surveyLetters } from "../../admin/dead-letters/letters.js";
-import type { LetterPlace, ResendReport } from "../../admin/dead-letters/reports.js";
+import { shownContent } from "../../admin/dead-letters/originals.js";
+import {
+  type ContentSource,
+  type LetterPlace,
+  type ResendReport,
+  sourceLines,
+} from "../../admin/dead-letters/reports.js";
 import { checkResend, resendLetters } from "../../admin/dead-letters/resend.js";
-import type { Correction } from "../../admin/dead-letters/restorer.js";
-import { RecordDecoder } from "../../admin/registry/record-decoder.js";
+import type { ReadRecord } from "../../admin/records/record-reader.js";
+import { type DecodedRecord, RecordDecoder } from "../../admin/registry/record-decoder.js";
 import { hasFilter, type RecordFilter } from "../../admin/search/record-filter.js";
 import type { SearchBounds } from "../../admin/search/search-records.js";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
@@ -20,6 +28,8 @@ export interface SelectionOptions extends CommonOptions, RegistryChoice, RecordF
   readonly error?: string;
   readonly errorGroup?: string;
   readonly record: readonly LetterPlace[];
+  readonly dlqHeader: readonly string[];
+  readonly content?: ContentSource;
 }
 
 export interface ShowOptions extends SelectionOptions {
@@ -32,6 +42,9 @@ export interface ResendCommandOptions extends SelectionOptions {
   readonly to?: string;
   readonly failedAgain?: boolean;
   readonly force?: boolean;
+  readonly overwrite?: boolean;
+  readonly ledgerPrefix?: string;
+  readonly raw?: boolean;
   readonly value?: string;
   readonly valueFile?: string;
   readonly schema?: string;
@@ -41,14 +54,22 @@ export async function list(topic: string, options: SelectionOptions): Promise<vo
   const { groups } = await survey(await withDecoder(selectionOf(topic, options), options), options);
   if (options.json) printJson(groups);
   else if (groups.length > 0) print(groupsText(groups));
+  if (groups.some(({ error }) => error === NO_HEADERS || error === UNKNOWN_ERROR))
+    note("To name your own headers, use --dlq-header topic=NAME --dlq-header message=NAME.");
 }
 
 export async function show(topic: string, options: ShowOptions): Promise<void> {
   const selection = await withDecoder(selectionOf(topic, options), options, true);
   let left = options.maxMessages ?? Number.POSITIVE_INFINITY;
-  await survey(selection, options, (letter, state) => {
-    const decoded = selection.decoder?.decode(letter.record) ?? {};
-    print(options.json ? letterJson(letter, state, decoded) : letterText(letter, state, decoded, !!selection.records));
+  const decode = async (record: ReadRecord): Promise<DecodedRecord> => {
+    await selection.decoder?.prepare(record);
+    return selection.decoder?.decode(record) ?? {};
+  };
+  await survey(selection, options, async (letter, state, _, originals) => {
+    const content = shownContent(letter, await originals.contentOf(letter));
+    const failed = { ...content, decoded: await decode(content.record) };
+    if (options.json) print(letterJson(letter, state, await decode(letter.record), failed));
+    else print(letterText(letter, state, failed, !!selection.records));
     return --left > 0;
   });
 }
@@ -76,15 +97,17 @@ export async function resend(topic: string, options: ResendCommandOptions): Prom
     options,
     async (admin) =>
       resendLetters(admin, await admin.runtime.recordPorts(), selection, { ...options, correction, onRound }),
-    [onTopic("read", topic), onTopic("read", ledgerTopic(topic))],
+    [onTopic("read", topic)],
   ).finally(() => {
     process.off("SIGINT", stop);
     progress.clear();
   });
   if (options.json) printJson({ topic, dryRun, ...report });
   else print(reportText(report, dryRun));
+  for (const line of options.json || dryRun ? [] : sourceLines(report.sources)) note(line);
   if (remaining(rest) > 0) throw new Failure("Stopped before the end.", "Repeat the command to continue.");
   if (report.problems.length > 0) throw new Failure("Some dead letters cannot be sent.");
+  if (report.undecided.length > 0) throw new Failure("The filter cannot tell whether some dead letters match.");
 }
 
 async function survey(
@@ -97,12 +120,22 @@ async function survey(
   );
   if (found.groups.length === 0) note(`${selection.topic} has no matching dead letters.`);
   else if (found.ledgerProblem !== null) note(found.ledgerProblem);
+  for (const line of found.notes) note(line);
   return found;
 }
 
 function selectionOf(topic: string, options: SelectionOptions): Selection {
-  const { error, errorGroup, record } = options;
-  return { topic, filter: filterOf(options), error, errorGroup, records: record.length > 0 ? record : undefined };
+  const { error, errorGroup, record, content } = options;
+  const headerNames = parseHeaderNames(options.dlqHeader);
+  return {
+    topic,
+    filter: filterOf(options),
+    error,
+    errorGroup,
+    content,
+    headerNames,
+    records: record.length > 0 ? record : undefined,
+  };
 }
 
 async function withDecoder(selection: Selection, options: RegistryChoice, isShown = false): Promise<Selection> {
@@ -115,10 +148,14 @@ async function withDecoder(selection: Selection, options: RegistryChoice, isShow
 }
 
 async function correctionOf(options: ResendCommandOptions): Promise<Correction | undefined> {
-  const { value: text, valueFile, schema } = options;
+  const { value: text, valueFile, schema, raw } = options;
   if (text === undefined && valueFile === undefined) {
-    if (schema === undefined) return undefined;
-    throw new Failure("--schema needs a corrected value.", "Use --value or --value-file.", ExitCode.usage);
+    if (schema === undefined && !raw) return undefined;
+    throw new Failure(
+      `${raw ? "--raw" : "--schema"} needs a corrected value.`,
+      "Use --value or --value-file.",
+      ExitCode.usage,
+    );
   }
   const value: Uint8Array =
     valueFile === undefined
@@ -126,7 +163,11 @@ async function correctionOf(options: ResendCommandOptions): Promise<Correction |
       : await readFile(valueFile).catch((error: unknown) => {
           throw new Failure(`--value-file ${valueFile} cannot be read: ${messageOf(error)}`, "", ExitCode.usage);
         });
-  if (schema === undefined) return { value, hasSchemaId: false };
+  if (schema === undefined) {
+    const { SchemaRegistry } = await import("../../admin/registry/schema-registry.js");
+    const access = await patientRegistry(options);
+    return { value, hasSchemaId: false, isRaw: raw, registry: access && new SchemaRegistry(access) };
+  }
   const { recordEncoder } = await import("../../admin/registry/record-encoder.js");
   const encode = await recordEncoder(await requireRegistry(options), { schema });
   return { value: encode({ key: null, value }, "the correction").value, hasSchemaId: true };

@@ -1,8 +1,11 @@
 import { Command, Option } from "commander";
-import { type LetterPlace, parsePlace } from "../../admin/dead-letters/reports.js";
+import { HEADER_ROLES } from "../../admin/dead-letters/formats.js";
+import { ledgerTopic, MAX_PREFIX_CHARS } from "../../admin/dead-letters/ledger-names.js";
+import { CONTENT_SOURCES, type LetterPlace, parsePlace } from "../../admin/dead-letters/reports.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { addFilterOptions } from "../filter-options.js";
 import { each, formatOption, nonEmpty, schemaRegistryOption, topicName, topicNameIn, wholeNumber } from "../options.js";
+import { print } from "../output/output.js";
 import { addCommonOptions } from "../with-admin.js";
 import type { ResendCommandOptions, SelectionOptions, ShowOptions } from "./actions.js";
 
@@ -21,23 +24,40 @@ export function define(): Command {
   addSelection(dlq.command("resend"))
     .description("send dead letters to their origin, each only once; repeat it to continue after an interruption")
     .option("--all", "every dead letter; required without a filter")
-    .option("--dry-run", "print what would be sent where")
+    .option("--dry-run", "print what would be sent where, and where its bytes come from")
     .option("--to <topic>", "send to this topic instead of the origin", topicNameIn("--to"))
     .option("--failed-again", "include records that were resent before and failed again")
     .option("--force", "send the dead letters in --record even if they were sent before")
-    .addOption(new Option("--value <text>", "corrected value for one --record").conflicts("valueFile"))
-    .option("--value-file <file>", "the same, byte for byte from a file", nonEmpty("--value-file"))
-    .option("--schema <subject>", "encode the corrected JSON: SUBJECT[@VERSION][#MESSAGE]", nonEmpty("--schema"))
+    .option("--overwrite", "send to a compacted topic even if the key has changed since")
+    .option("--ledger-prefix <prefix>", "begin the name of a new ledger with this", ledgerPrefix)
+    .addOption(
+      new Option("--value <text>", "corrected value for one --record; JSON if it has a schema").conflicts("valueFile"),
+    )
+    .option("--value-file <file>", "the same, from a file", nonEmpty("--value-file"))
+    .option(
+      "--schema <subject>",
+      "encode the correction with another schema: SUBJECT[@VERSION][#MESSAGE]",
+      nonEmpty("--schema"),
+    )
+    .addOption(new Option("--raw", "send the correction byte for byte, without a schema").conflicts("schema"))
     .addHelpText(
       "after",
       `
-The topic holdfast-resent-TOPIC records which dead letters were sent. The exit code is 1 if some cannot be sent.
+A topic with "holdfast-resent-" in its name, the ledger, records which dead letters were sent.
+The exit code is 1 if some cannot be sent, or if the filter cannot tell whether they match.
 
 Examples:
   holdfast dlq resend orders-dlt --error timeout --dry-run
   holdfast dlq resend orders-dlt --record 0@17 --value '{"total": 12}'`,
     )
     .action(async (topic: string, options: ResendCommandOptions) => (await actions()).resend(topic, options));
+  dlq
+    .command("ledger-name")
+    .description("print the name that a new ledger gets, to create it or to grant rights on it")
+    .argument("<topic>", "the dead-letter topic", topicName)
+    .option("--ledger-prefix <prefix>", "begin the name with this", ledgerPrefix)
+    .addHelpText("after", "\nExample:\n  holdfast dlq ledger-name orders-dlt")
+    .action((topic: string, options: { ledgerPrefix?: string }) => print(ledgerTopic(topic, options.ledgerPrefix)));
   return dlq;
 }
 
@@ -47,7 +67,18 @@ function addSelection(command: Command): Command {
     .argument("<topic>", "the dead-letter topic", topicName)
     .option("--error <text>", "only with this text in the exception or its cause, ignoring case", nonEmpty("--error"))
     .option("--error-group <name>", "only this error, exactly as `dlq list` prints it", nonEmpty("--error-group"))
-    .option("--record <partition@offset>", "only this dead letter; repeatable", each(place), []);
+    .option("--record <partition@offset>", "only this dead letter; repeatable", each(place), [])
+    .option(
+      "--dlq-header <role=name>",
+      `your own header for one of ${HEADER_ROLES.join(", ")}; repeatable`,
+      each(nonEmpty("--dlq-header")),
+      [],
+    )
+    .addOption(
+      new Option("--content <source>", "take the records from here; default: the origin while it has them").choices(
+        CONTENT_SOURCES,
+      ),
+    );
   return addFilterOptions(command);
 }
 
@@ -56,4 +87,10 @@ function place(text: string): LetterPlace {
   if (parsed !== null) return parsed;
   const advice = "Use PARTITION@OFFSET, such as 0@17.";
   throw new Failure(`${formatOption("--record", text)}: invalid record.`, advice, ExitCode.usage);
+}
+
+function ledgerPrefix(text: string): string {
+  if (/^[\w.-]+$/.test(text) && text.length <= MAX_PREFIX_CHARS) return text;
+  const advice = `Use up to ${MAX_PREFIX_CHARS} letters, digits, dots, underscores and hyphens.`;
+  throw new Failure(`${formatOption("--ledger-prefix", text)}: invalid prefix.`, advice, ExitCode.usage);
 }

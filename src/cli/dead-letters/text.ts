@@ -1,5 +1,5 @@
-import { errorGroup, originText, ownHeaders } from "../../admin/dead-letters/formats.js";
-import type { DeadLetter } from "../../admin/dead-letters/letters.js";
+import { errorGroup, originText, ownHeaders } from "../../admin/dead-letters/context.js";
+import type { Content, DeadLetter } from "../../admin/dead-letters/originals.js";
 import {
   type ErrorGroup,
   type LetterState,
@@ -9,22 +9,34 @@ import {
   STATE_NAMES,
 } from "../../admin/dead-letters/reports.js";
 import type { DecodedRecord } from "../../admin/registry/record-decoder.js";
+import { formatTimestamp } from "../../console/moment.js";
 import { table } from "../output/output.js";
 import { textOrBase64, withDecoded, withExactTimestamp } from "../output/record-text.js";
+
+type DecodedContent = Content & { readonly decoded: DecodedRecord };
 
 export function groupsText(groups: readonly ErrorGroup[]): string {
   const rare = (["failedAgain", "unconfirmed"] as const).filter((state) => groups.some((each) => each[state] > 0));
   const states = ["waiting", "sent", ...rare] as const;
   return table(
-    [...states.map((state) => STATE_NAMES[state]), "origin", "error"],
-    groups.map((each) => [...states.map((state) => each[state]), each.origins.join(",") || "-", each.error]),
+    [...states.map((state) => STATE_NAMES[state]), "origin", "first", "last", "error"],
+    groups.map((each) => [
+      ...states.map((state) => each[state]),
+      each.origins.join(",") || "-",
+      ...[each.firstTimestamp, each.lastTimestamp].map(timeText),
+      each.error,
+    ]),
   );
 }
 
+function timeText(ms: number): string {
+  return formatTimestamp(ms).replace(/\.\d{3}$/, "");
+}
+
 export function letterText(
-  { record, context }: DeadLetter,
+  { context }: DeadLetter,
   state: LetterState,
-  decoded: DecodedRecord,
+  { record, source, decoded }: DecodedContent,
   withStackTrace: boolean,
 ): string {
   const rows = [
@@ -32,9 +44,11 @@ export function letterText(
       "origin",
       context && `${originText(context)} (${[context.framework, context.consumer].filter(Boolean).join(", ")})`,
     ],
+    ["time", timeText(record.timestamp)],
     ["error", context?.exception || errorGroup(context)],
     ["cause", context?.cause === context?.exception ? null : context?.cause],
-    ...ownHeaders(record.headers, context).map(({ key, value }) => ["header", `${shown(key)}=${shown(value)}`]),
+    ["content", source],
+    ...record.headers.map(({ key, value }) => ["header", `${shown(key)}=${shown(value)}`]),
     ["key", decoded.key ?? shown(record.key)],
     ["value", decoded.value ?? shown(record.value)],
     ["trace", withStackTrace ? context?.stackTrace.trimEnd() : null],
@@ -51,7 +65,12 @@ function shown(bytes: Uint8Array | null): string {
   return typeof text === "string" && !bytes.includes(0) ? text : `0x${Buffer.from(bytes).toString("hex")}`;
 }
 
-export function letterJson({ record, context }: DeadLetter, state: LetterState, decoded: DecodedRecord): string {
+export function letterJson(
+  { record, context }: DeadLetter,
+  state: LetterState,
+  decoded: DecodedRecord,
+  failed: DecodedContent,
+): string {
   const { topic, partition, offset, timestamp } = record;
   const pair = ({ key, value }: Pick<typeof record, "key" | "value">) => ({
     key: textOrBase64(key),
@@ -68,7 +87,9 @@ export function letterJson({ record, context }: DeadLetter, state: LetterState, 
     ...context,
     ...content,
   });
-  return withDecoded(withExactTimestamp(json, record), decoded);
+  const original = JSON.stringify({ ...pair(failed.record), headers: failed.record.headers.map(pair) });
+  const more = failed.originTimestamp === undefined ? "" : `,"original":${withDecoded(original, failed.decoded)}`;
+  return `${withDecoded(withExactTimestamp(json, record), decoded).slice(0, -1)}${more}}`;
 }
 
 export function reportText(report: ResendReport, isDryRun: boolean): string {

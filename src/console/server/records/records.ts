@@ -1,6 +1,6 @@
 import type { Admin } from "../../../admin/admin.js";
 import type { RecordPorts } from "../../../admin/client/client-runtime.js";
-import { type Header, numberInHeader } from "../../../admin/dead-letters/formats.js";
+import { type Header, numberInHeader } from "../../../admin/dead-letters/context.js";
 import {
   type FetchedRecord,
   type FetchLimits,
@@ -192,5 +192,7 @@ function decode(named: DataWithSchemaId, subject: string, { registry, shownBytes
   if (registry === null) return { id, inHeader, type: "", name: "", json: null, cut: false, problem: NO_REGISTRY };
   const { json, ...about } = registry.decodeToJson(named, subject);
   if (about.problem !== null) return { ...about, json: null, cut: false };
-  return { ...about, json: json.slice(0, shownBytes), cut: json.length > shownBytes };
+  const cut = json.length > shownBytes;
+  const logicalValues = cut ? undefined : registry.logicalValues(named, subject);
+  return { ...about, json: json.slice(0, shownBytes), cut, ...(logicalValues ? { logicalValues } : {}) };
 }

@@ -1,18 +1,12 @@
 import type { Admin } from "../../../admin/admin.js";
-import type { ReadRecord } from "../../../admin/records/record-reader.js";
 import { RecordDecoder } from "../../../admin/registry/record-decoder.js";
-import { compileFilter, parseFilter } from "../../../admin/search/record-filter.js";
-import { RecordView } from "../../../admin/search/record-view.js";
+import { Matcher, parseFilter } from "../../../admin/search/record-filter.js";
 import { searchStep } from "../../../admin/search/search-step.js";
-import { compileSimpleScript } from "../../../admin/search/simple-script.js";
 import { MAX_STEP_PARTITIONS, type SearchCursor, type StepResult } from "../../../admin/search/stepped-search.js";
 import { MAX_MATCHES, type SearchRequest } from "../../record-search.js";
 import type { Message } from "../../shapes.js";
 import { FieldFailure } from "../routes/request-fields.js";
 import { type DisplayOptions, toMessages } from "./records.js";
-
-const UNDECODED =
-  "Some records could not be decoded with their schema, so only their bytes were searched. The list marks them as not decoded.";
 
 /** Runs one step of a page's search. Throws a `Failure` that names the field if the request is invalid. */
 export async function searchMessages(
@@ -22,20 +16,16 @@ export async function searchMessages(
 ): Promise<StepResult<Message>> {
   const { topic, filter, script, ...step } = parseRequest(Object(body));
   const { ports, registry } = displayOptions;
-  const problems = new Set<string>();
-  const decoder = registry && new RecordDecoder(registry, { onProblem: () => problems.add(UNDECODED) });
-  const passes = compileFilter(filter, (record: ReadRecord) => decoder?.decode(record));
-  const test = script === undefined ? undefined : compileSimpleScript(script);
-  if (test === null) throw new FieldFailure("script", "script may only compare fields with constants.");
-  const matches = (record: ReadRecord): boolean =>
-    passes(record) && (test?.(new RecordView(record, decoder?.decode(record))) ?? true);
+  const decoder = registry && new RecordDecoder(registry);
+  const where = (filter.where ?? []).concat(script ?? []);
+  const { matches, undecided } = new Matcher({ ...filter, where }, decoder?.decodeForFilter);
   const result = await searchStep(admin, topic, ports, { ...step, matches, prepare: decoder?.prepare });
   const records: Message[] = [];
   for (const { partition } of step.cursors) {
     const found = result.records.filter((each) => each.partition === partition);
     records.push(...(await toMessages(found, { topic, partition }, displayOptions)));
   }
-  return { ...result, records, problems: [...result.problems, ...problems] };
+  return { ...result, records, undecided };
 }
 
 function parseRequest(body: Partial<SearchRequest>): SearchRequest {

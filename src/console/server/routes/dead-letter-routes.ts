@@ -1,17 +1,22 @@
 import type { Hono } from "hono";
-import { needing, onTopic } from "../../../admin/access/rights.js";
-import { ownHeaders } from "../../../admin/dead-letters/formats.js";
-import { ledgerTopic } from "../../../admin/dead-letters/ledger.js";
+import { ownHeaders } from "../../../admin/dead-letters/context.js";
+import { parseHeaderNames } from "../../../admin/dead-letters/formats.js";
 import {
-  type DeadLetter,
   detached,
   remaining,
   type Selection,
   selectionBounds,
   surveyLetters,
 } from "../../../admin/dead-letters/letters.js";
-import { type LetterPlace, type LetterState, parsePlace } from "../../../admin/dead-letters/reports.js";
+import type { DeadLetter } from "../../../admin/dead-letters/originals.js";
+import {
+  CONTENT_SOURCES,
+  type LetterPlace,
+  type LetterState,
+  parsePlace,
+} from "../../../admin/dead-letters/reports.js";
 import { resendLetters } from "../../../admin/dead-letters/resend.js";
+import type { ReadRecord } from "../../../admin/records/record-reader.js";
 import { RecordDecoder } from "../../../admin/registry/record-decoder.js";
 import { parseSchemaChoice } from "../../../admin/registry/schema-choice.js";
 import { hasFilter, parseFilter } from "../../../admin/search/record-filter.js";
@@ -46,10 +51,13 @@ async function listLetters(cluster: ServedCluster, request: ResendRequest): Prom
   const stop = (): boolean => target.runtime.wallMs() > deadline;
   const [unsent, sent]: (DeadLetter & { state: LetterState })[][] = [[], []];
   let total = 0;
-  const { groups, ledgerProblem, rest } = await target.as("holdfast-console", (admin) =>
-    surveyLetters(admin, ports, { ...selection, stop }, (letter, state, error) => {
+  const originals: ReadRecord[] = [];
+  const { groups, ledgerProblem, notes, rest } = await target.as("holdfast-console", (admin) =>
+    surveyLetters(admin, ports, { ...selection, stop }, async (letter, state, error, source) => {
       if (errorGroup !== undefined && error !== errorGroup) return true;
       total++;
+      const content = selection.records?.length === 1 ? await source.contentOf(letter) : "";
+      if (typeof content !== "string" && content.originTimestamp !== undefined) originals.push(content.record);
       const list = state === "sent" ? sent : unsent;
       if (list.length < SHOWN_LETTERS) list.push({ ...detached(letter), state });
       return true;
@@ -58,10 +66,14 @@ async function listLetters(cluster: ServedCluster, request: ResendRequest): Prom
   const letters: ShownLetter[] = [];
   for (const { record, context, state } of [...unsent, ...sent].slice(0, SHOWN_LETTERS)) {
     const own = { ...record, headers: ownHeaders(record.headers, context) };
-    const [message] = await toMessages([own], record, { ports, registry, shownBytes: SHOWN_BYTES });
-    letters.push({ record: message, context, state });
+    const [message, original] = await toMessages([own, ...originals], record, {
+      ports,
+      registry,
+      shownBytes: SHOWN_BYTES,
+    });
+    letters.push({ record: message, context, state, original });
   }
-  return { groups, letters, total, unread: remaining(rest), ledgerProblem };
+  return { groups, letters, total, unread: remaining(rest), ledgerProblem, notes };
 }
 
 async function resendStep(cluster: ServedCluster, request: ResendRequest): Promise<ResendStep> {
@@ -73,18 +85,17 @@ async function resendStep(cluster: ServedCluster, request: ResendRequest): Promi
   const deadline = target.runtime.wallMs() + STEP_MS;
   const options = {
     to,
-    correction: bytes && { value: bytes, hasSchemaId: subject !== undefined },
+    correction: bytes && { value: bytes, hasSchemaId: subject !== undefined, isRaw: request.raw === true, registry },
     dryRun: request.dryRun !== false,
     failedAgain: request.failedAgain === true,
     force: request.force === true,
+    overwrite: request.overwrite === true,
     onRound: (): boolean => target.runtime.wallMs() < deadline,
   };
   const ports = await target.recordPorts();
   return target.as("holdfast-console", async (admin) => {
     const bounds = ranges === undefined ? await selectionBounds(admin, selection) : parseRanges(ranges);
-    const { report, rest } = await needing([onTopic("read", ledgerTopic(topic))], () =>
-      resendLetters(admin, ports, selection, { ...options, bounds }),
-    );
+    const { report, rest } = await resendLetters(admin, ports, selection, { ...options, bounds });
     for (const each of options.dryRun ? [] : report.targets)
       audit(
         feed,
@@ -100,12 +111,26 @@ function parseSelection(request: ResendRequest, { registry }: ServedCluster): Se
     if (request[name] !== undefined && typeof request[name] !== "string")
       throw new FieldFailure(name, `${name} must be a string, not ${JSON.stringify(request[name])}.`);
   }
-  const { topic, errorGroup, records } = request;
+  const { topic, errorGroup, records, content, headerNames: pairs = [] } = request;
+  if (content !== undefined && !CONTENT_SOURCES.includes(content))
+    throw new FieldFailure(
+      "content",
+      `content must be ${CONTENT_SOURCES.join(" or ")}, not ${JSON.stringify(content)}.`,
+    );
+  const headerNames = parseHeaderNames([pairs].flat().map(String));
   if (!topic) throw new FieldFailure("topic", "Choose a topic.");
   const filter = parseFilter(request.filter);
   const whenUnavailable = { patienceMs: 2_000, advice: "Without the registry, select by error instead." };
   const decoder = registry !== null && hasFilter(filter) ? new RecordDecoder(registry, { whenUnavailable }) : null;
-  return { topic, filter, decoder, errorGroup, records: records === undefined ? undefined : parsePlaces(records) };
+  return {
+    topic,
+    filter,
+    decoder,
+    errorGroup,
+    content,
+    headerNames,
+    records: records === undefined ? undefined : parsePlaces(records),
+  };
 }
 
 function parsePlaces(records: unknown): LetterPlace[] {

@@ -1,5 +1,6 @@
 import type { ResendRequest } from "../../dead-letter-shapes";
 import { isBinary } from "../messages/field-text";
+import { useStatus } from "../ui/status";
 import type { Letter } from "./letter-details";
 
 export type Correction = Pick<ResendRequest, "value" | "subject">;
@@ -11,6 +12,7 @@ interface CorrectionFieldsProps {
 }
 
 export function CorrectionFields({ letter, correction, onChange }: CorrectionFieldsProps) {
+  const hasRegistry = (useStatus().data?.schemaRegistry ?? null) !== null;
   const original = editableValue(letter);
   if (original === null)
     return (
@@ -41,20 +43,23 @@ export function CorrectionFields({ letter, correction, onChange }: CorrectionFie
           />
         </label>
       )}
-      {subject === undefined ? null : (
+      {value === undefined || !hasRegistry ? null : (
         <label className="field">
-          <span>Encode with the latest schema of</span>
-          <input value={subject} onChange={({ target }) => onChange({ value, subject: target.value })} />
+          <span>Subject of the schema</span>
+          <input
+            value={subject ?? ""}
+            placeholder="default: as in the record"
+            onChange={({ target }) => onChange({ value, subject: target.value || undefined })}
+          />
         </label>
       )}
     </>
   );
 }
 
-function editableValue({ record: { value }, context }: Letter): Correction | null {
+function editableValue({ record: { value } }: Letter): Correction | null {
   if (value === null) return { value: "" };
   if (value.decoded === null) return value.cut || isBinary(value) ? null : { value: value.text ?? "" };
-  const { json, cut, type, name } = value.decoded;
-  const subject = `${context?.origin.topic ?? "TOPIC"}-value${/protobuf/i.test(type) ? `#${name}` : ""}`;
-  return json === null || cut ? null : { value: json, subject };
+  const { json, cut } = value.decoded;
+  return json === null || cut ? null : { value: json };
 }

@@ -1,14 +1,16 @@
-import { originText } from "../../../admin/dead-letters/formats";
+import { originText } from "../../../admin/dead-letters/context";
 import type { ShownLetter } from "../../dead-letter-shapes";
+import { formatTimestamp } from "../../moment";
 import { fullText, previewText } from "../messages/field-text";
 
 export type Letter = Pick<ShownLetter, "record" | "context">;
 
 /** Shows where a dead letter came from, why it failed, and its content. */
-export function LetterDetails({ record: { key, value }, context }: Letter) {
+export function LetterDetails({ record: { key, value, timestamp }, context }: Letter) {
   const rows = {
     Origin: context && originText(context),
     "Given up by": context && [context.framework, context.consumer].filter(Boolean).join(", "),
+    Time: formatTimestamp(timestamp),
     Error: context?.cause,
     Key: key && fullText(key),
     Value: value === null ? "null" : previewText(value, 600),

@@ -1,6 +1,6 @@
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { useState } from "react";
-import { originText } from "../../../admin/dead-letters/formats";
+import { originText } from "../../../admin/dead-letters/context";
 import {
   type ErrorGroup,
   type LetterState,
@@ -8,12 +8,14 @@ import {
   placeText,
   STATE_NAMES,
 } from "../../../admin/dead-letters/reports";
-import type { LetterList, LetterSelection, ShownLetter } from "../../dead-letter-shapes";
+import type { LetterSelection, ShownLetter } from "../../dead-letter-shapes";
+import { Problems } from "../messages/all-partitions";
 import { previewText } from "../messages/field-text";
-import { ask } from "../ui/api";
 import { count, counted, Dialog, Empty, ErrorNote, Loading } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
+import { formatTime } from "../ui/time";
 import { LetterDetails } from "./letter-details";
+import { listLetters } from "./requests";
 import { SendLettersDialog } from "./send-dialog";
 
 /** Shows a topic's dead letters by error, and lets the user send them back. */
@@ -23,8 +25,7 @@ export function DeadLettersTab({ topic, readOnly }: { topic: string; readOnly: b
   const [open, setOpen] = useState<{ selection: LetterSelection; letter: ShownLetter | undefined } | null>(null);
   const { data, error, isFetching, refetch } = useQuery({
     queryKey: ["dead-letters", selection],
-    queryFn: () =>
-      ask<LetterList>(`/api/dead-letters?${new URLSearchParams({ selection: JSON.stringify(selection) })}`),
+    queryFn: () => listLetters(selection),
     placeholderData: keepPreviousData,
     refetchOnWindowFocus: false,
     retry: false,
@@ -36,7 +37,7 @@ export function DeadLettersTab({ topic, readOnly }: { topic: string; readOnly: b
   };
   const openRecords = (records: readonly string[]): void => {
     const letter = data?.letters.find(({ record }) => records.length === 1 && placeText(record) === records[0]);
-    setOpen({ selection: { topic, filter: {}, records }, letter });
+    setOpen({ selection: { topic, filter: {}, headerNames: selection.headerNames, records }, letter });
   };
   const placeCell = (place: string) => (
     <span className="check">
@@ -59,9 +60,10 @@ export function DeadLettersTab({ topic, readOnly }: { topic: string; readOnly: b
   };
   return (
     <>
-      <FilterForm onSubmit={(filter) => select({ topic, filter })} />
+      <FilterForm onSubmit={(chosen) => select({ topic, ...chosen })} />
       <ErrorNote error={error} />
       {data?.ledgerProblem ? <p className="note is-amber">{data.ledgerProblem}</p> : null}
+      <Problems problems={data?.notes ?? []} tone="amber" />
       {data?.unread ? (
         <p className="note is-amber">
           The counts omit {counted(data.unread, "offset")} of this large topic. <code>holdfast dlq list</code> reads
@@ -118,6 +120,7 @@ const COLUMNS: readonly Column<ShownLetter>[] = [
     cell: ({ state }) => STATE_NAMES[state],
     className: ({ state }) => (state === "sent" ? "muted" : state === "waiting" ? "" : "warn"),
   },
+  { title: "Time", cell: ({ record }) => formatTime(record.timestamp), isWideOnly: true },
   { title: "Origin", cell: ({ context }) => (context === null ? "unknown" : originText(context)), isWideOnly: true },
   { title: "Key", cell: ({ record: { key } }) => key && previewText(key, 30), className: "mono", isWideOnly: true },
   {
@@ -127,15 +130,17 @@ const COLUMNS: readonly Column<ShownLetter>[] = [
   },
 ];
 
-function FilterForm({ onSubmit }: { onSubmit(filter: LetterSelection["filter"]): void }) {
+function FilterForm({ onSubmit }: { onSubmit(chosen: Omit<LetterSelection, "topic">): void }) {
   const [contains, setContains] = useState("");
   const [where, setWhere] = useState("");
+  const [names, setNames] = useState("");
   return (
     <form
       className="field-row"
       onSubmit={(event) => {
         event.preventDefault();
-        onSubmit({ ...(contains === "" ? {} : { contains }), ...(where.trim() === "" ? {} : { where: [where] }) });
+        const filter = { ...(contains === "" ? {} : { contains }), ...(where.trim() === "" ? {} : { where: [where] }) };
+        onSubmit({ filter, headerNames: names.match(/[^\s,]+/g) ?? undefined });
       }}
     >
       <label className="field">
@@ -149,6 +154,15 @@ function FilterForm({ onSubmit }: { onSubmit(filter: LetterSelection["filter"]):
           placeholder="json.total > 100"
           spellCheck={false}
           onChange={({ target }) => setWhere(target.value)}
+        />
+      </label>
+      <label className="field">
+        <span>Own headers</span>
+        <input
+          value={names}
+          placeholder="topic=src message=why"
+          spellCheck={false}
+          onChange={({ target }) => setNames(target.value)}
         />
       </label>
       <button type="submit">Search</button>
@@ -168,6 +182,8 @@ function ErrorGroups({ groups, chosen, onChoose }: ErrorGroupsProps) {
       const sum = members.reduce((all, group) => all + group[state as LetterState], 0);
       return sum === 0 ? [] : `${count(sum)} ${name}`;
     });
+    const first = formatTime(Math.min(...members.map((each) => each.firstTimestamp)));
+    const last = formatTime(Math.max(...members.map((each) => each.lastTimestamp)));
     return (
       <label key={error ?? ""}>
         <input
@@ -177,7 +193,10 @@ function ErrorGroups({ groups, chosen, onChoose }: ErrorGroupsProps) {
           disabled={error === OTHER_ERRORS}
           onChange={() => onChoose(error)}
         />
-        <span>{error ?? "All errors"}</span> <span className="tag">{counts.join(", ")}</span>
+        <span>{error ?? "All errors"}</span> <span className="tag">{counts.join(", ")}</span>{" "}
+        <span className="small muted times">
+          {first === last ? `At ${first}` : `First at ${first}, last at ${last}`}
+        </span>
       </label>
     );
   };

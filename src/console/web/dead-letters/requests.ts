@@ -1,6 +1,10 @@
 import { addReport, emptyReport, type ResendReport } from "../../../admin/dead-letters/reports";
-import type { OffsetRanges, ResendRequest, ResendStep } from "../../dead-letter-shapes";
-import { command } from "../ui/api";
+import type { LetterList, LetterSelection, OffsetRanges, ResendRequest, ResendStep } from "../../dead-letter-shapes";
+import { ask, command } from "../ui/api";
+
+export function listLetters(selection: LetterSelection): Promise<LetterList> {
+  return ask(`/api/dead-letters?${new URLSearchParams({ selection: JSON.stringify(selection) })}`);
+}
 
 /** Runs a resend step by step, while `onStep` returns true. Returns the total, and the offsets that it began with. */
 export async function resendInSteps(
@@ -20,14 +24,28 @@ export async function resendInSteps(
 
 /** Returns the arguments of the equivalent command. */
 export function resendWords(request: ResendRequest): string[] {
-  const { topic, filter, errorGroup, records, to, value, subject, failedAgain, force } = request;
+  const {
+    topic,
+    filter,
+    errorGroup,
+    records,
+    to,
+    value,
+    subject,
+    content,
+    headerNames,
+    failedAgain,
+    force,
+    overwrite,
+  } = request;
   const words = (options: Record<string, string | readonly string[] | undefined>): string[] =>
     Object.entries(options).flatMap(([name, values]) => [values ?? []].flat().flatMap((each) => [`--${name}`, each]));
   const chosen = words({ "error-group": errorGroup, record: records, ...filter });
   return [
     ...["dlq", "resend", topic, ...(chosen.length > 0 ? chosen : ["--all"])],
-    ...words({ to, value, schema: subject }),
+    ...words({ "dlq-header": headerNames, content, to, value, schema: subject }),
     ...(failedAgain ? ["--failed-again"] : []),
+    ...(overwrite ? ["--overwrite"] : []),
     ...(force ? ["--force"] : []),
   ];
 }

@@ -1,15 +1,22 @@
-import { useMutation, useQuery } from "@tanstack/react-query";
+import { type UseQueryResult, useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactNode, useEffect, useMemo, useRef, useState } from "react";
-import { type ResendReport, reportLines } from "../../../admin/dead-letters/reports";
+import { isLedger } from "../../../admin/dead-letters/ledger-names";
+import {
+  CONTENT_SOURCES,
+  type ContentSource,
+  OVERWRITE_ADVICE,
+  type ResendReport,
+  reportLines,
+} from "../../../admin/dead-letters/reports";
 import type { LetterSelection } from "../../dead-letter-shapes";
 import type { Topic } from "../../shapes";
 import { TopicField } from "../messages/topic-field";
 import { ask } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { count, counted, DialogForm, ErrorNote, Loading } from "../ui/parts";
+import { count, counted, DialogForm, ErrorNote, Loading, withCode } from "../ui/parts";
 import { type Correction, CorrectionFields } from "./correction-fields";
 import { type Letter, LetterDetails } from "./letter-details";
-import { resendInSteps, resendWords } from "./requests";
+import { listLetters, resendInSteps, resendWords } from "./requests";
 
 interface SendDialogProps {
   readonly selection: LetterSelection;
@@ -27,7 +34,9 @@ const EACH_ORIGIN = "each record's origin";
 export function SendLettersDialog({ selection, letter, children, onSent, onClose }: SendDialogProps) {
   const origin = letter?.context?.origin.topic || EACH_ORIGIN;
   const [to, setTo] = useState(origin);
-  const [flags, setFlags] = useState({ failedAgain: false, force: false });
+  const [flags, setFlags] = useState({ failedAgain: false, force: false, overwrite: false });
+  const [content, setContent] = useState<ContentSource>();
+  const failed = useFailedRecord({ ...selection, content }, letter);
   const [correction, setCorrection] = useState<Correction>({});
   const [progress, setProgress] = useState(0);
   const topics = useQuery({ queryKey: ["topics"], queryFn: () => ask<readonly Topic[]>("/api/topics") }).data;
@@ -38,10 +47,10 @@ export function SendLettersDialog({ selection, letter, children, onSent, onClose
     ],
     [topics, origin, selection.topic],
   );
-  const request = { ...selection, ...flags, to: to === origin ? undefined : to };
+  const request = { ...selection, ...flags, content, to: to === origin ? undefined : to };
   const result = useRef<HTMLDivElement>(null);
   // The preview depends on whether there is a correction, but not on its text.
-  const previewed = { ...request, value: correction.value === undefined ? undefined : "", dryRun: true };
+  const previewed = { ...request, value: correction.value === undefined ? undefined : "", raw: true, dryRun: true };
   const preview = useQuery({
     queryKey: ["resend-preview", previewed],
     queryFn: ({ signal }) => resendInSteps(previewed, () => !signal.aborted),
@@ -85,13 +94,19 @@ export function SendLettersDialog({ selection, letter, children, onSent, onClose
       work={work.isSuccess ? { ...work, mutate: onClose } : work}
       onClose={onClose}
     >
-      {letter === undefined ? null : <LetterDetails {...letter} />}
+      {letter === undefined ? null : <LetterDetails {...(failed.data ?? letter)} />}
       <fieldset className="form letter-fields" disabled={work.isPending || work.isSuccess}>
         <TopicField label="To topic" value={to} topics={targets} onChange={setTo} />
-        {letter === undefined ? null : (
-          <CorrectionFields letter={letter} correction={correction} onChange={setCorrection} />
+        <ContentField value={content} onChange={setContent} />
+        {failed.data === undefined ? null : (
+          <CorrectionFields letter={failed.data} correction={correction} onChange={setCorrection} />
         )}
         {flag("failedAgain", "Include the records that failed again", failedAgain > 0)}
+        {flag(
+          "overwrite",
+          "Replace newer values of these keys",
+          problems.some(({ reason }) => reason.includes(OVERWRITE_ADVICE)),
+        )}
         {flag(
           "force",
           "Send even if sent before",
@@ -103,7 +118,7 @@ export function SendLettersDialog({ selection, letter, children, onSent, onClose
       </p>
       <Equivalent words={resendWords({ ...request, ...correction })} />
       {preview.isPending ? <Loading what="the preview" /> : null}
-      <ErrorNote error={preview.error} />
+      <ErrorNote error={preview.error ?? failed.error} />
       <div ref={result} role="status" tabIndex={-1} className="letter-result">
         {work.isPending ? (
           <p>
@@ -117,11 +132,46 @@ export function SendLettersDialog({ selection, letter, children, onSent, onClose
   );
 }
 
+/** Loads a single dead letter with the content that would be sent, on which a correction must be based. */
+function useFailedRecord(selection: LetterSelection, letter: Letter | undefined): UseQueryResult<Letter | undefined> {
+  return useQuery({
+    queryKey: ["dead-letter", selection],
+    queryFn: () => listLetters(selection),
+    select: ({ letters }) => letter && { ...letter, record: letters[0]?.original ?? letter.record },
+    enabled: letter !== undefined,
+    staleTime: Number.POSITIVE_INFINITY,
+    gcTime: 0,
+    retry: false,
+  });
+}
+
+function ContentField({
+  value,
+  onChange,
+}: {
+  value: ContentSource | undefined;
+  onChange(value?: ContentSource): void;
+}) {
+  return (
+    <label className="field">
+      <span>Content from</span>
+      <select
+        value={value ?? ""}
+        onChange={({ target }) => onChange(CONTENT_SOURCES.find((each) => each === target.value))}
+      >
+        <option value="">the origin, if it has this record</option>
+        <option value="origin">the origin, without checking</option>
+        <option value="dead-letter">the dead letter</option>
+      </select>
+    </label>
+  );
+}
+
 /** Returns whether records may be resent to a topic. */
 export function isTarget({ name, isInternal }: Topic): boolean {
-  return !isInternal && !/^(__|_schemas$|holdfast-resent-)/.test(name);
+  return !isInternal && !isLedger(name) && !/^(__|_schemas$)/.test(name);
 }
 
 function Report({ report, isDryRun }: { report: ResendReport | undefined; isDryRun: boolean }) {
-  return report && reportLines(report, isDryRun).map((line) => <p key={line}>{line}</p>);
+  return report && reportLines(report, isDryRun).map((line) => <p key={line}>{withCode(line)}</p>);
 }

@@ -31,10 +31,10 @@ export function MergedNotes({ slice, isPaged }: MergedNotesProps) {
   );
 }
 
-export function Problems({ problems }: { problems: readonly string[] }) {
+export function Problems({ problems, tone = "red" }: { problems: readonly string[]; tone?: "red" | "amber" }) {
   if (problems.length === 0) return null;
   return (
-    <div className="note is-red">
+    <div className={`note is-${tone}`}>
       {problems.map((each) => (
         <p key={each}>{withCode(each)}</p>
       ))}

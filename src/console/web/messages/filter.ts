@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "react";
 import type { RecordFilter } from "../../../admin/search/record-filter";
-import { compileMessageFilter } from "../../record-search";
+import { matchMessages } from "../../record-search";
 import type { Message } from "../../shapes";
 import type { FilterMessage, FilterTask } from "./filter-worker";
 
@@ -9,6 +9,12 @@ export interface Filter {
   readonly text: string;
   /** First timestamp that no longer matches, in ms since 1970. */
   readonly until?: number | undefined;
+}
+
+interface Filtered {
+  readonly shown: readonly Message[];
+  /** Sentences about the records for which the filter could not tell. */
+  readonly notes: readonly string[];
 }
 
 export function isActive({ text, until }: Filter): boolean {
@@ -36,15 +42,15 @@ export class FilterRunner {
   private lastId = 0;
 
   /**
-   * Returns whether each record matches the filter. Throws an Error that explains the problem if
+   * Returns the records that match the filter. Throws an Error that explains the problem if
    * the filter is invalid.
    */
-  async matches(chosen: Filter, records: readonly Message[]): Promise<readonly boolean[]> {
-    if (!isActive(chosen)) return records.map(() => true);
+  async apply(chosen: Filter, records: readonly Message[]): Promise<Filtered> {
+    if (!isActive(chosen)) return { shown: records, notes: [] };
     const { filter, script } = splitFilter(chosen);
-    const passes = compileMessageFilter(filter);
+    const { matches, notes } = matchMessages(filter, records);
     const results = script === undefined ? null : await this.run(script, records);
-    return records.map((record, index) => (results?.[index] ?? true) && passes(record));
+    return { shown: records.filter((_, index) => matches[index] && (results?.[index] ?? true)), notes };
   }
 
   close(): void {
@@ -99,23 +105,20 @@ const NOTHING: readonly Message[] = [];
  * Returns the records that match the last valid filter, or all records if no filter has been valid
  * yet. `error` describes any problem with the current filter.
  */
-export function useFilter(
-  filter: Filter,
-  records: readonly Message[],
-): { shown: readonly Message[]; error: Error | null } {
+export function useFilter(filter: Filter, records: readonly Message[]): Filtered & { error: Error | null } {
   const runner = useRef<FilterRunner | null>(null);
-  const [result, setResult] = useState<readonly Message[] | null>(null);
+  const [result, setResult] = useState<Filtered | null>(null);
   const [error, setError] = useState<Error | null>(null);
   const { mode, text, until } = filter;
   useEffect(() => {
     runner.current ??= new FilterRunner();
     let isOutdated = false;
     const apply = (): void => {
-      runner.current?.matches({ mode, text, until }, records).then(
-        (matches) => {
+      runner.current?.apply({ mode, text, until }, records).then(
+        (filtered) => {
           if (isOutdated) return;
           setError(null);
-          setResult(records.filter((_, index) => matches[index]));
+          setResult(filtered);
         },
         (problem: Error) => {
           if (!isOutdated) setError(problem);
@@ -136,6 +139,6 @@ export function useFilter(
     [],
   );
   // Without a filter, all records can be shown immediately.
-  if (!isActive(filter)) return { shown: records, error: null };
-  return { shown: result ?? (error === null ? NOTHING : records), error };
+  if (!isActive(filter)) return { shown: records, notes: [], error: null };
+  return { shown: error === null ? NOTHING : records, notes: [], ...result, error };
 }

@@ -1,6 +1,7 @@
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useEffect, useRef, useState } from "react";
+import { undecidedLines } from "../../../admin/search/verdict";
 import { describeLoaded, describeSearch, isEverything } from "../../read-summary";
 import { isTruncated, MAX_MATCHES } from "../../record-search";
 import type { Message, Topic, TopicDetail } from "../../shapes";
@@ -62,6 +63,7 @@ export function MessagesTab({
   const records = isLive ? live.records : page.records;
   const filtered = useFilter(isLive ? { ...filter, until: undefined } : filter, records);
   const shown = scan?.found ?? filtered.shown;
+  const notes = scan === null ? filtered.notes : undecidedLines(scan.undecided ?? []);
   const fromError = isLive ? null : findFieldError(page.error, "offset", "time");
   const isPaged = !isLive && scan === null;
 
@@ -141,6 +143,7 @@ export function MessagesTab({
         }
       />
       <Problems problems={scan?.problems ?? (isLive ? [] : page.problems)} />
+      <Problems problems={notes} tone="amber" />
       {isPaged && page.merged !== undefined ? <MergedNotes slice={page.merged} isPaged={isPositioned(from)} /> : null}
       {isFiltered ? (
         <TruncationWarning

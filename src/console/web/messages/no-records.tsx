@@ -36,6 +36,7 @@ export function NoRecords({ scan, loaded, partition, hasStart, hasEnd, onSearchT
   };
   if (scan !== null) {
     if (scan.isRunning) return null;
+    if (scan.undecided?.length) return <Empty title="No certain match" />;
     const isComplete = scan.done >= scan.total && scan.problems.length === 0 && scan.error === null;
     return isComplete ? notFound(hasStart) : offer("No match in the part that was searched");
   }

@@ -1,7 +1,7 @@
 import { useMutation } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { useState } from "react";
-import { deadLetterContext } from "../../../admin/dead-letters/formats";
+import { deadLetterContext } from "../../../admin/dead-letters/context";
 import { placeText } from "../../../admin/dead-letters/reports";
 import type { Message, Topic } from "../../shapes";
 import { isTarget, SendLettersDialog } from "../dead-letters/send-dialog";

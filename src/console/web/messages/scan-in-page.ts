@@ -1,4 +1,4 @@
-// Searches with a JavaScript filter that the server cannot take over, so every record is sent to the page.
+// Searches with a JavaScript filter. The server runs no code, so every record is sent to the page.
 
 import { firstMatches, type SearchState } from "../../../admin/search/stepped-search";
 import { isTruncated, MAX_MATCHES } from "../../record-search";
@@ -19,15 +19,16 @@ export async function* scanInPage(
   ranges: SearchRange["ranges"],
   isNewestFirst: boolean,
   filter: Filter,
+  since = -Infinity,
 ): AsyncGenerator<SearchState<Message> & { cut: number }> {
   const runner = new FilterRunner();
   let state: SearchState<Message> & { cut: number } = { found: [], done: 0, cut: 0, problems: [] };
   try {
     for await (const { records, offsets, problems } of readRanges(topic, ranges, isNewestFirst)) {
-      const matches: boolean[] = [];
+      const matches: Message[] = [];
       for (let at = 0; at < records.length; at += MAX_FILTER_BATCH)
-        matches.push(...(await runner.matches(filter, records.slice(at, at + MAX_FILTER_BATCH))));
-      const found = records.filter((_, index) => matches[index]).map(shortenRecord);
+        matches.push(...(await runner.apply(filter, records.slice(at, at + MAX_FILTER_BATCH))).shown);
+      const found = matches.filter(({ timestamp }) => timestamp >= since).map(shortenRecord);
       state = {
         found: firstMatches([...state.found, ...found], { isNewestFirst, limit: MAX_MATCHES }),
         done: state.done + offsets,

@@ -1,5 +1,4 @@
 import { useEffect, useRef, useState } from "react";
-import { compileSimpleScript } from "../../../admin/search/simple-script";
 import { type SearchState, type StepResult, steppedSearch } from "../../../admin/search/stepped-search";
 import type { SearchProgress } from "../../read-summary";
 import { MAX_MATCHES, type SearchRequest } from "../../record-search";
@@ -19,7 +18,7 @@ export interface ScanRequest {
 }
 
 /** The state of a search. */
-export interface Scan extends SearchProgress {
+export interface Scan extends SearchProgress, Pick<SearchState<Message>, "undecided"> {
   readonly found: readonly Message[];
   /** Number of records that were too long to be searched completely. */
   readonly cut: number;
@@ -85,9 +84,9 @@ async function runScan(request: ScanRequest, signal: AbortSignal, report: (scan:
 function searchRanges(request: ScanRequest, ranges: SearchRange["ranges"]): AsyncIterable<SearchState<Message>> {
   const { topic, from } = request;
   const { filter, script } = splitFilter(request.filter);
-  if (script !== undefined && compileSimpleScript(script) === null)
-    return scanInPage(topic, ranges, isNewestFirst(from), request.filter);
-  const wanted = { topic, script, filter: { ...filter, since: parseMergedFrom(from).time } };
+  const since = parseMergedFrom(from).time;
+  if (script !== undefined) return scanInPage(topic, ranges, isNewestFirst(from), request.filter, since);
+  const wanted = { topic, filter: { ...filter, since } };
   return steppedSearch(ranges, { isNewestFirst: isNewestFirst(from), limit: MAX_MATCHES }, (step) =>
     command<StepResult<Message>>("/api/messages/search", { ...step, ...wanted } satisfies SearchRequest),
   );

@@ -28,7 +28,7 @@ const TABS = {
   access: "Access",
 };
 /** Topics that always have the tab for dead letters. In others, a dead letter's dialog links to it. */
-const DEAD_LETTER_NAME = /^(?!holdfast-resent-).*(dlq|dlt|dead|error|fail)/i;
+const DEAD_LETTER_NAME = /^(?!.*holdfast-resent-).*(dlq|dlt|dead|error|fail)/i;
 
 /** Shows a topic: a summary, and a tab for each aspect. */
 export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean }) {

@@ -1,0 +1,50 @@
+// Brokers do not reveal whether a topic exists to a user without rights on it. So before such a user starts a ledger,
+// the origins are searched for the records that another ledger would account for.
+
+import type { Admin } from "../admin.js";
+import type { RecordPorts } from "../client/client-runtime.js";
+import { topicExists } from "../lookups.js";
+import type { ReadRecord } from "../records/record-reader.js";
+import { searchRecords } from "../search/search-records.js";
+import { isTopicName } from "../topics/topic-spec.js";
+import { originText } from "./context.js";
+import { LetterReader, type Selection, selectionBounds } from "./letters.js";
+import { mayRead } from "./originals.js";
+import { placeText } from "./reports.js";
+
+/** Returns TOPIC:PARTITION@OFFSET of a record that repeats an earlier dead letter; null if none is found. */
+export async function findEarlierResend(
+  admin: Admin,
+  ports: RecordPorts,
+  { topic, headerNames }: Selection,
+): Promise<string | null> {
+  const fingerprint = ({ key, value }: ReadRecord): string =>
+    [key, value].map((bytes) => bytes && `${bytes.length} ${ports.digest.crc32c(bytes, 0, bytes.length)}`).join();
+  /** The time of the first dead letter with each content, by origin. */
+  const origins = new Map<string, Map<string, number>>();
+  const failed = new Set<string>();
+  const all = { topic, headerNames, filter: {} };
+  const reader = new LetterReader(admin, ports, all);
+  await reader.read(await selectionBounds(admin, all), async (letter) => {
+    const { record, context } = letter;
+    if (context === null) return true;
+    const times = origins.get(context.origin.topic) ?? new Map<string, number>();
+    origins.set(context.origin.topic, times);
+    failed.add(originText(context));
+    const content = await reader.originals.contentOf(letter);
+    for (const each of [record, typeof content === "string" ? record : content.record].map(fingerprint))
+      times.set(each, Math.min(record.timestamp, times.get(each) ?? Infinity));
+    return true;
+  });
+  for (const [origin, times] of origins) {
+    if (!isTopicName(origin) || !(await topicExists(admin, origin)) || !(await mayRead(admin, origin))) continue;
+    const place = (record: ReadRecord): string => `${origin}:${placeText(record)}`;
+    const since = [...times.values()].reduce((a, b) => Math.min(a, b));
+    const matches = (record: ReadRecord): boolean =>
+      record.timestamp > (times.get(fingerprint(record)) ?? Infinity) && !failed.has(place(record));
+    const found: string[] = [];
+    await searchRecords(admin, origin, ports, { since, matches }, (record) => found.push(place(record)) === 0);
+    if (found.length > 0) return found[0];
+  }
+  return null;
+}

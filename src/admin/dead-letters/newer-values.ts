@@ -1,0 +1,80 @@
+// In a compacted topic, the last record of a key is its state, so a resend must not replace a newer one.
+
+import type { Admin } from "../admin.js";
+import type { RecordPorts } from "../client/client-runtime.js";
+import type { ReadRecord } from "../records/record-reader.js";
+import { searchRecords } from "../search/search-records.js";
+import { copyRecord } from "../search/search-step.js";
+import { topicConfigs } from "../topics/topic-configs.js";
+import { isSame } from "./identity.js";
+import { mayRead } from "./originals.js";
+import { OVERWRITE_ADVICE } from "./reports.js";
+import type { Restored } from "./restorer.js";
+
+/** The last record of one key, by partition. A key moves when partitions are added. */
+type LastRecords = Map<number, ReadRecord>;
+
+/** Returns why each record that would undo a change of its key is held back. Calls `warn` if it cannot check. */
+export async function findOutdated(
+  admin: Admin,
+  ports: RecordPorts,
+  candidates: readonly Restored[],
+  warn: (text: string) => void,
+): Promise<Map<Restored, string>> {
+  const outdated = new Map<Restored, string>();
+  const keyed = candidates.filter(({ record }) => record.key !== null);
+  for (const topic of new Set(keyed.map((each) => each.topic))) {
+    const isCompacted = (await topicConfigs(admin, [topic], "cleanup.policy")).get(topic)?.includes("compact");
+    if (isCompacted === false) continue;
+    const records = keyed.filter((each) => each.topic === topic);
+    const lasts = (await mayRead(admin, topic)) ? await readLast(admin, ports, topic, records) : null;
+    const policy = isCompacted
+      ? `${topic} is compacted`
+      : `${topic} may be compacted (checking that needs DescribeConfigs)`;
+    for (const each of records) {
+      const last = lasts?.get(keyText(each.record.key));
+      const change = last === undefined ? "finding newer values of the key needs Read" : changeOf(each, last);
+      if (change === null) continue;
+      if (isCompacted || last?.size) outdated.set(each, `${policy}, and ${change}. ${OVERWRITE_ADVICE}`);
+      else warn(`${policy}. If so, a resend may replace newer values.`);
+    }
+  }
+  return outdated;
+}
+
+/** Returns how the key's state differs from the record that failed; null if it does not. */
+function changeOf({ topic, partition, letter, content, record }: Restored, last: LastRecords): string | null {
+  const isOrigin = (letter.context?.origin.topic || topic) === topic;
+  if (last.size === 0) return isOrigin && record.value !== null ? "the key has since been deleted" : null;
+  const since = last.get(partition)?.timestamp ?? -Infinity;
+  const newer = [...last.values()].find(
+    (each) => each.timestamp >= since && !isSame(each.value, content.record.value) && !isSame(each.value, record.value),
+  );
+  if (newer === undefined) return null;
+  return newer.value === null ? "the key has since been deleted" : "the key now has another value";
+}
+
+/** Reads the topic from the oldest of `records` on, and returns the last records of their keys. */
+async function readLast(
+  admin: Admin,
+  ports: RecordPorts,
+  topic: string,
+  records: readonly Restored[],
+): Promise<Map<string, LastRecords>> {
+  const lasts = new Map(records.map(({ record }): [string, LastRecords] => [keyText(record.key), new Map()]));
+  const since = Math.min(...records.map(({ content }) => content.originTimestamp ?? 0));
+  const matches = ({ key }: ReadRecord): boolean => lasts.has(keyText(key));
+  const keep = (found: ReadRecord): boolean => {
+    const record = copyRecord(found);
+    lasts.get(keyText(record.key))?.set(record.partition, record);
+    return true;
+  };
+  const { ends } = await searchRecords(admin, topic, ports, { matches, since, isolation: "read_committed" }, keep);
+  // An open transaction may still commit, and hides all records after it.
+  await searchRecords(admin, topic, ports, { matches, from: ends }, keep);
+  return lasts;
+}
+
+function keyText(key: Uint8Array | null): string {
+  return key?.join() ?? "null";
+}

@@ -1,0 +1,147 @@
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
+import { Failure } from "../../runtime/failure.js";
+import { DeniedFailure } from "../access/rights.js";
+import { requireTopicRight } from "../access/topic-rights.js";
+import type { Admin } from "../admin.js";
+import type { RecordPorts } from "../client/client-runtime.js";
+import { topicExists } from "../lookups.js";
+import { type FetchedRecord, recordsIn } from "../records/fetch-records.js";
+import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.js";
+import { type ReadRecord, requireTopic } from "../records/record-reader.js";
+import { copyRecord } from "../search/search-step.js";
+import { isTopicName } from "../topics/topic-spec.js";
+import { copiesBytes, type DeadLetterContext, ownHeaders } from "./context.js";
+import { fetchAt } from "./delivery.js";
+import { identify, isSame } from "./identity.js";
+import type { ContentSource } from "./reports.js";
+
+export interface DeadLetter {
+  readonly record: ReadRecord;
+  readonly context: DeadLetterContext | null;
+}
+
+/** The record that failed. */
+export interface Content {
+  /** Its key, value and own headers, with the place and timestamp of the dead letter. */
+  readonly record: ReadRecord;
+  /** Where these bytes come from and why, as the end of a sentence. */
+  readonly source: string;
+  /** Timestamp in the origin, in ms since 1970; absent if the bytes are the dead letter's. */
+  readonly originTimestamp?: number;
+}
+
+const FETCH_BYTES = 64 * 1024;
+const GONE = "the origin no longer has the record";
+const DENIED = "this user lacks Read on the origin";
+
+/** Finds the records that failed: in their origin while it has them, and otherwise in their dead letters. */
+export class Originals {
+  private readonly admin: Admin;
+  private readonly ports: RecordPorts;
+  private readonly choice: ContentSource | undefined;
+  /** The offsets of each partition, or why it has no readable records. A failure is kept too. */
+  private readonly logs = new Map<string, Promise<readonly number[] | string>>();
+  /** The latest fetch, in which the next dead letter's record often is. */
+  private fetched = { partition: "", records: new Map<number, FetchedRecord>() };
+
+  constructor(admin: Admin, ports: RecordPorts, choice?: ContentSource) {
+    this.admin = admin;
+    this.ports = ports;
+    this.choice = choice;
+  }
+
+  /** Returns the record that failed, or why it is not certain. */
+  async contentOf(letter: DeadLetter): Promise<Content | string> {
+    const { record, context } = letter;
+    if (this.choice === "dead-letter") return copyOf(letter, "from the dead letter, as chosen");
+    const { topic = "", partition = null, offset = null } = context?.origin ?? {};
+    if (context === null || partition === null || offset === null || !isTopicName(topic))
+      return this.withoutOriginal(letter, "no header has the record's offset");
+    let found: FetchedRecord | string;
+    try {
+      found = await this.recordAt({ topic, partition }, offset);
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      return `The origin cannot be read now. ${error.message} --content dead-letter does not need it.`;
+    }
+    if (typeof found === "string") return this.withoutOriginal(letter, found);
+    const identity = this.choice === "origin" ? "same" : identify(record, context, found);
+    if (identity === "other") return this.withoutOriginal(letter, "the origin has another record at that offset");
+    if (identity === "unsure")
+      return "The record at its offset in the origin differs, and may be another one. Compare them, and choose --content origin or --content dead-letter.";
+    const { key, value, headers = [], timestamp } = found;
+    const differs = !isSame(key, record.key) || !isSame(value, record.value);
+    return {
+      record: copyRecord({ ...record, key, value, headers: ownHeaders(headers, context) }),
+      source: `from the origin${differs ? "; the dead letter has other content, or none" : ""}`,
+      originTimestamp: timestamp,
+    };
+  }
+
+  private withoutOriginal(letter: DeadLetter, why: string): Content | string {
+    const { record, context } = letter;
+    if (this.choice === "origin") return `It cannot be taken from the origin, because ${why}.`;
+    const isExact = context !== null && copiesBytes(context);
+    if (record.value === null && (record.key === null || !isExact)) {
+      const what = record.key === null ? "no copy of its record" : "no value, which may have been lost";
+      return `The dead letter has ${what}, and ${why}. --content dead-letter takes it as it is.`;
+    }
+    return copyOf(letter, `from the dead letter${isExact ? "" : ", which may be re-encoded"}, because ${why}`);
+  }
+
+  private async recordAt(place: TopicPartition, offset: number): Promise<FetchedRecord | string> {
+    const partition = nameOf(place);
+    const opening = this.logs.get(partition) ?? this.openLog(place);
+    this.logs.set(partition, opening);
+    const log = await opening;
+    if (typeof log === "string") return log;
+    if (offset < log[0] || offset >= log[1]) return GONE;
+    if (this.fetched.partition !== partition || !this.fetched.records.has(offset)) {
+      const fetching = this.fetch(place, offset);
+      // After a failure, the other dead letters of this partition do not wait for it again.
+      const result = fetching.then((errorCode) => (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED ? DENIED : log));
+      this.logs.set(partition, result);
+      if ((await result) === DENIED) return DENIED;
+    }
+    return this.fetched.records.get(offset) ?? GONE;
+  }
+
+  /** Replaces `fetched`, and returns the error code. */
+  private async fetch(place: TopicPartition, offset: number): Promise<number> {
+    const { errorCode, records: bytes } = await fetchAt(this.admin, place, offset, FETCH_BYTES);
+    const { records, batchError } = recordsIn(bytes, offset, 500, this.ports);
+    if (batchError !== null || (errorCode === ErrorCode.NONE && !bytes?.length))
+      throw new Failure(`${nameOf(place)}: ${batchError ?? "the leader returns no records"}.`);
+    this.fetched = { partition: nameOf(place), records: new Map(records.map((each) => [each.offset, each])) };
+    return errorCode;
+  }
+
+  private async openLog(place: TopicPartition): Promise<number[] | string> {
+    const { admin } = this;
+    if (!(await topicExists(admin, place.topic))) return GONE;
+    if (!(await mayRead(admin, place.topic))) return DENIED;
+    if (place.partition >= (await requireTopic(admin, place.topic)).partitions.length) return GONE;
+    const offsets = await Promise.all([EARLIEST, LATEST].map((time) => offsetsAt(admin, [place], time)));
+    return offsets.map((each) => each.get(nameOf(place)) as number);
+  }
+}
+
+export async function mayRead(admin: Admin, topic: string): Promise<boolean> {
+  try {
+    await requireTopicRight(admin, "read", topic);
+    return true;
+  } catch (error) {
+    if (!(error instanceof DeniedFailure)) throw error;
+    return false;
+  }
+}
+
+/** Returns the content to show, which is the dead letter's own if `contentOf` has returned a reason. */
+export function shownContent(letter: DeadLetter, content: Content | string): Content {
+  return typeof content === "string" ? copyOf(letter, `from the dead letter. ${content}`) : content;
+}
+
+function copyOf({ record, context }: DeadLetter, source: string): Content {
+  return { record: copyRecord({ ...record, headers: ownHeaders(record.headers, context) }), source };
+}

@@ -1,0 +1,72 @@
+// Follows a path through JSON. A missing field is null, unless the data suggests that the path is misspelt.
+
+import { type PathStep, pathText } from "./condition.js";
+import { type Doubt, some, type Verdict } from "./verdict.js";
+
+/** Tests a value. `names` lead to it. */
+export type FieldTest = (value: unknown, names: readonly string[]) => Verdict;
+
+/** The name under which Avro shows a record or map in an ambiguous union. */
+const BRANCH_NAME = /^(map$|[A-Z])|\./;
+
+/** Returns whether any value at `steps` passes. `root` begins the path in reasons, and `names` have led to `value`. */
+export function testFields(
+  value: unknown,
+  root: string,
+  steps: readonly PathStep[],
+  test: FieldTest,
+  names: readonly string[] = [],
+): Verdict {
+  const at = names.length;
+  if (at === steps.length) return test(value, names);
+  const name = steps[at];
+  if (name === null) {
+    if (!Array.isArray(value)) return value !== null && doubtAt(root, steps, at, "is not a list", []);
+    return some(value, (item, index) => testFields(item, root, steps, test, [...names, String(index)]));
+  }
+  const found = member(value, name);
+  if (found === undefined) {
+    if (typeof value === "string" && /^\s*[{[]/.test(value))
+      return doubtAt(root, steps, at, "is text, which `.includes()` can search");
+    const instead = likelySteps(value, name);
+    if (instead !== null) return doubtAt(root, steps, at, `has no field ${name}`, instead);
+  }
+  return testFields(found ?? null, root, steps, test, [...names, name]);
+}
+
+function doubtAt(
+  root: string,
+  steps: readonly PathStep[],
+  at: number,
+  predicate: string,
+  instead?: readonly PathStep[],
+): Doubt {
+  const advice = instead && ` Write \`${pathText(root, steps.toSpliced(at, 1, ...instead))}\`.`;
+  return { reason: `\`${pathText(root, steps.slice(0, at))}\` ${predicate}.${advice ?? ""}` };
+}
+
+/** Returns undefined if there is no such field or item. */
+export function member(json: unknown, name: string): unknown {
+  if (typeof json === "string") return name === "length" ? [...json].length : undefined;
+  const exists = typeof json === "object" && json !== null && Object.hasOwn(json, name);
+  return exists ? (json as Record<string, unknown>)[name] : undefined;
+}
+
+/** Returns the other name in `names` that differs from `name` only in case and separators. */
+export function similarName(names: readonly string[], name: string): string | undefined {
+  const plain = (text: string): string => text.toLowerCase().replace(/(?<=.)[-_ ]/g, "");
+  const wanted = plain(name);
+  return names.find((each) => plain(each) === wanted);
+}
+
+/** Returns the steps that the user probably meant by the missing field `name`; null if there are none. */
+function likelySteps(json: unknown, name: string): PathStep[] | null {
+  if (typeof json !== "object" || json === null) return null;
+  if (Array.isArray(json)) return /^\d+$/.test(name) ? null : /^-\d+$/.test(name) ? [null] : [null, name];
+  const names = Object.keys(json);
+  const similar = similarName(names, name);
+  if (similar !== undefined) return [similar];
+  const isInBranch =
+    names.length === 1 && BRANCH_NAME.test(names[0]) && member(member(json, names[0]), name) !== undefined;
+  return isInBranch ? [names[0], name] : null;
+}

@@ -1,0 +1,206 @@
+// The recorded topics come from Spring Cloud Stream 4.3.0 and Quarkus 3.20.3 (failure strategies dead-letter-queue and
+// delayed-retry-topic). Their listeners took a class without the field "coupon", and threw an exception. "halfway" is
+// what commit 4dd88f39 left when it was killed between two batches.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { before, test } from "node:test";
+import type { Admin } from "../../src/admin/admin.js";
+import { deliver } from "../../src/admin/dead-letters/delivery.js";
+import { parseHeaderNames } from "../../src/admin/dead-letters/formats.js";
+import { ledgerTopic } from "../../src/admin/dead-letters/ledger-names.js";
+import { reportLines } from "../../src/admin/dead-letters/reports.js";
+import { isInSync, waitOnEveryBroker } from "../../src/admin/every-broker.js";
+import { createTopic, deleteTopicAndWait } from "../../src/admin/topics/topics.js";
+import { DeadLetterTopic, interruptedAt, Killed, type TextRecord } from "../support/dead-letters.js";
+import { repositoryRoot } from "../support/repository.js";
+import { SimulatedConsole } from "../support/simulated-console.js";
+
+const ANY_TIME = { "retention.ms": "-1", "message.timestamp.after.max.ms": "9223372036854775807" };
+const COMPACTED = { "cleanup.policy": "compact" };
+let simulated: SimulatedConsole;
+before(async () => {
+  simulated = await SimulatedConsole.start();
+});
+
+function scenario(
+  title: string,
+  origin: string,
+  work: (dlq: DeadLetterTopic, admin: Admin) => Promise<void>,
+  configs = {},
+): void {
+  test(title, () =>
+    simulated.admin(async (admin) =>
+      work(await DeadLetterTopic.create(admin, origin, 1, { ...ANY_TIME, ...configs }, ANY_TIME), admin),
+    ),
+  );
+}
+
+function recorded(file: string, topic: string): TextRecord[] {
+  const text = readFileSync(join(repositoryRoot(), "test", "interop", "dead-letters", `${file}.jsonl`), "utf8");
+  const revive = (_: string, json: { base64?: string } | null): unknown =>
+    json?.base64 ? Buffer.from(json.base64, "base64") : json;
+  return text
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line, revive))
+    .filter((each) => each.topic === topic);
+}
+
+async function createLedger(admin: Admin, name: string): Promise<void> {
+  await createTopic(admin, { name, partitions: 1, replicationFactor: 1 }, ANY_TIME, false);
+  await waitOnEveryBroker(admin, [name], isInSync, 60_000);
+}
+
+function from({ origin }: DeadLetterTopic, offset: number, prefix = "kafka_dlt-original-"): Record<string, string> {
+  return { [`${prefix}topic`]: origin, [`${prefix}partition`]: "0", [`${prefix}offset`]: String(offset) };
+}
+
+for (const name of ["cloud", "quarkus", "delayed"]) {
+  scenario(
+    `the recorded dead letters "${name}" are selected and sent as the records that failed`,
+    name,
+    async (dlq) => {
+      for (const topic of [dlq.origin, dlq.topic]) await dlq.write(topic, recorded(name, topic));
+      const originals = await dlq.read(dlq.origin);
+      const [{ error, waiting, firstTimestamp, lastTimestamp }] = (await dlq.survey()).groups;
+      const [first, , last] = recorded(name, dlq.topic).map(({ timestamp }) => timestamp);
+      assert.deepEqual(
+        [error, waiting, firstTimestamp, lastTimestamp],
+        ["IllegalStateException: No customer #", 2, first, last],
+      );
+      const { sent, undecided } = await dlq.resend({ filter: { where: ['json.coupon != "X"'] } });
+      assert.deepEqual([sent, undecided], [1, [{ reason: "The value is not valid JSON.", first: "0@1", count: 1 }]]);
+      await dlq.resend();
+      await dlq.resend({ records: [{ partition: 0, offset: 1 }], content: "dead-letter" }, { force: true });
+      assert.deepEqual(await dlq.read(dlq.origin), [...originals, ...originals, originals[1]]);
+    },
+  );
+}
+
+scenario("without its original, a dead letter is sent only if it has a value", "expired", async (dlq) => {
+  const contents = [{ value: '{"n":1}' }, { value: null }, { key: "k", value: null }];
+  await dlq.write(
+    dlq.topic,
+    contents.map((each, offset) => ({ ...each, headers: from(dlq, offset) })),
+  );
+  const preview = reportLines(await dlq.resend({}, { dryRun: true }), true).join("\n");
+  assert.match(
+    preview,
+    /1 record come from the dead letter, which may be re-encoded.*\n.*0@1.*no copy.*\n.*0@2.*no value/,
+  );
+  assert.equal((await dlq.resend({ filter: { where: ["json.n != 1"] } })).undecided.length, 2);
+  await assert.rejects(dlq.resend({ filter: { where: ["json.m != 1"] } }), /No record in expired-dlt has `json.m`/);
+  assert.equal((await dlq.resend({ content: "origin" })).sent, 0);
+  await dlq.resend({ content: "dead-letter" });
+  assert.deepEqual(await dlq.arrived(), ['{"n":1} null null', ""]);
+});
+
+scenario("the records of a recreated origin are not taken for those that failed", "reborn", async (dlq) => {
+  const contents = [{ key: "a", value: "old" }, { value: null }];
+  await dlq.write(
+    dlq.topic,
+    contents.map((each, offset) => ({ ...each, timestamp: 1000, headers: from(dlq, offset, "__streams.errors.") })),
+  );
+  await dlq.write(
+    dlq.origin,
+    ["a", "b"].map((key) => ({ key, value: "new", timestamp: 2000 })),
+  );
+  assert.match((await dlq.resend()).problems[0].reason, /may be another one/);
+  assert.deepEqual(await dlq.arrived(), ["new new old", ""]);
+});
+
+scenario(
+  "a key that has changed in a compacted topic is held back until it may be overwritten",
+  "states",
+  async (dlq) => {
+    const failed = ["changed", "deleted", "moved", "kept"].map((key) => ({ key, value: key }));
+    await dlq.write(dlq.origin, [...failed, { key: "changed", value: "2" }, { key: "deleted", value: null }]);
+    await dlq.write(dlq.origin, [{ key: "moved", value: "2" }], 1);
+    await dlq.write(dlq.topic, [
+      ...failed.map((each, offset) => ({ ...each, headers: from(dlq, offset) })),
+      { key: "cleaned", value: "cleaned", headers: from(dlq, 99) },
+    ]);
+    const lines = reportLines(await dlq.resend(), false).join("\n");
+    assert.match(lines, /^Sent 1 .*\n.*0@0 and 1 more.*another value.*\n.*0@1 and 1 more.*been deleted/);
+    await dlq.resend({ filter: { key: "changed" } }, { overwrite: true });
+    assert.deepEqual(await dlq.arrived(), ["changed deleted moved kept 2 null kept changed", "2"]);
+  },
+  COMPACTED,
+);
+
+scenario(
+  "an interrupted batch does not replace a value that has arrived since",
+  "paused",
+  async (dlq, admin) => {
+    await dlq.write(dlq.origin, [{ key: "k", value: "1" }]);
+    await dlq.write(dlq.topic, [{ key: "k", value: "1", headers: from(dlq, 0) }]);
+    await assert.rejects(dlq.resend({}, {}, interruptedAt(admin, 2)), Killed);
+    await dlq.write(dlq.origin, [{ key: "k", value: "2" }]);
+    assert.match((await dlq.resend()).problems[0].reason, /is compacted/);
+    assert.deepEqual(await dlq.arrived(), ["1 2", ""]);
+  },
+  COMPACTED,
+);
+
+scenario("a user's own headers name the origin and the error, and are removed", "custom", async (dlq) => {
+  await dlq.write(dlq.topic, [
+    { value: "a", headers: { src: "custom", p: Uint8Array.of(0, 0, 0, 1), why: "timeout", trace: "t" } },
+  ]);
+  assert.match((await dlq.resend({ error: "timeout" })).undecided[0].reason, /--dlq-header/);
+  await dlq.resend({ error: "timeout", headerNames: parseHeaderNames(["topic=src", "partition=p", "message=why"]) });
+  assert.deepEqual(await dlq.read(dlq.origin), [
+    { partition: 1, key: null, value: "a", headers: [{ key: "trace", value: "t" }] },
+  ]);
+});
+
+scenario(
+  "a ledger that an earlier release left halfway is continued, and can be moved",
+  "halfway",
+  async (dlq, admin) => {
+    const former = "holdfast-resent-halfway-dlt";
+    await createLedger(admin, former);
+    for (const topic of [dlq.topic, former]) await dlq.write(topic, recorded("halfway", topic));
+    const [first, , second] = recorded("halfway", former).map(({ value }) => JSON.parse(value ?? ""));
+    const arrived = recorded("halfway", dlq.origin).map(({ value }) => ({
+      key: null,
+      value: Buffer.from(value ?? ""),
+    }));
+    for (const claim of [first, second])
+      await deliver(
+        admin,
+        await admin.runtime.recordPorts(),
+        { ...claim, timeMs: admin.runtime.wallMs() },
+        arrived.splice(0, claim.letters.length),
+      );
+    assert.deepEqual(await dlq.states(), ["sent", "unconfirmed", "unconfirmed", "unconfirmed", "waiting"]);
+    assert.equal((await dlq.resend()).sent, 2);
+
+    await createLedger(admin, ledgerTopic(dlq.topic));
+    await dlq.write(ledgerTopic(dlq.topic), await dlq.read(former));
+    assert.equal((await dlq.resend()).alreadySent, 5);
+    await deleteTopicAndWait(admin, former);
+    assert.equal((await dlq.resend()).alreadySent, 5);
+    assert.deepEqual(await dlq.arrived(), ["a parcel d", "c e"]);
+  },
+);
+
+scenario(
+  "a ledger is found under any prefix, and overlapping claims of two ledgers all count",
+  "teams",
+  async (dlq, admin) => {
+    await dlq.add([{ value: "a" }, { value: "b" }]);
+    await dlq.resend({}, { ledgerPrefix: "shop." });
+    const [claim, outcome] = (await dlq.read(ledgerTopic(dlq.topic, "shop."))).map(({ value }) =>
+      JSON.parse(value ?? ""),
+    );
+    await createLedger(admin, "holdfast-resent-teams-dlt");
+    const entries = [{ ...claim, letters: claim.letters.slice(0, 1) }, outcome];
+    await dlq.write(
+      "holdfast-resent-teams-dlt",
+      entries.map((each) => ({ value: JSON.stringify({ ...each, producerId: 77_777 }) })),
+    );
+    assert.equal((await dlq.resend()).alreadySent, 2);
+  },
+);
