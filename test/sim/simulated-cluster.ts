@@ -20,7 +20,7 @@ import type { Machine } from "../../src/sim/kernel/machine.js";
 import type { SimProcess } from "../../src/sim/kernel/process.js";
 import { START_WALL_MS } from "../../src/sim/kernel/simulation.js";
 import { formatLine } from "../../src/sim/log-ring.js";
-import type { FirewallRule } from "../../src/sim/network/sim-network.js";
+import type { FirewallRule, PathLimits } from "../../src/sim/network/sim-network.js";
 import { createSimPorts } from "../../src/sim/ports.js";
 import type { Program, SimNode } from "../../src/sim/sim-node.js";
 
@@ -241,6 +241,11 @@ export class SimulatedCluster extends SimCluster {
   /** Blocks the connections that `from` opens to one port of a node, or to all, until the returned function is called. */
   block(from: number | "clients", to: number, action: FirewallRule["action"], port?: number): () => void {
     return this.network.block({ from: this.machineOf(from), to: this.machineOf(to), action, port });
+  }
+
+  /** Limits the path from one node to another until the returned function is called. */
+  limit(from: number, to: number, limits: PathLimits): () => void {
+    return this.network.limit(this.machineOf(from), this.machineOf(to), limits);
   }
 
   private machineOf(id: number | "clients"): Machine {

@@ -22,6 +22,8 @@ export interface SteadyLoadOptions {
   readonly metadataBrokers?: readonly number[];
   /** Time to wait for a response before trying again, in ms. Default: 200. */
   readonly responseTimeoutMs?: number;
+  /** Value of each record. Default: a few bytes. */
+  readonly value?: Uint8Array;
 }
 
 /**
@@ -31,6 +33,7 @@ export interface SteadyLoadOptions {
 export class SteadyLoad {
   readonly topic: string;
   readonly ports: Ports;
+  readonly value: Uint8Array;
   readonly leaders: number[];
   private readonly links: ReadonlyMap<number, PeerLink>;
   private readonly metadataLinks: readonly PeerLink[];
@@ -42,6 +45,7 @@ export class SteadyLoad {
   constructor(cluster: ReachableCluster, topic: string, partitions: number, options: SteadyLoadOptions = {}) {
     const { metadataBrokers = [...cluster.brokers.keys()], responseTimeoutMs = 200 } = options;
     this.topic = topic;
+    this.value = options.value ?? RECORD;
     this.ports = cluster.ports;
     this.leaders = new Array(partitions).fill(-1);
     const link = ({ host, port }: HostPort): PeerLink =>
@@ -122,7 +126,11 @@ class Lane {
       this.refreshAndRetry();
       return;
     }
-    const records = buildBatch({ timestamp: load.ports.clock.wallMs() }, [{ key: null, value: RECORD }], load.ports);
+    const records = buildBatch(
+      { timestamp: load.ports.clock.wallMs() },
+      [{ key: null, value: load.value }],
+      load.ports,
+    );
     const topicData = [{ name: load.topic, partitionData: [{ index, records }] }];
     link.call(Apis.Produce, 9, { acks: -1, timeoutMs: 30_000, topicData }, this);
   }

@@ -5,6 +5,8 @@ import type { ProcessResource, SimProcess } from "../kernel/process.js";
 import { CallbackEvent } from "../kernel/simulation.js";
 import type { FirewallRule, SimNetwork } from "./sim-network.js";
 
+/** Size of the pieces in which data arrives over a narrow path. */
+const PIECE_BYTES = 16 * 1024;
 /**
  * Size of the simulated socket buffer. `Connection.bufferedBytes` counts only unacknowledged bytes
  * beyond it.
@@ -299,14 +301,32 @@ class Endpoint implements Connection, ProcessResource {
       pair.client.hold({ bytes: null, reset: true });
       return;
     }
-    if (this.blockedPackets.length > 0 || this.isBlocked(to)) {
+    if (this.blockedPackets.length > 0 || this.isBlocked(to) || this.isTooLarge(packet, to)) {
       this.hold(packet);
       return;
     }
+    const bytesPerMs = network.limitsOf(this.process.machine, to.process.machine)?.bytesPerMs;
+    if (bytesPerMs === undefined || packet.bytes === null) {
+      this.transmit(packet, to, 0);
+      return;
+    }
+    for (let at = 0; at < packet.bytes.length; at += PIECE_BYTES) {
+      const bytes = packet.bytes.subarray(at, at + PIECE_BYTES);
+      this.transmit({ bytes, reset: false }, to, Math.ceil((1000 * bytes.length) / bytesPerMs));
+    }
+  }
+
+  private transmit(packet: Packet, to: Endpoint, durationUs: number): void {
+    const { network } = this;
     const now = network.simulation.nowUs;
-    const arrival = Math.max(now + network.latencyUs(), this.lastArrivalUs + 1);
+    const arrival = Math.max(now + network.latencyUs(), this.lastArrivalUs + 1) + durationUs;
     this.lastArrivalUs = arrival;
     network.simulation.schedule(new TransitEvent(this, to, packet), arrival - now);
+  }
+
+  private isTooLarge({ bytes }: Packet, to: Endpoint): boolean {
+    const maxBytes = this.network.limitsOf(this.process.machine, to.process.machine)?.maxBytes;
+    return maxBytes !== undefined && bytes !== null && bytes.length > maxBytes;
   }
 
   private isBlocked(to: Endpoint): boolean {
@@ -338,6 +358,7 @@ class Endpoint implements Connection, ProcessResource {
   resumeHeld(): void {
     const pair = this.pair;
     if (pair === null || this.blockedPackets.length === 0 || this.isBlocked(pair.other(this))) return;
+    if (this.blockedPackets.some((packet) => this.isTooLarge(packet, pair.other(this)))) return;
     const simulation = this.network.simulation;
     // The longer the link was down, the longer a real sender waits before its next retransmission.
     const waited = simulation.nowUs - this.blockedSinceUs;
@@ -415,10 +436,10 @@ class Endpoint implements Connection, ProcessResource {
     this.handler?.onClose(error);
   }
 
-  /** Closes this end. The machine's kernel resets the connection, unless the machine lost power. */
+  /** Closes this end. Unless the machine lost power, its kernel closes the connection, or resets it if data is unread. */
   onProcessDied(powerLost: boolean): void {
     this.closed = true;
-    if (!powerLost && this.pair !== null) this.dispatch({ bytes: null, reset: true });
+    if (!powerLost && this.pair !== null) this.dispatch({ bytes: null, reset: this.unreadPackets.length > 0 });
     this.pair?.onEndClosed();
   }
 }

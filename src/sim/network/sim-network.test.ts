@@ -109,7 +109,7 @@ test("a one-way network partition delays data until the link is restored", () =>
   assert.deepEqual(server.received, [1]);
 });
 
-test("a process crash resets connections, whereas a power loss leaves them half-open", () => {
+test("a process crash closes connections, whereas a power loss leaves them half-open", () => {
   for (const powerLost of [false, true]) {
     const { simulation, network, a, client, clientProcess, serverProcess, connect, after } = createWorld(6);
     const connection = connect();
@@ -117,7 +117,7 @@ test("a process crash resets connections, whereas a power loss leaves them half-
     a.powered = !powerLost;
     simulation.killProcess(serverProcess, powerLost);
     after(1000);
-    assert.equal(client.closed, !powerLost);
+    assert.deepEqual([client.closed, client.error], [!powerLost, null]);
     if (!powerLost) continue;
     simulation.runAs(clientProcess, () => connection.send([Uint8Array.of(1)]));
     after(1000);

@@ -39,6 +39,14 @@ export interface FirewallRule {
   readonly action: "drop" | "reset";
 }
 
+/** Properties of the path from one machine to another. */
+export interface PathLimits {
+  /** Size above which a transmission is lost, as with a wrong MTU. */
+  readonly maxBytes?: number;
+  /** Bandwidth of each connection. */
+  readonly bytesPerMs?: number;
+}
+
 const SLAB_BYTES = 64 * 1024;
 /**
  * The network between all machines. Links can be blocked in one direction, and connections deliver
@@ -63,6 +71,7 @@ export class SimNetwork {
    */
   private readonly blockCounts: number[][] = [];
   private rules: readonly FirewallRule[] = [];
+  private paths: readonly (PathLimits & { readonly from: Machine; readonly to: Machine })[] = [];
   private nextPort = 40000;
   private connectionCount = 0;
   private slab: Uint8Array = new Uint8Array(SLAB_BYTES);
@@ -113,6 +122,21 @@ export class SimNetwork {
     };
   }
 
+  /** Applies limits until the returned function or `restoreAll` is called. */
+  limit(from: Machine, to: Machine, limits: PathLimits): () => void {
+    const path = { ...limits, from, to };
+    this.paths = [...this.paths, path];
+    return () => {
+      this.paths = this.paths.filter((each) => each !== path);
+      this.resumeHeld();
+    };
+  }
+
+  limitsOf(from: Machine, to: Machine): PathLimits | null {
+    for (const path of this.paths) if (path.from === from && path.to === to) return path;
+    return null;
+  }
+
   /** Returns the action of the first rule against such a connection; null if there is none. */
   firewallAction(from: Machine, to: Machine, port: number): FirewallRule["action"] | null {
     for (const rule of this.rules)
@@ -127,6 +151,7 @@ export class SimNetwork {
   restoreAll(): void {
     this.spikeOneOf = 0;
     this.rules = [];
+    this.paths = [];
     for (const row of this.blockCounts) row.fill(0);
     this.resumeHeld();
   }
