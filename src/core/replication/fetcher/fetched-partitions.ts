@@ -199,6 +199,7 @@ export class FetchedPartitions {
     const isCaughtUp = log.appendEndOffset >= data.highWatermark;
     if (isCaughtUp && !fetchState.isCaughtUp) this.manager.onCaughtUp(partition, log);
     fetchState.isCaughtUp = isCaughtUp;
+    fetchState.hasMoved &&= !partition.isr.includes(this.manager.nodeId);
     if (partition.isFollowerThrottled) this.throttle.onFetched(fetchState, data.records?.length ?? 0, isCaughtUp);
     if (log.damage !== null) this.manager.damaged.clearIfRefetched(partition, log);
   }

@@ -25,6 +25,8 @@ export class PartitionFetchState implements ThrottledPart {
   /** Whether the log needs no `ContentCheck` against this leader. */
   isCompared = false;
   isCaughtUp = false;
+  /** Whether the partition has changed its fetcher since it was last in the ISR. */
+  hasMoved = false;
   /** Whether the disk had no room for the last fetched records. */
   lacksRoom = false;
   /**
@@ -37,6 +39,19 @@ export class PartitionFetchState implements ThrottledPart {
     this.partition = partition;
     this.fetcher = fetcher;
     this.sent = new SessionEntry(partition.topicId, partition.index);
+  }
+
+  /** Whether the partition can change its fetcher, because no exchange with the leader is unfinished. */
+  get isMovable(): boolean {
+    const isCurrent = this.partition.isUsable && this.sent.leaderEpoch === this.partition.leaderEpoch;
+    return isCurrent && !this.isResetting && this.witnessOffset < 0 && !this.lacksRoom;
+  }
+
+  continueFrom(former: PartitionFetchState): void {
+    this.isCompared = former.isCompared;
+    this.isCaughtUp = former.isCaughtUp;
+    this.joiningUntilMs = former.joiningUntilMs;
+    this.hasMoved = true;
   }
 
   canFetch(nowMs: number): boolean {

@@ -16,6 +16,7 @@ import type { FetcherSettings } from "./fetcher-settings.js";
 import { hasUnwrittenData } from "./follower-log.js";
 import { FollowerSession } from "./follower-session.js";
 import { PartitionFetchState } from "./partition-fetch-state.js";
+import { TransferTimer } from "./transfer-timer.js";
 
 type Fetch = typeof Apis.Fetch;
 type RequestTopic = NonNullable<RequestOf<Fetch>["topics"]>[number];
@@ -29,6 +30,9 @@ export interface FetcherOwner extends ReplicaContext {
   onTruncated(partition: Partition, log: Log): void;
   readonly damaged: DamagedReplicas;
 }
+
+/** Called between two fetches, with the time that the last response took to arrive, in ms. */
+type OnApplied = (fetcher: ReplicaFetcher, transferMs: number) => void;
 
 /** Initial backoff after a failed connection, in ms. It doubles with each failure. */
 const BACKOFF_MS = 20;
@@ -44,6 +48,8 @@ const LONG_POLL_MS = 5;
 const BACKED_UP_RETRY_MS = 5;
 /** Default limit on a response while no partition is catching up. Each acknowledgement waits for about two responses. */
 const IN_SYNC_RESPONSE_BYTES = 4 * 1024 * 1024;
+/** Limit on a connection's first response for a replica outside the ISR, because the link may be narrow. */
+const FIRST_REBUILD_BYTES = 1024 * 1024;
 /**
  * How long to wait beyond the fetch's maximum wait before trying a new connection, in ms. It
  * doubles with each timeout, because the leader's disk may be slow.
@@ -59,9 +65,7 @@ const SILENCE_MS = 1000;
 export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   readonly brokerId: number;
   readonly link: PeerLink;
-  /**
-   * Whether the last connection attempt was refused, meaning that the leader's process has ended.
-   */
+  /** Whether the last connection attempt was refused. */
   isRefused = false;
   /** The leader's broker epoch when this fetcher was created. */
   readonly leaderBrokerEpoch: number;
@@ -78,6 +82,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   private readonly session = new FollowerSession();
   readonly fetched: FetchedPartitions;
   private readonly catchUpThrottle = new CatchUpThrottle();
+  private readonly transfers: TransferTimer;
+  private readonly onApplied: OnApplied;
   private readonly throttle: FollowerThrottle<PartitionFetchState>;
   private isInFlight = false;
   private sentMs = 0;
@@ -100,6 +106,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     settings: FetcherSettings,
     { id: brokerId, epoch, incarnationId }: BrokerRegistration,
     { host, port }: HostPort,
+    onApplied: OnApplied,
   ) {
     this.manager = manager;
     this.settings = settings;
@@ -115,13 +122,20 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       isUrgent: !settings.isTimeoutSet,
       incarnationId,
     });
+    this.onApplied = onApplied;
+    this.transfers = new TransferTimer(manager.ports);
+    this.link.listener = this.transfers;
   }
 
   get isEmpty(): boolean {
     return this.count === 0;
   }
 
-  follow(partition: Partition): void {
+  get isFailing(): boolean {
+    return this.failures > 0 || this.timeouts > 0;
+  }
+
+  follow(partition: Partition): PartitionFetchState {
     let parts = this.byTopic.get(partition.topicId);
     if (parts === undefined) {
       parts = new Map();
@@ -150,6 +164,20 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     this.failures = 0;
     this.hasUnfetchedPartition = this.isInFlight && !this.includesNewPartition;
     this.scheduleFetch();
+    return fetchState;
+  }
+
+  /** Takes over a partition from the leader's other fetcher, which must have no fetch in flight. */
+  adopt(former: PartitionFetchState): void {
+    const { hasUnfetchedPartition } = this;
+    former.fetcher.unfollow(former);
+    this.follow(former.partition).continueFrom(former);
+    // Nobody waits for this partition, so the current fetch is not interrupted.
+    this.hasUnfetchedPartition = hasUnfetchedPartition;
+  }
+
+  fetchStates(): PartitionFetchState[] {
+    return [...this.byTopic.values()].flatMap((parts) => [...parts.values()]);
   }
 
   /** Marks a partition for inclusion in the next fetch. */
@@ -184,13 +212,6 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     this.stale.clear();
     this.count = 0;
     this.link.close();
-  }
-
-  followedPartitions(): Partition[] {
-    const partitions: Partition[] = [];
-    for (const parts of this.byTopic.values())
-      for (const fetchState of parts.values()) partitions.push(fetchState.partition);
-    return partitions;
   }
 
   /**
@@ -279,7 +300,12 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     if (fetched.isBusy) this.catchUpThrottle.onBusy(now);
     fetched.isBusy = false;
     let catchingUp = 0;
-    for (const { isCaughtUp, throttleBytes } of checked) if (!isCaughtUp && throttleBytes > 0) catchingUp++;
+    let isRebuilding = false;
+    for (const { isCaughtUp, throttleBytes, partition } of checked) {
+      if (isCaughtUp || throttleBytes === 0) continue;
+      catchingUp++;
+      isRebuilding ||= !partition.isr.includes(manager.nodeId);
+    }
     this.catchUpThrottle.update(catchingUp, now);
     const savingStarts: PartitionFetchState[] = [];
     for (const fetchState of checked) {
@@ -325,7 +351,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
         replicaState: { replicaId: manager.nodeId, replicaEpoch: manager.options.controller.brokerEpoch },
         maxWaitMs: Math.min(this.settings.waitMs, Math.ceil(dueMs - now)),
         minBytes: this.settings.minBytes,
-        maxBytes: this.responseBytes(catchingUp),
+        maxBytes: this.responseBytes(catchingUp, isRebuilding),
         sessionId: session.id,
         sessionEpoch: session.epoch,
         topics: [...topics].map(([topicId, partitions]) => ({ topicId, partitions })),
@@ -364,9 +390,10 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     };
   }
 
-  private responseBytes(catchingUp: number): number {
+  private responseBytes(catchingUp: number, isRebuilding: boolean): number {
     const { maxBytes, isMaxBytesSet } = this.settings;
     if (catchingUp === 0 && !isMaxBytesSet) return IN_SYNC_RESPONSE_BYTES;
+    if (isRebuilding && !this.transfers.hasMeasured) return Math.min(maxBytes, FIRST_REBUILD_BYTES);
     return Math.min(maxBytes, this.catchUpThrottle.responseBytes);
   }
 
@@ -400,6 +427,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     this.isRefused = false;
     this.failures = 0;
     this.timeouts = 0;
+    const transferMs = this.transfers.onResponse();
     this.link.recycle(this.fetched.releaseReceived());
     if (response.errorCode !== ErrorCode.NONE) {
       const wasFull = this.session.isFull;
@@ -427,6 +455,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       }
     }
     tail.isReceiving = false;
+    this.onApplied(this, transferMs);
     this.scheduleFetch();
   }
 

@@ -3,11 +3,21 @@ import type { Partition } from "../partition.js";
 import { type FetcherSettings, fetcherSettings } from "./fetcher-settings.js";
 import { type FetcherOwner, ReplicaFetcher } from "./replica-fetcher.js";
 
-/** Assigns partitions to fetchers, with one fetcher per leader (Kafka: ReplicaFetcherManager). */
+/** Time for which a response may occupy the connection of the in-sync partitions, in ms. */
+const MAX_TRANSFER_MS = 100;
+
+/** Fetchers by the id of their leader. */
+type Fetchers = Map<number, ReplicaFetcher>;
+
+/**
+ * Assigns partitions to fetchers, with one fetcher per leader (Kafka: ReplicaFetcherManager). On a narrow link, replicas
+ * that are catching up get a second one, so that producers do not wait behind their responses.
+ */
 export class ReplicaFetchers {
   private readonly manager: FetcherOwner;
   private readonly settings: FetcherSettings;
-  private readonly fetchers = new Map<number, ReplicaFetcher>();
+  private readonly fetchers: Fetchers = new Map();
+  private readonly catchUpFetchers: Fetchers = new Map();
   /** Partitions whose leader's address is unknown. */
   private readonly withoutFetcher = new Set<Partition>();
 
@@ -16,8 +26,13 @@ export class ReplicaFetchers {
     this.settings = fetcherSettings(manager.options.config);
   }
 
-  all(): Iterable<ReplicaFetcher> {
-    return this.fetchers.values();
+  all(): ReplicaFetcher[] {
+    return [...this.fetchers.values(), ...this.catchUpFetchers.values()];
+  }
+
+  /** Returns whether the last fetch from a leader failed. */
+  isFailing(leaderId: number): boolean {
+    return this.fetchers.get(leaderId)?.isFailing ?? false;
   }
 
   /** Starts, restarts or stops following the partition's leader after the partition has changed. */
@@ -32,12 +47,10 @@ export class ReplicaFetchers {
       return;
     }
     if (fetchState !== null) {
-      if (fetchState.fetcher.brokerId === leaderId && this.fetchers.get(leaderId) === fetchState.fetcher) {
-        if (fetchState.sent.leaderEpoch === partition.leaderEpoch) return;
-      }
+      if (fetchState.fetcher.brokerId === leaderId && fetchState.sent.leaderEpoch === partition.leaderEpoch) return;
       fetchState.fetcher.unfollow(fetchState);
     }
-    const fetcher = this.getOrCreateFetcher(leaderId);
+    const fetcher = this.getOrCreateFetcher(this.fetchers, leaderId);
     if (fetcher === null) this.withoutFetcher.add(partition);
     else fetcher.follow(partition);
   }
@@ -47,47 +60,58 @@ export class ReplicaFetchers {
    * gets a new connection.
    */
   onBrokersChanged(ids: ReadonlySet<number>, image: MetadataImage): void {
-    for (const id of ids) {
-      const fetcher = this.fetchers.get(id);
-      if (fetcher === undefined) continue;
-      const broker = image.cluster.brokers.get(id);
+    for (const fetcher of this.all()) {
+      if (!ids.has(fetcher.brokerId)) continue;
+      const broker = image.cluster.brokers.get(fetcher.brokerId);
       const endpoint = broker?.listeners.get(this.manager.interBrokerListener);
       const isSame =
         broker?.epoch === fetcher.leaderBrokerEpoch &&
         endpoint?.host === fetcher.link.host &&
         endpoint.port === fetcher.link.port;
       if (isSame) continue;
-      const partitions = fetcher.followedPartitions();
-      fetcher.close();
-      this.fetchers.delete(id);
-      for (const partition of partitions) this.assignFetcher(partition);
+      const fetchStates = fetcher.fetchStates();
+      this.close(fetcher);
+      for (const { partition } of fetchStates) this.assignFetcher(partition);
     }
     for (const partition of [...this.withoutFetcher]) if (ids.has(partition.leaderId)) this.assignFetcher(partition);
   }
 
-  private getOrCreateFetcher(id: number): ReplicaFetcher | null {
-    let fetcher = this.fetchers.get(id);
+  private moveLaggingPartitions(fetcher: ReplicaFetcher, transferMs: number): void {
+    const isForCatchUp = this.catchUpFetchers.get(fetcher.brokerId) === fetcher;
+    if (!isForCatchUp && transferMs <= MAX_TRANSFER_MS) return;
+    const others = isForCatchUp ? this.fetchers : this.catchUpFetchers;
+    for (const each of fetcher.fetchStates()) {
+      const isLagging = !each.isCaughtUp && !each.partition.isr.includes(this.manager.nodeId);
+      // A partition falls behind while it moves back, so it might never join the ISR if it could leave again.
+      const mustMove = isForCatchUp ? !isLagging : isLagging && !each.hasMoved;
+      if (mustMove && each.isMovable) this.getOrCreateFetcher(others, fetcher.brokerId)?.adopt(each);
+    }
+  }
+
+  private getOrCreateFetcher(fetchers: Fetchers, id: number): ReplicaFetcher | null {
+    let fetcher = fetchers.get(id);
     if (fetcher !== undefined) return fetcher;
     const broker = this.manager.image.cluster.brokers.get(id);
     const endpoint = broker?.listeners.get(this.manager.interBrokerListener);
     if (broker === undefined || endpoint === undefined) return null;
-    fetcher = new ReplicaFetcher(this.manager, this.settings, broker, endpoint);
-    this.fetchers.set(id, fetcher);
+    fetcher = new ReplicaFetcher(this.manager, this.settings, broker, endpoint, this.moveLaggingPartitions.bind(this));
+    fetchers.set(id, fetcher);
     return fetcher;
   }
 
   /** Closes fetchers that have no partitions. */
   closeIdle(): void {
-    for (const [id, fetcher] of this.fetchers) {
-      if (!fetcher.isEmpty) continue;
-      fetcher.close();
-      this.fetchers.delete(id);
-    }
+    for (const fetcher of this.all()) if (fetcher.isEmpty) this.close(fetcher);
+  }
+
+  private close(fetcher: ReplicaFetcher): void {
+    fetcher.close();
+    for (const each of [this.fetchers, this.catchUpFetchers])
+      if (each.get(fetcher.brokerId) === fetcher) each.delete(fetcher.brokerId);
   }
 
   stop(): void {
-    for (const fetcher of this.fetchers.values()) fetcher.close();
-    this.fetchers.clear();
+    for (const fetcher of this.all()) this.close(fetcher);
     this.withoutFetcher.clear();
   }
 }

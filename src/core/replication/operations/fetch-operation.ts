@@ -229,6 +229,8 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
    * `minBytes` is compared with this number.
    */
   private bytesReadable = 0;
+  /** The part of `bytes` that was read for a follower's replicas outside the ISR. */
+  private catchUpBytes = 0;
   /** Maximum number of bytes to read. Less than `maxBytes` if memory is low. */
   private maxReadBytes: number;
   /** Whether the response has room for records that have not been appended yet. */
@@ -354,6 +356,7 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
   private readAll(): void {
     this.bytes = 0;
     this.bytesReadable = 0;
+    this.catchUpBytes = 0;
     this.canGrow = false;
     this.unknownCount = 0;
     this.next = 0;
@@ -377,8 +380,10 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
         this.addResultWithoutData(part);
         continue;
       }
-      part.maxBytes = Math.max(0, Math.min(part.partitionMaxBytes, this.maxReadBytes - this.bytes));
-      part.minOneBatch = this.bytes === 0;
+      // Producers wait for an in-sync replica, so replicas that are catching up must not use up its room.
+      const usedBytes = part.replica?.inMaximalIsr === true ? this.bytes - this.catchUpBytes : this.bytes;
+      part.maxBytes = Math.max(0, Math.min(part.partitionMaxBytes, this.maxReadBytes - usedBytes));
+      part.minOneBatch = usedBytes === 0;
       if (part.replica !== null && part.partition?.isLeaderThrottled === true) {
         this.throttle ??= new LeaderThrottle(manager.throttles.leader);
         this.throttle.limit(part, part.partition, part.replica, log);
@@ -433,6 +438,7 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
       if (!isFull) this.canGrow = true;
       this.bytesReadable += isFull ? Math.max(part.bytes, part.maxBytes) : part.bytes;
       this.bytes += part.bytes;
+      if (part.replica?.inMaximalIsr === false) this.catchUpBytes += part.bytes;
       if (this.readCommitted && !this.isFromFollower) {
         part.aborted =
           part.remote?.aborted ??
