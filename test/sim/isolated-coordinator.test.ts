@@ -138,3 +138,15 @@ test("a coordinator that reaches its followers answers heartbeats while all cont
   cluster.run(5000);
   assert.equal(errorName(heartbeat()), "NONE");
 });
+
+test("an isolated coordinator returns no offsets once it has a successor", () => {
+  const { cluster, coordinator } = startMember(MEMBERS.classic);
+  const others = cluster.ids.filter((id) => id !== coordinator);
+  for (const other of others) {
+    cluster.cut(coordinator, other);
+    cluster.cut(other, coordinator);
+  }
+  cluster.until(() => others.includes(coordinatorSeenBy(cluster, others[0])), 5000, "another broker coordinates");
+  const { groups } = cluster.request(coordinator, Apis.OffsetFetch, 8, { groups: [{ groupId, topics: null }] });
+  assert.equal(errorName(groups[0].errorCode), "NOT_COORDINATOR");
+});

@@ -172,7 +172,7 @@ export class GroupCoordinator implements Coordinator {
       return;
     }
     let errorCode: number = ErrorCode.NONE;
-    this.writeHeartbeat(
+    this.writeIfCurrent(
       request.groupId,
       (shard) => {
         errorCode = shard.heartbeat(request);
@@ -261,7 +261,7 @@ export class GroupCoordinator implements Coordinator {
     const { groupId } = request;
     let topics: FetchedTopic[] = [];
     let requestError = 0;
-    this.write(
+    this.writeIfCurrent(
       groupId,
       (shard) => {
         requestError = shard.fetchError(request);
@@ -339,7 +339,7 @@ export class GroupCoordinator implements Coordinator {
       return;
     }
     let response: ConsumerHeartbeatResponse = {};
-    this.writeHeartbeat(
+    this.writeIfCurrent(
       request.groupId,
       (shard) =>
         shard.manager(ConsumerGroups).heartbeat(client, identified, (result) => {
@@ -439,8 +439,9 @@ export class GroupCoordinator implements Coordinator {
   /**
    * Like `write`, but fails with NOT_COORDINATOR while this broker is isolated. Most heartbeats write
    * nothing, so they would keep a member here while a new coordinator reassigns its partitions.
+   * Likewise, OffsetFetch would return offsets that the new coordinator has advanced.
    */
-  writeHeartbeat(
+  writeIfCurrent(
     groupId: string,
     decide: (shard: GroupShard) => CoordinatorResult,
     onCommitted: () => void,

@@ -74,7 +74,7 @@ export class ShareGroupService {
       return;
     }
     let outcome: HeartbeatOutcome;
-    this.groups.writeHeartbeat(
+    this.groups.writeIfCurrent(
       groupId,
       (shard) => {
         outcome = shard.manager(ShareGroups).heartbeat(client, request);

@@ -41,7 +41,7 @@ export const streamsGroupHeartbeat: Handler = handler({
       return;
     }
     let outcome: HeartbeatOutcome;
-    scope.groups.writeHeartbeat(
+    scope.groups.writeIfCurrent(
       body.groupId,
       (shard) => {
         outcome = shard.manager(StreamsGroups).heartbeat(groupClient(request), body, version);
