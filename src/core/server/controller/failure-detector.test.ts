@@ -88,6 +88,15 @@ test("a refused fetch connection reveals a dead broker that never sent a heartbe
   assert.deepEqual(bench.probes, []);
 });
 
+test("a broker whose port refuses connections is not fenced while its heartbeat connection is open", () => {
+  const bench = new Bench();
+  bench.detector.onHeartbeat(2, new Client().asConnection(), false);
+  bench.detector.onRefused(2);
+  bench.refuse(2);
+  bench.ports.advance(100);
+  assert.deepEqual(bench.fenced, []);
+});
+
 test("a broker whose port accepts connections is not fenced", () => {
   const bench = new Bench();
   const client = new Client();

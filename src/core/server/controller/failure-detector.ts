@@ -20,8 +20,8 @@ const GATHER_MS = 5;
 /**
  * Lets the active controller detect dead brokers before their sessions expire. When the connection
  * that carries a broker's heartbeats breaks, the detector connects to the broker's listener. If the
- * attempt is refused, the process is gone. If it is accepted or gets no response, the session
- * timeout applies.
+ * attempt is refused, the process is gone or cut off by a firewall. If it is accepted or gets no
+ * response, the session timeout applies.
  */
 export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask {
   private readonly ports: Ports;
@@ -105,7 +105,8 @@ export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask 
   /** Called by a probe with its result. */
   onProbed(probe: Probe, isDead: boolean): void {
     if (!this.probes.delete(probe)) return;
-    if (isDead) this.deadBrokers.set(probe.brokerId, probe.brokerEpoch);
+    // A broker whose heartbeat connection is open still runs, so the refusal came from a firewall.
+    if (isDead && !this.heartbeats.has(probe.brokerId)) this.deadBrokers.set(probe.brokerId, probe.brokerEpoch);
     if (this.deadBrokers.size === 0) return;
     if (this.probes.size === 0) this.scheduleFencing();
     else this.timer ??= this.ports.timers.schedule(GATHER_MS, this);
