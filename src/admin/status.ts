@@ -1,8 +1,8 @@
 import { nameOf } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
 import { assessCluster, laggingVoters } from "../core/server/health/cluster-findings.js";
-import { abbreviate, type Finding, finding } from "../core/server/health/findings.js";
-import { CONTROLLER_WAIT } from "../core/server/health/waits.js";
+import { abbreviate, type Finding, finding, unstartableNodes } from "../core/server/health/findings.js";
+import { controllerWait } from "../core/server/health/waits.js";
 import { onCluster, rightText } from "./access/rights.js";
 import { type Admin, type ControllerView, findController, type QuorumView } from "./admin.js";
 import { hidesTopics, summarizeDamage, summarizeDisks } from "./broker-health.js";
@@ -43,12 +43,13 @@ export async function clusterStatus(
   const survey = await surveyPartitions(admin, controller.exists && !controller.isDenied);
   const { topics, partitions } = survey;
   const lagging = await confirmLaggingVoters(admin, controller, absent);
-  const assessed = assessCluster({ ...survey, present: known, absent, laggingVoters: lagging });
+  const unstartable = unstartableNodes(reports.findings);
+  const assessed = assessCluster({ ...survey, present: known, absent, unstartable, laggingVoters: lagging });
   const topicIds = new Set(topics.map(({ topicId }) => topicId));
   const lost = [...new Set(losses.filter(({ topicId }) => topicIds.has(topicId)).map(nameOf))].sort();
   const findings = ordered([
     ...(lost.length > 0 ? [lossFinding(lost)] : []),
-    ...(controller.exists ? [] : [noControllerFinding(controller)]),
+    ...(controller.exists ? [] : [noControllerFinding(controller, unstartable)]),
     ...assessed.findings,
     // Without a controller, every node is cut off from it, and none of them is at fault.
     ...reports.findings.filter(({ cause }) => controller.exists || cause !== "cut-off"),
@@ -95,10 +96,10 @@ function lossFinding(lost: readonly string[]): Finding {
   return finding("records-lost", null, `Acknowledged records of ${abbreviate(lost)} are lost: ${why}.`);
 }
 
-function noControllerFinding({ hasQuorum }: ControllerView): Finding {
+function noControllerFinding({ hasQuorum }: ControllerView, unstartable: readonly number[]): Finding {
   const what = hasQuorum ? "a majority of the voters" : "ZooKeeper";
   const message = `No controller: ${what} is not reachable. Replicated records stay readable.`;
-  return finding("no-controller", null, hasQuorum ? `${message} ${CONTROLLER_WAIT}` : message);
+  return finding("no-controller", null, hasQuorum ? `${message} ${controllerWait(unstartable)}` : message);
 }
 
 /** Looks twice, because every voter seems to lag right after an election or a jump of the leader's clock. */

@@ -22,6 +22,18 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     purpose: "checking that an address leads to the registered broker, and not to its twin in a copy of the cluster",
   },
   {
+    message: "ApiVersions",
+    fields: ["Request.linkReport", "Request.padding", "Response.linkReport", "Response.padding"],
+    purpose: "finding broken links, and nodes with another history",
+    decision: 84,
+  },
+  {
+    message: "BeginQuorumEpoch",
+    fields: ["Request.relayFor", "Request.relayed", "Response.relayed"],
+    purpose: "relaying the quorum's requests to a voter that nobody can connect to",
+    decision: 84,
+  },
+  {
     message: "BrokerHeartbeat",
     fields: ["Request.silentBrokers"],
     purpose: "brokers that do not respond to the sender",

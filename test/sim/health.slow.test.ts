@@ -77,7 +77,10 @@ test("followers name a leader to which they cannot connect, although it reaches 
   const cluster = new OperatedCluster({ nodes: 4, controllers: 1, properties }).open();
   const heals = [3, 4].map((follower) => cluster.cut(follower, 2));
   cluster.run(20_000);
-  assert.match(await expectFindings(cluster, ["leader-unreachable 2"]), /^Broker 3 cannot connect to broker 2 at /);
+  assert.match(
+    await expectFindings(cluster, ["leader-unreachable 2", "link-broken 2"]),
+    /Broker 3 cannot connect to broker 2 at /,
+  );
   for (const heal of heals) heal();
   cluster.run(20_000);
   await expectFindings(cluster, []);
@@ -117,8 +120,11 @@ test("writes that wait for a follower name that follower, whose replicas then do
   assert.equal(cluster.produce(10), "REQUEST_TIMED_OUT");
   await expectFindings(cluster, []);
   cluster.run(10_000);
-  assert.match(await expectFindings(cluster, ["partitions-stalled 4"]), /^Writes to t-0 have waited for broker 4/);
-  assert.equal(cluster.stopObstacles(3), `Broker 4 ${CAUSES["partitions-stalled"].unfit}: t-0.`);
+  assert.match(
+    await expectFindings(cluster, ["link-broken", "partitions-stalled 4"]),
+    /Writes to t-0 have waited for broker 4/,
+  );
+  assert.equal(cluster.stopObstacles(3).split("\n").at(-1), `Broker 4 ${CAUSES["partitions-stalled"].unfit}: t-0.`);
   heal();
   cluster.run(40_000);
   await expectFindings(cluster, []);

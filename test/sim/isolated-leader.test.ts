@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Apis } from "../../src/core/protocol/apis.js";
+import { errorName } from "../../src/core/protocol/errors.js";
+import { batchOf } from "../../src/core/storage/testing/batches.js";
 import { OperatedCluster } from "./operated-cluster.js";
 
-function leaderSeenBy(cluster: OperatedCluster, broker: number): number {
-  const { topics } = cluster.request(broker, Apis.Metadata, 12, { topics: [{ name: "t" }] });
+function leaderSeenBy(cluster: OperatedCluster, broker: number, name = "t"): number {
+  const { topics } = cluster.request(broker, Apis.Metadata, 12, { topics: [{ name }] });
   return topics[0].partitions[0].leaderId;
 }
 
@@ -18,6 +20,27 @@ test("a leader that was replaced while it was cut off does not lead again when t
   cluster.run(4000);
   assert.equal(leaderSeenBy(cluster, 2), -1);
 });
+
+for (const id of [1, 2, 3])
+  test(`leader ${id} behind a firewall that resets acknowledges nothing, claims no partition and is not ready`, () => {
+    const others = [1, 2, 3].filter((each) => each !== id);
+    const cluster = new OperatedCluster().open([id, ...others]);
+    const assignments = [{ partitionIndex: 0, brokerIds: [...others, id] }];
+    const topics = [{ name: "followed", numPartitions: -1, replicationFactor: -1, assignments }];
+    cluster.request(id, Apis.CreateTopics, 7, { topics, timeoutMs: 5000 });
+    for (const other of others) {
+      cluster.block(id, other, "reset");
+      cluster.block(other, id, "reset");
+    }
+    cluster.run(1300);
+    const topicData = [{ name: "t", partitionData: [{ index: 0, records: batchOf(["x"]) }] }];
+    const { responses } = cluster.request(id, Apis.Produce, 9, { acks: 1, timeoutMs: 1000, topicData });
+    assert.equal(errorName(responses[0].partitionResponses[0].errorCode), "NOT_LEADER_OR_FOLLOWER");
+    cluster.run(5000);
+    assert.deepEqual([leaderSeenBy(cluster, id), leaderSeenBy(cluster, id, "followed")], [-1, others[0]]);
+    const [{ message }] = cluster.node(id).health?.readinessFindings() ?? [];
+    assert.match(message, /It cannot reach the controller port of node \d at 10.0.0.\d:9093: connections are refused/);
+  });
 
 test("a leader whose peers die while it is in contact with them still serves readers", () => {
   const cluster = new OperatedCluster().open([2, 1, 3]);

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import type { Admin } from "../../admin/admin.js";
 import type { ProcessReport } from "../../cluster/faults/faults.js";
 import { formatBytes } from "../../core/base/text.js";
-import { CAUSE_NAMES, ruleOf } from "../../core/server/health/findings.js";
+import { CAUSE_NAMES, ruleOf, unstartableNodes } from "../../core/server/health/findings.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { withCommandPrefix } from "../invocation.js";
 import { type ClusterChoice, clusterOptions, jsonOption, wholeNumber } from "../options.js";
@@ -77,7 +77,8 @@ export function define(): Command {
       for (const { message } of status.progress) output.print(message);
       for (const { level, cause, message } of beyondSummary(status.findings))
         output.print(printable(`${withCommandPrefix(message)} [${level}: ${cause}]`));
-      if (down.length > 0) output.print(withCommandPrefix(remedyFor(down)));
+      const curable = down.filter(({ broker }) => !unstartableNodes(status.findings).includes(broker));
+      if (curable.length > 0) output.print(withCommandPrefix(remedyFor(curable)));
       if (status.offline.length + status.damaged.length > 0)
         output.print(withCommandPrefix("`holdfast recover` shows what each replica has, and what can be done."));
       for (const right of status.missingRights)

@@ -10,7 +10,7 @@ import { type SentRequest, Session, type SessionOwner } from "./session.js";
  * Why there is no response. Only `refused` and `unsupported` prove that the request did not take
  * effect.
  *
- * - `refused`: nothing listens on the port, so the process is gone;
+ * - `refused`: nothing listens on the port, or a firewall rejects the connection;
  * - `disconnected`: the connection broke or could not be made;
  * - `timeout`: no response arrived in time; the connection is closed, because a late response could
  *   be mistaken for another;

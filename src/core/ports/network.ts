@@ -101,8 +101,8 @@ export interface Connection {
 
 /**
  * An error from a connection or listener. `code` is the operating system's error code, such as
- * `ECONNRESET`, `ETIMEDOUT` or `EADDRINUSE`. `ECONNREFUSED` proves that nothing is listening on the
- * port.
+ * `ECONNRESET`, `ETIMEDOUT` or `EADDRINUSE`. `ECONNREFUSED` means that nothing is listening on the
+ * port, or that a firewall rejects the connection.
  */
 export class NetworkError extends Error {
   readonly code: string;

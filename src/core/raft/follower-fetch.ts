@@ -138,7 +138,7 @@ export class FollowerFetch {
       state.waitingSinceMs === null
     )
       return;
-    if (now >= state.fetchTimeoutAtMs && this.search.leaderOf(state) === fetchPeer) fetchPeer.link.giveUp();
+    if (now >= state.fetchTimeoutAtMs && this.search.leaderOf(state) === fetchPeer) fetchPeer.abandon();
   }
 
   onPeerData(peer: Peer, now: number): void {

@@ -12,6 +12,9 @@ export interface HistoryCheckOwner {
   onRaftLogFailed(error: Error): void;
 }
 
+/** The quorum lacks metadata that this node knows to be committed. */
+export class OtherHistoryError extends StorageError {}
+
 /** A committed batch of the local log. `offset` is its last offset. */
 export interface CommittedBatch {
   readonly offset: number;
@@ -96,6 +99,6 @@ export class HistoryCheck extends LogRead {
       "or new disks have founded a second cluster: a majority of them, or one that took itself for the only voter. " +
       "If this node's disk is such a new one, correct its voters, and empty and format the disk again. Otherwise this node may have the only copy of some metadata and records. " +
       'Nothing was changed. Run "holdfast recover" with this node\'s configuration.';
-    this.node.onRaftLogFailed(new StorageError("DAMAGED", directory, message));
+    this.node.onRaftLogFailed(new OtherHistoryError("DAMAGED", directory, message));
   }
 }

@@ -2,14 +2,17 @@ import { type NoResponse, PeerLink, type PeerLinkListener } from "../client/peer
 import type { HostPort } from "../config/node-config.js";
 import type { NetworkError, Ports } from "../ports/index.js";
 
+/**
+ * How a connection ended. It is `closed` by the peer, as at the exit of its process. It is `reset` or refused by the
+ * peer's machine or by a firewall. Any other failure is `silent`.
+ */
+export type Ending = "closed" | "reset" | "silent";
+
 export interface PeersListener {
   /** Called when a connection is established. */
   onPeerOpen(peer: Peer): void;
-  /**
-   * Called when a connection breaks or is refused. `isGone` is true if the process at the other end
-   * is down, or was a moment ago.
-   */
-  onPeerClosed(peer: Peer, isGone: boolean): void;
+  /** Called when a connection ends or cannot be made. */
+  onPeerClosed(peer: Peer, ending: Ending): void;
   /** Called when some or all bytes of a response have arrived. */
   onPeerData(peer: Peer): void;
 }
@@ -57,6 +60,13 @@ export class Peer implements PeerLinkListener {
     this.lastFailure = why;
   }
 
+  /** Ends the connection, even an idle one, without taking that for a sign of the peer's exit. */
+  abandon(): void {
+    this.lastFailure = "timeout";
+    this.link.giveUp();
+    this.lastFailure = null;
+  }
+
   backOff(untilMs: number): void {
     this.notBeforeMs = Math.max(this.notBeforeMs, untilMs);
   }
@@ -74,7 +84,8 @@ export class Peer implements PeerLinkListener {
     this.lastFailure = null;
     const code = error?.code;
     const hasBroken = wasOpen && (error === null || code === "ECONNRESET" || code === "EPIPE");
-    this.listener.onPeerClosed(this, code === "ECONNREFUSED" || (hasBroken && !hasGivenUp));
+    if (code !== "ECONNREFUSED" && (!hasBroken || hasGivenUp)) this.listener.onPeerClosed(this, "silent");
+    else this.listener.onPeerClosed(this, error === null ? "closed" : "reset");
   }
 }
 

@@ -34,8 +34,10 @@ export class QuorumContact {
   private catchUp: { endOffset: number; readonly untilMs: number } | null = null;
   /** Time at which the last long silence ended, in monotonic ms. */
   private restoredMs: number = Number.NEGATIVE_INFINITY;
-  /** Voters whose processes are down, with the time when each was last found to be down. */
+  /** Voters that seem to be down, with the time when each last ended or refused a connection. */
   private readonly downVoters = new Map<number, Moment>();
+  /** Voters that have closed a connection, and have not responded to a probe since. */
+  private readonly closedVoters = new Set<number>();
   /** Whether the present silence began so long before the other voters died that they may have replaced this node. */
   private wasCutOff = false;
 
@@ -60,8 +62,9 @@ export class QuorumContact {
     // Lost contact does not matter if no other node can become the leader, which is the case when
     // the other running voters are not a majority.
     if (state.name === "leader" && state.followers.size === 0) return 0;
-    if (this.downVoters.size > 0 && !this.hasOtherMajority && !this.wasCutOff) return 0;
-    return elapsedMs(this.clock, this.contactAt);
+    const silentMs = elapsedMs(this.clock, this.contactAt);
+    if (silentMs < this.isolatedMs || this.downVoters.size === 0) return silentMs;
+    return this.hasOtherMajority || this.wasCutOff ? silentMs : 0;
   }
 
   /**
@@ -71,7 +74,9 @@ export class QuorumContact {
   get mayBeOutdated(): boolean {
     const hasCaughtUp = this.catchUp !== null && !this.isCatchingUp;
     const isRecovering = !hasCaughtUp && this.clock.monotonicMs() - this.restoredMs < this.isolatedMs;
-    return (isRecovering || this.isSilent) && (this.otherVoters > 0 || this.wasCutOff) && !this.isInDoubt;
+    if (!isRecovering && !this.isSilent) return false;
+    const othersMayRun = this.wasCutOff || this.hasOtherMajority || this.otherVoters.some((id) => !this.seemsDown(id));
+    return othersMayRun && !this.isInDoubt;
   }
 
   /**
@@ -129,19 +134,31 @@ export class QuorumContact {
     this.downVoters.set(voterId, currentMoment(this.clock));
   }
 
-  private get hasOtherMajority(): boolean {
-    return this.otherVoters >= this.quorum.voters.majority;
+  /** Called when a voter has closed a connection, as opposed to resetting it. */
+  onVoterClosed(voterId: number): void {
+    this.closedVoters.add(voterId);
   }
 
-  /** Number of other voters that may be running. */
-  private get otherVoters(): number {
-    let left = 0;
-    for (const id of this.quorum.voters.ids) {
-      const downAt = this.downVoters.get(id);
-      const isDown = downAt !== undefined && elapsedMs(this.clock, downAt) < VOTER_DOWN_MS;
-      if (id !== this.quorum.local.id && !isDown) left++;
-    }
-    return left;
+  onVoterRunning(voterId: number): void {
+    this.closedVoters.delete(voterId);
+  }
+
+  /**
+   * Whether enough other voters may run to elect a leader. A firewall can reset and refuse connections, but it closes
+   * none, so a voter has exited only if it both closed one and refuses new ones.
+   */
+  private get hasOtherMajority(): boolean {
+    const running = this.otherVoters.filter((id) => !(this.closedVoters.has(id) && this.seemsDown(id)));
+    return running.length >= this.quorum.voters.majority;
+  }
+
+  private get otherVoters(): number[] {
+    return this.quorum.voters.ids.filter((id) => id !== this.quorum.local.id);
+  }
+
+  private seemsDown(voterId: number): boolean {
+    const downAt = this.downVoters.get(voterId);
+    return downAt !== undefined && elapsedMs(this.clock, downAt) < VOTER_DOWN_MS;
   }
 
   /** Called when the leader has responded to a fetch that was sent at `sentAt`. */

@@ -15,7 +15,7 @@ import { FetchService } from "./fetch-service.js";
 import { FollowerFetch } from "./follower-fetch.js";
 import { livenessTimes } from "./liveness-times.js";
 import { MajorityGate } from "./majority-gate.js";
-import { type Peer, Peers, type PeersListener } from "./peers.js";
+import { type Ending, type Peer, Peers, type PeersListener } from "./peers.js";
 import { Quorum } from "./quorum.js";
 import { QuorumContact } from "./quorum-contact.js";
 import { QuorumPeers } from "./quorum-peers.js";
@@ -24,6 +24,8 @@ import type { RaftListener } from "./raft-listener.js";
 import { RaftLog, type RaftLogOwner } from "./raft-log.js";
 import { localEndpoints, quorumTimeouts, type RaftOptions, staticVoters } from "./raft-options.js";
 import type { RaftRequest } from "./raft-request.js";
+import { RelayPolls } from "./relay/relay-polls.js";
+import { RelayRoutes } from "./relay/relay-routes.js";
 import { serveRaft } from "./serve.js";
 import { SnapshotKeeper } from "./snapshots/snapshot-keeper.js";
 import type { SnapshotContent } from "./snapshots/snapshot-reader.js";
@@ -85,6 +87,8 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   /** Requests that arrived while the log was loading. */
   private earlyRequests: RaftRequest[] = [];
   readonly loneVoter: LoneVoter = new LoneVoter(this);
+  readonly relayPolls: RelayPolls = new RelayPolls(this);
+  readonly relayRoutes: RelayRoutes = new RelayRoutes(this);
   private admission: QuorumAdmission | null = null;
   private timer: Timer | null = null;
   private timerAtMs = 0;
@@ -120,7 +124,8 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     );
     this.snapshots = new SnapshotStore(ports, log.directory);
     this.raftLog = new RaftLog(ports, log, this.history, this.snapshots, this);
-    const peers = new Peers(ports, `raft-client-${config.nodeId}`, this.requestTimeoutMs, this);
+    const toPeers = { ...ports, network: this.relayRoutes };
+    const peers = new Peers(toPeers, `raft-client-${config.nodeId}`, this.requestTimeoutMs, this);
     this.peers = new QuorumPeers(this.quorum, this.history, this.localVoter, listenerName, peers);
     this.standing = new Standing(this, options.memory);
     this.quorum.mayStand = () => this.standing.state === "whole" || this.standing.state === "blank";
@@ -332,6 +337,8 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.voterChanges.abort();
     this.earlyRequests = [];
     this.peers.close();
+    this.relayPolls.setVoters([]);
+    this.relayRoutes.stop();
     if (this.log.listener === this) this.log.setListener(null);
   }
 
@@ -374,6 +381,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     const now = this.clock.nowMs();
     const pollAtMs = this.voterPoll.poll(now);
     this.standing.poll();
+    this.resignIfUnreachable(now);
     this.changeState(now);
     if (this.phase !== "running") return;
     this.advanceHighWatermark();
@@ -396,6 +404,13 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
       return;
     }
     this.schedule(Math.min(...deadlines), now);
+  }
+
+  /** No broker can use an unreachable leader. It leads only until another voter has its whole log, and so can win. */
+  private resignIfUnreachable(now: number): void {
+    const { state } = this.quorum;
+    if (this.relayPolls.isActive && state.name === "leader" && state.hasFollowerAt(this.logEndOffset, now))
+      this.resign();
   }
 
   private mayStop(now: number): boolean {
@@ -547,15 +562,16 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.follower.onPeerData(peer, this.clock.nowMs());
   }
 
-  onPeerClosed(peer: Peer, isGone: boolean): void {
+  onPeerClosed(peer: Peer, ending: Ending): void {
     if (this.phase !== "running") return;
     const now = this.clock.nowMs();
     peer.backOff(now + this.retryBackoffMs);
-    if (isGone) {
+    if (ending !== "silent") {
       const voterId = this.peers.voterIdOf(peer);
       if (voterId >= 0) {
         this.quorum.onUnreachable(voterId, now);
         this.contact.onVoterDown(voterId);
+        if (ending === "closed") this.contact.onVoterClosed(voterId);
       }
       this.follower.onPeerGone(peer, now);
     }

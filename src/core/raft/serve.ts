@@ -10,6 +10,7 @@ import {
 } from "./election/election-requests.js";
 import type { FetchService } from "./fetch-service.js";
 import type { RaftRequest } from "./raft-request.js";
+import type { RelayRoutes } from "./relay/relay-routes.js";
 import { type SnapshotServiceOwner, serveFetchSnapshot } from "./snapshots/snapshot-service.js";
 import type { LoneVoter } from "./voters/lone-voter.js";
 import type { VoterChanges } from "./voters/voter-changes.js";
@@ -17,6 +18,7 @@ import type { VoterChanges } from "./voters/voter-changes.js";
 /** The parts of `RaftNode` that the request handlers use. */
 export interface RaftServices extends ElectionRequestsOwner, DescribeQuorumOwner, SnapshotServiceOwner {
   readonly loneVoter: LoneVoter;
+  readonly relayRoutes: RelayRoutes;
   readonly fetches: FetchService;
   readonly voterChanges: VoterChanges;
 }
@@ -31,9 +33,12 @@ export function serveRaft(node: RaftServices, request: RaftRequest): void {
     case Apis.Vote.key:
       serveVote(node, request as unknown as RaftRequest<typeof Apis.Vote>);
       break;
-    case Apis.BeginQuorumEpoch.key:
-      serveBeginQuorumEpoch(node, request as unknown as RaftRequest<typeof Apis.BeginQuorumEpoch>);
+    case Apis.BeginQuorumEpoch.key: {
+      const begin = request as unknown as RaftRequest<typeof Apis.BeginQuorumEpoch>;
+      if (begin.body.relayFor >= 0) node.relayRoutes.serve(begin);
+      else serveBeginQuorumEpoch(node, begin);
       break;
+    }
     case Apis.EndQuorumEpoch.key:
       serveEndQuorumEpoch(node, request as unknown as RaftRequest<typeof Apis.EndQuorumEpoch>);
       break;

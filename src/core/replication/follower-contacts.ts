@@ -50,6 +50,9 @@ export class FollowerContacts implements TimerTask, TurnTask {
   private readonly stalls: StallDetector;
   /** Result of `silentBrokers` at the last `onSilentBrokers` call, as comma-separated ids. */
   private reported = "";
+  /** The arguments of the last call of `onBrokenLinks`. */
+  private unlinkedBrokers: readonly number[] = [];
+  private blockedFollowers: readonly number[] = [];
   private timer: Timer | null = null;
   private isStopped = false;
 
@@ -85,13 +88,26 @@ export class FollowerContacts implements TimerTask, TurnTask {
     this.followers.get(brokerId)?.responses.set(connection, currentMoment(this.manager.ports.clock));
   }
 
-  isSilent(brokerId: number): boolean {
-    return this.followers.get(brokerId)?.isSilent ?? false;
+  /**
+   * Takes the running brokers with which replication fails in either direction, and the followers that cannot fetch
+   * from this broker. They may all respond to its probes.
+   */
+  onBrokenLinks(brokers: readonly number[], followers: readonly number[]): void {
+    if (this.isStopped) return;
+    this.unlinkedBrokers = brokers;
+    this.blockedFollowers = this.isProbingDisabled ? [] : followers;
+    this.reportSilentBrokers();
+    if (this.blockedFollowers.length > 0) this.manager.ports.loop.atTurnEnd(this);
   }
 
-  /** Followers that neither fetch nor respond to probes. */
+  isSilent(brokerId: number): boolean {
+    return this.followers.get(brokerId)?.isSilent === true || this.blockedFollowers.includes(brokerId);
+  }
+
+  /** Followers that neither fetch nor respond to probes, and brokers behind a broken link. */
   get silentBrokers(): number[] {
-    return [...this.followers].filter(([, follower]) => follower.isUnreachable).map(([brokerId]) => brokerId);
+    const silent = [...this.followers].filter(([, follower]) => follower.isUnreachable).map(([brokerId]) => brokerId);
+    return [...new Set([...silent, ...this.unlinkedBrokers])];
   }
 
   /**
@@ -159,14 +175,10 @@ export class FollowerContacts implements TimerTask, TurnTask {
     const silent: number[] = [];
     for (const [brokerId, follower] of this.followers) {
       const dueMs = this.checkFollower(brokerId, follower, now, isSuspicious);
-      if (follower.isSilent) silent.push(brokerId);
+      if (this.isSilent(brokerId)) silent.push(brokerId);
       next = Math.min(next, dueMs);
     }
-    const silentIds = this.silentBrokers.join();
-    if (silentIds !== this.reported) {
-      this.reported = silentIds;
-      this.manager.options.hooks.onSilentBrokers?.();
-    }
+    this.reportSilentBrokers();
     const { isIsolated } = this;
     if (isIsolated || silent.length > 0) {
       for (const partition of this.manager.partitions()) {
@@ -180,6 +192,13 @@ export class FollowerContacts implements TimerTask, TurnTask {
       next = now + CHECK_INTERVAL_MS;
     }
     if (this.followers.size > 0) this.scheduleCheck(Math.min(next - now, OVERDUE_MS));
+  }
+
+  private reportSilentBrokers(): void {
+    const silentIds = this.silentBrokers.join();
+    if (silentIds === this.reported) return;
+    this.reported = silentIds;
+    this.manager.options.hooks.onSilentBrokers?.();
   }
 
   /**
@@ -218,6 +237,7 @@ export class FollowerContacts implements TimerTask, TurnTask {
       follower.endProbe(now);
       return now + OVERDUE_MS;
     }
+    this.manager.options.hooks.onFollowerOverdue?.();
     if (this.isProbingDisabled) return now + OVERDUE_MS;
     const endpoint = broker.listeners.get(this.manager.interBrokerListener);
     if (endpoint === undefined) return now + OVERDUE_MS;

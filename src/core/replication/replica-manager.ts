@@ -308,6 +308,8 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   servesInsteadOfLeader(partition: Partition): boolean {
     const { fetchState } = partition;
     if (fetchState === null || !fetchState.fetcher.isRefused || this.options.hasController()) return false;
+    // The refusal may come from a firewall, behind which the leader and the quorum go on.
+    if (this.followers.isIsolated) return false;
     return partition.isr.includes(this.nodeId) && partition.isUsable && partition.log?.damage === null;
   }
 

@@ -31,11 +31,10 @@ export interface TopicConfigs {
 
 /** Callbacks that report replication events to the rest of the broker. All methods are optional. */
 export interface ReplicationHooks {
-  /**
-   * Called after each failed fetch from a broker. `why` is `refused` if the broker's process has
-   * ended. Otherwise the cause is unknown.
-   */
+  /** Called after each failed fetch from a broker. */
   onPeerUnreachable?(brokerId: number, why: NoResponse): void;
+  /** Called regularly while a follower does not fetch. */
+  onFollowerOverdue?(): void;
   /** Called when `FollowerContacts.silentBrokers` has changed. */
   onSilentBrokers?(): void;
   /** Called when the controller should get the replicas' reports without delay. */

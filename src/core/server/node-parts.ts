@@ -28,6 +28,7 @@ import { FrontServices } from "./front-services.js";
 import { HANDLERS } from "./handlers/registry.js";
 import { HeapGuard } from "./health/heap-guard.js";
 import { NodeHealth, type WatchedNode } from "./health/node-health.js";
+import { LinkWatch } from "./links/link-watch.js";
 import type { LogLevels } from "./log-levels.js";
 import type { MetadataDelay } from "./metadata-delay.js";
 import type { NodeListeners } from "./node-listeners.js";
@@ -66,9 +67,11 @@ export interface NodeParts {
   readonly metadataLogs: LogManager;
   readonly raft: RaftNode;
   readonly diskWatch: DiskWatch;
+  readonly links: LinkWatch;
   readonly channel: ControllerChannel;
   readonly controllerService: ControllerService | null;
   readonly broker: BrokerService | null;
+  readonly scope: ServerScope;
   readonly brokerScope: BrokerScope | null;
   readonly front: ServerFront;
   readonly services: FrontServices;
@@ -133,6 +136,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
         .flatMap(({ online, path }) => (online ? path : [])),
     onAsideChanged: () => broker?.lifecycle.sendImmediately(),
   });
+  const links: LinkWatch = new LinkWatch(ports, config, { raft, source: loader, broker: () => broker });
   const authorizer = createAuthorizer(config, ({ offset }) => raft.hasLeader && offset + 1 >= raft.highWatermark);
   if (authorizer !== null) loader.addPublisher(authorizer);
   loader.addPublisher(new AckAfterPublisher(ports, config, logs));
@@ -146,7 +150,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
     const parts = { config, clusterId, events, incarnationId, logs, loader, raft, diskWatch, channel, producerIds };
     const createInternalTopic: CreateTopic = (name, configs) =>
       scope.services.topicCreation.createInternal(name, configs);
-    broker = new BrokerService(portsToBrokers(ports, config), { ...parts, heap, createInternalTopic }, node);
+    broker = new BrokerService(portsToBrokers(ports, config), { ...parts, links, heap, createInternalTopic }, node);
     loader.addPublisher(broker);
   }
   loader.addPublisher(new MetadataEvents(events, { nodeId: config.nodeId, incarnationId }));
@@ -168,6 +172,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
     metadataLogs,
     raft,
     broker,
+    links,
     tlsStores,
     processUsage,
     heap,
@@ -189,6 +194,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
     raft,
     health,
     diskWatch,
+    links,
     channel,
     services,
   };
@@ -207,9 +213,11 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
     metadataLogs,
     raft,
     diskWatch,
+    links,
     channel,
     controllerService,
     broker,
+    scope,
     brokerScope: scopes.broker,
     front,
     services,

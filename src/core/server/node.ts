@@ -17,6 +17,7 @@ import { ImageConfigs } from "../metadata/image-configs.js";
 import { MetadataLoader } from "../metadata/loader.js";
 import { DiskError, type Ports, type TurnTask } from "../ports/index.js";
 import { NewerReleaseError } from "../protocol/protocol-error.js";
+import { OtherHistoryError } from "../raft/history-check.js";
 import type { CommittedRecords, RaftListener, RaftSnapshot } from "../raft/raft-listener.js";
 import type { RaftNode, RaftStopListener } from "../raft/raft-node.js";
 import type { Partition } from "../replication/partition.js";
@@ -62,6 +63,7 @@ export class HoldfastNode
   private phase: Phase = "new";
   /** Reason for stopping the node at the end of this turn; null if there is no failure. */
   private failure: string | null = null;
+  private hasOtherHistory = false;
   private hasNotifiedReady = false;
 
   constructor(basePorts: Ports, options: NodeOptions) {
@@ -112,6 +114,7 @@ export class HoldfastNode
     }
     this.phase = "started";
     parts.diskWatch.start();
+    parts.links.start();
     ports.logger.info("Starting the node.", { clusterId: parts.clusterId, release: this.options.release });
     if (config.isController) parts.front.serve("controller");
     parts.broker?.load();
@@ -136,7 +139,7 @@ export class HoldfastNode
     const { nodeId } = this.config;
     const { unreadiness } = this;
     if (this.parts === null || unreadiness !== null) done([`Node ${nodeId} is not ready: ${unreadiness}.`]);
-    else this.parts.services.stopChecks.ask(this.loader, { nodeId, allowsDowntime }, done);
+    else this.parts.services.stopChecks.ask(this.parts.scope, { nodeId, allowsDowntime }, done);
   }
 
   /** Why this node should get no clients: the cause of a finding, or else its state. Null if it is ready. */
@@ -352,6 +355,7 @@ export class HoldfastNode
     this.ports.logger.info("The quorum leader changed.", { leader: leaderId, epoch });
     const { parts } = this;
     parts?.channel.onLeaderChanged();
+    parts?.links.hurry();
     if (parts !== null && parts.broker === null && leaderId !== null) this.onReady();
   }
 
@@ -366,6 +370,7 @@ export class HoldfastNode
   onRaftFailed(error: DiskError | Error): void {
     const why = error instanceof DiskError ? describeDiskError(error) : error.message;
     const isExplained = error instanceof StorageError || error instanceof NewerReleaseError;
+    this.hasOtherHistory = error instanceof OtherHistoryError;
     this.fail(isExplained ? why : `The metadata log cannot be written. ${why}`);
   }
 
@@ -421,6 +426,7 @@ export class HoldfastNode
     this.phase = "closing";
     if (this.config.isBroker) parts.front.stopListening("broker");
     parts.diskWatch.stop();
+    parts.links.stop();
     parts.broker?.stop();
     parts.raft.shutdown(this);
   }
@@ -469,6 +475,7 @@ export class HoldfastNode
     if (parts !== null) {
       parts.controllerService?.stop();
       parts.diskWatch.stop();
+      parts.links.stop();
       parts.broker?.stop();
       parts.raft.stop();
       parts.channel.close();
@@ -476,7 +483,11 @@ export class HoldfastNode
       parts.logs.abandon();
       if (parts.metadataLogs !== parts.logs) parts.metadataLogs.abandon();
     }
-    this.notifyStopped(this.failure, false);
+    const { failure } = this;
+    // Nobody else can know that the cluster has lost what this node has.
+    if (parts !== null && this.hasOtherHistory)
+      parts.links.reportOtherHistory(() => this.notifyStopped(failure, false));
+    else this.notifyStopped(failure, false);
   }
 }
 

@@ -19,6 +19,20 @@ groups:
         annotations:
           summary: "Broker {{ $labels.node_id }} is not in the cluster."
           runbook: docs/guide/three-machines.md#brokermissing
+      - alert: HistoryDiverged
+        expr: max by (cause, node_id) (holdfast_health{job="holdfast", cause="history-diverged"}) > 0
+        for: 1m
+        labels: { severity: critical, wake: "yes" }
+        annotations:
+          summary: "The quorum lacks metadata that node {{ $labels.node_id }} has committed."
+          runbook: docs/guide/three-machines.md#historydiverged
+      - alert: LinkBroken
+        expr: max by (cause, node_id) (holdfast_health{job="holdfast", cause="link-broken"}) > 0
+        for: 1m
+        labels: { severity: critical, wake: "no" }
+        annotations:
+          summary: "A running node cannot reach a port of another."
+          runbook: docs/guide/three-machines.md#linkbroken
       - alert: LeaderUnreachable
         expr: max by (cause, node_id) (holdfast_health{job="holdfast", cause="leader-unreachable"}) > 0
         for: 1m

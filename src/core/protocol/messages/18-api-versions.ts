@@ -11,10 +11,35 @@
  * - 4: includes features whose lowest level is 0
  * - 5: request adds clusterId and nodeId; may return REBOOTSTRAP_REQUIRED (KIP-1242)
  */
-import { array, bool, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { array, bool, bytes, int16, int32, int64, message, string, struct, uuid, type Value } from "../schema.js";
 
 /** The `clientSoftwareName` of Holdfast's nodes and commands. */
 export const OWN_SOFTWARE = "holdfast";
+
+/** Holdfast's own: what a node knows about its links (decision 84). */
+const LINK_REPORT = {
+  clusterId: string("3+"),
+  nodeId: int32("3+"),
+  /** Whether its replication port is meant to be open. */
+  isServing: bool("3+"),
+  /** Whether it leads or follows the quorum. */
+  hasJoined: bool("3+"),
+  /** The nodes that have stopped because the quorum lacks their committed metadata. */
+  otherHistories: array("3+").of("int32"),
+  /** The nodes that it has lately heard from at first hand. */
+  heard: array("3+").of({ nodeId: int32("3+"), isServing: bool("3+"), ageMs: int16("3+") }),
+  failures: array("3+").of({
+    nodeId: int32("3+"),
+    isController: bool("3+"),
+    address: string("3+"),
+    reason: string("3+"),
+    blocksFetches: bool("3+"),
+  }),
+};
+const LINK_PROBE = {
+  linkReport: struct("3+", { nullable: "3+", default: null, tag: 10_001, ignorable: true }).of(LINK_REPORT),
+  padding: bytes("3+", { tag: 10_002, ignorable: true }),
+};
 
 export const ApiVersionsRequest = message("ApiVersionsRequest", "0-5", "3+", {
   clientSoftwareName: string("3+", { ignorable: true }),
@@ -23,8 +48,10 @@ export const ApiVersionsRequest = message("ApiVersionsRequest", "0-5", "3+", {
   nodeId: int32("5+", { default: -1, ignorable: true }),
   /** Holdfast's own: the process that another broker means to reach, as it is registered. */
   incarnationId: uuid("3+", { tag: 10_000, ignorable: true }),
+  ...LINK_PROBE,
 });
 export type ApiVersionsRequest = Value<typeof ApiVersionsRequest>;
+export type LinkReport = NonNullable<ApiVersionsRequest["linkReport"]>;
 
 export const ApiVersionsResponse = message("ApiVersionsResponse", "0-5", "3+", {
   errorCode: int16("0+"),
@@ -48,5 +75,6 @@ export const ApiVersionsResponse = message("ApiVersionsResponse", "0-5", "3+", {
   zkMigrationReady: bool("3+", { tag: 3, ignorable: true }),
   /** Holdfast's own: whether this is not the process that the request names. */
   isOtherIncarnation: bool("3+", { tag: 10_000, ignorable: true }),
+  ...LINK_PROBE,
 });
 export type ApiVersionsResponse = Value<typeof ApiVersionsResponse>;

@@ -4,8 +4,13 @@
  * - 0: first version
  * - 1: flexible; request adds voterId, voterDirectoryId and leaderEndpoints; response adds
  *   nodeEndpoints (tagged)
+ *
+ * `relayFor` and `relayed` are Holdfast extensions. With them and without topics, a voter that nobody can connect to
+ * asks for the receiver's next request to it, and delivers its response to the previous one (decision 84).
  */
-import { array, int16, int32, message, string, uint16, uuid, type Value } from "../schema.js";
+import { array, bytes, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.js";
+
+const RELAYED_FRAME = { ticket: uuid("1+"), frame: bytes("1+") };
 
 export const BeginQuorumEpochRequest = message("BeginQuorumEpochRequest", "0-1", "1+", {
   clusterId: string("0+", { nullable: "0+", default: null }),
@@ -24,8 +29,11 @@ export const BeginQuorumEpochRequest = message("BeginQuorumEpochRequest", "0-1",
     host: string("1+"),
     port: uint16("1+"),
   }),
+  relayFor: int32("1+", { default: -1, tag: 10_000 }),
+  relayed: struct("1+", { nullable: "1+", default: null, tag: 10_001 }).of(RELAYED_FRAME),
 });
 export type BeginQuorumEpochRequest = Value<typeof BeginQuorumEpochRequest>;
+export type RelayedFrame = NonNullable<BeginQuorumEpochRequest["relayed"]>;
 
 export const BeginQuorumEpochResponse = message("BeginQuorumEpochResponse", "0-1", "1+", {
   errorCode: int16("0+"),
@@ -43,5 +51,6 @@ export const BeginQuorumEpochResponse = message("BeginQuorumEpochResponse", "0-1
     host: string("1+"),
     port: uint16("1+"),
   }),
+  relayed: struct("1+", { nullable: "1+", default: null, tag: 10_001 }).of(RELAYED_FRAME),
 });
 export type BeginQuorumEpochResponse = Value<typeof BeginQuorumEpochResponse>;

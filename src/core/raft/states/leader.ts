@@ -169,6 +169,14 @@ export class Leader implements EpochState {
     return this.hasRecentMajority(nowMs, MAX_MAJORITY_AGE_MS);
   }
 
+  /** Returns whether a voter that fetched recently has all records below `offset`. */
+  hasFollowerAt(offset: number, nowMs: number): boolean {
+    const followers = [...this.followers.values()];
+    return followers.some(
+      ({ endOffset, lastFetchMs }) => endOffset >= offset && nowMs - lastFetchMs <= MAX_MAJORITY_AGE_MS,
+    );
+  }
+
   /**
    * Returns whether a majority fetched within the last `withinMs`, or this replica became the
    * leader within that time.

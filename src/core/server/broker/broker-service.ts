@@ -62,6 +62,7 @@ export interface BrokerServiceDependencies {
   readonly loader: MetadataLoader;
   readonly raft: RaftNode;
   readonly diskWatch: { readonly isAside: boolean };
+  readonly links: { suspect(nodeId: number): void; hurry(): void };
   readonly heap: { admitProducer(): boolean } | null;
   readonly channel: ControllerChannel;
   readonly producerIds: ProducerIdPool;
@@ -116,7 +117,9 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
       hooks: {
         onPeerUnreachable: (brokerId, why) => {
           if (why === "refused") host.onPeerRefused(brokerId);
+          parts.links.suspect(brokerId);
         },
+        onFollowerOverdue: () => parts.links.hurry(),
         onSilentBrokers: () => this.lifecycle.sendImmediately(),
         onReportsChanged: () => this.lifecycle.sendImmediately(),
         onStarted: () => this.lifecycle.setReadyToUnfence(),
@@ -273,6 +276,10 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
 
   advertisedListeners(): readonly ListenerConfig[] {
     return this.host.advertisedListeners();
+  }
+
+  get isListening(): boolean {
+    return this.isServing && !this.isStopped;
   }
 
   get isAside(): boolean {

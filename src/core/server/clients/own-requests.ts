@@ -6,7 +6,7 @@ import type { Request } from "../front/request.js";
  * Client ids of brokers, quorum members and Holdfast's own tools. These clients are affected only
  * by faults that name them.
  */
-export const OWN_CLIENT = /^(broker-\d+-|raft-client-\d+$|holdfast-cli$)/;
+export const OWN_CLIENT = /^(broker-\d+-|node-\d+-link-probe$|raft-client-\d+$|holdfast-cli$)/;
 
 /** First version of AddPartitionsToTxn that brokers send. */
 const BROKERS_ADD_PARTITIONS_FROM = 4;

@@ -309,6 +309,7 @@ export class FrontBench {
       tokenSecrets: createTokenSecrets(this.ports, config, () => cluster.image),
       tlsStores: null,
       diskWatch: { measure: (done: (latencyMs: number) => void) => done(NO_LATENCY) },
+      links: { onReport: () => {}, ownReport: () => ({ nodeId: 1 }), broken: [] },
       health: { findings: () => [] },
       // The quorum is stubbed, because it has its own tests.
       raft: {

@@ -20,6 +20,7 @@ import type { RetentionWitnesses } from "../controller/retention-witnesses.js";
 import type { DiskWatch } from "../disks/disk-watch.js";
 import type { FrontServices } from "../front-services.js";
 import type { Finding } from "../health/findings.js";
+import type { LinkWatch } from "../links/link-watch.js";
 
 /** The parts of one node that handlers on any listener may use. */
 export interface ServerScope {
@@ -43,6 +44,7 @@ export interface ServerScope {
   readonly raft: RaftNode;
   readonly health: { findings(): readonly Finding[] };
   readonly diskWatch: Pick<DiskWatch, "measure">;
+  readonly links: Pick<LinkWatch, "onReport" | "ownReport" | "broken">;
   /** Channel for this broker's requests to the active controller. */
   readonly channel: ControllerChannel;
   /** Shared services: metrics, topic creation, producer ids. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Apis } from "../../protocol/apis.js";
 import { errorName } from "../../protocol/errors.js";
+import { authorizerWith } from "../../security/authorizer.test.support.js";
 import { FrontBench } from "../front/front.test.support.js";
 
 const SOFTWARE = { clientSoftwareName: "apache-kafka-java", clientSoftwareVersion: "4.3.1" };
@@ -76,3 +77,11 @@ for (const [name, version] of [
     assert.equal(client.call(Apis.ApiVersions, 0, {}).errorCode, 0);
   });
 }
+
+test("only a client with a node's rights exchanges reports of links", () => {
+  const bench = new FrontBench();
+  const report = () => bench.connect().call(Apis.ApiVersions, 3, { ...SOFTWARE, linkReport: { nodeId: 2 } }).linkReport;
+  assert.equal(report()?.nodeId, 1);
+  bench.authorizer = authorizerWith([]);
+  assert.equal(report(), null);
+});

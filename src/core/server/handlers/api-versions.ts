@@ -4,10 +4,14 @@ import type { FeaturesImage } from "../../metadata/image.js";
 import { type Api, Apis, type ListenerKind, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { type ApiVersionsRequest, OWN_SOFTWARE } from "../../protocol/messages/18-api-versions.js";
+import { API_RULES } from "../../security/authorizer-rules.js";
 import { STEPS_DOWN_FEATURES } from "../controller/silence-detector.js";
+import { isAuthorized } from "../front/access.js";
 import { toAdvertisedApi } from "../front/advertised.js";
 import { sharedHandler } from "../front/handler.js";
+import type { Request } from "../front/request.js";
 import type { ServerScope } from "../front/scope.js";
+import { PADDING } from "../links/link-probe.js";
 
 type Feature = ResponseOf<typeof Apis.ApiVersions>["finalizedFeatures"][number];
 
@@ -40,6 +44,13 @@ export const apiVersions = sharedHandler({
       request.respond({ errorCode });
       return;
     }
+    const isOtherIncarnation = body.incarnationId !== ZERO_UUID && body.incarnationId !== scope.incarnationId;
+    if (body.linkReport !== null && !isOtherIncarnation && isFromNode(request, scope)) {
+      scope.links.onReport(body.linkReport);
+      // Without the versions, the response fits into a small packet.
+      request.respond({ linkReport: scope.links.ownReport() });
+      return;
+    }
     const { features, offset } = scope.image;
     const supported = supportedFeatures(version);
     if (body.clientSoftwareName === OWN_SOFTWARE) {
@@ -53,10 +64,18 @@ export const apiVersions = sharedHandler({
       supportedFeatures: supported,
       finalizedFeatures: finalizedFeatures(features),
       finalizedFeaturesEpoch: offset,
-      isOtherIncarnation: body.incarnationId !== ZERO_UUID && body.incarnationId !== scope.incarnationId,
+      isOtherIncarnation,
+      padding: PADDING.subarray(0, body.padding.length),
     });
   },
 });
+
+/** Anybody may send ApiVersions, even before a login, but a report of links needs the rights of a follower. */
+function isFromNode(request: Request<typeof Apis.ApiVersions>, scope: ServerScope): boolean {
+  const { listener, authentication } = request.connection;
+  const isInternal = listener.kind === "controller" || listener.name === scope.config.interBrokerListenerName;
+  return isInternal && authentication.isComplete && isAuthorized(request, scope, API_RULES.Fetch.follower, "");
+}
 
 /**
  * Returns an ErrorCode. A client that means another broker has outdated metadata, and must start

@@ -21,6 +21,8 @@ export interface ClusterFacts {
   readonly present: ReadonlySet<number>;
   /** Brokers that are fenced or not running, each with the reason why its process exited ("" if unknown). */
   readonly absent: ReadonlyMap<number, string>;
+  /** Ids of the nodes that exit at every start. */
+  readonly unstartable?: readonly number[];
   readonly partitions: Iterable<PartitionFacts>;
   /** Result of `laggingVoters`. */
   readonly laggingVoters: readonly number[];
@@ -75,7 +77,13 @@ export function assessCluster(facts: ClusterFacts): ClusterAssessment {
   };
   const tooFew = "acks=all, because fewer replicas are in sync than min.insync.replicas";
   const findings = [
-    ...ofPartitions("no-leader", offline, ["has", "have"], "no leader", ` ${leaderWait(sorted(awaited))}`),
+    ...ofPartitions(
+      "no-leader",
+      offline,
+      ["has", "have"],
+      "no leader",
+      ` ${leaderWait(sorted(awaited), facts.unstartable ?? [])}`,
+    ),
     ...ofPartitions("under-min-isr", underMinIsr, ["rejects", "reject"], tooFew),
     ...ofPartitions("under-replicated", underReplicated, ["is", "are"], "under-replicated"),
     ...sorted(missing).map(ofMissing),

@@ -17,6 +17,7 @@ export interface CauseRule {
 
 const RULES = {
   "records-lost": { level: "problem", alert: null },
+  "history-diverged": { level: "problem", alert: "HistoryDiverged" },
   "disk-hung": { level: "problem", alert: "DiskHung", unfit: "has a disk that hangs", blocksReadiness: true },
   "disk-slow": { level: "problem", alert: "DiskSlow", unfit: "has a slow disk", blocksReadiness: true },
   "directory-offline": { level: "problem", alert: "OfflineDirectory", unfit: "has an offline directory" },
@@ -30,6 +31,7 @@ const RULES = {
   "under-replicated": { level: "problem", alert: "UnderReplicated" },
   "broker-missing": { level: "problem", alert: "BrokerMissing" },
   "broker-unreachable": { level: "problem", alert: null },
+  "link-broken": { level: "problem", alert: "LinkBroken" },
   "leader-unreachable": { level: "problem", alert: "LeaderUnreachable" },
   "broker-behind": { level: "problem", alert: "UnderReplicated" },
   "controller-missing": { level: "problem", alert: "ControllerMissing" },
@@ -89,6 +91,11 @@ export function finding(cause: Cause, node: number | null, message: string): Fin
 /** Returns the rule of a cause; null if this release does not know the cause. */
 export function ruleOf(cause: string): CauseRule | null {
   return Object.hasOwn(CAUSES, cause) ? CAUSES[cause as Cause] : null;
+}
+
+/** Returns the ids of the nodes that exit at every start, so that nobody is advised to start them. */
+export function unstartableNodes(findings: readonly Finding[]): number[] {
+  return [...new Set(findings.flatMap(({ cause, node }) => (cause === "history-diverged" ? (node ?? []) : [])))];
 }
 
 const MAX_NAMES = 3;

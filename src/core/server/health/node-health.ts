@@ -9,6 +9,7 @@ import type { LogManager } from "../../storage/log-manager.js";
 import { needsAttention } from "../../storage/retained/retained-copy.js";
 import type { BrokerService } from "../broker/broker-service.js";
 import type { DiskTrouble } from "../disks/disk-watch.js";
+import type { LinkWatch } from "../links/link-watch.js";
 import {
   agreementFindings,
   cleanerFindings,
@@ -24,6 +25,7 @@ import { emergencyFindings } from "./emergency-findings.js";
 import type { FailedJobs } from "./failed-jobs.js";
 import { durationText, type Finding, finding, ruleOf } from "./findings.js";
 import type { HeapGuard } from "./heap-guard.js";
+import { historyFinding, linkFindings, linkText } from "./link-findings.js";
 import {
   certificateFindings,
   type ProcessUsage,
@@ -53,6 +55,7 @@ export interface HealthSources {
   readonly metadataLogs: LogManager;
   readonly raft: RaftNode;
   readonly broker: BrokerService | null;
+  readonly links: LinkWatch;
   readonly tlsStores: TlsStores | null;
   readonly clients: { uses(): readonly ClientUse[] };
   /** Absent if the node has no process of its own. */
@@ -82,7 +85,7 @@ export class NodeHealth {
   /** Returns what this node knows at first hand. */
   findings(): Finding[] {
     const { config, image, serverMetrics } = this.node;
-    const { logs, raft, broker, tlsStores, processUsage, heap } = this.sources;
+    const { logs, links, broker, tlsStores, processUsage, heap } = this.sources;
     const id = config.nodeId;
     const tiers = broker?.replicas.tiers ?? null;
     const isKept = config.boolean("holdfast.sync");
@@ -91,9 +94,9 @@ export class NodeHealth {
       ...this.diskFindings(),
       ...storageFindings(id, this.storageFacts(isKept)),
       ...this.quorumFindings(),
-      ...(broker === null ? [] : [...stallFindings(broker.replicas), ...agreementFindings(id, broker.retention)]),
-      // Without current metadata, a follower may be trying to reach a former leader.
-      ...(broker === null || !raft.hasLeader || raft.contact.mayBeOutdated ? [] : leaderFindings(broker.replicas)),
+      ...links.otherHistories.nodeIds.map(historyFinding),
+      ...this.peerFindings(),
+      ...(broker === null ? [] : agreementFindings(id, broker.retention)),
       ...(broker === null || image === null || !isKept
         ? []
         : [...minIsrFindings(config, image), ...internalTopicFindings(config, image)]),
@@ -141,9 +144,22 @@ export class NodeHealth {
       present: new Set(brokers.filter(({ fenced }) => !fenced).map(({ id }) => id)),
       absent: new Map(brokers.filter(({ fenced }) => fenced).map(({ id }) => [id, ""])),
       partitions: partitionsOf(image),
+      unstartable: this.sources.links.otherHistories.nodeIds,
       laggingVoters: laggingVoters(voters, awakeMs),
       minInsyncReplicas: (topic) => configs.valuesOf(topic, image).minInsyncReplicas,
     }).findings;
+  }
+
+  private peerFindings(): Finding[] {
+    const { raft, broker, links } = this.sources;
+    const ofLinks = linkFindings(links.broken);
+    if (broker === null) return ofLinks;
+    // Without current metadata, a follower may be trying to reach a former leader.
+    const isCurrent = raft.hasLeader && !raft.contact.mayBeOutdated;
+    const ofReplicas = [...stallFindings(broker.replicas), ...(isCurrent ? leaderFindings(broker.replicas) : [])];
+    const isOwn = ({ node }: Finding): boolean => node === raft.nodeId;
+    // A node whose own network is at fault would blame its healthy peers.
+    return [...ofLinks, ...(ofLinks.some(isOwn) ? ofReplicas.filter(isOwn) : ofReplicas)];
   }
 
   private *diskFindings(): Iterable<Finding> {
@@ -183,12 +199,11 @@ export class NodeHealth {
     if (standing.state === "short" || standing.state === "amnesiac")
       yield finding("metadata-damaged", id, `Node ${id} has lost metadata, and has not caught up yet.`);
     // A node that cannot write the metadata log stops fetching it, although its network works.
-    if (contact.silentMs >= CUT_OFF_MS && !contact.isInDoubt && this.node.diskTrouble === null)
-      yield finding(
-        "cut-off",
-        id,
-        `Node ${id} has reached no active controller for ${durationText(contact.silentMs)}.`,
-      );
+    if (contact.silentMs < CUT_OFF_MS || contact.isInDoubt || this.node.diskTrouble !== null) return;
+    const failures = this.sources.links.ownReport().failures.filter(({ isController }) => isController);
+    const details = failures.map((each) => ` It ${linkText(each.nodeId, each)}`).join("");
+    const message = `Node ${id} has reached no active controller for ${durationText(contact.silentMs)}.${details}`;
+    yield finding("cut-off", id, message);
   }
 
   private *clientFindings(): Iterable<Finding> {

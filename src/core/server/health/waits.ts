@@ -3,13 +3,19 @@ import type { RaftNode } from "../../raft/raft-node.js";
 
 const REBUILD = "stop all nodes and run `holdfast recover quorum`";
 
-export const CONTROLLER_WAIT = `Start the missing controllers; one on a new or copied disk waits for the others, as its /readyz says. If they are gone for good, ${REBUILD}.`;
+/** `unstartable` has the nodes that exit at every start, here and below. */
+export function controllerWait(unstartable: readonly number[]): string {
+  const exception = unstartable.length === 0 ? "" : ` except ${named("node", unstartable)}`;
+  return `Start the missing controllers${exception}; one on a new or copied disk waits for the others, as its /readyz says. If they are gone for good, ${REBUILD}.`;
+}
 
 /** `absent` has the brokers that are not in the cluster and have a replica of a partition without a leader. */
-export function leaderWait(absent: readonly number[]): string {
+export function leaderWait(absent: readonly number[], unstartable: readonly number[]): string {
   if (absent.length === 0) return "If that lasts, `holdfast recover` shows why.";
   const options = absent.map((id) => `--without ${id}`).join(" ");
-  return `Start ${named("broker", absent)}, or see what \`holdfast recover ${options}\` would lose.`;
+  const startable = absent.filter((id) => !unstartable.includes(id));
+  const advice = startable.length === 0 ? "See" : `Start ${named("broker", startable)}, or see`;
+  return `${advice} what \`holdfast recover ${options}\` would lose.`;
 }
 
 /** Returns null if the node is in contact with an active controller and may use it. */

@@ -11,8 +11,10 @@ import type { DescribeQuorumResponse } from "../../protocol/messages/55-describe
 import { portsToBrokers } from "../../security/login/peer-ports.js";
 import { METADATA_TOPIC } from "../../storage/files/file-names.js";
 import { BrokerLinks } from "../../transactions/broker-links.js";
-import { ruleOf } from "../health/findings.js";
+import { type Finding, ruleOf } from "../health/findings.js";
+import { linkFindings } from "../health/link-findings.js";
 import { reportedFindings } from "../health/reported-findings.js";
+import type { BrokenLink } from "../links/link-table.js";
 import {
   obstacleText,
   type StopEvidence,
@@ -26,8 +28,9 @@ type QuorumState = DescribeQuorumResponse["topics"][number]["partitions"][number
 /** The response of each unfenced broker; null if it sent none. */
 type Responses = ReadonlyMap<number, DescribeLogDirsResponse | null>;
 
-interface ImageSource {
+interface AskedNode {
   readonly image: MetadataImage;
+  readonly links: { readonly broken: readonly BrokenLink[] };
 }
 
 interface Asker {
@@ -62,13 +65,13 @@ export class StopChecks {
   }
 
   /** Calls `done` with the reasons not to stop; with none if it is safe. */
-  ask(source: ImageSource, question: StopQuestion, done: Asker["done"]): void {
+  ask(source: AskedNode, question: StopQuestion, done: Asker["done"]): void {
     if (this.waiting.length >= MAX_WAITING) done(["Too many checks are waiting."]);
     else this.waiting.push({ question, done });
     this.startNext(source);
   }
 
-  private startNext(source: ImageSource): void {
+  private startNext(source: AskedNode): void {
     if (this.current.length > 0 || this.waiting.length === 0) return;
     this.current = this.waiting;
     this.waiting = [];
@@ -79,7 +82,7 @@ export class StopChecks {
     return this.ports.clock.monotonicMs();
   }
 
-  private describeQuorum(source: ImageSource, next: (state: QuorumState) => void): void {
+  private describeQuorum(source: AskedNode, next: (state: QuorumState) => void): void {
     const topics = [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }];
     const onNoResponse = (): void => this.finish(source, NO_CONTROLLER);
     const onResponse = ({ errorCode, topics }: DescribeQuorumResponse): void => {
@@ -92,7 +95,7 @@ export class StopChecks {
   }
 
   /** Waits until the voters and this node have the metadata that was committed in the state `first`. */
-  private pollVoters(source: ImageSource, first: QuorumState, deadlineMs: number): void {
+  private pollVoters(source: AskedNode, first: QuorumState, deadlineMs: number): void {
     const onState = (state: QuorumState): void => {
       const voters = votersSince(first, state);
       const fetched = [...voters.values()].filter(Boolean).length;
@@ -102,12 +105,12 @@ export class StopChecks {
         this.pollVoters(source, first, deadlineMs);
       else if (fetched * 2 <= voters.size) this.finish(source, NO_CONTROLLER);
       else if (!isCurrent) this.finish(source, `Node ${this.config.nodeId} is behind the metadata log.`);
-      else this.askBrokers(source.image, (brokers) => this.finish(source, { image: source.image, voters, brokers }));
+      else this.askBrokers(source.image, (responses) => this.finish(source, evidenceOf(source, voters, responses)));
     };
     this.ports.timers.schedule(POLL_MS, { onTimer: () => this.describeQuorum(source, onState) });
   }
 
-  private askBrokers(image: MetadataImage, next: (brokers: StopEvidence["brokers"]) => void): void {
+  private askBrokers(image: MetadataImage, next: (responses: Responses) => void): void {
     const { config } = this;
     const found = new Map<number, DescribeLogDirsResponse | null>();
     const brokers = [...image.cluster.brokers.values()].filter(({ fenced }) => !fenced);
@@ -125,7 +128,7 @@ export class StopChecks {
         found.set(id, response);
         if (found.size < brokers.length) return;
         links.close();
-        next(brokerEvidence(found, image));
+        next(found);
       };
       const request = { topics: [], includeHealth: true };
       links.call(id, image, Apis.DescribeLogDirs, request, { onResponse, onNoResponse: () => onResponse(null) });
@@ -133,7 +136,7 @@ export class StopChecks {
   }
 
   /** Answers the current questions. A string is the reason why there is no evidence. */
-  private finish(source: ImageSource, evidence: StopEvidence | string): void {
+  private finish(source: AskedNode, evidence: StopEvidence | string): void {
     const configs = new ImageConfigs(this.config);
     const answers = new Map<string, StopObstacle[]>();
     for (const { question, done } of this.current.splice(0)) {
@@ -161,9 +164,18 @@ function votersSince(first: QuorumState, state: QuorumState): Map<number, boolea
   );
 }
 
-/** Judges each broker by all responses, because a leader may be the only one to know that a follower holds it up. */
-function brokerEvidence(responses: Responses, image: MetadataImage): StopEvidence["brokers"] {
+function evidenceOf({ image, links }: AskedNode, voters: StopEvidence["voters"], responses: Responses): StopEvidence {
   const findings = [...responses].flatMap(([id, response]) => (response ? reportedFindings(id, response) : []));
+  const brokenLinks = [...linkFindings(links.broken), ...findings.filter(({ cause }) => cause === "link-broken")];
+  return { image, voters, brokers: brokerEvidence(responses, findings, image), brokenLinks };
+}
+
+/** Judges each broker by all responses, because a leader may be the only one to know that a follower holds it up. */
+function brokerEvidence(
+  responses: Responses,
+  findings: readonly Finding[],
+  image: MetadataImage,
+): StopEvidence["brokers"] {
   const problemOf = (id: number, response: DescribeLogDirsResponse | null): string | null => {
     if (response === null) return "does not respond";
     if (response.errorCode !== ErrorCode.NONE) return `responds with ${errorName(response.errorCode)}`;

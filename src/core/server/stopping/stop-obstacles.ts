@@ -2,6 +2,7 @@ import { counted } from "../../base/text.js";
 import { nameOf, type TopicPartition } from "../../base/topic-partition.js";
 import type { MetadataImage, PartitionImage } from "../../metadata/image.js";
 import type { ImageConfigs } from "../../metadata/image-configs.js";
+import type { Finding } from "../health/findings.js";
 
 export interface StopQuestion {
   /** The node to stop; null for any one node. */
@@ -27,12 +28,13 @@ export interface BrokerEvidence {
   readonly damaged: ReadonlySet<string>;
 }
 
-/** Facts that were all established after the question was asked. */
+/** Facts that, except for the links, were all established after the question was asked. */
 export interface StopEvidence {
   readonly image: MetadataImage;
   /** Whether each voter has fetched the committed metadata, by id. */
   readonly voters: ReadonlyMap<number, boolean>;
   readonly brokers: ReadonlyMap<number, BrokerEvidence>;
+  readonly brokenLinks: readonly Finding[];
 }
 
 const MAX_NAMES = 3;
@@ -62,8 +64,13 @@ export function stopObstacles(question: StopQuestion, evidence: StopEvidence, co
   const majority = Math.floor(voters.size / 2) + 1;
   const tooFewVoters = `A quorum of ${counted(voters.size, "controller")} cannot spare one (see allow-downtime).`;
   const quorumProblems = groupProblems(question, [...voters.keys()], majority, voterProblem, tooFewVoters);
+  // The remaining nodes may need any of their links, but none of those of the node that stops.
+  const links = evidence.brokenLinks.filter(({ node }) => node === null || node !== question.nodeId);
   return [
-    ...quorumProblems.map((problem) => ({ problem, partitions: [] })),
+    ...[...new Set(links.map(({ message }) => message)), ...quorumProblems].map((problem) => ({
+      problem,
+      partitions: [],
+    })),
     ...[...affected].map(([problem, partitions]) => ({ problem, partitions })),
   ];
 }

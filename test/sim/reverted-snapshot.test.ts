@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { clusterStatus } from "../../src/admin/status.js";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { DiskDamage } from "../../src/sim/disk/damage.js";
+import { OperatedCluster } from "./operated-cluster.js";
+
+/** Lets nodes 2 and 3 continue without what 1 and 2 have committed. Then node 1 tries to return. */
+function revertAndReturn(cluster: OperatedCluster): void {
+  const snapshot = cluster.disk(2).root.clone();
+  cluster.kill(3);
+  cluster.run(2000);
+  const topics = [{ name: "lost", numPartitions: 1, replicationFactor: 2 }];
+  assert.equal(
+    cluster.request(cluster.brokerIds[0], Apis.CreateTopics, 7, { topics, timeoutMs: 5000 }).topics[0].errorCode,
+    0,
+  );
+  cluster.configure("topic", "retention.ms", "999999999");
+  for (const id of cluster.running()) cluster.kill(id, true);
+  new DiskDamage(cluster.disk(2), cluster.simulation.random.fork()).rollBack("/data", snapshot);
+  for (const id of [2, 3]) cluster.start(id);
+  cluster.run(20_000);
+  cluster.start(1);
+  cluster.until(() => cluster.stopReason(1) !== null, 10_000, "node 1 exits");
+}
+
+async function divergedNodes(cluster: OperatedCluster): Promise<(number | null)[]> {
+  const { findings } = await cluster.admin(clusterStatus);
+  return findings.filter(({ cause }) => cause === "history-diverged").map(({ node }) => node);
+}
+
+test("status reports the loss once the complete node has tried to return, and does not advise starting it", async () => {
+  const cluster = new OperatedCluster().open([1]);
+  revertAndReturn(cluster);
+  const { health } = await cluster.admin(clusterStatus);
+  assert.match(health, /^Node 1 has committed metadata that the quorum lacks.* has lost acknowledged changes/);
+  assert.match(health, /no leader: t-0\. See what `holdfast recover --without 1` would lose/);
+  cluster.kill(2);
+  cluster.run(5000);
+  assert.match((await cluster.admin(clusterStatus)).health, /Start the missing controllers except node 1;/);
+});
+
+test("the report outlasts restarts of the other nodes, and ends when the node joins with a new disk", async () => {
+  const cluster = new OperatedCluster().open();
+  revertAndReturn(cluster);
+  for (const id of [2, 3]) {
+    cluster.kill(id);
+    cluster.start(id);
+    cluster.run(10_000);
+  }
+  assert.deepEqual(await divergedNodes(cluster), [1]);
+  cluster.disk(1).wipe();
+  cluster.start(1);
+  cluster.run(20_000);
+  assert.deepEqual(await divergedNodes(cluster), []);
+});
