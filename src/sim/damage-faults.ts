@@ -49,10 +49,10 @@ export class DamageInjector {
   damageFiles(fault: Fault, node: SimNode, random: SeededRandom): boolean {
     const older = this.backups.get(fault)?.[node.index];
     if (older === undefined || !this.isAllowed(node)) return false;
-    return this.record(
-      node,
-      damageAtRandom(node.disk, older, random, (path) => this.mayRollBack(node, path), fault.damage),
-    );
+    const before = new Map(node.disk.filesBelow("/"));
+    const damage = damageAtRandom(node.disk, older, random, (path) => this.mayRollBack(node, path), fault.damage);
+    for (const [path] of node.disk.filesBelow("/")) if (node.running && !before.has(path)) node.revivedFiles.add(path);
+    return this.record(node, damage);
   }
 
   /** Moves a stopped node to a new disk, which is empty or a copy. Returns a function that puts the old disk back. */

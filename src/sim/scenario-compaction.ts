@@ -15,7 +15,7 @@ export function withCompaction(scenario: Scenario): Scenario {
       topics: names.filter(() => random.chance(0.65)),
       policy: random.pick(["compact", "compact,delete"] as const),
       deleteRetentionMs: random.pick([1000, 5000, 86_400_000]),
-      minLagMs: random.pick([0, 0, 3000]),
+      minLagMs: random.pick([0, 0, 0, 0, 3000, 20_000]),
     },
   };
 }
@@ -33,6 +33,7 @@ export function storageConfigsOf(
   return [
     { name: "cleanup.policy", value: compaction.policy },
     { name: "delete.retention.ms", value: String(compaction.deleteRetentionMs) },
+    { name: "min.compaction.lag.ms", value: String(compaction.minLagMs) },
   ];
 }
 
@@ -42,7 +43,7 @@ export function cleanerProperties({ compaction }: Scenario): Record<string, stri
     "log.cleaner.backoff.ms": "700",
     "log.cleaner.min.cleanable.ratio": "0.2",
     "log.cleaner.min.compaction.lag.ms": String(compaction.minLagMs),
-    "log.cleaner.max.compaction.lag.ms": "5000",
+    "log.cleaner.max.compaction.lag.ms": String(Math.max(5000, compaction.minLagMs)),
     "log.cleaner.delete.retention.ms": String(compaction.deleteRetentionMs),
     "log.segment.delete.delay.ms": "1000",
   };

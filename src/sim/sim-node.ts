@@ -53,6 +53,8 @@ export class SimNode {
   wasEverDamaged = false;
   /** Whether the latest damage rolled back a whole log directory, which the node cannot notice. */
   wasRolledBack = false;
+  /** Paths at which a fault has put a file while the node ran, and had none there. */
+  readonly revivedFiles = new Set<string>();
   /** Whether the node has ever lost power, and may have lost unsynced data. */
   hasLostPower = false;
   /** Properties in which this node differs from the others, from its next start on. */

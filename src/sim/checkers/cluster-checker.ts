@@ -252,10 +252,10 @@ export class ClusterChecker {
     this.world.count(`records removed: ${reason}`);
     const compacted = reason === "compaction" ? this.checkerNamed(topic, partition) : null;
     if (compacted !== null) compacted.compactedBelow = compacted.trueHighWatermark;
-    if (reason === "replica-moved" || reason === "topic-deleted")
-      this.currentState()?.damage.onLogDeleted(`${topic}-${partition}`);
     const node = this.currentState()?.node;
     if (reason !== "made-room" || node === undefined) return;
+    if (node.disk.behaviour.capacityBytes === Number.MAX_SAFE_INTEGER)
+      throw new Violation(35, `${topic}-${partition}: node ${node.id} made room on a disk that no fault has filled`);
     node.damaged = true;
     this.onFilesDamaged(node, [`${DATA_DIRECTORIES[0]}/${topic}-${partition}`]);
   }
@@ -362,6 +362,7 @@ export class ClusterChecker {
     const log = partition.log;
     if (log === null) return;
     const id = state.node.id;
+    state.damage.checkClaim(checker, log);
     if (log !== tracked.log) {
       tracked.log = log;
       tracked.highWatermark = partition.highWatermark;

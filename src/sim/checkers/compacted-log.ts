@@ -35,9 +35,10 @@ export function tableOf(batches: readonly ShadowBatch[], from = 0): Map<string, 
 }
 
 /** A rollback under a running node brings back merged segments. It never reads them, and its next start sets them aside. */
-function filesOf({ disk, wasEverDamaged }: SimNode, { directory, localLogStartOffset, segments }: LogProbe): Inode[] {
-  const bases = wasEverDamaged ? segments.all.map(({ baseOffset }) => baseOffset) : undefined;
-  return segmentFiles(disk, directory, localLogStartOffset, bases);
+function filesOf({ disk, revivedFiles }: SimNode, { directory, localLogStartOffset, segments }: LogProbe): Inode[] {
+  // The broker may have written a new segment with the same name since.
+  const isStray = (path: string): boolean => revivedFiles.has(path) && segments.all.every((each) => each.path !== path);
+  return segmentFiles(disk, directory, localLogStartOffset, isStray);
 }
 
 /** Checks invariant 63 for one replica. */

@@ -75,6 +75,15 @@ export class DamageChecker {
     throw new Violation(35, `${topic}-${partition}: node ${this.node.id} found damage that no fault caused: ${detail}`);
   }
 
+  /** Other checks spare a log that its broker calls damaged, so that claim needs a cause. */
+  checkClaim(checker: PartitionChecker, { damage }: LogProbe): void {
+    const { id, wasEverDamaged } = this.node;
+    if (damage === null || this.wasEverHit || wasEverDamaged || checker.tainted) return;
+    // After a crash, the inventory may still list the log that the replica had before it was moved away and back.
+    if (checker.shadow(id).wasMovedAway) return;
+    checker.fail(35, `node ${id} found damage that no fault caused: ${damage.detail}`, damage.offset);
+  }
+
   /**
    * Returns whether a fault has changed files of the log since the node was last whole. A tainted
    * log may never be repaired, so it may have been damaged at any time.
@@ -149,6 +158,8 @@ export class DamageChecker {
       const stored = this.intactBatches(checker, folders);
       const lost = pending.find((batch) => !isIn(stored, batch));
       if (lost !== undefined) {
+        // On a slow disk, a deletion that the metadata demands may overtake the truncation.
+        if (checker.isDeleted || checker.shadow(this.node.id).allowedDeletions > 0) return false;
         checker.fail(
           33,
           `node ${this.node.id} deleted its intact copy of the committed offset ${lost.base}`,
@@ -158,11 +169,6 @@ export class DamageChecker {
       return pending.length > 0;
     });
     return count - this.removals.length;
-  }
-
-  /** Called when a whole log is deleted, which may overtake a truncation on a slow disk. */
-  onLogDeleted(name: string): void {
-    this.removals = this.removals.filter(({ checker }) => checker.name !== name);
   }
 
   /** A truncation that has not reached the files ends with the process. */

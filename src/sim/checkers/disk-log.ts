@@ -43,13 +43,15 @@ export function readLogDirectory(disk: SimDisk, path: string, endOffset: number)
 
 /**
  * Returns a folder's segment files, also one that is being swapped in, except those that end below `startOffset`.
- * If `bases` is given, only those with these base offsets count.
  */
-export function segmentFiles(disk: SimDisk, path: string, startOffset: number, bases?: readonly number[]): Inode[] {
+export function segmentFiles(
+  disk: SimDisk,
+  path: string,
+  startOffset: number,
+  isIgnored?: (path: string) => boolean,
+): Inode[] {
   const baseOf = (name: string): number => Number(/(\d+)\.log/.exec(name)?.[1] ?? 0);
-  const files = [...disk.filesBelow(path)].filter(
-    ([name]) => /\.log(\.swap)?$/.test(name) && (bases?.includes(baseOf(name)) ?? true),
-  );
+  const files = [...disk.filesBelow(path)].filter(([name]) => /\.log(\.swap)?$/.test(name) && !isIgnored?.(name));
   const first = Math.max(0, ...files.map(([name]) => baseOf(name)).filter((base) => base <= startOffset));
   return files.filter(([name]) => baseOf(name) >= first).map(([, inode]) => inode);
 }

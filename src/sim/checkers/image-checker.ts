@@ -119,7 +119,11 @@ export class ImageChecker {
         if (previous !== partition) this.onPartitionChanged(topic, previous, partition);
       }
     }
-    if (before !== null) this.onBrokersChanged(before, image);
+    if (before === null) return;
+    for (const { id, name, partitions } of before.topics.byId.values())
+      if (!image.topics.byId.has(id))
+        for (const { index } of partitions) this.owner.checkerOf(id, name, index).isDeleted = true;
+    this.onBrokersChanged(before, image);
   }
 
   private onPartitionChanged(topic: TopicImage, previous: PartitionImage | null, now: PartitionImage): void {
@@ -145,7 +149,7 @@ export class ImageChecker {
     const mayHideRemoval = now.leaderEpoch > previous.leaderEpoch && now.partitionEpoch > previous.partitionEpoch + 1;
     for (const id of previous.replicas)
       if (!now.replicas.includes(id) || (mayHideRemoval && now.addingReplicas.includes(id)))
-        checker.shadow(id).allowedDeletions++;
+        checker.shadow(id).onMovedAway();
     if (now.elr.length > previous.elr.length) this.world.count("ELR grew");
     if (now.isr.length < previous.isr.length) this.world.count("ISR shrank");
     for (const member of now.isr) {

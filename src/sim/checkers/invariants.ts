@@ -47,7 +47,7 @@ export const INVARIANTS: ReadonlyMap<number, string> = new Map([
   [32, "after a restore, leader epochs are higher than all earlier ones"],
   [33, "a broker never deletes an intact committed batch on another broker's word, but sets it aside"],
   [34, "after healing, every damaged file of a log is repaired without an operator"],
-  [35, "a broker finds holes in its logs only after a fault has damaged its files"],
+  [35, "a broker finds damage in its logs only after a fault has damaged its files"],
   [36, "no record is locked for two members of a share group by the same leader"],
   [37, "a record that a share group has accepted or rejected is not delivered again"],
   [38, "a share group gets every record until it accepts or rejects it"],

@@ -112,8 +112,9 @@ export class MetadataChecker {
     const to = raft.highWatermark;
     const shadow = this.log.shadow(node.id);
     if (to <= this.log.trueHighWatermark) {
-      // A node starts at its snapshot. If it has found its log damaged, it replaces the log without reading it.
-      if (this.lastStates[node.index].highWatermark <= 0 && raft.log?.damage) return;
+      // A node starts at its snapshot, and replaces a damaged log without reading it. It must have noticed the fault.
+      const isReplaced = this.endsBeforeDamage[node.index] >= 0 && raft.log?.damage != null;
+      if (isReplaced && this.lastStates[node.index].highWatermark <= 0) return;
       this.runLogCheck(() =>
         this.log.onFollowerHighWatermark(node.id, Math.max(0, this.lastStates[node.index].highWatermark), to),
       );

@@ -34,6 +34,8 @@ export class PartitionChecker {
    * tolerate.
    */
   tainted = false;
+  /** Whether the committed metadata no longer has the topic. */
+  isDeleted = false;
   /** Offset below which a client has requested a deletion, or a deletion has been checked. */
   deletableBelow = 0;
   /** The true high watermark when a replica last compacted its log. */

@@ -26,12 +26,12 @@ export interface LogProbe {
   readonly durableOffset: number;
   readonly recovery: { readonly journalBytes: number };
   /** First offset at which durable records are damaged or missing; null if there is none. */
-  readonly damage: { readonly offset: number } | null;
+  readonly damage: { readonly offset: number; readonly detail: string } | null;
   /** Ranges inside the log that the broker knows to be damaged, and has not repaired yet. */
   readonly holes: { readonly all: readonly { readonly from: number; readonly to: number }[] };
   readonly segments: {
     readonly all: readonly {
-      readonly baseOffset: number;
+      readonly path: string;
       readonly transactionIndex: {
         transactions(): readonly { readonly firstOffset: number; readonly lastOffset: number }[];
       };

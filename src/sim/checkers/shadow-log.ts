@@ -37,9 +37,15 @@ export class ShadowLog {
   truncationCount = 0;
   /** How often the node may still start over with an empty log, because its replica was moved away. */
   allowedDeletions = 0;
+  wasMovedAway = false;
 
   constructor(node: number) {
     this.node = node;
+  }
+
+  onMovedAway(): void {
+    this.allowedDeletions++;
+    this.wasMovedAway = true;
   }
 
   copy(): ShadowLog {

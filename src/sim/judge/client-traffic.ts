@@ -6,6 +6,17 @@ import type { Transaction } from "./final-log.js";
 import type { Judge } from "./judge.js";
 
 const TOPIC_RESOURCE = 2;
+const UNCLEAN = 1;
+/** Errors which promise that the request had no effect. After any other, the outcome is unknown. */
+const DENIALS: ReadonlySet<number> = new Set([
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  ErrorCode.POLICY_VIOLATION,
+  ErrorCode.TOPIC_DELETION_DISABLED,
+  ErrorCode.OFFSET_OUT_OF_RANGE,
+  ErrorCode.INVALID_REQUEST,
+  ErrorCode.INVALID_CONFIG,
+]);
 
 type OnResponse<A extends Api> = ((response: ResponseOf<A>) => void) | null;
 
@@ -26,8 +37,10 @@ export class ClientTraffic {
       return null;
     });
     this.watch(Apis.DeleteTopics, ({ topics = [] }) => {
-      for (const { name } of topics) judge.dismiss(name ?? "", "its topic was deleted by request");
-      return null;
+      const withdrawals = new Map(topics.map(({ name }) => [name, judge.onDeletingTopic(name ?? "")]));
+      return ({ responses }) => {
+        for (const { name, errorCode } of responses) if (DENIALS.has(errorCode)) withdrawals.get(name)?.();
+      };
     });
     this.watch(Apis.IncrementalAlterConfigs, ({ resources = [] }) => {
       const changes = resources.flatMap(({ resourceType, resourceName = "", configs = [] }) =>
@@ -36,13 +49,16 @@ export class ClientTraffic {
           : [],
       );
       return ({ responses }) => {
-        if (responses.every(({ errorCode }) => errorCode === ErrorCode.NONE)) for (const confirm of changes) confirm();
+        const isDenied = responses.every(({ errorCode }) => DENIALS.has(errorCode));
+        if (isDenied || responses.every(({ errorCode }) => errorCode === ErrorCode.NONE))
+          for (const settle of changes) settle(isDenied);
       };
     });
-    this.watch(Apis.DeleteRecords, ({ topics = [] }) => {
-      for (const { name, partitions = [] } of topics)
-        for (const { partitionIndex, offset = 0 } of partitions)
-          judge.onDeletingRecords(`${name}-${partitionIndex}`, offset);
+    this.watch(Apis.DeleteRecords, (request) => this.onDeleteRecords(request));
+    this.watch(Apis.ElectLeaders, ({ electionType, topicPartitions }) => {
+      if (electionType !== UNCLEAN) return null;
+      for (const { topic, partitions = [] } of topicPartitions ?? [])
+        for (const index of partitions) judge.onUncleanElection(`${topic}-${index}`);
       return null;
     });
     this.watch(Apis.Metadata, () => ({ topics }) => {
@@ -78,6 +94,20 @@ export class ClientTraffic {
 
   private watch<A extends Api>(api: A, watcher: (request: RequestOf<A>) => OnResponse<A>): void {
     this.watchers.set(api, watcher);
+  }
+
+  private onDeleteRecords({
+    topics = [],
+  }: RequestOf<typeof Apis.DeleteRecords>): OnResponse<typeof Apis.DeleteRecords> {
+    const withdrawals = new Map<string, () => void>();
+    for (const { name, partitions = [] } of topics)
+      for (const { partitionIndex, offset = 0 } of partitions)
+        withdrawals.set(`${name}-${partitionIndex}`, this.judge.onDeletingRecords(`${name}-${partitionIndex}`, offset));
+    return (response) => {
+      for (const { name, partitions } of response.topics)
+        for (const { partitionIndex, errorCode } of partitions)
+          if (DENIALS.has(errorCode)) withdrawals.get(`${name}-${partitionIndex}`)?.();
+    };
   }
 
   private onProduce({ topicData = [] }: RequestOf<typeof Apis.Produce>): OnResponse<typeof Apis.Produce> {

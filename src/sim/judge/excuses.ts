@@ -4,6 +4,7 @@ import type { Write } from "./final-log.js";
 const CLOCK_ERROR_MS = 2000;
 /** Time for which a broker that is cut off may still apply a replaced size limit, in ms. */
 const OUTDATED_MS = 10_000;
+const MIN_LAG = "min.compaction.lag.ms";
 
 /** All reasons for which a promised record may be missing. */
 export type Excuse =
@@ -42,18 +43,22 @@ export interface SeenTopic {
   readonly replicationFactor: number;
   readonly configs: RequestedConfig[];
   readonly partitions: SeenPartition[];
+  /** Number of DeleteTopics requests that were not denied. */
+  deletions: number;
 }
 
 export interface SeenPartition {
   readonly topic: SeenTopic;
   readonly name: string;
   readonly records: SentRecord[];
-  /** The record that consumers got at each offset. */
-  readonly read: Map<number, SentRecord>;
+  /** The record that was acknowledged or read at each offset. */
+  readonly placed: Map<number, SentRecord>;
   /** All brokers that a response has named as replicas. */
   readonly replicas: Set<number>;
-  /** Highest offset in a DeleteRecords request. */
-  deletableBelow: number;
+  /** The DeleteRecords requests that were not denied. */
+  deletions: readonly { readonly offset: number }[];
+  /** Whether a client has requested an unclean election. */
+  acceptsLoss: boolean;
   /** Highest log start offset in a response. */
   start: number;
 }
@@ -67,23 +72,41 @@ export interface SentRecord extends Write {
   readonly bytes: number;
   /** Offset at which a consumer got the record; null if none has. */
   readOffset: number | null;
+  /** Whether it was acknowledged before any request let a single replica commit. */
+  wasReplicated: boolean;
 }
 
 export function offsetOf({ offset, readOffset }: SentRecord): number | null {
   return offset ?? readOffset;
 }
 
-/** Returns whether the partition is outside the promise, because one damaged disk can be a majority of it. */
+/** Returns whether one disk can be a majority of a partition, or may have committed records alone. */
+export function isWeak(topic: SeenTopic): boolean {
+  return topic.replicationFactor < 3 || limitsOf(topic, "min.insync.replicas").some(({ limit }) => limit < 2);
+}
+
+/** Returns whether the partition may have lost its latest records, and given their offsets to others. */
 export function isUnprotected({ topic, replicas }: SeenPartition, { wasDamaged }: Circumstances): boolean {
-  const isWeak = topic.replicationFactor < 3 || limitsOf(topic, "min.insync.replicas").some(({ limit }) => limit < 2);
-  return isWeak && [...replicas].some(wasDamaged);
+  return isWeak(topic) && [...replicas].some(wasDamaged);
+}
+
+/** Returns why a fault may have destroyed the record; null if none may. A lower minimum ISR takes no promise back. */
+export function excuseDamage(record: SentRecord, world: Circumstances): Excuse | null {
+  const { partition, wasReplicated, key } = record;
+  if (!isUnprotected(partition, world)) return null;
+  // Nothing waits for the repair of such a partition before the next disk is damaged.
+  const hasOneBadDisk = [...partition.replicas].filter(world.wasDamaged).length === 1;
+  const mayBeReplaced =
+    policyOf(partition.topic).includes("compact") &&
+    recordsAfter(record).some((each) => each.key === key && !each.wasReplicated);
+  const mustSurvive = wasReplicated && hasOneBadDisk && !partition.acceptsLoss && !mayBeReplaced;
+  return mustSurvive ? null : "a disk was damaged, and its topic has too few replicas";
 }
 
 /** Returns why the log may now start after the record; null if it may not. */
 export function excuseDeletion(record: SentRecord, offset: number, world: Circumstances): Excuse | null {
   const { partition } = record;
-  if (offset < partition.deletableBelow) return "deleted by request";
-  if (isUnprotected(partition, world)) return "a disk was damaged, and its topic has too few replicas";
+  if (partition.deletions.some((deletion) => offset < deletion.offset)) return "deleted by request";
   if (!policyOf(partition.topic).includes("delete")) return null;
   if (isOlderThan("retention.ms", record, world)) return "older than retention.ms";
   const isBeyond = limitsOf(partition.topic, "retention.bytes").some(({ limit, replacedMs }) => {
@@ -99,7 +122,9 @@ export function excuseCompaction(
   survivor: SentRecord | undefined,
   world: Circumstances,
 ): Excuse | null {
-  if (!policyOf(record.partition.topic).includes("compact")) return null;
+  const { topic } = record.partition;
+  if (!policyOf(topic).includes("compact")) return null;
+  if (limitsOf(topic, MIN_LAG).length > 0 && !isOlderThan(MIN_LAG, record, world)) return null;
   const later = recordsAfter(record).filter(
     ({ key, transaction }) => key === record.key && transaction?.committingAt !== null,
   );

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Apis } from "../../core/protocol/apis.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
+import { ClientTraffic } from "./client-traffic.js";
 import type { Transaction } from "./final-log.js";
 import { Judge, type ServedRecord } from "./judge.js";
 
@@ -31,7 +34,8 @@ test("a record that a consumer once got must still be there at the end, unless i
   assert.throws(() => judge.onReadInFull("t", [second]), /v0 is missing/);
   assert.throws(() => judge.onLogStart("t-0", 1), /no request lets offset 0 go/);
   judge.onDeletingRecords("t-0", 1);
-  judge.onReadInFull("t", [second]);
+  assert.throws(() => judge.onReadInFull("t", [second], [0]), /v0 is missing/);
+  judge.onReadInFull("t", [second], [1]);
   assert.deepEqual(Object.fromEntries(judge.tally()), { found: 1, "deleted by request": 1 });
 });
 
@@ -100,3 +104,75 @@ test("the offset for a timestamp skips no record of that time, unless its deleti
   judge.onDeletingRecords("t-0", 2);
   judge.onOffsetFound("t-0", 10, 2);
 });
+
+test("an expired record may be missing only below the log's start", () => {
+  const { world, judge, write } = setUp({ "retention.ms": "5000" });
+  const [first, , third] = [write(), write(), write()];
+  world.nowMs = 60_000;
+  judge.onReadInFull("t", [third], [2]);
+  assert.throws(() => judge.onReadInFull("t", [first, third]), /v1 is missing/);
+  assert.throws(() => judge.onReadInFull("t", [], [2]), /v2 is missing/);
+});
+
+test("an offset is acknowledged for one record only, even if compaction could remove that one", () => {
+  const { judge, write } = setUp({ "cleanup.policy": "compact" });
+  write();
+  const send = { producer: "p", partition: "t-0", value: "other" };
+  judge.onSending({ send, key: "k", transaction: null, timestamp: 0, bytes: 100 });
+  assert.throws(() => judge.onAcknowledged("other", 0), /has replaced v0/);
+});
+
+test("a damaged disk never excuses an invented record", () => {
+  const { world, judge, write } = setUp({}, [1]);
+  world.damagedId = 1;
+  assert.throws(() => judge.onRead({ ...write(), value: "invented" }), /never sent/);
+});
+
+test("compaction must wait for min.compaction.lag.ms", () => {
+  const { world, judge, write } = setUp({ "cleanup.policy": "compact", "min.compaction.lag.ms": "5000" });
+  const [, latest] = [write(), write()];
+  assert.throws(() => judge.onReadInFull("t", [latest]), /v0 is missing/);
+  world.nowMs = 6000;
+  judge.onReadInFull("t", [latest]);
+});
+
+test("a minimum ISR of 1 exposes only later records to a damaged disk, unless an operator accepts a loss", () => {
+  const { world, judge, write } = setUp({ "min.insync.replicas": "2" });
+  const earlier = write();
+  judge.onChangingConfig("t", { name: "min.insync.replicas", value: "1" })();
+  write();
+  assert.throws(() => judge.onReadInFull("t", [earlier]), /v1 is missing/);
+  world.damagedId = 1;
+  judge.onReadInFull("t", [earlier]);
+  assert.throws(() => judge.onReadInFull("t", []), /v0 is missing/);
+  judge.onUncleanElection("t-0");
+  judge.onReadInFull("t", []);
+});
+
+const DELETIONS: Record<string, (traffic: ClientTraffic, errorCode: number) => void> = {
+  DeleteTopics(traffic, errorCode) {
+    const responses = [{ name: "t", topicId: "", errorCode, errorMessage: null }];
+    traffic.onRequest(Apis.DeleteTopics, { topics: [{ name: "t" }] })?.({ responses, throttleTimeMs: 0 });
+  },
+  DeleteRecords(traffic, errorCode) {
+    const topics = [{ name: "t", partitions: [{ partitionIndex: 0, offset: 1, lowWatermark: -1, errorCode }] }];
+    traffic.onRequest(Apis.DeleteRecords, { topics })?.({ topics, throttleTimeMs: 0 });
+  },
+  "change of the retention"(traffic, errorCode) {
+    const configs = [{ name: "retention.ms", value: "0" }];
+    const resources = [{ resourceType: 2, resourceName: "t", configs, errorCode, errorMessage: null }];
+    traffic.onRequest(Apis.IncrementalAlterConfigs, { resources })?.({ responses: resources, throttleTimeMs: 0 });
+  },
+};
+
+for (const [name, request] of Object.entries(DELETIONS))
+  test(`a denied ${name} excuses nothing, but one that timed out may have taken effect`, () => {
+    const loseAfter = (...errorCodes: number[]): void => {
+      const { judge, write } = setUp();
+      write();
+      for (const errorCode of errorCodes) request(new ClientTraffic(judge, () => 0), errorCode);
+      if (judge.topics.has("t")) judge.onReadInFull("t", [], [1]);
+    };
+    assert.throws(() => loseAfter(ErrorCode.POLICY_VIOLATION), /v0 is missing/);
+    loseAfter(ErrorCode.REQUEST_TIMED_OUT, ErrorCode.POLICY_VIOLATION);
+  });

@@ -3,8 +3,10 @@ import {
   type Circumstances,
   type Excuse,
   excuseCompaction,
+  excuseDamage,
   excuseDeletion,
   isUnprotected,
+  isWeak,
   offsetOf,
   policyOf,
   type SeenPartition,
@@ -37,6 +39,9 @@ const INVARIANT_OF: Record<LogAnomaly["kind"], number> = {
 type Config = { readonly name: string; readonly value: string };
 export type ServedRecord = LogRecord & Pick<SentRecord, "key" | "isTombstone">;
 
+/** A violation that the judge has found. */
+export class Verdict extends Violation {}
+
 /**
  * Decides whether the promise was kept. It knows only the clients' requests and responses, the faults
  * and true time. A promised record may be missing only for one of the reasons in `Excuse`.
@@ -55,7 +60,13 @@ export class Judge {
   }
 
   onCreatingTopic(name: string, partitionCount: number, replicationFactor: number, configs: readonly Config[]): void {
-    const topic = this.partitions.get(`${name}-0`)?.topic ?? { name, replicationFactor, configs: [], partitions: [] };
+    const topic = this.partitions.get(`${name}-0`)?.topic ?? {
+      name,
+      replicationFactor,
+      configs: [],
+      partitions: [],
+      deletions: 0,
+    };
     this.topics.set(name, topic);
     topic.configs.push(...configs.map((config) => ({ ...config, settledMs: 0, replacedMs: NEVER })));
     for (let index = topic.partitions.length; index < partitionCount; index++) {
@@ -63,9 +74,10 @@ export class Judge {
         topic,
         name: `${name}-${index}`,
         records: [],
-        read: new Map(),
+        placed: new Map(),
         replicas: new Set(),
-        deletableBelow: 0,
+        deletions: [],
+        acceptsLoss: false,
         start: 0,
       };
       topic.partitions.push(partition);
@@ -73,13 +85,17 @@ export class Judge {
     }
   }
 
-  /** Returns a function to call if the request succeeds. */
-  onChangingConfig(topic: string, config: Config): () => void {
+  /** Returns a function to call if the request succeeds or is denied. */
+  onChangingConfig(topic: string, config: Config): (isDenied?: boolean) => void {
     const configs = this.topics.get(topic)?.configs ?? [];
     const sentMs = this.world.nowMs();
     const requested = { ...config, settledMs: NEVER, replacedMs: NEVER };
     configs.push(requested);
-    return () => {
+    return (isDenied = false) => {
+      if (isDenied) {
+        configs.splice(configs.indexOf(requested), 1);
+        return;
+      }
       const nowMs = this.world.nowMs();
       for (const each of configs)
         if (each.name === config.name && each.settledMs <= sentMs) each.replacedMs = Math.min(each.replacedMs, nowMs);
@@ -87,9 +103,29 @@ export class Judge {
     };
   }
 
-  onDeletingRecords(partition: string, offset: number): void {
+  /** Returns a function to call if the request is denied. */
+  onDeletingRecords(partition: string, offset: number): () => void {
     const seen = this.partitionNamed(partition);
-    seen.deletableBelow = Math.max(seen.deletableBelow, offset);
+    const deletion = { offset };
+    seen.deletions = [...seen.deletions, deletion];
+    return () => {
+      seen.deletions = seen.deletions.filter((each) => each !== deletion);
+    };
+  }
+
+  /** Returns a function to call if the request is denied. */
+  onDeletingTopic(name: string): () => void {
+    const { topic } = this.partitionNamed(`${name}-0`);
+    topic.deletions++;
+    this.dismiss(name, "its topic was deleted by request");
+    return () => {
+      if (--topic.deletions === 0) this.topics.set(name, topic);
+    };
+  }
+
+  onUncleanElection(partition: string): void {
+    const seen = this.partitions.get(partition);
+    if (seen !== undefined) seen.acceptsLoss = true;
   }
 
   onReplicas(partition: string, replicas: readonly number[]): void {
@@ -107,6 +143,7 @@ export class Judge {
       isAcknowledged: false,
       offset: null,
       readOffset: null,
+      wasReplicated: false,
     };
     this.records.set(sent.send.value, record);
     partition.records.push(record);
@@ -116,7 +153,8 @@ export class Judge {
   /** `offset` is null if the broker did not return it. */
   onAcknowledged(value: string, offset: number | null): void {
     const record = this.records.get(value) as SentRecord;
-    if (offset !== null && !isUnprotected(record.partition, this.world)) this.checkPlace(record, offset);
+    if (offset !== null) this.place(record, offset);
+    record.wasReplicated ||= !isWeak(record.partition.topic);
     record.isAcknowledged = true;
     record.offset = offset ?? record.offset;
   }
@@ -125,26 +163,34 @@ export class Judge {
   onRead(served: ServedRecord): void {
     const { offset, value, key, isTombstone } = served;
     const partition = this.partitionNamed(served.partition);
-    const fail = (invariant: number, what: string): Violation =>
-      new Violation(invariant, `${describeRecord(served)} ${what}`, partition.name, offset);
-    if (isUnprotected(partition, this.world)) return;
+    const fail = (invariant: number, what: string): Verdict =>
+      new Verdict(invariant, `${describeRecord(served)} ${what}`, partition.name, offset);
     const record = this.records.get(value);
-    const before = partition.read.get(offset);
-    if (before !== undefined && before !== record) throw fail(10, `has replaced ${before.send.value}`);
     if (record?.partition !== partition || record.key !== key || record.isTombstone !== isTombstone)
       throw fail(30, "was never sent");
-    if (record.transaction?.committingAt === null) throw fail(19, "is visible, but its transaction is not committed");
-    this.checkPlace(record, offset);
-    partition.read.set(offset, record);
+    if (record.transaction?.committingAt === null && !isUnprotected(partition, this.world))
+      throw fail(19, "is visible, but its transaction is not committed");
+    this.place(record, offset);
     record.readOffset = offset;
   }
 
-  /** As in Apache Kafka, a retry may be appended again once the original is deleted. */
-  private checkPlace(record: SentRecord, offset: number): void {
+  /** Checks that an offset never has two records, and a record never two offsets. */
+  private place(record: SentRecord, offset: number): void {
+    const { name, placed, topic } = record.partition;
+    const subject = (): string => describeRecord({ ...record.send, offset });
+    const before = placed.get(offset) ?? record;
+    // A late CreateTopics request can bring the name of a deleted topic back.
+    if (before !== record && topic.deletions === 0 && excuseDamage(before, this.world) === null)
+      throw new Verdict(10, `${subject()} has replaced ${before.send.value}`, name, offset);
+    placed.set(offset, record);
     const known = offsetOf(record) ?? offset;
-    if (known === offset || excuseDeletion(record, Math.min(known, offset), this.world) !== null) return;
-    const { value, partition } = record.send;
-    throw new Violation(16, `${partition}: ${value} is both at ${known} and at ${offset}`, partition, offset);
+    // As in Apache Kafka, a retry may be appended again once the original is deleted.
+    if (known !== offset && !this.mayStartAfter(record, Math.min(known, offset)))
+      throw new Verdict(16, `${subject()} is also at offset ${known}`, name, offset);
+  }
+
+  private mayStartAfter(record: SentRecord, offset: number): boolean {
+    return (excuseDeletion(record, offset, this.world) ?? excuseDamage(record, this.world)) !== null;
   }
 
   /** Checks a log start offset at once, because a record that went too early may have expired by the end. */
@@ -153,8 +199,8 @@ export class Judge {
     if (partition === undefined || start <= partition.start) return;
     for (const record of partition.records) {
       const offset = offsetOf(record) ?? start;
-      if (offset < partition.start || offset >= start || excuseDeletion(record, offset, this.world) !== null) continue;
-      throw new Violation(29, `${name} starts at ${start}, but no request lets offset ${offset} go`, name, offset);
+      if (offset < partition.start || offset >= start || this.mayStartAfter(record, offset)) continue;
+      throw new Verdict(29, `${name} starts at ${start}, but no request lets offset ${offset} go`, name, offset);
     }
     partition.start = start;
   }
@@ -165,9 +211,8 @@ export class Judge {
     if (policyOf(topic).includes("compact")) return;
     for (const record of records) {
       const offset = offsetOf(record) ?? found;
-      if (offset >= found || record.timestamp < timestamp || excuseDeletion(record, offset, this.world) !== null)
-        continue;
-      throw new Violation(
+      if (offset >= found || record.timestamp < timestamp || this.mayStartAfter(record, offset)) continue;
+      throw new Verdict(
         30,
         `${name}: the offset for time ${timestamp} is ${found}, which skips ${offset}`,
         name,
@@ -176,32 +221,43 @@ export class Judge {
     }
   }
 
-  isUnprotected(partition: string): boolean {
-    return isUnprotected(this.partitionNamed(partition), this.world);
+  /** Returns whether a fault may have destroyed all records of the partition. */
+  mayBeLost(name: string): boolean {
+    const partition = this.partitionNamed(name);
+    return (
+      isUnprotected(partition, this.world) &&
+      partition.records.every((record) => excuseDamage(record, this.world) !== null)
+    );
   }
 
-  /** Judges the committed records of all partitions of a topic, after all writes have ended. */
-  onReadInFull(topic: string, served: readonly ServedRecord[]): void {
+  /**
+   * Judges the committed records of all partitions of a topic, after all writes have ended. `starts` has the log start
+   * offsets by partition index. Requests and retention delete only below those.
+   */
+  onReadInFull(topic: string, served: readonly ServedRecord[], starts: readonly number[] = []): void {
     for (const record of served) this.onRead(record);
     const survivors = new Map(
       served.map(({ partition, key, value }) => [`${partition} ${key}`, this.records.get(value)]),
     );
-    const [anomaly] = this.anomaliesOf(
-      topic,
-      served,
-      (record) =>
-        excuseDeletion(record, offsetOf(record) ?? 0, this.world) ??
-        excuseCompaction(record, survivors.get(`${record.partition.name} ${record.key}`), this.world),
-    );
+    const [anomaly] = this.anomaliesOf(topic, served, (record) => {
+      const { partition, key } = record;
+      const offset = offsetOf(record) ?? 0;
+      const start = starts[partition.topic.partitions.indexOf(partition)] ?? 0;
+      return (
+        (offset < start ? excuseDeletion(record, offset, this.world) : null) ??
+        excuseDamage(record, this.world) ??
+        excuseCompaction(record, survivors.get(`${partition.name} ${key}`), this.world)
+      );
+    });
     if (anomaly === undefined) return;
     const isTorn = anomaly.kind === "lost-record" && this.recordsOf(topic).every(({ transaction }) => transaction);
-    throw new Violation(INVARIANT_OF[isTorn ? "torn-transaction" : anomaly.kind], anomaly.text);
+    throw new Verdict(INVARIANT_OF[isTorn ? "torn-transaction" : anomaly.kind], anomaly.text);
   }
 
   /** Judges a topic's remaining and restored records together. The mistake itself is no excuse. */
   onUndone(topic: string, served: readonly ServedRecord[], excuse: (record: SentRecord) => Excuse | null): void {
     const [anomaly] = this.anomaliesOf(topic, served, excuse);
-    if (anomaly !== undefined) throw new Violation(61, `after an undo, ${anomaly.text}`);
+    if (anomaly !== undefined) throw new Verdict(61, `after an undo, ${anomaly.text}`);
     this.topics.delete(topic);
   }
 
@@ -234,7 +290,7 @@ export class Judge {
       if (excuse !== null) this.excused.set(record, excuse);
       return excuse !== null;
     };
-    const guaranteed = records.filter(({ partition }) => !this.isUnprotected(partition));
+    const guaranteed = records.filter(({ partition }) => !isUnprotected(this.partitionNamed(partition), this.world));
     return [...checkRecords({ records: guaranteed }, writes), ...checkCompleteness({ records }, writes, mayBeMissing)];
   }
 
@@ -242,7 +298,7 @@ export class Judge {
   snapshot(): () => void {
     const records = new Map([...this.records.values()].map((record) => [record, { ...record }]));
     const partitions = [...this.partitions.values()].map(
-      (each) => [each, { ...each, records: [...each.records], read: new Map(each.read) }] as const,
+      (each) => [each, { ...each, records: [...each.records], placed: new Map(each.placed) }] as const,
     );
     return () => {
       for (const [value, record] of this.records) {

@@ -76,12 +76,19 @@ export function judgeAllTopics(world: ScenarioCluster): void {
   );
   const copies = written.flatMap((topic) =>
     Array.from({ length: topic.replicationFactor }, (_, member) => {
-      const copy = { topic: topic.name, records: [] as ServedRecord[], unread: new Set<string>() };
+      const copy = {
+        topic: topic.name,
+        records: [] as ServedRecord[],
+        starts: [] as number[],
+        unread: new Set<string>(),
+      };
       for (const [index, { name }] of topic.partitions.entries()) {
         const client = new TaskClient(clientFor(world, process, "judge", []));
-        if (!judge.isUnprotected(name)) copy.unread.add(name);
+        if (!judge.mayBeLost(name)) copy.unread.add(name);
         const read = function* (): Task {
-          copy.records.push(...(yield* readInFull(client, topic.name, index, member)).committed);
+          const { start, committed } = yield* readInFull(client, topic.name, index, member);
+          copy.records.push(...committed);
+          copy.starts[index] = start;
         };
         simulation.runAs(process, () => tasks.run(read(), () => copy.unread.delete(name)));
       }
@@ -91,8 +98,8 @@ export function judgeAllTopics(world: ScenarioCluster): void {
   const deadlineUs = simulation.nowUs + TIMEOUT_US;
   do simulation.runUntil(simulation.nowUs + STEP_US);
   while (copies.some(({ unread }) => unread.size > 0) && simulation.nowUs < deadlineUs);
-  for (const { topic, records, unread } of copies) {
+  for (const { topic, records, starts, unread } of copies) {
     if (unread.size > 0) throw new Violation(31, `${[...unread].join(", ")} cannot be read in full after healing`);
-    judge.onReadInFull(topic, records);
+    judge.onReadInFull(topic, records, starts);
   }
 }
