@@ -69,6 +69,26 @@ for (const [when, early, waitMs] of [
   });
 }
 
+for (const syncs of ["work", "hang"])
+  test(`durable records survive a change to ack.after=write, while syncs ${syncs}`, () => {
+    for (let seed = 1; seed <= 6; seed++) {
+      const node = new VolumeCluster("fsync", 1, seed);
+      const disk = node.disk(1);
+      node.write(10);
+      const acknowledged = Buffer.from(disk.requireFile(SEGMENT).contents());
+      if (syncs === "hang")
+        disk.behaviour.gray = { operations: ["sync"], directory: SEGMENT, extraUs: Infinity, untilUs: 1e9 };
+      node.configure("cluster", "holdfast.ack.after", "write");
+      node.write(3);
+      disk.writeBack((path) => path !== SEGMENT);
+      node.remount(1);
+      disk.behaviour.gray = undefined;
+      node.start(1);
+      node.run(3000);
+      assert.ok(Buffer.from(disk.requireFile(SEGMENT).contents()).includes(acknowledged), `seed ${seed}`);
+    }
+  });
+
 test("status reports a segment that was cut after a kill, although the journal restores it", async () => {
   const node = new VolumeCluster("fsync", 1);
   node.write(5);

@@ -168,7 +168,7 @@ export class LogManager implements CheckpointerOwner {
     this.context.flushAfterWrite = flushAfterWrite;
     for (const log of this.byName.values()) {
       log.setFlushAfterWrite(flushAfterWrite);
-      if (flushAfterWrite && log.failure === null) log.flush();
+      if (log.claimsOnlyDurable && log.failure === null) log.flush();
     }
     if (!flushAfterWrite) this.brokerEpochs.onSyncsEnded();
   }

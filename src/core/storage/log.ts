@@ -178,6 +178,14 @@ export class Log implements LocalLog {
     return this.context.journals.get(this.parentDirectory) ?? null;
   }
 
+  /**
+   * Whether the ends that a start expects must not exceed `durableOffset`. A start replays the journal only if it
+   * reaches those ends, so this outlasts `flushAfterWrite` until the segments have the journal's records.
+   */
+  get claimsOnlyDurable(): boolean {
+    return this.flushAfterWrite || this.durableOffset > this.offsets.flushedOffset;
+  }
+
   get isTruncating(): boolean {
     return this.pendingTruncations.length > 0;
   }
@@ -440,7 +448,7 @@ export class Log implements LocalLog {
     if (endSlot === null || this.failure !== null) return;
     // After a start, `durableOffset` is below the previous run's note until the log has been synced.
     const durableEnd = Math.min(logEndOffset, Math.max(this.durableOffset, endSlot.notedOffset));
-    const end = this.flushAfterWrite ? durableEnd : logEndOffset;
+    const end = this.claimsOnlyDurable ? durableEnd : logEndOffset;
     // While a log is being emptied to restart at a higher offset, its files still end below that.
     const isRestarting = isTruncating && logEndOffset <= this.segments.first.baseOffset;
     endSlot.note(isRestarting ? 0 : end, this.epochs.latestEpoch, this.offsets.gapsEnd, atTurnEnd);

@@ -212,7 +212,7 @@ export class LogCheckpointer {
         raiseRecoveryPoint(log);
         if (log.durableOffset > log.flushedOffset) log.checkpoint.durablePoint = log.durableOffset;
         // The loss of records that still waited for their sync is not damage.
-        const acknowledgedEnd = log.flushAfterWrite ? log.durableOffset : log.logEndOffset;
+        const acknowledgedEnd = log.claimsOnlyDurable ? log.durableOffset : log.logEndOffset;
         if (
           !log.snapshots.isSuspended &&
           log.checkpoint.checkpointedOffset <= Math.min(acknowledgedEnd, log.checkpoint.epochsSavedOffset)
