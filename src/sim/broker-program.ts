@@ -8,6 +8,7 @@ import { runDueChecks } from "../core/server/test-hooks.js";
 import { StorageError } from "../core/storage/storage-error.js";
 import type { SimCluster } from "./cluster.js";
 import { DATA_DIRECTORIES } from "./data-directories.js";
+import { TlsNetwork } from "./network/tls-network.js";
 import { createSimPorts } from "./ports.js";
 import type { Program, RunningProgram, SimNode } from "./sim-node.js";
 import type { WorkerObserver, WorkerPlan } from "./sim-worker.js";
@@ -15,6 +16,7 @@ import type { WorkerObserver, WorkerPlan } from "./sim-worker.js";
 export const CLUSTER_ID: Uuid = "c2ltdWxhdGVkLWNsdXN0ZA";
 export const BROKER_PORT = 9092;
 export const CONTROLLER_PORT = 9093;
+export const REPLICATION_PORT = 9094;
 
 export interface BrokerOptions extends Pick<Ports, "observer" | "smallSizes" | "tieredStorage"> {
   /** Broker properties other than the node id and the addresses. */
@@ -23,6 +25,8 @@ export interface BrokerOptions extends Pick<Ports, "observer" | "smallSizes" | "
   feedOf(node: SimNode): EventFeed;
   /** Behaviour of the worker threads. By default, they process only large batches. */
   readonly worker?: WorkerPlan & WorkerObserver;
+  /** Returns ports that throw now and then. If it is given, the brokers contain errors as in production. */
+  readonly withErrors?: (ports: Ports) => Ports;
   /** Called after the broker is created and before it starts. */
   onCreated?(node: SimNode, broker: HoldfastNode): void;
 }
@@ -63,9 +67,17 @@ export class BrokerProgram implements Program {
       options.worker,
     );
     const { observer, smallSizes, tieredStorage } = options;
-    const ports = { ...simPorts, observer, smallSizes, tieredStorage };
-    const broker = new HoldfastNode(ports, {
-      config: this.nodeConfig(node),
+    const config = this.nodeConfig(node);
+    const ports = {
+      ...simPorts,
+      network: new TlsNetwork(simPorts.network, config),
+      observer,
+      smallSizes,
+      tieredStorage,
+    };
+    const broker = new HoldfastNode(options.withErrors?.(ports) ?? ports, {
+      containsBugs: options.withErrors !== undefined,
+      config,
       clusterId: CLUSTER_ID,
       release: "sim",
       events: options.feedOf(node),
@@ -87,7 +99,11 @@ export class BrokerProgram implements Program {
   }
 
   private nodeConfig(node: SimNode): NodeConfig {
-    const identity = identityProperties(node, this.cluster.nodes);
+    const identity = identityProperties(
+      node,
+      this.cluster.nodes,
+      this.options.properties["inter.broker.listener.name"] === "REPLICATION",
+    );
     // Only runs that ask for the undo have it, because its notes change the path of every seed.
     return nodeConfigOf({
       ...identity,
@@ -99,14 +115,19 @@ export class BrokerProgram implements Program {
 }
 
 /** Returns the properties that set the node's id and the addresses of all nodes. */
-function identityProperties(node: SimNode, nodes: readonly SimNode[]): Record<string, string> {
+function identityProperties(
+  node: SimNode,
+  nodes: readonly SimNode[],
+  hasReplicationPort: boolean,
+): Record<string, string> {
   const { address } = node.machine;
+  const replication = hasReplicationPort ? `,REPLICATION://${address}:${REPLICATION_PORT}` : "";
   return {
     "process.roles": "broker,controller",
     "node.id": String(node.id),
     "controller.quorum.voters": nodes.map((each) => `${each.id}@${each.machine.address}:${CONTROLLER_PORT}`).join(","),
-    listeners: `PLAINTEXT://${address}:${BROKER_PORT},CONTROLLER://${address}:${CONTROLLER_PORT}`,
-    "advertised.listeners": `PLAINTEXT://${address}:${BROKER_PORT}`,
+    listeners: `PLAINTEXT://${address}:${BROKER_PORT}${replication},CONTROLLER://${address}:${CONTROLLER_PORT}`,
+    "advertised.listeners": `PLAINTEXT://${address}:${BROKER_PORT}${replication}`,
     "controller.listener.names": "CONTROLLER",
     "inter.broker.listener.name": "PLAINTEXT",
     "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",

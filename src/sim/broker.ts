@@ -39,6 +39,9 @@ export function productionParts(recorder?: Recorder): WorldParts {
             feed.subscribe({ onEvent: (event) => recorder?.onEvent(simulation.nowUs, node, event) });
           return feed;
         },
+        withErrors: world.scenario.faults.some(({ kind }) => kind === "throw")
+          ? (ports) => world.faults.errors.wrap(ports)
+          : undefined,
         onCreated: (node, broker) => world.checker.attach(node, broker),
       });
     },
@@ -90,6 +93,13 @@ const LOGINS = {
   "connections.max.reauth.ms": "20000",
 };
 
+function tlsProperties({ hasLogins }: Scenario): Record<string, string> {
+  return {
+    "inter.broker.listener.name": "REPLICATION",
+    "listener.security.protocol.map": `PLAINTEXT:PLAINTEXT,REPLICATION:SSL,CONTROLLER:${hasLogins ? "SASL_SSL" : "SSL"}`,
+  };
+}
+
 /**
  * Properties for runs that skip days. As in Apache Kafka, replicas expire idle producers at
  * different times and then accept any sequence number. The checkers do not allow for that, so these
@@ -134,6 +144,7 @@ function brokerProperties(scenario: Scenario): Record<string, string> {
     ...(scenario.hasUndo ? UNDO_PROPERTIES : {}),
     ...(scenario.hasAuthorizer ? AUTHORIZER : {}),
     ...(scenario.hasLogins ? LOGINS : {}),
+    ...(scenario.hasTls ? tlsProperties(scenario) : {}),
     ...(scenario.shareGroup === undefined ? {} : SHARE_PROPERTIES),
     ...(scenario.streamsGroup === undefined ? {} : STREAMS_PROPERTIES),
     ...(scenario.isStrict ? { "holdfast.strict": "true" } : {}),

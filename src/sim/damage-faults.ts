@@ -35,6 +35,7 @@ export class DamageInjector {
    * acknowledged record is only guaranteed to be on a majority of the replicas.
    */
   isAllowed(node: SimNode): boolean {
+    if (this.world.scenario.operator?.sparesDisks) return false;
     return this.world.nodes.every((each) => !each.isDead && (each === node || !each.damaged));
   }
 

@@ -1,7 +1,10 @@
 import { SeededRandom } from "../core/base/random.js";
+import { BROKER_PORT, CONTROLLER_PORT, REPLICATION_PORT } from "./broker-program.js";
 import { DamageInjector } from "./damage-faults.js";
+import { ErrorInjector } from "./injected-errors.js";
 import type { SimProcess } from "./kernel/process.js";
 import { START_WALL_MS } from "./kernel/simulation.js";
+import { cutLinks, raiseFirewall } from "./network/network-faults.js";
 import { describeFault, type Fault } from "./scenario.js";
 import { grayFaultOf } from "./scenario-gray-disks.js";
 import type { SimNode } from "./sim-node.js";
@@ -18,6 +21,8 @@ const LATE_FAILURE_MS = 6000;
 const SUCCESSION_MS = 6000;
 /** Times after healing by which the survivors have had their chance to elect, in ms. */
 const ELECTED_MS = [3000, 6000, 9000, 12_000];
+/** Time in which the others commit records without a stopped replica, or finish their own shutdown, in ms. */
+const STALE_MS = 1000;
 const POLL_INTERVAL_MS = 20;
 /** Minimum time that a machine stays without power, in ms. */
 const POWER_OFF_MS = 200;
@@ -44,6 +49,7 @@ function outageOf({ b }: Fault): (typeof OUTAGES)[number] {
 export class FaultInjector {
   private readonly world: World;
   private readonly damage: DamageInjector;
+  readonly errors: ErrorInjector;
   applied = 0;
   skipped = 0;
   private isHealed = false;
@@ -53,6 +59,7 @@ export class FaultInjector {
   constructor(world: World) {
     this.world = world;
     this.damage = new DamageInjector(world);
+    this.errors = new ErrorInjector(world);
   }
 
   schedule(fault: Fault, index: number): void {
@@ -105,17 +112,19 @@ export class FaultInjector {
   }
 
   /**
-   * Brings the dead nodes back if a partition is in the one wait for them that reliability.md allows: fewer than two
-   * survivors are known to have had all its records. A batch reports how often that happens.
+   * Brings the dead nodes back if a partition is in a wait for them that reliability.md allows: the survivors cannot
+   * show that they have all its records. A batch reports how often that happens.
    */
   private endAllowedWait(): void {
     const { world } = this;
     const isAlive = (id: number): boolean => !world.nodes[id - 1].isDead;
     const partitions = [...(world.checker.committed?.topics.byId.values() ?? [])].flatMap((topic) => topic.partitions);
-    const waits = partitions.some(({ leader, isr, elr, lastKnownElr }) => {
-      const complete = [...new Set([...isr, ...elr, ...lastKnownElr])];
-      if (leader >= 0 || complete.every(isAlive)) return false;
-      return complete.filter(isAlive).length < 2 || (elr.length > 0 && !elr.some(isAlive));
+    const waits = partitions.some(({ leader, replicas, isr, elr, lastKnownElr }) => {
+      const holders = [...new Set([...isr, ...elr, ...lastKnownElr])];
+      const dead = replicas.filter((id) => !isAlive(id));
+      if (leader >= 0 || dead.length === 0) return false;
+      if (!holders.every(isAlive)) return holders.filter(isAlive).length < 2 || !elr.some(isAlive);
+      return elr.length === 0 && (holders.length < 2 || dead.length > 1);
     });
     if (!waits) return;
     world.count("excused: a partition waited for a dead node");
@@ -158,7 +167,7 @@ export class FaultInjector {
       case "power-loss":
         return this.losePower(fault, node, fault.durationMs);
       case "power-loss-all": {
-        if (world.scenario.ackAfter !== "fsync") return false;
+        if (!world.isDurable) return false;
         for (const each of world.nodes) this.losePower(fault, each, random.below(fault.durationMs + 1));
         return true;
       }
@@ -174,7 +183,15 @@ export class FaultInjector {
       case "isolate-from-peers":
       case "cut-one-way":
       case "cut-pair":
-        return this.partitionNetwork(fault, node, random);
+        return this.endAfter(fault, cutLinks(world, fault.kind, node.machine, random));
+      case "firewall": {
+        const ports = [CONTROLLER_PORT, world.scenario.hasTls ? REPLICATION_PORT : BROKER_PORT];
+        return this.endAfter(fault, raiseFirewall(world, node.machine, ports, random));
+      }
+      case "throw":
+        return this.errors.arm(node, fault, random);
+      case "strand":
+        return this.strand(fault, random);
       case "reset-connections": {
         let count = 0;
         for (const other of world.machines) {
@@ -314,7 +331,7 @@ export class FaultInjector {
 
   private losePower(fault: Fault, node: SimNode, downMs: number): boolean {
     if (!node.machine.powered) return false;
-    if (this.world.scenario.ackAfter === "write") {
+    if (!this.world.isDurable) {
       if (!this.damage.isAllowed(node)) return false;
       this.damage.mark(node);
     }
@@ -329,7 +346,7 @@ export class FaultInjector {
   /** One node or all lose power. Then the victim's journal is damaged, or power fails again during the start. */
   private losePowerAroundReplay(fault: Fault, victim: SimNode, random: SeededRandom): boolean {
     const { world } = this;
-    if (world.scenario.ackAfter !== "fsync") return false;
+    if (!world.isDurable) return false;
     for (const node of fault.a % 3 === 0 ? [victim] : world.nodes) {
       const downMs = random.below(fault.durationMs + 1);
       if (!this.losePower(fault, node, downMs) || fault.kind !== "power-loss-in-replay") continue;
@@ -433,28 +450,28 @@ export class FaultInjector {
     });
   }
 
-  private partitionNetwork(fault: Fault, node: SimNode, random: SeededRandom): boolean {
-    const { world } = this;
-    const machine = node.machine;
-    const peers = world.nodes.filter((each) => each !== node).map((each) => each.machine);
-    const links: [from: typeof machine, to: typeof machine][] = [];
-    if (fault.kind === "isolate") for (const other of world.machines) links.push([machine, other], [other, machine]);
-    else if (fault.kind === "isolate-from-peers")
-      for (const other of peers) links.push([machine, other], [other, machine]);
-    else if (fault.kind === "cut-pair") {
-      const other = random.pick(peers);
-      links.push([machine, other], [other, machine]);
-    } else {
-      const others = random.chance(0.5) ? peers : [random.pick(peers)];
-      const outwards = random.chance(0.5);
-      for (const other of others) links.push(outwards ? [machine, other] : [other, machine]);
-    }
-    const cut = links.filter(([from, to]) => from !== to);
-    for (const [from, to] of cut) world.network.cut(from, to);
-    world.later(fault.durationMs * 1000, () => {
-      if (this.isHealed) return;
-      for (const [from, to] of cut) world.network.restore(from, to);
+  private endAfter({ durationMs }: Fault, end: () => void): true {
+    this.world.later(durationMs * 1000, () => {
+      if (!this.isHealed) end();
     });
+    return true;
+  }
+
+  /** Stops one replica of a partition, and later the others. The stale one returns first, and must not lead. */
+  private strand({ durationMs, a }: Fault, random: SeededRandom): boolean {
+    const { world } = this;
+    const topic = world.checker.committed?.topics.byName.get(random.pick(world.scenario.topics).name);
+    if (topic === undefined) return false;
+    const [stale, ...others] = random.shuffle(random.pick(topic.partitions).replicas.map((id) => world.nodes[id - 1]));
+    const stopOthers = (): void => {
+      if (this.isHealed) return;
+      this.restartAfter(stale, STALE_MS);
+      for (const node of others) {
+        const downMs = STALE_MS + (random.chance(0.3) ? 0 : durationMs) + random.below(durationMs);
+        this.stopThen(node, random.chance(0.5), () => this.restartAfter(node, downMs));
+      }
+    };
+    this.stopThen(stale, random.chance(0.5), () => world.later((STALE_MS + a) * 1000, stopOthers));
     return true;
   }
 

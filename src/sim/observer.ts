@@ -2,6 +2,7 @@ import { GROUP_COORDINATOR } from "../core/metadata/coordinator-types.js";
 import type { Observer } from "../core/ports/index.js";
 import { Apis } from "../core/protocol/apis.js";
 import type { RaftRequest } from "../core/raft/raft-request.js";
+import { METADATA_TOPIC } from "../core/storage/files/file-names.js";
 import type { Log } from "../core/storage/log.js";
 import type { ClusterChecker } from "./checkers/cluster-checker.js";
 import { readBatches } from "./checkers/disk-log.js";
@@ -14,6 +15,7 @@ export function observerFor(world: { readonly checker: ClusterChecker }): Requir
       const { checker } = world;
       if (log.topic === GROUP_COORDINATOR.topic) checker.groups.onBatches(log.partition, batches);
       checker.onLogAppend(log, readBatches(batches, [], asLeader && log.config.compact), asLeader);
+      if (asLeader && log.topic === METADATA_TOPIC) checker.metadata.voters.onAppended(batches);
       if (asLeader) checker.markers.onAppended(log, batches);
     },
     onTruncating: (log: Log, offset, isFull) =>

@@ -14,10 +14,13 @@ export abstract class ScenarioCluster extends SimCluster {
   readonly counters = new Map<string, number>();
   readonly judge: Judge;
   readonly traffic: ClientTraffic;
+  /** Whether every acknowledged record must be on disk, so that a power loss is no damage. */
+  isDurable: boolean;
 
   constructor(scenario: Scenario, verbose: boolean) {
     super({ ...scenario, clientCount: 2 }, verbose);
     this.scenario = scenario;
+    this.isDurable = scenario.ackAfter === "fsync";
     const nowMs = (): number => START_WALL_MS + this.simulation.nowUs / 1000;
     this.judge = new Judge({
       nowMs,

@@ -78,6 +78,10 @@ export interface Scenario {
   readonly hasAdminTools?: boolean;
   /** Whether nodes must log in to the controllers. */
   readonly hasLogins?: boolean;
+  /** Whether nodes use TLS among themselves, and so replicate through a port of its own. */
+  readonly hasTls?: boolean;
+  /** Undefined if no operator acts during the faults. Only `withOperator` sets it. */
+  readonly operator?: OperatorPlan;
   /** Times at which a snapshot is taken and restored; undefined if there is no restore. */
   readonly restore?: { readonly takenAtMs: number; readonly atMs: number };
   /** Behaviour of the brokers' worker threads. */
@@ -92,6 +96,21 @@ export interface Scenario {
   readonly tiers?: TierPlan;
   /** Undefined if nothing is compacted. Only `withCompaction` sets it. */
   readonly compaction?: CompactionPlan;
+}
+
+export type OperatorAction =
+  | "set the minimum ISR of a topic"
+  | "set the default minimum ISR"
+  | "set ack.after"
+  | "elect"
+  | "reassign"
+  | "unregister a broker"
+  | "change the voters";
+
+export interface OperatorPlan {
+  readonly actions: readonly OperatorAction[];
+  /** Whether faults that destroy data are skipped. */
+  readonly sparesDisks: boolean;
 }
 
 export interface CompactionPlan {
@@ -189,6 +208,7 @@ export type FaultKind =
   | "isolate-from-peers"
   | "cut-one-way"
   | "cut-pair"
+  | "firewall"
   | "reset-connections"
   | "slow-disk"
   | "freeze-disk"
@@ -210,6 +230,8 @@ export type FaultKind =
   | "delete-records"
   | "create-topic"
   | "succession"
+  | "strand"
+  | "throw"
   | "skip-time"
   | "set-retention"
   | "full-disk-start"
@@ -680,6 +702,8 @@ export function describeScenario(scenario: Scenario): string[] {
     ...(scenario.hasRetention ? ["records expire, and their retention changes"] : []),
     ...(scenario.hasAdminTools ? ["administrators describe the cluster, and add users, partitions and configs"] : []),
     ...(scenario.hasLogins ? ["nodes log in to the controllers"] : []),
+    ...(scenario.hasTls ? ["nodes use TLS among themselves"] : []),
+    ...(scenario.operator === undefined ? [] : [`operator: ${JSON.stringify(scenario.operator)}`]),
     ...(scenario.hasQuotas ? ["client quotas are set and removed"] : []),
     ...(scenario.transactions === null ? [] : [describeTransactions(scenario.transactions)]),
     ...(scenario.restore === undefined ? [] : [describeRestore(scenario.restore)]),

@@ -1,4 +1,5 @@
 import { SeededRandom } from "../core/base/random.js";
+import { withOperator } from "./operator/plan.js";
 import {
   DAMAGING,
   type Fault,
@@ -69,6 +70,10 @@ const FEATURES: readonly Feature[] = [
   { share: 0.2, add: withUndo, fits: hasNoRestore, option: "hasUndo" },
   { share: 0.35, add: (scenario) => ({ ...scenario, hasAdminTools: true }), fits: hasNoRestore },
   { share: 0.2, add: (scenario) => ({ ...scenario, hasLogins: true }) },
+  { share: 0.3, add: (scenario) => ({ ...scenario, hasTls: true }) },
+  { share: 0.4, add: withOperator, fits: (scenario) => hasNoRestore(scenario) && scenario.nodeCount >= 3 },
+  { share: 0.35, add: withFaults("firewall", 4), fits: ({ nodeCount }) => nodeCount > 1 },
+  { share: 0.2, add: withFaults("throw", 8) },
 ];
 
 /** Returns the scenario of a seed, which has its own subset of all features and faults. */
@@ -157,6 +162,13 @@ const EXTREME_CONFIGS: Readonly<Record<string, readonly string[]>> = {
 function withExtremeConfigs(scenario: Scenario, random: SeededRandom): Scenario {
   const drawn = Object.entries(EXTREME_CONFIGS).filter(() => random.chance(0.3));
   return { ...scenario, properties: Object.fromEntries(drawn.map(([name, values]) => [name, random.pick(values)])) };
+}
+
+function withFaults(kind: FaultKind, most: number): Feature["add"] {
+  return (scenario, random) => {
+    const drawn = Array.from({ length: random.between(most / 2, most) }, () => drawFault(kind, scenario, random));
+    return { ...scenario, faults: [...scenario.faults, ...drawn] };
+  };
 }
 
 function withReturningDisk(scenario: Scenario, random: SeededRandom): Scenario {

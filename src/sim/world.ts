@@ -2,6 +2,7 @@ import type { ClusterChecker } from "./checkers/cluster-checker.js";
 import type { PartitionChecker } from "./checkers/partition-checker.js";
 import { Violation } from "./checkers/violation.js";
 import { FaultInjector } from "./faults.js";
+import { InjectedError } from "./injected-errors.js";
 import type { SimEvent } from "./kernel/event-queue.js";
 import type { SimProcess } from "./kernel/process.js";
 import type { SimulationObserver } from "./kernel/simulation.js";
@@ -161,8 +162,21 @@ export class World extends ScenarioCluster implements SimulationObserver {
     this.checker.afterEvent(event);
   }
 
+  /** Ends a node's process in the middle of its turn, and restarts it later. */
+  protected crash(process: SimProcess, reason: string): void {
+    const node = this.nodes[process.machine.index];
+    const ticket = node.restartTicket;
+    this.stopNode(node, reason, false);
+    this.onStoppedOnItsOwn(node, false, node.restartTicket !== ticket);
+  }
+
   onThrown(process: SimProcess, error: unknown): void {
     if (error instanceof Violation) throw error;
+    if (error instanceof InjectedError) {
+      this.count("injected error stopped its node");
+      this.crash(process, error.message);
+      return;
+    }
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
     throw new Violation(0, `${process.name} threw: ${text}`);
   }

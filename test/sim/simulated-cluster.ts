@@ -21,6 +21,7 @@ import type { SimProcess } from "../../src/sim/kernel/process.js";
 import { START_WALL_MS } from "../../src/sim/kernel/simulation.js";
 import { formatLine } from "../../src/sim/log-ring.js";
 import type { FirewallRule, PathLimits } from "../../src/sim/network/sim-network.js";
+import { TlsNetwork } from "../../src/sim/network/tls-network.js";
 import { createSimPorts } from "../../src/sim/ports.js";
 import type { Program, SimNode } from "../../src/sim/sim-node.js";
 
@@ -189,10 +190,11 @@ export class SimulatedCluster extends SimCluster {
       random,
       ring.loggerFor(machine.name),
     );
+    const config = nodeConfigOf(this.propertiesOf(id));
     const node = new HoldfastNode(
-      { ...ports, observer, tieredStorage },
+      { ...ports, network: new TlsNetwork(ports.network, config), observer, tieredStorage },
       {
-        config: nodeConfigOf(this.propertiesOf(id)),
+        config,
         clusterId: this.clusterId,
         release: "test",
         events: new EventFeed(),

@@ -1,5 +1,5 @@
 import { COORDINATOR_TYPES } from "../../core/metadata/coordinator-types.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
+import { ConfigResource, type MetadataImage } from "../../core/metadata/image.js";
 import type { ObservedLog } from "../../core/ports/observer.js";
 import { DATA_DIRECTORIES } from "../data-directories.js";
 import type { SimEvent } from "../kernel/event-queue.js";
@@ -32,6 +32,10 @@ const METADATA_TOPIC = "__cluster_metadata";
 /** A cluster with its current checker, which a restore replaces. */
 export type CheckedCluster = ScenarioCluster & { readonly checker: ClusterChecker };
 
+export function acksAfterSync({ configs }: MetadataImage): boolean {
+  return configs.of(ConfigResource.broker, "").get("holdfast.ack.after") !== "write";
+}
+
 /**
  * Checks all brokers from the outside. After each event, the checker inspects the node that
  * processed it. The observer in `observer.ts` reports appends and truncations as they happen.
@@ -47,6 +51,8 @@ export class ClusterChecker {
   readonly markers: MarkerChecker;
   private readonly retention: RetentionChecker;
   private readonly pendingMemberChecks: TrackedReplica[] = [];
+  /** Topics on which an operator has let a single replica commit. */
+  private readonly weakTopics = new Set<string>();
   private eventsUntilSweep = 2000;
 
   constructor(world: ScenarioCluster) {
@@ -163,7 +169,8 @@ export class ClusterChecker {
     if (image === null) return;
     for (const topic of image.topics.byId.values()) {
       for (const partition of topic.partitions) {
-        if (partition.replicas.length < 3 && partition.replicas.includes(node.id))
+        const isWeak = partition.replicas.length < 3 || this.weakTopics.has(topic.name);
+        if (isWeak && partition.replicas.includes(node.id))
           this.checkerOf(topic.id, topic.name, partition.index).tainted = true;
       }
     }
@@ -324,7 +331,7 @@ export class ClusterChecker {
       this.metadata.onImage(state.node, image);
       this.replay.onImage(state.node, image);
       this.images.onImage(image);
-      this.retention.onCommitted(this.committed as MetadataImage);
+      this.onCommitted(this.committed as MetadataImage);
       if (state.node.damaged) this.checkRecovery(state);
     }
     if (state.damage.checkRemovals() > 0) this.world.count("committed records set aside");
@@ -332,6 +339,15 @@ export class ClusterChecker {
     if (partitions !== state.partitions) this.trackReplicas(state, partitions);
     for (const tracked of state.tracked) this.inspectReplica(state, tracked);
     if (this.pendingMemberChecks.length > 0) this.runPendingMemberChecks();
+  }
+
+  private onCommitted(image: MetadataImage): void {
+    this.retention.onCommitted(image);
+    if (this.world.scenario.operator === undefined) return;
+    if (!acksAfterSync(image)) this.world.isDurable = false;
+    for (const name of image.topics.byName.keys())
+      if (image.configs.of(ConfigResource.topic, name).get("min.insync.replicas") === "1") this.weakTopics.add(name);
+    for (const node of this.world.nodes) if (node.damaged) this.onDamaged(node);
   }
 
   /** Allows faults to damage other nodes again once this node has recovered. */
@@ -448,7 +464,7 @@ export class ClusterChecker {
     // other checks cover their recovery.
     for (const member of counted) if (this.world.nodes[member - 1].damaged) counted.delete(member);
     counted.add(id);
-    checker.onLeaderHighWatermark(id, to, partition.leaderEpoch, counted, this.world.scenario.ackAfter === "fsync");
+    checker.onLeaderHighWatermark(id, to, partition.leaderEpoch, counted, this.world.isDurable);
     checker.committedAtUs = this.world.simulation.nowUs;
     this.world.count("high watermark advanced");
     this.pendingMemberChecks.push(tracked);
@@ -506,7 +522,8 @@ export class ClusterChecker {
    * Checks invariant 24 for producer state, which must be identical on all replicas of a partition.
    */
   private compareProducers(): void {
-    for (const [checker, found] of this.replicaLogs()) this.replay.compareProducers(checker.name, found);
+    for (const [checker, found] of this.replicaLogs())
+      this.replay.compareProducers(checker.name, found, checker.compactedBelow);
     if (this.replay.compared > 0) this.world.count("states compared", this.replay.compared);
     this.replay.compared = 0;
     if (this.markers.checkedCount > 0) this.world.count("marker compared with its decision", this.markers.checkedCount);

@@ -1,5 +1,5 @@
 import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import type { BrokerRegistration, MetadataImage, PartitionImage, TopicImage } from "../../core/metadata/image.js";
+import type { MetadataImage, PartitionImage, TopicImage } from "../../core/metadata/image.js";
 import type { ScenarioCluster } from "../scenario-cluster.js";
 import type { SimNode } from "../sim-node.js";
 import type { NodeState } from "./node-state.js";
@@ -160,8 +160,9 @@ export class ImageChecker {
 
   private onEnteredIsr(checker: PartitionChecker, topic: TopicImage, now: PartitionImage, member: number): void {
     this.world.count("ISR grew");
-    const registration = this.committed?.cluster.brokers.get(member) as BrokerRegistration;
-    if (registration.fenced) checker.fail(11, `broker ${member} entered the ISR though it is fenced`);
+    const registration = this.committed?.cluster.brokers.get(member);
+    if (registration?.fenced !== false)
+      checker.fail(11, `broker ${member} entered the ISR though it is fenced or unregistered`);
     if (checker.tainted) return;
     const state = this.owner.states[member - 1];
     const lost = state.node.damaged && (!state.node.running || registration.epoch === state.epochAtStop);

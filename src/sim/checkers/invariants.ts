@@ -66,4 +66,5 @@ export const INVARIANTS: ReadonlyMap<number, string> = new Map([
   [62, "after healing, every mistake is undone, unless a fault may have destroyed the kept copies"],
   [63, "compaction keeps the last committed record of each key, and revives no deleted or aborted one"],
   [64, "after healing, no file has the records of a topic that was deleted and purged"],
+  [65, "an error in an append or a commit is never contained"],
 ]);

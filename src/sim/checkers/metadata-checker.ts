@@ -6,6 +6,7 @@ import type { SimNode } from "../sim-node.js";
 import { PartitionChecker } from "./partition-checker.js";
 import type { RaftProbe } from "./probes.js";
 import { Violation } from "./violation.js";
+import { VoterSets } from "./voter-sets.js";
 
 const QUORUM_STATE = `${METADATA_FOLDER}/quorum-state`;
 
@@ -15,6 +16,7 @@ const QUORUM_STATE = `${METADATA_FOLDER}/quorum-state`;
  */
 export class MetadataChecker {
   readonly log = new PartitionChecker("__cluster_metadata-0");
+  readonly voters: VoterSets;
   private readonly world: ScenarioCluster;
   private readonly leaders = new Map<number, number>();
   private latestLeaderEpoch = 0;
@@ -32,6 +34,7 @@ export class MetadataChecker {
 
   constructor(world: ScenarioCluster) {
     this.world = world;
+    this.voters = new VoterSets(world.nodes.map(({ id }) => id));
     this.lastStates = world.nodes.map(() => ({ epoch: 0, isLeader: false, highWatermark: 0, leaderId: null }));
     this.storedVotes = world.nodes.map(() => ({ epoch: 0, votedId: -1 }));
     this.endsBeforeDamage = world.nodes.map(() => -1);
@@ -120,7 +123,9 @@ export class MetadataChecker {
       );
       return;
     }
-    if (!raft.isLeader) {
+    // A leader resigns in the same turn in which it commits its own removal from the voters.
+    const last = this.lastStates[node.index];
+    if (!raft.isLeader && !(last.isLeader && last.epoch === raft.epoch)) {
       throw new Violation(
         26,
         `node ${node.id} follows with quorum high watermark ${to}, but only ${this.log.trueHighWatermark} is committed`,
@@ -128,15 +133,16 @@ export class MetadataChecker {
     }
     if (to > shadow.end)
       throw new Violation(26, `quorum leader ${node.id} has high watermark ${to} beyond its end ${shadow.end}`);
-    let holders = 0;
     // The leader may count a report that a voter sent before its log was damaged.
-    for (const { id, index } of this.world.nodes) {
-      if (Math.max(this.log.shadow(id).flushed, this.endsBeforeDamage[index]) >= to) holders++;
-    }
-    if (holders * 2 <= this.world.nodes.length) {
+    const holders = this.world.nodes
+      .map(({ id }) => id)
+      .filter((id) => Math.max(this.log.shadow(id).flushed, this.endsBeforeDamage[id - 1]) >= to);
+    const hasMajority = (voters: readonly number[]): boolean =>
+      voters.filter((id) => holders.includes(id)).length * 2 > voters.length;
+    if (!this.voters.deciding(to, shadow, this.log.truth).some(hasMajority)) {
       throw new Violation(
         26,
-        `quorum leader ${node.id} of epoch ${raft.epoch} committed ${to}, which only ${holders} voters have fsynced`,
+        `quorum leader ${node.id} of epoch ${raft.epoch} committed ${to}, which only the nodes [${holders}] have fsynced`,
       );
     }
     this.log.commit(shadow, to);

@@ -68,11 +68,18 @@ function logOf(lastSequence: number, logStartOffset = 0): LogProbe {
 
 test("replicas with the same log end offset must have the same producer state for their retained records", () => {
   const checker = new ReplayChecker();
-  const compare = (a: LogProbe, b: LogProbe): void =>
-    checker.compareProducers("t-0", [
-      { nodeId: 1, log: a },
-      { nodeId: 2, log: b },
-    ]);
+  const compare = (a: LogProbe, b: LogProbe, compactedBelow = 0): void =>
+    checker.compareProducers(
+      "t-0",
+      [
+        { nodeId: 1, log: a },
+        { nodeId: 2, log: b },
+      ],
+      compactedBelow,
+    );
+  const end = logOf(4).appendEndOffset;
+  compare(logOf(4), logOf(3), end + 1);
+  assert.throws(() => compare(logOf(4), logOf(3), end), { invariant: 24 });
   compare(logOf(4), logOf(4));
   compare(logOf(4), logOf(4, 5));
   assert.throws(() => compare(logOf(4), logOf(3)), { invariant: 24, message: /producer states differ/ });

@@ -67,10 +67,16 @@ export class ReplayChecker {
   /**
    * Compares producer state across those replicas of a partition that have the same log end offset.
    */
-  compareProducers(name: string, logs: readonly { readonly nodeId: number; readonly log: LogProbe }[]): void {
+  compareProducers(
+    name: string,
+    logs: readonly { readonly nodeId: number; readonly log: LogProbe }[],
+    compactedBelow = 0,
+  ): void {
     for (let i = 1; i < logs.length; i++) {
       const [a, b] = [logs[0], logs[i]];
       if (a.log.appendEndOffset !== b.log.appendEndOffset || a.log.latestEpoch !== b.log.latestEpoch) continue;
+      // A replica that is catching up may lack the later batches for which its leader has removed earlier ones.
+      if (a.log.appendEndOffset < compactedBelow) continue;
       if (a.log.damage !== null || b.log.damage !== null) continue;
       const start = Math.max(a.log.logStartOffset, b.log.logStartOffset);
       this.compared++;

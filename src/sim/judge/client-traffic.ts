@@ -22,6 +22,8 @@ type OnResponse<A extends Api> = ((response: ResponseOf<A>) => void) | null;
 
 /** Reports the requests and responses of all clients to the judge, so that no workload can leave a record out. */
 export class ClientTraffic {
+  /** Whether a broker has contained an injected error. Otherwise UNKNOWN_SERVER_ERROR shows a bug. */
+  expectsServerErrors = false;
   private readonly judge: Judge;
   private readonly watchers = new Map<Api, unknown>();
   private readonly topicNames = new Map<string, string>();

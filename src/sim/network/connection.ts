@@ -36,8 +36,17 @@ export class ConnectionAttempt {
   private readonly target: Machine | null;
   private readonly port: number;
   private readonly deadlineUs: number;
+  private readonly usesTls: boolean;
 
-  constructor(network: SimNetwork, process: SimProcess, host: string, port: number, handler: ConnectionHandler) {
+  constructor(
+    network: SimNetwork,
+    process: SimProcess,
+    host: string,
+    port: number,
+    handler: ConnectionHandler,
+    usesTls: boolean,
+  ) {
+    this.usesTls = usesTls;
     this.network = network;
     this.target = network.machineAt(host);
     this.port = port;
@@ -73,6 +82,10 @@ export class ConnectionAttempt {
       endpoint.fail(error, this.network.latencyUs());
       return;
     }
+    if (this.usesTls && !listener.usesTls) {
+      endpoint.fail(new NetworkError("ECONNRESET", "disconnected during the TLS handshake"), this.network.latencyUs());
+      return;
+    }
     const accepted = new Endpoint(
       this.network,
       listener.process,
@@ -88,7 +101,8 @@ export class ConnectionAttempt {
     this.network.simulation.schedule(
       new ConnectionEvent(listener.process, () => {
         if (accepted.closed) return;
-        accepted.handler = listener.handler.onAccept(accepted);
+        accepted.handler =
+          listener.usesTls === this.usesTls ? listener.handler.onAccept(accepted) : awaitHandshake(accepted);
       }),
       1,
     );
@@ -97,6 +111,11 @@ export class ConnectionAttempt {
       this.network.latencyUs(),
     );
   }
+}
+
+/** A TLS listener lets a plaintext client connect, and closes the connection at its first bytes. */
+function awaitHandshake(connection: Connection): ConnectionHandler {
+  return { onData: () => connection.destroy(), onOpen() {}, onDrain() {}, onClose() {} };
 }
 
 /** Both ends of a connection, with the data in transit between them. */

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { nodeConfigOf } from "../../core/config/node-config-from.js";
 import type { Connection, ConnectionHandler, ListenHandler, NetworkError } from "../../core/ports/index.js";
 import { Machine } from "../kernel/machine.js";
 import type { SimProcess } from "../kernel/process.js";
 import { Simulation } from "../kernel/simulation.js";
 import { SimNetwork } from "./sim-network.js";
+import { TlsNetwork } from "./tls-network.js";
 
 class RecordingHandler implements ConnectionHandler, ListenHandler {
   readonly received: number[] = [];
@@ -159,4 +161,36 @@ test("a firewall that resets looks like a dead process, and the server notices o
   network.restoreAll();
   after(2000);
   assert.deepEqual([server.received, server.error?.code], [[], "ECONNRESET"]);
+});
+
+test("bytes arrive only if both ends use TLS, or neither", () => {
+  for (const serverTls of [undefined, "INTERNAL"]) {
+    for (const clientTls of [undefined, "INTERNAL"]) {
+      const { network, server, client, serverProcess, clientProcess, after } = createWorld(9);
+      network.portFor(serverProcess).listen("a", 9094, server, serverTls);
+      network
+        .portFor(clientProcess)
+        .connect("a", 9094, client, clientTls)
+        .send([Uint8Array.of(1)]);
+      after(500);
+      assert.deepEqual([server.received, client.closed], serverTls === clientTls ? [[1], false] : [[], true]);
+    }
+  }
+});
+
+test("a node cannot use a TLS context that its config does not give it", () => {
+  const { network, client, clientProcess } = createWorld(10);
+  const config = nodeConfigOf({
+    "process.roles": "controller",
+    "node.id": "1",
+    "controller.quorum.voters": "1@b:9093",
+    listeners: "CONTROLLER://b:9093",
+    "controller.listener.names": "CONTROLLER",
+    "inter.broker.listener.name": "INTERNAL",
+    "listener.security.protocol.map": "CONTROLLER:SSL,INTERNAL:SSL,EXTERNAL:SSL",
+  });
+  const port = new TlsNetwork(network.portFor(clientProcess), config);
+  port.connect("a", 9094, client, "INTERNAL");
+  assert.throws(() => port.connect("a", 9092, client, "EXTERNAL"), /no TLS settings for EXTERNAL/);
+  assert.throws(() => port.listen("b", 9094, client, "INTERNAL"), /no TLS settings for INTERNAL/);
 });

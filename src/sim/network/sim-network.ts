@@ -206,9 +206,9 @@ export class SimNetwork {
     return this.listeners.get(`${machine.index}:${port}`) ?? null;
   }
 
-  addListener(process: SimProcess, port: number, handler: ListenHandler): Listener {
+  addListener(process: SimProcess, port: number, handler: ListenHandler, usesTls: boolean): Listener {
     const actual = port === 0 ? this.nextPort++ : port;
-    const listener = new Listener(this, process, actual, handler);
+    const listener = new Listener(this, process, actual, handler, usesTls);
     const key = `${process.machine.index}:${actual}`;
     if (this.listeners.has(key)) {
       const error = new NetworkError("EADDRINUSE", `address in use: ${process.machine.address}:${actual}`);
@@ -259,12 +259,14 @@ class Listener implements NetworkListener, ProcessResource {
   readonly process: SimProcess;
   readonly port: number;
   readonly handler: ListenHandler;
+  readonly usesTls: boolean;
 
-  constructor(network: SimNetwork, process: SimProcess, port: number, handler: ListenHandler) {
+  constructor(network: SimNetwork, process: SimProcess, port: number, handler: ListenHandler, usesTls: boolean) {
     this.network = network;
     this.process = process;
     this.port = port;
     this.handler = handler;
+    this.usesTls = usesTls;
   }
 
   close(): void {
@@ -286,11 +288,11 @@ class SimNetworkPort implements Network {
     this.process = process;
   }
 
-  listen(_host: string, port: number, handler: ListenHandler): NetworkListener {
-    return this.network.addListener(this.process, port, handler);
+  listen(_host: string, port: number, handler: ListenHandler, tls?: string): NetworkListener {
+    return this.network.addListener(this.process, port, handler, tls !== undefined);
   }
 
-  connect(host: string, port: number, handler: ConnectionHandler): Connection {
-    return new ConnectionAttempt(this.network, this.process, host, port, handler).endpoint;
+  connect(host: string, port: number, handler: ConnectionHandler, tls?: string): Connection {
+    return new ConnectionAttempt(this.network, this.process, host, port, handler, tls !== undefined).endpoint;
   }
 }

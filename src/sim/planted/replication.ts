@@ -6,6 +6,7 @@ import { FetchOperation } from "../../core/replication/operations/fetch-operatio
 import { Partition } from "../../core/replication/partition.js";
 import { type EpochEndOffset, LeaderEpochs } from "../../core/storage/leader-epochs.js";
 import type { Log } from "../../core/storage/log.js";
+import { PLACE_NAMES } from "../injected-errors.js";
 import { again, fault } from "./focus.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
 
@@ -215,4 +216,14 @@ export const WATERMARK_BEFORE_TRUNCATION: PlantedBug = {
         return original.call(this, followed as never, data as never);
       };
     }),
+};
+
+/** With this bug, a leader goes on committing with whatever state the error has left. */
+export const COMMIT_ERROR_CONTAINED: PlantedBug = {
+  name: "commit-error-contained",
+  what: "an error while the high watermark advances ends only the follower's request",
+  invariants: [65],
+  within: 1,
+  focus: again(3000, (atMs) => [fault(atMs, "throw", { durationMs: 3000, a: PLACE_NAMES.indexOf("commit") })]),
+  plant: () => replaceMethod(Partition, "broken", () => (error: unknown) => error),
 };

@@ -8,7 +8,7 @@ import { fault, only } from "./focus.js";
 import { type PlantedBug, replaceMethod } from "./plant.js";
 
 function withExpiry(...faults: Fault[]): (scenario: Scenario) => Scenario {
-  return (scenario) => ({ ...only(...faults)(scenario), hasRetention: true });
+  return (scenario) => ({ ...only(...faults)(scenario), hasRetention: true, segmentBytes: 2048 });
 }
 
 export const FULL_DISK_MOVES_START: PlantedBug = {
@@ -16,7 +16,12 @@ export const FULL_DISK_MOVES_START: PlantedBug = {
   what: "a node that starts on a full disk applies its outdated retention, and raises its log start offset",
   invariants: [29],
   within: 5,
-  focus: withExpiry(fault(15_000, "full-disk-start", { target: "node", durationMs: 8000, a: 1 })),
+  // After a clean stop, the inventory lists even the latest segments.
+  focus: withExpiry(
+    fault(14_000, "shutdown", { target: "node", durationMs: 9000 }),
+    fault(14_200, "set-retention", { a: 2 }),
+    fault(15_000, "full-disk-start", { target: "node", durationMs: 8000 }),
+  ),
   plant: () =>
     replaceMethod(RoomMaker, "removeSegments", (original) => {
       return function removeSegments(this: unknown, log: ListedLog, count: number): unknown {

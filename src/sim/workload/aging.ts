@@ -104,10 +104,20 @@ export class AgingWorkload {
         9,
         body,
         2000,
-        ({ responses }) => responses[0].partitionResponses[0].errorCode === 0 || refresh(),
+        ({ responses }) => {
+          const [{ errorCode, baseOffset }] = responses[0].partitionResponses;
+          if (errorCode === 0) readFromAnyReplica(client, name, baseOffset);
+          else refresh();
+        },
         refresh,
       );
   }
+}
+
+/** The response shows the judge that replica's log start offset, while the records below it may not have expired yet. */
+function readFromAnyReplica(client: ClusterClient, topic: string, fetchOffset: number): void {
+  const topics = [{ topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }] }];
+  client.anyLink().send(Apis.Fetch, 12, { topics, maxWaitMs: 0 }, 2000, ignore, ignore);
 }
 
 function ignore(): void {}

@@ -61,7 +61,9 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     const report = this.traffic?.onRequest(api, request);
     const respond = (response: unknown): void => {
       report?.(response as ResponseOf<A>);
-      onResponse(response as ResponseOf<A>);
+      // An application would start its client again, without knowing the outcome.
+      if (this.traffic?.expectsServerErrors && hasServerError(response)) onNoResponse("disconnected");
+      else onResponse(response as ResponseOf<A>);
     };
     const pending = { api, version, onResponse: respond, onNoResponse, deadlineMs };
     this.session.send(pending, request);
@@ -111,6 +113,13 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     if (session === this.session)
       this.dropSession(session, error?.code === "ECONNREFUSED" ? "refused" : "disconnected");
   }
+}
+
+function hasServerError(part: unknown): boolean {
+  if (typeof part !== "object" || part === null || part instanceof Uint8Array) return false;
+  return Object.entries(part).some(([name, value]) =>
+    /errorCode$/i.test(name) ? value === ErrorCode.UNKNOWN_SERVER_ERROR : hasServerError(value),
+  );
 }
 
 /**

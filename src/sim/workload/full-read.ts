@@ -3,8 +3,7 @@ import { AbortedBatches } from "../../core/client/aborted-batches.js";
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { RecordCursor } from "../../core/protocol/records/cursor.js";
-import { Violation } from "../checkers/violation.js";
-import type { ServedRecord } from "../judge/judge.js";
+import { type ServedRecord, Verdict } from "../judge/judge.js";
 import { SIM_COMPRESSION } from "../ports.js";
 import type { ScenarioCluster } from "../scenario-cluster.js";
 import { clientFor } from "./client.js";
@@ -99,7 +98,7 @@ export function judgeAllTopics(world: ScenarioCluster): void {
   do simulation.runUntil(simulation.nowUs + STEP_US);
   while (copies.some(({ unread }) => unread.size > 0) && simulation.nowUs < deadlineUs);
   for (const { topic, records, starts, unread } of copies) {
-    if (unread.size > 0) throw new Violation(31, `${[...unread].join(", ")} cannot be read in full after healing`);
+    if (unread.size > 0) throw new Verdict(31, `${[...unread].join(", ")} cannot be read in full after healing`);
     judge.onReadInFull(topic, records, starts);
   }
 }

@@ -3,12 +3,13 @@ import { ErrorCode, errorName } from "../../core/protocol/errors.js";
 import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import { Violation } from "../checkers/violation.js";
 import type { SimProcess } from "../kernel/process.js";
+import { LossRecovery } from "../operator/loss-recovery.js";
+import { startOperator } from "../operator/operator-run.js";
 import { storageConfigsOf } from "../scenario-compaction.js";
 import { UndoRun } from "../undo/undo-run.js";
 import { AclWorkload } from "./admin/acls.js";
 import { MetadataChanges } from "./admin/metadata-changes.js";
 import { Monitor } from "./admin/monitor.js";
-import { Operator } from "./admin/operator.js";
 import { QuotaWorkload } from "./admin/quotas.js";
 import { AgingWorkload } from "./aging.js";
 import { type ClusterClient, clientFor } from "./client.js";
@@ -157,6 +158,9 @@ export class Workload {
       this.world.later(980_000, () => this.metadata.start());
       this.world.later(990_000, () => new Monitor(this.world).start());
     }
+    const { operator } = scenario;
+    if (operator !== undefined)
+      this.world.later(scenario.chaosFromMs * 1000, () => startOperator(this.world, operator));
     if (scenario.hasMoves) this.world.later(scenario.chaosFromMs * 1000, () => this.moves.start());
     if (this.directoryMoves !== null) this.world.later(scenario.chaosFromMs * 1000, () => this.directoryMoves?.start());
     const width = Math.min(scenario.partitionsPerRequest ?? 1, partitions.length);
@@ -178,7 +182,7 @@ export class Workload {
     };
     this.world.later(FIRST_BATCH_US, tick);
     this.runAt((scenario.chaosToMs + 1000) * 1000, () =>
-      this.runAdmin(() => new Operator(this.world, this.admin).onTimer()),
+      this.runAdmin(() => new LossRecovery(this.world, this.admin).onTimer()),
     );
     this.runAt((scenario.chaosToMs + 6000) * 1000, () => {
       this.acknowledgedAfterHealing = this.acknowledged;

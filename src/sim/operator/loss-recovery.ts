@@ -1,6 +1,6 @@
-import { Apis } from "../../../core/protocol/apis.js";
-import type { CheckedCluster } from "../../checkers/cluster-checker.js";
-import type { ClusterClient } from "../client.js";
+import { Apis } from "../../core/protocol/apis.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.js";
+import type { ClusterClient } from "../workload/client.js";
 
 const INTERVAL_MS = 500;
 const UNCLEAN = 1;
@@ -9,7 +9,7 @@ const UNCLEAN = 1;
  * Recovers the partitions that lost more than their replication tolerates, as `holdfast recover`
  * does. It never touches another partition, because those must recover without an operator.
  */
-export class Operator {
+export class LossRecovery {
   private readonly world: CheckedCluster;
   private readonly admin: ClusterClient;
 

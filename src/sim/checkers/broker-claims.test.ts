@@ -1,0 +1,94 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { buildBatch } from "../../core/protocol/records/builder.js";
+import { productionParts } from "../broker.js";
+import { METADATA_FOLDER } from "../data-directories.js";
+import { SIM_CODECS } from "../ports.js";
+import { scenarioWithoutMoves } from "../scenario.js";
+import { World } from "../world.js";
+import { checkTable } from "./compacted-log.js";
+import { readBatches } from "./disk-log.js";
+import { PartitionChecker } from "./partition-checker.js";
+import type { LogProbe, RaftProbe } from "./probes.js";
+
+const SEGMENT = "/data/t-0/00000000000000000000.log";
+const DAMAGE = { offset: 0, detail: "it says so" };
+const LOG = {
+  directory: "/data/t-0",
+  logStartOffset: 0,
+  localLogStartOffset: 0,
+  logEndOffset: 1,
+  appendEndOffset: 1,
+  damage: null,
+} as LogProbe;
+
+function batchOf(value: number): Uint8Array {
+  return buildBatch({ timestamp: 0 }, [{ key: Uint8Array.of(65), value: Uint8Array.of(value) }], SIM_CODECS);
+}
+
+/** Returns a node that has one committed batch of a compacted log. */
+function setUp() {
+  const world = new World(scenarioWithoutMoves(1), productionParts(), false);
+  const [{ node, damage }] = world.checker.states;
+  const disk = node.disk.portFor(world.simulation.startProcess(node.machine, "test"));
+  disk.makeDirectory(LOG.directory);
+  disk.writeFileAtomicallySync(SEGMENT, batchOf(1));
+  const [batch] = readBatches(batchOf(1), [], true);
+  const checker = new PartitionChecker("t-0", true);
+  checker.onAppend(node.id, batch, true);
+  checker.commit(checker.shadow(node.id), 1);
+  return { metadata: world.checker.metadata, node, damage, disk, batch, checker };
+}
+
+test("a broker may call a log damaged only after a fault", () => {
+  const { damage, checker } = setUp();
+  const claim = (): void => damage.checkClaim(checker, { ...LOG, damage: DAMAGE });
+  assert.throws(claim, /no fault caused/);
+  damage.onDamaged([SEGMENT]);
+  claim();
+});
+
+test("truncated records may vanish only if the metadata has removed their replica", () => {
+  const { node, damage, checker } = setUp();
+  damage.beforeTruncation(checker, LOG, 0);
+  node.disk.removeTree(LOG.directory);
+  assert.throws(() => damage.checkRemovals(), /deleted its intact copy/);
+  checker.shadow(node.id).onMovedAway();
+  damage.checkRemovals();
+});
+
+test("a segment that the broker does not list counts, unless a fault has brought it back", () => {
+  const { node, disk, checker } = setUp();
+  const stray = SEGMENT.replace("0.log", "1.log");
+  disk.writeFileAtomicallySync(stray, batchOf(2));
+  node.wasEverDamaged = true;
+  const log = { ...LOG, segments: { all: [{ path: SEGMENT, transactionIndex: { transactions: () => [] } }] } };
+  assert.throws(() => checkTable(node, checker, log), /instead of/);
+  node.revivedFiles.add(stray);
+  checkTable(node, checker, log);
+});
+
+test("a voter may start with a diverging log only if a fault has damaged it, and the voter has noticed", () => {
+  const { metadata, node, batch } = setUp();
+  metadata.log.onAppend(node.id, { ...batch, epoch: 1 }, true);
+  metadata.log.onAppend(2, { ...batch, epoch: 2 }, true);
+  metadata.log.commit(metadata.log.shadow(2), 1);
+  const start = (damage: LogProbe["damage"]): void =>
+    metadata.inspect(node, { epoch: 2, highWatermark: 1, log: { ...LOG, damage } } as RaftProbe);
+  assert.throws(() => start(DAMAGE), /not committed/);
+  metadata.onDamaged(node, [METADATA_FOLDER]);
+  assert.throws(() => start(null), /not committed/);
+  start(DAMAGE);
+});
+
+test("only the quorum's leader commits, at the latest while it resigns, and only with a majority", () => {
+  const { metadata, node, batch } = setUp();
+  metadata.log.onAppend(node.id, batch, true);
+  const inspect = (isLeader: boolean, highWatermark: number): void =>
+    metadata.inspect(node, { isLeader, epoch: 1, highWatermark, log: { ...LOG, durableOffset: 1 } } as RaftProbe);
+  assert.throws(() => inspect(false, 1), /only 0 is committed/);
+  inspect(true, 0);
+  assert.throws(() => inspect(false, 1), /only the nodes \[1\]/);
+  metadata.log.shadow(2).onFlushed(1);
+  inspect(false, 1);
+});
