@@ -4,7 +4,7 @@ import { DamageInjector } from "./damage-faults.js";
 import { ErrorInjector } from "./injected-errors.js";
 import type { SimProcess } from "./kernel/process.js";
 import { START_WALL_MS } from "./kernel/simulation.js";
-import { cutLinks, raiseFirewall } from "./network/network-faults.js";
+import { cutLinks, narrowPaths, raiseFirewall } from "./network/network-faults.js";
 import { describeFault, type Fault } from "./scenario.js";
 import { grayFaultOf } from "./scenario-gray-disks.js";
 import type { SimNode } from "./sim-node.js";
@@ -188,6 +188,8 @@ export class FaultInjector {
         const ports = [CONTROLLER_PORT, world.scenario.hasTls ? REPLICATION_PORT : BROKER_PORT];
         return this.endAfter(fault, raiseFirewall(world, node.machine, ports, random));
       }
+      case "narrow-path":
+        return this.endAfter(fault, narrowPaths(world, node.machine, random));
       case "throw":
         return this.errors.arm(node, fault, random);
       case "strand":

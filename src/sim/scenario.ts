@@ -209,6 +209,7 @@ export type FaultKind =
   | "cut-one-way"
   | "cut-pair"
   | "firewall"
+  | "narrow-path"
   | "reset-connections"
   | "slow-disk"
   | "freeze-disk"

@@ -74,6 +74,7 @@ const FEATURES: readonly Feature[] = [
   { share: 0.4, add: withOperator, fits: (scenario) => hasNoRestore(scenario) && scenario.nodeCount >= 3 },
   { share: 0.35, add: withFaults("firewall", 4), fits: ({ nodeCount }) => nodeCount > 1 },
   { share: 0.2, add: withFaults("throw", 8) },
+  { share: 0.2, add: withFaults("narrow-path", 4), fits: ({ nodeCount }) => nodeCount > 1 },
 ];
 
 /** Returns the scenario of a seed, which has its own subset of all features and faults. */

@@ -32,7 +32,8 @@ const LOSSES: Record<string, Focus> = {
   "switch-without-last-records": oneReplica,
   "aborted-record-replaces-committed": unchanged,
   "skipped-time-ages-new-records": unchanged,
-  "own-config-deletes": unchanged,
+  // The second consumer also reads from followers.
+  "own-config-deletes": (scenario) => ({ ...scenario, consumers: 2 }),
   "outdated-config-deletes": unchanged,
   "full-disk-moves-start": unchanged,
   "missing-first-segment-accepted": unchanged,

@@ -38,6 +38,16 @@ export function raiseFirewall(
   };
 }
 
+/** Makes paths between a node and its peers slow, or lose large packets. Returns a function that ends this. */
+export function narrowPaths(cluster: SimCluster, machine: Machine, random: SeededRandom): () => void {
+  const limits = random.pick([{ maxBytes: 1400 }, { bytesPerMs: 5 }, { bytesPerMs: 30 }]);
+  const links = oneWay(machine, peersOf(cluster, machine), random);
+  const lifts = links.map((link) => cluster.network.limit(...link, limits));
+  return () => {
+    for (const lift of lifts) lift();
+  };
+}
+
 function peersOf({ nodes }: SimCluster, machine: Machine): Machine[] {
   return nodes.map((node) => node.machine).filter((each) => each !== machine);
 }
