@@ -16,6 +16,15 @@ export const hasCompleteLeader: Invariant = ({ replicas, committed }) =>
     ? "the leader lacks a committed record"
     : null;
 
+/** This also covers the records that a leader commits alone, which the promise does not. */
+export const hasCompleteElr: Invariant = ({ replicas, metadata, badDisk }) => {
+  const leader = replicas[metadata.partition.leader - 1];
+  if (leader === undefined || badDisk !== 0) return null;
+  const committed = leader.log.slice(0, leader.highWatermark);
+  const isComplete = metadata.partition.elr.every((id) => startsWith(replicas[id - 1].log, committed));
+  return isComplete ? null : "a replica in the ELR lacks a committed record";
+};
+
 export const keepsWitnessedRecords: Invariant = ({ hasTruncatedCommitted }) =>
   hasTruncatedCommitted ? "an eligible follower has truncated a record that it knew to be committed" : null;
 

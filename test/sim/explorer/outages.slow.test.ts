@@ -99,6 +99,29 @@ test("a replica that was out of sync is no witness, and status names the broker 
   cluster.assertReadable();
 });
 
+for (const value of ["1", "3"])
+  test(`a stale replica and an old copy still wait after min.insync.replicas has become ${value}`, () => {
+    const cluster = new IncidentCluster({ nodes: 5 });
+    cluster.createTopic({}, [4, 5, 3]);
+    cluster.produce(2);
+    const backup = cluster.disk(5).copyFiles();
+    cluster.shutdown(3);
+    cluster.produce(2);
+    for (const id of [5, 4]) cluster.shutdown(id);
+    cluster.start(3);
+    cluster.run(8000);
+    const configs = [{ name: "min.insync.replicas", configOperation: 0, value }];
+    const resources = [{ resourceType: 2, resourceName: "t", configs }];
+    assert.equal(cluster.request(1, Apis.IncrementalAlterConfigs, 1, { resources }).responses[0].errorCode, 0);
+    replaceWithCopy(cluster, 5, backup);
+    cluster.start(5);
+    cluster.run(15_000);
+    assert.equal(cluster.node(3).replicas?.partition("t", 0)?.leaderId, -1);
+    cluster.start(4);
+    untilServed(cluster);
+    cluster.assertReadable();
+  });
+
 test("a node on a moved directory names the controller that it waits for", () => {
   const cluster = withRecords();
   for (const id of [3, 2]) cluster.shutdown(id);

@@ -3,6 +3,7 @@ import type { TestContext } from "node:test";
 import { explore } from "./explore.js";
 import {
   followersCatchUp,
+  hasCompleteElr,
   hasCompleteLeader,
   type Invariant,
   keepsRecords,
@@ -16,7 +17,13 @@ export interface Search extends Bounds {
 }
 
 const ALWAYS: readonly Invariant[] = [keepsWitnessedRecords, followersCatchUp];
-const PROMISED: readonly Invariant[] = [keepsRecords, hasCompleteLeader, waitsOnlyAsDocumented, ...ALWAYS];
+const PROMISED: readonly Invariant[] = [
+  keepsRecords,
+  hasCompleteLeader,
+  hasCompleteElr,
+  waitsOnlyAsDocumented,
+  ...ALWAYS,
+];
 
 export const CONFIGS: Search = {
   name: "two changes of the minimum ISR",

@@ -248,3 +248,12 @@ test("a partition keeps its holders although the topic's first partition has one
   kill(c, 2);
   assert.equal(c.describe("t", 1), "1 | isr 1 | elr 2 | last -");
 });
+
+test("a leader from the ELR that can commit alone leaves no other replica eligible", () => {
+  const c = createCluster();
+  c.createTopicWithReplicas("t", [1, 2]);
+  kill(c, 1, 2);
+  c.setConfig(ConfigResource.topic, "t", "min.insync.replicas", "1");
+  restartCleanly(c, 1);
+  assert.equal(c.describe("t"), "1 | isr 1 | elr - | last -");
+});

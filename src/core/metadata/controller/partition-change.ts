@@ -150,13 +150,15 @@ export const changePartition: typeof buildPartitionChange = (state, topicId, par
   if (record?.kind !== "PartitionChangeRecord") return record;
   const replicas = record.value.replicas ?? partition.replicas;
   const elr = record.value.eligibleLeaderReplicas ?? partition.elr;
-  const kept = elr.filter((id) => replicas.includes(id) && partition.replicas.includes(id));
+  // With a minimum of 1, a leader from the ELR commits alone. Apache Kafka leaves the others eligible.
+  const isBelowMinIsr = (record.value.isr ?? partition.isr).length < minIsr;
+  const kept = elr.filter((id) => isBelowMinIsr && replicas.includes(id) && partition.replicas.includes(id));
   if (kept.length < elr.length) record.value.eligibleLeaderReplicas = kept;
   if (state.isElrEnabled) {
     const after = mergePartitionChange(partition, record.value);
     // Apache Kafka's controller elects its last known leader only if no other replica is listed.
     const runsKafka = (id: number): boolean => state.brokers.has(id) && !state.evidence.isReporting(id);
-    const remembers = after.isr.length < minIsr && !replicas.some(runsKafka);
+    const remembers = isBelowMinIsr && !replicas.some(runsKafka);
     const last = lastKnownElr(partition, after, targets, remembers);
     record.value.lastKnownElr = sameItems(last, partition.lastKnownElr) ? null : last;
   }
@@ -211,13 +213,8 @@ function eligibleReplicas(
   unclean: readonly number[],
 ): readonly number[] {
   if (target.isr.length >= minIsr) return [];
-  const eligible: number[] = [];
-  for (const ids of [partition.elr, partition.isr]) {
-    for (const id of ids) {
-      if (!target.isr.includes(id) && !unclean.includes(id) && !eligible.includes(id)) eligible.push(id);
-    }
-  }
-  return eligible.sort((a, b) => a - b);
+  const eligible = [...new Set([...partition.elr, ...partition.isr])];
+  return eligible.filter((id) => !target.isr.includes(id) && !unclean.includes(id)).sort((a, b) => a - b);
 }
 
 function chooseLeader(
@@ -235,7 +232,8 @@ function chooseLeader(
   const clean = isValid(partition.leader) ? partition.leader : target.replicas.find(isValid);
   if (clean !== undefined) return clean;
   const last = isElrEnabled && target.isr.length === 0 && target.elr.length === 0 ? partition.lastKnownElr : [];
-  if (last.length > 0 && canLead(last[0]) && !evidence.isReporting(last[0])) return last[0];
+  const [lastLeader = NO_LEADER] = last;
+  if (canLead(lastLeader) && !evidence.isReporting(lastLeader)) return lastLeader;
   return election === "unclean" ? (target.replicas.find(canLead) ?? NO_LEADER) : NO_LEADER;
 }
 
