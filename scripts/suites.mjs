@@ -94,6 +94,8 @@ export const SUITES = [
   ...inStage("full", 39, [
     { name: "platform-macos", ...emulating("darwin", PLATFORM), lane: DEFAULT_PORTS },
     { name: "kubernetes", owns: ["test/kubernetes/"], needs: ["kcat", "python"] },
+    { name: "explorer", owns: ["test/sim/explorer/large."] },
+    { name: "mutants", owns: ["test/sim/explorer/mutants."] },
     { name: "dockerfile", owns: ["test/image/dockerfile."] },
     { name: "full-windows", ...emulating("win32", [...COMMAND_LINE, ...EMBEDDED_API]) },
     { name: "full-macos", ...emulating("darwin", [...COMMAND_LINE, ...EMBEDDED_API]) },

@@ -96,7 +96,7 @@ test("an election is proven by an eligible holder or a cold copy, unless a repor
   assert.equal(isProven([eligible(log(3)), former(damaged(3, 5))]), false);
   assert.equal(isProven([eligible(log(3)), former({ ...damaged(5), highWatermark: 5 })]), false);
   assert.equal(isProven([former(log(5)), former(log(5))]), false);
-  assert.equal(isProven([former(log(5)), former(log(5))], true), true);
+  assert.equal(isProven([former(log(5)), former(log(5)), outsider("silent")], true), true);
   assert.equal(isProven([former(log(5)), former(damaged(5))], true), false);
 });
 

@@ -1,0 +1,5 @@
+import { test } from "node:test";
+import { assertNoViolation, LARGE_SEARCHES } from "./searches.js";
+
+for (const search of LARGE_SEARCHES)
+  test(`no history with ${search.name} violates an invariant`, (t) => assertNoViolation(t, search));
