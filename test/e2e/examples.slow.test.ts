@@ -49,6 +49,7 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   'npx holdfast recover --from-bucket --set rsm.config.dir="$PWD/remote" --data-dir recovered':
     "test/e2e/recover-bucket.slow.test.ts",
   "npx holdfast recover --from-bucket --config server.properties": "test/e2e/recover-bucket.slow.test.ts",
+  "find \"$VOLUME\" -type f -name 'holdfast.*' ! -name '*.new' \\": "test/e2e/volume-snapshot.slow.test.ts",
   "npx holdfast snapshot save bug.snapshot": "test/e2e/snapshot.slow.test.ts",
   "npx holdfast config alter broker/1 listener.name.clients.ssl.keystore.location=broker.pem":
     "test/mixed/both-engines-secured.long.test.ts",
