@@ -105,7 +105,7 @@ export class ConsumerProtocolMember {
       ({ nodeId, host, port }) => {
         this.isFindingCoordinator = false;
         this.coordinatorId = nodeId;
-        this.link = new BrokerLink(this.client.ports, this.name, host, port);
+        this.link = new BrokerLink(this.client.ports, this.name, host, port, this.workload.world.traffic);
         this.heartbeat();
       },
       () => {

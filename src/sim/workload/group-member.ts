@@ -136,7 +136,7 @@ export class GroupMember {
       ({ nodeId, host, port }) => {
         this.isBusy = false;
         this.coordinatorId = nodeId;
-        this.link = new BrokerLink(this.client.ports, this.name, host, port);
+        this.link = new BrokerLink(this.client.ports, this.name, host, port, this.workload.world.traffic);
         this.step();
       },
       () => {
