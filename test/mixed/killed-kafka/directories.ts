@@ -1,17 +1,18 @@
 import { execFile } from "node:child_process";
-import { randomInt } from "node:crypto";
 import { appendFileSync, readdirSync, readFileSync } from "node:fs";
 import { promisify } from "node:util";
 import { EARLIEST, LATEST, offsetsAt } from "../../../src/admin/records/partition-offsets.js";
 import { describeTransaction } from "../../../src/admin/transactions.js";
 import type { BrokerProcess } from "../../../src/cluster/broker-process.js";
 import type { EngineName } from "../../../src/cluster/engine.js";
+import { SeededRandom } from "../../../src/core/base/random.js";
 import { makeTopic, startCluster, until, untilInSync, untilServing, withAdmin } from "../../support/cluster.js";
 import { NodeGroup } from "../../support/node-group.js";
 import { allRecords, WAIT_MS } from "../../support/records.js";
 import { singleNode } from "../../support/single-node.js";
 import { Load, PARTITIONS, TOPICS, TRANSACTIONAL_IDS } from "./load.js";
 
+const random = new SeededRandom(1);
 const DIRECTORIES_PER_RUN = 5;
 const COMMON = {
   "transaction.state.log.num.partitions": "1",
@@ -70,7 +71,7 @@ export async function saveDirectories(paths: readonly string[]): Promise<void> {
 
 async function saveRun(broker: BrokerProcess, load: Load, paths: readonly string[]): Promise<void> {
   for (const path of paths) {
-    await load.untilEnded(randomInt(1, 15));
+    await load.untilEnded(random.between(1, 14));
     await (path === paths.at(-1) ? broker.kill() : freeze(broker));
     await copy(broker.plan.dataDir, path);
     if (broker.isUp) broker.resume();

@@ -1,8 +1,9 @@
-import { randomInt } from "node:crypto";
 import kafkajs, { type Kafka, type Producer } from "kafkajs";
+import { SeededRandom } from "../../../src/core/base/random.js";
 import { until } from "../../support/cluster.js";
 import { WAIT_MS } from "../../support/records.js";
 
+const random = new SeededRandom(1);
 const SMALL_SEGMENTS = { "internal.segment.bytes": "8192", "index.interval.bytes": "512" };
 const COMPACTED = { ...SMALL_SEGMENTS, "cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.01" };
 /** The topics' configs. In `forgetful`, compaction also removes tombstones and transaction markers. */
@@ -62,8 +63,8 @@ export class Load {
 
   private async transact(producer: Producer, id: string): Promise<void> {
     const transaction = await producer.transaction();
-    for (let left = randomInt(1, 4); left > 0; left--) await send(transaction);
-    await (randomInt(3) === 0 ? transaction.abort() : transaction.commit());
+    for (let left = random.between(1, 3); left > 0; left--) await send(transaction);
+    await (random.below(3) === 0 ? transaction.abort() : transaction.commit());
     this.ended.set(id, (this.ended.get(id) ?? 0) + 1);
   }
 }
@@ -71,12 +72,12 @@ export class Load {
 async function send(sender: Pick<Producer, "sendBatch">): Promise<void> {
   const topicMessages = Object.keys(TOPICS).map((topic) => ({
     topic,
-    messages: Array.from({ length: randomInt(1, 8) }, () => ({
+    messages: Array.from({ length: random.between(1, 7) }, () => ({
       // Low keys are frequent, so compaction empties some batches and leaves parts of others.
-      key: `key ${randomInt(randomInt(1, 300))}`,
-      value: randomInt(8) === 0 ? null : String(randomInt(1e9)).padEnd(randomInt(200), "."),
+      key: `key ${random.below(random.between(1, 299))}`,
+      value: random.below(8) === 0 ? null : String(random.below(1e9)).padEnd(random.below(200), "."),
     })),
   }));
   const { GZIP, None } = kafkajs.CompressionTypes;
-  await sender.sendBatch({ acks: -1, compression: randomInt(4) === 0 ? GZIP : None, topicMessages });
+  await sender.sendBatch({ acks: -1, compression: random.below(4) === 0 ? GZIP : None, topicMessages });
 }
