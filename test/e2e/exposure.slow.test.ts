@@ -174,10 +174,11 @@ test("the HTTP port shows no records, and injects no faults", { skip }, async ()
   for (const route of ["/faults", "/faults/power-loss"])
     assert.ok([401, 403].includes((await fetch(url + route, { method: "PUT", body: "{}" })).status), route);
   let text = await (await fetch(`${url}/metrics`)).text();
-  const { body } = await fetch(`${url}/events`);
+  // Node cancels a body that has no reader when its response is garbage-collected.
+  const chunks = (await fetch(`${url}/events`)).body?.values() ?? [];
   await shell.out("produce", "payroll", SECRET_RECORD);
   await shell.out("topic", "create", "the-last-event");
-  for await (const chunk of body ?? []) {
+  for await (const chunk of chunks) {
     text += Buffer.from(chunk).toString();
     if (text.includes("the-last-event")) break;
   }
