@@ -6,7 +6,7 @@ import { root } from "./build.mjs";
 
 const FOLDER = /^(?:src|test)\/[^/]+\//;
 /** Folders with a process of their own, so that several cores have work. All other folders share one. */
-const OWN_PROCESS = ["src/core/", "src/runtime/", "test/e2e/", "test/embedded/", "test/house/"];
+const OWN_PROCESS = ["src/core/", "src/runtime/", "test/e2e/", "test/embedded/", "test/house/", "test/sim/"];
 
 /**
  * Matches code that would affect the tests of other files in the same process, or be affected by
