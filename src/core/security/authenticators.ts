@@ -12,6 +12,7 @@ import { certificateSubject } from "./certificate-subject.js";
 import { FixedAuthentication } from "./fixed-authentication.js";
 import { ANONYMOUS, userPrincipal } from "./principal.js";
 import { type OfferedMechanism, SaslAuthentication } from "./sasl-authentication.js";
+import type { StartupLogin } from "./startup-login.js";
 
 /** Authenticates the clients of one listener. */
 export interface Authenticator {
@@ -22,6 +23,13 @@ export interface Authenticator {
   accept(connection: Connection): Authentication | null;
 }
 
+/** The part of `ServerScope` in which SCRAM looks for credentials. */
+interface UserSources {
+  readonly image: MetadataImage;
+  readonly tokenSecrets: TokenLogins | null;
+  readonly startupLogin?: StartupLogin;
+}
+
 const SALT_KEY_BYTES = 16;
 const ANONYMOUS_AUTHENTICATION = new FixedAuthentication(ANONYMOUS);
 
@@ -30,12 +38,11 @@ export function createAuthenticator(
   { name, securityProtocol }: Pick<ListenerConfig, "name" | "securityProtocol">,
   ports: Ports,
   config: NodeConfig,
-  image: () => MetadataImage,
-  tokens: TokenLogins | null,
+  users: UserSources,
 ): Authenticator {
   if (securityProtocol === 0) return { accept: () => ANONYMOUS_AUTHENTICATION };
   if (usesSasl(securityProtocol)) {
-    const offered = offeredMechanisms(name, ports, config, image, tokens);
+    const offered = offeredMechanisms(name, ports, config, users);
     return { accept: () => new SaslAuthentication(offered, ports.clock.monotonicMs()) };
   }
   const mapping = PrincipalMapping.parse(new ListenerValues(config, name).text("ssl.principal.mapping.rules"));
@@ -48,18 +55,13 @@ export function createAuthenticator(
   };
 }
 
-function offeredMechanisms(
-  listener: string,
-  ports: Ports,
-  config: NodeConfig,
-  image: () => MetadataImage,
-  tokens: TokenLogins | null,
-): OfferedMechanism[] {
+function offeredMechanisms(listener: string, ports: Ports, config: NodeConfig, users: UserSources): OfferedMechanism[] {
   const host: SaslHost = {
     ports,
-    findCredential: (mechanism, user) => image().scram.get(`${mechanism.id}:${user}`) ?? null,
-    tokens,
-    saltKey: () => deriveSaltKey(image(), ports),
+    findCredential: (mechanism, user) =>
+      users.startupLogin?.find(listener, mechanism, user) ?? users.image.scram.get(`${mechanism.id}:${user}`) ?? null,
+    tokens: users.tokenSecrets,
+    saltKey: () => deriveSaltKey(users.image, ports),
   };
   return listenerMechanisms(config, listener).map((settings) => ({
     name: settings.mechanism.name,

@@ -10,6 +10,7 @@ import { RaftNode } from "../raft/raft-node.js";
 import { createAuthorizer } from "../security/authorizer.js";
 import { createTokenSecrets } from "../security/delegation-tokens.js";
 import { portsToBrokers, portsToControllers } from "../security/login/peer-ports.js";
+import { StartupLogin } from "../security/startup-login.js";
 import type { CreateTopic } from "../shares/dead-letters/topics.js";
 import { LogManager, type LogManagerListener } from "../storage/log-manager.js";
 import { AckAfterPublisher, withAckAfter } from "./ack-after.js";
@@ -137,7 +138,10 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
     onAsideChanged: () => broker?.lifecycle.sendImmediately(),
   });
   const links: LinkWatch = new LinkWatch(ports, config, { raft, source: loader, broker: () => broker });
-  const authorizer = createAuthorizer(config, ({ offset }) => raft.hasLeader && offset + 1 >= raft.highWatermark);
+  const isComplete = ({ offset }: { offset: number }): boolean => raft.hasLeader && offset + 1 >= raft.highWatermark;
+  const startupLogin = new StartupLogin(ports, config, isComplete);
+  loader.addPublisher(startupLogin);
+  const authorizer = createAuthorizer(config, isComplete);
   if (authorizer !== null) loader.addPublisher(authorizer);
   loader.addPublisher(new AckAfterPublisher(ports, config, logs));
   loader.addPublisher(new PeerNames(ports, config));
@@ -189,6 +193,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
       return loader.image;
     },
     authorizer,
+    startupLogin,
     tokenSecrets: createTokenSecrets(ports, config, () => loader.image),
     tlsStores,
     raft,

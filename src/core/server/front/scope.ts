@@ -9,6 +9,7 @@ import type { RaftNode } from "../../raft/raft-node.js";
 import type { ReplicaManager } from "../../replication/replica-manager.js";
 import type { StandardAuthorizer } from "../../security/authorizer.js";
 import type { TokenSecrets } from "../../security/delegation-tokens.js";
+import type { StartupLogin } from "../../security/startup-login.js";
 import type { Shares } from "../../shares/shares.js";
 import type { Transactions } from "../../transactions/transactions.js";
 import type { Undo } from "../../undo/undo.js";
@@ -39,6 +40,7 @@ export interface ServerScope {
   readonly authorizer: StandardAuthorizer | null;
   /** Secrets of the delegation tokens; null if tokens are disabled. */
   readonly tokenSecrets: TokenSecrets | null;
+  readonly startupLogin?: StartupLogin;
   /** Key and trust stores of the TLS listeners; null if they cannot change. */
   readonly tlsStores: TlsStores | null;
   readonly raft: RaftNode;

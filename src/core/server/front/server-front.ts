@@ -117,7 +117,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
         served: this.dispatcher.servedApis(kind),
       };
       const { ports, config, scope } = this;
-      const authenticator = createAuthenticator(listener, ports, config, () => scope.image, scope.tokenSecrets);
+      const authenticator = createAuthenticator(listener, ports, config, scope);
       const acceptor = new Acceptor(this, info, isProtected, this.listenerLimits(listener), authenticator, observer);
       this.acceptors.push(acceptor);
       // As in Java, 0.0.0.0 includes IPv6, unless another listener has the same port there.
