@@ -74,6 +74,7 @@ set_up() {
   compgen -G '/usr/lib/postgresql/*/bin/initdb' > /dev/null || need initdb postgresql || echo "no PostgreSQL: tests of chaos will fail"
   need go golang-go || echo "no Go: sarama will be missing"
   need ip iproute2 || echo "no ip: the tests of the image and of the guide for three machines will fail"
+  need nft nftables || echo "no nft: the proof cannot run in namespaces"
   need curl curl || echo "no curl: the guide for three machines cannot be followed"
   need systemd-analyze systemd || echo "no systemd-analyze: the unit cannot be checked"
   unpack_prometheus || echo "no Prometheus: the proof cannot check the alerts"

@@ -1,12 +1,18 @@
 import { parseArgs } from "node:util";
 import type { EngineName } from "../src/cluster/engine.js";
 import { LIBRARY_NAMES, type LibraryName } from "./clients/libraries.js";
+import { LINK_CONTROLS, LINK_FAULTS } from "./faults/links.js";
 import { CONTROL, FAULTS, QUIET, type Scenario, selectScenarios } from "./scenarios.js";
+import { SITE_NAMES, type SiteName } from "./sites/site.js";
 
 /** Longest soak. The history stays in memory until it is checked. */
 const MAX_MINUTES = 180;
 const MAX_ROUNDS = 1000;
 const MAX_SEED = 2 ** 32 - 1;
+
+function listOf(faults: readonly { name: string; description: string }[]): string {
+  return faults.map(({ name, description }) => `  ${name.padEnd(30)}${description}`).join("\n");
+}
 
 export const HELP = `Usage: npm run proof -- [options]
 
@@ -14,7 +20,10 @@ Runs three brokers under load, injects faults, and checks what the clients saw. 
 status and, if prometheus is on the PATH, the alerts of deploy/ notice each fault.
 
   --scenarios LIST       faults, pairs such as torn-tail+power-loss, and these sets:
-                         singles, pairs (a sample with every fault), all-pairs (default: singles,pairs)
+                         singles, pairs (a sample with every fault), all-pairs, networks
+                         (default: singles,pairs)
+  --network NAME         namespaces, with TLS, logins and faults in the kernel, or loopback
+                         (default: namespaces if they are available)
   --engine NAME          holdfast or kafka (default: holdfast)
   --clients LIST         ${LIBRARY_NAMES.join(", ")} (default: those that can run here)
   --minutes N            soak one cluster in the scenarios, for up to ${MAX_MINUTES} minutes
@@ -24,19 +33,23 @@ status and, if prometheus is on the PATH, the alerts of deploy/ notice each faul
   --json                 print the report as JSON
 
 Faults:
-${[
+${listOf([
   ...QUIET.faults,
   ...FAULTS,
   { ...CONTROL, description: "power-loss with holdfast.ack.after=write, which must lose records" },
-]
-  .map(({ name, description }) => `  ${name.padEnd(30)}${description}`)
-  .join("\n")}
+])}
+
+The set networks has the three partitions and the faults below, each on a follower, a leader and the
+active controller. To choose one role, write reset@follower, partition@leader or networks@controller.
+${listOf([...LINK_FAULTS, ...LINK_CONTROLS])}
 
 The exit code is 0 if all scenarios that ran passed, 1 if one failed or none ran, and 2 for invalid options.`;
 
 export interface ProofArguments {
   readonly scenarios: readonly Scenario[];
   readonly engine: EngineName;
+  /** Required network; null to use namespaces if they are available. */
+  readonly network: SiteName | null;
   /** Required libraries; null to use the available ones. */
   readonly clients: readonly LibraryName[] | null;
   /** Duration of the soak; null for one cluster per scenario. */
@@ -56,6 +69,7 @@ export function parseArguments(words: readonly string[]): ProofArguments {
     options: {
       scenarios: text,
       engine: text,
+      network: text,
       clients: text,
       minutes: text,
       volumes: text,
@@ -70,17 +84,21 @@ export function parseArguments(words: readonly string[]): ProofArguments {
   const minutes = values.minutes === undefined ? null : Number(values.minutes);
   if (minutes !== null && !(minutes > 0 && minutes <= MAX_MINUTES))
     throw new Error(`--minutes is "${values.minutes}", but must be a number above 0 and at most ${MAX_MINUTES}.`);
+  if (engine === "kafka" && values.network === "namespaces")
+    throw new Error("--engine kafka works only with --network loopback.");
   const { volumes } = values;
   if (volumes !== undefined) {
     if (!/^[1-9]\d*$/.test(volumes) || Number(volumes) > MAX_ROUNDS)
       throw new Error(`--volumes is "${volumes}", but must be a whole number from 1 to ${MAX_ROUNDS}.`);
-    const other = Object.keys(values).find((name) => !["volumes", "seed", "json"].includes(name));
-    if (other !== undefined) throw new Error(`--volumes works only with --seed and --json, not with --${other}.`);
+    const other = Object.keys(values).find((name) => !["volumes", "network", "seed", "json"].includes(name));
+    if (other !== undefined)
+      throw new Error(`--volumes works only with --network, --seed and --json, not with --${other}.`);
   }
   return {
     volumeRounds: volumes === undefined ? null : Number(volumes),
     scenarios: volumes !== undefined ? [] : scenarios.split(",").flatMap((word) => selectScenarios(word, Number(seed))),
     engine: oneOf("--engine", engine, ["holdfast", "kafka"]),
+    network: values.network === undefined ? null : oneOf("--network", values.network, SITE_NAMES),
     clients:
       clients === undefined
         ? null

@@ -16,6 +16,7 @@ import { judge, type Result } from "./result.js";
 import { injectAndHeal, type LaterSigns, leaveClusterHealthy, untilProgress } from "./round.js";
 import { CONTROL, type Scenario } from "./scenarios.js";
 import { BROKER_IDS, type Setup, Testbed } from "./testbed.js";
+import { signsOf } from "./watch/signs.js";
 
 /** The life of one cluster, which yields one history. */
 export interface Experiment {
@@ -91,6 +92,7 @@ async function recordHistory(bed: Testbed, experiment: Experiment): Promise<Hist
     if (!experiment.isControl) {
       await stopProducers(bed).catch(onProblem);
       await drainGroups(bed).catch(onProblem);
+      bed.operator?.expect(signsOf("members-timed-out"));
       await bed.load.kill();
       offsets = await readOffsets(bed);
     }

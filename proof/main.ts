@@ -3,9 +3,10 @@ import { Starter } from "../src/cli/launch/starter.js";
 import { messageOf } from "../src/runtime/failure.js";
 import { HELP, type ProofArguments, parseArguments } from "./arguments.js";
 import { type Experiment, experimentOf, runExperiment } from "./experiment.js";
-import { makePlan } from "./plan.js";
+import { makePlan, type Plan } from "./plan.js";
 import { formatFailure, formatReport, type Report } from "./report.js";
 import type { Result } from "./result.js";
+import { enterIsolation, runIsolated } from "./sites/isolation.js";
 import { Soak } from "./soak.js";
 import { VolumeRounds } from "./volumes/volume-rounds.js";
 
@@ -26,20 +27,26 @@ async function main(words: readonly string[]): Promise<number> {
   const starter = new Starter(() => interrupt("SIGTERM"));
   starter.watchScript();
   try {
-    const report = await prove(options);
+    const handover = enterIsolation(() => interrupt("SIGTERM"));
+    // The plan is made outside the namespaces, because it may download programs.
+    const plan = handover === null ? await makePlan(options) : (JSON.parse(handover) as Plan);
+    if (handover === null && plan.setup.network === "namespaces") return await runIsolated(JSON.stringify(plan));
+    const report = await prove(options, plan);
     process.stdout.write(`${options.json ? JSON.stringify(report, null, 2) : formatReport(report)}\n`);
     return report.results.length > 0 && report.results.every(({ passed }) => passed) ? 0 : 1;
   } catch (error) {
     log(messageOf(error));
-    return 1;
+    // A testbed that failed halfway through its creation would keep the process running.
+    process.exit(1);
   } finally {
     starter.close();
   }
 }
 
-async function prove(options: ProofArguments): Promise<Report> {
+async function prove(options: ProofArguments, plan: Plan): Promise<Report> {
   const { engine, seed, minutes } = options;
-  const { setup, scenarios, fileSystems, skipped } = await makePlan(options);
+  const { setup, fileSystems, skipped } = plan;
+  const scenarios = options.scenarios.filter(({ name }) => plan.scenarios.includes(name));
   const soak = minutes === null || scenarios.length === 0 ? null : new Soak(scenarios, minutes, seed, log);
   const experiments: Experiment[] = soak === null ? scenarios.map((scenario) => experimentOf(scenario, seed)) : [soak];
   for (const [index, name] of fileSystems.entries())
@@ -53,7 +60,7 @@ async function prove(options: ProofArguments): Promise<Report> {
     results.push(result);
   }
   const clients = setup.libraries.map(({ name }) => name);
-  return { engine, seed, clients, results, skipped, resources: soak?.samples ?? null };
+  return { engine, network: setup.network, seed, clients, results, skipped, resources: soak?.samples ?? null };
 }
 
 /** Exits at once. The cluster's guardian then kills the brokers and clients, and deletes their data. */

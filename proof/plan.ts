@@ -10,6 +10,8 @@ import type { ProofArguments } from "./arguments.js";
 import { LIBRARY_NAMES, type Library, loadLibrary } from "./clients/libraries.js";
 import type { Need } from "./faults/fault.js";
 import type { Scenario } from "./scenarios.js";
+import { namespaceProblem } from "./sites/isolation.js";
+import type { SiteName } from "./sites/site.js";
 import { SPARED, suitsSoak } from "./soak.js";
 import type { Setup } from "./testbed.js";
 import { FILE_SYSTEMS, type FileSystem, Volume } from "./volumes/volume.js";
@@ -21,9 +23,11 @@ export interface Skipped {
   readonly reason: string;
 }
 
+/** Plain data, so that the process in the namespaces can take it over. */
 export interface Plan {
   readonly setup: Setup;
-  readonly scenarios: readonly Scenario[];
+  /** Names of the scenarios that can run. */
+  readonly scenarios: readonly string[];
   readonly fileSystems: readonly FileSystem[];
   readonly skipped: readonly Skipped[];
 }
@@ -53,6 +57,8 @@ export async function makePlan(options: ProofArguments): Promise<Plan> {
     await (await loadEngine(engine)).prepare(null);
     await chooseKafkaJvm();
   }
+  const network = chooseNetwork(options, skipped);
+  if (network === "loopback") skip(needs("namespaces"), "only the kernel can inject the fault, in namespaces");
   if (scenarios.some(needs("mount")) && !(await canMount()))
     skip(needs("mount"), "mounting a tmpfs needs root on Linux");
   let earlierBuild: string | null = null;
@@ -75,7 +81,7 @@ export async function makePlan(options: ProofArguments): Promise<Plan> {
     }
   }
   const isWatched = engine === "holdfast" && options.minutes === null && options.volumeRounds === null;
-  const setup = { engine, libraries, earlierBuild, hasPrometheus: isWatched && hasPrometheus() };
+  const setup = { engine, network, libraries, earlierBuild, hasPrometheus: isWatched && hasPrometheus() };
   if (isWatched && !setup.hasPrometheus)
     skipped.push({ names: ["the alerts"], reason: "prometheus is not on the PATH" });
   const fileSystems: FileSystem[] = [];
@@ -88,7 +94,17 @@ export async function makePlan(options: ProofArguments): Promise<Plan> {
       skipped.push({ names: [name], reason });
     }
   }
-  return { setup, scenarios, fileSystems, skipped };
+  return { setup, scenarios: scenarios.map(({ name }) => name), fileSystems, skipped };
+}
+
+/** Returns the best available network. Adds what it lacks to `skipped`, unless the user asked for it. */
+function chooseNetwork({ network, engine }: ProofArguments, skipped: Skipped[]): SiteName {
+  if (network === "loopback") return network;
+  const reason = engine === "kafka" ? "Apache Kafka runs only on the loopback network" : namespaceProblem();
+  if (reason === null) return "namespaces";
+  if (network !== null) throw new Error(`--network ${network} cannot run: ${reason}.`);
+  skipped.push({ names: ["TLS", "logins", "ACLs", "host names", "faults in the kernel"], reason });
+  return "loopback";
 }
 
 async function canMount(): Promise<boolean> {

@@ -1,4 +1,4 @@
-import type { Admin } from "../src/admin/admin.js";
+import { type Admin, findController } from "../src/admin/admin.js";
 import { isInSync, waitOnEveryBroker } from "../src/admin/every-broker.js";
 import type { PartitionReport } from "../src/admin/reports.js";
 import { electLeaders } from "../src/admin/topics/elections.js";
@@ -13,6 +13,10 @@ export async function describePartitions(
 ): Promise<(PartitionReport & { topic: string })[]> {
   const reports = await describeTopics(admin, topics);
   return reports.flatMap(({ name, partitions }) => partitions.map((each) => ({ ...each, topic: name })));
+}
+
+export function activeController(bed: Testbed): Promise<number> {
+  return bed.query("an active controller", async (admin) => (await findController(admin)).id ?? false);
 }
 
 /** Waits until all brokers respond and all replicas are in sync, including the coordinators'. */

@@ -2,13 +2,17 @@ import type { EngineName } from "../src/cluster/engine.js";
 import type { Skipped } from "./plan.js";
 import type { Sample } from "./resources.js";
 import type { Result } from "./result.js";
+import type { SiteName } from "./sites/site.js";
 import { SPARED } from "./soak.js";
 
 const MAX_SAMPLE_ROWS = 12;
+/** Time within which two nodes should accept writes again when the network of the third fails, in ms. */
+const STALL_GOAL_MS = 10_000;
 
 /** The output of `--json`. */
 export interface Report {
   readonly engine: EngineName;
+  readonly network: SiteName;
   readonly seed: number;
   readonly clients: readonly string[];
   readonly results: readonly Result[];
@@ -17,7 +21,7 @@ export interface Report {
   readonly resources: readonly Sample[] | null;
 }
 
-export function formatReport({ engine, seed, clients, results, skipped, resources }: Report): string {
+export function formatReport({ engine, network, seed, clients, results, skipped, resources }: Report): string {
   const failed = results.filter(({ passed }) => !passed);
   const header = [
     "scenario",
@@ -28,10 +32,11 @@ export function formatReport({ engine, seed, clients, results, skipped, resource
     "result",
   ];
   const sections = [
-    `Engine: ${engine}. Clients: ${clients.join(", ")}. Seed: ${seed}.`,
+    `Engine: ${engine}. Network: ${network}. Clients: ${clients.join(", ")}. Seed: ${seed}.`,
     results.length === 0
       ? "No scenario could run."
       : formatTable([header, ...results.map((result) => rowOf(result, clients))]),
+    formatStalls(results),
     formatAlerts(results),
     resources === null ? "" : formatResources(resources),
     skipped.map(({ names, reason }) => `Skipped ${names.join(", ")}: ${reason}.`).join("\n"),
@@ -66,6 +71,19 @@ export function formatFailure({ scenario, effects, problems, anomalies, evidence
     ...(anomalies ?? []).map(({ kind, count, examples }) => `${kind} (${count}): ${examples.join("; ")}`),
     `The history, logs and data are in ${evidence}`,
   ].join("\n  ");
+}
+
+/** Compares the network faults with their goal. The faster client counts, because a library adds its own timeouts. */
+function formatStalls(results: readonly Result[]): string {
+  const stalls = results
+    .filter(({ scenario, passed }) => passed && scenario.includes("@") && !scenario.startsWith("client-port"))
+    .map(({ scenario, longestStallMs }) => ({ scenario, ms: Math.min(...Object.values(longestStallMs)) }));
+  if (stalls.length === 0) return "";
+  const late = stalls.filter(({ ms }) => ms > STALL_GOAL_MS);
+  return [
+    `Writes resumed within ${STALL_GOAL_MS / 1000} s in ${stalls.length - late.length} of ${stalls.length} network scenarios.`,
+    ...late.map(({ scenario, ms }) => `  ${scenario}: ${(ms / 1000).toFixed(1)} s`),
+  ].join("\n");
 }
 
 function formatAlerts(results: readonly Result[]): string {

@@ -107,7 +107,7 @@ export async function injectAndHeal(
       injections.push(injection);
       bed.load.record(INJECTOR, { type: "note", text: injection.effect });
       const out = new Set(injections.flatMap((each) => each.out));
-      await observe(bed, out);
+      if (!injection.stopsClients) await observe(bed, out);
       const victim = [victims[index]];
       // With one broker out already, a second takes the quorum away, which hides the fault's own signs.
       const isFirstOut = injections.slice(0, -1).some((each) => each.out.length > 0);

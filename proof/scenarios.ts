@@ -4,10 +4,12 @@ import { CLOCK_FAULTS } from "./faults/clocks.js";
 import { DISK_FAULTS } from "./faults/disks.js";
 import type { Fault } from "./faults/fault.js";
 import { GRAY_DISK_FAULTS } from "./faults/gray-disks.js";
-import { NETWORK_FAULTS } from "./faults/network.js";
+import { LINK_CONTROLS, LINK_FAULTS } from "./faults/links.js";
+import { NETWORK_FAULTS, PARTITIONS } from "./faults/network.js";
 import { OPERATIONS } from "./faults/operations.js";
 import { POWER_LOSS, PROCESS_FAULTS } from "./faults/processes.js";
 import { RETENTION_FAULTS } from "./faults/retention.js";
+import { onRole, ROLES } from "./faults/roles.js";
 import { SATURATION } from "./faults/saturation.js";
 import { STORAGE_FAULTS } from "./faults/storage.js";
 
@@ -70,6 +72,26 @@ export const ALL_PAIRS: readonly Scenario[] = FAULTS.flatMap((first, index) =>
   FAULTS.slice(index).flatMap((second) => (conflictOf(first, second) === null ? [scenarioOf([first, second])] : [])),
 );
 
+/** The faults that can be aimed at a role. Only the partitions are also in `FAULTS`, and so in pairs. */
+const AIMED_FAULTS: readonly Fault[] = [...PARTITIONS, ...LINK_FAULTS, ...LINK_CONTROLS];
+
+/** Returns the scenarios of FAULT@ROLE. FAULT may be "networks" for all, and no role means each. */
+function aimedScenarios(word: string): Scenario[] {
+  const [name, ...given] = word.split("@");
+  const faults = AIMED_FAULTS.filter((fault) => name === "networks" || fault.name === name);
+  if (faults.length === 0 || word.includes("+")) {
+    const names = AIMED_FAULTS.map((fault) => fault.name).join(", ");
+    throw new Error(`Invalid scenario ${word}: a role needs one of ${names} on its own.`);
+  }
+  const roles = ROLES.filter((role) => given.length === 0 || role === given.join("@"));
+  if (roles.length === 0) throw new Error(`Invalid scenario ${word}: the role must be one of ${ROLES.join(", ")}.`);
+  return faults.flatMap((fault) => roles.map((role) => scenarioOf([onRole(fault, role)])));
+}
+
+function isLinkFault(name: string): boolean {
+  return [...LINK_FAULTS, ...LINK_CONTROLS].some((fault) => fault.name === name);
+}
+
 /** Returns few pairs that together contain every fault. */
 function coveringPairs(seed: number): Scenario[] {
   const candidates = new SeededRandom(seed).shuffle([...ALL_PAIRS]);
@@ -92,7 +114,9 @@ export function selectScenarios(word: string, seed: number): readonly Scenario[]
   if (word === "all-pairs") return ALL_PAIRS;
   if (word === QUIET.name) return [QUIET];
   if (word === CONTROL.name) return [CONTROL];
+  if (word === "networks" || word.includes("@") || isLinkFault(word)) return aimedScenarios(word);
   const faults = word.split("+").map((name) => {
+    if (isLinkFault(name)) throw new Error(`Invalid scenario ${word}: ${name} cannot be part of a pair.`);
     const fault = FAULTS.find((each) => each.name === name);
     if (fault === undefined) throw new Error(`Unknown fault: "${name}".`);
     return fault;

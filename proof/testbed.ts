@@ -1,19 +1,19 @@
-import { appendFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { Admin } from "../src/admin/admin.js";
 import type { BrokerProcess } from "../src/cluster/broker-process.js";
 import type { EngineName } from "../src/cluster/engine.js";
 import { DEFAULT_OPTIONS, LocalCluster } from "../src/cluster/local-cluster.js";
-import { brokerProperties } from "../src/cluster/plan.js";
 import { messageOf } from "../src/runtime/failure.js";
-import { ClientProxy } from "./client-proxy.js";
 import type { Library } from "./clients/libraries.js";
 import { CLIENT_TIMEOUT_MS, Load } from "./clients/load.js";
+import { LoopbackSite } from "./sites/loopback-site.js";
+import { NamespaceSite } from "./sites/namespace-site.js";
+import type { Disturbance, Site, SiteName } from "./sites/site.js";
 import { Operator } from "./watch/operator.js";
 import { Prometheus } from "./watch/prometheus.js";
 
 export const BROKER_IDS: readonly number[] = [1, 2, 3];
-export const HOST = "127.0.0.1";
+const HOST = "127.0.0.1";
 /** Time limit of each wait, in ms. It only ends a wait that hangs, so it suits a saturated machine. */
 export const PATIENCE_MS = 240_000;
 const POLL_MS = 200;
@@ -26,6 +26,7 @@ const PROPERTIES: Readonly<Record<string, string>> = {
   "group.consumer.min.session.timeout.ms": String(CLIENT_TIMEOUT_MS),
   "group.consumer.heartbeat.interval.ms": "500",
   "group.consumer.min.heartbeat.interval.ms": "500",
+  "group.initial.rebalance.delay.ms": "0",
   "auto.leader.rebalance.enable": "false",
   // Retention has to run while a clock is wrong.
   "log.retention.check.interval.ms": "500",
@@ -43,18 +44,19 @@ const HOLDFAST_PROPERTIES: Readonly<Record<string, string>> = {
 /** The programs under test. */
 export interface Setup {
   readonly engine: EngineName;
+  readonly network: SiteName;
   readonly libraries: readonly Library[];
   /** Folder of the build from which brokers are upgraded; null if there is none. */
   readonly earlierBuild: string | null;
   readonly hasPrometheus: boolean;
 }
 
-/** Three broker processes, a proxy in front of each, and the clients. */
+/** Three broker processes, the clients, and the network between them. */
 export class Testbed {
   readonly setup: Setup;
   readonly cluster: LocalCluster;
   readonly load: Load;
-  readonly proxies: readonly ClientProxy[] = BROKER_IDS.map(() => new ClientProxy());
+  readonly site: Site;
   /** Failures other than anomalies, such as a crash or a wait that timed out. */
   readonly problems: string[] = [];
   /** Brokers that may exit because of the current fault. */
@@ -64,9 +66,9 @@ export class Testbed {
   readonly cleanUps: (() => unknown)[] = [];
   /** Null unless `watch` was called. */
   operator: Operator | null = null;
-  private readonly proxyAddresses: string[] = [];
 
-  private constructor(setup: Setup, cluster: LocalCluster) {
+  private constructor(setup: Setup, cluster: LocalCluster, site: Site) {
+    this.site = site;
     this.setup = setup;
     this.cluster = cluster;
     this.load = new Load(cluster, setup.libraries, (text) => this.problems.push(text));
@@ -84,7 +86,8 @@ export class Testbed {
       properties: setup.engine === "holdfast" ? { ...PROPERTIES, ...own } : PROPERTIES,
     });
     await Promise.all(cluster.brokers.map((broker) => broker.kill()));
-    return new Testbed(setup, cluster);
+    const site = await (setup.network === "namespaces" ? NamespaceSite : LoopbackSite).create(cluster);
+    return new Testbed(setup, cluster, site);
   }
 
   /** Starts Prometheus, if it is installed. The operator still has to be started. */
@@ -92,35 +95,34 @@ export class Testbed {
     this.operator = new Operator(this, this.setup.hasPrometheus ? new Prometheus(this.cluster, HOST) : null);
   }
 
-  /** Starts the brokers, which advertise their proxies to the clients. */
   async startBrokers(): Promise<void> {
     for (const id of BROKER_IDS) {
       const broker = this.broker(id);
-      const [port] = broker.plan.advertisedPorts;
-      const address = await this.proxy(id).listen(HOST, port);
-      this.proxyAddresses.push(address);
-      const listeners = brokerProperties(this.cluster.plan, broker.plan)["advertised.listeners"];
-      appendFileSync(broker.plan.configFile, `advertised.listeners=${listeners.replace(`${HOST}:${port}`, address)}\n`);
-      for (const each of [broker, this.cluster.broker(id)]) {
+      for (const each of new Set([broker, this.cluster.broker(id)])) {
+        each.command = this.site.place(id, each.command);
         each.onDied = () => {
           if (!this.mayExit.has(id)) this.problems.push(`Broker ${id} exited unexpectedly (${each.lastEnd}).`);
         };
       }
       await broker.start();
     }
-    await this.cluster.waitUntilReady({ topics: [], readyTimeoutMs: PATIENCE_MS });
+    await this.site.untilReady(
+      BROKER_IDS.map((id) => this.broker(id)),
+      this.load.topics,
+      PATIENCE_MS,
+    );
   }
 
   startClients(): void {
-    this.load.start(this.proxyAddresses.join(","));
+    this.load.start(this.site);
   }
 
   broker(id: number): BrokerProcess {
     return this.substitutes.get(id) ?? this.cluster.broker(id);
   }
 
-  proxy(id: number): ClientProxy {
-    return this.proxies[id - 1];
+  connectAdmin(clientId: string, retryLimitMs?: number): Promise<Admin> {
+    return Admin.connect(this.site.adminServers, clientId, retryLimitMs, this.site.adminRuntime);
   }
 
   /** Waits until `findMissing` returns nothing. Throws after `PATIENCE_MS`, or if a process crashes. */
@@ -138,14 +140,26 @@ export class Testbed {
     return this.waitFor(() => (condition() ? [] : [what]));
   }
 
-  /** Repeats `work`, without the proxies, until it neither throws nor returns false. */
+  /** Waits until a fault has affected traffic. Returns a function that heals it, as `close` does at the latest. */
+  async untilHit(disturbance: Disturbance): Promise<() => Promise<unknown>> {
+    let healing: Promise<unknown> | undefined;
+    const heal = (): Promise<unknown> => {
+      healing ??= Promise.resolve(disturbance.heal());
+      return healing;
+    };
+    this.cleanUps.push(heal);
+    await this.waitFor(async () => ((await disturbance.hasHit()) ? [] : ["the fault to affect traffic"]));
+    return heal;
+  }
+
+  /** Repeats `work` until it neither throws nor returns false. */
   async query<R>(what: string, work: (admin: Admin) => Promise<R | false>): Promise<R> {
     let admin = null as Admin | null;
     let result: R | false = false;
     try {
       await this.waitFor(async () => {
         try {
-          admin ??= await Admin.connect(this.cluster.bootstrapServers, "proof", ADMIN_RETRY_MS);
+          admin ??= await this.connectAdmin("proof", ADMIN_RETRY_MS);
           result = await work(admin);
           return result === false ? [what] : [];
         } catch (error) {
@@ -165,8 +179,8 @@ export class Testbed {
 
   async close(): Promise<void> {
     await this.killProcesses();
-    for (const proxy of this.proxies) proxy.close();
     for (const cleanUp of this.cleanUps) await cleanUp();
+    await this.site.close();
     await this.cluster.stopNow();
   }
 }

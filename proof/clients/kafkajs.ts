@@ -3,6 +3,7 @@
 import { writeSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
+import { connect as connectTls } from "node:tls";
 import kafkajs, { type Consumer, type ISocketFactoryArgs, type Producer, type ProducerConfig } from "kafkajs";
 import type { Step } from "../history.js";
 import { FetchPositions } from "./fetch-positions.js";
@@ -15,13 +16,16 @@ const COMMIT_INTERVAL_MS = 1_000;
 const RETRY_MS = 200;
 const ABORT_EVERY = 3;
 
-const { servers, topic, topics, partitions, firstNumber, timeoutMs } = JSON.parse(process.argv[2]) as ClientSettings;
+const settings = JSON.parse(process.argv[2]) as ClientSettings;
+const { servers, login, topic, topics, partitions, firstNumber, paddingBytes, timeoutMs } = settings;
+const headers = paddingBytes === 0 ? {} : { padding: Buffer.alloc(paddingBytes) };
 const retry = { initialRetryTime: 100, maxRetryTime: 500, retries: 5 };
 const kafka = new kafkajs.Kafka({
   // A new client starts with the first address, which must not always be that of the faulty broker.
   brokers: () => servers.split(",").sort(() => Math.random() - 0.5),
   logLevel: kafkajs.logLevel.NOTHING,
   requestTimeout: 2 * timeoutMs,
+  sasl: login === null ? undefined : { mechanism: "scram-sha-512", username: login.username, password: login.password },
   socketFactory: openSocket,
   retry,
 });
@@ -33,7 +37,9 @@ let isStopping = false;
  * on the same connection, without looking for a new leader.
  */
 function openSocket({ host, port, onConnect }: ISocketFactoryArgs): Socket {
-  const socket = connect({ host, port, timeout: timeoutMs }, onConnect);
+  const options = { host, port, timeout: timeoutMs };
+  const socket =
+    login === null ? connect(options, onConnect) : connectTls({ ...options, ca: login.authority }, onConnect);
   let answeredBytes = 0;
   socket.on("data", () => {
     answeredBytes = socket.bytesWritten;
@@ -88,7 +94,7 @@ async function send(
   const [response] = await sender.send({
     topic,
     acks: -1,
-    messages: values.map((value) => ({ partition, key: value, value })),
+    messages: values.map((value) => ({ partition, key: value, value, headers })),
   });
   if (response === undefined) throw new Error("kafkajs sent nothing, because it knows no leader");
   for (const [index, value] of values.entries())

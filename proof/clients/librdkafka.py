@@ -28,6 +28,13 @@ COMMON = {
     "reconnect.backoff.max.ms": 500,
     "topic.metadata.refresh.interval.ms": TIMEOUT_MS,
 }
+if SETTINGS["login"] is not None:
+    COMMON["security.protocol"] = "SASL_SSL"
+    COMMON["ssl.ca.pem"] = SETTINGS["login"]["authority"]
+    COMMON["sasl.mechanism"] = "SCRAM-SHA-512"
+    COMMON["sasl.username"] = SETTINGS["login"]["username"]
+    COMMON["sasl.password"] = SETTINGS["login"]["password"]
+HEADERS = {"padding": bytes(SETTINGS["paddingBytes"])} if SETTINGS["paddingBytes"] else {}
 
 numbers = itertools.count(SETTINGS["firstNumber"])
 stopping = threading.Event()
@@ -53,7 +60,7 @@ def send_to_all(client, name, producer, **fields):
         report(client, "send", producer=name, partition=f"{TOPIC}-{partition}", value=value, **fields)
         if SETTINGS["draft"] is not None:
             producer.produce(TOPIC, SETTINGS["draft"], key=value, partition=partition)
-        producer.produce(TOPIC, value, key=value, partition=partition, on_delivery=on_delivery)
+        producer.produce(TOPIC, value, key=value, partition=partition, headers=HEADERS, on_delivery=on_delivery)
 
 
 def produce(client):

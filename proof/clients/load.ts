@@ -2,8 +2,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
+import type { BrokerCommand } from "../../src/cluster/engine.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import type { Event, Step } from "../history.js";
+import type { Site } from "../sites/site.js";
 import type { Library } from "./libraries.js";
 import type { ClientSettings } from "./settings.js";
 
@@ -21,6 +23,7 @@ export class Load {
   /** Names of the libraries whose programs have exited by themselves, as librdkafka's does after a lost record. */
   readonly crashed = new Set<string>();
   sendsDrafts = false;
+  paddingBytes = 0;
   private readonly cluster: LocalCluster;
   private readonly onProblem: (text: string) => void;
   private readonly children = new Set<ChildProcess>();
@@ -33,11 +36,19 @@ export class Load {
     this.onProblem = onProblem;
   }
 
-  start(servers: string): void {
+  start(site: Site): void {
     const firstNumber = NUMBERS_PER_START * this.starts++;
-    const common = { servers, topics: this.topics, partitions: PARTITIONS, firstNumber, timeoutMs: CLIENT_TIMEOUT_MS };
+    const common = {
+      ...site.clientAccess,
+      paddingBytes: this.paddingBytes,
+      topics: this.topics,
+      partitions: PARTITIONS,
+      firstNumber,
+      timeoutMs: CLIENT_TIMEOUT_MS,
+    };
     const draft = this.sendsDrafts ? DRAFT : null;
-    for (const library of this.libraries) this.startProgram(library, { ...common, draft, topic: library.name });
+    for (const { name, command } of this.libraries)
+      this.startProgram(name, site.place("clients", command), { ...common, draft, topic: name });
   }
 
   /** Adds a step that this process took. */
@@ -62,7 +73,7 @@ export class Load {
     await Promise.all(closed);
   }
 
-  private startProgram({ name, command }: Library, settings: ClientSettings): void {
+  private startProgram(name: string, command: BrokerCommand, settings: ClientSettings): void {
     const { guardian, plan } = this.cluster;
     const { file, args, pipe } = guardian.guard(command.file, [...command.args, JSON.stringify(settings)]);
     const log = openSync(join(plan.directory, "logs", `${name}.log`), "a");

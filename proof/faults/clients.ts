@@ -1,6 +1,4 @@
-import { connect } from "node:net";
 import { describeGroup } from "../../src/admin/groups/group-description.js";
-import { HOST } from "../testbed.js";
 import { signsOf } from "../watch/signs.js";
 import type { Fault } from "./fault.js";
 
@@ -45,7 +43,7 @@ export const CLIENT_FAULTS: readonly Fault[] = [
     reach: "none",
     async inject(bed, victim) {
       const request = fetchRequest(bed.load.topics[0], victim - 1);
-      const socket = connect(bed.broker(victim).plan.port, HOST);
+      const socket = bed.site.connect(victim);
       socket.on("error", (error) => bed.load.record("slow-reader", { type: "note", text: error.message }));
       bed.cleanUps.push(() => socket.destroy());
       socket.write(request);

@@ -2,8 +2,8 @@ import type { SeededRandom } from "../../src/core/base/random.js";
 import type { Testbed } from "../testbed.js";
 import type { Noticing } from "../watch/signs.js";
 
-/** A requirement of a fault: Holdfast's brokers, the right to mount, or a build to upgrade from. */
-export type Need = "holdfast" | "mount" | "earlier-build";
+/** A requirement of a fault: Holdfast's brokers, the right to mount, a real network, or a build to upgrade from. */
+export type Need = "holdfast" | "mount" | "namespaces" | "earlier-build";
 
 export interface Injection {
   /** Description of the fault's effect, as it was observed. */
@@ -12,6 +12,8 @@ export interface Injection {
   readonly out: readonly number[];
   /** Brokers that `status` and the alerts must name. By default these are `out`, or else the victim. */
   readonly culprits?: readonly number[];
+  /** Whether the clients cannot work although the brokers have a quorum. */
+  readonly stopsClients?: boolean;
   heal?(): unknown;
 }
 

@@ -1,3 +1,4 @@
+import type { ClientLoss } from "../sites/site.js";
 import { BROKER_IDS, type Testbed } from "../testbed.js";
 import { signsOf } from "../watch/signs.js";
 import type { Fault, Injection } from "./fault.js";
@@ -7,20 +8,13 @@ const LATENCY_MS = 50;
 async function partition(bed: Testbed, victim: number, direction: "to" | "from" | "to and from"): Promise<Injection> {
   const peers = BROKER_IDS.filter((id) => id !== victim);
   const [a, b] = direction === "to" ? [peers, [victim]] : [[victim], peers];
-  const heal = await bed.cluster.faults.add({ kind: "partition", a, b, oneWay: direction !== "to and from" });
+  const heal = await bed.untilHit(await bed.site.partition(a, b, direction !== "to and from"));
   return { effect: `blocked the brokers' traffic ${direction} broker ${victim}`, out: [victim], heal };
 }
 
-async function dropTraffic(bed: Testbed, victim: number, traffic: "responses" | "everything"): Promise<Injection> {
-  const proxy = bed.proxy(victim);
-  const before = proxy.droppedBytes;
-  proxy.drop(traffic);
-  await bed.until("traffic to be dropped", () => proxy.droppedBytes > before);
-  return {
-    effect: `dropped ${traffic} on the clients' connections to broker ${victim}`,
-    out: [],
-    heal: () => proxy.heal(),
-  };
+async function dropTraffic(bed: Testbed, victim: number, loss: ClientLoss): Promise<Injection> {
+  const heal = await bed.untilHit(await bed.site.dropClientTraffic(victim, loss));
+  return { effect: `made the clients of broker ${victim} lose their ${loss}`, out: [], heal };
 }
 
 const PARTITION = {
@@ -29,7 +23,7 @@ const PARTITION = {
   noticed: { during: signsOf("broker-missing", "cut-off") },
 } as const;
 
-export const NETWORK_FAULTS: readonly Fault[] = [
+export const PARTITIONS: readonly Fault[] = [
   {
     ...PARTITION,
     name: "partition",
@@ -48,6 +42,10 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     description: "the other brokers receive nothing from a leader",
     inject: (bed, victim) => partition(bed, victim, "from"),
   },
+];
+
+export const NETWORK_FAULTS: readonly Fault[] = [
+  ...PARTITIONS,
   {
     ...PARTITION,
     name: "isolate",
@@ -55,8 +53,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     // `status` is a client too, so only Prometheus learns the broker's own view.
     noticed: { during: { status: ["broker-missing"], alerts: ["BrokerMissing", "NodeCutOff"] } },
     async inject(bed, victim) {
-      bed.proxy(victim).block();
-      const parts = await Promise.all([partition(bed, victim, "to and from"), dropTraffic(bed, victim, "everything")]);
+      const parts = await Promise.all([partition(bed, victim, "to and from"), dropTraffic(bed, victim, "access")]);
       return {
         effect: `isolated broker ${victim}`,
         out: [victim],
@@ -69,7 +66,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     description: "the clients' connections to a leader go silent without closing",
     noticed: { during: signsOf("connections-abandoned") },
     reach: "none",
-    inject: (bed, victim) => dropTraffic(bed, victim, "everything"),
+    inject: (bed, victim) => dropTraffic(bed, victim, "connections"),
   },
   {
     name: "lost-responses",
@@ -84,13 +81,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     noticed: { healthyBecause: "a client in another region has as much, and works" },
     reach: "none",
     async inject(bed, victim) {
-      const proxy = bed.proxy(victim);
-      const before = proxy.delayedBytes;
-      proxy.latencyMs = LATENCY_MS;
-      await bed.until("traffic to be delayed", () => proxy.delayedBytes > before);
-      const heal = (): void => {
-        proxy.latencyMs = 0;
-      };
+      const heal = await bed.untilHit(await bed.site.delayClients(victim, LATENCY_MS));
       return { effect: `delayed the clients of broker ${victim}`, out: [], heal };
     },
   },

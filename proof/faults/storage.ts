@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { Admin } from "../../src/admin/admin.js";
+import type { Admin } from "../../src/admin/admin.js";
 import { planDirectoryMoves, startDirectoryMoves } from "../../src/admin/directory-moves.js";
 import { EARLIEST_LOCAL, offsetsAt } from "../../src/admin/records/partition-offsets.js";
 import { Failure } from "../../src/runtime/failure.js";
@@ -102,7 +102,7 @@ const DIRECTORY_MOVES: Fault = {
     const arrivals = new Map(BROKER_IDS.map((id) => [id, 0]));
     let isHealed = false;
     const keepMoving = async (id: number): Promise<void> => {
-      const admin = await Admin.connect(bed.cluster.bootstrapServers, "proof", 1_000);
+      const admin = await bed.connectAdmin("proof", 1_000);
       const { dataDir } = bed.broker(id).plan;
       for (let count = 0; !isHealed; await pause(MOVE_PAUSE_MS)) {
         try {

@@ -2,8 +2,9 @@ import { randomUUID } from "node:crypto";
 import { appendFileSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
+import { RecordReader } from "../../src/admin/records/record-reader.js";
 import { SeededRandom } from "../../src/core/base/random.js";
-import { allRecords } from "../../test/support/records.js";
 import type { LibraryName } from "../clients/libraries.js";
 import type { Experiment } from "../experiment.js";
 import { ledBy, spreadLeaders, untilInSync } from "../replicas.js";
@@ -82,10 +83,15 @@ export class VolumeRounds implements Experiment {
       await untilInSync(bed);
     }
     await untilProgress(bed);
-    await bed.query("compaction to remove drafts", async () => {
-      const records = await allRecords(bed.cluster, COMPACTED_TOPIC, "read_uncommitted");
-      // Each partition began with a draft.
-      return records.every(({ offset }) => offset > 0);
+    await bed.query("compaction to remove drafts", async (admin) => {
+      const options = { partitions: null, fromBeginning: true, follow: false, isolation: "read_uncommitted" } as const;
+      let isCompacted = true;
+      await new RecordReader(admin, COMPACTED_TOPIC, await recordPorts(), options).read(({ offset }) => {
+        // Each partition began with a draft.
+        isCompacted &&= offset > 0;
+        return isCompacted;
+      });
+      return isCompacted;
     });
   }
 

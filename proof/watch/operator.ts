@@ -1,13 +1,13 @@
 import { statfsSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import { Admin } from "../../src/admin/admin.js";
+import type { Admin } from "../../src/admin/admin.js";
 import { clusterStatus } from "../../src/admin/status.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { messageOf, NoResponseFailure } from "../../src/runtime/failure.js";
 import { FIRING_MS, type Prometheus } from "./prometheus.js";
 import { missingSigns, type Sighting, type Signs, sightingText, signsOf, wrongBlame } from "./signs.js";
 
-const LOOK_MS = 700;
+const LOOK_MS = 1500;
 /** Share of free space below which the machine's own disk may be reported as low. */
 const CROWDED_DISK_SHARE = 0.21;
 
@@ -15,6 +15,7 @@ const CROWDED_DISK_SHARE = 0.21;
 interface Workplace {
   readonly cluster: LocalCluster;
   readonly problems: string[];
+  connectAdmin(clientId: string): Promise<Admin>;
   waitFor(findMissing: () => readonly string[] | Promise<readonly string[]>): Promise<void>;
 }
 
@@ -30,6 +31,8 @@ export class Operator {
   private readonly tolerated: readonly string[];
   private looking: Promise<unknown> = Promise.resolve();
   private isStopped = false;
+  /** Names of the findings and alerts that the proof itself causes from now on. */
+  private expected: readonly string[] = [];
 
   /** Without `prometheus`, only `status` is checked. */
   constructor(bed: Workplace, prometheus: Prometheus | null) {
@@ -52,6 +55,11 @@ export class Operator {
 
   beginFault(): void {
     this.mark = this.seen.length;
+  }
+
+  /** Stops recording these signs. They still have to end. */
+  expect({ status, alerts }: Signs): void {
+    this.expected = [...status, ...alerts];
   }
 
   /** Waits until the signs have appeared since the latest fault began. */
@@ -100,7 +108,8 @@ export class Operator {
 
   private async keepLooking(look: () => Promise<readonly Sighting[]>): Promise<void> {
     try {
-      for (; !this.isStopped; await pause(LOOK_MS)) this.seen.push(...(await look()));
+      for (; !this.isStopped; await pause(LOOK_MS))
+        this.seen.push(...(await look()).filter(({ name }) => !this.expected.includes(name)));
     } catch (error) {
       this.bed.problems.push(`The cluster could not be watched: ${messageOf(error)}`);
     }
@@ -109,7 +118,7 @@ export class Operator {
   private async findings(): Promise<Sighting[]> {
     let admin: Admin | null = null;
     try {
-      admin = await Admin.connect(this.bed.cluster.bootstrapServers, "proof-status");
+      admin = await this.bed.connectAdmin("proof-status");
       const { findings } = await clusterStatus(admin);
       return findings
         .filter(({ cause }) => !this.tolerated.includes(cause))

@@ -2,13 +2,14 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { namespaceProblem } from "../../proof/sites/isolation.js";
 import { hasPrometheus } from "../../proof/watch/prometheus.js";
 
 const PROOF = fileURLToPath(new URL("../../proof/main.js", import.meta.url));
 const skip = process.platform === "win32" ? "the proof needs POSIX signals" : false;
 
 test("the proof kills a leader under load, finds no anomaly, notices the fault, and prints its table", { skip }, () => {
-  const args = [PROOF, "--scenarios", "kill", "--clients", "kafkajs"];
+  const args = [PROOF, "--scenarios", "kill", "--clients", "kafkajs", "--network", "loopback"];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
   assert.equal(status, 0, stdout + stderr);
   assert.match(stdout, /^kill +\d{3,} +[1-9]\d* +[\d.]+ s +0 +ok$/m);
@@ -18,4 +19,13 @@ test("the proof kills a leader under load, finds no anomaly, notices the fault, 
     stdout,
     hasAlerts ? /^ {2}kill: .*BrokerMissing/m : /^Skipped the alerts: prometheus is not on the PATH/m,
   );
+});
+
+test("the guide's cluster creates a topic and loses its controller while no name resolves", {
+  skip: namespaceProblem() ?? false,
+}, () => {
+  const args = [PROOF, "--scenarios", "names-hang@controller", "--clients", "kafkajs"];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+  assert.equal(status, 0, stdout + stderr);
+  assert.match(stdout, /Network: namespaces.*\n1 passed, 0 failed$/ms);
 });

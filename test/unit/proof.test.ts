@@ -8,6 +8,7 @@ import { formatReport } from "../../proof/report.js";
 import { findLeaks } from "../../proof/resources.js";
 import { type Findings, judge } from "../../proof/result.js";
 import { FAULTS, selectScenarios } from "../../proof/scenarios.js";
+import { guideProperties, hostName, PORTS } from "../../proof/sites/deployment.js";
 import { BROKER_DOWN, missingSigns, type Sighting, sightingText, wrongBlame } from "../../proof/watch/signs.js";
 import { read } from "../house/source.js";
 
@@ -18,7 +19,15 @@ test("a scenario of the proof fails on an anomaly, on a problem, and without a f
   const all = [clean, lossy, { ...clean, problems: ["Broker 2 exited."] }, { ...clean, anomalies: null }];
   const results = all.map((findings) => judge("kill", findings, false));
   const skipped = [{ names: ["full-disk"], reason: "it needs root" }];
-  const text = formatReport({ engine: "holdfast", seed: 1, clients: [], results, skipped, resources: null });
+  const text = formatReport({
+    engine: "holdfast",
+    network: "loopback",
+    seed: 1,
+    clients: [],
+    results,
+    skipped,
+    resources: null,
+  });
   assert.match(text, / 0 +ok\n.* 1 +FAILED\n.* 0 +FAILED\n.* unknown +FAILED\n/);
   assert.match(
     text,
@@ -78,6 +87,34 @@ test("the proof's pairs depend only on the seed, and contain every fault", () =>
   assert.equal(new Set(selectScenarios("pairs", 3).flatMap(({ faults }) => faults)).size, FAULTS.length);
 });
 
+test("a network fault runs on each role, unless one is named", () => {
+  const names = (word: string): string[] => selectScenarios(word, 1).map(({ name }) => name);
+  assert.deepEqual(names("reset"), ["reset@follower", "reset@leader", "reset@controller"]);
+  assert.deepEqual(names("partition@leader"), ["partition@leader"]);
+  assert.equal(names("networks").length, 3 * names("networks@leader").length);
+});
+
+test("the report names the network faults that stalled even the faster client for over ten seconds", () => {
+  const stalls = { "reset@leader": 9_000, "reset@follower": 11_000, "kill-all": 20_000 };
+  const results = Object.entries(stalls).map(([name, a]) => ({
+    ...judge(name, clean, false),
+    longestStallMs: { a, b: 30_000 },
+  }));
+  const report = {
+    engine: "holdfast",
+    network: "namespaces",
+    seed: 1,
+    clients: [],
+    skipped: [],
+    resources: null,
+  } as const;
+  assert.match(formatReport({ ...report, results }), /in 1 of 2 network scenarios.\n {2}reset@follower: 11.0 s\n\n/);
+});
+
+test("the proof finds the guide's configs, with the names and ports that its faults use", () => {
+  for (const port of Object.values(PORTS)) assert.ok(guideProperties(2).includes(`://${hostName(2)}:${port}`));
+});
+
 test("every fault says which findings and alerts show it, or why the cluster stays healthy", () => {
   const rules = read("deploy/alerts.yml");
   for (const { name, noticed, reach } of FAULTS) {
@@ -110,6 +147,12 @@ test("the proof says what is wrong with an argument", () => {
     "--scenarios kill+pause+latency": /at most two/,
     "--scenarios bit-rot+lost-disk": /only one broker/,
     "--scenarios rolling-restart+kill": /rolling restart waits/,
+    "--scenarios reset@voter": /one of follower, leader, controller/,
+    "--scenarios kill@leader": /a role needs one of partition,/,
+    "--scenarios reset@leader+kill": /on its own/,
+    "--scenarios kill+reset": /reset cannot be part of a pair/,
+    "--network real": /namespaces or loopback/,
+    "--network namespaces --engine kafka": /only with --network loopback/,
     "--engine other": /holdfast or kafka/,
     "--clients java": /kafkajs or librdkafka/,
     "--minutes 0": /above 0/,

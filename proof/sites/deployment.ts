@@ -1,0 +1,90 @@
+import { randomUUID } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { presetGrants } from "../../src/admin/access/acl-presets.js";
+import { createAcls } from "../../src/admin/access/acls.js";
+import { setPassword } from "../../src/admin/access/users.js";
+import type { Admin } from "../../src/admin/admin.js";
+import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
+import { securedRuntime } from "../../src/admin/client/client-security.js";
+import type { BrokerPlan, ClusterPlan } from "../../src/cluster/plan.js";
+import { CertificateAuthority, type CertifiedKey } from "../../src/cluster/security/certificates.js";
+import { CLIENT_MECHANISM, javaSettings } from "../../src/cluster/security/cluster-security.js";
+import { formatProperties } from "../../src/core/config/properties.js";
+import { repositoryRoot } from "../../test/support/repository.js";
+import type { Login } from "../clients/settings.js";
+
+const GUIDE = "docs/guide/three-machines.md";
+export const PORTS = { client: 9092, replication: 9093, controller: 9094 } as const;
+
+export function hostName(id: number): string {
+  return `kafka-${id}`;
+}
+
+/** Returns the server.properties that the guide gives a node. */
+export function guideProperties(id: number): string {
+  const guide = readFileSync(join(repositoryRoot(), GUIDE), "utf8");
+  const text = /server\.properties' <<EOF\r?\n(.*?\n)EOF/s.exec(guide)?.[1];
+  if (text === undefined) throw new Error(`${GUIDE} no longer writes server.properties with <<EOF.`);
+  return text.replaceAll("$n", String(id));
+}
+
+/** The configs, certificates, users and ACLs of a cluster that follows the guide. */
+export class Deployment {
+  private readonly authority = new CertificateAuthority("Holdfast CA");
+  /** A certificate like the nodes' own, which makes its owner a super user on the replication port. */
+  readonly nodeKey: CertifiedKey = this.authority.issue("node", ["localhost"]);
+  readonly application: Login = this.newLogin("application");
+  private readonly admin: Login = this.newLogin("admin");
+  readonly asAdmin: ClientRuntime = runtimeOf(javaSettings({ ...this.admin, directory: null }));
+  readonly asNode: ClientRuntime = runtimeOf({
+    "security.protocol": "SSL",
+    "ssl.truststore.type": "PEM",
+    "ssl.truststore.certificates": this.authority.certificate,
+    "ssl.keystore.type": "PEM",
+    "ssl.keystore.key": this.nodeKey.key,
+    "ssl.keystore.certificate.chain": this.nodeKey.certificate,
+  });
+
+  /** Replaces a broker's config file. */
+  configure(plan: ClusterPlan, { id, configFile, dataDir, httpPort }: BrokerPlan): void {
+    const { key, certificate } = this.authority.issue("node", [hostName(id)]);
+    const store = (name: string, text: string): string => {
+      const path = join(plan.directory, "config", name);
+      writeFileSync(path, text, { mode: 0o600 });
+      return path;
+    };
+    const own = formatProperties({
+      "log.dirs": dataDir,
+      "ssl.keystore.location": store(`node-${id}.pem`, key + certificate),
+      "ssl.truststore.location": store("ca.pem", this.authority.certificate),
+      // A broker accepts disk faults and power cuts only on a loopback address.
+      "http.listeners": `${plan.host}:${httpPort}`,
+      ...plan.properties,
+    });
+    writeFileSync(configFile, guideProperties(id) + own);
+  }
+
+  /** Creates the users. The application may use only the topics, groups and transactional ids with these prefixes. */
+  async createUsers(admin: Admin, prefixes: readonly string[]): Promise<void> {
+    const grants = prefixes
+      .map((name) => ({ topic: name, group: name, "transactional-id": name }))
+      .flatMap((names) => [...presetGrants("producer", names), ...presetGrants("consumer", names)]);
+    const entry = { principal: `User:${this.application.username}`, host: "*", permission: "allow" };
+    await createAcls(
+      admin,
+      grants.map((grant) => ({ ...grant, ...entry, patternType: "prefixed" })),
+    );
+    // The admin comes last, so that a broker that accepts its login has all of this.
+    for (const { username, password } of [this.application, this.admin])
+      await setPassword(await admin.any(), username, password, CLIENT_MECHANISM);
+  }
+
+  private newLogin(username: string): Login {
+    return { username, password: randomUUID(), authority: this.authority.certificate };
+  }
+}
+
+function runtimeOf(properties: Readonly<Record<string, string>>): ClientRuntime {
+  return securedRuntime(new Map(Object.entries(properties)), "The proof's client settings");
+}

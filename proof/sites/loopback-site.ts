@@ -1,0 +1,77 @@
+import { appendFileSync } from "node:fs";
+import { connect, type Socket } from "node:net";
+import type { BrokerCommand } from "../../src/cluster/engine.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import { brokerProperties } from "../../src/cluster/plan.js";
+import { ClientProxy } from "./client-proxy.js";
+import type { ClientLoss, Disturbance, Site } from "./site.js";
+
+/** Plaintext brokers on the loopback address. They inject partitions themselves, and proxies disturb the clients. */
+export class LoopbackSite implements Site {
+  readonly adminServers: string;
+  readonly adminRuntime = undefined;
+  readonly clientAccess: Site["clientAccess"];
+  private readonly cluster: LocalCluster;
+  private readonly proxies: readonly ClientProxy[];
+
+  private constructor(cluster: LocalCluster, proxies: readonly ClientProxy[], servers: string) {
+    this.cluster = cluster;
+    this.proxies = proxies;
+    this.adminServers = cluster.bootstrapServers;
+    this.clientAccess = { servers, login: null };
+  }
+
+  /** Starts the proxies, and makes the stopped brokers advertise them to the clients. */
+  static async create(cluster: LocalCluster): Promise<LoopbackSite> {
+    const { host, brokers } = cluster.plan;
+    const proxies = brokers.map(() => new ClientProxy());
+    const addresses: string[] = [];
+    for (const [index, broker] of brokers.entries()) {
+      const [port] = broker.advertisedPorts;
+      const address = await proxies[index].listen(host, port);
+      addresses.push(address);
+      const listeners = brokerProperties(cluster.plan, broker)["advertised.listeners"];
+      appendFileSync(broker.configFile, `advertised.listeners=${listeners.replace(`${host}:${port}`, address)}\n`);
+    }
+    return new LoopbackSite(cluster, proxies, addresses.join());
+  }
+
+  place(_host: unknown, command: BrokerCommand): BrokerCommand {
+    return command;
+  }
+
+  untilReady(_brokers: unknown, _topics: unknown, limitMs: number): Promise<void> {
+    return this.cluster.waitUntilReady({ topics: [], readyTimeoutMs: limitMs });
+  }
+
+  connect(broker: number): Socket {
+    return connect(this.cluster.broker(broker).plan.port, this.cluster.plan.host);
+  }
+
+  async partition(a: number[], b: number[], oneWay: boolean): Promise<Disturbance> {
+    // The brokers count nothing, but the round verifies that the victim leaves the ISR.
+    return { hasHit: () => true, heal: await this.cluster.faults.add({ kind: "partition", a, b, oneWay }) };
+  }
+
+  async dropClientTraffic(broker: number, loss: ClientLoss): Promise<Disturbance> {
+    const proxy = this.proxies[broker - 1];
+    const before = proxy.droppedBytes;
+    if (loss === "access") proxy.block();
+    else proxy.drop(loss === "responses" ? loss : "everything");
+    return { hasHit: () => proxy.droppedBytes > before, heal: () => proxy.heal() };
+  }
+
+  async delayClients(broker: number, ms: number): Promise<Disturbance> {
+    const proxy = this.proxies[broker - 1];
+    const before = proxy.delayedBytes;
+    proxy.latencyMs = ms;
+    const heal = (): void => {
+      proxy.latencyMs = 0;
+    };
+    return { hasHit: () => proxy.delayedBytes > before, heal };
+  }
+
+  close(): void {
+    for (const proxy of this.proxies) proxy.close();
+  }
+}

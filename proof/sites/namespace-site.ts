@@ -1,0 +1,122 @@
+import type { Socket } from "node:net";
+import { connect } from "node:tls";
+import { Admin } from "../../src/admin/admin.js";
+import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
+import { waitForBrokers } from "../../src/admin/readiness.js";
+import type { BrokerProcess } from "../../src/cluster/broker-process.js";
+import type { BrokerCommand } from "../../src/cluster/engine.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import { MAIN } from "../../test/support/main-process.js";
+import { Deployment, hostName, PORTS } from "./deployment.js";
+import { Machine, onRouter } from "./machine.js";
+import { NameServer } from "./name-server.js";
+import { bothWays, delay, filter, flow } from "./router.js";
+import type { ClientLoss, Disturbance, Site } from "./site.js";
+
+const CLIENTS_SUBNET = 100;
+
+/** The guide's cluster, with a machine for each node and one for the clients. This process is their router. */
+export class NamespaceSite implements Site {
+  readonly adminServers: string;
+  readonly adminRuntime: ClientRuntime;
+  readonly clientAccess: Site["clientAccess"];
+  readonly names = new NameServer();
+  /** The nodes' machines, in the order of their ids. */
+  readonly nodes: readonly Machine[];
+  private readonly clients: Machine;
+  private readonly deployment = new Deployment();
+
+  private constructor(nodes: readonly Machine[], clients: Machine) {
+    this.nodes = nodes;
+    this.clients = clients;
+    this.adminServers = nodes.map((_, index) => `${hostName(index + 1)}:${PORTS.client}`).join();
+    this.adminRuntime = this.deployment.asAdmin;
+    this.clientAccess = { servers: this.adminServers, login: this.deployment.application };
+  }
+
+  /** Creates the machines, and makes the stopped brokers start as the guide does. Call `enterIsolation` first. */
+  static async create({ brokers, plan }: LocalCluster): Promise<NamespaceSite> {
+    const nodes = await Promise.all(plan.brokers.map(({ id }) => Machine.create(id)));
+    const site = new NamespaceSite(nodes, await Machine.create(CLIENTS_SUBNET));
+    await site.names.start();
+    for (const broker of brokers) {
+      const { id, httpPort } = broker.plan;
+      site.publish(id);
+      site.deployment.configure(plan, broker.plan);
+      broker.command = { ...broker.command, args: [MAIN, "serve", ...broker.command.args.slice(1)] };
+      if (httpPort !== null) await site.node(id).forwardLoopback(httpPort);
+    }
+    return site;
+  }
+
+  node(id: number): Machine {
+    return this.nodes[id - 1];
+  }
+
+  /** Gives the name server a node's current address. */
+  publish(id: number): void {
+    this.names.addresses.set(hostName(id), this.node(id).address);
+  }
+
+  place(host: number | "clients", command: BrokerCommand): BrokerCommand {
+    return (host === "clients" ? this.clients : this.node(host)).place(command);
+  }
+
+  async untilReady(brokers: readonly BrokerProcess[], topics: readonly string[], limitMs: number): Promise<void> {
+    const { deployment } = this;
+    await untilServing(brokers, PORTS.replication, deployment.asNode, limitMs);
+    const admin = await Admin.connect(`${hostName(1)}:${PORTS.replication}`, "proof", limitMs, deployment.asNode);
+    await deployment.createUsers(admin, topics).finally(() => admin.close());
+    await untilServing(brokers, PORTS.client, deployment.asAdmin, limitMs);
+  }
+
+  connect(broker: number): Socket {
+    const { nodeKey, application } = this.deployment;
+    return connect(PORTS.replication, hostName(broker), {
+      ca: application.authority,
+      key: nodeKey.key,
+      cert: nodeKey.certificate,
+    });
+  }
+
+  partition(a: number[], b: number[], oneWay: boolean): Promise<Disturbance> {
+    const [from, to] = [a, b].map((ids) => ids.map((id) => this.node(id)));
+    return filter(oneWay ? [flow(from, to)] : bothWays(from, to));
+  }
+
+  async dropClientTraffic(broker: number, loss: ClientLoss): Promise<Disturbance> {
+    const node = this.node(broker);
+    const [requests, responses] = bothWays([this.clients], [node]);
+    if (loss === "access") return filter([requests, responses]);
+    const sockets = await this.clients.run(`ss -Htn state established dst ${node.address}`);
+    const ports = [...sockets.matchAll(/^[^:]*:(\d+)/gm)].map(([, port]) => port).join();
+    // In either case, the broker does not learn that a client has given up.
+    const which = loss === "responses" ? "tcp flags & (fin | rst) != 0" : "";
+    return filter([`${requests} tcp sport { ${ports} } ${which}`, `${responses} tcp dport { ${ports} }`]);
+  }
+
+  delayClients(broker: number, ms: number): Promise<Disturbance> {
+    return delay([this.clients, this.node(broker)], ms);
+  }
+
+  async close(): Promise<void> {
+    this.names.close();
+    for (const machine of [...this.nodes, this.clients]) await machine.remove();
+    for (const { device } of this.nodes) await onRouter(`nft delete table ip ${device}`);
+  }
+}
+
+async function untilServing(
+  brokers: readonly BrokerProcess[],
+  port: number,
+  runtime: ClientRuntime,
+  limitMs: number,
+): Promise<void> {
+  const check = async (): Promise<void> => {
+    const dead = brokers.find(({ isUp }) => !isUp);
+    if (dead !== undefined) throw new Error(`Broker ${dead.plan.id} did not start:\n${await dead.readLogTail()}`);
+  };
+  const addresses = brokers.map(({ plan }) => ({ host: hostName(plan.id), port }));
+  const missing = await waitForBrokers(addresses, { runtime, check, deadline: Date.now() + limitMs });
+  if (missing !== null) throw new Error(`The cluster was not ready within ${limitMs / 1000} s: ${missing}.`);
+}
