@@ -4,20 +4,22 @@ import type { Scenario } from "./scenario.js";
 import { LEDGER } from "./workload/ledger.js";
 
 const INTERNAL_TOPICS = [GROUP_COORDINATOR.topic, TRANSACTION_COORDINATOR.topic];
+/** A compaction lag that still protects records when the judge reads them. */
+const LONG_LAG_MS = 20_000;
 
 /** Returns the scenario with a cleaner that compacts the internal topics and some others every few seconds. */
 export function withCompaction(scenario: Scenario): Scenario {
   const random = new SeededRandom(scenario.seed + 29_000_039).fork();
   const names = [...scenario.topics.map(({ name }) => name), LEDGER];
-  return {
-    ...scenario,
-    compaction: {
-      topics: names.filter(() => random.chance(0.65)),
-      policy: random.pick(["compact", "compact,delete"] as const),
-      deleteRetentionMs: random.pick([1000, 5000, 86_400_000]),
-      minLagMs: random.pick([0, 0, 0, 0, 3000, 20_000]),
-    },
+  const compaction = {
+    topics: names.filter(() => random.chance(0.65)),
+    policy: random.pick(["compact", "compact,delete"] as const),
+    deleteRetentionMs: random.pick([1000, 5000, 86_400_000]),
+    minLagMs: random.pick([0, 0, 0, 0, 3000, LONG_LAG_MS]),
   };
+  // Jumps can put most clocks ahead, and then no lag is promised. `withRetention` still makes one clock wrong.
+  const faults = scenario.faults.filter(({ kind }) => kind !== "clock-jump" || compaction.minLagMs < LONG_LAG_MS);
+  return { ...scenario, compaction, faults };
 }
 
 export function isCompacted({ compaction }: Scenario, topic: string): boolean {

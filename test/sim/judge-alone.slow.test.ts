@@ -2,15 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PLANTED_BUGS, type Scenario, scenarioFromSeed } from "../../src/sim/index.js";
 import { Verdict } from "../../src/sim/judge/judge.js";
-import { again, type Focus, fault } from "../../src/sim/planted/focus.js";
+import { type Focus, isolatedLeaders } from "../../src/sim/planted/focus.js";
 import { runWithJudgeAlone } from "./judge-alone.js";
-
-const isolatedLeaders = again(10_000, (atMs) => [fault(atMs, "isolate-from-peers", { durationMs: 8000 })], {
-  setsTimeouts: true,
-  heartbeatMs: 500,
-  sessionMs: 4000,
-  replicaLagMs: 1500,
-});
 
 const unchanged: Focus = (scenario) => scenario;
 
@@ -23,8 +16,8 @@ const oneReplica: Focus = (scenario) => ({
 /** The planted bugs that lose records for clients, with what they need for that besides their own focus. */
 const LOSSES: Record<string, Focus> = {
   "ack-before-high-watermark": isolatedLeaders,
-  "isr-shrunk-before-the-controller-agrees": isolatedLeaders,
-  "leader-epoch-ignored-in-fetch": isolatedLeaders,
+  "isr-shrunk-before-the-controller-agrees": unchanged,
+  "leader-epoch-ignored-in-fetch": unchanged,
   "min-isr-change-elects-stale-replica": unchanged,
   "journal-freed-before-its-logs-are-synced": unchanged,
   "journal-skipped-after-a-remount": oneReplica,

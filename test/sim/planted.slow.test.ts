@@ -8,15 +8,11 @@ import { replaceMethod } from "../../src/sim/planted/plant.js";
 const SEEDS = 20;
 /** Seeds to try first, because they found the bug last time. They only save time. */
 const LIKELY_SEEDS: Record<string, number> = {
-  "leader-epoch-ignored-in-fetch": 2,
   "isr-expansion-before-epoch-start": 3,
-  "isr-shrunk-before-the-controller-agrees": 3,
-  "high-watermark-before-truncation": 4,
   "high-watermark-ignores-pending-isr": 3,
   "memory-given-back-early": 3,
   "late-end-not-fenced": 5,
   "markers-before-decision": 4,
-  "full-disk-moves-start": 6,
   "revocation-not-awaited": 4,
   "unlisted-taken-for-none": 4,
   "heartbeat-answered-early": 4,

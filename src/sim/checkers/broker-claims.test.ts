@@ -92,3 +92,11 @@ test("only the quorum's leader commits, at the latest while it resigns, and only
   metadata.log.shadow(2).onFlushed(1);
   inspect(false, 1);
 });
+
+test("a broker may have forgotten a batch only if it was committed before a compaction", () => {
+  const { checker, batch } = setUp();
+  assert.equal(checker.mayBeCompactedAway(batch.crc), false);
+  checker.compactedBelow = 1;
+  assert.equal(checker.mayBeCompactedAway(batch.crc), true);
+  assert.equal(checker.mayBeCompactedAway(batch.crc + 1), false);
+});

@@ -39,3 +39,15 @@ export function again(
 ): Focus {
   return (scenario) => ({ ...only(...repeated(scenario, everyMs, round))(scenario), ...changes });
 }
+
+/** Leaders take records that no follower gets, and want to shrink their ISR before they are replaced. */
+export const isolatedLeaders: Focus = again(
+  10_000,
+  (atMs) => [fault(atMs, "isolate-from-peers", { durationMs: 8000 })],
+  {
+    setsTimeouts: true,
+    heartbeatMs: 500,
+    sessionMs: 4000,
+    replicaLagMs: 1500,
+  },
+);

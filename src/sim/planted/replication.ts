@@ -7,7 +7,7 @@ import { Partition } from "../../core/replication/partition.js";
 import { type EpochEndOffset, LeaderEpochs } from "../../core/storage/leader-epochs.js";
 import type { Log } from "../../core/storage/log.js";
 import { PLACE_NAMES } from "../injected-errors.js";
-import { again, fault } from "./focus.js";
+import { again, fault, isolatedLeaders } from "./focus.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
 
 /**
@@ -53,7 +53,8 @@ export const EPOCH_IGNORED_IN_FETCH: PlantedBug = {
   // Invariant 10 breaks when a follower with a diverging log learns the leader's high watermark
   // before it truncates.
   invariants: [3, 5, 10],
-  within: 20,
+  within: 2,
+  focus: isolatedLeaders,
   plant: () =>
     replaceMethod(FetchOperation, "begin", (original) => {
       return function begin(this: FetchOperation, ...args: never[]): unknown {
@@ -140,7 +141,8 @@ export const ISR_SHRUNK_WITHOUT_CONTROLLER: PlantedBug = {
   // Invariant 2 breaks if the controller has already elected another leader, whose ISR still
   // contains the follower.
   invariants: [8, 1, 2],
-  within: 5,
+  within: 2,
+  focus: isolatedLeaders,
   plant: () =>
     replaceMethod(Partition, "propose", (original) => {
       return function propose(this: Partition, isr: readonly number[], _maximal: unknown, cause: string): unknown {
@@ -204,7 +206,8 @@ export const WATERMARK_BEFORE_TRUNCATION: PlantedBug = {
   name: "high-watermark-before-truncation",
   what: "a follower adopts the leader's high watermark before it truncates diverging records",
   invariants: [10],
-  within: 20,
+  within: 2,
+  focus: isolatedLeaders,
   plant: () =>
     replaceMethod(FetchedPartitions, "onPartition", (original) => {
       return function onPartition(

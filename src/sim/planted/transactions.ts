@@ -63,7 +63,8 @@ interface EndRequest {
 export const LATE_END_NOT_FENCED: PlantedBug = {
   name: "late-end-not-fenced",
   what: "a fenced producer can still end the open transaction",
-  invariants: [16, 17, 19, 31],
+  // Invariant 10 breaks if both producers get the same epoch, and one's batch is taken for the other's retry.
+  invariants: [16, 17, 19, 31, 10],
   within: 20,
   focus: withContestedTransactions,
   plant: () =>
