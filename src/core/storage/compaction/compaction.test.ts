@@ -191,6 +191,21 @@ test("compaction removes aborted records but keeps the abort marker and each pro
   assert.equal(again.log.producers.lastEntry(6)?.lastSequence, 0);
 });
 
+for (const uncommitted of [1, 5])
+  test(`compaction keeps a producer's last committed batch, because the ${uncommitted} after it may be truncated`, () => {
+    const opened = openLog({ ...COMPACT, minCleanableDirtyRatio: 0 }, STORAGE);
+    const produce = (baseSequence: number): void =>
+      append(opened, "a=1", { producerId: 6, producerEpoch: 0, baseSequence });
+    produce(0);
+    produce(1);
+    append(opened, "a=2");
+    opened.log.roll();
+    for (let i = 0; i < uncommitted; i++) produce(2 + i);
+    opened.log.setHighWatermark(3);
+    opened.ports.advance(CLEANING_MS);
+    assert.match(contents(opened), /^1-1: 2:a=2 3:a=1/);
+  });
+
 test("small segments are merged, and the cleaned offset survives a crash", () => {
   const config = { ...COMPACT, minCleanableDirtyRatio: 0 };
   const opened = openLog(config, STORAGE);

@@ -12,8 +12,10 @@ import {
   baseOffset,
   batchBytes,
   codecOf,
+  decrementSequence,
   isControl,
   lastOffset,
+  lastSequence,
   producerEpoch,
   producerId,
 } from "../../protocol/records/batch.js";
@@ -86,10 +88,13 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   private load = 0;
   private job: QueuedJob | null = null;
   /**
-   * The last batch of each producer. These batches must be kept, because the producer state is
-   * rebuilt from the log.
+   * The last batch of each producer, and the sequence before its uncommitted batches, which may yet be truncated. These
+   * batches must be kept, because the producer state is rebuilt from the log.
    */
-  private readonly lastBatches = new Map<number, { readonly offset: number; readonly epoch: number }>();
+  private readonly lastBatches = new Map<
+    number,
+    { readonly offset: number; readonly epoch: number; readonly committedSequence: number | null }
+  >();
   private phase: "keys" | "records" | "files" | "swap" | "done" = "keys";
   private transactions = new CleanedTransactions([]);
   private queue: Segment[] = [];
@@ -130,7 +135,9 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     this.walk = new SegmentWalk(log, this, log.segments.first, config.cleaner.bufferBytes);
     this.cursor = new RecordCursor(ports.compression, config.decompressedBatchBytes);
     for (const entry of log.producers.producers()) {
-      this.lastBatches.set(entry.producerId, { offset: entry.lastOffset, epoch: entry.epoch });
+      const next = entry.batches.find((batch) => batch.lastOffset >= log.highWatermark);
+      const committedSequence = next === undefined ? null : decrementSequence(next.lastSequence, next.offsetDelta + 1);
+      this.lastBatches.set(entry.producerId, { offset: entry.lastOffset, epoch: entry.epoch, committedSequence });
     }
   }
 
@@ -273,6 +280,8 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     const id = producerId(bytes, at);
     const lastBatch = id < 0 ? undefined : this.lastBatches.get(id);
     if (lastBatch === undefined) return false;
+    if (producerEpoch(bytes, at) === lastBatch.epoch && lastSequence(bytes, at) === lastBatch.committedSequence)
+      return true;
     return lastBatch.offset >= 0
       ? lastBatch.offset === last
       : isControl(bytes, at) && producerEpoch(bytes, at) === lastBatch.epoch;
