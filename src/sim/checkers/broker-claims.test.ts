@@ -10,6 +10,7 @@ import { checkTable } from "./compacted-log.js";
 import { readBatches } from "./disk-log.js";
 import { PartitionChecker } from "./partition-checker.js";
 import type { LogProbe, RaftProbe } from "./probes.js";
+import { RetentionChecker } from "./retention-checker.js";
 
 const SEGMENT = "/data/t-0/00000000000000000000.log";
 const DAMAGE = { offset: 0, detail: "it says so" };
@@ -37,7 +38,7 @@ function setUp() {
   const checker = new PartitionChecker("t-0", true);
   checker.onAppend(node.id, batch, true);
   checker.commit(checker.shadow(node.id), 1);
-  return { metadata: world.checker.metadata, node, damage, disk, batch, checker };
+  return { world, metadata: world.checker.metadata, node, damage, disk, batch, checker };
 }
 
 test("a broker may call a log damaged only after a fault", () => {
@@ -99,4 +100,14 @@ test("a broker may have forgotten a batch only if it was committed before a comp
   checker.compactedBelow = 1;
   assert.equal(checker.mayBeCompactedAway(batch.crc), true);
   assert.equal(checker.mayBeCompactedAway(batch.crc + 1), false);
+});
+
+test("a log may start later without a limit or request only if the metadata has deleted its topic", () => {
+  const raiseStart = (isDeleted: boolean): void => {
+    const { world, node, checker } = setUp();
+    checker.isDeleted = isDeleted;
+    new RetentionChecker(world).inspect(node.id, checker, { ...LOG, topic: "t", logStartOffset: 1 });
+  };
+  assert.throws(() => raiseStart(false), /no config or request/);
+  raiseStart(true);
 });

@@ -64,6 +64,8 @@ export class RetentionChecker {
     if (start <= checker.deletableBelow) return;
     const from = checker.deletableBelow;
     checker.deletableBelow = start;
+    // A broker may find the remote segments of a deleted topic gone before it learns of the deletion.
+    if (checker.isDeleted) return;
     if (checker.tainted || log.topic === SHARE_COORDINATOR.topic || log.topic.startsWith(RESTORED_PREFIX)) return;
     const { nowMs } = this;
     const recent = (this.limits.get(log.topic) ?? []).filter(({ untilMs }) => untilMs > nowMs - EVIDENCE_MS);

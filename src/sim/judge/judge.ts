@@ -196,7 +196,7 @@ export class Judge {
   /** Checks a log start offset at once, because a record that went too early may have expired by the end. */
   onLogStart(name: string, start: number): void {
     const partition = this.partitions.get(name);
-    if (partition === undefined || start <= partition.start) return;
+    if (partition === undefined || start <= partition.start || partition.topic.deletions > 0) return;
     for (const record of partition.records) {
       const offset = offsetOf(record) ?? start;
       if (offset < partition.start || offset >= start || this.mayStartAfter(record, offset)) continue;
