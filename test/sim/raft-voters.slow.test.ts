@@ -68,6 +68,24 @@ test("a dynamic quorum keeps committing records after adding a voter, removing a
   assert.equal(leaderOf(world).raft?.highWatermark, leaderOf(world).raft?.logEndOffset);
 });
 
+test("two voters elect a leader again if theirs fails before the other has learned of its removal", () => {
+  const world = startWorld(3, 2, 2);
+  world.run(1000);
+  const leader = leaderOf(world);
+  const other = world.nodes.find((node) => node !== leader) as RaftSimNode;
+  world.stop(other, false);
+  removeVoter(world, leader);
+  world.run(200);
+  assert.deepEqual(leader.raft?.voterIds(), [other.id]);
+  world.stop(leader, false);
+  for (const node of world.nodes) world.start(node);
+  world.runUntil(() => world.leader() === other, 10_000);
+  assert.ok(world.propose() !== null);
+  world.run(2000);
+  for (const { raft } of world.nodes)
+    assert.deepEqual([raft?.voterIds(), raft?.highWatermark], [[1, 2], raft?.logEndOffset]);
+});
+
 test("a leader that has long been the only voter keeps leading when another controller joins", () => {
   const world = startWorld(8, 2, 1);
   const leader = leaderOf(world);

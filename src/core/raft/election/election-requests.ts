@@ -9,7 +9,7 @@ import type { RaftLog } from "../raft-log.js";
 import type { RaftOptions } from "../raft-options.js";
 import type { RaftRequest } from "../raft-request.js";
 import { isAhead, type Standing } from "../standing.js";
-import type { RaftEndpoint, Voter } from "../voters/voter-set.js";
+import type { RaftEndpoint, ReplicaKey, Voter } from "../voters/voter-set.js";
 import type { DurableElection } from "./durable-election.js";
 
 /** The part of `RaftNode` that the election request handlers use. */
@@ -113,9 +113,19 @@ function decideVote(node: ElectionRequestsOwner, voterId: number, partition: Vot
   if (!node.standing.mayVote(replicaEpoch, theirs, preVote)) return [ErrorCode.NONE, false];
   const { position } = node.standing;
   const hasLongerLog = isAhead(theirs, position);
-  const isUpToDate = !isAhead(position, theirs);
   const candidate = { id: replicaId, directoryId: partition.replicaDirectoryId };
+  const isUpToDate = !isAhead(position, theirs) || isOnlyVoter(node, candidate);
   return [ErrorCode.NONE, quorum.vote(candidate, isUpToDate, hasLongerLog, preVote, now)];
+}
+
+/**
+ * Returns whether this node's log makes the candidate the only voter, so that none of it was committed without the
+ * candidate. If the candidate has missed this node's removal, it needs this vote, and no other node can be elected.
+ */
+function isOnlyVoter({ raftLog, standing }: ElectionRequestsOwner, candidate: ReplicaKey): boolean {
+  const { voters } = raftLog.history;
+  // A damaged log may have lost later voters.
+  return standing.state === "whole" && voters.size === 1 && voters.isVoter(candidate);
 }
 
 /** Handles the announcement of a new leader (Kafka: handleBeginQuorumEpochRequest). */
