@@ -8,7 +8,7 @@ import {
   compareProtection,
   WEAKER_ACCESS_REMEDY,
 } from "../../core/security/recorded-protection.js";
-import { salvageMetadata } from "../../core/server/recovery/metadata-salvage.js";
+import { metadataLogPath, salvageMetadata } from "../../core/server/recovery/metadata-salvage.js";
 import { directoryVerdict } from "../../core/storage/directories/directory-verdict.js";
 import { META_PROPERTIES, readVersionStamp } from "../../core/storage/directories/meta-properties.js";
 import { readPreviousRun } from "../../core/storage/directories/previous-run.js";
@@ -54,6 +54,7 @@ export function requireRecordedProtection(ports: Ports, config: NodeConfig): voi
 /** Returns null if there is no metadata, or if it is unreadable and the operator allows any config. */
 function readImage(ports: Ports, config: NodeConfig): MetadataImage | null {
   try {
+    if (isOnlyFormatted(ports, metadataLogPath(config.metadataLogDir))) return null;
     const { image, endOffset } = salvageMetadata(ports, config.metadataLogDir);
     return endOffset === 0 ? null : image;
   } catch (error) {
@@ -62,4 +63,9 @@ function readImage(ports: Ports, config: NodeConfig): MetadataImage | null {
     const why = error instanceof DiskError ? describeDiskError(error) : error.message;
     throw new StartFailure(`The metadata in ${config.metadataLogDir} cannot be read. ${why}`, ExitCode.failure);
   }
+}
+
+/** A broker ignores the formatter's snapshot at offset 0, which may have newer features than its cluster. */
+function isOnlyFormatted({ disk }: Ports, logPath: string): boolean {
+  return disk.exists(logPath) && disk.list(logPath).every(({ name }) => /^0+-0+\.checkpoint$/.test(name));
 }
