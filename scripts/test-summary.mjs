@@ -4,8 +4,8 @@ import { isLong } from "./suites.mjs";
 
 /** Number of jobs in the list of those that used the most processor time. */
 const COSTLIEST = 15;
-/** Number of lines that are shown of a failed job's output. */
-const OUTPUT_LINES = 200;
+/** Number of lines that are shown of each end of a failed job's output. */
+const OUTPUT_LINES = 100;
 
 const print = (line = "") => process.stdout.write(`${line}\n`);
 const eventsOf = (outcomes, kind) => outcomes.flatMap(({ events }) => events.filter((event) => event.kind === kind));
@@ -62,8 +62,9 @@ export function printFailures(outcome) {
   }
   if (output !== "") {
     const lines = output.trimEnd().split("\n");
-    print(lines.length > OUTPUT_LINES ? `The last ${OUTPUT_LINES} lines of its output:` : "Its output:");
-    print(indent(mapStackTrace(lines.slice(-OUTPUT_LINES).join("\n"))));
+    const excess = lines.length - 2 * OUTPUT_LINES;
+    if (excess > 1) lines.splice(OUTPUT_LINES, excess, `… ${excess} more lines …`);
+    print(`Its output:\n${indent(mapStackTrace(lines.join("\n")))}`);
   }
   print(`Repeat with: ${job.repeat}`);
 }

@@ -71,6 +71,11 @@ test("each way in which a test file can fail is counted, and explained after the
   assert.match(failures, /\n3 passed, 5 failed, 1 skipped\n$/);
 });
 
+test("a failure shows the beginning and the end of a long output", () => {
+  const output = outputOf({ long: 'console.log("cause", "\\n".repeat(999), "verdict"); process.exit(1);' });
+  assert.match(output, /cause\s+… 800 more lines …\s+verdict/);
+});
+
 test("the deadline ends a running file, starts no other, and names both as skipped", () => {
   const hangs = 'test("hangs", () => new Promise(() => setInterval(() => {}, 1000)));';
   const output = outputOf({ first: hangs, second: hangs }, { lane: true }, 1000);
