@@ -3,7 +3,12 @@ import { recordPorts } from "../admin/client/record-ports.js";
 import { type ReadRecord, RecordReader } from "../admin/records/record-reader.js";
 import type { RecordDecoder } from "../admin/registry/record-decoder.js";
 import { Matcher, type RecordFilter } from "../admin/search/record-filter.js";
-import { type SearchOptions, searchBounds, searchRecords } from "../admin/search/search-records.js";
+import {
+  openTransactionNotes,
+  type SearchOptions,
+  searchBounds,
+  searchRecords,
+} from "../admin/search/search-records.js";
 import { searchStep } from "../admin/search/search-step.js";
 import { type StepRequest, steppedSearch } from "../admin/search/stepped-search.js";
 import { undecidedLines } from "../admin/search/verdict.js";
@@ -30,6 +35,8 @@ export async function consumeMatches(admin: Admin, topic: string, options: Match
   const { existing, follow, filter, decoder } = options;
   const matcher = new Matcher(filter, decoder?.decodeForFilter);
   const search = { ...options, matches: matcher.matches, since: filter.since, prepare: decoder?.prepare };
+  if (!follow && options.isolation === "read_committed")
+    for (const line of await openTransactionNotes(admin, topic, options.partitions)) note(line);
   const from = existing === "none" ? undefined : await showExisting(admin, topic, search, show);
   for (const line of matcher.notes()) note(line);
   if (from === null || !follow) return;

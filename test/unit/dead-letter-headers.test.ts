@@ -85,8 +85,6 @@ test("the headers in the sources of other frameworks yield an origin and an erro
       [framework, "t", cause, headers.length],
     );
   }
-  const mixed = ["dead-letter-reason", "dead-letter-topic", "x-original-topic"].map((name) => ({ name, text: "t" }));
-  assert.equal(deadLetterContext(mixed)?.framework, "Quarkus");
   assert.equal(deadLetterContext([{ name: "source_topic", text: "an ordinary header" }]), null);
 });
 

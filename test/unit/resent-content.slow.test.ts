@@ -12,6 +12,8 @@ import { parseHeaderNames } from "../../src/admin/dead-letters/formats.js";
 import { ledgerTopic } from "../../src/admin/dead-letters/ledger-names.js";
 import { reportLines } from "../../src/admin/dead-letters/reports.js";
 import { isInSync, waitOnEveryBroker } from "../../src/admin/every-broker.js";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
+import { RecordSender } from "../../src/admin/records/record-sender.js";
 import { createTopic, deleteTopicAndWait } from "../../src/admin/topics/topics.js";
 import { DeadLetterTopic, interruptedAt, Killed, type TextRecord } from "../support/dead-letters.js";
 import { repositoryRoot } from "../support/repository.js";
@@ -203,4 +205,65 @@ scenario(
     );
     assert.equal((await dlq.resend()).alreadySent, 2);
   },
+);
+
+scenario("inherited headers do not choose the origin", "later", async (dlq) => {
+  const old = { "x-original-topic": "upstream", "x-original-partition": "1", "x-exception-message": "old" };
+  await dlq.write(dlq.topic, [
+    { value: "karafka", headers: { ...old, source_topic: "later", source_attempts: "2" } },
+    { value: "own", headers: { ...old, src: "later" } },
+    { value: "quarkus", headers: { "dead-letter-topic": "later", ...old } },
+  ]);
+  assert.match(
+    (await dlq.resend({ headerNames: { topic: ["src"] } })).problems[0].reason,
+    /topic=dead-letter-topic or/,
+  );
+  await dlq.resend({ headerNames: { topic: ["dead-letter-topic"] } });
+  assert.deepEqual(await dlq.arrived(), ["karafka own quarkus", ""]);
+});
+
+scenario("an open transaction is reported, and an aborted record is not revived", "pending", async (dlq, admin) => {
+  const transaction = new ProducerTransaction(admin, "pending");
+  const begin = async (topic: string, own: ProducerTransaction): Promise<void> => {
+    const sender = new RecordSender(admin, topic, await admin.runtime.recordPorts(), 0, { transaction: own });
+    await sender.open();
+    await sender.sendTo(0, [{ key: null, value: Buffer.from("a") }]);
+  };
+  await begin(dlq.origin, transaction);
+  await transaction.end(false);
+  await dlq.add([{ value: "a", offset: 0 }]);
+  await begin(dlq.topic, new ProducerTransaction(admin, "open"));
+  const { sent, problems, hidden } = await dlq.resend();
+  assert.match(problems[0].reason, /was aborted/);
+  assert.deepEqual([sent, hidden], [0, ["An open transaction hides the records of pending-dlt from 0@1 on."]]);
+  assert.deepEqual((await dlq.survey()).notes, hidden);
+});
+
+scenario("without offsets, only a later dead letter with resent content has failed again", "looping", async (dlq) => {
+  const letter = { value: "a", headers: { topic_poisoned: "looping" } };
+  const first = { records: [{ partition: 0, offset: 0 }] };
+  await dlq.write(dlq.topic, [letter, letter]);
+  await dlq.resend(first);
+  await dlq.write(dlq.topic, [letter, { ...letter, value: "b" }]);
+  assert.deepEqual(await dlq.states(), ["sent", "waiting", "failedAgain", "waiting"]);
+  const correction = { value: Buffer.from("c"), hasSchemaId: false };
+  assert.match((await dlq.resend(first, { correction })).problems[0].reason, /--force/);
+});
+
+scenario(
+  "without a partition, a record joins its key in a compacted topic",
+  "hashed",
+  async (dlq) => {
+    const records = [..."abcdef"].map((key) => ({ key, value: key }));
+    await dlq.write(dlq.origin, records, 1);
+    for (const overwrite of [false, true]) {
+      await dlq.write(
+        dlq.topic,
+        records.map((each) => ({ ...each, headers: { topic_poisoned: "hashed" } })),
+      );
+      assert.equal((await dlq.resend({}, { overwrite, failedAgain: true })).sent, 6);
+    }
+    assert.equal((await dlq.arrived())[0], "");
+  },
+  COMPACTED,
 );

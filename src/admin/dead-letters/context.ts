@@ -18,6 +18,8 @@ export interface DeadLetterContext {
   readonly origin: { readonly topic: string; readonly partition: number | null; readonly offset: number | null };
   /** Timestamp of the record that failed, in ms since 1970. */
   readonly originTimestamp: number | null;
+  /** Headers of two frameworks that name an origin; present only if either may be the later one. */
+  readonly rivalHeaders?: readonly string[];
   /** Group or connector that gave up on the record. */
   readonly consumer: string;
   /** Outermost exception, with its message. */
@@ -65,7 +67,7 @@ export function textHeaders(headers: readonly Header[], own?: HeaderNames): Text
 /** Returns the context of the record's latest failure; null if it has no known headers, and none of `own`. */
 export function deadLetterContext(headers: readonly TextHeader[], own: HeaderNames = {}): DeadLetterContext | null {
   const names = headers.map(({ name }) => name);
-  const format = formatOf(names, own);
+  const [format, rival] = formatsOf(names, own);
   if (format === undefined) return null;
   const [oldest, latest] = format.prepends ? [-1, 0] : [0, -1];
   const namesOf = (role: HeaderRole): string[] => [...(own[role] ?? []), ...(format[role] ?? [])];
@@ -88,6 +90,7 @@ export function deadLetterContext(headers: readonly TextHeader[], own: HeaderNam
       offset: number("offset"),
     },
     originTimestamp: number("timestamp"),
+    ...(rival && { rivalHeaders: [rival, format].flatMap(({ topic = [] }) => topic) }),
     consumer: origin("consumer"),
     exception,
     cause: causesIn(stackTrace).at(-1) ?? (errorText(text("causeException"), text("causeMessage")) || exception),
@@ -96,21 +99,29 @@ export function deadLetterContext(headers: readonly TextHeader[], own: HeaderNam
   };
 }
 
-function formatOf(names: readonly string[], own: HeaderNames): Format | undefined {
+/** Returns the format of the latest failure, and a second one if the order of the headers leaves that open. */
+function formatsOf(names: readonly string[], own: HeaderNames): (Format | undefined)[] {
   const known = names
     .flatMap((name) => FORMATS.filter(({ topic }) => topic?.includes(name)))
     .filter(({ marker }) => marker === undefined || names.includes(marker));
   const hasOwn = Object.values(own).some((each) => each.some((name) => names.includes(name)));
-  // A header without an error next to it may be the record's own.
-  const withError = known.findLast(({ exception = [], message = [] }) =>
-    [...exception, ...message].some((name) => names.includes(name)),
-  );
-  return withError ?? known.at(-1) ?? (hasOwn ? { framework: "application" } : undefined);
+  const application = hasOwn ? { framework: "application" } : undefined;
+  // A record may have inherited the headers of an earlier failure, whose offset does not belong to the user's topic.
+  const chosen = own.topic?.find((name) => names.includes(name));
+  if (chosen !== undefined) return [known.find(({ topic }) => topic?.includes(chosen)) ?? application];
+  const [first, last] = [known.at(0), known.at(-1)];
+  return first?.prepends && first !== last ? [last, first] : [last ?? application];
 }
 
 function errorText(type: string, message: string): string {
   // Some handlers repeat the message after the exception's class.
   return type.includes(": ") ? type : [type, message].filter(Boolean).join(": ");
+}
+
+/** Returns why the origin is not certain; null if it is. */
+export function originDoubt(context: DeadLetterContext | null): string | null {
+  const choices = context?.rivalHeaders?.map((name) => `--dlq-header topic=${name}`);
+  return choices ? `Two headers name an origin, and either may be the later. Choose ${choices.join(" or ")}.` : null;
 }
 
 /** Returns whether a key or value in the dead letter is known to have the bytes of the original. */

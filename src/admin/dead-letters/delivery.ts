@@ -11,6 +11,7 @@ import type { BrokerLink } from "../client/broker-link.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import { errorFailure } from "../error-failure.js";
 import { type FetchedPartition, fetchFrom } from "../records/fetch-records.js";
+import type { Isolation } from "../records/isolation.js";
 import { LATEST, offsetsAt } from "../records/partition-offsets.js";
 import { type ProduceResult, produceBatch } from "../records/produce-batch.js";
 import { requireTopic } from "../records/record-reader.js";
@@ -75,10 +76,11 @@ export async function fetchAt(
   place: TopicPartition,
   offset: number,
   bytes = FETCH_BYTES,
+  isolation?: Isolation,
 ): Promise<FetchedPartition> {
   const positions = [{ partition: place.partition, offset, bytes }];
   const fetched = await onLeader(admin, place, async (link) => {
-    const [found] = await fetchFrom(link, place.topic, positions, { bytes, waitMs: 2_000 });
+    const [found] = await fetchFrom(link, place.topic, positions, { bytes, waitMs: 2_000, isolation });
     if (found === undefined) throw new Failure(`The leader returned nothing for ${nameOf(place)}.`);
     return found;
   });

@@ -8,6 +8,7 @@ import type { ReadRecord } from "../records/record-reader.js";
 import { searchRecords } from "../search/search-records.js";
 import { isTopicName } from "../topics/topic-spec.js";
 import { originText } from "./context.js";
+import { fingerprint } from "./ledger.js";
 import { LetterReader, type Selection, selectionBounds } from "./letters.js";
 import { mayRead } from "./originals.js";
 import { placeText } from "./reports.js";
@@ -18,8 +19,7 @@ export async function findEarlierResend(
   ports: RecordPorts,
   { topic, headerNames }: Selection,
 ): Promise<string | null> {
-  const fingerprint = ({ key, value }: ReadRecord): string =>
-    [key, value].map((bytes) => bytes && `${bytes.length} ${ports.digest.crc32c(bytes, 0, bytes.length)}`).join();
+  const contentId = (record: ReadRecord): string => fingerprint("", record, ports);
   /** The time of the first dead letter with each content, by origin. */
   const origins = new Map<string, Map<string, number>>();
   const failed = new Set<string>();
@@ -32,7 +32,7 @@ export async function findEarlierResend(
     origins.set(context.origin.topic, times);
     failed.add(originText(context));
     const content = await reader.originals.contentOf(letter);
-    for (const each of [record, typeof content === "string" ? record : content.record].map(fingerprint))
+    for (const each of [record, typeof content === "string" ? record : content.record].map(contentId))
       times.set(each, Math.min(record.timestamp, times.get(each) ?? Infinity));
     return true;
   });
@@ -41,7 +41,7 @@ export async function findEarlierResend(
     const place = (record: ReadRecord): string => `${origin}:${placeText(record)}`;
     const since = [...times.values()].reduce((a, b) => Math.min(a, b));
     const matches = (record: ReadRecord): boolean =>
-      record.timestamp > (times.get(fingerprint(record)) ?? Infinity) && !failed.has(place(record));
+      record.timestamp > (times.get(contentId(record)) ?? Infinity) && !failed.has(place(record));
     const found: string[] = [];
     await searchRecords(admin, origin, ports, { since, matches }, (record) => found.push(place(record)) === 0);
     if (found.length > 0) return found[0];

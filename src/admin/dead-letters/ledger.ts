@@ -27,6 +27,12 @@ export interface Claim extends TopicPartition {
   readonly isCorrected: boolean;
   /** Whether this claim replaces earlier ones on its dead letters. */
   readonly isForced: boolean;
+  /** Present if dead letters lack their record's offset, so that only its content can reveal a new failure. */
+  readonly unplaced?: {
+    readonly fingerprints: readonly string[];
+    /** End offsets of the dead-letter topic before the batch was sent, by partition. */
+    readonly ends: Readonly<Record<number, number>>;
+  };
 }
 
 /** The end of a claim. */
@@ -55,6 +61,17 @@ export function letterId({ partition, offset, timestamp }: ReadRecord): LetterId
   return [partition, offset, timestamp];
 }
 
+export function fingerprint(
+  origin: string,
+  { key, value }: Pick<ReadRecord, "key" | "value">,
+  { digest }: RecordPorts,
+): string {
+  return [
+    origin,
+    ...[key, value].map((bytes) => bytes && `${bytes.length} ${digest.crc32c(bytes, 0, bytes.length)}`),
+  ].join();
+}
+
 export function batchId(entry: Claim | Outcome): string {
   return `${nameOf(entry)} ${entry.producerId}`;
 }
@@ -77,6 +94,8 @@ export class Ledger {
   private hidden: string[] = [];
   /** Offsets of the resent records, by partition name. */
   private readonly arrivals = new Map<string, Set<number>>();
+  /** End offsets of the dead-letter topic when each fingerprint was first resent. */
+  private readonly resentContents = new Map<string, Readonly<Record<number, number>>>();
   private sender: RecordSender | null = null;
 
   constructor(admin: Admin, ports: RecordPorts, deadLetterTopic: string, prefix?: string) {
@@ -117,9 +136,11 @@ export class Ledger {
   stateOf(record: ReadRecord, context: DeadLetterContext | null): LetterState {
     const holder = this.holderOf(record);
     if (holder !== undefined) return this.open.has(holder) ? "unconfirmed" : "sent";
-    if (context === null) return "waiting";
-    const { topic, partition, offset } = context.origin;
-    if (partition === null || offset === null) return "waiting";
+    const { topic = "", partition = null, offset = null } = context?.origin ?? {};
+    if (partition === null || offset === null) {
+      const ends = this.resentContents.get(fingerprint(topic, record, this.ports));
+      return ends !== undefined && record.offset >= (ends[record.partition] ?? 0) ? "failedAgain" : "waiting";
+    }
     return this.arrivals.get(nameOf({ topic, partition }))?.has(offset) ? "failedAgain" : "waiting";
   }
 
@@ -202,7 +223,10 @@ export class Ledger {
   /** Applies an outcome without writing it. */
   applyOutcome(outcome: Outcome): void {
     const id = batchId(outcome);
-    const letters = this.open.get(id)?.letters ?? [];
+    const { letters = [], unplaced } = this.open.get(id) ?? {};
+    if (outcome.type === "sent" && unplaced !== undefined)
+      for (const each of unplaced.fingerprints)
+        if (!this.resentContents.has(each)) this.resentContents.set(each, unplaced.ends);
     this.open.delete(id);
     if (outcome.type === "rejected") {
       for (const { holders } of this.logs)

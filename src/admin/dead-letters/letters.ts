@@ -8,7 +8,7 @@ import type { ReadRecord } from "../records/record-reader.js";
 import type { RecordDecoder } from "../registry/record-decoder.js";
 import { hasFilter, Matcher, type RecordFilter } from "../search/record-filter.js";
 import type { SearchedRecord } from "../search/record-view.js";
-import { type SearchBounds, searchBounds, searchRecords } from "../search/search-records.js";
+import { openTransactionNotes, type SearchBounds, searchBounds, searchRecords } from "../search/search-records.js";
 import { copyRecord } from "../search/search-step.js";
 import { countReason, every, isDoubt, type Verdict } from "../search/verdict.js";
 import { deadLetterContext, errorGroup, mentionsError, textHeaders } from "./context.js";
@@ -46,7 +46,7 @@ export interface Survey {
   readonly groups: ErrorGroup[];
   /** Why it is not known which dead letters were sent; null if it is known. */
   readonly ledgerProblem: string | null;
-  /** Sentences about the dead letters for which the selection cannot tell. */
+  /** Sentences about the dead letters that are hidden, or for which the selection cannot tell. */
   readonly notes: readonly string[];
   readonly rest: SearchBounds;
 }
@@ -60,8 +60,9 @@ export async function selectionBounds(admin: Admin, { topic, records }: Selectio
   const all = await searchBounds(admin, topic, { isolation });
   for (const place of records ?? []) {
     const [start, end] = [all.next, all.ends].map((offsets) => offsets.get(place.partition) ?? 0);
-    if (place.offset < start || place.offset >= end)
-      throw new Failure(`${topic} has no record ${placeText(place)}.`, `\`holdfast dlq show ${topic}\` lists them.`);
+    if (place.offset >= start && place.offset < end) continue;
+    const [advice = `\`holdfast dlq show ${topic}\` lists them.`] = await openTransactionNotes(admin, topic);
+    throw new Failure(`${topic} has no record ${placeText(place)}.`, advice);
   }
   return records === undefined ? all : boundsAround(records);
 }
@@ -153,6 +154,7 @@ export async function surveyLetters(
     originals: Originals,
   ) => boolean | Promise<boolean> = () => true,
 ): Promise<Survey> {
+  const hidden = selection.records ? [] : await openTransactionNotes(admin, selection.topic);
   const bounds = await selectionBounds(admin, selection);
   const ledger = new Ledger(admin, ports, selection.topic);
   let doubt: string | null;
@@ -183,7 +185,7 @@ export async function surveyLetters(
   return {
     groups: [...groups.values()].sort((a, b) => size(b) - size(a)),
     ledgerProblem,
-    notes: reader.matcher.notes(),
+    notes: [...hidden, ...reader.matcher.notes()],
     rest,
   };
 }

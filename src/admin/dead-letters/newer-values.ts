@@ -14,8 +14,11 @@ import type { Restored } from "./restorer.js";
 /** The last record of one key, by partition. A key moves when partitions are added. */
 type LastRecords = Map<number, ReadRecord>;
 
-/** Returns why each record that would undo a change of its key is held back. Calls `warn` if it cannot check. */
-export async function findOutdated(
+/**
+ * Returns why each record that would undo a change of its key is held back, and calls `warn` if it cannot check.
+ * Moves records with a hashed partition to the one that has their key, where later changes will replace them.
+ */
+export async function checkKeys(
   admin: Admin,
   ports: RecordPorts,
   candidates: readonly Restored[],
@@ -33,6 +36,10 @@ export async function findOutdated(
       : `${topic} may be compacted (checking that needs DescribeConfigs)`;
     for (const each of records) {
       const last = lasts?.get(keyText(each.record.key));
+      if (each.isHashed && last?.size) {
+        each.partition = [...last.values()].reduce((a, b) => (b.timestamp > a.timestamp ? b : a)).partition;
+        each.isHashed = false;
+      }
       const change = last === undefined ? "finding newer values of the key needs Read" : changeOf(each, last);
       if (change === null) continue;
       if (isCompacted || last?.size) outdated.set(each, `${policy}, and ${change}. ${OVERWRITE_ADVICE}`);
@@ -62,7 +69,7 @@ async function readLast(
   records: readonly Restored[],
 ): Promise<Map<string, LastRecords>> {
   const lasts = new Map(records.map(({ record }): [string, LastRecords] => [keyText(record.key), new Map()]));
-  const since = Math.min(...records.map(({ content }) => content.originTimestamp ?? 0));
+  const since = Math.min(...records.map(({ content, isHashed }) => (isHashed ? 0 : (content.originTimestamp ?? 0))));
   const matches = ({ key }: ReadRecord): boolean => lasts.has(keyText(key));
   const keep = (found: ReadRecord): boolean => {
     const record = copyRecord(found);

@@ -1,5 +1,6 @@
 import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
+import { batchBytes, hasBatch, isTransactional } from "../../core/protocol/records/batch.js";
 import { Failure } from "../../runtime/failure.js";
 import { DeniedFailure } from "../access/rights.js";
 import { requireTopicRight } from "../access/topic-rights.js";
@@ -11,7 +12,7 @@ import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.js";
 import { type ReadRecord, requireTopic } from "../records/record-reader.js";
 import { copyRecord } from "../search/search-step.js";
 import { isTopicName } from "../topics/topic-spec.js";
-import { copiesBytes, type DeadLetterContext, ownHeaders } from "./context.js";
+import { copiesBytes, type DeadLetterContext, originDoubt, ownHeaders } from "./context.js";
 import { fetchAt } from "./delivery.js";
 import { identify, isSame } from "./identity.js";
 import type { ContentSource } from "./reports.js";
@@ -43,7 +44,7 @@ export class Originals {
   /** The offsets of each partition, or why it has no readable records. A failure is kept too. */
   private readonly logs = new Map<string, Promise<readonly number[] | string>>();
   /** The latest fetch, in which the next dead letter's record often is. */
-  private fetched = { partition: "", records: new Map<number, FetchedRecord>() };
+  private fetched = { partition: "", records: new Map<number, FetchedRecord>(), aborted: new Set<number>() };
 
   constructor(admin: Admin, ports: RecordPorts, choice?: ContentSource) {
     this.admin = admin;
@@ -55,9 +56,14 @@ export class Originals {
   async contentOf(letter: DeadLetter): Promise<Content | string> {
     const { record, context } = letter;
     if (this.choice === "dead-letter") return copyOf(letter, "from the dead letter, as chosen");
+    const doubt = originDoubt(context);
+    if (doubt !== null) return doubt;
     const { topic = "", partition = null, offset = null } = context?.origin ?? {};
     if (context === null || partition === null || offset === null || !isTopicName(topic))
-      return this.withoutOriginal(letter, "no header has the record's offset");
+      return this.withoutOriginal(
+        letter,
+        `no header has the record's ${!isTopicName(topic) ? "topic" : offset === null ? "offset" : "partition"}`,
+      );
     let found: FetchedRecord | string;
     try {
       found = await this.recordAt({ topic, partition }, offset);
@@ -70,6 +76,8 @@ export class Originals {
     if (identity === "other") return this.withoutOriginal(letter, "the origin has another record at that offset");
     if (identity === "unsure")
       return "The record at its offset in the origin differs, and may be another one. Compare them, and choose --content origin or --content dead-letter.";
+    if (this.choice === undefined && this.fetched.aborted.has(offset))
+      return "Its transaction was aborted, but a resend would reach every consumer. --content origin takes it anyway.";
     const { key, value, headers = [], timestamp } = found;
     const differs = !isSame(key, record.key) || !isSame(value, record.value);
     return {
@@ -113,8 +121,21 @@ export class Originals {
     const { records, batchError } = recordsIn(bytes, offset, 500, this.ports);
     if (batchError !== null || (errorCode === ErrorCode.NONE && !bytes?.length))
       throw new Failure(`${nameOf(place)}: ${batchError ?? "the leader returns no records"}.`);
-    this.fetched = { partition: nameOf(place), records: new Map(records.map((each) => [each.offset, each])) };
+    const aborted = new Set(bytes && hasTransaction(bytes) ? await this.abortedAmong(place, offset, records) : []);
+    this.fetched = { partition: nameOf(place), records: new Map(records.map((each) => [each.offset, each])), aborted };
     return errorCode;
+  }
+
+  /** Returns the offsets of those `records`, fetched from `offset`, that a reader of committed records skips. */
+  private async abortedAmong(
+    place: TopicPartition,
+    offset: number,
+    records: readonly FetchedRecord[],
+  ): Promise<number[]> {
+    const fetched = await fetchAt(this.admin, place, offset, FETCH_BYTES, "read_committed");
+    const committed = recordsIn(fetched.records, offset, records.length, this.ports, fetched.aborted);
+    const kept = new Set(committed.records.map((each) => each.offset));
+    return records.map((each) => each.offset).filter((each) => each < committed.next && !kept.has(each));
   }
 
   private async openLog(place: TopicPartition): Promise<number[] | string> {
@@ -125,6 +146,11 @@ export class Originals {
     const offsets = await Promise.all([EARLIEST, LATEST].map((time) => offsetsAt(admin, [place], time)));
     return offsets.map((each) => each.get(nameOf(place)) as number);
   }
+}
+
+function hasTransaction(batches: Uint8Array): boolean {
+  for (let at = 0; hasBatch(batches, at); at += batchBytes(batches, at)) if (isTransactional(batches, at)) return true;
+  return false;
 }
 
 export async function mayRead(admin: Admin, topic: string): Promise<boolean> {

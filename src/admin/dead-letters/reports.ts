@@ -56,6 +56,8 @@ export interface ResendReport {
   readonly problems: ReasonCount[];
   /** The unsent dead letters for which the filter cannot tell. */
   readonly undecided: ReasonCount[];
+  /** Sentences about the dead letters that open transactions hide. */
+  readonly hidden: string[];
   /** Sentences about risks that could not be ruled out. */
   readonly warnings: string[];
 }
@@ -72,12 +74,13 @@ export function emptyReport(): ResendReport {
     failedAgain: 0,
     problems: [],
     undecided: [],
+    hidden: [],
     warnings: [],
   };
 }
 
 export function addReport(total: ResendReport, more: Partial<ResendReport>): void {
-  const { targets, errors, warnings } = total;
+  const { targets, errors } = total;
   total.alreadySent += more.alreadySent ?? 0;
   total.failedAgain += more.failedAgain ?? 0;
   for (const { topic, count } of more.targets ?? []) {
@@ -92,7 +95,8 @@ export function addReport(total: ResendReport, more: Partial<ResendReport>): voi
     else errors.push({ error: errors.length < MAX_ERRORS ? error : OTHER_ERRORS, count });
   }
   for (const list of ["sources", "problems", "undecided"] as const) addReasons(total[list], more[list]);
-  for (const each of more.warnings ?? []) if (!warnings.includes(each)) warnings.push(each);
+  for (const list of ["hidden", "warnings"] as const)
+    for (const each of more[list] ?? []) if (!total[list].includes(each)) total[list].push(each);
 }
 
 export function placeText({ partition, offset }: LetterPlace): string {
@@ -106,7 +110,7 @@ export function parsePlace(text: string): LetterPlace | null {
 }
 
 export function reportLines(
-  { targets, errors, sources, alreadySent, failedAgain, problems, undecided, warnings }: ResendReport,
+  { targets, errors, sources, alreadySent, failedAgain, problems, undecided, hidden, warnings }: ResendReport,
   isDryRun: boolean,
 ): string[] {
   const letters = (count: number): string => counted(count, "dead letter");
@@ -120,6 +124,7 @@ export function reportLines(
       ({ reason, first, count }) => `Cannot send ${first}${count > 1 ? ` and ${count - 1} more` : ""}: ${reason}`,
     ),
     ...undecidedLines(undecided),
+    ...hidden,
   ];
   return [...(lines.length > 0 ? lines : ["No dead letter matches."]), ...warnings];
 }

@@ -6,15 +6,15 @@ import type { Admin } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import { LATEST, offsetsAt } from "../records/partition-offsets.js";
 import { initProducerId, rejectionReason } from "../records/produce-batch.js";
-import type { SearchBounds } from "../search/search-records.js";
+import { openTransactionNotes, type SearchBounds, searchBounds } from "../search/search-records.js";
 import { countReason } from "../search/verdict.js";
 import { errorGroup } from "./context.js";
 import type { Correction } from "./correction.js";
 import { deliver, findDelivery } from "./delivery.js";
 import { findEarlierResend } from "./earlier-resends.js";
-import { batchId, type Claim, Ledger, letterId, type Outcome } from "./ledger.js";
+import { batchId, type Claim, fingerprint, Ledger, letterId, type Outcome } from "./ledger.js";
 import { boundsAround, detached, LetterReader, remaining, type Selection, selectionBounds } from "./letters.js";
-import { findOutdated } from "./newer-values.js";
+import { checkKeys } from "./newer-values.js";
 import type { DeadLetter } from "./originals.js";
 import { addReport, emptyReport, placeText, type ResendReport } from "./reports.js";
 import { type Restored, Restorer } from "./restorer.js";
@@ -89,6 +89,7 @@ class Resend {
 
   async run(): Promise<SearchBounds> {
     const { admin, selection, options, ledger } = this;
+    if (!selection.records) addReport(this.report, { hidden: await openTransactionNotes(admin, selection.topic) });
     let rest = options.bounds ?? (await selectionBounds(admin, selection));
     await ledger.load();
     await this.checkFields();
@@ -137,6 +138,8 @@ class Resend {
     const state = this.ledger.stateOf(letter.record, letter.context);
     const claim = this.ledger.openClaimOn(letter.record);
     const problem = claim && this.stuck.get(batchId(claim));
+    if (state === "sent" && this.options.correction)
+      this.countProblem(letter, "It was sent before. --force also sends this correction.");
     if (state === "sent") this.report.alreadySent++;
     else if (state === "failedAgain" && !failedAgain && !this.selection.records) this.report.failedAgain++;
     else if (problem !== undefined) this.countProblem(letter, problem);
@@ -170,8 +173,14 @@ class Resend {
     return rest;
   }
 
-  private outdatedAmong(records: readonly Restored[]): Promise<Map<Restored, string>> {
-    return findOutdated(this.admin, this.ports, this.options.overwrite ? [] : records, this.warn);
+  private async outdatedAmong(records: readonly Restored[]): Promise<Map<Restored, string>> {
+    const { overwrite, to } = this.options;
+    const checked = records.filter(({ isHashed }) => isHashed || !overwrite);
+    const outdated = await checkKeys(this.admin, this.ports, checked, this.warn);
+    for (const { topic, isHashed } of to === undefined ? checked : [])
+      if (isHashed)
+        this.warn(`No header names the partition of ${topic}, so the key chooses it, as in Kafka's Java producer.`);
+    return overwrite ? new Map() : outdated;
   }
 
   private async send(candidates: readonly Restored[]): Promise<void> {
@@ -214,10 +223,20 @@ class Resend {
     for (const [name, place] of places) {
       const batch = records.filter(({ topic, partition }) => partition === place.partition && topic === place.topic);
       const letters = batch.map(({ letter }) => letterId(letter.record));
-      claims.set({ type: "claim", ...place, ...shared, from: ends.get(name) as number, letters }, batch);
+      const unplaced = await this.unplacedAmong(batch);
+      claims.set({ type: "claim", ...place, ...shared, from: ends.get(name) as number, letters, unplaced }, batch);
     }
     await this.ledger.append([...claims.keys()]);
     return claims;
+  }
+
+  private async unplacedAmong(batch: readonly Restored[]): Promise<Claim["unplaced"]> {
+    const fingerprints = batch.flatMap(({ letter, record }) => {
+      const { topic = "", partition = null, offset = null } = letter.context?.origin ?? {};
+      return partition === null || offset === null ? fingerprint(topic, record, this.ports) : [];
+    });
+    if (fingerprints.length === 0) return undefined;
+    return { fingerprints, ends: Object.fromEntries((await searchBounds(this.admin, this.selection.topic, {})).ends) };
   }
 
   /** Sends a claim's batch. `reason` is null unless it was rejected. */

@@ -7,12 +7,16 @@ import type { Admin } from "../admin.js";
 import { errorFailure } from "../error-failure.js";
 import { internalContents } from "../topics/internal-contents.js";
 import { isTopicName } from "../topics/topic-spec.js";
+import { originDoubt } from "./context.js";
 import { type Correction, corrected } from "./correction.js";
 import { isLedger } from "./ledger-names.js";
 import type { Content, DeadLetter, Originals } from "./originals.js";
 
 /** A record as it was before it failed, and where it goes. */
 export interface Restored extends TopicPartition {
+  partition: number;
+  /** Whether a hash of the key chose among several partitions. Producers differ in their hashes. */
+  isHashed?: boolean;
   readonly letter: DeadLetter;
   readonly content: Content;
   /** The content, with any correction. */
@@ -42,6 +46,8 @@ export class Restorer {
   async restore(letter: DeadLetter, to?: string, correction?: Correction): Promise<Restored | string> {
     const { context, record: dead } = letter;
     const topic = to ?? context?.origin.topic ?? "";
+    const doubt = to === undefined ? originDoubt(context) : null;
+    if (doubt !== null) return doubt;
     // Anyone who can write a dead letter chooses this name.
     if (!isTopicName(topic))
       return "No header names a valid origin. Name it (--dlq-header topic=NAME), or choose a topic (--to).";
@@ -61,10 +67,8 @@ export class Restorer {
     const failed = { key, value, headers };
     const record = correction === undefined ? failed : await corrected(failed, topic, correction, this.warn);
     if (original !== null && original < count) return { topic, partition: original, letter, content, record };
-    if (to === undefined && key !== null && count > 1)
-      this.warn(`No header names the partition of ${topic}, so the key chooses it, as in Kafka's Java producer.`);
     const partition = key === null ? dead.partition % count : partitionForKey(key, count);
-    return { topic, partition, letter, content, record };
+    return { topic, partition, isHashed: key !== null && count > 1, letter, content, record };
   }
 
   /** Returns 0 if the topic does not exist, or is hidden from this user. */

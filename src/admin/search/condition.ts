@@ -82,7 +82,8 @@ function flawOf(comparison: Comparison): string | null {
   if (!/^[<>]/.test(operator)) return null;
   if (value === null || /^(true|false)$/.test(text))
     return `${text} has no order. Write ${field} == ${text}, or use !=`;
-  if (/^-?[\d.]+,[\d,.]+$/.test(text)) return `"${text}" is not a number. Write it like ${field} ${operator} 1234.5`;
+  if (/^-?([\d.]+,[\d,.]+|\p{Sc} ?[\d,.]+|[\d,.]+ ?[\p{Sc}%])$/u.test(text))
+    return `"${text}" is not a number. Write it like ${field} ${operator} 1234.5`;
   const isLikeDate = /^(\d\d?[./-]\d\d?[./-]\d{4}\b|\d{4}-\d\d?-\d\d?($|[T ]\d+:))/.test(text);
   if (!isLikeDate || parseTime(text) !== null) return null;
   return `"${text}" is not a valid time. Write it like ${field} ${operator} "2026-01-31T12:00:00Z"`;

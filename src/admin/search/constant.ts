@@ -8,6 +8,8 @@ type Order = number | Doubt;
 
 const BOOLEAN = /^(true|false)$/i;
 const NOT_FINITE = /^(NaN|-?Infinity)$/;
+/** The usual form of an enum's symbols. */
+const SYMBOL = /^[A-Z][A-Z\d_]+$/;
 const BYTES = /^0x([\da-f]{2})*$/;
 const DATE_PREFIX = /^\d{4}(-\d\d(-\d\d[T ]\d\d)?)?$/;
 const EXAMPLES = { date: "2026-01-31T12:00:00Z", "time of day": "09:30:00", duration: "1.5s" };
@@ -70,7 +72,7 @@ export class Constant {
     if (time?.kind === "date") {
       const ms = (time.instant ?? time.nanos) / 1_000_000n;
       return this.doubt(
-        `is a number without a unit. Compare it with ${ms} for ms since 1970, or ${ms / 1000n} for seconds.`,
+        `is a number without a unit. Compare it with the days (${ms / 86_400_000n}), seconds (${ms / 1000n}), ms (${ms}) or µs (${ms * 1000n}) since 1970.`,
       );
     }
     if (number === null) return this.doubt("is a number. Compare it with one, such as 12.5.");
@@ -102,6 +104,7 @@ export class Constant {
   /** "1.10" and "1.1" are equal as prices, but not as versions. */
   private inequalityOf(value: string): Order {
     const { text } = this.comparison;
+    if (SYMBOL.test(value) && value === text.toUpperCase()) return this.doubt(`is in capitals. Write "${value}".`);
     if (!JSON_NUMBER.test(text) || !JSON_NUMBER.test(value) || compareDecimals(value, text) !== 0) return Number.NaN;
     return this.doubt(
       `is the same number as "${text}", but other text. For a number, write ${text} without quotation marks.`,

@@ -111,6 +111,19 @@ export async function searchBounds(
   return bounds;
 }
 
+/** Returns a sentence for each partition in which an open transaction hides records from `read_committed`. */
+export async function openTransactionNotes(
+  admin: Admin,
+  topic: string,
+  partitions?: readonly number[] | null,
+): Promise<string[]> {
+  const all = await searchBounds(admin, topic, { partitions });
+  const { ends } = await searchBounds(admin, topic, { partitions, isolation: "read_committed" });
+  return [...ends]
+    .filter(([partition, end]) => end < (all.ends.get(partition) ?? 0))
+    .map(([partition, end]) => `An open transaction hides the records of ${topic} from ${partition}@${end} on.`);
+}
+
 function distance(from: ReadonlyMap<number, number>, to: ReadonlyMap<number, number>): number {
   return [...from].reduce((sum, [partition, offset]) => sum + (to.get(partition) ?? offset) - offset, 0);
 }

@@ -109,7 +109,8 @@ Keys and values with a schema in the registry are printed as JSON, and all other
 {"base64":"…"}. Data with a schema is also in "decodedKey" and "decodedValue"; "ambiguity" is added if it fits two Protobuf messages.
 
 A record must match all filters. --where compares json (the value's fields), key, value, headers, partition, offset or timestamp
-with a constant. It has == != < <= > >=, .includes() .startsWith() .endsWith(), && || ! and parentheses; [*] is any item of an array.
+with a constant. It has == != < <= > >=, .includes() .startsWith() .endsWith(), && || ! and parentheses; [*] is any item of an array,
+and != is the opposite of ==, so it holds if no item is equal.
 Times are written like "2026-01-31T12:00:00Z". A note counts the records for which a filter cannot tell; they are left out.
 
 Examples:

@@ -107,6 +107,8 @@ export async function resend(topic: string, options: ResendCommandOptions): Prom
   for (const line of options.json || dryRun ? [] : sourceLines(report.sources)) note(line);
   if (remaining(rest) > 0) throw new Failure("Stopped before the end.", "Repeat the command to continue.");
   if (report.problems.length > 0) throw new Failure("Some dead letters cannot be sent.");
+  if (report.hidden.length > 0)
+    throw new Failure("Some dead letters cannot be read yet.", "Repeat the command when the transaction has ended.");
   if (report.undecided.length > 0) throw new Failure("The filter cannot tell whether some dead letters match.");
 }
 
