@@ -38,6 +38,7 @@ import {
 import { checkExpiry } from "./expiry.js";
 import { kafkaDefaults } from "./kafka-defaults.js";
 import { judgeUnusedFiles } from "./mounted-files.js";
+import { checkOwnAccess } from "./own-access.js";
 import { finding, located, type MoveFinding, startObstacle } from "./verdict.js";
 
 /** Checks what `holdfast serve` would find with the same options. Changes no file, and takes no lock. */
@@ -133,6 +134,7 @@ function checkMetadata(config: NodeConfig, image: MetadataImage): MoveFinding[] 
   return [
     checkFeatures(features),
     ...checkProtection(config, image),
+    ...checkOwnAccess(config, image),
     ...checkDynamicConfigs(overrides, config),
     ...checkDefaults(kafkaDefaults(features.metadataVersion), overrides, config, cluster.brokers.size),
     ...ofResources,

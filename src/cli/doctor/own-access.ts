@@ -1,0 +1,75 @@
+// Checks whether the cluster would admit the node itself. Otherwise it starts, but never becomes ready.
+import type { NodeConfig } from "../../core/config/node-config.js";
+import { listenerMechanisms, peerLogin, usesSasl, usesTls } from "../../core/config/security/login-settings.js";
+import type { SaslSettings } from "../../core/config/security/mechanisms/mechanism.js";
+import { plainUsers } from "../../core/config/security/mechanisms/passwords.js";
+import { findMechanism } from "../../core/config/security/mechanisms/registry.js";
+import { parseSuperUsers } from "../../core/config/security/super-users.js";
+import { AclOperation, AclPermission, AclResource } from "../../core/metadata/acls.js";
+import type { MetadataImage } from "../../core/metadata/image.js";
+import { finding, type MoveFinding } from "./verdict.js";
+
+const RIGHTS_REMEDY = 'Name it in super.users, whose entries are separated by ";".';
+
+export function checkOwnAccess(config: NodeConfig, image: MetadataImage): MoveFinding[] {
+  const [controllers] = config.controllerListenerNames;
+  const findings = checkListener(config, image, controllers, config.text("sasl.mechanism.controller.protocol"));
+  if (!config.isBroker) return findings;
+  const mechanism = config.text("sasl.mechanism.inter.broker.protocol");
+  // A lone broker replicates nothing, so it can serve without this access.
+  const isAlone = image.cluster.brokers.size < 2;
+  for (const each of checkListener(config, image, config.interBrokerListenerName, mechanism))
+    findings.push(isAlone ? { ...each, level: "warning" } : each);
+  return findings;
+}
+
+function checkListener(
+  config: NodeConfig,
+  image: MetadataImage,
+  listener: string,
+  mechanismName: string,
+): MoveFinding[] {
+  const protocol = config.protocols.get(listener) ?? 0;
+  const mechanism = usesSasl(protocol) ? findMechanism(mechanismName) : null;
+  const login = mechanism && peerLogin(config, listener, mechanism);
+  const problem = login && loginProblem(config, image, listener, login);
+  if (problem !== null) {
+    const detail = `The node could not log in on ${listener}, because ${problem}.`;
+    return [finding("obstacle", "own access", detail, "Use the login that Apache Kafka has.")];
+  }
+  if (config.text("authorizer.class.name") === "") return [];
+  const user = usesSasl(protocol) || usesTls(protocol) ? login?.options.get("username") : "ANONYMOUS";
+  if (user === undefined) {
+    const detail = `The node's user on ${listener} comes from a certificate or token, so its rights were not checked.`;
+    return [finding("warning", "own access", detail, RIGHTS_REMEDY)];
+  }
+  if (mayHaveClusterAction(config, image, `User:${user}`)) return [];
+  const detail = `The node uses ${listener} as User:${user}, which lacks ClusterAction on the cluster.`;
+  return [finding("obstacle", "own access", detail, RIGHTS_REMEDY)];
+}
+
+/** Returns why a login would be rejected; null if the node's files show no reason. */
+function loginProblem(config: NodeConfig, image: MetadataImage, listener: string, login: SaslSettings): string | null {
+  const { mechanism, options } = login;
+  const user = options.get("username") ?? "";
+  if (mechanism.passwordStore === "metadata" && ![...image.scram.values()].some(({ name }) => name === user))
+    return `the cluster has no SCRAM user ${user}`;
+  if (!config.listeners.some(({ name }) => name === listener)) return null;
+  if (!listenerMechanisms(config, listener).some((each) => each.mechanism === mechanism))
+    return `sasl.enabled.mechanisms lacks ${mechanism.name}`;
+  const isWrong = mechanism.passwordStore === "jaas" && plainUsers(login).get(user) !== options.get("password");
+  return isWrong ? `its password is not that of user_${user} in the JAAS config` : null;
+}
+
+/** The node's address is unknown, so an ACL for any host counts. */
+function mayHaveClusterAction(config: NodeConfig, { acls }: MetadataImage, principal: string): boolean {
+  if (parseSuperUsers(config.text("super.users")).includes(principal)) return true;
+  const onCluster = [...acls.values()].filter(({ resourceType }) => resourceType === AclResource.cluster);
+  if (onCluster.length === 0) return config.boolean("allow.everyone.if.no.acl.found");
+  return onCluster.some(
+    (acl) =>
+      [principal, "User:*"].includes(acl.principal) &&
+      acl.permissionType === AclPermission.allow &&
+      (acl.operation === AclOperation.all || acl.operation === AclOperation.clusterAction),
+  );
+}
