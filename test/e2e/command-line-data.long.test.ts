@@ -74,6 +74,8 @@ test("a consumer group resumes from its committed offsets, including those set b
   assert.equal((await reset("--shift-by", "-2")).after, 1);
   assert.equal(await cli.out(...read), "b\nc\n");
   assert.equal((await reset("--to-offset", "99")).after, 3, "limited to the log's end");
+  const beyond = await cli.run(["group", "reset", "turns", "--topic", "orders:0", "--to-offset", "99"]);
+  assert.match(beyond.stderr, /Offset 99 is outside orders-0, so 3 is used/);
   assert.equal((await reset("--to-datetime", "2020-01-01T00:00:00Z")).after, 0);
   assert.equal((await reset("--to-datetime", "2099-01-01T00:00:00Z")).after, 3);
   assert.equal((await reset("--to-earliest")).before, 3);

@@ -3,7 +3,7 @@ import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/
 import { Failure } from "../../runtime/failure.js";
 import type { Admin } from "../admin.js";
 import { comparePartitions } from "./group-lags.js";
-import { byPartitionName, expandTopics, groupPositions, planResets, type ResetPlan } from "./groups.js";
+import { byPartitionName, expandTopics, groupPositions, planResets, type Reset, type ResetPlan } from "./groups.js";
 import type { SavedOffset } from "./offsets-file.js";
 
 /** Partitions of some topics; null for all. */
@@ -50,7 +50,7 @@ export async function planImport(
 }
 
 /** Names the saved offsets, which are the plans' `before`, that lie outside their logs. */
-export function describeClamped(plans: readonly ResetPlan[]): string[] {
+export function describeClamped(plans: readonly Reset[]): string[] {
   return plans.flatMap((each) =>
     each.before === each.after ? [] : `Offset ${each.before} is outside ${nameOf(each)}, so ${each.after} is used.`,
   );

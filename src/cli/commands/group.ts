@@ -109,7 +109,10 @@ Examples:
       .argument("<group>", "name of the group", nonEmptyName("group")),
   )
     .option("--topic <topic>", "only TOPIC or TOPIC:0,1; repeatable", each(checkTopicOption), [])
-    .addHelpText("after", "\nExample:\n  holdfast group export billing > billing.csv")
+    .addHelpText(
+      "after",
+      "\nBrokers hide the offsets of topics that you may not describe.\n\nExample:\n  holdfast group export billing > billing.csv",
+    )
     .action(printOffsets);
   return group;
 }
@@ -196,8 +199,13 @@ async function resetOffsets(name: string, options: ResetOptions, target: Target,
 
 async function plan(admin: Admin, name: string, options: ResetOptions, target: Target): Promise<Reset[]> {
   const [{ planReset }, { note }] = await loadModules();
-  if (target.kind !== "file" && target.kind !== "group") return planReset(admin, name, chosenTopics(options), target);
-  const { exportOffsets, planImport } = await import("../../admin/groups/saved-offsets.js");
+  const { describeClamped, exportOffsets, planImport } = await import("../../admin/groups/saved-offsets.js");
+  if (target.kind !== "file" && target.kind !== "group") {
+    const resets = await planReset(admin, name, chosenTopics(options), target);
+    if (target.kind === "offset")
+      for (const text of describeClamped(resets.map((each) => ({ ...each, before: target.by })))) note(text);
+    return resets;
+  }
   const saved =
     target.kind === "file" ? target.offsets : await exportOffsets(admin, target.name, chosenTopics(options), note);
   const { resets, notes } = await planImport(admin, name, saved, chosenTopics(options));
