@@ -59,6 +59,7 @@ const HOLDFAST_ONLY = [
     `holdfast.${part}.payload.validation`,
   ]),
   "holdfast.ack.after",
+  "holdfast.allow.weaker.access",
   "holdfast.audit.log",
   "holdfast.buffered.responses.max.bytes",
   "holdfast.decompressed.batch.max.bytes",
