@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { afterEach, type TestContext } from "node:test";
 import { expect as playwrightExpect } from "playwright/test";
-import { openPages, pageErrors, saveScreenshot } from "./pages.js";
+import { HANG_MS, openPages, pageErrors, saveScreenshot } from "./pages.js";
 
 /** Assertions that wait until they hold, for as long as Playwright waits for an element. */
-export const expect = playwrightExpect.configure({ timeout: 30_000 });
+export const expect = playwrightExpect.configure({ timeout: HANG_MS });
 
 /**
  * Makes each test of the calling file fail if a page threw or logged an error while the test ran.

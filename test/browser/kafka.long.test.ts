@@ -44,10 +44,10 @@ async function reasonToSkip(): Promise<string | null> {
 test("with Apache Kafka, both the supervisor's console and a standalone console show that a record survives a failover", {
   skip: skipReason ?? false,
 }, async () => {
-  const page = withLongTimeout(await stage.breakdown());
+  const page = await stage.breakdown();
   await page.getByText("This cluster has no event feed").waitFor();
   await send(page);
-  const other = withLongTimeout(await stage.breakdown({ server: separateConsole }));
+  const other = await stage.breakdown({ server: separateConsole });
   await send(other);
   const leader = Number(await other.textContent("[data-fact=leader]"));
 
@@ -88,7 +88,7 @@ test("with Apache Kafka, both the supervisor's console and a standalone console 
 test("with Apache Kafka, an out-of-sync replica becomes leader only through an unclean election, which loses records", {
   skip: skipReason ?? false,
 }, async () => {
-  const page = withLongTimeout(await stage.breakdown());
+  const page = await stage.breakdown();
   await playUncleanElection(page);
   await shoot(page, "kafka-unclean");
   await loseRecordByHand(page, false);
@@ -98,7 +98,7 @@ test("with Apache Kafka, a scratch cluster restarts empty after all its disks ar
   skip: skipReason ?? false,
 }, async () => {
   await scratch(true);
-  const page = withLongTimeout(await stage.page("?cluster=scratch"));
+  const page = await stage.page("?cluster=scratch");
   await page.waitForSelector("[data-scratch=here]");
   await page.waitForSelector("[data-feed=live]");
   await send(page);
@@ -160,12 +160,6 @@ async function checkOperatorPages(page: Page): Promise<void> {
   await open("Events");
   await page.locator("tr[data-kind=fenced]").first().waitFor();
   await page.locator("tr[data-kind=unfenced]").first().waitFor();
-}
-
-/** Gives a page longer timeouts, because JVMs are slow on a busy machine. */
-function withLongTimeout(page: Page): Page {
-  page.setDefaultTimeout(120_000);
-  return page;
 }
 
 async function send(page: Page): Promise<void> {

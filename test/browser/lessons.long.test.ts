@@ -173,8 +173,7 @@ test("the guessing and repair lessons can be completed with the keyboard", async
     await page.getByRole(role, { name }).focus();
     await page.keyboard.press("Enter");
   };
-  const heading = (text: string | RegExp) =>
-    page.getByRole("heading", { name: text, level: 1 }).waitFor({ timeout: 30_000 });
+  const heading = (text: string | RegExp) => page.getByRole("heading", { name: text, level: 1 }).waitFor();
   /**
    * Plays the moves by pressing only Enter, which works because the main button keeps the focus.
    */
@@ -182,7 +181,7 @@ test("the guessing and repair lessons can be completed with the keyboard", async
     await go().focus();
     for (const { say } of moves) {
       await page.keyboard.press("Enter");
-      await moveResult(page, say).waitFor({ timeout: 30_000 });
+      await moveResult(page, say).waitFor();
     }
   };
 

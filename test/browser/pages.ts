@@ -3,6 +3,9 @@ import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { repositoryRoot } from "../support/repository.js";
 
+/** Limit of each wait. It only has to tell a hang from a busy machine. */
+export const HANG_MS = 120_000;
+
 // Keeps track of the pages that this process has opened, and of their errors.
 
 const REQUESTED_FOLDER = process.env.HOLDFAST_SCREENSHOTS || null;
@@ -15,6 +18,7 @@ export const pageErrors: string[] = [];
 
 /** Records the errors of a page, except logged errors that match `expected`. */
 export function watchPage(page: Page, expected: RegExp): void {
+  page.setDefaultTimeout(HANG_MS);
   openPages.add(page);
   page.on("close", () => openPages.delete(page));
   page.on("pageerror", (error) => pageErrors.push(`${page.url()}: ${error}`));

@@ -245,7 +245,7 @@ async function play(step: ChapterStep, choice: number): Promise<void> {
   }
   const button = at === 0 ? page.locator(".act .go") : page.locator(".act > .quiet").nth(at - 1);
   await button.click();
-  await moveResult(page, moves[at].say).waitFor({ timeout: 60_000 });
+  await moveResult(page, moves[at].say).waitFor();
   if (guess !== undefined && !showsIndicators) await expect(page.locator(".settled-guess")).toContainText(guess.reply);
 }
 
@@ -354,7 +354,7 @@ test("a chapter that fails to open, or a move that fails halfway, can be tried a
   await expect(page.locator(".failure")).toContainText("No response.");
   await checkLooks(page, "failed-move", [".act .go"]);
   await page.keyboard.press("Enter");
-  await expect(next(page)).toHaveText(/^Start broker/, { timeout: 60_000 });
+  await expect(next(page)).toHaveText(/^Start broker/);
   await play(refused.steps[1], 0);
   await expect(page.locator(".failure")).toHaveCount(0);
 });
