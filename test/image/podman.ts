@@ -116,6 +116,11 @@ export class Podman {
     }
   }
 
+  /** The socket of Docker's API, as seen from outside the namespaces. */
+  get socket(): string {
+    return `/proc/${this.service?.child.pid}/root${SOCKET}`;
+  }
+
   /** Starts a program of this machine where it reaches podman and the published ports. */
   run(command: readonly string[], env: NodeJS.ProcessEnv = {}): Logged {
     const from = `/proc/${this.service?.child.pid}/ns`;

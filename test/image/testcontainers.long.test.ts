@@ -1,8 +1,9 @@
 // Each program in testcontainers/ starts the image with its language's Kafka module, prints the
 // address, and stops the container when its input ends.
 import assert from "node:assert/strict";
+import type { Server } from "node:net";
 import { join } from "node:path";
-import { before, describe, test } from "node:test";
+import { after, before, describe, test } from "node:test";
 import { root } from "../package/newcomer.js";
 import { javaCommand, mavenClassPath, unlessJava } from "../support/java-programs.js";
 import {
@@ -15,6 +16,7 @@ import {
 } from "../support/tools.js";
 import { sample } from "../support/variants.js";
 import { IMAGE, Podman, unlessPodman } from "./podman.js";
+import { serveWholeCopies } from "./whole-copies.js";
 
 const PROGRAMS = join(root, "test", "image", "testcontainers");
 /** The modules for Node and Python use KRaft only if the tag is that of a recent image of Confluent. */
@@ -22,11 +24,20 @@ const RECENT = "localhost/holdfast:8.0.0";
 
 describe("Testcontainers starts the image", { skip: unlessPodman }, () => {
   const podman = new Podman();
-  before(() => podman.command("tag", IMAGE, RECENT));
+  let engine: Server;
+  before(async () => {
+    await podman.command("tag", IMAGE, RECENT);
+    engine = await serveWholeCopies(join(podman.folder, "api"), podman.socket);
+  });
+  after(() => engine?.close());
 
   async function assertStarts(command: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<void> {
     // Ryuk, which removes forgotten containers, is an image that would have to be pulled.
-    const program = podman.run(command, { TESTCONTAINERS_RYUK_DISABLED: "true", ...env });
+    const program = podman.run(command, {
+      TESTCONTAINERS_RYUK_DISABLED: "true",
+      DOCKER_HOST: `unix://${engine.address()}`,
+      ...env,
+    });
     try {
       await program.untilLogged(" is ready");
       await podman.assertServesClients(/(\S+) is ready/.exec(program.log)?.[1] ?? "");
