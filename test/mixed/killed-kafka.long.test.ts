@@ -32,9 +32,11 @@ async function answersOfKafka(path: string): Promise<Answers> {
 for (const [index, path] of paths.entries())
   test(`Holdfast serves what Apache Kafka serves from directory ${index + 1} of a killed broker`, {
     skip,
-  }, async () => {
+  }, async (t) => {
     const expected = await answersOfKafka(path);
     const actual = await readDirectory(path, "holdfast");
+    const unknown = Object.keys(actual).filter((subject) => !(subject in expected));
+    if (unknown.length > 0) t.diagnostic(`Apache Kafka skipped markers, so not compared: ${unknown.join("; ")}`);
     for (const [subject, lines] of Object.entries(expected)) {
       const found = actual[subject];
       assert.ok(lines.length > 0, `Apache Kafka has no ${subject}`);

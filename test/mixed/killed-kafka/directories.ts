@@ -6,6 +6,7 @@ import { describeTransaction } from "../../../src/admin/transactions.js";
 import type { BrokerProcess } from "../../../src/cluster/broker-process.js";
 import type { EngineName } from "../../../src/cluster/engine.js";
 import { SeededRandom } from "../../../src/core/base/random.js";
+import { readBatches } from "../../../src/sim/checkers/disk-log.js";
 import { makeTopic, startCluster, until, untilInSync, untilServing, withAdmin } from "../../support/cluster.js";
 import { NodeGroup } from "../../support/node-group.js";
 import { allRecords, WAIT_MS } from "../../support/records.js";
@@ -14,6 +15,7 @@ import { Load, PARTITIONS, TOPICS, TRANSACTIONAL_IDS } from "./load.js";
 
 const random = new SeededRandom(1);
 const DIRECTORIES_PER_RUN = 5;
+const DEPENDS_ON_MARKERS = /^ends |^records .*, read_committed$/;
 const COMMON = {
   "transaction.state.log.num.partitions": "1",
   "transaction.state.log.replication.factor": "1",
@@ -101,12 +103,25 @@ export async function readDirectory(path: string, engine: EngineName): Promise<A
     await copy(path, group.node(1).plan.dataDir);
     await group.start();
     for (const topic of Object.keys(TOPICS)) await untilInSync(group, topic, WAIT_MS);
-    return await ask(group);
+    const answers = await ask(group);
+    if (engine === "holdfast" || !hasSkippedMarkers(path, group.node(1).plan.dataDir)) return answers;
+    return Object.fromEntries(Object.entries(answers).filter(([subject]) => !DEPENDS_ON_MARKERS.test(subject)));
   } catch (cause) {
     throw new Error(`${engine} does not serve ${path}:\n${(await group.logOf(1)).slice(-4000)}`, { cause });
   } finally {
     await group.end();
   }
+}
+
+/**
+ * Returns whether a restarted Apache Kafka has completed a transaction in its old leader epoch. It cannot reach itself
+ * then, so it has written no markers, and the transaction hangs. That happens in some starts of the same directory.
+ */
+function hasSkippedMarkers(saved: string, restarted: string): boolean {
+  const [before, after] = [saved, restarted].map((path) =>
+    readBatches(readFileSync(`${path}/__transaction_state-0/${"0".repeat(20)}.log`), []),
+  );
+  return after[before.length]?.epoch === before.at(-1)?.epoch;
 }
 
 async function ask(group: NodeGroup): Promise<Answers> {
