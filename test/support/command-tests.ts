@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { type Right, rightText } from "../../src/admin/access/rights.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { writeBatch } from "../../src/sim/workload/records.js";
+import { until } from "./cluster.js";
 import { COMMAND_CASES, type CommandCase } from "./command-cases.js";
 import type { CommandTarget } from "./command-target.js";
 import { documentedRights } from "./documented-rights.js";
@@ -66,11 +67,18 @@ async function checkRights(target: CommandTarget, each: CommandCase, release: st
   await assertWorks(target, { ...each, isHanging: false });
 }
 
-async function assertWorks(target: CommandTarget, { line, input, shows, isHanging }: CommandCase): Promise<void> {
+async function assertWorks(target: CommandTarget, { row, line, input, shows, isHanging }: CommandCase): Promise<void> {
   if (isHanging) await writeHangingTransaction(target);
-  const { code, text } = await target.run(line, input);
-  assert.equal(code, 0, text);
-  assert.match(text, shows);
+  let outcome = await target.run(line, input);
+  // Apache Kafka responds to a change before its brokers have applied it.
+  const isOutdated = (): boolean => READ_ONLY.test(row) && outcome.code === 0 && !shows.test(outcome.text);
+  if (isOutdated())
+    await until("the broker has applied the earlier changes", 30_000, async () => {
+      outcome = await target.run(line, input);
+      return !isOutdated() || assert.fail(outcome.text);
+    });
+  assert.equal(outcome.code, 0, outcome.text);
+  assert.match(outcome.text, shows);
 }
 
 async function assertFails(target: CommandTarget, { line, input }: CommandCase, reason: string): Promise<void> {
