@@ -3,14 +3,19 @@ import { test } from "node:test";
 import { nodeConfigFrom } from "../../core/config/node-config-from.js";
 import { parseProperties } from "../../core/config/properties.js";
 import { STANDARD_AUTHORIZER } from "../../core/config/unsupported.js";
-import { AclOperation, AclPermission, AclResource } from "../../core/metadata/acls.js";
+import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from "../../core/metadata/acls.js";
 import { emptyImage } from "../../core/metadata/image.js";
 import { checkOwnAccess } from "./own-access.js";
 
 const jaas = (stored: string) =>
   `listener.name.c.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="pw" user_node="${stored}";`;
 
-function obstaclesWith(properties: string, acls: object[] = []): string {
+const acl = {
+  ...{ resourceType: AclResource.cluster, resourceName: CLUSTER_NAME, patternType: AclPattern.literal },
+  ...{ principal: "User:node", host: "*", operation: AclOperation.all, permissionType: AclPermission.allow },
+};
+
+function obstaclesWith(properties: string, acls: object[] = [], wanted = "obstacle"): string {
   const text = `node.id=1
     process.roles=controller
     controller.listener.names=C
@@ -23,8 +28,11 @@ function obstaclesWith(properties: string, acls: object[] = []): string {
     ${jaas("pw")}
     ${properties}`;
   const { parsed, problems } = nodeConfigFrom({ properties: parseProperties(text), workingDirectory: "/" });
-  const findings = checkOwnAccess(parsed ?? assert.fail(problems[0].message), Object.assign(emptyImage(), { acls }));
-  return findings.flatMap(({ level, detail }) => (level === "obstacle" ? detail : [])).join();
+  const findings = checkOwnAccess(
+    parsed ?? assert.fail(problems[0].message),
+    Object.assign(emptyImage(), { acls: new Map(acls.entries()) }),
+  );
+  return findings.flatMap(({ level, detail }) => (level === wanted ? detail : [])).join();
 }
 
 test("a node whose own user has no rights is an obstacle", () => {
@@ -34,11 +42,17 @@ test("a node whose own user has no rights is an obstacle", () => {
 });
 
 test("the node's rights may come from super.users, an ACL, or a cluster that is open to all", () => {
-  const acl = { resourceType: AclResource.cluster, operation: AclOperation.all, permissionType: AclPermission.allow };
   assert.equal(obstaclesWith("super.users=User:bob;User:node"), "");
   assert.equal(obstaclesWith("", [{ ...acl, principal: "User:node" }]), "");
   assert.equal(obstaclesWith("allow.everyone.if.no.acl.found=true"), "");
   assert.notEqual(obstaclesWith("allow.everyone.if.no.acl.found=true", [{ ...acl, principal: "User:bob" }]), "");
+});
+
+test("a denying ACL is an obstacle, and rights that depend on the node's address are a warning", () => {
+  const deny = { ...acl, principal: "User:*", permissionType: AclPermission.deny };
+  assert.match(obstaclesWith("", [acl, deny]), /lacks ClusterAction/);
+  for (const acls of [[{ ...acl, host: "10.0.0.1" }], [acl, { ...deny, host: "10.0.0.1" }]])
+    assert.match(obstaclesWith("", acls, "warning"), /only from some hosts/);
 });
 
 test("a login that the node's own listener would reject is an obstacle", () => {

@@ -4,9 +4,11 @@ import { listenerMechanisms, peerLogin, usesSasl, usesTls } from "../../core/con
 import type { SaslSettings } from "../../core/config/security/mechanisms/mechanism.js";
 import { plainUsers } from "../../core/config/security/mechanisms/passwords.js";
 import { findMechanism } from "../../core/config/security/mechanisms/registry.js";
-import { parseSuperUsers } from "../../core/config/security/super-users.js";
-import { AclOperation, AclPermission, AclResource } from "../../core/metadata/acls.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
+import { ACL_WILDCARD, AclOperation, AclResource, CLUSTER_NAME } from "../../core/metadata/acls.js";
+import { MetadataDelta } from "../../core/metadata/delta.js";
+import { emptyImage, type MetadataImage } from "../../core/metadata/image.js";
+import { createAuthorizer, type StandardAuthorizer } from "../../core/security/authorizer.js";
+import { userPrincipal } from "../../core/security/principal.js";
 import { finding, type MoveFinding } from "./verdict.js";
 
 const RIGHTS_REMEDY = 'Name it in super.users, whose entries are separated by ";".';
@@ -37,15 +39,21 @@ function checkListener(
     const detail = `The node could not log in on ${listener}, because ${problem}.`;
     return [finding("obstacle", "own access", detail, "Use the login that Apache Kafka has.")];
   }
-  if (config.text("authorizer.class.name") === "") return [];
+  const authorizer = createAuthorizer(config, () => true);
+  if (authorizer === null) return [];
   const user = usesSasl(protocol) || usesTls(protocol) ? login?.options.get("username") : "ANONYMOUS";
   if (user === undefined) {
     const detail = `The node's user on ${listener} comes from a certificate or token, so its rights were not checked.`;
     return [finding("warning", "own access", detail, RIGHTS_REMEDY)];
   }
-  if (mayHaveClusterAction(config, image, `User:${user}`)) return [];
-  const detail = `The node uses ${listener} as User:${user}, which lacks ClusterAction on the cluster.`;
-  return [finding("obstacle", "own access", detail, RIGHTS_REMEDY)];
+  const allowed = clusterActionByHost(authorizer, image, user);
+  if (!allowed.includes(false)) return [];
+  const subject = `The node uses ${listener} as User:${user}`;
+  if (allowed.includes(true)) {
+    const detail = `${subject}, which has ClusterAction only from some hosts. The node's address was not checked.`;
+    return [finding("warning", "own access", detail, RIGHTS_REMEDY)];
+  }
+  return [finding("obstacle", "own access", `${subject}, which lacks ClusterAction on the cluster.`, RIGHTS_REMEDY)];
 }
 
 /** Returns why a login would be rejected; null if the node's files show no reason. */
@@ -61,15 +69,14 @@ function loginProblem(config: NodeConfig, image: MetadataImage, listener: string
   return isWrong ? `its password is not that of user_${user} in the JAAS config` : null;
 }
 
-/** The node's address is unknown, so an ACL for any host counts. */
-function mayHaveClusterAction(config: NodeConfig, { acls }: MetadataImage, principal: string): boolean {
-  if (parseSuperUsers(config.text("super.users")).includes(principal)) return true;
-  const onCluster = [...acls.values()].filter(({ resourceType }) => resourceType === AclResource.cluster);
-  if (onCluster.length === 0) return config.boolean("allow.everyone.if.no.acl.found");
-  return onCluster.some(
-    (acl) =>
-      [principal, "User:*"].includes(acl.principal) &&
-      acl.permissionType === AclPermission.allow &&
-      (acl.operation === AclOperation.all || acl.operation === AclOperation.clusterAction),
+/** Returns whether the user has ClusterAction from each host that an ACL names, and from any other. */
+function clusterActionByHost(authorizer: StandardAuthorizer, image: MetadataImage, user: string): boolean[] {
+  const delta = new MetadataDelta(emptyImage());
+  for (const id of image.acls.keys()) delta.aclsChanged.add(id);
+  authorizer.onMetadata(delta, image);
+  const hosts = new Set([ACL_WILDCARD, ...[...image.acls.values()].map(({ host }) => host)]);
+  const principal = userPrincipal(user);
+  return [...hosts].map((host) =>
+    authorizer.allows({ principal, host }, AclOperation.clusterAction, AclResource.cluster, CLUSTER_NAME),
   );
 }
