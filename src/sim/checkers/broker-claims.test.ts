@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { writeInt64 } from "../../core/base/bytes.js";
 import { buildBatch } from "../../core/protocol/records/builder.js";
 import { productionParts } from "../broker.js";
 import { METADATA_FOLDER } from "../data-directories.js";
@@ -110,4 +111,19 @@ test("a log may start later without a limit or request only if the metadata has 
   };
   assert.throws(() => raiseStart(false), /no config or request/);
   raiseStart(true);
+});
+
+test("a log may start after a young record only if a compaction has seen the record that replaces it", () => {
+  const raiseStart = (compactedBelow: number, logStartOffset: number): void => {
+    const { world, node, checker } = setUp();
+    const bytes = batchOf(2);
+    writeInt64(bytes, 0, 1);
+    checker.onAppend(node.id, readBatches(bytes, [], true)[0], true);
+    checker.commit(checker.shadow(node.id), 2);
+    checker.compactedBelow = compactedBelow;
+    new RetentionChecker(world).inspect(node.id, checker, { ...LOG, topic: "t", logStartOffset });
+  };
+  raiseStart(2, 1);
+  assert.throws(() => raiseStart(1, 1), /lets offset 0 go/);
+  assert.throws(() => raiseStart(2, 2), /lets offset 1 go/);
 });

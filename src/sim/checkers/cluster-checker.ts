@@ -122,6 +122,8 @@ export class ClusterChecker {
 
   onStopped(node: SimNode, powerLost: boolean): void {
     const state = this.states[node.index];
+    // A node that stops within an event may have committed records under metadata that only it has seen.
+    if (state.probe !== null && this.pendingMemberChecks.length > 0) this.inspectMetadata(state, state.probe);
     const everyLogSeen = state.tracked.length > 0 && state.tracked.every((each) => each.log !== null);
     state.probe = null;
     state.tracked = [];
@@ -320,6 +322,15 @@ export class ClusterChecker {
   private inspectNode(state: NodeState): void {
     const probe = state.probe;
     if (probe === null) return;
+    this.inspectMetadata(state, probe);
+    if (state.damage.checkRemovals() > 0) this.world.count("committed records set aside");
+    const partitions = probe.partitions();
+    if (partitions !== state.partitions) this.trackReplicas(state, partitions);
+    for (const tracked of state.tracked) this.inspectReplica(state, tracked);
+    if (this.pendingMemberChecks.length > 0) this.runPendingMemberChecks();
+  }
+
+  private inspectMetadata(state: NodeState, probe: BrokerProbe): void {
     const raft = probe.raft;
     if (raft !== null) {
       if (raft.log !== null) this.checkerForLog(state, raft.log);
@@ -334,11 +345,6 @@ export class ClusterChecker {
       this.onCommitted(this.committed as MetadataImage);
       if (state.node.damaged) this.checkRecovery(state);
     }
-    if (state.damage.checkRemovals() > 0) this.world.count("committed records set aside");
-    const partitions = probe.partitions();
-    if (partitions !== state.partitions) this.trackReplicas(state, partitions);
-    for (const tracked of state.tracked) this.inspectReplica(state, tracked);
-    if (this.pendingMemberChecks.length > 0) this.runPendingMemberChecks();
   }
 
   private onCommitted(image: MetadataImage): void {

@@ -34,6 +34,13 @@ export function tableOf(batches: readonly ShadowBatch[], from = 0): Map<string, 
   return table;
 }
 
+/** Returns whether a compaction that has already run may have removed all records of a committed batch. */
+export function mayBeEmptied({ truth, compactedBelow }: PartitionChecker, { base, last }: ShadowBatch): boolean {
+  if (last >= compactedBelow) return false;
+  const table = tableOf(truth.batches.filter((batch) => batch.last < compactedBelow));
+  return [...table.values()].every(({ offset }) => offset < base || offset > last);
+}
+
 /** A rollback under a running node brings back merged segments. It never reads them, and its next start sets them aside. */
 function filesOf({ disk, revivedFiles }: SimNode, { directory, localLogStartOffset, segments }: LogProbe): Inode[] {
   // The broker may have written a new segment with the same name since.

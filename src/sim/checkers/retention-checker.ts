@@ -2,6 +2,7 @@ import { SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import { ConfigResource, type MetadataImage } from "../../core/metadata/image.js";
 import { START_WALL_MS } from "../kernel/simulation.js";
 import type { ScenarioCluster } from "../scenario-cluster.js";
+import { mayBeEmptied } from "./compacted-log.js";
 import { type PartitionChecker, RESTORED_PREFIX } from "./partition-checker.js";
 import type { LogProbe } from "./probes.js";
 import type { ShadowBatch } from "./shadow-log.js";
@@ -80,7 +81,7 @@ export class RetentionChecker {
       const times = [timestamp, this.committedMs.get(batch) ?? timestamp];
       const allows = ({ retentionMs, untilMs }: Limits): boolean =>
         times.some((time) => this.ageMs(time, Math.min(nowMs, untilMs)) > retentionMs);
-      if (recent.some(allows)) continue;
+      if (recent.some(allows) || mayBeEmptied(checker, batch)) continue;
       const age = `${Math.round((nowMs - timestamp) / 1000)} s old`;
       checker.fail(
         29,

@@ -136,6 +136,13 @@ export function excuseCompaction(
   return later.some(hasExpired) ? "replaced by a later record with its key" : null;
 }
 
+/** Returns whether compaction may have removed the record, so that it no longer keeps its segment from expiring. */
+export function mayExpireEmptied(record: SentRecord, world: Circumstances): boolean {
+  const { topic, records } = record.partition;
+  if (!policyOf(topic).includes("delete")) return false;
+  return records.some((each) => each.key === record.key && excuseCompaction(record, each, world) !== null);
+}
+
 /** Returns the records that follow this one in the log, or may do so because their outcome is unknown. */
 function recordsAfter(record: SentRecord): SentRecord[] {
   const offset = offsetOf(record) ?? -1;

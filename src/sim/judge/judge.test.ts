@@ -176,3 +176,23 @@ for (const [name, request] of Object.entries(DELETIONS))
     assert.throws(() => loseAfter(ErrorCode.POLICY_VIOLATION), /v0 is missing/);
     loseAfter(ErrorCode.REQUEST_TIMED_OUT, ErrorCode.POLICY_VIOLATION);
   });
+
+test("a log may start after a replaced record only if it is both compacted and subject to retention", () => {
+  const raiseStart = (policy: string, start: number): void => {
+    const { judge, write } = setUp({ "cleanup.policy": policy });
+    for (const key of ["a", "b", "a"]) write(key);
+    judge.onLogStart("t-0", start);
+  };
+  raiseStart("compact,delete", 1);
+  assert.throws(() => raiseStart("compact,delete", 2), /lets offset 1 go/);
+  for (const policy of ["compact", "delete"]) assert.throws(() => raiseStart(policy, 1), /lets offset 0 go/);
+});
+
+test("a request to delete a topic excuses a later start only until it is denied", () => {
+  const { judge, write } = setUp();
+  write();
+  const deny = judge.onDeletingTopic("t");
+  judge.onLogStart("t-0", 1);
+  deny();
+  assert.throws(() => judge.onLogStart("t-0", 1), /lets offset 0 go/);
+});

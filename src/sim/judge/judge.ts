@@ -7,6 +7,7 @@ import {
   excuseDeletion,
   isUnprotected,
   isWeak,
+  mayExpireEmptied,
   offsetOf,
   policyOf,
   type SeenPartition,
@@ -200,6 +201,7 @@ export class Judge {
     for (const record of partition.records) {
       const offset = offsetOf(record) ?? start;
       if (offset < partition.start || offset >= start || this.mayStartAfter(record, offset)) continue;
+      if (mayExpireEmptied(record, this.world)) continue;
       throw new Verdict(29, `${name} starts at ${start}, but no request lets offset ${offset} go`, name, offset);
     }
     partition.start = start;
