@@ -12,11 +12,10 @@ export { PLANTED_BUGS, type PlantedBug } from "./planted/index.js";
 export { scenarioFor } from "./planted/plant.js";
 export type { Recorder } from "./recorder.js";
 export { meetsMinimum, meetsMinimum as counts, runScenario, runSeed, type SeedResult, shrink } from "./run.js";
-export {
-  describeFault,
-  describeScenario,
-  type Fault,
-  type Scenario,
+export type {
+  Fault,
+  Scenario,
 } from "./scenario.js";
+export { describeFault, describeScenario } from "./scenario-text.js";
 export { scenarioFromSeed, scenarioFromSeed as drawScenario } from "./swarm.js";
 export { World, type WorldParts } from "./world.js";

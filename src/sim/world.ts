@@ -8,8 +8,9 @@ import type { SimProcess } from "./kernel/process.js";
 import type { SimulationObserver } from "./kernel/simulation.js";
 import type { Recorder } from "./recorder.js";
 import { Restorer } from "./restore.js";
-import { describeScenario, type Scenario } from "./scenario.js";
+import type { Scenario } from "./scenario.js";
 import { ScenarioCluster } from "./scenario-cluster.js";
+import { describeScenario } from "./scenario-text.js";
 import type { Program, SimNode } from "./sim-node.js";
 import type { EarlierClients, Workload } from "./workload/workload.js";
 
