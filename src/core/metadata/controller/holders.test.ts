@@ -8,7 +8,7 @@ import { type BrokerRegistration, type PartitionImage, RECOVERED, RECOVERING } f
 import { isUncleanElection, mergePartitionChange } from "../partition.js";
 import { BrokerSessions } from "./broker-sessions.js";
 import { reportedLeader } from "./evidence-election.js";
-import { changePartition, forgetHolders, type PartitionTargets } from "./partition-change.js";
+import { changePartition, forgetHolders, leavesTooFewCopies, type PartitionTargets } from "./partition-change.js";
 import { ControllerState } from "./state.js";
 
 const TOPIC_ID = testUuid("topic", 1);
@@ -143,4 +143,14 @@ test("Apache Kafka's last leader is not elected once the ELR has been switched o
   const outage = new Outage({ lastKnownElr: [1] }).withoutReports(1);
   outage.state.features.delete(ELR_VERSION);
   assert.equal(outage.change({}), null);
+});
+
+test("a holder is moved away only once two of three replicas have its records, also with a minimum of 1", () => {
+  const mustStay = (isr: number[], replicas: number[]): boolean => {
+    const { partition } = new Outage({ leader: 1, isr, replicas });
+    return leavesTooFewCopies(partition, partition, [3], 1);
+  };
+  assert.equal(mustStay([1, 3], [1, 2, 3, 4]), true);
+  assert.equal(mustStay([1, 3, 4], [1, 2, 3, 4]), false);
+  assert.equal(mustStay([1, 3], [1, 2, 3]), false);
 });
