@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { createRequire } from "node:module";
 import { test } from "node:test";
 import { crc32c } from "../../core/base/crc32c.js";
 import { SeededRandom } from "../../core/base/random.js";
@@ -6,7 +7,9 @@ import { type CodecId, CompressionError } from "../../core/ports/index.js";
 import { decompressedBytes, lz4FrameBytes } from "../../core/protocol/records/content-size.js";
 import { loadCompression } from "./compression.js";
 import { loadDigest } from "./digest.js";
+import { decompressLoneBlock } from "./lz4.js";
 import { isOutOfMemory, requireAddressSpace, requireMemory } from "./out-of-memory.js";
+import { xxHash32 } from "./xx-hash-32.js";
 import { PortableZstd } from "./zstd.js";
 
 const CODECS: [string, CodecId][] = [
@@ -98,4 +101,22 @@ test("lz4: the size of a frame is known before it is decompressed", async () => 
     assert.equal(lz4FrameBytes(frame, "estimate"), length);
   }
   assert.throws(() => lz4FrameBytes(compression.compress(3, text).subarray(0, 100)), CompressionError);
+});
+
+test("lz4: a frame of one block has the same result as in the native decoder of frames, whatever is damaged", () => {
+  const native: typeof import("lz4-napi") = createRequire(import.meta.url)("lz4-napi");
+  const random = new SeededRandom(7);
+  let decoded = 0;
+  for (let round = 0; round < 2000; round++) {
+    const lines = Array.from({ length: 1 + random.below(40) }, () => `{"parcel":${random.below(1e6)}}`);
+    const frame = native.compressFrameSync(lines.join(), { contentChecksum: round % 2 === 0 });
+    frame[5] = (4 + random.below(4)) << 4;
+    frame[6] = xxHash32(frame.subarray(4, 6)) >>> 8;
+    if (round % 3 > 0) frame[random.below(frame.length)] ^= 1 << random.below(8);
+    const output = decompressLoneBlock(frame, native.uncompressSync);
+    if (output === null) continue;
+    assert.deepEqual(output, native.decompressFrameSync(frame));
+    decoded++;
+  }
+  assert.ok(decoded > 500, String(decoded));
 });

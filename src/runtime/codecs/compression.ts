@@ -7,7 +7,7 @@ import {
   snappyBlockBytes,
   zstdFrameBytes,
 } from "../../core/protocol/records/content-size.js";
-import { compressLz4, decompressLz4 } from "./lz4.js";
+import { compressLz4, decompressLoneBlock, decompressLz4 } from "./lz4.js";
 import { isOutOfMemory, requireMemory } from "./out-of-memory.js";
 import { compressSnappy, decompressSnappy } from "./snappy.js";
 import { createZstd, PortableZstd, type Zstd } from "./zstd.js";
@@ -20,6 +20,7 @@ interface Snappy {
   uncompressSync(bytes: Uint8Array): Uint8Array | string;
 }
 interface Lz4 {
+  uncompressSync(sizedBlock: Uint8Array): Uint8Array;
   compressFrameSync(bytes: Buffer): Uint8Array;
   decompressFrameSync(bytes: Buffer): Uint8Array;
 }
@@ -116,8 +117,10 @@ export class NodeCompression implements Compression {
       return (
         (this.snappyModule()?.uncompressSync(bytes) as Uint8Array | undefined) ?? decompressSnappy(bytes, maxBytes)
       );
-    if (codec === 3) return this.lz4Module()?.decompressFrameSync(toBuffer(bytes)) ?? decompressLz4(bytes, maxBytes);
-    return this.zstdModule().decompress(bytes, maxBytes);
+    if (codec === 4) return this.zstdModule().decompress(bytes, maxBytes);
+    const lz4 = this.lz4Module();
+    if (lz4 === null) return decompressLz4(bytes, maxBytes);
+    return decompressLoneBlock(bytes, lz4.uncompressSync) ?? lz4.decompressFrameSync(toBuffer(bytes));
   }
 }
 

@@ -126,6 +126,42 @@ export function decompressLz4(input: Uint8Array, maxBytes: number): Uint8Array {
   return bytes;
 }
 
+/** Compression ratio for which `decompressLoneBlock` has room. */
+const USUAL_RATIO = 8;
+const HEADER_BYTES = 7;
+let sizedBlock = Buffer.alloc(0);
+
+/**
+ * Decompresses a frame of one block with `decode`, which takes the room for the output and then the block. The native
+ * decoder of frames allocates the largest possible block, for which Go's clients declare 4 MiB. Returns null for any
+ * other frame, and for an invalid one.
+ */
+export function decompressLoneBlock(
+  input: Uint8Array,
+  decode: (sizedBlock: Uint8Array) => Uint8Array,
+): Uint8Array | null {
+  const checksumBytes = (input[4] & CONTENT_CHECKSUM) === 0 ? 0 : 4;
+  const end = input.length - 4 - checksumBytes;
+  const size = end - HEADER_BYTES - 4;
+  if (size <= 0 || (input[4] & ~CONTENT_CHECKSUM) !== (VERSION | INDEPENDENT_BLOCKS) || (input[5] & 0xcf) !== 0x40)
+    return null;
+  const view = new DataView(input.buffer, input.byteOffset, input.length);
+  const maxBlockBytes = 2 ** (8 + 2 * (input[5] >> 4));
+  if (view.getUint32(0, true) !== MAGIC || ((xxHash32(input.subarray(4, 6)) >>> 8) & 0xff) !== input[6]) return null;
+  if (size > maxBlockBytes || view.getUint32(HEADER_BYTES, true) !== size || view.getUint32(end, true) !== 0)
+    return null;
+  if (sizedBlock.length < 4 + size) sizedBlock = Buffer.alloc(2 * (4 + size));
+  sizedBlock.set(input.subarray(HEADER_BYTES, end));
+  sizedBlock.writeUInt32LE(Math.min(maxBlockBytes, USUAL_RATIO * size));
+  try {
+    const output = decode(sizedBlock.subarray(0, 4 + size));
+    return checksumBytes === 0 || view.getUint32(end + 4, true) === xxHash32(output) ? output : null;
+  } catch {
+    // The block needs more room, or is invalid. The decoder of frames tells which.
+    return null;
+  }
+}
+
 function decompressBlock(block: Uint8Array, output: OutputBuffer): void {
   let at = 0;
   const nextByte = (): number => {

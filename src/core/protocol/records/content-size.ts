@@ -53,27 +53,23 @@ export function lz4FrameBytes(b: Uint8Array, precision: SizePrecision = "exact")
 function lz4BlockBytes(b: Uint8Array, from: number, end: number): number {
   let at = from;
   let total = 0;
-  const fullLength = (length: number): number => {
-    let sum = length;
-    if (length < 15) return sum;
-    let more: number;
-    do {
-      if (at >= end) throw new CompressionError("an lz4 block ends in the middle of a length");
-      more = b[at++];
-      sum += more;
-    } while (more === 255);
-    return sum;
-  };
   while (at < end) {
     const token = b[at++];
-    const literals = fullLength(token >> 4);
+    let literals = token >> 4;
+    for (let more = literals === 15 ? 255 : 0; more === 255; literals += more) more = lengthByte(b, at++, end);
     at += literals;
     total += literals;
     if (at >= end) break;
     at += 2;
-    total += fullLength(token & 15) + 4;
+    total += (token & 15) + 4;
+    for (let more = (token & 15) === 15 ? 255 : 0; more === 255; total += more) more = lengthByte(b, at++, end);
   }
   return total;
+}
+
+function lengthByte(b: Uint8Array, at: number, end: number): number {
+  if (at >= end) throw new CompressionError("an lz4 block ends in the middle of a length");
+  return b[at];
 }
 
 /**
