@@ -69,6 +69,7 @@ const HOLDFAST_ONLY = [
   "holdfast.health.event.ms",
   "holdfast.journal.bytes",
   "holdfast.log.level",
+  "holdfast.memory.limit.bytes",
   "holdfast.protected",
   "holdfast.remote.store.takeover",
   "holdfast.retention.hold",

@@ -11,9 +11,9 @@ import { readAll } from "../support/workload.js";
 // normally.
 
 const MB = 1048576;
-const BUFFER_LIMIT_MB = 64;
-const CLIENTS = 60;
-const BATCHES = 60;
+const LIMIT_MB = 384;
+const CLIENTS = 40;
+const BATCHES = 30;
 const skip =
   engine === "kafka"
     ? "needs a config of Holdfast"
@@ -32,7 +32,9 @@ before(async () => {
     "controller.quorum.voters": `1@127.0.0.1:${controller}`,
     "controller.listener.names": "CONTROLLER",
     listeners: `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controller}`,
-    "holdfast.buffered.responses.max.bytes": String(BUFFER_LIMIT_MB * MB),
+    "holdfast.memory.limit.bytes": String(LIMIT_MB * MB),
+    // Nothing is compacted, so this buffer is never allocated.
+    "log.cleaner.dedupe.buffer.size": String(LIMIT_MB * MB),
   };
   group = await NodeGroup.make([{ id: 1, port, properties }]);
   await group.format(1);
@@ -41,10 +43,14 @@ before(async () => {
 });
 after(() => group?.end());
 
-async function residentMb(): Promise<number> {
+async function peakMb(): Promise<number> {
   const status = await readFile(`/proc/${group.node(1).pid}/status`, "utf8");
-  return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1]) / 1024;
+  return Number(/^VmHWM:\s+(\d+) kB/m.exec(status)?.[1]) / 1024;
 }
+
+test("a node warns at its start about a config that does not fit into its memory", { skip }, async () => {
+  assert.match(await group.logOf(1), /do not fit: log.cleaner.dedupe.buffer.size is 384/);
+});
 
 test("unread responses use bounded memory and do not block other clients", {
   skip,
@@ -54,11 +60,10 @@ test("unread responses use bounded memory and do not block other clients", {
   for (let i = 0; i < BATCHES; i++) {
     assert.equal(await produceOnce(port, topic, 0, { acks: -1, timeoutMs: 30_000, bytes: MB - 200 }), "NONE");
   }
-  const before = await residentMb();
   const idle = await openGreedyReaders(port, topic, CLIENTS);
   const read = await readAll(group, topic);
   assert.equal(read.length, BATCHES);
-  const grown = (await residentMb()) - before;
-  assert.ok(grown < 6 * BUFFER_LIMIT_MB, `${Math.round(grown)} MB more`);
+  const peak = await peakMb();
+  assert.ok(peak < LIMIT_MB, `${Math.round(peak)} MB`);
   for (const socket of idle) socket.destroy();
 });

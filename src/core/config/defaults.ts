@@ -1,5 +1,6 @@
 import { majorityOf } from "../base/majority.js";
 import type { ConfigDefinition } from "./definition.js";
+import { budgetedDefault } from "./memory/budget.js";
 import type { ConfigValues, NodeConfig } from "./node-config.js";
 
 const REPLICATION_FACTOR = "default.replication.factor";
@@ -26,9 +27,10 @@ function defaultMinInsyncReplicas(replicationFactor: number | null): number {
 
 /**
  * Returns a broker config's default as a string, or null if there is none. The default for
- * `min.insync.replicas` depends on another config.
+ * `min.insync.replicas` depends on another config, and the sizes of buffers on the memory limit.
  */
-export function defaultText(definition: ConfigDefinition, config: ConfigValues): string | null {
+export function defaultText(definition: ConfigDefinition, config: ConfigValues | NodeConfig): string | null {
   if (definition.name === MIN_ISR) return String(defaultMinInsyncReplicas(config.optionalNumber(REPLICATION_FACTOR)));
-  return definition.defaultValue;
+  const bytes = "memory" in config ? budgetedDefault(definition.name, config.memory) : null;
+  return bytes === null ? definition.defaultValue : String(bytes);
 }

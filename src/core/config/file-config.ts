@@ -1,6 +1,7 @@
 import { brokerDefinitions } from "./catalogue.js";
 import { defaultText } from "./defaults.js";
 import type { ConfigDefinition } from "./definition.js";
+import type { MemoryBudget } from "./memory/budget.js";
 import type {
   ConfigValues,
   HostPort,
@@ -53,9 +54,11 @@ export class FileNodeConfig extends PropertyValues implements NodeConfig {
   readonly rack: string | null;
   readonly http: HostPort | null;
   readonly ackAfter: "write" | "fsync";
+  readonly memory: MemoryBudget;
 
   constructor(properties: ReadonlyMap<string, string>, parts: NodeParts) {
     super(properties);
+    this.memory = parts.memory;
     this.nodeId = parts.nodeId;
     this.isBroker = parts.isBroker;
     this.isController = parts.isController;

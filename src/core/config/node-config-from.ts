@@ -3,6 +3,7 @@ import type { ConfigFiles } from "./config-files.js";
 import { environmentProperties } from "./environment.js";
 import { FileNodeConfig, PropertyValues } from "./file-config.js";
 import { type ProtocolMap, parseHostPort, parseListeners, protocolMap } from "./listeners.js";
+import { memoryBudget, type ProcessLimits } from "./memory/budget.js";
 import { checkNode } from "./node-checks.js";
 import type { HostPort, ListenerConfig, NodeConfig, VoterConfig } from "./node-config.js";
 import { type ConfigProblem, Problems } from "./problems.js";
@@ -30,6 +31,8 @@ export interface ConfigSources {
   readonly workingDirectory: string;
   /** Name of this machine, which is advertised for listeners without a host. Default: localhost. */
   readonly hostName?: string;
+  /** Absent if the node does not have a process to itself. */
+  readonly limits?: ProcessLimits;
 }
 
 export type NodeConfigResult = (
@@ -175,6 +178,7 @@ function createConfig(values: PropertyValues, sources: ConfigSources, problems: 
     logDirs,
     metadataLogDir: directory(values.optionalText("metadata.log.dir") ?? logDirs[0]),
     http,
+    memory: memoryBudget(values.number("holdfast.memory.limit.bytes"), values.properties, sources.limits),
   });
 }
 

@@ -1,4 +1,5 @@
 import type { BrokerNames, ConfigNames } from "./catalogue.js";
+import type { MemoryBudget } from "./memory/budget.js";
 
 /** SecurityProtocol ids: 0 PLAINTEXT, 1 SSL, 2 SASL_PLAINTEXT, 3 SASL_SSL. */
 export type SecurityProtocol = 0 | 1 | 2 | 3;
@@ -75,6 +76,7 @@ export interface NodeConfig extends ConfigValues {
    * is synced to disk.
    */
   readonly ackAfter: "write" | "fsync";
+  readonly memory: MemoryBudget;
   /** Values of the configured properties, by name. */
   readonly properties: ReadonlyMap<string, string>;
 }

@@ -80,6 +80,8 @@ export interface Connection {
   send(chunks: readonly Uint8Array[]): void;
   /** Number of bytes that were passed to `send` but have not been sent yet. */
   readonly bufferedBytes: number;
+  /** Whether those bytes wait for other connections' writes, rather than for the peer. */
+  readonly isDeferred?: boolean;
   pause(): void;
   resume(): void;
   /**
@@ -93,6 +95,8 @@ export interface Connection {
    * The buffer must not be used afterwards.
    */
   free?(bytes: Uint8Array): void;
+  /** Lets the connection send at full speed, however many others share the memory for sending. */
+  prioritize?(): void;
   /** Closes the connection once all data is sent, then calls `onClose(null)`. */
   end(): void;
   /** Closes the connection immediately, then calls `onClose`. */

@@ -7,7 +7,7 @@ import { SchemaChecks } from "./broker/schema-checks.js";
 import { StreamsTopics } from "./broker/streams-topics.js";
 import { TopicCreation } from "./broker/topic-creation.js";
 import { ConnectedSettings } from "./clients/connected-settings.js";
-import { BufferedResponses, maxBufferedResponseBytes } from "./front/buffered-responses.js";
+import { BufferedResponses } from "./front/buffered-responses.js";
 import { RateLimitedLogger } from "./front/rate-limited-logger.js";
 import { ServerMetrics } from "./front/server-metrics.js";
 import { EncodedTopics } from "./handlers/encoded-topics.js";
@@ -44,7 +44,7 @@ export class FrontServices {
     auditSink: AuditSink | null = null,
   ) {
     this.audit = auditSink === null ? null : new AuditLog(auditSink, ports.clock, config.nodeId);
-    this.bufferedResponses = new BufferedResponses(maxBufferedResponseBytes(config));
+    this.bufferedResponses = new BufferedResponses(config.memory.shares.responses, ports);
     this.topicCreation = new TopicCreation(ports, config, channel, this.metrics);
     this.streamsTopics = new StreamsTopics(ports.clock, this.topicCreation);
     this.producerIds = producerIds;

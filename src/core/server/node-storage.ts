@@ -20,6 +20,8 @@ export function storageConfig(config: NodeConfig, clusterId: string | null): Sto
     logConfig: topicSettings(NONE, { cluster: NONE, broker: NONE }, config).log,
     flushAfterWrite: config.ackAfter === "fsync",
     journalBytes: config.number("holdfast.journal.bytes"),
+    memoryTailBytes: config.memory.shares.tails,
+    readBufferBytes: config.memory.shares.responses,
     highWatermarkCheckpointMs: config.number("replica.high.watermark.checkpoint.interval.ms"),
     retentionCheckMs: config.number("log.retention.check.interval.ms"),
     producerCheckMs: config.number("producer.id.expiration.check.interval.ms"),

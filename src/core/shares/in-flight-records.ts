@@ -33,6 +33,15 @@ export class InFlightRecords extends RecordRanges {
     return this.endOffset - this.startOffset < maxRecordLocks ? this.endOffset : -1;
   }
 
+  /** Returns how many offsets from `fromOffset` on must be read to find `count` available records. */
+  spanOf(fromOffset: number, count: number): number {
+    const { all } = this;
+    let span = count;
+    for (let i = this.indexOf(fromOffset); i < all.length && all[i].firstOffset < fromOffset + span; i++)
+      if (!isAvailable(all[i])) span += sizeOf(all[i]);
+    return span;
+  }
+
   /** Number of records in flight that are finished, or will be after the pending writes. */
   get completeCount(): number {
     let count = 0;

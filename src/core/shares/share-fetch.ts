@@ -1,6 +1,7 @@
 import type { Uuid } from "../base/uuid.js";
 import type { Timer, TimerTask } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
+import type { MemoryWaiter } from "../replication/operations/fetch-operation.js";
 import type { WaitingFetch } from "../replication/partition-waits.js";
 import type { Log } from "../storage/log.js";
 import { sizeOf } from "./record-ranges.js";
@@ -16,6 +17,12 @@ export interface ShareFetchOptions {
   readonly maxRecords: number;
   readonly batchSize: number;
   readonly isRecordLimit: boolean;
+  /** The broker's memory for responses (`BufferedResponses`). */
+  readonly memory: {
+    admits(client: object, fetch: MemoryWaiter): boolean;
+    maxFetchBytes(ownBytes: number): number;
+  };
+  readonly connection: object;
   mayRead(topicId: Uuid): boolean;
   /** Returns whether the client's quota allows this many bytes. It is asked before their records are locked. */
   admit(bytes: number): boolean;
@@ -28,7 +35,7 @@ export interface ShareFetchOptions {
  * partitions, and acquires what it reads until it has enough. A pass that acquires anything is the
  * last. If `minBytes` is above 1, passes only count the bytes until there are enough.
  */
-export class ShareFetch implements WaitingFetch, TimerTask {
+export class ShareFetch implements WaitingFetch, TimerTask, MemoryWaiter {
   isWoken = false;
   private readonly leader: ShareLeader;
   private readonly session: ShareSession;
@@ -83,7 +90,16 @@ export class ShareFetch implements WaitingFetch, TimerTask {
     else this.beginPass(false);
   }
 
+  onMemoryAvailable(): void {
+    if (!this.isDone) this.beginPass(true);
+  }
+
+  onMemoryDenied(): void {
+    this.forceComplete();
+  }
+
   private beginPass(mayCount: boolean): void {
+    if (!this.isCancelled && !this.options.memory.admits(this.options.connection, this)) return;
     this.isCounting = mayCount && this.options.minBytes > 1 && this.options.maxWaitMs > 0 && !this.isOverdue;
     this.next = 0;
     this.bytes = 0;
@@ -93,7 +109,8 @@ export class ShareFetch implements WaitingFetch, TimerTask {
   }
 
   private get byteLimit(): number {
-    const { minBytes, maxBytes } = this.options;
+    const { minBytes, memory } = this.options;
+    const maxBytes = Math.min(this.options.maxBytes, memory.maxFetchBytes(0));
     return Math.max(1, this.isCounting ? Math.min(minBytes, maxBytes) : maxBytes);
   }
 
@@ -145,7 +162,7 @@ export class ShareFetch implements WaitingFetch, TimerTask {
     }
     // A client may allow 50 MB but only 500 records, so the read is limited to about that many.
     const wanted = Math.min(this.options.maxRecords - this.records, config.maxRecordLocks);
-    const estimate = Math.ceil(wanted * share.bytesPerOffset + share.bytesPerBatch);
+    const estimate = Math.ceil(records.spanOf(read.startOffset, wanted) * share.bytesPerOffset + share.bytesPerBatch);
     read.maxBytes = Math.min(this.byteLimit - this.bytes, this.isCounting ? this.byteLimit : estimate);
     read.minOneBatch = this.bytes === 0;
     return log;

@@ -74,10 +74,4 @@ export class ShareRead extends LogRead {
     this.chunks = kept.map(({ chunk, at, end }) => this.chunks[chunk].subarray(at, end));
     this.bytes = kept.reduce((sum, { at, end }) => sum + end - at, 0);
   }
-
-  /** Releases data that is not sent. */
-  discard(): void {
-    for (const loan of this.loans) loan.release();
-    this.clear();
-  }
 }

@@ -147,6 +147,8 @@ export interface StorageConfig {
   readonly cordonedDirectories: readonly string[];
   /** Value of `holdfast.decompressed.batch.max.bytes`. */
   readonly decompressedBatchBytes: number;
+  /** Memory for the data that is read for clients, in bytes. */
+  readonly readBufferBytes: number;
   /**
    * Whether the CRCs of batches read from disk are verified, so that clients never get a corrupted
    * batch.
@@ -191,6 +193,7 @@ export const DEFAULT_STORAGE_CONFIG: StorageConfig = {
   producerIdExpirationMs: 86400000,
   cordonedDirectories: [],
   decompressedBatchBytes: MAX_DECOMPRESSED_BYTES,
+  readBufferBytes: 268435456,
   verifyReads: true,
   scrubBytesPerSecond: 4194304,
   scrubIntervalMs: 86400000,

@@ -82,7 +82,7 @@ export class LogContext {
     this.newFolders = new NewFolders(ports);
     this.writeTurns = new WriteTurns(ports);
     this.tail = new MemoryTail(config.memoryTailBytes, ports);
-    this.readBuffers = new ReadBuffers(ports.observer);
+    this.readBuffers = new ReadBuffers(ports.observer, config.readBufferBytes);
     this.validator = new BatchValidator(ports, config.decompressedBatchBytes);
     this.cursor = new RecordCursor(ports.compression, config.decompressedBatchBytes);
     this.jobs = new JobQueue(ports);

@@ -55,6 +55,12 @@ export abstract class LogRead {
   /** Called once, in a later turn, if `Log.read` returned false. */
   abstract onLogRead(read: this): void;
 
+  /** Releases data that is not sent. */
+  discard(): void {
+    for (const loan of this.loans) loan.release();
+    this.clear();
+  }
+
   /** Clears the result. `Log.read` calls this method first. */
   clear(): void {
     this.error = 0;

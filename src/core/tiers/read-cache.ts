@@ -31,7 +31,7 @@ class Block implements Loan {
   bytes: Uint8Array = new Uint8Array(0);
   next: Place | null = null;
   aborts = NO_ABORTS;
-  loan: Loan | null = null;
+  loan: Pick<Loan, "release"> | null = null;
   uses = 1;
   /** Whether a fetch has taken the last batch. */
   isServed = false;
@@ -43,6 +43,10 @@ class Block implements Loan {
     this.to = from + 1;
     this.truncations = log.truncations;
     this.usedMs = nowMs;
+  }
+
+  get memory(): Uint8Array {
+    return this.bytes;
   }
 
   release(): void {

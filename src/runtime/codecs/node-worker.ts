@@ -16,11 +16,15 @@ const MAX_ATTEMPTS = 2;
  * process.
  */
 const THREAD_ADDRESS_BYTES = 805306368;
+/** Jobs create few objects, and each collection of the young generation frees their buffers. */
+const YOUNG_GENERATION_MB = 3;
 
 /** The thread's response to a job. */
 export interface ThreadResponse {
   readonly result: WorkerResult | null;
   readonly failure: string;
+  /** Size of the thread's heap and buffers after the job. */
+  readonly memoryBytes?: number;
 }
 
 interface Task {
@@ -36,14 +40,22 @@ interface Task {
 export class NodeWorker implements Worker {
   /** Number of jobs started so far. */
   started = 0;
+  private threadBytes = 0;
   private readonly program: URL;
+  private readonly shareBytes: number;
   private thread: Thread | null = null;
   private current: Task | null = null;
   private readonly queue: Task[] = [];
   private idleTimer: NodeJS.Timeout | null = null;
 
-  constructor(program: URL = threadProgram()) {
+  /** `shareBytes` is the memory that the thread may keep between jobs. */
+  constructor(program: URL = threadProgram(), shareBytes: number = Number.POSITIVE_INFINITY) {
     this.program = program;
+    this.shareBytes = shareBytes;
+  }
+
+  get memoryBytes(): number {
+    return this.thread === null ? 0 : this.threadBytes;
   }
 
   takes(load: number): boolean {
@@ -107,9 +119,14 @@ export class NodeWorker implements Worker {
   private start(): Thread {
     requireAddressSpace(THREAD_ADDRESS_BYTES);
     const { Worker: Thread } = process.getBuiltinModule("node:worker_threads");
-    const thread = new Thread(this.program, { execArgv: [] });
+    const thread = new Thread(this.program, {
+      execArgv: [],
+      workerData: this.shareBytes,
+      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
+    });
     let failure = "its thread exited";
     thread.on("message", (response: ThreadResponse) => {
+      this.threadBytes = response.memoryBytes ?? 0;
       if (this.thread === thread) this.settle(this.current, response);
     });
     thread.on("error", (error) => {

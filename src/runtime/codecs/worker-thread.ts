@@ -1,6 +1,7 @@
-import { parentPort } from "node:worker_threads";
+import { parentPort, workerData } from "node:worker_threads";
 import type { WorkerJob } from "../../core/ports/index.js";
 import { runJob } from "../../core/storage/jobs/run-job.js";
+import { GarbageLimit } from "../process/garbage-limit.js";
 import { loadCompression } from "./compression.js";
 import { loadDigest } from "./digest.js";
 import type { ThreadResponse } from "./node-worker.js";
@@ -14,10 +15,12 @@ const ports = {
   allocate: (bytes: number) => new SharedArrayBuffer(bytes),
 };
 
+const garbage = new GarbageLimit((workerData as number) / 2);
+
 parentPort?.on("message", (job: WorkerJob) => {
   const response = runSafely(job);
   const buffers = response.result?.bytes.map(({ buffer }) => buffer as ArrayBuffer) ?? [];
-  parentPort?.postMessage(response, buffers);
+  parentPort?.postMessage({ ...response, memoryBytes: garbage.enforce() }, buffers);
 });
 
 function runSafely(job: WorkerJob): ThreadResponse {

@@ -42,8 +42,16 @@ export abstract class ForwardingConnection implements Connection, ConnectionHand
     return this.socket?.bufferedBytes ?? 0;
   }
 
+  get isDeferred(): boolean {
+    return this.socket?.isDeferred === true;
+  }
+
   send(chunks: readonly Uint8Array[]): void {
     this.socket?.send(chunks);
+  }
+
+  prioritize(): void {
+    this.socket?.prioritize?.();
   }
 
   pause(): void {

@@ -24,7 +24,7 @@ export function exposeHealth({ health, parts }: HoldfastNode, into: Exposition):
   const heap = parts?.heap ?? null;
   if (heap === null) return;
   const { used, limit } = heap.update();
-  into.gauge("holdfast_heap_limit_bytes", "Heap in use at which the process would abort.", limit);
+  into.gauge("holdfast_heap_limit_bytes", "The heap's share of the memory, or V8's limit if that is lower.", limit);
   into.gauge("holdfast_heap_live_bytes", "Estimate of the heap in use, without garbage.", used);
   into.counter(
     "holdfast_heap_rejections_total",

@@ -7,6 +7,7 @@ import { exposeNode } from "./broker-metrics.js";
 import { exposeClients } from "./client-metrics.js";
 import { exposeCluster } from "./cluster-metrics.js";
 import { Exposition } from "./exposition.js";
+import { exposeMemory } from "./memory-metrics.js";
 import { runInSlices } from "./slices.js";
 import { exposeTurns } from "./turn-metrics.js";
 
@@ -43,6 +44,7 @@ export class NodeMetrics {
     const { utilization } = performance.eventLoopUtilization(now, this.utilization);
     this.utilization = now;
     exposeTurns(this.ports.loop.watch, exposition);
+    exposeMemory(this.node, this.ports, exposition);
     await expose(exposeNode(this.node, 1 - utilization, exposition));
     await exposeCluster(this.node, this.ports, exposition, expose);
     const telemetry = this.node.brokerScope?.services.telemetry;

@@ -440,10 +440,14 @@ test("network settings follow the configuration and default to a long backlog", 
     "controller.listener.names": "CONTROLLER",
     "controller.quorum.voters": "2@127.0.0.1:9093",
   };
-  assert.deepEqual(networkSettings(nodeConfigOf(properties)), { connectTimeoutMs: 10_000, backlog: 1024 });
+  assert.deepEqual(networkSettings(nodeConfigOf(properties)), {
+    connectTimeoutMs: 10_000,
+    backlog: 1024,
+    tlsBytes: 2 ** 27,
+  });
   const set = { "socket.connection.setup.timeout.ms": "2000", "socket.listen.backlog.size": "50" };
   const settings = networkSettings(nodeConfigOf({ ...properties, ...set }));
-  assert.deepEqual(settings, { connectTimeoutMs: 2000, backlog: 50 });
+  assert.deepEqual(settings, { connectTimeoutMs: 2000, backlog: 50, tlsBytes: 2 ** 27 });
 });
 
 test("freed memory is returned to the system immediately", () => {

@@ -13,8 +13,11 @@ import {
   KEEP_ALIVE_MS,
   networkError,
   type SocketConnection,
+  type SocketResources,
 } from "./socket-connection.js";
 import type { TlsContexts } from "./tls-contexts.js";
+import { TlsMemory } from "./tls-memory.js";
+import { WritePacer } from "./write-pacer.js";
 
 export interface NetworkSettings {
   /** `socket.connection.setup.timeout.ms`: timeout for establishing a connection. */
@@ -26,6 +29,8 @@ export interface NetworkSettings {
   readonly backlog: number;
   /** TLS settings of the listeners; undefined if none uses TLS. */
   readonly tls?: TlsContexts;
+  /** Memory for large TLS writes, in bytes; undefined for no limit. */
+  readonly tlsBytes?: number;
 }
 
 const DEFAULT_NETWORK: NetworkSettings = { connectTimeoutMs: 10_000, backlog: 1024 };
@@ -39,19 +44,23 @@ export function networkSettings(config: NodeConfig): NetworkSettings {
   return {
     connectTimeoutMs: config.number("socket.connection.setup.timeout.ms"),
     backlog: config.properties.has(name) ? config.number(name) : DEFAULT_NETWORK.backlog,
+    tlsBytes: config.memory.shares.tls,
   };
 }
 
 /** Implements the Network port with Node's TCP sockets. */
-export class NodeNetwork implements Network {
+export class NodeNetwork implements Network, SocketResources {
   readonly hostNames: HostNames;
+  readonly buffers: ReceiveBuffers = new ReceiveBuffers();
+  readonly tlsMemory: TlsMemory;
+  readonly pacer: WritePacer = new WritePacer();
   private readonly loop: NodeLoop;
   private readonly timers: NodeTimers;
-  private readonly buffers = new ReceiveBuffers();
   private readonly settings: NetworkSettings;
 
   constructor(loop: NodeLoop, timers: NodeTimers, settings: NetworkSettings = DEFAULT_NETWORK, logger?: Logger) {
     this.hostNames = new HostNames(timers, logger);
+    this.tlsMemory = new TlsMemory(settings.tlsBytes ?? Number.POSITIVE_INFINITY);
     this.settings = settings;
     this.loop = loop;
     this.timers = timers;
@@ -60,7 +69,7 @@ export class NodeNetwork implements Network {
   listen(host: string, port: number, handler: ListenHandler, tls?: string): NetworkListener {
     const { backlog } = this.settings;
     const secured = tls === undefined ? null : { contexts: this.contexts, name: tls };
-    return new Listener(this.loop, this.buffers, { host, port, backlog }, secured, handler);
+    return new Listener(this.loop, this, { host, port, backlog }, secured, handler);
   }
 
   connect(host: string, port: number, handler: ConnectionHandler, tls?: string): SocketConnection {
@@ -72,7 +81,7 @@ export class NodeNetwork implements Network {
       tls: options,
       names: this.hostNames,
     };
-    return connectSocket(this.loop, this.timers, this.buffers, target, handler);
+    return connectSocket(this.loop, this.timers, this, target, handler);
   }
 
   get tlsStores(): TlsContexts | undefined {
@@ -99,18 +108,19 @@ class Listener implements NetworkListener {
 
   constructor(
     loop: NodeLoop,
-    buffers: ReceiveBuffers,
+    resources: SocketResources,
     at: { readonly host: string; readonly port: number; readonly backlog: number },
     tls: SecuredListener | null,
     handler: ListenHandler,
   ) {
     this.handshakes = new Handshakes(handler);
     const options = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
-    const accept = (socket: Socket): void => acceptSocket(loop, buffers, socket, handler);
+    const accept = (socket: Socket): void => acceptSocket(loop, resources, socket, handler);
     this.server =
       tls === null
         ? createServer({ ...options, pauseOnConnect: true }, accept)
         : tlsServer(tls, options, accept, handler, this.handshakes);
+    this.server.on("connection", () => resources.pacer.onAccepted());
     this.server.once("error", (error: NodeJS.ErrnoException) => {
       if (!this.isClosed) handler.onListenError(networkError(error));
     });

@@ -17,16 +17,17 @@ import { writeDirectly } from "./direct-write.js";
 import { freeMemory } from "./free-memory.js";
 import type { HostNames } from "./host-names.js";
 import { allocate, type ReceiveBuffers, type SocketReader } from "./receive-buffers.js";
+import { MIN_WRITE_BYTES, type TlsMemory } from "./tls-memory.js";
+import type { PacedWriter, WritePacer } from "./write-pacer.js";
 
 /** Idle time after which the kernel probes whether the peer's machine is alive, in ms. */
 export const KEEP_ALIVE_MS = 60_000;
 /** The same for outgoing connections. They are few, and a firewall must not forget them before a failover needs them. */
 const OUTGOING_KEEP_ALIVE_MS = 5_000;
-/**
- * Maximum size of one write to a TLS socket, in bytes. Node encrypts a write at once, and keeps the memory of the
- * largest one until the connection closes.
- */
-const TLS_WRITE_BYTES = 256 * 1024;
+/** Maximum size of a write to a plaintext stream, in bytes. `bufferedBytes` falls only when a whole write is done. */
+const PLAIN_WRITE_BYTES = 1024 * 1024;
+/** Maximum size of a write to a prioritized connection, in bytes. */
+const PRIORITY_WRITE_BYTES = 4 * 1024 * 1024;
 /** Number of queued bytes above which `onDrain` is called once the queue has drained. */
 const DRAIN_MARK_BYTES = 256 * 1024;
 /**
@@ -39,6 +40,13 @@ const JOIN_SLAB_BYTES = 64 * 1024;
 let joinSlab = allocate(JOIN_SLAB_BYTES);
 let joinAt = 0;
 
+/** What all sockets of a network share. */
+export interface SocketResources {
+  readonly buffers: ReceiveBuffers;
+  readonly tlsMemory: TlsMemory;
+  readonly pacer: WritePacer;
+}
+
 /** connecting → open → closed, or connecting → closed. */
 type State = "connecting" | "open" | "closed";
 
@@ -46,7 +54,7 @@ type State = "connecting" | "open" | "closed";
  * A TCP connection. Data sent during an event loop turn is passed to the kernel in one system call
  * at the end of that turn. Socket events after `onClose` or `end` are dropped.
  */
-export class SocketConnection implements Connection, TurnTask, TimerTask {
+export class SocketConnection implements Connection, TurnTask, TimerTask, PacedWriter {
   remoteAddress = "";
   remotePort = 0;
   localAddress = "";
@@ -59,9 +67,12 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   private state: State = "connecting";
   private outbox: Uint8Array[] = [];
   private outboxBytes = 0;
-  /** Data that has been flushed, but waits for the TLS socket's current write. */
+  /** Data that has been flushed, but waits for the socket's current write. */
   private unwritten: Uint8Array[] = [];
   private unwrittenBytes = 0;
+  private readonly resources: SocketResources;
+  private tlsWriteBytes = MIN_WRITE_BYTES;
+  private hasPriority = false;
   private isFlushScheduled = false;
   private isEnding = false;
   private isPaused = false;
@@ -73,15 +84,20 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   private watch: AddressWatch | null = null;
   private readonly onWritten: () => void;
 
-  constructor(loop: NodeLoop, buffers: ReceiveBuffers, handler: ConnectionHandler) {
+  constructor(loop: NodeLoop, resources: SocketResources, handler: ConnectionHandler) {
     this.loop = loop;
-    this.reader = buffers.reader();
+    this.reader = resources.buffers.reader();
+    this.resources = resources;
     this.handler = handler;
     this.onWritten = () => this.onChunksWritten();
   }
 
   get bufferedBytes(): number {
     return this.outboxBytes + this.unwrittenBytes + (this.socket?.writableLength ?? 0);
+  }
+
+  get isDeferred(): boolean {
+    return this.resources.pacer.waiting.has(this);
   }
 
   send(chunks: readonly Uint8Array[]): void {
@@ -107,6 +123,10 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     // If a wrapper delayed delivery of the data, do not recycle the memory, because it may already
     // be in use for the next read.
     this.reader.recycle(isUnused && this.isReceiving);
+  }
+
+  prioritize(): void {
+    this.hasPriority = true;
   }
 
   free(bytes: Uint8Array): void {
@@ -149,6 +169,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.remoteAddress = host;
     this.remotePort = port;
     this.reader.expectResponses();
+    this.prioritize();
     if (isIP(host) === 0) this.watch = new AddressWatch(names, timers, host, (error) => this.fail(error));
     const options = {
       host,
@@ -252,6 +273,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.deadline?.cancel();
     this.deadline = null;
     this.reader.close();
+    this.resources.tlsMemory.release(this.tlsWriteBytes);
     this.watch?.close();
     this.discardOutput();
     // Ignore errors that occur while this side is closing the connection.
@@ -280,28 +302,39 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.outbox = [];
     this.outboxBytes = 0;
     this.watch?.onSent();
-    if ("encrypted" in socket) {
-      for (let i = 0; i < chunks.length; i++) if (chunks[i].length > 0) this.unwritten.push(chunks[i]);
-      this.unwrittenBytes += bytes;
-      this.writeEncrypted(socket);
-    } else this.writePlain(socket, chunks, bytes);
+    const written = "encrypted" in socket || this.unwrittenBytes > 0 ? 0 : writeDirectly(socket, chunks);
+    if (written < bytes) {
+      for (const chunk of written === 0 ? chunks : remainingChunks(chunks, written))
+        if (chunk.length > 0) this.unwritten.push(chunk);
+      this.unwrittenBytes += bytes - written;
+      this.requestWrite(socket);
+    } else if (this.hasPassedDrainMark || bytes > DRAIN_MARK_BYTES) process.nextTick(this.onWritten);
     // Set the flag even if the kernel accepted everything immediately, because a caller that saw
     // the data queued expects `onDrain`.
     if (bytes > DRAIN_MARK_BYTES || this.bufferedBytes > DRAIN_MARK_BYTES) this.hasPassedDrainMark = true;
   }
 
-  private writePlain(socket: Socket, chunks: readonly Uint8Array[], bytes: number): void {
-    const written = writeDirectly(socket, chunks);
-    if (written < bytes) this.writeToStream(socket, written === 0 ? chunks : remainingChunks(chunks, written));
-    else if (this.hasPassedDrainMark || bytes > DRAIN_MARK_BYTES) process.nextTick(this.onWritten);
+  private maxWriteBytes(socket: Socket): number {
+    if (this.hasPriority) return PRIORITY_WRITE_BYTES;
+    if (!("encrypted" in socket)) return PLAIN_WRITE_BYTES;
+    this.tlsWriteBytes = this.resources.tlsMemory.grow(this.tlsWriteBytes, this.unwrittenBytes);
+    return this.tlsWriteBytes;
+  }
+
+  private requestWrite(socket: Socket): void {
+    const isPaced = !this.hasPriority && this.unwrittenBytes > MIN_WRITE_BYTES && "encrypted" in socket;
+    if (isPaced) this.resources.pacer.add(this);
+    else this.writePiece();
   }
 
   /** Writes the next piece of `unwritten`, unless a write is in progress. */
-  private writeEncrypted(socket: Socket): void {
-    if (socket.writableLength > 0 || !socket.writable) return;
-    const bytes = Math.min(this.unwrittenBytes, TLS_WRITE_BYTES);
+  writePiece(): void {
+    const socket = this.socket as Socket;
+    if (this.unwrittenBytes === 0 || socket.writableLength > 0 || !socket.writable) return;
+    const bytes = Math.min(this.unwrittenBytes, this.maxWriteBytes(socket));
     this.unwrittenBytes -= bytes;
     this.writeToStream(socket, takeBytes(this.unwritten, bytes));
+    if (this.isEnding && this.unwrittenBytes === 0) this.scheduleFlush();
   }
 
   private writeToStream(socket: Socket, chunks: readonly Uint8Array[]): void {
@@ -313,10 +346,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   }
 
   private onChunksWritten(): void {
-    if (this.unwrittenBytes > 0) {
-      this.writeEncrypted(this.socket as Socket);
-      if (this.isEnding && this.unwrittenBytes === 0) this.scheduleFlush();
-    }
+    if (this.unwrittenBytes > 0) this.requestWrite(this.socket as Socket);
     if (!this.hasPassedDrainMark || this.state !== "open" || this.isEnding || this.bufferedBytes > 0) return;
     this.hasPassedDrainMark = false;
     this.handler.onDrain();
@@ -336,11 +366,11 @@ export interface ConnectTarget {
 export function connectSocket(
   loop: NodeLoop,
   timers: Timers,
-  buffers: ReceiveBuffers,
+  resources: SocketResources,
   target: ConnectTarget,
   handler: ConnectionHandler,
 ): SocketConnection {
-  const connection = new SocketConnection(loop, buffers, handler);
+  const connection = new SocketConnection(loop, resources, handler);
   connection.connectTo(target, timers);
   return connection;
 }
@@ -353,8 +383,8 @@ function connectTls(options: ConnectionOptions): Socket {
   return socket.setNoDelay(true).setKeepAlive(true, OUTGOING_KEEP_ALIVE_MS);
 }
 
-export function acceptSocket(loop: NodeLoop, buffers: ReceiveBuffers, socket: Socket, handler: ListenHandler): void {
-  new SocketConnection(loop, buffers, NO_HANDLER).accept(socket, handler);
+export function acceptSocket(loop: NodeLoop, resources: SocketResources, socket: Socket, handler: ListenHandler): void {
+  new SocketConnection(loop, resources, NO_HANDLER).accept(socket, handler);
 }
 
 /** Placeholder until the listener's owner returns the handler. */

@@ -11,24 +11,31 @@ const collections = new FinalizationRegistry<() => void>((listener) => {
   listener();
 });
 
-/** The heap of this process. `node:v8` is loaded on first use, because that takes milliseconds. */
-export const HEAP_METER: HeapMeter = {
-  measure() {
-    const v8 = process.getBuiltinModule("node:v8");
-    const spaces = v8.getHeapSpaceStatistics().filter(({ space_name: name }) => !name.startsWith("new_"));
-    const flags = [process.env.NODE_OPTIONS ?? "", ...process.execArgv].join(" ");
-    return {
-      used: spaces.reduce((sum, space) => sum + space.space_used_size, 0),
-      limit: oldGenerationLimit(flags, v8.getHeapStatistics().heap_size_limit),
-    };
-  },
-  totalBytes: () => process.getBuiltinModule("node:v8").getHeapStatistics().used_heap_size,
-  onCollected: (listener) => collections.register({}, listener),
-};
+/** Measures this process's heap against its share. `node:v8` is loaded on first use, because that takes milliseconds. */
+export function heapMeter(shareBytes: number): HeapMeter {
+  return {
+    measure() {
+      const v8 = process.getBuiltinModule("node:v8");
+      const spaces = v8.getHeapSpaceStatistics().filter(({ space_name: name }) => !name.startsWith("new_"));
+      return {
+        used: spaces.reduce((sum, space) => sum + space.space_used_size, 0),
+        limit: Math.min(shareBytes, oldGenerationLimit(v8.getHeapStatistics().heap_size_limit)),
+      };
+    },
+    totalBytes: () => process.getBuiltinModule("node:v8").getHeapStatistics().used_heap_size,
+    onCollected: (listener) => collections.register({}, listener),
+  };
+}
+
+/** Returns the value of `--max-old-space-size`, in bytes; null if it is not set. */
+export function configuredHeapBytes(): number | null {
+  const flags = [process.env.NODE_OPTIONS ?? "", ...process.execArgv].join(" ");
+  return Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]) * MB || null;
+}
 
 /** Returns the size at which V8 aborts. `heapLimit` is higher, because it includes the young generation. */
-function oldGenerationLimit(flags: string, heapLimit: number): number {
-  const megabytes = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
-  if (megabytes > 0) return Math.min(megabytes * MB, heapLimit);
+function oldGenerationLimit(heapLimit: number): number {
+  const configured = configuredHeapBytes();
+  if (configured !== null) return Math.min(configured, heapLimit);
   return heapLimit - Math.min(Math.ceil(heapLimit * MAX_YOUNG_SHARE), MAX_YOUNG_BYTES);
 }

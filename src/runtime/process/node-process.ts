@@ -1,5 +1,6 @@
 import { isatty } from "node:tty";
 import { EventFeed } from "../../core/base/events.js";
+import { budgetWarning } from "../../core/config/memory/budget.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { describeIgnoredConfigs } from "../../core/config/unsupported.js";
 import type { Logger } from "../../core/ports/index.js";
@@ -29,11 +30,11 @@ import { AuditFile } from "./audit-file.js";
 import { containsBugs, crashReport } from "./bugs.js";
 import { machineProblem, reportEnd } from "./end-report.js";
 import { checkClusterId, formatDirectories } from "./format-command.js";
-import { HEAP_METER } from "./heap-meter.js";
+import { heapMeter } from "./heap-meter.js";
 import { checkFormatOnServe, type InitialControllers } from "./initial-voters.js";
 import { LOG_LEVELS } from "./logger.js";
 import { createNodePorts, type NodePorts } from "./ports.js";
-import { processUsage } from "./process-usage.js";
+import { processLimits, processUsage } from "./process-usage.js";
 import { type ConfigOptions, type LoadedConfig, loadConfig } from "./properties-file.js";
 import { mapStackTrace } from "./source-positions.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
@@ -84,9 +85,13 @@ export class NodeProcess {
    * Creates the node from its configuration. Throws a StartFailure if the configuration is invalid.
    * Calls `onReady` when the node is ready to serve.
    */
-  constructor(options: ServeOptions, onReady: () => void, { loadRegistry, loadOAuth, loadTiers }: Loaders) {
+  constructor(
+    options: ServeOptions,
+    onReady: (config: NodeConfig) => void,
+    { loadRegistry, loadOAuth, loadTiers }: Loaders,
+  ) {
     this.onReady = () => {
-      onReady();
+      onReady(this.config);
       options.onReady?.(this.config, this.ports.logger);
     };
     const { limit: openFiles } = processDescriptors();
@@ -104,6 +109,7 @@ export class NodeProcess {
       logFormat: isatty(LOG_DESCRIPTOR) ? "text" : "json",
       logDescriptor: LOG_DESCRIPTOR,
       network,
+      workerBytes: this.config.memory.shares.workers,
       needsSync: () => isSynced || this.acksAfterSync,
       ...(this.permit === null ? {} : { clock: new SkippingClock(this.permit.skips) }),
     });
@@ -141,8 +147,8 @@ export class NodeProcess {
       release: RELEASE,
       events: this.events,
       tlsStores: network.tls,
-      processUsage,
-      heapMeter: HEAP_METER,
+      processUsage: () => processUsage(this.config.memory.limitBytes),
+      heapMeter: heapMeter(this.config.memory.shares.heap),
       containsBugs: containsBugs(),
       formatStack: mapStackTrace,
       audit,
@@ -281,6 +287,8 @@ export class NodeProcess {
     for (const { name, line, message } of warnings) {
       this.ports.logger.warn(message, { component: "config", name, ...(line > 0 ? { line } : {}) });
     }
+    const overrun = budgetWarning(this.config.memory, processLimits().memoryBytes);
+    if (overrun !== null) this.ports.logger.warn(overrun, { component: "config" });
     const ignored = describeIgnoredConfigs(this.config.properties.keys());
     if (ignored !== null) this.ports.logger.info(ignored, { component: "config" });
   }

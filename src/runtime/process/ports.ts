@@ -20,6 +20,7 @@ export interface NodePorts extends Ports {
   readonly compression: NodeCompression;
   readonly logger: NodeLogger;
   readonly logSink: LogSink;
+  readonly worker: NodeWorker;
 }
 
 export interface NodePortsOptions {
@@ -30,6 +31,8 @@ export interface NodePortsOptions {
   readonly network?: NetworkSettings;
   /** Clock for the ports. Defaults to the machine's clock. */
   readonly clock?: NodeClock;
+  /** See `NodeWorker`. */
+  readonly workerBytes?: number;
   /** See `NodeDisk`. */
   readonly needsSync?: () => boolean;
 }
@@ -57,6 +60,6 @@ export function createNodePorts(options: NodePortsOptions): NodePorts {
     secrets: new NodeSecrets(),
     logger,
     logSink,
-    worker: new NodeWorker(),
+    worker: new NodeWorker(undefined, options.workerBytes),
   };
 }

@@ -10,6 +10,7 @@ import { type ConfigSources, type NodeConfigResult, nodeConfigFrom } from "../..
 import { type Property, parseProperties } from "../../core/config/properties.js";
 import { PROCESS_FILES } from "./config-files.js";
 import { canonicalHostName } from "./host-name.js";
+import { processLimits } from "./process-usage.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 
 /** Sources of a node's configuration. */
@@ -44,6 +45,7 @@ export function readConfigSources(options: ConfigOptions): Required<ConfigSource
     files: PROCESS_FILES,
     workingDirectory: process.cwd().replaceAll("\\", "/"),
     hostName: canonicalHostName(),
+    limits: processLimits(),
   };
 }
 

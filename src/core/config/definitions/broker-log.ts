@@ -236,7 +236,7 @@ export const brokerLog = [
     "log.cleaner.dedupe.buffer.size",
     134217728,
     "medium",
-    "Memory for deduplicating keys during compaction, at 24 bytes per key. It is allocated when a log first has many keys, and then kept. Smaller tables take up to a sixteenth more.",
+    "Memory for deduplicating keys during compaction, at 24 bytes per key. It is allocated when a log first has many keys, and then kept. Smaller tables take up to a sixteenth more. A low `holdfast.memory.limit.bytes` lowers the default.",
     {
       updateMode: "cluster-wide",
     },

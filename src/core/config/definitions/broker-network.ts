@@ -142,7 +142,7 @@ export const brokerNetwork = [
     "queued.max.request.bytes",
     -1,
     "medium",
-    "Maximum bytes of requests that are being received or are waiting to be appended. At the limit, connections that send more than 256 KiB at once are not read until there is room. If it is set to -1, there is no limit; if it is not set, the limit is 268435456.",
+    "Maximum bytes of requests that are being received or are waiting to be appended. At the limit, connections that send more than 256 KiB at once are not read until there is room. If it is set to -1, there is no limit; if it is not set, the limit is a share of `holdfast.memory.limit.bytes`, and at most 268435456.",
   ),
   int("fetch.max.bytes", 57671680, "medium", "Maximum size of a Fetch response, even if the client requests more.", {
     min: 1024,

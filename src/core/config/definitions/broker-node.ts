@@ -1,4 +1,5 @@
 import { boolean, className, ignored, int, LONG_MAX, list, long, required, text } from "../definition.js";
+import { MIN_MEMORY_LIMIT_BYTES } from "../memory/budget.js";
 
 /** General node and topic configs, and Holdfast's own configs. */
 export const brokerNode = [
@@ -290,11 +291,18 @@ export const brokerNode = [
     "Maximum size of the records that a broker has set aside. The oldest are deleted first, and the newest are kept whatever their size. -1 means no limit.",
     { min: -1 },
   ),
+  long(
+    "holdfast.memory.limit.bytes",
+    -1,
+    "medium",
+    "Memory that the node divides among its heap, buffers and caches. -1 means the limit of its control group, or else the machine's memory.",
+    { min: MIN_MEMORY_LIMIT_BYTES, alsoAllowed: -1 },
+  ),
   int(
     "holdfast.buffered.responses.max.bytes",
     268435456,
     "medium",
-    "Maximum memory for responses that clients have not read yet. Above half of this limit, clients that are not reading get smaller Fetch responses, and above the limit they get only one batch at a time. Followers are not limited.",
+    "Maximum memory for responses that clients have not read yet. Fetch responses shrink as it fills, and at the limit, fetches wait. Followers are not limited. A low `holdfast.memory.limit.bytes` lowers the default.",
     { min: 1048576 },
   ),
   int(

@@ -195,12 +195,19 @@ export class FetchPart extends LogRead {
  */
 const FIRST_WAIT_MS = 20;
 
+/** A fetch that waits until there is memory for its response. */
+export interface MemoryWaiter {
+  onMemoryAvailable(): void;
+  /** Completes the fetch without records. */
+  onMemoryDenied(): void;
+}
+
 /**
  * A fetch by a consumer or follower. It returns the available data, waiting up to `maxWaitMs` for
  * `minBytes`. Pass it to `ReplicaManager.fetch`. `onFetched` is called once, during that call or in
  * a later turn.
  */
-export abstract class FetchOperation implements TimerTask, FollowerFetch {
+export abstract class FetchOperation implements TimerTask, FollowerFetch, MemoryWaiter {
   readonly version: number;
   /** Broker id of the follower; −1 for a consumer. */
   readonly replicaId: number;
@@ -231,6 +238,8 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
   private bytesReadable = 0;
   /** The part of `bytes` that was read for a follower's replicas outside the ISR. */
   private catchUpBytes = 0;
+  /** Memory in the buffers of disk reads that is not part of `bytes`. */
+  private slackBytes = 0;
   /** Maximum number of bytes to read. Less than `maxBytes` if memory is low. */
   private maxReadBytes: number;
   /** Whether the response has room for records that have not been appended yet. */
@@ -241,9 +250,11 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
   /** Number of partitions in this fetch that do not exist. */
   private unknownCount = 0;
   private next = 0;
+  /** Whether a pass waits for the disk or for memory. */
   private isReading = false;
   private isWaiting = false;
   private isOverdue = false;
+  protected isDeniedMemory = false;
   private mustRespondNow = false;
   /** The replication throttle of the current pass; null if it has read no throttled partition. */
   private throttle: LeaderThrottle | null = null;
@@ -280,14 +291,19 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
     return (this.watched?.all.size ?? this.parts.length) - this.deniedCount;
   }
 
+  /** Returns whether there is memory for a response. If not, the fetch becomes a `MemoryWaiter`. */
+  protected mayRead(): boolean {
+    return true;
+  }
+
   /** Returns how many bytes the response may use now. Subclasses override this to limit memory. */
   protected availableBytes(): number {
-    return this.maxBytes;
+    return Number.POSITIVE_INFINITY;
   }
 
   /**
    * Called with the number of bytes that the response uses, or will use after a disk read. The
-   * number is 0 when the fetch is done.
+   * number is 0 when the fetch is done, or waits for records.
    */
   protected onMemoryUsed(_bytes: number): void {}
 
@@ -353,8 +369,21 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
     if (!this.isDone && !this.isReading) this.run(() => this.readAll());
   }
 
+  onMemoryAvailable(): void {
+    this.run(() => this.readAll());
+  }
+
+  onMemoryDenied(): void {
+    this.isDeniedMemory = true;
+    this.isOverdue = true;
+    this.run(() => this.readAll());
+  }
+
   private readAll(): void {
+    this.isReading = !this.isDeniedMemory && !this.mayRead();
+    if (this.isReading) return;
     this.bytes = 0;
+    this.slackBytes = 0;
     this.bytesReadable = 0;
     this.catchUpBytes = 0;
     this.canGrow = false;
@@ -370,13 +399,13 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
   private readNextParts(): void {
     const manager = this.manager as FetchReplicaContext;
     const { parts } = this;
-    this.maxReadBytes = Math.min(this.maxBytes, this.availableBytes());
+    this.maxReadBytes = Math.min(this.maxBytes, Math.max(1, this.availableBytes() - this.slackBytes));
     while (this.next < parts.length) {
       const part = parts[this.next++];
       if (part.isDenied) continue;
       part.operation = this;
       const log = preparePart(manager, this, part);
-      if (log === null) {
+      if (log === null || this.isDeniedMemory) {
         this.addResultWithoutData(part);
         continue;
       }
@@ -390,7 +419,7 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
       }
       if (!log.read(part)) {
         this.isReading = true;
-        this.onMemoryUsed(this.bytes + part.maxBytes);
+        this.onMemoryUsed(this.bytes + this.slackBytes + part.maxBytes);
         return;
       }
       this.addResult(part);
@@ -404,6 +433,8 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
       part.clear();
       return;
     }
+    // A read in which no batch fitted counts too, so that a fetch without room does not try every partition.
+    this.slackBytes += Math.max(0, (part.loans[0]?.memory.length ?? part.maxBytes) - part.bytes);
     this.run(() => {
       this.addResult(part);
       this.readNextParts();
@@ -482,7 +513,9 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch {
       this.onFetched();
       return;
     }
-    this.onMemoryUsed(this.bytes);
+    // The next pass reads everything again.
+    if (this.bytes > 0) for (const part of this.parts) part.discard();
+    this.onMemoryUsed(0);
     if (this.isWaiting) return;
     this.isWaiting = true;
     for (const part of this.parts) {

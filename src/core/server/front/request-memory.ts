@@ -89,6 +89,10 @@ export class RequestMemory implements TurnTask, TimerTask {
     return this.heldBytes + this.reservedBytes;
   }
 
+  get waitingCount(): number {
+    return this.waiting.size;
+  }
+
   /** Whether a connection may start another request while earlier ones are in progress. */
   get hasRoom(): boolean {
     return this.usedBytes < this.max * PRODUCE_FRACTION;

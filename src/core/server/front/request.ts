@@ -42,12 +42,12 @@ export interface ClientConnection {
   onToken: ((token: Uint8Array) => void) | null;
   readonly isOpen: boolean;
   readonly rejected: RejectedBatches;
-  /** Largest amount of buffered response data that the client has read so far, in bytes. */
-  readonly largestReadBytes: number;
   /** Monotonic time at which data was last sent or received, in ms. */
   readonly lastActiveMs: number;
   /** Whether responses wait because the client has not read earlier data. */
   readonly hasUnsentData: boolean;
+  /** Exempts the connection from the limits on memory, because a follower fetches on it. */
+  prioritize(): void;
   /** Delays all later requests on this connection until the current one has its response. */
   holdRequests(): void;
   /** Called after each successful step of `authentication`. */

@@ -8,7 +8,6 @@ import type { Value } from "../../protocol/schema.js";
 import { RejectedBatches } from "../../replication/operations/rejected-batches.js";
 import type { Authentication } from "../../security/authentication.js";
 import type { ReadBuffer } from "../../storage/files/read-buffers.js";
-import type { Loan } from "../../storage/files/slabs.js";
 import { unknownVersionResponse } from "./advertised.js";
 import type { ConnectionFront } from "./connection-front.js";
 import { encodeOrFail } from "./encoded-response.js";
@@ -23,6 +22,7 @@ import {
 } from "./request.js";
 import type { RequestContext } from "./request-context.js";
 import { type MemoryUser, UNCOUNTED_BYTES } from "./request-memory.js";
+import { UnsentResponses } from "./unsent-responses.js";
 
 /**
  * Maximum number and total size of the requests in progress on one connection. More bytes would only
@@ -40,12 +40,6 @@ const MAX_INPUT_BYTES = 256 * 1024;
  * network port's own threshold, so `onDrain` is guaranteed to be called.
  */
 const MAX_OUTPUT_BYTES = 1024 * 1024;
-
-/**
- * Responses up to this size do not count as unread, because a connection itself uses about as much
- * memory.
- */
-const UNCOUNTED_RESPONSE_BYTES = 256 * 1024;
 
 const NO_RESPONSE: readonly Uint8Array[] = [];
 
@@ -71,9 +65,6 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   onToken: ((token: Uint8Array) => void) | null = null;
   isOpen = true;
   readonly rejected = new RejectedBatches();
-  largestReadBytes = 0;
-  /** Part of the buffered responses that is counted in `front.bufferedResponses`. */
-  private unreadBytes = 0;
   lastActiveMs: number;
   private readonly front: ConnectionFront;
   private readonly socket: Connection;
@@ -95,8 +86,9 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   private isPaused = false;
   /** Whether the next request waits in `front.held`. */
   private isHeld = false;
-  /** Buffers used by sent responses. They can be released when nothing is left to send. */
-  private loans: Loan[] = [];
+  private readonly unsent: UnsentResponses;
+  /** Whether the connection serves the quorum or a follower, which never wait for memory. */
+  private hasPriority = false;
   /** Whether a request still uses data that was received since the last call to `recycle`. */
   private isDataInUse = false;
   /** State of the incomplete request's reservation in `front.memory`. */
@@ -128,6 +120,11 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     this.lastActiveMs = front.clock.monotonicMs();
     this.reader = new FrameReader(authentication.isComplete ? front.maxRequestBytes : front.maxLoginBytes);
     this.muteTimer = new MuteTimer(front.clock, front.timers, () => this.advance());
+    this.unsent = new UnsentResponses(socket, front.bufferedResponses, () => {
+      this.reject("the client stopped reading its responses while others wait for memory");
+      this.destroy();
+    });
+    if (this.isOnControllerListener) this.prioritize();
     this.isServed = isServed;
     if (!isServed) this.setPaused(true);
   }
@@ -139,6 +136,13 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
 
   get hasUnsentData(): boolean {
     return this.socket.bufferedBytes > 0;
+  }
+
+  prioritize(): void {
+    if (this.hasPriority) return;
+    this.hasPriority = true;
+    this.unsent.stopCounting();
+    this.socket.prioritize?.();
   }
 
   holdRequests(): void {
@@ -192,8 +196,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     if (!this.isOpen) return;
     this.front.metrics.bytesIn += bytes.length;
     this.lastActiveMs = this.front.clock.monotonicMs();
-    if (this.unreadBytes > 0) this.countUnread(this.socket.bufferedBytes);
-    if (this.loans.length > 0 && this.socket.bufferedBytes === 0) this.releaseLoans();
+    this.unsent.releaseIfSent();
     this.reader.push(bytes);
     this.advance();
     if (this.nextFrame !== null || this.reader.bufferedBytes > 0) return;
@@ -201,21 +204,15 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     this.isDataInUse = false;
   }
 
-  private releaseLoans(): void {
-    const { loans } = this;
-    this.loans = [];
-    for (let i = 0; i < loans.length; i++) loans[i].release();
-  }
-
   onDrain(): void {
     this.lastActiveMs = this.front.clock.monotonicMs();
-    if (this.unreadBytes > 0) this.countUnread(this.socket.bufferedBytes);
+    this.unsent.releaseIfSent();
     this.advance();
   }
 
   onClose(_error: NetworkError | null): void {
     this.isOpen = false;
-    this.countUnread(0);
+    this.unsent.stopCounting();
     this.dropRequests();
     const observers = this.observers;
     this.observers = [];
@@ -277,14 +274,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     for (let i = 0; i < chunks.length; i++) bytes += chunks[i].length;
     metrics.bytesOut += bytes;
     this.socket.send(chunks);
-    for (let i = 0; i < request.loans.length; i++) this.loans.push(request.loans[i]);
-    if (bytes > UNCOUNTED_RESPONSE_BYTES) this.countUnread(this.socket.bufferedBytes);
-  }
-
-  private countUnread(bytes: number): void {
-    if (bytes === 0 && this.unreadBytes > this.largestReadBytes) this.largestReadBytes = this.unreadBytes;
-    this.front.bufferedResponses.bytes += bytes - this.unreadBytes;
-    this.unreadBytes = bytes;
+    this.unsent.add(bytes, request.loans);
   }
 
   /**
@@ -344,7 +334,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     const { unfinishedBytes, unfinishedApiKey } = reader;
     if (unfinishedBytes <= UNCOUNTED_BYTES || unfinishedApiKey < 0) return;
     const isProduce = unfinishedApiKey === Apis.Produce.key;
-    const mayRead = this.isOnControllerListener || this.front.memory.reserve(this, unfinishedBytes, isProduce);
+    const mayRead = this.hasPriority || this.front.memory.reserve(this, unfinishedBytes, isProduce);
     if (mayRead) this.gather();
     else this.memoryState = "waiting";
   }
@@ -357,7 +347,6 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     this.reader.gather(this.requestBuffer.memory);
   }
 
-  /** Whether the connection uses a controller listener, whose requests never wait for memory. */
   private get isOnControllerListener(): boolean {
     return this.listener.kind === "controller";
   }
@@ -422,7 +411,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     const { length } = this.inFlight;
     if (length === 0) return true;
     if (!isPipelined || !this.allowsPipelining || length >= MAX_REQUESTS) return false;
-    return this.inFlightBytes < MAX_REQUEST_BYTES && (this.isOnControllerListener || this.front.memory.hasRoom);
+    return this.inFlightBytes < MAX_REQUEST_BYTES && (this.hasPriority || this.front.memory.hasRoom);
   }
 
   private getHandler(header: DecodedRequestHeader): Handler {

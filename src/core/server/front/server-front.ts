@@ -86,8 +86,8 @@ export class ServerFront implements ConnectionFront, TimerTask {
     this.rateLimitedLogger = new RateLimitedLogger(ports.clock, logger);
     this.maxRequestBytes = config.number("socket.request.max.bytes");
     this.maxLoginBytes = config.number("sasl.server.max.receive.size");
-    this.memory = new RequestMemory(requestMemoryLimit(config), ports.loop, ports.timers);
-    this.requestBuffers = new ReadBuffers(ports.observer);
+    this.memory = new RequestMemory(config.memory.shares.requests, ports.loop, ports.timers);
+    this.requestBuffers = new ReadBuffers(ports.observer, config.memory.shares.requests);
     this.held = new HeldConnections(ports.timers, () => scope.raft.contact.isInDoubt);
     const configs = new ImageConfigs(config);
     const hosts = new HostAddresses(ports);
@@ -176,6 +176,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
     this.timer = null;
     this.creationTimer?.cancel();
     this.memory.stop();
+    this.bufferedResponses.stop();
     this.held.stop();
   }
 
@@ -382,6 +383,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
     this.lastCheckMs = now;
     this.lastStalledMs = stalledMs;
     this.requestBuffers.shrink();
+    this.bufferedResponses.checkReaders();
     // `max.connections` may have been raised, so admit waiting connections.
     this.admitWaiting();
     for (const connection of [...this.connections, ...this.waiting]) {
@@ -402,17 +404,4 @@ export class ServerFront implements ConnectionFront, TimerTask {
     const { listeners, controllerListenerNames } = this.config;
     return listeners.some(({ name }) => name !== listener.name && !controllerListenerNames.includes(name));
   }
-}
-
-const REQUEST_MEMORY_BYTES = 268435456;
-
-/**
- * Returns the memory limit for requests, in bytes. Unlike Apache Kafka, Holdfast has a limit by
- * default. It is disabled only if the config is set to 0 or less.
- */
-function requestMemoryLimit(config: NodeConfig): number {
-  const name = "queued.max.request.bytes";
-  if (!config.properties.has(name)) return Math.max(REQUEST_MEMORY_BYTES, config.number("socket.request.max.bytes"));
-  const bytes = config.number(name);
-  return bytes > 0 ? bytes : Number.POSITIVE_INFINITY;
 }

@@ -4,6 +4,7 @@ import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { FetchResponse } from "../../protocol/messages/01-fetch.js";
 import type { Input } from "../../protocol/schema.js";
+import { REGISTRY_CLIENT } from "../../replication/conditional-append.js";
 import { onFollowerSpace } from "../../replication/full-disks.js";
 import { FetchOperation, type FetchPart } from "../../replication/operations/fetch-operation.js";
 import type { FetchContext, FetchSession } from "../../replication/operations/fetch-session.js";
@@ -45,6 +46,7 @@ export const fetch = handler({
       request.respondWithError(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
       return;
     }
+    if (replicaId >= 0) request.connection.prioritize();
     const { replicas } = scope;
     if (body.isolationLevel !== READ_UNCOMMITTED && body.isolationLevel !== READ_COMMITTED) {
       // The protocol has no error for an invalid isolation level. Apache Kafka returns the same
@@ -119,25 +121,26 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
     if (this.isComplete) return;
     this.isComplete = true;
     this.cancel();
+    this.scope.services.bufferedResponses.waiting.delete(this.connection);
     if (this.session !== null) this.scope.replicas.sessions.end(this.session);
     for (const part of this.parts) part.operation = null;
     this.request.finish();
   }
 
-  /**
-   * Returns how many bytes the response may use now. Followers are not limited, because
-   * acknowledgements wait for them.
-   */
+  /** Followers and the schema registry do not wait, because acknowledgements wait for them. */
+  protected override mayRead(): boolean {
+    if (this.isFromFollower || this.request.clientId === REGISTRY_CLIENT) return true;
+    return this.scope.services.bufferedResponses.admits(this.connection, this);
+  }
+
   protected override availableBytes(): number {
-    if (this.isFromFollower) return this.maxBytes;
-    return this.scope.services.bufferedResponses.maxFetchBytes(
-      this.heldBytes,
-      this.request.connection.largestReadBytes,
-    );
+    if (this.isFromFollower) return super.availableBytes();
+    return this.scope.services.bufferedResponses.maxFetchBytes(this.heldBytes);
   }
 
   protected override onMemoryUsed(bytes: number): void {
-    this.scope.services.bufferedResponses.bytes += bytes - this.heldBytes;
+    if (this.isFromFollower) return;
+    this.scope.services.bufferedResponses.add(bytes - this.heldBytes);
     this.heldBytes = bytes;
   }
 
@@ -173,8 +176,9 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
     request.loans = collectLoans(this.parts);
     if (!this.isFromFollower) {
       const { isAdmitted, waitMs } = scope.services.quotas.admitFetched(this.bytes, request, scope.image.clientQuotas);
-      request.throttle(waitMs);
-      if (!isAdmitted) {
+      // Only a throttled response tells a client that there may be records although it got none.
+      request.throttle(Math.max(waitMs, this.isDeniedMemory ? 1 : 0));
+      if (!isAdmitted || this.isDeniedMemory) {
         // Clients do not accept a new session from a response that lacks its partitions (KIP-219).
         if (this.session !== null && !this.isIncremental) scope.replicas.sessions.end(this.session);
         request.respond({ sessionId: this.isIncremental ? this.sessionId : 0, responses: [] });

@@ -5,7 +5,7 @@ import type { Usage } from "./resource-findings.js";
 
 /** Measures JavaScript's heap, in bytes. */
 export interface HeapMeter {
-  /** Returns the size of the long-lived objects, including garbage, and the size at which the process aborts. */
+  /** Returns the size of the long-lived objects, including garbage, and the size that they may reach. */
   measure(): Usage;
   /** Returns the size of all objects, including garbage. */
   totalBytes(): number;
@@ -87,7 +87,10 @@ export class HeapGuard {
       if (this.level === "full") logger.warn("The heap is nearly full, so new producers are rejected.", fields);
       else if (previous === "full") logger.info("The heap has room for new producers again.", fields);
       else if (this.level === "low")
-        logger.warn("The heap is filling up. Raise its limit with NODE_OPTIONS=--max-old-space-size=MB.", fields);
+        logger.warn(
+          "The heap is filling up. Raise the memory limit, or set NODE_OPTIONS=--max-old-space-size=MB.",
+          fields,
+        );
     }
     return { used, limit };
   }

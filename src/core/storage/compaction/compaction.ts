@@ -172,6 +172,10 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     return this.job === null && !this.hasLostJob ? this.map.buffer : null;
   }
 
+  get keyBytes(): number {
+    return this.map.buffer?.byteLength ?? 0;
+  }
+
   /** Whether files are being swapped, in which case no old or new segment may be removed. */
   get isSwapping(): boolean {
     return this.swap !== null;

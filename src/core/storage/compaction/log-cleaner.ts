@@ -57,6 +57,11 @@ export class LogCleaner implements CompactionOwner, TimerTask {
     this.context = context;
   }
 
+  /** Size of the buffer for keys; 0 until a cleaning has needed it. */
+  get keyBytes(): number {
+    return this.running?.keyBytes ?? this.keyBuffer?.byteLength ?? 0;
+  }
+
   start(): void {
     if (this.context.config.cleaner.isEnabled) this.scheduleCheck(this.context.config.cleaner.backoffMs);
   }

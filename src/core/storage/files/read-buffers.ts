@@ -32,8 +32,11 @@ export class ReadBuffer implements Loan {
 export class ReadBuffers {
   private readonly unused: ReadBuffer[] = [];
   private readonly observer: Observer | undefined;
+  private readonly maxUnusedBytes: number;
 
-  constructor(observer?: Observer) {
+  /** `shareBytes` is the memory that the buffers' users may hold. Up to half as much is kept for reuse. */
+  constructor(observer?: Observer, shareBytes: number = Number.POSITIVE_INFINITY) {
+    this.maxUnusedBytes = Math.min(MAX_UNUSED_BYTES, shareBytes / 2);
     this.observer = observer;
   }
 
@@ -55,7 +58,7 @@ export class ReadBuffers {
     unused.push(buffer);
     let bytes = 0;
     for (const { memory } of unused) bytes += memory.length;
-    while (unused.length > MAX_UNUSED_BUFFERS || bytes > MAX_UNUSED_BYTES)
+    while (unused.length > MAX_UNUSED_BUFFERS || bytes > this.maxUnusedBytes)
       bytes -= (unused.shift() as ReadBuffer).memory.length;
   }
 

@@ -2,6 +2,7 @@ import type { Observer } from "../../ports/index.js";
 
 /** Reusable memory that must be released after each use. */
 export interface Loan {
+  readonly memory: Uint8Array;
   /**
    * Releases the memory. Call this method once for each use. If it is never called, the garbage
    * collector frees the memory.

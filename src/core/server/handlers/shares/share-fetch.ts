@@ -47,7 +47,10 @@ export const shareFetch = handler({
     gather(
       steps,
       (step, done: (nothing: null) => void) => step(() => done(null)),
-      request.wrapCallback(() => request.respond(response.toFetchResponse())),
+      request.wrapCallback(() => {
+        for (const loan of request.loans) scope.services.bufferedResponses.unpin(loan);
+        request.respond(response.toFetchResponse());
+      }),
     );
   },
 });
@@ -157,8 +160,9 @@ function fetch(
       body.maxBytes,
       scope.config.number("fetch.max.bytes"),
       quotas.maxFetchBytes(request, scope.image.clientQuotas),
-      bufferedResponses.maxFetchBytes(0, connection.largestReadBytes),
     ),
+    connection,
+    memory: bufferedResponses,
     maxRecords: body.maxRecords,
     batchSize: body.batchSize,
     isRecordLimit: body.shareAcquireMode === RECORD_LIMIT,
@@ -173,6 +177,8 @@ function fetch(
       request.loans = reads.flatMap(({ loans }) => loans);
       for (const read of reads) response.addFetched(read);
       if (scope.events.wantsTraffic) publishFetched(request, scope, reads);
+      // The response may still have to wait until the acknowledgements are stored.
+      for (const loan of request.loans) bufferedResponses.pin(loan);
       done();
     },
   });

@@ -5,14 +5,14 @@ import { AcknowledgeType } from "../../../shares/acknowledgements.js";
 import { batchOf } from "../../../storage/testing/batches.js";
 import { FrontBench, type TestClient } from "../../front/front.test.support.js";
 
-const { accept, reject } = AcknowledgeType;
+const { accept, reject, release } = AcknowledgeType;
 const LOCKS = 100;
 const BATCH_RECORDS = 10;
 const ALTER_CLIENT_QUOTAS = 49;
 
 /** A broker whose share group starts at the first of the records in jobs-0, and a member of that group. */
 class Queue extends FrontBench {
-  private readonly client: TestClient;
+  readonly client: TestClient;
   private readonly topicId: string;
   private sessionEpoch = 0;
 
@@ -37,13 +37,16 @@ class Queue extends FrontBench {
   }
 
   /** Acknowledges single records, and returns the offsets of those that the same request acquires. */
-  exchange(types: ReadonlyMap<number, number> = new Map()): { offsets: number[]; throttleTimeMs: number } {
+  exchange(
+    types: ReadonlyMap<number, number> = new Map(),
+    maxRecords = 500,
+  ): { offsets: number[]; throttleTimeMs: number } {
     const acknowledgementBatches = Array.from(types, ([offset, type]) => {
       return { firstOffset: offset, lastOffset: offset, acknowledgeTypes: [type] };
     });
     this.client.send(Apis.ShareFetch, 2, {
       ...{ groupId: "g", memberId: "m", shareSessionEpoch: this.sessionEpoch++ },
-      ...{ maxWaitMs: 20, minBytes: 1, maxBytes: 1_000_000, maxRecords: 500, batchSize: 500 },
+      ...{ maxWaitMs: 20, minBytes: 1, maxBytes: 1_000_000, maxRecords, batchSize: 500 },
       topics: [{ topicId: this.topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }],
     });
     for (let i = 0; i < 3; i++) this.testPorts.advance(10);
@@ -98,4 +101,27 @@ test("a share consumer over its quota is throttled, and no records are locked fo
   assert.ok(second.throttleTimeMs > 1000, String(second.throttleTimeMs));
   queue.testPorts.advance(11_000);
   assert.equal(queue.exchange().offsets[0], LOCKS);
+});
+
+test("one fetch gathers released records from all over those in flight", () => {
+  const queue = new Queue(LOCKS);
+  const { offsets } = queue.exchange();
+  queue.exchange(new Map(offsets.map((offset) => [offset, offset % 10 === 0 ? release : accept])), 0);
+  assert.deepEqual(
+    queue.exchange(new Map(), 10).offsets,
+    offsets.filter((offset) => offset % 10 === 0),
+  );
+});
+
+test("a share consumer waits while the memory for responses is full", () => {
+  const queue = new Queue(LOCKS);
+  const { bufferedResponses } = queue.services;
+  bufferedResponses.add(2 ** 30);
+  assert.throws(() => queue.exchange(), /no response to ShareFetch/);
+  bufferedResponses.add(-(2 ** 30));
+  queue.testPorts.advance(10);
+  assert.equal(queue.client.receive(Apis.ShareFetch, 2).errorCode, 0);
+  assert.equal(queue.exchange().offsets.length, LOCKS);
+  queue.client.close();
+  assert.equal(bufferedResponses.bytes, 0);
 });

@@ -1,0 +1,96 @@
+import { formatBytes } from "../../base/text.js";
+
+const MIB = 2 ** 20;
+const UNLIMITED = Number.POSITIVE_INFINITY;
+/** Memory for Node, the program's code and its threads, which is not divided. */
+const PROGRAM_BYTES = 96 * MIB;
+export const MIN_MEMORY_LIMIT_BYTES: number = 256 * MIB;
+
+export type MemoryShare = "heap" | "requests" | "responses" | "tls" | "tails" | "indexes" | "cleaner" | "workers";
+export type MemoryShares = Readonly<Record<MemoryShare, number>>;
+
+interface ShareRule {
+  readonly percent: number;
+  /** Size beyond which more memory is of no use. It also applies to a node without a limit. */
+  readonly maxMib: number;
+  /** Configs that set the share, in order of precedence. */
+  readonly configs?: readonly string[];
+}
+
+/** What the percentages leave is for connections, replication, spare buffers and garbage. */
+const RULES: Readonly<Record<MemoryShare, ShareRule>> = {
+  heap: { percent: 35, maxMib: UNLIMITED },
+  requests: { percent: 8, maxMib: 256, configs: ["queued.max.request.bytes"] },
+  responses: {
+    percent: 10,
+    maxMib: 256,
+    configs: ["holdfast.buffered.responses.max.bytes", "holdfast.unread.answers.max.bytes"],
+  },
+  tls: { percent: 4, maxMib: 128 },
+  tails: { percent: 4, maxMib: 32 },
+  indexes: { percent: 2, maxMib: 16 },
+  cleaner: { percent: 6, maxMib: 128, configs: ["log.cleaner.dedupe.buffer.size"] },
+  workers: { percent: 5, maxMib: 256 },
+};
+
+export const MEMORY_SHARES = Object.keys(RULES) as readonly MemoryShare[];
+
+/** What the system allows a node's process, in bytes. */
+export interface ProcessLimits {
+  /** Limit of the control group, or the machine's memory. */
+  readonly memoryBytes: number;
+  /** Value of `--max-old-space-size`; null if it is not set. */
+  readonly heapBytes: number | null;
+}
+
+/** A node's memory limit and its division, in bytes. */
+export interface MemoryBudget {
+  /** Infinite for a node that shares its process and has no configured limit. */
+  readonly limitBytes: number;
+  readonly shares: MemoryShares;
+}
+
+/** Divides the limit. `configuredBytes` is `holdfast.memory.limit.bytes`, and `properties` must be valid. */
+export function memoryBudget(
+  configuredBytes: number,
+  properties: ReadonlyMap<string, string>,
+  limits?: ProcessLimits,
+): MemoryBudget {
+  const limitBytes = configuredBytes > 0 ? configuredBytes : (limits?.memoryBytes ?? UNLIMITED);
+  const sizeOf = (share: MemoryShare): number => {
+    const name = RULES[share].configs?.find((each) => properties.has(each));
+    if (name === undefined) return (share === "heap" ? limits?.heapBytes : null) ?? defaultShare(share, limitBytes);
+    const bytes = Number(properties.get(name));
+    return bytes > 0 ? bytes : UNLIMITED;
+  };
+  return { limitBytes, shares: Object.fromEntries(MEMORY_SHARES.map((each) => [each, sizeOf(each)])) as MemoryShares };
+}
+
+function defaultShare(share: MemoryShare, limitBytes: number): number {
+  const { percent, maxMib } = RULES[share];
+  const dividedMib = (Math.max(limitBytes, MIN_MEMORY_LIMIT_BYTES) - PROGRAM_BYTES) / MIB;
+  return Math.min(maxMib, Math.floor((dividedMib * percent) / 100)) * MIB;
+}
+
+/** Returns the default of a config that sets a share; null for any other config. */
+export function budgetedDefault(name: string, { limitBytes }: MemoryBudget): number | null {
+  const share = MEMORY_SHARES.find((each) => RULES[each].configs?.includes(name));
+  // Clients expect Apache Kafka's default for `queued.max.request.bytes`, which is −1.
+  return share === undefined || share === "requests" ? null : defaultShare(share, limitBytes);
+}
+
+/** Returns why a node with this budget may run out of memory; null if the budget fits. */
+export function budgetWarning({ limitBytes, shares }: MemoryBudget, availableBytes: number): string | null {
+  const limit = `The memory limit is ${formatBytes(limitBytes)}`;
+  if (limitBytes > availableBytes)
+    return `${limit}, but the node has only ${formatBytes(availableBytes)}. Lower holdfast.memory.limit.bytes.`;
+  if (limitBytes < MIN_MEMORY_LIMIT_BYTES)
+    return `${limit}, but a busy node needs at least ${formatBytes(MIN_MEMORY_LIMIT_BYTES)}.`;
+  if (MEMORY_SHARES.reduce((sum, share) => sum + shares[share], PROGRAM_BYTES) <= limitBytes) return null;
+  const raised = MEMORY_SHARES.filter((share) => shares[share] > defaultShare(share, limitBytes)).map((share) => {
+    const size = shares[share] === UNLIMITED ? "unlimited" : formatBytes(shares[share]);
+    const name = RULES[share].configs?.[0] ?? "--max-old-space-size";
+    return `${name} is ${size} instead of ${formatBytes(defaultShare(share, limitBytes))}`;
+  });
+  return `${limit}, and these settings do not fit: ${raised.join("; ")}. Remove them, or raise the limit.`;
+}
