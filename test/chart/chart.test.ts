@@ -68,10 +68,10 @@ test("a fourth broker changes neither the running pods nor their cluster id", ()
   assert.deepEqual(after, { ...before, replicas: 4 });
 });
 
-test("the default node is a controller with TLS, logins, and a heap of half its memory", () => {
+test("the default node is a controller with TLS, logins, and its pod's memory limit", () => {
   const result = start(defaults, 2);
   assert.match(outputOf(result), /^KAFKA_PROCESS_ROLES=broker,controller$/m);
-  assert.match(result.stdout, /--max-old-space-size=512\b/);
+  assert.match(result.stdout, /^KAFKA_HOLDFAST_MEMORY_LIMIT_BYTES=1073741824$/m);
   assert.equal(result.stderr, "");
   assert.match(property(defaults, "listener.security.protocol.map") ?? "", /^(\w+:SASL_SSL,?)+$/);
   assert.equal(property(defaults, "min.insync.replicas"), "2");

@@ -44,7 +44,7 @@ persistence:
   # Default: the cluster's default class.
   storageClass: ""
 
-# A broker's heap may grow to half of its memory limit.
+# A broker divides its memory limit among its heap and buffers: see Memory in docs/guide/operations.md.
 resources:
   requests: { cpu: 100m, memory: 512Mi }
   limits: { memory: 1Gi }

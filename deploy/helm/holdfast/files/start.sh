@@ -20,8 +20,10 @@ if [ -n "${EXTERNAL_ADDRESSES-}" ]; then
   KAFKA_LISTENERS+=,EXTERNAL://:9096
   KAFKA_ADVERTISED_LISTENERS+=,EXTERNAL://${addresses[id]:?externalAccess.addresses has no entry for broker $id}
 fi
-# Records are held in buffers outside the heap.
-export NODE_OPTIONS="--max-old-space-size=$((MEMORY_LIMIT_MB / 2)) ${NODE_OPTIONS-}"
+# A sandboxed pod may not see its control group.
+if ((MEMORY_LIMIT_MB >= 256)) && [[ $(< "$config/server.properties") != *holdfast.memory.limit.bytes=* ]]; then
+  export KAFKA_HOLDFAST_MEMORY_LIMIT_BYTES=${KAFKA_HOLDFAST_MEMORY_LIMIT_BYTES-$((MEMORY_LIMIT_MB * 1048576))}
+fi
 
 rm -f "$HOLDFAST_READY_FILE"
 node "$config/seed.mjs" > "$run/seed.json"
