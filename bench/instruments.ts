@@ -119,7 +119,10 @@ export async function makeTopic(cluster: LocalCluster, name: string, partitions:
   await untilInSync(cluster, name);
 }
 
-export function residentMegabytes(pid: number): number {
-  const [, kilobytes] = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, "utf8")) as RegExpExecArray;
+/** Returns the resident memory of a process, or with "VmHWM" its peak. */
+export function residentMegabytes(pid: number, field: "VmRSS" | "VmHWM" = "VmRSS"): number {
+  const [, kilobytes] = new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(
+    readFileSync(`/proc/${pid}/status`, "utf8"),
+  ) as RegExpExecArray;
   return Number(kilobytes) / 1024;
 }

@@ -1,5 +1,6 @@
 import { CONSOLE } from "./console.js";
 import { COORDINATORS } from "./coordinators.js";
+import { CROWDS } from "./crowds.js";
 import { FAILURES } from "./failures.js";
 import { FEATURES } from "./features.js";
 import { RECORDS } from "./records.js";
@@ -16,6 +17,7 @@ export const ROWS: Rows = {
   ...COORDINATORS,
   ...FEATURES,
   ...CONSOLE,
+  ...CROWDS,
   // These come last, because their clusters keep running.
   ...WARM,
 };

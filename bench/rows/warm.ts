@@ -9,15 +9,16 @@ interface WarmFigure {
   readonly name: string;
   readonly unit: string;
   readonly better: "lower" | "higher";
-  /** The requirement for each of `SETUPS`. */
+  /** The requirement for each of the row's setups. */
   readonly bounds?: readonly string[];
   /** Takes the figure from the outcomes of the row's loads. */
   of(outcomes: readonly Outcome[]): number;
 }
 
-const SETUPS: readonly SetupName[] = ["unsynced", "fsync"];
 const RATE: WarmFigure = { name: "rate", unit: "records/s", better: "higher", of: ([first]) => first.perSecond };
 const REQUIRED_RATE: WarmFigure = { ...RATE, bounds: ["≥ kafka", "≥ 0.85 × kafka"] };
+const LEVEL_RATE: WarmFigure = { ...RATE, bounds: ["≥ kafka"] };
+const CODEC_RATE: WarmFigure = { ...RATE, bounds: ["≥ 1.3 × kafka"] };
 const OTHER_RATE: WarmFigure = { ...RATE, name: "the other's rate", of: ([, other]) => other.perSecond };
 const CPU: WarmFigure = { name: "CPU per record", unit: "µs", better: "lower", of: ([first]) => first.cpuMicros };
 const P50: WarmFigure = { name: "p50", unit: "ms", better: "lower", of: ([first]) => first.p50Ms };
@@ -36,21 +37,40 @@ export const WARM: Rows = {
   latency: warmRow("500 records/s", [loads.SINGLE_RECORDS], [P50, P99]),
   quiet: warmRow("quiet beside a producer", [loads.QUIET, loads.KEYED_100], [QUIET_P99]),
   consumer: warmRow("quiet beside a reader", [loads.QUIET, loads.OLD_READER], [QUIET_P99, OTHER_RATE]),
+  events: productionRow("events", [loads.events("none")], [RATE, CPU]),
+  lz4: productionRow("lz4", [loads.events("lz4")], [LEVEL_RATE, CPU]),
+  zstd: productionRow("zstd", [loads.events("zstd")], [CODEC_RATE, CPU]),
+  gzip: productionRow("gzip", [loads.events("gzip")], [CODEC_RATE, CPU]),
+  "three-groups": productionRow("snappy, 3 groups", [loads.THREE_GROUPS], [CODEC_RATE, CPU]),
+  services: productionRow("50 services", [loads.SERVICES], [P50, P99]),
+  "small-transactions": productionRow("transactions", [loads.TRANSACTIONS], [RATE, P99]),
+  share: productionRow("share group", [loads.SHARE_GROUP], [LEVEL_RATE, CPU]),
+  "busy-share": productionRow(
+    "share group beside a producer",
+    [loads.SHARE_GROUP, loads.events("none")],
+    [LEVEL_RATE, OTHER_RATE],
+  ),
 };
 
-function warmRow(title: string, rowLoads: readonly loads.Load[], figures: readonly WarmFigure[]): Row {
+/** Returns a row on clusters with TLS and logins. Holdfast has fsync and a memory limit of 1 GiB. */
+function productionRow(title: string, rowLoads: readonly loads.Load[], figures: readonly WarmFigure[]): Row {
+  return warmRow(`TLS, ${title}`, rowLoads, figures, true);
+}
+
+function warmRow(title: string, rowLoads: readonly loads.Load[], figures: readonly WarmFigure[], secure = false): Row {
+  const setups: readonly SetupName[] = secure ? ["fsync"] : ["unsynced", "fsync"];
   const nameOf = (setup: SetupName, { name }: WarmFigure): string => `${title}, ${setup}: ${name}`;
   const collect = async (outcomesOf: (setup: SetupName) => Promise<Outcome[]>): Promise<Record<string, number>> => {
     const values: Record<string, number> = {};
-    for (const setup of SETUPS) {
+    for (const setup of setups) {
       const outcomes = await outcomesOf(setup);
       for (const figure of figures) values[nameOf(setup, figure)] = figure.of(outcomes);
     }
     return values;
   };
   const measureBuild: NonNullable<Row["measureBuild"]> = (root, { seconds }) =>
-    collect((setup) => runWarm(setup, root, rowLoads, seconds));
-  const descriptions = SETUPS.flatMap((setup, at) =>
+    collect((setup) => runWarm(setup, root, rowLoads, seconds, secure));
+  const descriptions = setups.flatMap((setup, at) =>
     figures.map((each) => [
       nameOf(setup, each),
       { unit: each.unit, better: each.better, bound: each.bounds?.[at] ?? "" },
@@ -61,7 +81,7 @@ function warmRow(title: string, rowLoads: readonly loads.Load[], figures: readon
     measureBuild,
     measure(engine, settings) {
       if (engine === "holdfast") return measureBuild(THIS_TREE.root, settings);
-      const outcomes = runWarm("kafka", THIS_TREE.root, rowLoads, settings.seconds);
+      const outcomes = runWarm("kafka", THIS_TREE.root, rowLoads, settings.seconds, secure);
       return collect(() => outcomes);
     },
   };

@@ -1,8 +1,10 @@
-import { type ChildProcessByStdio, spawn } from "node:child_process";
+import { type ChildProcessByStdio, execFile, spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
-import { run, THIS_TREE } from "../../test/support/commit-build.js";
+import { promisify } from "node:util";
+import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import { THIS_TREE } from "../../test/support/commit-build.js";
 import { toolArguments } from "../../test/support/java.js";
 import { goProgram } from "../../test/support/tools.js";
 import { endProcess } from "../floor.js";
@@ -21,8 +23,8 @@ export interface Counts {
 
 /** A producer or consumer that runs until it is stopped. */
 export interface Client {
-  /** Returns what has happened since the previous call. Throws if a record has failed. */
-  count(): Promise<Counts>;
+  /** Returns what has happened since the previous call. Throws if a record has failed. "round" is for a crowd. */
+  count(command?: "round"): Promise<Counts>;
   stop(): Promise<unknown>;
 }
 
@@ -31,8 +33,8 @@ class ClientProcess implements Client {
   private readonly child: ChildProcessByStdio<Writable, Readable, null>;
   private readonly lines: AsyncIterator<string>;
 
-  constructor(file: string, args: readonly string[]) {
-    this.child = spawn(file, args, { stdio: ["pipe", "pipe", "inherit"] });
+  constructor(file: string, args: readonly string[], env: NodeJS.ProcessEnv = process.env) {
+    this.child = spawn(file, args, { env, stdio: ["pipe", "pipe", "inherit"] });
     // `ask` reports the end of the process.
     this.child.stdin.on("error", () => undefined);
     this.lines = createInterface(this.child.stdout)[Symbol.asyncIterator]();
@@ -45,8 +47,8 @@ class ClientProcess implements Client {
     return value;
   }
 
-  async count(): Promise<Counts> {
-    return JSON.parse(await this.ask("count"));
+  async count(command = "count"): Promise<Counts> {
+    return JSON.parse(await this.ask(command));
   }
 
   stop(): Promise<void> {
@@ -54,23 +56,40 @@ class ClientProcess implements Client {
   }
 }
 
+function franzSettings(
+  { bootstrapServers, plan: { security } }: LocalCluster,
+  topic: string,
+): { args: string[]; env: NodeJS.ProcessEnv } {
+  const args = ["-servers", bootstrapServers, "-topic", topic];
+  if (!security) return { args, env: process.env };
+  const env = { ...process.env, LOGIN: `${security.username}:${security.password}` };
+  return { args: [...args, "-ca", join(security.directory as string, "ca.pem")], env };
+}
+
 /** Starts franz-go with the flags of client/main.go. */
-export async function startFranz(servers: string, topic: string, flags: readonly string[]): Promise<Client> {
-  return new ClientProcess(await goProgram(GO_SOURCE), ["-servers", servers, "-topic", topic, ...flags]);
+export async function startFranz(cluster: LocalCluster, topic: string, flags: readonly string[]): Promise<Client> {
+  const { args, env } = franzSettings(cluster, topic);
+  return new ClientProcess(await goProgram(GO_SOURCE), [...args, ...flags], env);
 }
 
 /** Writes records to the topic's partitions in turn. */
-export async function fillTopic(servers: string, topic: string, records: number): Promise<void> {
-  await run(await goProgram(GO_SOURCE), ["-servers", servers, "-topic", topic, "-fill", String(records)], GO_SOURCE);
+export async function fillTopic(
+  cluster: LocalCluster,
+  topic: string,
+  records: number,
+  flags: readonly string[] = [],
+): Promise<void> {
+  const { args, env } = franzSettings(cluster, topic);
+  await promisify(execFile)(await goProgram(GO_SOURCE), [...args, `-fill=${records}`, ...flags], { env });
 }
 
 /** All of Java's producers run in one JVM, which stays warm from one turn to the next. */
 let jvm: ClientProcess | null = null;
 
-export async function startJavaProducer(servers: string, topic: string): Promise<Client> {
+export async function startJavaProducer(cluster: LocalCluster, topic: string): Promise<Client> {
   jvm ??= new ClientProcess("java", await toolArguments("ProducerRate", [String(RECORD_BYTES)], []));
   const own = jvm;
-  await own.ask(`start ${servers} ${topic}`);
+  await own.ask(`start ${cluster.bootstrapServers} ${topic}`);
   return { count: () => own.count(), stop: () => own.ask("stop") };
 }
 

@@ -2,13 +2,14 @@ import { statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { stopJvm } from "./clients.js";
-import { JAVA, KEYED_1000, type Load, SINGLE_RECORDS } from "./loads.js";
+import { events, JAVA, KEYED_1000, type Load, SERVICES, SHARE_GROUP, SINGLE_RECORDS, TRANSACTIONS } from "./loads.js";
 import { type SetupName, startSetup } from "./setups.js";
 import { type Outcome, runTurn } from "./turn.js";
 import { warmUp } from "./warm-up.js";
 
 /** These loads spend the most time in code that must be compiled. */
 const WARM_UP_LOADS = [JAVA, KEYED_1000, SINGLE_RECORDS];
+const SECURE_WARM_UP_LOADS = [events("lz4"), SERVICES, TRANSACTIONS, SHARE_GROUP];
 const TMPFS_MAGIC = 0x01021994;
 
 /** Clusters run until the benchmark ends. Between their turns, they have no topics. */
@@ -21,21 +22,23 @@ export async function runWarm(
   root: string,
   loads: readonly Load[],
   seconds: number,
+  secure: boolean,
 ): Promise<Outcome[]> {
-  const key = `${setup} ${root}`;
-  const cluster = warm.get(key) ?? startWarm(setup, root, seconds);
+  const key = `${setup} ${root} ${secure}`;
+  const cluster = warm.get(key) ?? startWarm(setup, root, seconds, secure);
   warm.set(key, cluster);
   return runTurn(await cluster, loads, seconds);
 }
 
-async function startWarm(setup: SetupName, root: string, seconds: number): Promise<LocalCluster> {
+async function startWarm(setup: SetupName, root: string, seconds: number, secure: boolean): Promise<LocalCluster> {
   if (statfsSync(tmpdir()).type === TMPFS_MAGIC)
     throw new Error(`${tmpdir()} is in memory; set TMPDIR to a folder on the disk to measure`);
-  const cluster = await startSetup(setup, root);
+  const cluster = await startSetup(setup, root, secure);
   running.push(cluster);
   await warmUp(async (pass) => {
     const costs: number[] = [];
-    for (const load of WARM_UP_LOADS) costs.push((await runTurn(cluster, [load], seconds))[0].cpuMicros);
+    for (const load of secure ? SECURE_WARM_UP_LOADS : WARM_UP_LOADS)
+      costs.push((await runTurn(cluster, [load], seconds))[0].cpuMicros);
     const text = costs.map((cost) => cost.toFixed(1)).join(" · ");
     process.stderr.write(`  warm-up ${pass}, ${setup}: ${text} µs per record\n`);
     return costs.reduce((product, cost) => product * cost) ** (1 / costs.length);

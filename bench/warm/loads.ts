@@ -1,3 +1,6 @@
+import { alterConfigs } from "../../src/admin/configs.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import { until, withAdmin } from "../../test/support/cluster.js";
 import { PARTITIONS } from "../instruments.js";
 import { type Client, startFranz, startJavaProducer } from "./clients.js";
 
@@ -6,13 +9,18 @@ export interface Load {
   readonly partitions: number;
   /** Number of records that are written first. With none, the measurement includes the client's start. */
   readonly initialRecords: number;
-  start(servers: string, topic: string): Promise<Client>;
+  /** Flags of the client that writes those records. */
+  readonly initialFlags?: readonly string[];
+  start(cluster: LocalCluster, topic: string): Promise<Client>;
 }
 
 const OLD_RECORDS = 300_000;
+const EVENT_PARTITIONS = 24;
+const QUEUED_RECORDS = 4_000_000;
+const JOIN_TIMEOUT_MS = 60_000;
 
 function franz(partitions: number, ...flags: string[]): Load {
-  return { partitions, initialRecords: partitions, start: (servers, topic) => startFranz(servers, topic, flags) };
+  return { partitions, initialRecords: partitions, start: (cluster, topic) => startFranz(cluster, topic, flags) };
 }
 
 export const BULK: Load = franz(PARTITIONS);
@@ -23,3 +31,27 @@ export const SINGLE_RECORDS: Load = franz(PARTITIONS, "-rate=500", "-bytes=100")
 export const QUIET: Load = franz(3, "-keyed", "-rate=100", "-bytes=100");
 export const OLD_READER: Load = { ...franz(PARTITIONS, `-read=${OLD_RECORDS}`), initialRecords: OLD_RECORDS };
 export const JAVA: Load = { ...BULK, start: startJavaProducer };
+
+/** Returns a producer of keyed JSON events. */
+export function events(codec: "none" | "gzip" | "snappy" | "lz4" | "zstd", ...flags: string[]): Load {
+  return franz(EVENT_PARTITIONS, "-keyed", `-events=${codec}`, ...flags);
+}
+
+export const THREE_GROUPS: Load = events("snappy", "-groups=3");
+export const SERVICES: Load = events("snappy", "-groups=3", "-producers=50", "-rate=500");
+export const TRANSACTIONS: Load = events("snappy", "-producers=10", "-transactions");
+
+/** Four members work through a backlog, in batches of the size that Java's producer writes. */
+export const SHARE_GROUP: Load = {
+  partitions: 6,
+  initialRecords: QUEUED_RECORDS,
+  initialFlags: ["-bytes=100", "-batch=16384"],
+  async start(cluster, topic) {
+    const changes = [{ name: "share.auto.offset.reset", value: "earliest" }];
+    await withAdmin(cluster, (admin) => alterConfigs(admin, { type: "group", name: topic }, changes));
+    const members = await startFranz(cluster, topic, ["-share=4"]);
+    // Members get their partitions with a later heartbeat.
+    await until("the share group reads", JOIN_TIMEOUT_MS, async () => (await members.count()).records > 0);
+    return members;
+  },
+};

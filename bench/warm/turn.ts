@@ -31,16 +31,15 @@ let topicCount = 0;
  * the disk, so that the next turn does not pay for this one.
  */
 export async function runTurn(cluster: LocalCluster, loads: readonly Load[], seconds: number): Promise<Outcome[]> {
-  const servers = cluster.bootstrapServers;
   const topics = loads.map(() => `${TOPIC_PREFIX}${topicCount++}`);
   const clients: Client[] = [];
   try {
-    for (const [at, { partitions, initialRecords }] of loads.entries()) {
+    for (const [at, { partitions, initialRecords, initialFlags }] of loads.entries()) {
       await makeTopic(cluster, topics[at], partitions);
-      if (initialRecords > 0) await fillTopic(servers, topics[at], initialRecords);
+      if (initialRecords > 0) await fillTopic(cluster, topics[at], initialRecords, initialFlags);
     }
     await settle(cluster, Math.max(...loads.map(({ partitions }) => partitions)));
-    for (const [at, load] of loads.entries()) clients.push(await load.start(servers, topics[at]));
+    for (const [at, load] of loads.entries()) clients.push(await load.start(cluster, topics[at]));
     if (loads.every(({ initialRecords }) => initialRecords > 0)) await measure(cluster, clients, RAMP_MS);
     return await measure(cluster, clients, seconds * 1000);
   } finally {

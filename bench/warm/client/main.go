@@ -7,8 +7,11 @@ import (
 	"bufio"
 	"context"
 	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"flag"
+	"fmt"
 	"log"
 	"os"
 	"slices"
@@ -18,6 +21,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
 )
 
 var (
@@ -29,7 +33,18 @@ var (
 	fill    = flag.Int("fill", 0, "write this many records to the partitions in turn, and exit")
 	read    = flag.Int("read", 0, "read this many records from the start, over and over")
 
-	ctx = context.Background()
+	ca            = flag.String("ca", "", "file with the certificate to trust; turns on TLS, and a login with $LOGIN (USER:PASSWORD)")
+	codec         = flag.String("events", "", "write JSON events with this codec")
+	batchBytes    = flag.Int("batch", 1000012, "maximum size of a batch")
+	producers     = flag.Int("producers", 1, "number of producers")
+	transactional = flag.Bool("transactions", false, "write each record in its own transaction")
+	groups        = flag.Int("groups", 0, "number of groups that read what is written")
+	share         = flag.Int("share", 0, "read with this many members of a share group")
+	crowd         = flag.Int("crowd", 0, "run this many clients of all kinds; the line \"round\" begins a round")
+
+	ctx    = context.Background()
+	codecs = map[string]kgo.CompressionCodec{"gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
+		"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(), "none": kgo.NoCompression()}
 )
 
 type counts struct {
@@ -42,6 +57,7 @@ type counts struct {
 
 type meter struct {
 	sync.Mutex
+	round     int
 	records   int
 	latencies []time.Duration
 	lastAck   time.Time
@@ -64,8 +80,11 @@ func (m *meter) onRead(records int) {
 	m.records += records
 }
 
-func (m *meter) take() counts {
+func (m *meter) take(beginsRound bool) counts {
 	m.Lock()
+	if beginsRound {
+		m.round++
+	}
 	taken := counts{Records: m.records, StallMs: milliseconds(max(m.stall, time.Since(m.lastAck)))}
 	latencies := m.latencies
 	m.records, m.latencies, m.stall = 0, nil, 0
@@ -91,42 +110,76 @@ func check(err error) {
 	}
 }
 
+var trust = sync.OnceValue(func() *tls.Config {
+	pem, err := os.ReadFile(*ca)
+	check(err)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(pem)
+	return &tls.Config{RootCAs: roots}
+})
+
 func connect(options ...kgo.Opt) *kgo.Client {
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(*servers, ",")...),
-		kgo.DefaultProduceTopic(*topic), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(0),
-		kgo.DisableClientMetrics())...)
+	common := []kgo.Opt{kgo.SeedBrokers(strings.Split(*servers, ",")...), kgo.DefaultProduceTopic(*topic),
+		kgo.ProducerBatchCompression(codecs[*codec]), kgo.ProducerBatchMaxBytes(int32(*batchBytes)),
+		kgo.ProducerLinger(0), kgo.DisableClientMetrics()}
+	if *ca != "" {
+		user, password, _ := strings.Cut(os.Getenv("LOGIN"), ":")
+		common = append(common, kgo.Dialer(dial), kgo.SASL(plain.Auth{User: user, Pass: password}.AsMechanism()))
+	}
+	client, err := kgo.NewClient(append(common, options...)...)
 	check(err)
 	return client
 }
 
-func randomValue() []byte {
+var recordValues = sync.OnceValue(func() [][]byte {
+	if *codec != "" {
+		return events()
+	}
 	value := make([]byte, *size)
 	rand.Read(value)
-	return value
+	return [][]byte{value}
+})
+
+func newRecord(n int) *kgo.Record {
+	values := recordValues()
+	record := &kgo.Record{Value: values[n%len(values)]}
+	if *keyed {
+		record.Key = strconv.AppendInt(nil, int64(n), 10)
+	}
+	return record
 }
 
 func fillTopic() {
-	client, value := connect(kgo.RecordPartitioner(kgo.RoundRobinPartitioner())), randomValue()
-	for range *fill {
-		client.Produce(ctx, &kgo.Record{Value: value}, func(_ *kgo.Record, err error) { check(err) })
+	client := connect(kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
+	for n := range *fill {
+		client.Produce(ctx, newRecord(n), func(_ *kgo.Record, err error) { check(err) })
 	}
 	check(client.Flush(ctx))
 }
 
-func produce(m *meter) {
-	client, value, start := connect(), randomValue(), time.Now()
-	for n := int64(0); ; n++ {
+// produce writes this producer's part of the records. Together, all producers keep to the rate.
+func produce(m *meter, id int) {
+	client, start := connect(), time.Now()
+	for n := id; ; n += *producers {
 		if *rate > 0 {
 			time.Sleep(time.Until(start.Add(time.Duration(n) * time.Second / time.Duration(*rate))))
 		}
-		record, sent := &kgo.Record{Value: value}, time.Now()
-		if *keyed {
-			record.Key = strconv.AppendInt(nil, n, 10)
-		}
-		client.Produce(ctx, record, func(_ *kgo.Record, err error) {
+		sent := time.Now()
+		client.Produce(ctx, newRecord(n), func(_ *kgo.Record, err error) {
 			check(err)
 			m.onAcknowledged(sent)
 		})
+	}
+}
+
+func transact(m *meter, id int) {
+	client := connect(kgo.TransactionalID(fmt.Sprint(*topic, "-", id)))
+	for n := id; ; n += *producers {
+		began := time.Now()
+		check(client.BeginTransaction())
+		check(client.ProduceSync(ctx, newRecord(n)).FirstErr())
+		check(client.EndTransaction(ctx, kgo.TryCommit))
+		m.onAcknowledged(began)
 	}
 }
 
@@ -151,12 +204,27 @@ func main() {
 	case *fill > 0:
 		fillTopic()
 		return
+	case *crowd > 0:
+		go startCrowd(m)
+	case *share > 0:
+		for range *share {
+			go work(m)
+		}
+	case *transactional:
+		for id := range *producers {
+			go transact(m, id)
+		}
 	case *read > 0:
 		go consume(m)
 	default:
-		go produce(m)
+		for id := range *producers {
+			go produce(m, id)
+		}
+	}
+	for group := range *groups {
+		go follow(group)
 	}
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
-		check(json.NewEncoder(os.Stdout).Encode(m.take()))
+		check(json.NewEncoder(os.Stdout).Encode(m.take(input.Text() == "round")))
 	}
 }
