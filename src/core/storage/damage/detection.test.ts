@@ -335,3 +335,16 @@ test("a gap above the recovery point is compaction in a killed Apache Kafka's lo
     assert.deepEqual([log.logEndOffset, log.damage, setAside], isKafka ? [3, null, []] : [1, null, [[2, 3]]]);
   }
 });
+
+test("an empty log does not inherit the records of a folder that replaces its own while it runs", () => {
+  const opened = openLog({}, { flushAfterWrite: true });
+  const { ports, manager, log } = opened;
+  const other = manager.create("t", TEST_TOPIC_ID, 1, { config: log.config });
+  appendTexts(other, "foreign");
+  ports.advance(5000);
+  ports.disk.rename(log.directory, "/away");
+  ports.disk.rename(other.directory, log.directory);
+  log.restoreLostDirectory();
+  const restarted = reopenAfterCrash(opened, {}, { flushAfterWrite: true });
+  assert.deepEqual([restarted.log.logEndOffset, restarted.log.damage], [0, null]);
+});

@@ -7,6 +7,7 @@ import {
   parseOffsetName,
 } from "../files/file-names.js";
 import { identityOf } from "../files/identified-write.js";
+import { statOf } from "../files/on-disk.js";
 import { claimFolder, isOthersFolder, ownsFolder, takeOverFolder } from "../inventory/folder-owner.js";
 import type { Segment } from "../segment.js";
 import type { LogHoles } from "./log-holes.js";
@@ -16,6 +17,7 @@ import { type MisfitOwner, setAsideMisfits } from "./misfits.js";
 export interface LostFilesOwner extends MisfitOwner {
   readonly hasDirectory: boolean;
   readonly holes: LogHoles;
+  readonly writer: { readonly busySegment: Segment | null };
 }
 
 /**
@@ -41,11 +43,27 @@ export function restoreLostDirectory(log: LostFilesOwner): void {
     disk.writeFileAtomicallySync(`${log.directory}/${PARTITION_METADATA}`, encodePartitionMetadata(log.topicId));
     disk.syncDirectorySync(log.parentDirectory);
     renameUnknownSegments(log);
+    if (isForeign) replaceUnwrittenSegments(log);
     setAsideMisfits(log);
     findMissingSegments(log);
   }
   if (isForeign) takeOverFolder(log, names);
   else claimFolder(log);
+}
+
+/**
+ * Gives the segments without written records new files in another log's folder. They have no first batch by which a
+ * start could tell that a file of the same name is not theirs. Throws DiskError.
+ */
+function replaceUnwrittenSegments(log: LostFilesOwner): void {
+  const { disk } = log.context.ports;
+  for (const segment of log.segments.all) {
+    const { path, writtenBytes } = segment;
+    if (writtenBytes > 0 || segment === log.writer.busySegment) continue;
+    segment.closeFile();
+    if (disk.exists(path) && statOf(disk, path).bytes > 0) disk.rename(path, path + DAMAGED_FILE_SUFFIX);
+    segment.file.open(true);
+  }
 }
 
 /** Has the segments repaired whose files were removed or replaced. Throws DiskError. */
