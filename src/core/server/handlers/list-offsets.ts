@@ -12,6 +12,8 @@ import type { BrokerScope } from "../front/scope.js";
 type ListOffsets = typeof Apis.ListOffsets;
 type TopicResponse = NonNullable<Input<typeof ListOffsetsResponse>["topics"]>[number];
 
+/** Number of partitions that one request searches at a time. Each search holds at least a batch in memory. */
+const MAX_SEARCHES = 32;
 const READ_COMMITTED = 1;
 const DEBUGGING_REPLICA = -2;
 /** First version in which a response contains the leader epoch of the record's batch. */
@@ -43,6 +45,8 @@ class OffsetListing implements ConnectionObserver {
   private readonly scope: BrokerScope;
   private readonly queries: PartitionQuery[] = [];
   private pendingCount = 0;
+  private readonly searches: Iterator<void> = this.startQueries();
+  private isCancelled = false;
 
   constructor(request: Request<ListOffsets>, scope: BrokerScope) {
     this.request = request;
@@ -50,6 +54,19 @@ class OffsetListing implements ConnectionObserver {
   }
 
   begin(): void {
+    this.advance();
+    if (this.pendingCount > 0) this.request.connection.observe(this);
+  }
+
+  private advance(): void {
+    while (this.pendingCount < MAX_SEARCHES && this.searches.next().done !== true) this.pendingCount++;
+    if (this.pendingCount > 0) return;
+    this.request.connection.unobserve(this);
+    this.respond();
+  }
+
+  /** Starts the query of each partition, and yields after each one that has to wait. */
+  private *startQueries(): Generator<void> {
     const { request, scope } = this;
     const { body, version } = request;
     const { replicas } = scope;
@@ -63,8 +80,6 @@ class OffsetListing implements ConnectionObserver {
         seen.add(key);
       }
     }
-    // The count starts at 1, so that immediate results do not complete the response too early.
-    this.pendingCount = 1;
     for (const { name, partitions } of body.topics) {
       const isAllowed = authorize(request, scope, API_RULES.ListOffsets.topic, name);
       for (const { partitionIndex, currentLeaderEpoch, timestamp } of partitions) {
@@ -83,25 +98,19 @@ class OffsetListing implements ConnectionObserver {
           query.error = ErrorCode.UNSUPPORTED_VERSION;
           continue;
         }
-        this.pendingCount++;
-        if (query.begin(replicas, name, partitionIndex, currentLeaderEpoch, timestamp, reader, version)) {
-          this.pendingCount--;
-        }
+        if (!query.begin(replicas, name, partitionIndex, currentLeaderEpoch, timestamp, reader, version)) yield;
       }
     }
-    if (this.pendingCount > 1) request.connection.observe(this);
-    this.onListed();
   }
 
   onConnectionClosed(): void {
+    this.isCancelled = true;
     for (const query of this.queries) query.cancel();
   }
 
   onListed(): void {
     this.pendingCount--;
-    if (this.pendingCount > 0) return;
-    this.request.connection.unobserve(this);
-    this.request.run(() => this.respond());
+    if (!this.isCancelled) this.request.run(() => this.advance());
   }
 
   private respond(): void {
