@@ -148,7 +148,7 @@ groups:
         for: 5m
         labels: { severity: warning, wake: "no" }
         annotations:
-          summary: "A disk of node {{ $labels.node_id }} has less than 20% free."
+          summary: "A disk of node {{ $labels.node_id }} has less than 20% of its bytes or inodes free."
           runbook: docs/guide/three-machines.md#diskspacelow
       - alert: DiskNearlyFull
         expr: holdfast_health{job="holdfast", cause="disk-full"} > 0

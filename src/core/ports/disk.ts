@@ -74,6 +74,8 @@ export interface DiskSpace {
   readonly totalBytes: number;
   /** Number of bytes that this process may still write. */
   readonly usableBytes: number;
+  /** Number of files and folders that the file system can hold; absent if it reports no limit. */
+  readonly inodes?: { readonly total: number; readonly free: number };
 }
 
 export interface DiskLock {

@@ -22,6 +22,7 @@ export function storageConfig(config: NodeConfig, clusterId: string | null): Sto
     journalBytes: config.number("holdfast.journal.bytes"),
     memoryTailBytes: config.memory.shares.tails,
     readBufferBytes: config.memory.shares.responses,
+    indexCacheBytes: config.memory.shares.indexes,
     highWatermarkCheckpointMs: config.number("replica.high.watermark.checkpoint.interval.ms"),
     retentionCheckMs: config.number("log.retention.check.interval.ms"),
     producerCheckMs: config.number("producer.id.expiration.check.interval.ms"),

@@ -64,6 +64,13 @@ export class BatchPlacement {
     return null;
   }
 
+  /** Calls `done`, possibly at once, when `length` bytes at `position` can be checked without reading the index. */
+  prepare(position: number, length: number, done: () => void): void {
+    const { baseOffset, isRemoved, offsetIndex } = this.segment;
+    const needsIndex = !isRemoved && baseOffset < this.log.offsets.gapsEnd;
+    if (!needsIndex || offsetIndex.prefetchPositions(position, position + length, done)) done();
+  }
+
   /** Returns whether records are missing if the segment's file ends here. */
   isIncomplete(endOffset: number): boolean {
     const { log, nextOffset } = this;

@@ -166,6 +166,8 @@ export interface StorageConfig {
    * Maximum number of open files. If it is exceeded, the files of idle active segments are closed.
    */
   readonly maxOpenFiles: number;
+  /** Maximum size of the cached pages of all offset and time indexes, in bytes. */
+  readonly indexCacheBytes: number;
 }
 
 export const DEFAULT_STORAGE_CONFIG: StorageConfig = {
@@ -201,4 +203,5 @@ export const DEFAULT_STORAGE_CONFIG: StorageConfig = {
   setAsideBytes: 10737418240,
   loadSliceMs: 8,
   maxOpenFiles: 4096,
+  indexCacheBytes: 8388608,
 };

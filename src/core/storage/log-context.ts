@@ -5,12 +5,13 @@ import { RecordCursor } from "../protocol/records/cursor.js";
 import { BatchValidator } from "../protocol/records/validate.js";
 import { RepairStats } from "./damage/repair-stats.js";
 import { ownRetention, type RetentionSource } from "./deletion/retention-limits.js";
-import { DiskReserve } from "./directories/disk-reserve.js";
+import { DiskReserve, type ReserveOwner } from "./directories/disk-reserve.js";
 import { NewFolders } from "./directories/new-folders.js";
 import { WriteTurns } from "./directories/write-turns.js";
 import { EarlySyncs } from "./early-syncs.js";
 import { FilePool } from "./files/file-pool.js";
 import { ReadBuffers } from "./files/read-buffers.js";
+import { IndexPages } from "./indexes/index-pages.js";
 import { JobQueue } from "./jobs/job-queue.js";
 import type { Journal } from "./journal/journal.js";
 import { KeptData } from "./kept/kept-data.js";
@@ -24,6 +25,7 @@ export class LogContext {
   /** Current settings. `LogManager.reconfigure` replaces them. */
   config: StorageConfig;
   readonly files: FilePool;
+  readonly indexPages: IndexPages;
   readonly tail: MemoryTail;
   readonly readBuffers: ReadBuffers;
   readonly earlySyncs: EarlySyncs;
@@ -68,6 +70,8 @@ export class LogContext {
   onRemovalPaused: ((resume: () => void) => void) | null = null;
   /** Called whenever a disk is found to be nearly full. */
   onLowSpace: (() => void) | null = null;
+  /** Returns the logs of the log directory at `path`. */
+  logsAt: ReserveOwner["logsAt"] = () => [];
   /** The journals, by the path of their log directory. */
   readonly journals = new Map<string, Journal>();
   private readonly reserves = new Map<string, DiskReserve>();
@@ -78,6 +82,7 @@ export class LogContext {
     this.retention = ownRetention(ports.clock);
     this.kept = new KeptData(ports);
     this.files = new FilePool(ports.disk, config.maxOpenFiles);
+    this.indexPages = new IndexPages(ports, config.indexCacheBytes);
     this.earlySyncs = new EarlySyncs(ports.clock);
     this.newFolders = new NewFolders(ports);
     this.writeTurns = new WriteTurns(ports);

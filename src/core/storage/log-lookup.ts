@@ -7,6 +7,7 @@ import { type FoundRecord, findByTimestamp, type SearchResult, searchBatch } fro
 import type { LeaderEpochs } from "./leader-epochs.js";
 import type { LocalLog } from "./local-log.js";
 import { LogRead, type OffsetLookup } from "./log-read.js";
+import type { Segment } from "./segment.js";
 
 /** The part of `Log` that lookups use. */
 export interface LookupOwner extends LocalLog {
@@ -15,16 +16,24 @@ export interface LookupOwner extends LocalLog {
   read(read: LogRead): boolean;
 }
 
-const STEP_BYTES = 262144;
+/** The index usually leads close to the record, so the reads start small and then double. */
+const FIRST_STEP_BYTES = 16384;
+const MAX_STEP_BYTES = 262144;
 
-/** Implements `Log.offsetForTimestamp`. */
-export function offsetForTimestamp(log: LookupOwner, lookup: OffsetLookup): boolean {
+/** Implements `Log.offsetForTimestamp`. `prefetched` is the segment whose index the lookup has already waited for. */
+export function offsetForTimestamp(log: LookupOwner, lookup: OffsetLookup, prefetched?: Segment): boolean {
   clear(lookup);
   if (log.failure !== null) return fail(lookup, ErrorCode.KAFKA_STORAGE_ERROR);
   const indexed = clampTimestamp(lookup.timestamp);
   for (const segment of log.segments.all) {
     if (segment.size === 0 || segment.newestTimestamp() < indexed) continue;
-    const from = Math.max(segment.timeIndex.offsetBefore(indexed), log.offsets.localLogStartOffset);
+    const restart = (): void => {
+      if (!lookup.isCancelled && offsetForTimestamp(log, lookup, segment)) lookup.onOffsetFound(lookup);
+    };
+    if (segment !== prefetched && !segment.timeIndex.prefetchTimestamp(indexed, restart)) return false;
+    let from = log.offsets.localLogStartOffset;
+    if (!log.guard(() => (from = Math.max(from, segment.timeIndex.offsetBefore(indexed)))))
+      return fail(lookup, ErrorCode.KAFKA_STORAGE_ERROR);
     const search = new TimestampSearch(log, lookup, lookup.timestamp, Math.max(from, segment.baseOffset));
     return search.step(offsetForTimestamp);
   }
@@ -89,7 +98,7 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
     this.lookup = lookup;
     this.timestamp = timestamp;
     this.startOffset = from;
-    this.maxBytes = STEP_BYTES;
+    this.maxBytes = FIRST_STEP_BYTES;
   }
 
   /**
@@ -131,7 +140,9 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
 
   private continueSearch(): Outcome {
     try {
-      return this.searchChunks();
+      const outcome = this.searchChunks();
+      if (outcome !== "waiting") for (const loan of this.loans) loan.release();
+      return outcome;
     } catch (error) {
       contain(this.log.context.ports, error, workOn(this.log, "search", this.startOffset));
       return this.fail(ErrorCode.KAFKA_STORAGE_ERROR);
@@ -149,6 +160,7 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
       this.at = 0;
     }
     this.startOffset = this.nextOffset;
+    this.maxBytes = Math.min(2 * this.maxBytes, MAX_STEP_BYTES);
     return "next";
   }
 

@@ -115,7 +115,10 @@ export class LogManager implements CheckpointerOwner {
     }
     this.checkpointer = new LogCheckpointer(this, context);
     this.cleaner = new LogCleaner(this, context);
-    this.scrubber = new Scrubber(context, () => [...this.logs(), ...this.metadataLogs]);
+    this.scrubber = new Scrubber(context, {
+      logs: () => (this.loadTask === null ? this.healthyLogs() : null),
+      directory: () => this.onlineDirectories.at(0)?.path,
+    });
     for (const { path } of this.onlineDirectories) context.retained.open(path);
     this.updateCordoned();
     this.retention = new RetentionSchedule(context, () => this.logs());
@@ -125,6 +128,7 @@ export class LogManager implements CheckpointerOwner {
       if (log === truncated) this.checkpointer.onTruncated(log, done);
       else done();
     };
+    context.logsAt = (path) => this.logsIn(this.directoryAt(path));
     context.onLowSpace = () => this.retention.hasten();
     context.onLogFailed = (log, error, duringSync) => this.onLogFailed(log, error, duringSync);
   }
@@ -557,6 +561,7 @@ export class LogManager implements CheckpointerOwner {
    */
   close(brokerEpoch: number, completion: CloseCompletion): void {
     this.stopMaintenance();
+    this.scrubber.save();
     new CloseTask(this, this.ports, brokerEpoch >= 0 ? brokerEpoch : this.brokerEpochs.known, completion).start();
   }
 

@@ -51,10 +51,10 @@ export class LogReader {
     this.log = log;
   }
 
-  /** Implements `Log.read`. */
-  read(read: LogRead): boolean {
+  /** Implements `Log.read`. `prefetched` is the segment whose index the read has already waited for. */
+  read(read: LogRead, prefetched: Segment | null = null): boolean {
     try {
-      return this.begin(read);
+      return this.begin(read, prefetched);
     } catch (error) {
       return this.failRead(read, error);
     }
@@ -70,7 +70,7 @@ export class LogReader {
     return true;
   }
 
-  private begin(read: LogRead): boolean {
+  private begin(read: LogRead, prefetched: Segment | null): boolean {
     const { log } = this;
     read.clear();
     if (log.failure !== null) {
@@ -92,7 +92,7 @@ export class LogReader {
       readTail(log, read);
       return true;
     }
-    return new DiskReader(log, read, this).begin();
+    return new DiskReader(log, read, this).begin(prefetched);
   }
 
   forgetHint(): void {
@@ -200,7 +200,7 @@ class DiskReader implements DiskReadCompletion {
   }
 
   /** Starts the read. Returns true if it is already complete. */
-  begin(): boolean {
+  begin(prefetched: Segment | null): boolean {
     const { log, read, reader } = this;
     this.truncations = log.truncations;
     const start = read.startOffset;
@@ -211,6 +211,11 @@ class DiskReader implements DiskReadCompletion {
       this.placement = new BatchPlacement(log, this.segment, start);
     } else {
       this.segment = log.segments.segmentFor(start);
+      // The log may change meanwhile, so the read then starts again.
+      const restart = (): void => {
+        if (reader.read(read, this.segment)) read.onLogRead(read);
+      };
+      if (this.segment !== prefetched && !this.segment.offsetIndex.prefetchOffset(start, restart)) return false;
       try {
         this.seek(start);
       } catch (error) {
@@ -310,6 +315,10 @@ class DiskReader implements DiskReadCompletion {
   }
 
   onDiskRead(error: DiskError | null, bytesRead: number): void {
+    this.placement.prepare(this.position, bytesRead, () => this.onRead(error, bytesRead));
+  }
+
+  private onRead(error: DiskError | null, bytesRead: number): void {
     const { log, read } = this;
     if (log.failure !== null) {
       read.error = ErrorCode.KAFKA_STORAGE_ERROR;

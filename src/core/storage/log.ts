@@ -540,7 +540,7 @@ export class Log implements LocalLog {
 
   /** Creates a segment of this log without adding it. For use within this folder only. */
   newSegment(baseOffset: number, nowMs: number, jitter = 0): Segment {
-    const segment = new Segment(this.context.files, this.directory, baseOffset, nowMs, jitter);
+    const segment = new Segment(this.context, this.directory, baseOffset, nowMs, jitter);
     segment.offsetIndex.onDamaged = ({ path }) => this.holes.addRebuild(segment, path);
     segment.timeIndex.onDamaged = segment.offsetIndex.onDamaged;
     return segment;

@@ -5,7 +5,7 @@ import { removeFolder } from "./deletion/files.js";
 import { announceDeletion } from "./deletion/records.js";
 import { exceedsRetention, type RetentionLimits, type SizeAndAge } from "./deletion/retention-limits.js";
 import { DELETED_FILE_SUFFIX, METADATA_TOPIC } from "./files/file-names.js";
-import { visitBatches } from "./loading/log-replay.js";
+import { visitLastBatches } from "./loading/log-replay.js";
 import type { Log } from "./log.js";
 import type { LogContext } from "./log-context.js";
 import type { Segment } from "./segment.js";
@@ -29,6 +29,7 @@ function startSegment(log: Log, nowMs: number, baseOffset: number): Segment {
   // A second segment with this offset would share the empty one's file, and lose it when that is removed.
   if (old.baseOffset === baseOffset) return old;
   log.makeDirectory();
+  log.reserve.onFilesAdded();
   log.guard(() => {
     log.restoreLostDirectory();
     old.completeTimeIndex();
@@ -39,7 +40,6 @@ function startSegment(log: Log, nowMs: number, baseOffset: number): Segment {
       // segment will not be written again.
       old.truncateExcess();
       old.saveIndexes();
-      old.releaseIndexes();
       // The producer state includes all records up to `baseOffset`, even if some offsets were
       // skipped.
       if (baseOffset > log.producers.endOffset) log.producers.endOffset = baseOffset;
@@ -175,7 +175,7 @@ function checkedAgeMs(log: Log, segment: Segment, ageMs: number, { nowMs, retent
   if (log.holes.stateOf(segment) !== "intact") return -1;
   let newest = segment.retentionTimestamp();
   let end = segment.baseOffset;
-  visitBatches(log, segment, segment.offsetIndex.lastPosition, (bytes, at) => {
+  visitLastBatches(log, segment, (bytes, at) => {
     newest = Math.max(newest, maxTimestamp(bytes, at));
     end = lastOffset(bytes, at) + 1;
   });
@@ -226,10 +226,7 @@ export function dropTailBelow(log: Log, offset: number): void {
  * files.
  */
 export function retireSegments(segments: readonly Segment[]): void {
-  for (const segment of segments) {
-    segment.isRemoved = true;
-    segment.closeFile();
-  }
+  for (const segment of segments) segment.retire();
 }
 
 /** Renames the files of removed segments, and deletes them after `file.delete.delay.ms`. */
@@ -237,8 +234,7 @@ export function discardSegments(log: Log, segments: readonly Segment[]): void {
   const paths: string[] = [];
   log.guard(() => {
     for (const segment of segments) {
-      segment.isRemoved = true;
-      segment.closeFile();
+      segment.retire();
       paths.push(...segment.renameFiles(DELETED_FILE_SUFFIX));
     }
   });

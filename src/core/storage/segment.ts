@@ -16,12 +16,19 @@ import {
   TRANSACTION_INDEX_SUFFIX,
 } from "./files/file-names.js";
 import { type FilePool, PooledFile } from "./files/file-pool.js";
+import type { IndexPages } from "./indexes/index-pages.js";
 import { OffsetIndex } from "./indexes/offset-index.js";
 import { TimeIndex } from "./indexes/time-index.js";
 import { TransactionIndex } from "./indexes/transaction-index.js";
 import type { LogConfig } from "./log-config.js";
 
 export const MAX_RELATIVE_OFFSET = 2147483647;
+
+/** The part of `LogContext` that a segment uses. */
+interface SegmentContext {
+  readonly files: FilePool;
+  readonly indexPages: IndexPages;
+}
 
 /** A batch by which a segment's file can be recognized. */
 export interface Landmark {
@@ -94,13 +101,19 @@ export class Segment {
   private readonly pool: FilePool;
   private pathPrefix: string;
 
-  constructor(pool: FilePool, directory: string, baseOffset: number, nowMs: number, jitter: number) {
+  constructor(
+    { files: pool, indexPages }: SegmentContext,
+    directory: string,
+    baseOffset: number,
+    nowMs: number,
+    jitter: number,
+  ) {
     this.baseOffset = baseOffset;
     this.pool = pool;
     this.pathPrefix = `${directory}/${offsetName(baseOffset)}`;
     this.file = new PooledFile(pool, this.pathPrefix + LOG_SUFFIX);
-    this.offsetIndex = new OffsetIndex(pool.disk, this.pathPrefix + INDEX_SUFFIX, baseOffset);
-    this.timeIndex = new TimeIndex(pool.disk, this.pathPrefix + TIME_INDEX_SUFFIX, baseOffset);
+    this.offsetIndex = new OffsetIndex(indexPages, this.pathPrefix + INDEX_SUFFIX, baseOffset);
+    this.timeIndex = new TimeIndex(indexPages, this.pathPrefix + TIME_INDEX_SUFFIX, baseOffset);
     this.transactionIndex = new TransactionIndex(pool.disk, this.pathPrefix + TRANSACTION_INDEX_SUFFIX);
     this.offsetOfMaxTimestamp = baseOffset;
     this.nextOffset = baseOffset;
@@ -264,7 +277,10 @@ export class Segment {
     this.transactionIndex.saveUnlessEmpty();
   }
 
-  releaseIndexes(): void {
+  /** Marks the segment as removed, so that it is no longer read or written. Does not delete its files. */
+  retire(): void {
+    this.isRemoved = true;
+    this.closeFile();
     this.offsetIndex.release();
     this.timeIndex.release();
   }

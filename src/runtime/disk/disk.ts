@@ -154,8 +154,7 @@ export class NodeDisk implements Disk {
   }
 
   space(directory: string): DiskSpace | null {
-    const { bsize, blocks, bavail } = withDiskErrors(directory, () => fs.statfsSync(directory));
-    return { totalBytes: blocks * bsize, usableBytes: bavail * bsize };
+    return toDiskSpace(withDiskErrors(directory, () => fs.statfsSync(directory)));
   }
 
   bootId(): string {
@@ -170,4 +169,13 @@ export class NodeDisk implements Disk {
 function isDirectory(directory: string, entry: fs.Dirent): boolean {
   if (!entry.isSymbolicLink()) return entry.isDirectory();
   return fs.statSync(`${directory}/${entry.name}`, { throwIfNoEntry: false })?.isDirectory() ?? false;
+}
+
+/** The types of ext4, XFS and tmpfs on Linux. Other file systems may report 0 free inodes because they count none. */
+const COUNTS_INODES = [0xef53, 0x58465342, 0x01021994];
+
+function toDiskSpace({ type, bsize, blocks, bavail, files, ffree }: fs.StatsFs): DiskSpace {
+  const space = { totalBytes: blocks * bsize, usableBytes: bavail * bsize };
+  const hasLimit = ffree < files && (ffree > 0 || COUNTS_INODES.includes(type));
+  return hasLimit ? { ...space, inodes: { total: files, free: ffree } } : space;
 }

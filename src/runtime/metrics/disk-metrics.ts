@@ -12,6 +12,8 @@ export function exposeDisks({ logs, config, acksAfterSync }: HoldfastNode, into:
   for (const { directory, usableBytes } of disks) into.sample(usableBytes, { directory });
   into.family("holdfast_disk_size_bytes", "gauge", "Size of the disk of a data directory.");
   for (const { directory, totalBytes } of disks) into.sample(totalBytes, { directory });
+  into.family("holdfast_disk_free_inodes", "gauge", "Free inodes on the disk of a data directory, if it has a limit.");
+  for (const { directory, inodes } of disks) if (inodes !== undefined) into.sample(inodes.free, { directory });
   const full = config.isBroker ? logs.fullDirectories() : [];
   into.family("holdfast_disk_nearly_full", "gauge", "1 while a data directory takes no records from producers.");
   for (const { directory } of disks) into.sample(Number(full.includes(directory)), { directory });

@@ -16,7 +16,7 @@ export function exposeMemory({ config, parts }: HoldfastNode, ports: NodePorts, 
     responses: front.bufferedResponses.bytes,
     tls: ports.network.tlsMemory.bytes,
     tails: logs.context.tail.bytes,
-    indexes: 0,
+    indexes: logs.context.indexPages.bytes,
     cleaner: logs.cleaner.keyBytes,
     workers: ports.worker.memoryBytes,
   };

@@ -73,13 +73,11 @@ export class NodeHealth {
   private readonly sources: HealthSources;
   private readonly damage = new RecentCount();
   private readonly elections = new RecentCount();
-  private readonly startedMs: number;
 
   constructor(clock: Clock, node: WatchedNode, sources: HealthSources) {
     this.clock = clock;
     this.node = node;
     this.sources = sources;
-    this.startedMs = clock.monotonicMs();
   }
 
   /** Returns what this node knows at first hand. */
@@ -89,7 +87,6 @@ export class NodeHealth {
     const id = config.nodeId;
     const tiers = broker?.replicas.tiers ?? null;
     const isKept = config.boolean("holdfast.sync");
-    const sincePassMs = this.clock.monotonicMs() - (logs.context.repairStats.lastScrubPassMs ?? this.startedMs);
     return [
       ...this.diskFindings(),
       ...storageFindings(id, this.storageFacts(isKept)),
@@ -106,7 +103,7 @@ export class NodeHealth {
       ...(heap?.findings(id) ?? []),
       // A developer's disk is often this full, and a temporary cluster needs little of it.
       ...(isKept ? spaceFindings(id, logs, new Set([...config.logDirs, config.metadataLogDir])) : []),
-      ...scrubberFindings(id, logs, sincePassMs),
+      ...scrubberFindings(id, logs, this.clock.monotonicMs()),
       ...cleanerFindings(id, logs.cleaner),
       ...this.node.failedJobs.findings(id, config.number("holdfast.health.event.ms")),
       ...(image === null ? [] : emergencyFindings(config, image, logs)),

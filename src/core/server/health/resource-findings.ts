@@ -1,6 +1,6 @@
 import { formatBytes } from "../../base/text.js";
 import type { ListenerCertificate } from "../../ports/tls-stores.js";
-import { MIN_FREE_DISK_SHARE } from "../../storage/directories/disk-reserve.js";
+import { freeInodeShare, MIN_FREE_DISK_SHARE } from "../../storage/directories/disk-reserve.js";
 import type { LogManager } from "../../storage/log-manager.js";
 import { durationText, type Finding, finding } from "./findings.js";
 
@@ -24,8 +24,8 @@ const DAY_MS = 86_400_000;
 const MAX_MEMORY_SHARE = 0.9;
 const MAX_DESCRIPTOR_SHARE = 0.8;
 const CERTIFICATE_NOTICE_MS = 30 * DAY_MS;
-/** Longest time in which the scrubber should read every log, unless its interval is configured to be longer. */
-const MAX_SCRUB_MS = 14 * DAY_MS;
+/** A shorter interval asks the scrubber to run all the time, so a pass may still take this long. */
+const MIN_SCRUB_LIMIT_MS = 3_600_000;
 
 export function* processFindings(id: number, usage: ProcessUsage, connections: number): Iterable<Finding> {
   const { memory } = usage;
@@ -41,10 +41,13 @@ export function* processFindings(id: number, usage: ProcessUsage, connections: n
 
 export function* spaceFindings(id: number, logs: LogManager, directories: Iterable<string>): Iterable<Finding> {
   for (const path of directories) {
-    const space = logs.spaceOf(path);
-    if (space === null || space.usableBytes >= space.totalBytes * MIN_FREE_DISK_SHARE) continue;
-    const percent = Math.floor((100 * space.usableBytes) / space.totalBytes);
-    yield finding("disk-space-low", id, `The disk of ${path} on node ${id} has ${percent}% free.`);
+    const space = logs.context.reserveOf(path).space();
+    if (space === null) continue;
+    const byteShare = space.totalBytes === 0 ? 1 : space.usableBytes / space.totalBytes;
+    const share = Math.min(byteShare, freeInodeShare(space));
+    if (share >= MIN_FREE_DISK_SHARE) continue;
+    const amount = `${Math.floor(100 * share)}%${share < byteShare ? " of its inodes" : ""}`;
+    yield finding("disk-space-low", id, `The disk of ${path} on node ${id} has ${amount} free.`);
   }
 }
 
@@ -62,17 +65,18 @@ export function* certificateFindings(
   }
 }
 
-/** `sincePassMs` is the time since the scrubber last finished a pass, or since the node started. */
-export function* scrubberFindings(id: number, logs: LogManager, sincePassMs: number): Iterable<Finding> {
+/** `nowMs` is the monotonic time. */
+export function* scrubberFindings(id: number, logs: LogManager, nowMs: number): Iterable<Finding> {
   const { scrubBytesPerSecond, scrubIntervalMs } = logs.context.config;
   if (scrubBytesPerSecond === 0) return;
-  const limitMs = Math.max(MAX_SCRUB_MS, 2 * scrubIntervalMs);
+  const { lastScrubPassMs, scrubStartMs } = logs.context.repairStats;
+  const limitMs = Math.max(MIN_SCRUB_LIMIT_MS, scrubIntervalMs);
   let bytes = 0;
   for (const log of logs.logs()) bytes += log.sizeInBytes;
-  const passMs = (1000 * bytes) / scrubBytesPerSecond;
-  if (passMs > limitMs) {
-    const message = `Node ${id} needs ${durationText(passMs)} to check its logs for damage. Raise holdfast.scrub.bytes.per.second.`;
-    yield finding("scrubber-behind", id, message);
-  } else if (sincePassMs > limitMs)
-    yield finding("scrubber-behind", id, `Node ${id} has not checked all its logs for ${durationText(sincePassMs)}.`);
+  const plannedMs = (1000 * bytes) / scrubBytesPerSecond;
+  const passMs = Math.max(plannedMs, lastScrubPassMs, nowMs - (scrubStartMs ?? nowMs));
+  if (passMs <= limitMs) return;
+  const rate = plannedMs > limitMs ? ` above ${Math.ceil((1000 * bytes) / limitMs)}` : "";
+  const message = `Node ${id} needs at least ${durationText(passMs)} to check its logs for damage, which exceeds holdfast.scrub.interval.ms. Raise that, or holdfast.scrub.bytes.per.second${rate}.`;
+  yield finding("scrubber-behind", id, message);
 }

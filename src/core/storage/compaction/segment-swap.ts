@@ -139,10 +139,7 @@ export class SegmentSwap implements DiskCompletion {
 
   private finish(): void {
     const { cleaned } = this;
-    if (!cleaned.isRemoved) {
-      cleaned.releaseIndexes();
-      cleaned.closeFile();
-    }
+    if (!cleaned.isRemoved) cleaned.closeFile();
     this.owner.onSwapped();
   }
 }

@@ -102,8 +102,10 @@ export class SegmentWalk implements DiskReadCompletion, TimerTask {
   }
 
   onDiskRead(error: DiskError | null, bytesRead: number): void {
-    this.context.ports.loop.beginWork("compaction", this.segment.path, null);
-    this.visitor.run(() => this.onRead(error, bytesRead));
+    this.placement.prepare(this.position, bytesRead, () => {
+      this.context.ports.loop.beginWork("compaction", this.segment.path, null);
+      this.visitor.run(() => this.onRead(error, bytesRead));
+    });
   }
 
   private onRead(error: DiskError | null, bytesRead: number): void {

@@ -71,7 +71,7 @@ export function finishSwaps(context: LogContext, log: Log, names: readonly strin
 
 /** Returns the offset after the last batch of the segment, or its base offset if it is empty. */
 function segmentEndOffset(context: LogContext, log: Log, base: number): number {
-  const segment = new Segment(context.files, log.directory, base, 0, 0);
+  const segment = new Segment(context, log.directory, base, 0, 0);
   segment.setSuffix(SWAP_FILE_SUFFIX);
   let end = base;
   const scan = new SegmentScan(context, segment, 0, segment.file.open(false).size());

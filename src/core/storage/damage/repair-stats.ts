@@ -70,8 +70,10 @@ export class RepairStats {
   scrubbedBytes = 0;
   /** Number of times that the scrubber has read all logs. */
   scrubPasses = 0;
-  /** Monotonic time at which the last of these passes ended, in ms; null before the first. */
-  lastScrubPassMs: number | null = null;
+  /** Duration of the last of these passes, in ms. */
+  lastScrubPassMs = 0;
+  /** Monotonic time at which the current pass would have begun without restarts, in ms; null between passes. */
+  scrubStartMs: number | null = null;
   /** The latest repairs, oldest first. */
   readonly recent: Repair[] = [];
 }

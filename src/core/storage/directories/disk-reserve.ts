@@ -6,6 +6,7 @@ export interface ReserveOwner {
   readonly ports: Ports;
   readonly config: StorageConfig;
   readonly tail: { readonly unwrittenBytes: number };
+  logsAt(path: string): Iterable<{ readonly hasDirectory: boolean; readonly appendEndOffset: number }>;
   readonly onLowSpace: (() => void) | null;
   readonly retained: { readonly isEmpty: boolean; giveWay(shortfallOf: (directory: string) => Shortfall): void };
 }
@@ -45,7 +46,18 @@ const MEASURE_INTERVAL_SHARE = 1 / 16;
 /** A disk with less usable space than this, and less than a twentieth of its size, is full. */
 const FULL_BYTES = 4194304;
 
-/** Keeps the last bytes of a log directory's disk free (`holdfast.disk.reserve.bytes`). */
+/** The same as `DEFAULT_RESERVE_BYTES` and `FULL_BYTES`, for inodes. */
+const RESERVE_INODES = 16384;
+const FULL_INODES = 64;
+/** Inodes of a new folder, and those that a log may take without asking, for a roll, a checkpoint or a clean stop. */
+const FOLDER_INODES = 4;
+const PROMISED_INODES = 6;
+/** An empty log, or its copy for an undo, gets a folder only while this share of the inodes is free. */
+const SPARE_INODE_SHARE = { log: 0.5, undo: 0.25 } as const;
+/** Copies give way by bytes. The smallest segment has this many for each of its files, so no more go than must. */
+const MIN_BYTES_PER_INODE = 12;
+
+/** Keeps the last bytes and inodes of a log directory's disk free (`holdfast.disk.reserve.bytes`). */
 export class DiskReserve {
   /** Size of the reserve at the last measurement; 0 if it is off or the disk's size is unknown. */
   bytes = 0;
@@ -55,6 +67,11 @@ export class DiskReserve {
   private measuredFreeBytes = 0;
   /** Bytes added since the last measurement. */
   private addedBytes = 0;
+  /** Reserve of inodes at the last measurement; 0 if the disk has no limit. */
+  private inodes = 0;
+  private measuredFreeInodes = 0;
+  private addedInodes = 0;
+  private measuredInodeShare = 1;
   private wasLow = false;
   private hadCopies = false;
   /** Number of added bytes after which the disk is measured again. */
@@ -69,6 +86,26 @@ export class DiskReserve {
   get isLow(): boolean {
     this.measureIfDue();
     return this.wasLow;
+  }
+
+  /** Returns whether there are inodes to spare for a folder without records. If so, the caller creates it. */
+  admitEmptyFolder(purpose: keyof typeof SPARE_INODE_SHARE): boolean {
+    this.measureIfDue();
+    if (this.measuredInodeShare < SPARE_INODE_SHARE[purpose]) return false;
+    this.onFilesAdded();
+    return true;
+  }
+
+  /** Returns the space of a directory's disk, without the inodes that are promised to its logs; null if unknown. */
+  space(directory: string = this.path): DiskSpace | null {
+    const space = spaceOf(this.owner.ports, directory);
+    if (space?.inodes === undefined) return space;
+    let { free } = space.inodes;
+    for (const { hasDirectory, appendEndOffset } of this.owner.logsAt(directory)) {
+      if (hasDirectory) free -= PROMISED_INODES;
+      else if (appendEndOffset > 0) free -= FOLDER_INODES + PROMISED_INODES;
+    }
+    return { ...space, inodes: { ...space.inodes, free: Math.max(0, free) } };
   }
 
   /** Returns whether `writer` may add `bytes` to the disk. */
@@ -87,16 +124,25 @@ export class DiskReserve {
   }
 
   private shortfall(directory: string, wantedBytes: number): Shortfall {
-    const { ports, config, tail } = this.owner;
-    return shortfallOn(spaceOf(ports, directory), config.diskReserveBytes, wantedBytes + tail.unwrittenBytes);
+    const { config, tail } = this.owner;
+    return shortfallOn(this.space(directory), config.diskReserveBytes, wantedBytes + tail.unwrittenBytes);
   }
 
   private fits(bytes: number, keptFree: number): boolean {
-    return this.bytes === 0 || this.measuredFreeBytes - this.addedBytes - bytes >= this.bytes * keptFree;
+    if (this.bytes === 0) return true;
+    if (this.measuredFreeInodes < this.inodes * keptFree) return false;
+    return this.measuredFreeBytes - this.addedBytes - bytes >= this.bytes * keptFree;
   }
 
   onAdded(bytes: number): void {
     this.addedBytes += bytes;
+  }
+
+  /** Called for each new folder or segment. */
+  onFilesAdded(): void {
+    this.addedInodes += FOLDER_INODES + PROMISED_INODES;
+    if (this.inodes > 0 && this.addedInodes > this.inodes * MEASURE_INTERVAL_SHARE)
+      this.measuredMs = Number.NEGATIVE_INFINITY;
   }
 
   measureIfDue(): void {
@@ -115,7 +161,7 @@ export class DiskReserve {
     this.hadCopies = hasCopies;
     // Other log directories may be on the same disk.
     if (hasCopies) owner.retained.giveWay((directory) => this.shortfall(directory, wantedBytes));
-    const space = diskReserveBytes === 0 && !hasCopies ? null : spaceOf(owner.ports, path);
+    const space = diskReserveBytes === 0 && !hasCopies ? null : this.space();
     // Some network file systems report a size of 0.
     const size = space === null || space.totalBytes === 0 ? 0 : reserveOn(space, diskReserveBytes);
     this.bytes = diskReserveBytes === 0 ? 0 : size;
@@ -123,11 +169,16 @@ export class DiskReserve {
     const freeBytes = Math.max(0, (space?.usableBytes ?? 0) - owner.tail.unwrittenBytes);
     this.measuredFreeBytes = freeBytes;
     this.addedBytes = 0;
-    const isLow = freeBytes < this.bytes * (this.wasLow ? RESUME_FACTOR : KEPT_FREE.producer);
+    this.inodes = inodeReserveOn(space);
+    this.measuredFreeInodes = space?.inodes?.free ?? 0;
+    this.addedInodes = 0;
+    this.measuredInodeShare = freeInodeShare(space);
+    const isLow = !this.fits(0, this.wasLow ? RESUME_FACTOR : KEPT_FREE.producer);
     if (isLow) owner.onLowSpace?.();
     if (isLow === this.wasLow) return;
     this.wasLow = isLow;
-    const fields = { path, freeBytes, reserveBytes: this.bytes };
+    const inodes = this.inodes > 0 && { freeInodes: this.measuredFreeInodes, reserveInodes: this.inodes };
+    const fields = { path, freeBytes, reserveBytes: this.bytes, ...inodes };
     if (isLow) owner.ports.logger.error("A disk is nearly full; rejecting records until space is freed.", fields);
     else owner.ports.logger.info("A disk has room again.", fields);
   }
@@ -137,19 +188,30 @@ function reserveOn({ totalBytes }: DiskSpace, configuredBytes: number): number {
   return configuredBytes > 0 ? configuredBytes : Math.min(DEFAULT_RESERVE_BYTES, Math.floor(totalBytes / 10));
 }
 
+function inodeReserveOn(space: DiskSpace | null): number {
+  return Math.min(RESERVE_INODES, Math.floor((space?.inodes?.total ?? 0) / 10));
+}
+
+/** Returns 1 if the disk has no known limit. */
+export function freeInodeShare(space: DiskSpace | null): number {
+  return space?.inodes === undefined ? 1 : space.inodes.free / space.inodes.total;
+}
+
 /** Returns what must be freed before `wantedBytes` are added. `reserveBytes` is the config's value. */
 export function shortfallOn(space: DiskSpace | null, reserveBytes: number, wantedBytes: number): Shortfall {
   if (space === null || space.totalBytes === 0) return { full: 0, short: 0, allowedBytes: 0 };
   const freeBytes = space.usableBytes - wantedBytes;
+  const missingInodes = inodeReserveOn(space) * GIVE_WAY_FACTOR - (space.inodes?.free ?? 0);
   return {
-    full: reserveOn(space, reserveBytes) * GIVE_WAY_FACTOR - freeBytes,
+    full: Math.max(reserveOn(space, reserveBytes) * GIVE_WAY_FACTOR - freeBytes, missingInodes * MIN_BYTES_PER_INODE),
     short: space.totalBytes * GIVE_WAY_SHARE - freeBytes,
     allowedBytes: space.totalBytes * ALLOWED_SHARE,
   };
 }
 
 /** Returns whether a node could not run with the space that is left after `bytes` are written. */
-export function leavesTooLittle({ usableBytes, totalBytes }: DiskSpace, bytes: number): boolean {
+export function leavesTooLittle({ usableBytes, totalBytes, inodes }: DiskSpace, bytes: number): boolean {
+  if (inodes !== undefined && inodes.free < Math.min(FULL_INODES, inodes.total / 20)) return true;
   return totalBytes > 0 && usableBytes - bytes < Math.min(FULL_BYTES, totalBytes / 20);
 }
 

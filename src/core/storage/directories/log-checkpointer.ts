@@ -220,7 +220,6 @@ export class LogCheckpointer {
           log.checkpoint.writtenPoint = Math.max(log.checkpoint.writtenPoint, log.checkpoint.checkpointedOffset);
         }
         if (log.checkpoint.checkpointedOffset !== log.appendEndOffset || log.epochs.dirty) changed.push(log);
-        else log.activeSegment.releaseIndexes();
         if (this.isFlushDue(log, now) && flushes-- > 0) log.flush();
       }
     }

@@ -4,6 +4,7 @@ import type { Ports, TimerTask } from "../../ports/index.js";
 export interface NewLog {
   readonly flushAfterWrite: boolean;
   readonly writer: { hold(): void; release(): void };
+  readonly reserve: { admitEmptyFolder(purpose: "log"): boolean; onFilesAdded(): void };
   makeDirectory(): void;
 }
 
@@ -32,7 +33,7 @@ export class NewFolders implements TimerTask {
    * new logs, that is worth it only with durable acknowledgement.
    */
   prepare(log: NewLog): void {
-    if (this.syncing < MAX_SYNCING) log.makeDirectory();
+    if (this.syncing < MAX_SYNCING) createEarly(log);
     else if (log.flushAfterWrite) this.postponed.add(log);
   }
 
@@ -41,12 +42,13 @@ export class NewFolders implements TimerTask {
     for (const log of this.postponed) {
       if (this.syncing >= MAX_SYNCING) return;
       this.postponed.delete(log);
-      log.makeDirectory();
+      createEarly(log);
     }
   }
 
   /** Creates the folder of a log that gets its first records. */
   add(log: NewLog): void {
+    log.reserve.onFilesAdded();
     if (this.created < FOLDERS_PER_TURN) {
       if (this.created++ === 0) this.ports.timers.schedule(0, this);
       log.makeDirectory();
@@ -76,4 +78,9 @@ export class NewFolders implements TimerTask {
       log.writer.release();
     }
   }
+}
+
+/** Creates the folder of an empty log, unless the inodes are needed for logs that have records. */
+function createEarly(log: NewLog): void {
+  if (log.reserve.admitEmptyFolder("log")) log.makeDirectory();
 }

@@ -113,6 +113,16 @@ const FILES = {
     holds: "zeros, to time the disk",
     absent: "normal",
   },
+  scrub: {
+    name: "holdfast.scrub",
+    place: "directory",
+    shape: "file",
+    exists: "sometimes",
+    holds: "the position of the scrubber in an unfinished pass",
+    absent: "a new pass begins",
+    damaged: "as if absent",
+    old: "the pass continues from there",
+  },
   restoring: {
     name: "holdfast.restoring",
     place: "directory",

@@ -1,8 +1,7 @@
 import { assert } from "../../base/assert.js";
 import type { Disk, DiskFile } from "../../ports/index.js";
 import { removeFile } from "../deletion/files.js";
-import { readBytes } from "../directories/meta-properties.js";
-import { checksum, EMPTY_CHECKSUM } from "../files/checksum.js";
+import { EMPTY_CHECKSUM } from "../files/checksum.js";
 
 /** The number and the checksum of the entries in an index file. The checksum is −1 if unknown. */
 export interface IndexSeal {
@@ -12,11 +11,10 @@ export interface IndexSeal {
 
 /**
  * A segment's index file, with fixed-size entries. The entries have the same format in memory as in
- * the file. They are loaded on first use, and their memory can be released later. Changes are
- * written by `save`, which the log calls every few seconds, at each roll and on close. Recovery
+ * the file. Changes are written by `save`, which the log calls every few seconds, at each roll and on close. Recovery
  * rebuilds entries that were not saved. A file that does not match its checksum counts as empty.
  */
-export class IndexFile {
+export abstract class IndexFile {
   path: string;
   readonly entryBytes: number;
   /** The number of entries, saved or not. */
@@ -26,18 +24,15 @@ export class IndexFile {
   /** Called when the file is found damaged. */
   onDamaged: ((index: IndexFile) => void) | null = null;
   protected readonly disk: Disk;
-  /**
-   * The entries in memory; null if the memory was released, in which case all `count` entries are
-   * in the file.
-   */
-  protected bytes: Uint8Array | null = EMPTY;
+  /** The entries from `firstInMemory` on. Valid after `verify`. */
+  protected bytes: Uint8Array = NO_ENTRIES;
   /** Number of leading entries that are up to date in the file. */
-  private savedCount = 0;
+  protected savedCount = 0;
   /** The number of entries in the file. After a truncation it exceeds `savedCount`. */
   private fileCount = 0;
   private fileExists = false;
   /** Checksum of the first `savedCount` entries; −1 until the file of an earlier release is read. */
-  private savedChecksum: number = EMPTY_CHECKSUM;
+  protected savedChecksum: number = EMPTY_CHECKSUM;
 
   constructor(disk: Disk, path: string, entryBytes: number) {
     this.disk = disk;
@@ -55,7 +50,6 @@ export class IndexFile {
     this.count = Math.floor(size / this.entryBytes);
     this.savedCount = this.count;
     this.fileCount = Math.ceil(size / this.entryBytes);
-    this.bytes = this.count === 0 ? EMPTY : null;
     this.savedChecksum = this.count === 0 ? EMPTY_CHECKSUM : -1;
     return true;
   }
@@ -86,11 +80,16 @@ export class IndexFile {
     return false;
   }
 
-  /** Reads the entries if they are not in memory. Returns whether they are intact. Throws DiskError. */
-  verify(): boolean {
-    this.load();
-    return !this.isDamaged;
-  }
+  /** Checks the file, unless that was done before. Returns whether the entries are intact. Throws DiskError. */
+  abstract verify(): boolean;
+
+  protected abstract get firstInMemory(): number;
+
+  /** Called with the entries that were appended to the file. Returns the file's new checksum. */
+  protected abstract onSaved(added: Uint8Array): number;
+
+  /** Forgets the saved entries after the first `count`. Returns the checksum of those that remain. */
+  protected abstract cutSaved(count: number): number;
 
   /** Removes all entries, so that the index can be built again. */
   reset(): void {
@@ -98,75 +97,32 @@ export class IndexFile {
     this.isDamaged = false;
   }
 
-  private discard(): void {
+  protected discard(): void {
     this.keepFirst(0);
     this.isDamaged = true;
     this.onDamaged?.(this);
   }
 
-  /**
-   * Returns the entries as bytes, reading the file if needed. Only the first `count` entries are
-   * valid, and `count` may drop to 0 during the call.
-   */
-  load(): Uint8Array {
-    if (this.bytes !== null) return this.bytes;
-    const all = readBytes(this.disk, this.path) ?? EMPTY;
-    const length = this.savedCount * this.entryBytes;
-    const found = all.length < length ? -1 : checksum(all, 0, length);
-    if (found < 0 || (this.savedChecksum >= 0 && found !== this.savedChecksum)) {
-      this.discard();
-      return EMPTY;
-    }
-    this.savedChecksum = found;
-    this.bytes = all;
-    return all;
-  }
-
-  /**
-   * Returns the last entry as bytes, or null if the index is empty. If the index is not in memory,
-   * reads only that entry.
-   */
-  lastEntry(): Uint8Array | null {
-    if (this.count === 0) return null;
-    const from = (this.count - 1) * this.entryBytes;
-    if (this.bytes !== null) return this.bytes.subarray(from, from + this.entryBytes);
-    const entry = new Uint8Array(this.entryBytes);
-    const file = this.disk.open(this.path, false);
-    file.readSync(entry, 0, this.entryBytes, from);
-    file.close();
-    return entry;
-  }
-
-  /** Releases the memory if everything is saved. */
-  release(): void {
-    if (this.savedCount === this.count && this.fileCount === this.count && this.count > 0) this.bytes = null;
-  }
-
-  /**
-   * Makes room for one more entry. Returns the position at which the caller must write the entry.
-   */
+  /** Makes room for one more entry. Returns the position in `bytes` at which the caller must write it. */
   protected extend(): number {
-    let bytes = this.load();
-    const at = this.count * this.entryBytes;
+    this.verify();
+    const { bytes } = this;
+    const at = (this.count - this.firstInMemory) * this.entryBytes;
     if (at + this.entryBytes > bytes.length) {
-      const grown = new Uint8Array(Math.max(this.entryBytes * 32, bytes.length * 2));
-      grown.set(bytes.subarray(0, at));
-      bytes = grown;
-      this.bytes = grown;
+      this.bytes = new Uint8Array(Math.max(this.entryBytes * 32, bytes.length * 2));
+      this.bytes.set(bytes.subarray(0, at));
     }
     this.count++;
     return at;
   }
 
-  /** Removes all entries after the first `count`. */
+  /** Removes all entries after the first `count`, or all of them if the file turns out damaged. Throws DiskError. */
   keepFirst(count: number): void {
     assert(count <= this.count, "an index can be truncated, but not extended");
-    if (count === 0) this.bytes = EMPTY;
-    const bytes = this.load();
+    if (count > 0) this.verify();
+    if (count < this.savedCount) this.savedChecksum = this.cutSaved(count);
     this.count = Math.min(count, this.count);
-    if (this.savedCount <= this.count) return;
-    this.savedCount = this.count;
-    this.savedChecksum = checksum(bytes, 0, this.count * this.entryBytes);
+    this.savedCount = Math.min(count, this.savedCount);
   }
 
   get isSaved(): boolean {
@@ -201,10 +157,10 @@ export class IndexFile {
       this.fileCount = this.savedCount;
     }
     if (this.count > this.savedCount) {
-      const from = this.savedCount * this.entryBytes;
-      const added = this.load().slice(from, this.count * this.entryBytes);
-      file.writeSync(added, from);
-      this.savedChecksum = checksum(added, 0, added.length, this.savedChecksum);
+      const { savedCount, count, firstInMemory, entryBytes } = this;
+      const added = this.bytes.slice((savedCount - firstInMemory) * entryBytes, (count - firstInMemory) * entryBytes);
+      file.writeSync(added, savedCount * entryBytes);
+      this.savedChecksum = this.onSaved(added);
       this.savedCount = this.count;
       this.fileCount = this.count;
     }
@@ -213,16 +169,13 @@ export class IndexFile {
   /** Removes all entries and the file. */
   remove(): void {
     removeFile(this.disk, this.path, "derived");
-    this.count = 0;
-    this.savedCount = 0;
+    this.keepFirst(0);
     this.fileCount = 0;
     this.fileExists = false;
-    this.savedChecksum = EMPTY_CHECKSUM;
-    this.bytes = EMPTY;
   }
 }
 
-const EMPTY = new Uint8Array(0);
+export const NO_ENTRIES: Uint8Array = new Uint8Array(0);
 
 /** A seal that no file matches, so that the next start rebuilds the index. */
 export const UNMATCHED_SEAL: IndexSeal = { count: Number.MAX_SAFE_INTEGER, checksum: 0 };

@@ -1,7 +1,9 @@
 import { readInt16, readInt64, writeInt16, writeInt64 } from "../../base/bytes.js";
 import type { Disk } from "../../ports/index.js";
+import { readBytes } from "../directories/meta-properties.js";
+import { checksum } from "../files/checksum.js";
 import type { AbortedTransaction } from "../log-read.js";
-import { IndexFile } from "./index-file.js";
+import { IndexFile, NO_ENTRIES } from "./index-file.js";
 
 /** An aborted transaction. `lastOffset` is the offset of its marker. */
 export interface IndexedTransaction extends AbortedTransaction {
@@ -20,6 +22,34 @@ export class TransactionIndex extends IndexFile {
     super(disk, path, 34);
   }
 
+  override verify(): boolean {
+    const length = this.savedCount * this.entryBytes;
+    if (this.bytes.length >= length) return !this.isDamaged;
+    const all = readBytes(this.disk, this.path) ?? NO_ENTRIES;
+    const found = all.length < length ? -1 : checksum(all, 0, length);
+    if (found < 0 || (this.savedChecksum >= 0 && found !== this.savedChecksum)) this.discard();
+    else [this.bytes, this.savedChecksum] = [all, found];
+    return !this.isDamaged;
+  }
+
+  /** Returns the entries as bytes. Only the first `count` are valid, and `count` may drop to 0 during the call. */
+  load(): Uint8Array {
+    this.verify();
+    return this.bytes;
+  }
+
+  protected override get firstInMemory(): number {
+    return 0;
+  }
+
+  protected override onSaved(added: Uint8Array): number {
+    return checksum(added, 0, added.length, this.savedChecksum);
+  }
+
+  protected override cutSaved(count: number): number {
+    return checksum(this.bytes, 0, count * this.entryBytes);
+  }
+
   append(producerId: number, firstOffset: number, lastOffset: number, lastStableOffset: number): void {
     const at = this.extend();
     const bytes = this.load();
@@ -36,8 +66,8 @@ export class TransactionIndex extends IndexFile {
    * stable offset is at or above `to`, because all earlier transactions were complete by then.
    */
   collect(from: number, to: number, into: AbortedTransaction[]): boolean {
-    const bytes = this.count === 0 ? null : this.load();
-    for (let i = 0; bytes !== null && i < this.count; i++) {
+    const bytes = this.load();
+    for (let i = 0; i < this.count; i++) {
       const at = i * 34;
       const first = readInt64(bytes, at + 10);
       const last = readInt64(bytes, at + 18);
@@ -50,8 +80,8 @@ export class TransactionIndex extends IndexFile {
   /** Returns all entries, in order. */
   transactions(): IndexedTransaction[] {
     const found: IndexedTransaction[] = [];
-    const bytes = this.count === 0 ? null : this.load();
-    for (let i = 0; bytes !== null && i < this.count; i++) {
+    const bytes = this.load();
+    for (let i = 0; i < this.count; i++) {
       const at = i * 34;
       found.push({
         producerId: readInt64(bytes, at + 2),
@@ -81,8 +111,8 @@ export class TransactionIndex extends IndexFile {
 
   /** Returns the reason why the entries are invalid, or null if they are valid. */
   flaw(baseOffset: number): string | null {
-    const bytes = this.count === 0 ? null : this.load();
-    for (let i = 0; bytes !== null && i < this.count; i++) {
+    const bytes = this.load();
+    for (let i = 0; i < this.count; i++) {
       if (readInt16(bytes, i * 34) > 0) return "an unknown version";
       if (readInt64(bytes, i * 34 + 18) < baseOffset) return "an offset below the segment's base";
     }

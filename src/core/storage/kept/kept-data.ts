@@ -2,6 +2,7 @@ import { assert } from "../../base/assert.js";
 import { TaskRunner } from "../../base/tasks.js";
 import type { Uuid } from "../../base/uuid.js";
 import { DiskError, type Ports } from "../../ports/index.js";
+import type { DiskReserve } from "../directories/disk-reserve.js";
 import { setAsideName } from "../files/file-names.js";
 import { tryOnCopy } from "../files/on-disk.js";
 import type { Segment } from "../segment.js";
@@ -62,7 +63,11 @@ export class KeptData {
   }
 
   /** Keeps a deleted log. `remove` ends it, and returns the new path of its folder; null if it has none or fails. */
-  keepLog(log: KeptSource, led: Leadership | null, remove: () => string | null): void {
+  keepLog(
+    log: KeptSource & { readonly reserve: DiskReserve },
+    led: Leadership | null,
+    remove: () => string | null,
+  ): void {
     const { segments, ...standing } = lastStateOf(log, led);
     const { logStartOffset: from, logEndOffset } = log.offsets;
     const state = { ...this.newState(log, "deleted", from, Math.max(from, logEndOffset)), ...standing };
@@ -70,7 +75,8 @@ export class KeptData {
     // A start deletes a renamed folder that has no description.
     if (log.failure === null && !isEmpty) this.mark(new KeptCopy(log.directory, state, [...segments]));
     const folder = remove();
-    if (isEmpty) this.create(this.mark(new KeptCopy(this.newFolder(log), state, [])));
+    if (isEmpty && log.reserve.admitEmptyFolder("undo"))
+      this.create(this.mark(new KeptCopy(this.newFolder(log), state, [])));
     if (folder === null) return;
     const moved = segments.map((each) => ({ ...each, path: folder + each.path.slice(each.path.lastIndexOf("/")) }));
     const copy = new KeptCopy(folder, state, moved);

@@ -286,7 +286,7 @@ export class LoadPlan {
       const next = segments[i + 1].baseOffset;
       // The inventory has already confirmed the size of this segment.
       if (this.options.listed !== undefined && next <= this.savedEnd && segments[i].maxTimestamp !== -2) continue;
-      if (segments[i].offsetIndex.lastOffset >= next) return i;
+      if ((segments[i].offsetIndex.uncheckedLast?.offset ?? -1) >= next) return i;
       if (i + 1 === this.recoverIndex && scannedEndOffset(this.log, segments[i]) > next) return i;
     }
     return segments.length;

@@ -87,6 +87,11 @@ export class LogLoader implements LoadPosition {
       else this.recover();
       yield;
     }
+    // Otherwise the first lookup by time would read from all these indexes in one turn.
+    for (const { timeIndex } of this.log.segments.all.filter(({ maxTimestamp }) => maxTimestamp === -2)) {
+      timeIndex.loadLast();
+      yield;
+    }
     yield* this.finish();
   }
 
@@ -376,7 +381,6 @@ export class LogLoader implements LoadPosition {
     if (this.index < this.log.segments.all.length) {
       segment.completeTimeIndex();
       segment.saveIndexes();
-      segment.releaseIndexes();
       const next = this.log.segments.all[this.index];
       if (next.baseOffset < this.nextOffset)
         this.endAt(segment, { kind: "overlap", text: "a segment overlaps the next one" });
@@ -421,8 +425,7 @@ export class LogLoader implements LoadPosition {
     const fileBytes = hasCopy || isMetadata ? position : this.fileBytes;
     if (isDamage || !isMetadata) setAsideCut(log, { offset: this.nextOffset, segment, fileBytes, later }, isDamage);
     for (const other of later) {
-      other.isRemoved = true;
-      other.closeFile();
+      other.retire();
       for (const path of other.renameFiles(DELETED_FILE_SUFFIX)) removeFile(disk, path, "discarded");
     }
     if (position === 0) segment.firstCrc = -1;
@@ -544,10 +547,7 @@ export class LogLoader implements LoadPosition {
     log.offsets.setHighWatermark(log.localLogStartOffset);
     // The next inventory describes the files, so they must have the entries that were rebuilt.
     if (end > log.activeSegment.baseOffset) log.activeSegment.saveIndexes();
-    for (const segment of log.segments.all) {
-      segment.releaseIndexes();
-      segment.closeFile();
-    }
+    for (const segment of log.segments.all) segment.closeFile();
     const { recoveryPoint, writtenPoint, listed } = options;
     log.checkpoint.onLoaded(recoveryPoint, writtenPoint, listed?.durablePoint ?? 0, end, clean && log.damage === null);
   }

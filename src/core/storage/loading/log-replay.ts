@@ -108,6 +108,17 @@ function replaySegment(log: Log, segment: Segment, state: ProducerState, isIndex
 }
 
 /**
+ * Visits the batches from the last index entry on, possibly twice. An entry that leads to its intact batch is right, so
+ * the whole index is checked only if it does not. Throws DiskError.
+ */
+export function visitLastBatches(log: Log, segment: Segment, visit: (bytes: Uint8Array, at: number) => void): void {
+  const last = segment.offsetIndex.uncheckedLast;
+  const isInside = last !== null && last.position >= 0 && last.position < segment.size;
+  if (!isInside || !visitBatches(log, segment, last.position, visit, last.offset))
+    visitBatches(log, segment, segment.offsetIndex.lastPosition, visit);
+}
+
+/**
  * Visits the batches of a segment from `position` onwards: first those that exist only in the file,
  * then those in memory. Returns false if it stopped at a damaged batch. Throws DiskError.
  */
@@ -116,6 +127,7 @@ export function visitBatches(
   segment: Segment,
   position: number,
   visit: (bytes: Uint8Array, at: number) => void,
+  indexedOffset?: number,
 ): boolean {
   // The file may have intact batches of another log, or of an earlier version of this one.
   if (log.holes.of(segment)?.holes.at(0)?.from === segment.baseOffset) return false;
@@ -130,7 +142,7 @@ export function visitBatches(
     const placement =
       position === 0
         ? new BatchPlacement(log, segment, segment.baseOffset)
-        : new BatchPlacement(log, segment, -1, segment.offsetIndex.offsetAtPosition(position));
+        : new BatchPlacement(log, segment, -1, indexedOffset ?? segment.offsetIndex.offsetAtPosition(position));
     const endOffset = log.segments.endOffsetOf(segment);
     while (scan.next()) {
       if (placement.check(scan.bytes, scan.at, scan.position, endOffset) !== null) return false;

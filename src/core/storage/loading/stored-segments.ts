@@ -83,7 +83,6 @@ export function scannedEndOffset(log: Log, segment: Segment): number {
   const scan = new SegmentScan(log.context, segment, Math.max(0, offsetIndex.lastPosition), segment.writtenBytes);
   let end = segment.baseOffset;
   while (scan.next()) end = lastOffset(scan.bytes, scan.at) + 1;
-  offsetIndex.release();
   // An incomplete batch at the end means that a power failure undid a truncation of this file, so
   // the segment must be checked again.
   return scan.flaw === null ? end : Number.MAX_SAFE_INTEGER;

@@ -124,12 +124,8 @@ export class FutureLog {
     let end = segment.baseOffset;
     log.guard(() => {
       const index = segment.offsetIndex;
-      for (let [low, high] = [0, index.count - 2]; low <= high; ) {
-        const middle = (low + high) >>> 1;
-        if (index.positionAt(middle + 1) > last.size) high = middle - 1;
-        else [end, low] = [index.offsetAt(middle) + 1, middle + 1];
-      }
-      if (segment !== log.activeSegment) segment.releaseIndexes();
+      const entry = index.floorByPosition(last.size) - 1;
+      if (entry >= 0) end = index.offsetAt(entry) + 1;
     });
     return Math.max(end, log.localLogStartOffset);
   }

@@ -6,6 +6,7 @@ import {
   type DiskFile,
   type DiskLock,
   type DiskReadCompletion,
+  type DiskSpace,
 } from "../../ports/index.js";
 import { FileBytes, MemoryTree } from "../files/memory-tree.js";
 
@@ -31,6 +32,8 @@ export class TestDisk implements Disk {
   /** Number of operations by name, for tests that assert an upper bound. */
   readonly counts = new Map<string, number>();
   openFiles = 0;
+  /** Number of inodes that `space` reports; null if the space is unknown. */
+  maxFiles: number | null = null;
 
   constructor(tree = new MemoryTree()) {
     this.tree = tree;
@@ -168,8 +171,11 @@ export class TestDisk implements Disk {
     return this.tree.lock(directory, null);
   }
 
-  space(): null {
-    return null;
+  space(): DiskSpace | null {
+    const total = this.maxFiles;
+    return total === null
+      ? null
+      : { totalBytes: 1e12, usableBytes: 1e12, inodes: { total, free: total - this.files.size } };
   }
 
   bootId(): string {
