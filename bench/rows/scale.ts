@@ -1,7 +1,7 @@
 import { onCluster } from "../instruments.js";
 import type { Rows } from "./row.js";
 
-/** Many partitions and connections. */
+/** Many partitions, bytes and connections. */
 export const SCALE: Rows = {
   "idle-partitions": {
     isOnDemand: true,
@@ -23,6 +23,23 @@ export const SCALE: Rows = {
     },
     measure: (engine) =>
       onCluster(engine, {}, async (cluster) => (await import("../scale.js")).partitionFigures(cluster)),
+  },
+  terabyte: {
+    isOnDemand: true,
+    figures: {
+      "1 TiB in 500 partitions, each segment read and searched: peak memory": {
+        unit: "MB",
+        better: "lower",
+        bound: "≤ 300",
+      },
+      "as a multiple of that with a tenth of each partition": { unit: "×", better: "lower", bound: "≤ 1.5" },
+      "as a multiple of that with a tenth of the partitions": { unit: "×", better: "lower", bound: "≤ 1.5" },
+      "1 TiB: CPU of the longest turn": { unit: "ms", better: "lower", bound: "≤ 100" },
+      "1 TiB: open descriptors": { unit: "", better: "lower", bound: "" },
+      "1 TiB: first search by time in all partitions": { unit: "s", better: "lower", bound: "" },
+      "1 TiB: the next one": { unit: "s", better: "lower", bound: "" },
+    },
+    measure: async (engine) => (engine === "holdfast" ? (await import("../terabyte.js")).terabyteFigures() : {}),
   },
   connections: {
     isOnDemand: true,
