@@ -136,3 +136,19 @@ test("an expired producer continues if the new leader had rejected a batch that 
   assert.equal(send(cluster, 1, next), ErrorCode.NOT_LEADER_OR_FOLLOWER);
   assert.equal(send(cluster, 1, next), ErrorCode.NONE);
 });
+
+// After OUT_OF_ORDER_SEQUENCE_NUMBER, librdkafka would send batch 0 again under a new epoch, as a duplicate.
+test("batches in flight while a broker becomes the leader can all be retried, but a real gap is still reported", () => {
+  const cluster = startCluster(3);
+  const next = leaderAfter(cluster, (leader) => {
+    assert.equal(send(cluster, 0, leader), ErrorCode.NONE);
+    for (const follower of cluster.ids.filter((id) => id !== leader))
+      for (const sequence of [0, 1]) assert.equal(send(cluster, sequence, follower), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    cluster.kill(leader);
+  });
+  cluster.until(() => leaderOf(cluster, next) === next, 10_000, "the new leader knows");
+  for (const sequence of [2, 3]) assert.equal(send(cluster, sequence, next), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  for (const sequence of [2, 3]) assert.equal(send(cluster, sequence, next), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+  for (const sequence of [0, 1, 2, 3]) assert.equal(send(cluster, sequence, next), ErrorCode.NONE);
+  assert.equal(send(cluster, 5, next), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+});

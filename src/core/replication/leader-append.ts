@@ -97,14 +97,14 @@ export function appendAsLeader(partition: Partition, batch: BatchToAppend, optio
   const { message, recordErrors, firstOffset: baseOffset, logAppendTime } = result;
   const { logStartOffset } = log;
   if (result.error !== 0) {
-    // Another broker may already be the leader and have the missing batches, so the producer must
-    // look for the new leader.
-    const mayHaveNewLeader = isIsolated && result.error === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    let { error } = result;
+    // While this broker is isolated, another may already be the leader and have the missing batches.
+    if (error === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
+      error = isIsolated ? ErrorCode.NOT_LEADER_OR_FOLLOWER : (rejectedBatches?.errorForGap(batch) ?? error);
     // This broker did not lead the partition when it should have verified the transaction.
     // NOT_LEADER_OR_FOLLOWER makes the producer resend the batch, which is then verified.
-    const isUnverified =
-      result.error === ErrorCode.INVALID_TXN_STATE && guard !== undefined && batch.verifiedEpoch !== epoch;
-    const error = mayHaveNewLeader || isUnverified ? ErrorCode.NOT_LEADER_OR_FOLLOWER : result.error;
+    if (error === ErrorCode.INVALID_TXN_STATE && guard !== undefined && batch.verifiedEpoch !== epoch)
+      error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
     return { ...reject(partition, error, message), recordErrors, logStartOffset };
   }
   rejectedBatches?.onAppended(batch);

@@ -22,6 +22,8 @@ interface Rejection {
   /** Leader epoch of the partition at the time; −1 if this broker had no replica. */
   readonly leaderEpoch: number;
   readonly atMs: number;
+  /** The batch that was rejected most recently, which may be a later one. */
+  latest: { readonly sequence: number; readonly error: number };
 }
 
 /**
@@ -39,6 +41,12 @@ const FINAL_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_ID_MAPPING,
   ErrorCode.INVALID_TXN_STATE,
   ErrorCode.TRANSACTION_ABORTABLE,
+]);
+/** Producers resend a batch unchanged after these errors. */
+const RETRIED_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.NOT_ENOUGH_REPLICAS,
+  ErrorCode.KAFKA_STORAGE_ERROR,
 ]);
 
 /**
@@ -62,20 +70,26 @@ export class RejectedBatches {
     if (this.rejections.size === 0 || part.producerId < 0) return false;
     const key = rejectionKey(part);
     const rejection = this.rejections.get(key);
-    if (rejection === undefined) return false;
+    if (rejection === undefined || log.producers.knowsNextSequence(part.producerId)) return false;
     const isLater = isLaterSequence(part.baseSequence, rejection.sequence);
     const isOver =
       // Another leader may have appended the rejected batch, so `mayPrecedeEarlier` decides.
       (isLater && leaderEpoch > Math.max(rejection.leaderEpoch, 0)) ||
       clock.monotonicMs() - rejection.atMs > MAX_IN_FLIGHT_MS ||
       part.producerEpoch !== rejection.epoch ||
-      (rejection.topicId !== "" && rejection.topicId !== log.topicId) ||
-      log.producers.knowsNextSequence(part.producerId);
+      (rejection.topicId !== "" && rejection.topicId !== log.topicId);
     if (isOver) {
       this.rejections.delete(key);
       return false;
     }
     return isLater;
+  }
+
+  /** Returns the error for a batch that leaves a gap. Behind one that will be retried, it is that one's error. */
+  errorForGap(part: SentBatch): number {
+    const { epoch, latest } = this.rejections.get(rejectionKey(part)) ?? {};
+    const isBehind = latest && epoch === part.producerEpoch && isLaterSequence(part.baseSequence, latest.sequence);
+    return isBehind && RETRIED_ERRORS.has(latest.error) ? latest.error : ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
   }
 
   /** Forgets the producer's rejection, which would otherwise apply again once the producer has expired. */
@@ -98,9 +112,13 @@ export class RejectedBatches {
     const key = rejectionKey(part);
     const { producerEpoch: epoch, baseSequence: sequence } = part;
     const known = this.rejections.get(key);
-    if (known !== undefined && known.epoch === epoch && isLaterSequence(sequence, known.sequence)) return;
+    const latest = { sequence, error: part.error };
+    if (known !== undefined && known.epoch === epoch && isLaterSequence(sequence, known.sequence)) {
+      known.latest = latest;
+      return;
+    }
     this.rejections.delete(key);
-    this.rejections.set(key, { topicId, epoch, sequence, leaderEpoch, atMs: nowMs });
+    this.rejections.set(key, { topicId, epoch, sequence, leaderEpoch, atMs: nowMs, latest });
     if (this.rejections.size <= MAX_REJECTIONS) return;
     for (const oldest of this.rejections.keys()) {
       this.rejections.delete(oldest);
