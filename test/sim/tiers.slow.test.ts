@@ -5,6 +5,7 @@ import { Apis } from "../../src/core/protocol/apis.js";
 import { ErrorCode } from "../../src/core/protocol/errors.js";
 import type { Partition } from "../../src/core/replication/partition.js";
 import type { ReplicaManager } from "../../src/core/replication/replica-manager.js";
+import { ProducerState } from "../../src/core/storage/producers/producer-state.js";
 import { RemoteSegments, type Span } from "../../src/core/tiers/remote-segments.js";
 import { START_WALL_MS } from "../../src/sim/kernel/simulation.js";
 import { replaceMethod } from "../../src/sim/planted/plant.js";
@@ -189,6 +190,29 @@ test("a replica restores a producer snapshot before it offloads, and is fetched 
   cluster.until(() => /A damaged log was replaced/.test(cluster.transcript()), 20_000, "the replica is fetched again");
   assert.ok(snapshots().includes(atLocalStart));
   cluster.assertReadable(0, 2);
+});
+
+test("a producer snapshot that no roll has synced survives a power loss once its records are offloaded", () => {
+  for (const seed of [1, 2, 3, 4]) {
+    const cluster = new TieredCluster({ nodes: 1, seed, properties: { "holdfast.ack.after": "fsync" } });
+    cluster.createTopic({ ...TIERED, "local.retention.bytes": "-2" });
+    cluster.produce(15);
+    cluster.run(5000);
+    // A checkpoint writes such a snapshot if a truncation has emptied the last segment.
+    const state = new ProducerState();
+    state.clear(10);
+    cluster.log().snapshots.remove(10);
+    cluster.log().snapshots.take(state);
+    cluster.log().context.ports.disk.syncDirectorySync("/data/t-0");
+    cluster.alter(TIERED);
+    cluster.untilOffloaded(10);
+    cluster.run(100);
+    cluster.kill(1, true);
+    cluster.restart(1);
+    cluster.run(2000);
+    assert.doesNotMatch(cluster.transcript(200), /damaged/);
+    cluster.assertReadable();
+  }
 });
 
 test("a replica that has lost its producer snapshots still knows that after another restart", () => {

@@ -1,5 +1,8 @@
 import type { Task } from "../base/tasks.js";
+import { type DiskCompletion, DiskError } from "../ports/index.js";
 import { baseOffset, batchBytes, lastOffset, producerId } from "../protocol/records/batch.js";
+import { PooledFile } from "../storage/files/file-pool.js";
+import { onDisk } from "../storage/files/on-disk.js";
 import type { Log } from "../storage/log.js";
 import { ProducerState } from "../storage/producers/producer-state.js";
 import { readLocal, release } from "./local-reads.js";
@@ -72,4 +75,21 @@ export function saveProducers(log: Log, state: ProducerState): void {
     }
     log.context.ports.disk.syncDirectorySync(log.directory);
   });
+}
+
+/** Makes the snapshots at `offsets` durable. A roll syncs its own, but a checkpoint does not. */
+export function* syncProducers(log: Log, offsets: readonly number[]): Task {
+  const { files, ports } = log.context;
+  const snapshots = offsets.flatMap((each) => log.snapshots.pathsOf(each)).map((path) => new PooledFile(files, path));
+  try {
+    const syncs = snapshots.map((file) => (done: DiskCompletion) => file.sync(done));
+    yield* onDisk(...syncs, (done) => ports.disk.syncDirectory(log.directory, done));
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    // A truncation or a deletion may have removed the files.
+    if (error.code !== "ENOENT") log.fail(error, true);
+    throw new TierError(`a producer snapshot was not synced: ${error.message}`);
+  } finally {
+    for (const file of snapshots) file.close();
+  }
 }

@@ -11,7 +11,7 @@ import { countRemovable } from "../storage/segment-lifecycle.js";
 import { CopyCheck } from "./copy-check.js";
 import { FollowerRestart } from "./follower-restart.js";
 import { LeaderCheck } from "./leader-check.js";
-import { coverLeadingGap, producersAt, requireHistory, saveProducers } from "./local-history.js";
+import { coverLeadingGap, producersAt, requireHistory, saveProducers, syncProducers } from "./local-history.js";
 import { LostSegments } from "./lost-segments.js";
 import type { MetadataTopic } from "./metadata-topic.js";
 import { OffsetSearch } from "./offset-search.js";
@@ -290,11 +290,13 @@ export class TieredLog implements RemoteLog {
       if (to > copiedEnd) break;
       if (to <= this.verified.end && from >= dueEnd) continue;
       // Any of these offsets may become the local start, where only a snapshot has the producers.
-      for (const base of log.segments.baseOffsets().filter((each) => each > from && each <= to))
+      const bases = log.segments.baseOffsets().filter((each) => each > from && each <= to);
+      for (const base of bases)
         if (log.snapshots.pathsOf(base).length === 0) saveProducers(log, yield* producersAt(log, base));
       if (from < dueEnd) {
         // A check that has made no room must not be repeated at once.
         if (++checks > COPIES_PER_TURN && log.localLogStartOffset > localStart) return true;
+        yield* syncProducers(log, bases);
         yield* this.copyCheck.verify(span, term);
       }
       const into = new Uint8Array(Math.min(1, segment.sizeBytes));
