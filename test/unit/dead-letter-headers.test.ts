@@ -122,3 +122,20 @@ test("a ledger's name keeps a team's prefix, lacks the words of dead-letter topi
   for (const name of names) assert.match(name, /^(?!.*(dl[qt]|dead|error))shop\..{1,244}$/i);
   assert.equal(ledgerTopic("a"), `a.holdfast-resent-${0xaf63dc4c8601ec8cn}`);
 });
+
+const contextOf = (prefix: string, lines: string[]) =>
+  deadLetterContext(lines.map((line) => line.split("=")).map(([name, text]) => ({ name: prefix + name, text })));
+
+test("a key's error is found alone, and beside the value's", () => {
+  const key = ["original-topic=t", "key-exception-fqcn=a.b.KeyException", "key-exception-stacktrace=Caused by: short"];
+  const both = contextOf("kafka_dlt-", [...key, "exception-fqcn=a.b.ValueException"]);
+  assert.deepEqual([contextOf("kafka_dlt-", key), both].map(errorGroup), ["short", "ValueException"]);
+  for (const text of ["a.b.KeyException", "short", "a.b.ValueException"]) assert.ok(mentionsError(both, text), text);
+});
+
+test("the last failure does not inherit the cause of an earlier one", () => {
+  const invalid = ["exception-class-name=Invalid", "reason=card", "topic=t"];
+  const late = ["exception-class-name=Failed", "reason=call", "cause-class-name=Timeout", "cause=late", "topic=t"];
+  assert.equal(errorGroup(contextOf("delayed-retry-", [...invalid, ...late])), "Invalid: card");
+  assert.equal(errorGroup(contextOf("delayed-retry-", [...late, ...invalid])), "Timeout: late");
+});

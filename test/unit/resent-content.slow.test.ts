@@ -267,3 +267,20 @@ scenario(
   },
   COMPACTED,
 );
+
+scenario("an earlier count of retries does not get a dead letter past a limit", "counted", async (dlq) => {
+  const counts = [["1"], ["5"], ["0", "5"], ["5", "0"], ["0", "2"]];
+  const records = counts.map((_, at) => ({ value: `v${at}`, timestamp: 1000, headers: { retries: "0" } }));
+  await dlq.write(dlq.origin, records);
+  const headersAt = (at: number) =>
+    [...Object.entries(from(dlq, at)), ...counts[at].map((count) => ["retries", count])].map(([key, value]) => ({
+      key,
+      value,
+    }));
+  await dlq.write(
+    dlq.topic,
+    records.map((each, at) => ({ ...each, headers: headersAt(at) })),
+  );
+  const { sent, undecided } = await dlq.resend({ filter: { where: ["headers.retries < 3"] } });
+  assert.deepEqual([sent, undecided[0].first, undecided[0].count], [2, "0@2", 2]);
+});

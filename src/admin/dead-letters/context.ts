@@ -31,6 +31,8 @@ export interface DeadLetterContext {
   readonly addedHeaders: readonly string[];
 }
 
+type LetterError = Pick<DeadLetterContext, "exception" | "cause" | "stackTrace">;
+
 export const NO_HEADERS = "(no dead-letter headers)";
 export const UNKNOWN_ERROR = "(unknown error)";
 const SPRING_NUMBER =
@@ -70,17 +72,17 @@ export function deadLetterContext(headers: readonly TextHeader[], own: HeaderNam
   const [format, rival] = formatsOf(names, own);
   if (format === undefined) return null;
   const [oldest, latest] = format.prepends ? [-1, 0] : [0, -1];
+  const current = withoutEarlierCauses(headers, format);
   const namesOf = (role: HeaderRole): string[] => [...(own[role] ?? []), ...(format[role] ?? [])];
-  const text = (role: HeaderRole, index = latest): string =>
-    namesOf(role)
-      .map((wanted) => headers.filter(({ name }) => name === wanted).at(index)?.text)
-      .find(Boolean) ?? "";
+  const keyNamesOf = (role: HeaderRole): readonly string[] => format.keyError?.[role] ?? [];
+  const text = (wanted: readonly string[], index = latest): string =>
+    wanted.map((each) => current.filter(({ name }) => name === each).at(index)?.text).find(Boolean) ?? "";
   // Each retry topic may add another origin, and only the first is the application's own topic.
   const origin = (role: HeaderRole): string =>
-    text(role, names.some((name) => name === format.retried) ? oldest : latest);
+    text(namesOf(role), names.some((name) => name === format.retried) ? oldest : latest);
   const number = (role: HeaderRole): number | null => (/^\d{1,15}$/.test(origin(role)) ? Number(origin(role)) : null);
-  const [exception, stackTrace] = [errorText(text("exception"), text("message")), text("stacktrace")];
-  const added = HEADER_ROLES.flatMap(namesOf);
+  const [ofValue, ofKey] = [namesOf, keyNamesOf].map((of) => errorFrom((role) => text(of(role))));
+  const added = [...HEADER_ROLES.flatMap(namesOf), ...HEADER_ROLES.flatMap(keyNamesOf)];
   return {
     framework: format.framework,
     // Wolverine names a topic by its URI.
@@ -92,11 +94,32 @@ export function deadLetterContext(headers: readonly TextHeader[], own: HeaderNam
     originTimestamp: number("timestamp"),
     ...(rival && { rivalHeaders: [rival, format].flatMap(({ topic = [] }) => topic) }),
     consumer: origin("consumer"),
-    exception,
-    cause: causesIn(stackTrace).at(-1) ?? (errorText(text("causeException"), text("causeMessage")) || exception),
-    stackTrace,
+    ...bothErrors(ofValue, ofKey),
     addedHeaders: [...new Set(names.filter((name) => added.includes(name) || format.added?.test(name)))],
   };
+}
+
+/** An earlier failure's headers begin at the second exception. */
+function withoutEarlierCauses(headers: readonly TextHeader[], { exception, optional }: Format): TextHeader[] {
+  let failures = 0;
+  return headers.filter(({ name }) => {
+    if (exception?.includes(name)) failures++;
+    return failures < 2 || !optional?.includes(name);
+  });
+}
+
+function errorFrom(text: (role: HeaderRole) => string): LetterError {
+  const [exception, stackTrace] = [errorText(text("exception"), text("message")), text("stacktrace")];
+  const cause = causesIn(stackTrace).at(-1) ?? (errorText(text("causeException"), text("causeMessage")) || exception);
+  return { exception, cause, stackTrace };
+}
+
+/** If both have failed, the key's error follows in the value's stack trace. */
+function bothErrors(ofValue: LetterError, ofKey: LetterError): LetterError {
+  if (ofKey.cause === "") return ofValue;
+  if (ofValue.cause === "") return ofKey;
+  const parts = [ofValue.stackTrace.trimEnd(), `The key failed too: ${ofKey.exception}`, ofKey.stackTrace];
+  return { ...ofValue, stackTrace: parts.filter(Boolean).join("\n") };
 }
 
 /** Returns the format of the latest failure, and a second one if the order of the headers leaves that open. */
@@ -130,7 +153,7 @@ export function copiesBytes({ framework }: DeadLetterContext): boolean {
 }
 
 function causesIn(stackTrace: string): string[] {
-  return Array.from(stackTrace.matchAll(/^Caused by: (.+)/gm), ([, cause]) => cause);
+  return Array.from(stackTrace.matchAll(/^(?:Caused by|The key failed too): (.+)/gm), ([, cause]) => cause);
 }
 
 /** Returns whether any exception in the chain contains `text`. A full class name matches only that class. */

@@ -29,6 +29,10 @@ export interface Format extends HeaderNames {
   readonly retried?: string;
   /** Set if a new failure's headers precede the existing ones. */
   readonly prepends?: true;
+  /** Headers that a failure may omit, so that those of an earlier one must not be taken for its own. */
+  readonly optional?: readonly string[];
+  /** The headers of the key's error, which a record can have besides that of its value. */
+  readonly keyError?: HeaderNames;
   /** Set if the framework copies bytes. Others may serialize the application's objects again. */
   readonly copiesBytes?: true;
 }
@@ -38,7 +42,11 @@ function origin(prefix: string): HeaderNames {
 }
 
 function spring(framework: string, prefix: string): Format {
-  const names = (part: string): string[] => [`${prefix}exception-${part}`, `${prefix}key-exception-${part}`];
+  const error = (start: string): HeaderNames => ({
+    exception: [`${start}exception-cause-fqcn`, `${start}exception-fqcn`],
+    message: [`${start}exception-message`],
+    stacktrace: [`${start}exception-stacktrace`],
+  });
   return {
     framework,
     added: /^(kafka_(dlt-|original-|(key-)?exception-)|retry_topic-|springDeserializerException)/,
@@ -46,9 +54,8 @@ function spring(framework: string, prefix: string): Format {
     ...origin(`${prefix}original-`),
     timestamp: [`${prefix}original-timestamp`],
     consumer: ["kafka_dlt-original-consumer-group"],
-    exception: [...names("cause-fqcn"), ...names("fqcn")],
-    message: names("message"),
-    stacktrace: names("stacktrace"),
+    ...error(prefix),
+    keyError: error(`${prefix}key-`),
     other: [`${prefix}original-timestamp-type`],
   };
 }
@@ -59,6 +66,7 @@ function quarkus(prefix: string): Format {
     added: /^(dead-letter|delayed-retry|deserialization-failure)-/,
     retried: "delayed-retry-count",
     prepends: true,
+    optional: [`${prefix}cause-class-name`, `${prefix}cause`],
     ...origin(prefix),
     timestamp: [`${prefix}original-timestamp`],
     exception: [`${prefix}exception-class-name`],

@@ -11,7 +11,7 @@ import type { SearchedRecord } from "../search/record-view.js";
 import { openTransactionNotes, type SearchBounds, searchBounds, searchRecords } from "../search/search-records.js";
 import { copyRecord } from "../search/search-step.js";
 import { countReason, every, isDoubt, type Verdict } from "../search/verdict.js";
-import { deadLetterContext, errorGroup, mentionsError, textHeaders } from "./context.js";
+import { deadLetterContext, errorGroup, type Header, mentionsError, textHeaders } from "./context.js";
 import type { HeaderNames } from "./formats.js";
 import { Ledger } from "./ledger.js";
 import { type DeadLetter, Originals } from "./originals.js";
@@ -53,6 +53,7 @@ export interface Survey {
 
 const MAX_GROUPS = 500;
 const MAX_ORIGINS = 5;
+const UTF8 = new TextDecoder();
 const isolation = "read_committed";
 
 /** Returns the offsets that hold the selection now. Throws a `Failure` if a named record is outside the log. */
@@ -131,10 +132,32 @@ export class LetterReader {
     const content = await this.originals.contentOf(letter);
     if (typeof content === "string")
       return this.matcher.verdictOn({ ...record, key: null, value: null, unknown: { reason: content } });
-    const failed = { ...content.record, headers: [...record.headers, ...content.record.headers] };
+    const [failed, ...others] = headerReadings(letter, content.record.headers).map((headers) => ({
+      ...content.record,
+      headers,
+    }));
     await decoder?.prepare(failed);
-    return this.matcher.verdictOn(failed);
+    const verdict = this.matcher.verdictOn(failed);
+    if (isDoubt(verdict) || others.every((each) => this.matcher.verdictOn(each) === verdict)) return verdict;
+    return { reason: "A header is repeated, and only some of its values fit. Select these with --record." };
   }
+}
+
+/**
+ * Returns the dead letter's headers, plus those that only the original has. An application may add a counter's new
+ * value at either end, so if it has repeated a name, readings with only the first and only the last value follow.
+ */
+function headerReadings({ record, context }: DeadLetter, original: readonly Header[]): Header[][] {
+  const names = record.headers.map(({ key }) => UTF8.decode(key));
+  const present = new Set(names);
+  const rest = original.filter(({ key }) => !present.has(UTF8.decode(key)));
+  const all = [...record.headers, ...rest];
+  if (present.size === names.length) return [all];
+  const places = names.map((name, at) => [name, at] as const);
+  const readings = [new Map(places), new Map(places.toReversed())].map((chosen) =>
+    record.headers.filter((_, at) => chosen.get(names[at]) === at || context?.addedHeaders.includes(names[at])),
+  );
+  return [all, ...readings.map((headers) => [...headers, ...rest])];
 }
 
 /** Copies a dead letter's bytes, which would otherwise keep their whole fetch in memory. */
