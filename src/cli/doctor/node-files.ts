@@ -82,7 +82,7 @@ function checkNode(ports: Ports, options: ConfigOptions): MoveFinding[] {
             "obstacle",
             "directory",
             `${path} has no data of Apache Kafka.`,
-            "Set log.dirs to the directory that Apache Kafka uses. In a container, that must be on a volume.",
+            "Set log.dirs to the directory that Apache Kafka uses. In a container, that must be on a volume; if it is not, copy it out of the old container before you replace that.",
           ),
         ];
       ({ clusterId } = checkAdoptable(ports, path, { clusterId, nodeId: config.nodeId, release: RELEASE }, stored));
