@@ -46,8 +46,8 @@ export function* spaceFindings(id: number, logs: LogManager, directories: Iterab
     const byteShare = space.totalBytes === 0 ? 1 : space.usableBytes / space.totalBytes;
     const share = Math.min(byteShare, freeInodeShare(space));
     if (share >= MIN_FREE_DISK_SHARE) continue;
-    const amount = `${Math.floor(100 * share)}%${share < byteShare ? " of its inodes" : ""}`;
-    yield finding("disk-space-low", id, `The disk of ${path} on node ${id} has ${amount} free.`);
+    const what = share < byteShare ? "of its inodes free, beyond those kept for its partitions' next files" : "free";
+    yield finding("disk-space-low", id, `The disk of ${path} on node ${id} has ${Math.floor(100 * share)}% ${what}.`);
   }
 }
 
