@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Command } from "commander";
 import { COMMANDS } from "./commands.js";
+import { programFor } from "./program.js";
 
 function helpOf(command: Command): string {
   let text = "";
@@ -33,5 +34,25 @@ test("every command that uses a running cluster has options for selecting the cl
       for (const wanted of ["--bootstrap-server", "--cluster", "--json"])
         assert.ok(options.includes(wanted), `${name} ${each.name()} lacks ${wanted}`);
     }
+  }
+});
+
+test("the help has sections, and begins with the everyday commands", async () => {
+  const { program } = await programFor(["--help"]);
+  assert.match(helpOf(program), /\nEveryday:\n {2}up .*\n {2}status .*\n(.+\n)+\nFind out what happened:\n/);
+});
+
+test("an unknown command is answered with the command that does its job", async () => {
+  for (const [word, meant] of [
+    ["search", "consume"],
+    ["kill", "fault kill"],
+    ["lag", "group list"],
+    ["statsu", "status"],
+  ]) {
+    const { program, args } = await programFor([word, "1"]);
+    const lines: string[] = [];
+    program.configureOutput({ writeErr: (text) => lines.push(text) });
+    await assert.rejects(program.parseAsync(args, { from: "user" }));
+    assert.match(lines[0], new RegExp(`Did you mean ${meant}`));
   }
 });

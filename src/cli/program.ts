@@ -1,7 +1,7 @@
 import { Command, CommanderError, Help, type Option } from "commander";
 import { NewerReleaseError } from "../core/protocol/protocol-error.js";
 import { ExitCode, Failure } from "../runtime/failure.js";
-import { COMMANDS } from "./commands.js";
+import { COMMANDS, MEANINGS, SECTIONS } from "./commands.js";
 import { withCommandPrefix } from "./invocation.js";
 
 const EXAMPLES = `
@@ -61,8 +61,12 @@ export async function programFor(words: readonly string[]): Promise<{ program: C
     .version("0.1.0")
     .addHelpText("after", EXAMPLES)
     .enablePositionalOptions();
-  for (const name of wanted) program.addCommand((await COMMANDS[name]()).define());
+  for (const [section, commands] of Object.entries(SECTIONS))
+    for (const [name, [summary, load]] of Object.entries(commands))
+      if (wanted.includes(name)) program.addCommand((await load()).define().summary(summary).helpGroup(`${section}:`));
+  program.commandsGroup("Help:").helpCommand("help [command]", "show a command's options, with examples");
   configureErrors(program);
+  program.configureHelp({ optionDescription, subcommandTerm: (command) => command.name() });
   return { program, args: [...args] };
 }
 
@@ -77,19 +81,22 @@ function configureErrors(command: Command): void {
   const path = commandPath(command);
   command.configureOutput({
     writeOut: (text) => void process.stdout.write(withCommandPrefix(text)),
-    outputError: (text, write) => write(suggestUp(text).replace(/^error: /, "holdfast: ")),
+    outputError: (text, write) =>
+      write((command.parent === null ? suggestByMeaning(text) : text).replace(/^error: /, "holdfast: ")),
   });
   command.showHelpAfterError(`\`${path} --help\` shows all options, with examples.`);
   rejectRepeatedOptions(command);
   for (const each of command.commands) configureErrors(each);
 }
 
-/**
- * Suggests `up` to users who try `start`, because the parser would only suggest a command with a
- * similar spelling.
- */
-function suggestUp(text: string): string {
-  return text.replace(/^(error: unknown command 'start')(\n\(Did you mean .*\))?/, "$1\n(Did you mean up?)");
+function suggestByMeaning(text: string): string {
+  return text.replace(
+    /^(error: unknown command '(\w+)')(\n\(Did you mean .*\))?/,
+    (whole, error: string, word: string) => {
+      const meant = Object.keys(MEANINGS).find((command) => MEANINGS[command].includes(word));
+      return meant === undefined ? whole : `${error}\n(Did you mean ${meant}?)`;
+    },
+  );
 }
 
 /** Formats an option's description without the empty default of repeatable options. */

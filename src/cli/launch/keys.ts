@@ -38,13 +38,18 @@ export function listenForKeys(
     else if (key === "h" || key === "?") note(HELP);
     else if (key === "s") showProcesses();
     else if (key === "o") openConsole();
-    else if (key >= "1" && key <= "9") {
-      selected = Number(key);
-      note(`Broker ${selected}: k kill, r restart, p pause, c continue.`);
-    } else {
+    else if (key >= "1" && key <= "9") select(Number(key));
+    else {
       const verb = VERBS[key];
       if (verb !== undefined) runOnSelected(verb);
     }
+  }
+
+  function select(id: number): void {
+    const ids = cluster.brokers.map(({ plan }) => plan.id);
+    selected = ids.includes(id) ? id : null;
+    if (selected === null) note(`There is no broker ${id}. Choose one of ${ids.join(", ")}.`);
+    else note(`Broker ${id}: k kill, r restart, p pause, c continue.`);
   }
 
   function showProcesses(): void {
@@ -52,8 +57,8 @@ export function listenForKeys(
   }
 
   function openConsole(): void {
-    if (consoleUrl === null) note("The console is off (--no-console).");
-    else void open(consoleUrl);
+    note(consoleUrl === null ? "The console is off (--no-console)." : `The console is at ${consoleUrl}`);
+    if (consoleUrl !== null) void open(consoleUrl);
   }
 
   function runOnSelected(verb: FaultVerb): void {
