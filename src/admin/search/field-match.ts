@@ -4,7 +4,7 @@ import { type Comparison, type Condition, isMethod, isPlace, JSON_NUMBER, type P
 import { Constant } from "./constant.js";
 import { member, similarName, testFields } from "./field-walk.js";
 import type { PartView, RecordTest } from "./record-view.js";
-import { DECIMAL, normalize, parseTime } from "./scalars.js";
+import { DECIMAL, normalize, parseTime, unescaped } from "./scalars.js";
 import { every, isDoubt, not, some, type Verdict } from "./verdict.js";
 
 /** Number of records that a comparison must have decided before it rules out others without parsing them. */
@@ -95,6 +95,7 @@ function testField(constant: Constant, part: PartView, value: unknown, names: re
 function testWhole(part: PartView, name: string, comparison: Comparison, constant: Constant): Verdict {
   const { operator, value: wanted, text, isExact } = comparison;
   if (wanted === null) return false;
+  if (operator === "includes" && unescaped(part.text).some((each) => each.includes(text))) return true;
   if (!part.isBinary && part.doubt === null) return isExact ? part.text === text : constant.testUntyped(part.text);
   if (text.startsWith("0x")) return constant.testUntyped(part.hex ?? part.text);
   const integer = JSON_NUMBER.test(text) ? part.integer : null;

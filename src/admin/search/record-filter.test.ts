@@ -151,3 +151,11 @@ test("a long search still finds other spellings, and does not select broken JSON
     assert.equal(matches({ ...ORDER, value: Buffer.from(`{"n":${json}}`) }), expected, condition);
   }
 });
+
+test("text is found behind JSON's escapes, also in JSON within a string", () => {
+  const once = '{"city":"\\u53f0\\u5317"}';
+  for (const json of [once, JSON.stringify({ body: once }), JSON.stringify(JSON.stringify({ body: once }))])
+    for (const city of ["台北", "台南"])
+      for (const filter of [{ contains: city }, { where: [`value.includes("${city}")`] }])
+        assert.equal(new Matcher(filter).matches({ ...ORDER, value: Buffer.from(json) }), city === "台北", json);
+});

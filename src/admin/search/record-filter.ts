@@ -2,6 +2,7 @@ import { Failure } from "../../runtime/failure.js";
 import { type Condition, comparisonsIn, type Path, parseCondition, pathText } from "./condition.js";
 import { compileCondition, presenceTest } from "./field-match.js";
 import { type DecodedParts, PartView, type RecordTest, RecordView, type SearchedRecord } from "./record-view.js";
+import { unescaped } from "./scalars.js";
 import { countReason, every, isDoubt, type ReasonCount, undecidedLines, type Verdict } from "./verdict.js";
 
 /** The records to find. A record must match every part that is set. */
@@ -125,11 +126,13 @@ function textTest(text: string): RecordTest {
   const wanted = text.toLowerCase();
   const spaced = /"\s*:/.test(wanted.slice(0, MAX_SPACED_CHARS)) ? withAnySpacing(wanted) : null;
   const mayBeHex = /^(0x)?[\da-f]+$/.test(wanted);
+  const mayBeInteger = /^-?\d+$/.test(wanted);
   const isIn = (lower: string): boolean => (spaced === null ? lower.includes(wanted) : spaced.test(lower));
   const has = (part: PartView | null): boolean => {
     if (part === null) return false;
     const lower = part.text.toLowerCase();
-    if (isIn(lower) || (lower.includes("\\") && isIn(withoutEscapes(part.text).toLowerCase()))) return true;
+    if (isIn(lower) || unescaped(part.text).some((each) => isIn(each.toLowerCase()))) return true;
+    if (mayBeInteger && part.integer === wanted) return true;
     return mayBeHex && (wanted.startsWith("0x") || lower.includes("\ufffd")) && part.hex?.includes(wanted) === true;
   };
   // A large integer only seems to begin with a schema id.
@@ -141,13 +144,8 @@ function textTest(text: string): RecordTest {
     (view.unknown ?? doubtOf(view.value) ?? doubtOf(view.key) ?? false);
 }
 
-/** Resolves JSON's escapes, which Python, for one, writes for every character outside ASCII. */
-function withoutEscapes(text: string): string {
-  return text.replace(/\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g, (sequence) => JSON.parse(`"${sequence}"`));
-}
-
 /** Returns a pattern for a piece of JSON, which may have been copied from an indented view; null if it is too long. */
-function withAnySpacing(json: string): RegExp | null {
+export function withAnySpacing(json: string): RegExp | null {
   if (json.length > MAX_SPACED_CHARS) return null;
   const pieces = json.split(/([:,{}[\]])/).map((each) => each.trim().replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
   return new RegExp(pieces.filter((each) => each !== "").join("\\s*"));

@@ -21,6 +21,8 @@ export interface DecodedParts {
   readonly value?: string | undefined;
   /** Why a part that has a schema was not decoded. */
   readonly reason?: string | undefined;
+  /** The format that the user chose for each part that does not fit it. */
+  readonly misfits?: { readonly [part in SchemaPart]?: string | undefined };
   /** Returns the JSON of a part with its times and decimals as text, if its schema stores them otherwise. */
   readonly logicalValues?: (part: SchemaPart) => unknown;
 }
@@ -63,6 +65,8 @@ export class PartView {
   get doubt(): Doubt | null {
     if (this.hasSchema || this.owner === undefined) return null;
     const { part, record, decoded } = this.owner;
+    const misfit = decoded?.misfits?.[part];
+    if (misfit !== undefined) return { reason: `The ${part} cannot be read as ${misfit}.` };
     const named = splitSchemaId(part, this.bytes, record.headers);
     if (named === null || !(named.inHeader || (typeof named.id === "number" && named.id < MAX_SCHEMA_ID))) return null;
     return { reason: `The ${part} seems to have a schema, but was not decoded. ${decoded?.reason ?? NO_REGISTRY}` };

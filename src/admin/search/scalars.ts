@@ -48,3 +48,15 @@ export function normalize(text: string): { sign: number; digits: string; exponen
     exponent: digits.length - fraction.length + Number(power),
   };
 }
+
+const MAX_ESCAPE_LEVELS = 4;
+
+/**
+ * Returns the text after each round of resolving JSON's escapes. Python, for one, writes them for every character
+ * outside ASCII, and JSON within a JSON string has them twice.
+ */
+export function unescaped(text: string, levels = MAX_ESCAPE_LEVELS): string[] {
+  if (levels === 0 || !text.includes("\\")) return [];
+  const plain = text.replace(/\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g, (sequence) => JSON.parse(`"${sequence}"`));
+  return plain === text ? [] : [plain, ...unescaped(plain, levels - 1)];
+}

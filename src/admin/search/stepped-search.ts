@@ -58,6 +58,8 @@ export interface SearchState<T> {
   readonly undecided?: readonly ReasonCount[];
 }
 
+type OffsetRange = readonly [partition: number, from: number, to: number];
+
 interface Placed {
   readonly partition: number;
   readonly offset: number;
@@ -66,7 +68,7 @@ interface Placed {
 
 /** Searches the ranges with `step`, and yields the state after each call. */
 export async function* steppedSearch<T extends Placed>(
-  ranges: readonly (readonly [partition: number, from: number, to: number])[],
+  ranges: readonly OffsetRange[],
   order: SearchOrder,
   step: (request: StepRequest) => Promise<StepResult<T>>,
 ): AsyncGenerator<SearchState<T>> {
@@ -113,4 +115,20 @@ export function firstMatches<T extends Placed>(records: readonly T[], { isNewest
     .sort((a, b) => a.rank - b.rank)
     .slice(0, limit)
     .map(({ record }) => record);
+}
+
+/** Returns what is left of the ranges after a search has stopped at its limit with the matches `found`. */
+export function rangesAfter(
+  ranges: readonly OffsetRange[],
+  found: readonly Placed[],
+  isNewestFirst: boolean,
+): OffsetRange[] {
+  const last = new Map(found.map(({ partition, offset }) => [partition, offset]));
+  return ranges
+    .map(([partition, from, to]): OffsetRange => {
+      const offset = last.get(partition);
+      if (offset === undefined) return [partition, from, to];
+      return isNewestFirst ? [partition, from, offset] : [partition, offset + 1, to];
+    })
+    .filter(([, from, to]) => from < to);
 }

@@ -10,19 +10,22 @@ import { ASSIGNORS, type Assignor } from "../../core/client/assignors.js";
 import { ExitCode, Failure, NoResponseFailure } from "../../runtime/failure.js";
 import type { MatchOptions } from "../consume-matches.js";
 import { addFilterOptions, filterOf } from "../filter-options.js";
-import { fitsFormat, formatKey, type KeyFormat } from "../input/number-keys.js";
+import { KEY_FORMATS } from "../input/number-keys.js";
 import { nonEmpty, schemaRegistryOption, topicName, wholeNumber } from "../options.js";
 import { stopOnClosedPipe } from "../output/closed-pipe.js";
 import { GapNotes } from "../output/gap-notes.js";
 import { note, printBytes } from "../output/output.js";
-import { keyFormatOption, keySeparatorOption, type RecordFormat, recordFormatter } from "../output/record-output.js";
+import { keySeparatorOption, type RecordFormat, recordFormatter } from "../output/record-output.js";
+import { formatOption, readerFor, withReaders } from "../part-decoder.js";
 import type { RegistryChoice } from "../which-registry.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
 
 /** Time for which failed requests to the registry are retried, in ms. */
 const REGISTRY_PATIENCE_MS = 5_000;
 
-interface ConsumeOptions extends CommonOptions, RecordFormat, RegistryChoice, RecordFilter {
+interface ConsumeOptions extends CommonOptions, Omit<RecordFormat, "keyFormat">, RegistryChoice, RecordFilter {
+  readonly keyFormat: string;
+  readonly valueFormat: string;
   readonly raw?: boolean;
   readonly follow?: boolean;
   readonly fromBeginning?: boolean;
@@ -46,7 +49,7 @@ interface Output {
 export function define(): Command {
   const command = addCommonOptions(
     new Command("consume")
-      .description("read records: new ones, or all with --from-beginning")
+      .description("read and search records: new ones, or all with --from-beginning")
       .argument("<topic>", "name of the topic", topicName),
   )
     .option(
@@ -61,7 +64,7 @@ export function define(): Command {
     )
     .option(
       "--last <count>",
-      "read only the newest records of all partitions, or the newest matches",
+      "read only the last records or matches: those at the ends of the partitions, merged by timestamp",
       wholeNumber("--last", 1, 1_000_000),
     )
     .option(
@@ -92,7 +95,8 @@ export function define(): Command {
       [],
     )
     .addOption(keySeparatorOption())
-    .addOption(keyFormatOption())
+    .addOption(formatOption("key"))
+    .addOption(formatOption("value"))
     .addOption(schemaRegistryOption())
     .option("--raw", "do not decode keys and values that have a schema")
     .addOption(
@@ -120,6 +124,7 @@ Examples:
   holdfast consume orders --since 2h --until 1h --contains refund
   holdfast consume orders --from-beginning --where 'json.items[*].sku == "tea" && json.total > 100'
   holdfast consume orders --key order-17 --last 1   the newest record with this key
+  holdfast consume orders --last 10 --key-format long --value-format order.proto#Order
   holdfast consume orders --partition 0 --offset 42 --max-messages 1
   holdfast consume orders --group billing --from-beginning
   holdfast consume orders --group billing --assignor cooperative-sticky
@@ -132,12 +137,22 @@ async function run(topic: string, options: ConsumeOptions): Promise<void> {
   const partitions = options.partition;
   const filter = filterOf(options);
   checkCombinations(options);
+  const readers = {
+    key: await readerFor("key", options.keyFormat),
+    value: await readerFor("value", options.valueFormat),
+  };
+  // The formats that `produce` also has are printed in place of the key, so that it can read them back.
+  const keyFormat = KEY_FORMATS.find((each) => each === options.keyFormat) ?? "text";
   await withAdmin(
     options,
     async (admin) => {
       let remaining = options.maxMessages ?? Number.POSITIVE_INFINITY;
-      const decoder = options.raw ? null : await decoderFor(options);
-      const format = recordFormatter(options, decoder);
+      const decoder = withReaders(
+        options.raw ? null : await decoderFor(options),
+        readers,
+        keyFormat === "text" ? ["key", "value"] : ["value"],
+      );
+      const format = recordFormatter({ ...options, keyFormat }, decoder);
       const show = (record: ReadRecord): boolean => {
         printBytes(format(record));
         return --remaining > 0;
@@ -148,14 +163,7 @@ async function run(topic: string, options: ConsumeOptions): Promise<void> {
         onGap: (partition, range) => gaps.add(partition, range),
         prepare: decoder?.prepare,
       };
-      if (hasFilter(filter))
-        await readMatches(
-          admin,
-          topic,
-          options,
-          { filter, decoder: withKeyFormat(decoder, options.keyFormat) },
-          output,
-        );
+      if (hasFilter(filter)) await readMatches(admin, topic, options, { filter, decoder }, output);
       else if (options.last !== undefined) await readNewest(admin, topic, options, options.last, output);
       else if (options.group !== undefined) await readAsGroup(admin, options.group, topic, options, output);
       else if (options.share !== undefined) await readShared(admin, options.share, topic, options, output);
@@ -174,7 +182,7 @@ async function decoderFor(options: ConsumeOptions): Promise<RecordDecoder | null
   const usesKeys = options.keyFormat === "text" && (json || keySeparator !== undefined || searchesKeys);
   let isReported = false;
   return new RecordDecoder(access, {
-    parts: usesKeys ? ["key", "value"] : ["value"],
+    parts: (["key", "value"] as const).filter((part) => (part === "key" ? usesKeys : options.valueFormat === "text")),
     whenUnavailable: {
       patienceMs: REGISTRY_PATIENCE_MS,
       advice: "To print the bytes without the registry, use --raw.",
@@ -189,21 +197,6 @@ async function decoderFor(options: ConsumeOptions): Promise<RecordDecoder | null
       else if (process.stderr.isTTY) note(`${doubt} Later records may be ambiguous too.`);
     },
   });
-}
-
-/** Lets a filter see numeric keys as they are printed. A key of another length stays as it is. */
-function withKeyFormat(decoder: RecordDecoder | null, format: KeyFormat): MatchOptions["decoder"] {
-  if (format === "text") return decoder;
-  return {
-    prepare: (record) => decoder?.prepare(record) ?? null,
-    decodeForFilter: (record) => ({
-      ...decoder?.decodeForFilter(record),
-      key:
-        record.key === null || !fitsFormat(record.key, format)
-          ? undefined
-          : Buffer.from(formatKey(record.key, format)).toString(),
-    }),
-  };
 }
 
 const parsePartition = wholeNumber("--partition", 0, 1_000_000);

@@ -31,7 +31,7 @@ export function keyFormatOption(): Option {
  */
 export function recordFormatter(
   options: RecordFormat,
-  decoder: RecordDecoder | null = null,
+  decoder: Pick<RecordDecoder, "decode"> | null = null,
 ): (record: ReadRecord) => Uint8Array {
   if (options.json)
     return (record) => {
