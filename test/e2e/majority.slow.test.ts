@@ -22,7 +22,7 @@ before(async () => {
   // The reported controller may still be one of the killed brokers, or may not have noticed yet
   // that it lost its majority.
   await until("the survivor knows no controller", 20_000, async () =>
-    (await cli.out("status")).startsWith("No controller"),
+    (await cli.out("status")).includes("No controller"),
   );
 });
 after(async () => {
@@ -45,7 +45,10 @@ test("without a majority, metadata changes fail with an error that gives the rea
 });
 
 test("without a majority, `status` and `describe` report that there is no controller", async () => {
-  assert.match(await cli.out("status"), /^No controller: [\s\S]*, controller none$/m);
+  assert.match(
+    await cli.out("status"),
+    /^Broker 2 is not in the cluster.*\n {2}No controller: [\s\S]*, controller none$/m,
+  );
   assert.equal(JSON.parse(await cli.out("status", "--json")).controller, null);
   assert.match(await cli.out("topic", "describe", "orders"), /^There is no controller, so the leaders above/m);
 });

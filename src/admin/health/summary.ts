@@ -11,13 +11,13 @@ export interface Extent {
 }
 
 /** Causes that describe the partitions, worst first. The summary has only the worst. */
-const OUTAGES: readonly string[] = [
+export const OUTAGES: readonly string[] = [
   "no-controller",
   "no-leader",
   "under-min-isr",
   "under-replicated",
 ] satisfies Cause[];
-const ABSENCES: readonly string[] = ["broker-missing", "broker-unreachable"] satisfies Cause[];
+export const ABSENCES: readonly string[] = ["broker-missing", "broker-unreachable"] satisfies Cause[];
 /** Causes of which the summary has every finding. Of the others, it has the first. */
 const COMPLETE: readonly string[] = [...ABSENCES, "broker-behind", "disk-full", "controller-missing"];
 
@@ -52,7 +52,7 @@ export function summarize(findings: readonly Finding[], extent: Extent): string 
 }
 
 /** Returns the messages, with those that begin with "Broker N has" and continue alike joined into one. */
-function mergeBrokers(findings: readonly Finding[]): string[] {
+export function mergeBrokers(findings: readonly Finding[]): string[] {
   const groups = new Map<string, Finding[]>();
   for (const each of findings) {
     const rest = each.message.replace(`Broker ${each.node} has `, "");

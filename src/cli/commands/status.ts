@@ -51,12 +51,12 @@ export function define(): Command {
       );
     }
     if (options.clients) return printClients(options);
-    const [{ clusterStatus }, { connectToChosen }, { damageSections, printable }, { beyondSummary }, output] =
+    const [{ clusterStatus }, { connectToChosen }, { damageSections, printable }, { healthLines }, output] =
       await Promise.all([
         import("../../admin/status.js"),
         import("../which-cluster.js"),
         import("../output/damage-text.js"),
-        import("../../admin/health/summary.js"),
+        import("../output/health-text.js"),
         import("../output/output.js"),
       ]);
     const admin = await connectToChosen(options);
@@ -72,13 +72,13 @@ export function define(): Command {
       const isBlind = status.missingRights.length > 0 && !options.ignore.includes(MISSING_RIGHTS);
       if (options.check && (failing.length > 0 || isBlind)) process.exitCode = ExitCode.failure;
       if (options.json) return output.printJson(status);
-      output.print(printable(status.health));
-      if (options.wait) output.print("You can stop one node.");
-      for (const { message } of status.progress) output.print(message);
-      for (const { level, cause, message } of beyondSummary(status.findings))
-        output.print(printable(`${withCommandPrefix(message)} [${level}: ${cause}]`));
       const curable = down.filter(({ broker }) => !unstartableNodes(status.findings).includes(broker));
-      if (curable.length > 0) output.print(withCommandPrefix(remedyFor(curable)));
+      const notes = [
+        ...(options.wait ? ["You can stop one node."] : []),
+        ...status.progress.map(({ message }) => message),
+      ];
+      for (const line of healthLines(status, curable.length > 0 ? remedyFor(curable) : null, notes))
+        output.print(printable(withCommandPrefix(line)));
       if (status.offline.length + status.damaged.length > 0)
         output.print(withCommandPrefix("`holdfast recover` shows what each replica has, and what can be done."));
       for (const right of status.missingRights)

@@ -1,0 +1,64 @@
+// Says what clients can still do, as far as a cluster's findings show it.
+
+import { counted } from "../../core/base/text.js";
+import type { Cause } from "../../core/server/health/findings.js";
+import type { ClusterStatus } from "../reports.js";
+
+export interface Ability {
+  readonly works: "yes" | "partly" | "no";
+  readonly text: string;
+}
+
+type Facts = Pick<ClusterStatus, "findings" | "hasController" | "partitions" | "offline" | "underMinIsr" | "brokers">;
+
+/** Problems that affect clients only through partitions that the status counts. Any other may affect more. */
+const COUNTED: readonly string[] = [
+  "records-lost",
+  "history-diverged",
+  "no-leader",
+  "under-min-isr",
+  "under-replicated",
+  "broker-missing",
+  "broker-behind",
+  "controller-missing",
+] satisfies Cause[];
+const ONLY_WRITES: readonly string[] = ["disk-full", "heap-full", "partitions-stalled"] satisfies Cause[];
+
+export function clientAbilities(facts: Facts): Ability[] {
+  // The metadata is frozen then, so its leaders and ISRs prove nothing.
+  if (!facts.hasController)
+    return [
+      { works: "partly", text: "Consumers can read only what the remaining brokers serve." },
+      { works: "no", text: "Writes with acks=all and commits fail if they need a missing broker." },
+      { works: "no", text: "Topics and leaders cannot change." },
+    ];
+  const others = facts.findings
+    .filter(({ level, cause }) => level === "problem" && !COUNTED.includes(cause))
+    .map(({ cause }) => cause);
+  return [reading(facts, others), writing(facts, others)];
+}
+
+function reading({ offline, partitions }: Facts, others: readonly string[]): Ability {
+  if (offline.length > 0) return failing("Consumers cannot read", offline.length, partitions);
+  if (others.every((cause) => ONLY_WRITES.includes(cause)))
+    return { works: "yes", text: "Consumers can read every partition." };
+  return { works: "partly", text: "Every partition has a leader, but some reads may fail." };
+}
+
+function writing({ offline, underMinIsr, partitions, brokers }: Facts, others: readonly string[]): Ability {
+  const full = others.filter((cause) => cause === "disk-full").length;
+  const blocked = offline.length + underMinIsr.length;
+  if (full > 0 && full >= brokers.length) return { works: "no", text: "Producers cannot write to the full disks." };
+  if (blocked > 0)
+    return failing(`Producers${underMinIsr.length > 0 ? " with acks=all" : ""} cannot write to`, blocked, partitions);
+  if (full > 0) return { works: "partly", text: "Producers can write only where the leader has room." };
+  if (others.length > 0) return { works: "partly", text: "Some writes may fail or be slow." };
+  return { works: "yes", text: "Producers can write to every partition." };
+}
+
+function failing(what: string, count: number, partitions: number): Ability {
+  return {
+    works: count < partitions ? "partly" : "no",
+    text: `${what} ${count} of ${counted(partitions, "partition")}.`,
+  };
+}

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { CAUSE_NAMES, type Cause, finding } from "../../core/server/health/findings.js";
+import { clientAbilities } from "./abilities.js";
+import { describeIncident, findIncidents } from "./incidents.js";
+import { ordered } from "./summary.js";
+
+function told(...found: (readonly [Cause, number?])[]): string[] {
+  const findings = ordered(found.map(([cause, node]) => finding(cause, node ?? null, `${cause} ${node}`)));
+  return findIncidents(findings).map((each) =>
+    [describeIncident(each).headline, ...each.effects.map(({ cause }) => cause)].join(" > "),
+  );
+}
+
+test("effects are grouped under the fault that explains them, and other faults stay apart", () => {
+  assert.deepEqual(told(["under-replicated"], ["broker-missing", 2], ["disk-hung", 2]), [
+    "Broker 2 has a disk that hangs > under-replicated > broker-missing",
+  ]);
+  assert.deepEqual(told(["no-controller"], ["broker-unreachable", 2], ["broker-missing", 3], ["disk-full", 1]), [
+    "Brokers 2 and 3 are down > no-controller",
+    "Broker 1 is out of disk space",
+  ]);
+  assert.deepEqual(told(["no-controller"], ["broker-behind", 2]), ["There is no controller", "Broker 2 is behind"]);
+});
+
+test("of any two problems, each is told exactly once, and every incident has a cause", () => {
+  const problems = CAUSE_NAMES.map((cause) => finding(cause, 1, cause)).filter(({ level }) => level === "problem");
+  for (const pair of problems.flatMap((a) => problems.map((b) => ordered([a, b])))) {
+    const incidents = findIncidents(pair);
+    assert.equal(incidents.flatMap(({ causes, effects }) => [...causes, ...effects]).length, pair.length);
+    for (const each of incidents) assert.doesNotMatch(Object.values(describeIncident(each)).join(), /WHO|\[/);
+  }
+});
+
+test("clients are not promised anything if a problem's effects are unknown", () => {
+  const facts = { hasController: true, partitions: 4, offline: [], underMinIsr: [], brokers: [] };
+  const works = (cause: Cause): string =>
+    clientAbilities({ ...facts, findings: [finding(cause, 1, "")] })
+      .map((each) => each.works)
+      .join();
+  assert.deepEqual(
+    [works("broker-missing"), works("heap-full"), works("certificate-expired")],
+    ["yes,yes", "yes,partly", "partly,partly"],
+  );
+});

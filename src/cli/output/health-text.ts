@@ -1,0 +1,33 @@
+import { clientAbilities } from "../../admin/health/abilities.js";
+import { describeIncident, findIncidents } from "../../admin/health/incidents.js";
+import { beyondSummary, mergeBrokers } from "../../admin/health/summary.js";
+import type { ClusterStatus } from "../../admin/reports.js";
+
+/**
+ * Returns the first lines of `status`: each cause with its effects, what clients can do, and the next steps.
+ * `remedy` replaces the advice for missing brokers, and `notes` come before the lesser findings.
+ */
+export function healthLines(status: ClusterStatus, remedy: string | null, notes: readonly string[]): string[] {
+  const incidents = findIncidents(status.findings);
+  const hasEffects = incidents.some(({ effects }) => effects.length > 0);
+  const grouped = incidents.flatMap(({ causes, effects }) => [
+    mergeBrokers(causes).join(" "),
+    ...effects.map(({ message }) => `  ${message}`),
+  ]);
+  const others = beyondSummary(status.findings).filter(({ level }) => !hasEffects || level !== "problem");
+  const advised = incidents.filter(({ causes }) => remedy === null || causes[0].cause !== "broker-missing");
+  return [
+    ...(hasEffects ? grouped : [status.health]),
+    ...(status.healthy || status.partitions === 0
+      ? []
+      : [
+          clientAbilities(status)
+            .map(({ text }) => text)
+            .join(" "),
+        ]),
+    ...(remedy === null ? [] : [remedy]),
+    ...advised.map((each) => describeIncident(each).next),
+    ...notes,
+    ...others.map(({ level, cause, message }) => `${message} [${level}: ${cause}]`),
+  ];
+}
