@@ -69,6 +69,12 @@ test("the chapter is played with the keyboard: a third stops, a leader and a mem
   await page.keyboard.press("Enter");
   await step(/Ben crashes/, "Enter");
   await step(/(Ann|Eve) has taken over/, "Enter");
+  await step(/Joe has been given a partition/, "Enter");
+  await step(/Joe's lag keeps growing/);
+  await expect(page.locator(".is-reader:has(.flow-lag .warn)")).toHaveText(/^Joe slow.*committed \d+ lag \d+$/);
+  await checkEachLook(page, "cluster-lag", LOOKS);
+  await page.keyboard.press("Enter");
+  await step(/Joe has caught up/, "Enter");
   await step(/Each key has kept its order/);
   await expect(counter(page, "lost")).toHaveText("0");
   await checkEachLook(page, "cluster-order", LOOKS);
@@ -116,5 +122,41 @@ test("with acks=1, a cut-off leader loses a message, which the page explains and
   await page.locator("[data-compared=different]").waitFor();
   await page.goto(link.replace("-cut-1", "-cut-9"));
   await expect(page.getByRole("alert")).toContainText('is "9", but must be one of 1, 2, 3.');
+  await page.context().close();
+});
+
+test("the sandbox adds and slows down consumers, at a chosen speed, and steps back", async () => {
+  const page = await stage.page("?chapter=cluster&mode=sandbox", { height: 800 });
+  await expect(page.getByRole("button", { name: "Pause" })).toBeInViewport({ ratio: 1 });
+  await page.getByLabel("Speed").selectOption("4");
+  await press(page, "Add a consumer");
+  await expect(page.locator(".flow-others")).toContainText(/Joe\s*idle/);
+  await press(page, "Slow down Ann");
+  const lag = page.locator(".is-reader", { hasText: "Ann" }).locator("[data-lag]");
+  await expect.poll(async () => Number(await lag.textContent())).toBeGreaterThan(15);
+  await press(page, "Back 2 s");
+  await page.locator(".scene.is-paused[aria-busy=false]").waitFor();
+  const sent = Number(await counter(page, "sent").textContent());
+  await press(page, "Back 2 s");
+  await expect(counter(page, "sent")).toHaveText(String(sent - 10));
+  await checkEachLook(page, "cluster-consumers", LOOKS);
+  await page.context().close();
+});
+
+test("the chapter about the quorum shows an election's timeout, votes and new epoch", async () => {
+  const page = await stage.page("?chapter=quorum");
+  await page.getByRole("button", { name: "Watch an election" }).waitFor();
+  await checkEachLook(page, "quorum", LOOKS);
+  await page.getByRole("button", { name: "Watch an election" }).press("Enter");
+  const dialog = page.getByRole("dialog");
+  const leader = dialog.locator("[data-role=leader]");
+  const epoch = Number(await leader.locator("[data-epoch]").textContent());
+  const next = dialog.getByRole("button", { name: "Next" });
+  for (const text of [/loses power/, /times out/, /votes for itself/, /gives its only vote/, /has two of three/])
+    while (!text.test(String(await dialog.getByRole("status").textContent()))) await next.click();
+  await expect(leader.locator("[data-epoch], [data-votes]")).toHaveText([String(epoch + 1), "2 of 3"]);
+  await checkEachLook(page, "election", LOOKS);
+  await page.keyboard.press("Escape");
+  await expect(page.getByRole("button", { name: "Watch an election" })).toBeFocused();
   await page.context().close();
 });

@@ -84,7 +84,8 @@ async function isInSight(page: Page, selector: string): Promise<boolean> {
   const { width, height } = page.viewportSize() ?? DESKTOP;
   if (box === null || act === null) return false;
   const bottom = box.y + box.height;
-  const isCovered = !selector.startsWith(".act") && width < DESKTOP.width && bottom > act.y + 1;
+  const isCovered =
+    !selector.startsWith(".act") && width < DESKTOP.width && bottom > act.y + 1 && box.y < act.y + act.height;
   return box.x >= 0 && box.x + box.width <= width && box.y >= 0 && bottom <= height && !isCovered;
 }
 
@@ -111,10 +112,16 @@ test("the story can be completed by pressing only the suggested button", async (
     await next(page).click();
   }
   await scene(page, "end");
-  await expect(page.locator("h1")).toHaveText("It survived. Eight terms explain why.");
+  await expect(page.locator("h1")).toHaveText("It survived. Here is how.");
   await checkZoomed(page, "end", [".terms > div >> nth=7", ".slip .sum", ".act .go"]);
   await checkLooks(page, "end", []);
-  await expect(next(page)).toHaveText(/^Next: A whole cluster, alive/);
+  await expect(page.locator("[data-station][data-light=lit]")).toHaveCount(7);
+  await expect(page.locator("[data-row][data-light=lit]")).toHaveCount(5);
+  await expect(page.getByRole("button", { name: "Next: A whole cluster, alive" })).toBeVisible();
+  await next(page).press("Enter");
+  await page.keyboard.press("Enter");
+  await expect(page.locator("#quiz .is-right")).toBeInViewport();
+  await shoot(page, "stage-quiz");
   const terms = page.locator(".terms dd");
   await expect(terms).toHaveCount(8);
   await expect(terms.nth(2)).toHaveText(/^Broker \d, until it was killed\. Then broker \d\.$/);
@@ -124,6 +131,11 @@ test("the story can be completed by pressing only the suggested button", async (
   await page.getByRole("button", { name: "Save as picture" }).click();
   const picture = await readFile(await (await saved).path());
   assert.equal(picture.subarray(1, 4).toString(), "PNG");
+  await open();
+  await page.getByRole("button", { name: "Your last table and quiz" }).press("Enter");
+  await expect(page.locator("[data-row][data-light=lit]")).toHaveCount(5);
+  await page.locator(".tabs label", { hasText: "Check yourself" }).click();
+  await expect(page.locator("#quiz .is-right")).toContainText("In your run");
   await untilInSync(stage.cluster, "breakdown");
 });
 

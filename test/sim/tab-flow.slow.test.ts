@@ -2,10 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../src/core/base/random.js";
 import { challengeHint, tellChallenge } from "../../src/learn/flow/challenge.js";
+import { tellFrame } from "../../src/learn/flow/election.js";
 import { type Move, readRunLink, SAFE_SETTINGS, type Settings, writeRunLink } from "../../src/learn/flow/run.js";
 import { stallReason } from "../../src/learn/flow/stall.js";
 import { FIRST_SETTINGS, STEPS } from "../../src/learn/flow/steps.js";
 import type { FlowView } from "../../src/learn/flow/view.js";
+import { recordElection } from "../../src/learn/tab/flow/election.js";
 import { FlowWorld } from "../../src/learn/tab/flow/world.js";
 import { sample } from "../support/variants.js";
 
@@ -120,4 +122,17 @@ test("a stalled partition says what it waits for", () => {
     [after("cut", "2", 1), after("kill", "3", 150), after("kill", "1", 0)],
     ["followers", "2 in sync", "a leader"],
   );
+});
+
+test("each recorded election tells its story, and only a majority raises the epoch", () => {
+  for (const [kind, story, epochs] of [
+    ["failure", /loses power.*run down.*times out.*votes for itself.*its only vote.*two of three.*follows/, 1],
+    ["isolation", /cut off.*times out.*two of three.*connected again.*follows controller \d\.$/, 1],
+    ["minority", /loses power.*loses power.*times out.*gives up/, 0],
+  ] as const) {
+    const frames = recordElection(kind, 1);
+    assert.match(frames.map((frame, at) => tellFrame(frame, frames[at - 1])).join(" "), story);
+    const seen = frames.flatMap(({ voters }) => voters.map(({ epoch }) => epoch));
+    assert.equal(Math.max(...seen) - seen[0], epochs, kind);
+  }
 });

@@ -6,7 +6,9 @@ export const TICK_MS = 100;
 export const MAX_TICKS = 18_000;
 export const MAX_ACTIONS = 200;
 
-export const CONSUMERS = ["Ann", "Ben", "Eve"] as const;
+export const CONSUMERS = ["Ann", "Ben", "Eve", "Joe", "Kim"] as const;
+/** Number of consumers with which a run begins. `revive` adds the others. */
+export const FIRST_CONSUMERS = 3;
 
 /** The values that each setting allows. An `acks` of −1 is "all", and 0 racks means no `broker.rack`. */
 export const KNOBS = {
@@ -47,11 +49,11 @@ export function brokersAt(target: string, settings: Settings): number[] {
   return KNOBS.brokers.filter((id) => id <= settings.brokers && [String(id), rackOf(id, settings)].includes(target));
 }
 
-const VERBS = ["kill", "start", "cut", "reconnect", "wipe", "crash", "revive", "replicate"] as const;
+const VERBS = ["kill", "start", "cut", "reconnect", "wipe", "crash", "revive", "slow", "hurry", "replicate"] as const;
 
 export interface Move {
   readonly verb: (typeof VERBS)[number];
-  /** A consumer's name for `crash` and `revive`, the number of replicas for `replicate`, else a broker or rack. */
+  /** A consumer's name for `crash` to `hurry`, the number of replicas for `replicate`, else a broker or rack. */
   readonly target: string;
 }
 
@@ -110,7 +112,7 @@ export function hasWiped(actions: readonly Action[]): boolean {
 }
 
 function targetsOf(verb: Move["verb"], settings: Settings): readonly (string | number)[] {
-  if (verb === "crash" || verb === "revive") return CONSUMERS;
+  if (["crash", "revive", "slow", "hurry"].includes(verb)) return CONSUMERS;
   const ids = choicesFor("replicas", settings);
   return verb === "replicate" ? ids : [...ids, ..."ABC".slice(0, settings.racks)];
 }

@@ -147,6 +147,46 @@ export const STEPS: readonly FlowStep[] = [
         term: ["Session timeout", "How long a group waits for a silent member: 3 seconds here, and 45 by default."],
       };
     },
+    button: "Add a consumer",
+    move: { verb: "revive", target: "Joe" },
+  },
+  {
+    meanwhile: "Joe joins the group …",
+    tell: (view) =>
+      isFlowing(view) && view.partitions.some(({ consumer }) => consumer === "Joe")
+        ? {
+            heading: "Joe has been given a partition.",
+            text: "Its reader committed first, so Joe repeats nothing. A fourth consumer would get no partition.",
+            term: ["Committed offset", "The group's bookmark in a partition. These consumers move it every 5 seconds."],
+          }
+        : null,
+    button: "Slow Joe down",
+    move: { verb: "slow", target: "Joe" },
+  },
+  {
+    meanwhile: "Joe now needs 2 seconds for each message …",
+    tell: ({ partitions }) => {
+      const own = partitions.find(({ consumer, unread }) => consumer === "Joe" && unread >= 5);
+      return own === undefined
+        ? null
+        : {
+            heading: "Joe's lag keeps growing.",
+            text: `He is ${own.lag} messages behind. They wait safely in the log. Nobody else slows down.`,
+            term: ["Lag", "The messages after the committed offset. A healthy lag drops back at every commit."],
+          };
+    },
+    button: "Speed Joe up",
+    move: { verb: "hurry", target: "Joe" },
+  },
+  {
+    meanwhile: "Joe catches up …",
+    tell: ({ partitions }) =>
+      partitions.some(({ unread }) => unread > 0)
+        ? null
+        : {
+            heading: "Joe has caught up.",
+            text: "His lag drops only with his next commit. Until then, a crash would make the group read those messages again.",
+          },
     button: "Check the order",
   },
   {

@@ -37,6 +37,11 @@ export interface PartitionView {
   /** Member of the group that reads the partition; "" if there is none. */
   readonly consumer: string;
   readonly read: Tail;
+  /** The group's committed offset, and the number of acknowledged messages from there on. */
+  readonly committed: number;
+  readonly lag: number;
+  /** Number of acknowledged messages that nobody has read. */
+  readonly unread: number;
   /** Messages on their way to the leader, and from it. */
   readonly inbound: readonly string[];
   readonly outbound: readonly string[];
@@ -68,7 +73,7 @@ export interface FlowView {
   readonly hash: string;
   readonly brokers: readonly { readonly id: number; readonly isUp: boolean; readonly isCutOff: boolean }[];
   readonly partitions: readonly PartitionView[];
-  readonly consumers: readonly { readonly name: string; readonly isUp: boolean }[];
+  readonly consumers: readonly { readonly name: string; readonly isUp: boolean; readonly isSlow: boolean }[];
   readonly counts: Counts;
   /** The messages of each key, in the order in which they were first read. */
   readonly keys: readonly { readonly key: string; readonly partition: number; readonly read: Tail }[];

@@ -17,6 +17,8 @@ export type PageAction =
   | { readonly do: "retry" | "see" | "back"; readonly label: string }
   /** `repeat` sets up a step again whose move did not finish. `continue` goes from a verdict to the next question. */
   | { readonly do: "repeat" | "continue"; readonly label: string }
+  /** `quiz` goes to the questions at the story's end, and `review` shows the last story's steps. */
+  | { readonly do: "quiz" | "review"; readonly label: string }
   | { readonly do: "chapter"; readonly id: string; readonly label: string }
   /** Plays one of the moves that the learner can choose. */
   | { readonly do: "move"; readonly index: number; readonly label: string; readonly isDanger: boolean }
@@ -425,17 +427,17 @@ function endTexts({ play, canBreak }: SceneFacts): SceneTexts {
       message?.reading?.isEqual === false
         ? "It came back changed."
         : message?.isReplicatedFirst === true
-          ? "It survived. Eight terms explain why."
+          ? "It survived. Here is how."
           : "It survived this time.",
     why:
       message?.isReplicatedFirst === true
         ? "It was replicated before it was acknowledged."
         : "But one replica was enough for the acknowledgement.",
-    next:
-      onwards === undefined
-        ? { do: "again", label: "Start over" }
-        : { do: "chapter", id: onwards.id, label: `Next: ${onwards.title}` },
-    alternatives: canBreak ? [{ do: "again", label: "Start over" }] : [],
+    next: { do: "quiz", label: "Check yourself" },
+    alternatives: [
+      ...(onwards === undefined ? [] : [{ do: "chapter", id: onwards.id, label: `Next: ${onwards.title}` } as const]),
+      { do: "again", label: "Start over" },
+    ],
   };
 }
 

@@ -186,7 +186,7 @@ export class TabSession {
 
   private async do(world: TabWorld, { id, command }: MessageOf<"do">): Promise<void> {
     const { path, body } = command;
-    if (READ_ONLY_POSTS.has(path)) return this.answer(id, await this.ask(world, "POST", path, body));
+    if (READ_ONLY_POSTS.has(path.split("?")[0])) return this.answer(id, await this.ask(world, "POST", path, body));
     const problem = validateRun(world.seed, [...world.script, { at: world.us, path, body }], world.us);
     if (problem !== null) return this.answer(id, { status: 409, body: { error: problem, advice: "Start a new run." } });
     const { opened } = this;

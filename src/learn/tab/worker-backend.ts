@@ -184,7 +184,7 @@ export class WorkerBackend implements Backend {
     const id = ++this.lastId;
     const answer = this.request(id, { type: "do", id, command: { path, body } });
     // These requests only read data, so they get a response even if time is stopped.
-    if (READ_ONLY_POSTS.has(path)) return answer;
+    if (READ_ONLY_POSTS.has(path.split("?")[0])) return answer;
     this.commands.add(id);
     this.updateRun({ pendingCommands: this.commands.size });
     // Time may have stopped at the end of a replay. Resume it, so that the command can be executed.

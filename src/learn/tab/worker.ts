@@ -1,7 +1,9 @@
-// The worker that hosts the simulated cluster. Its name says whether that is the console's or the cluster chapter's.
+// The worker that hosts the simulated cluster. Its name says whose that is: the console's, or a chapter's.
 
 import { RELEASE } from "../../runtime/release.js";
+import { ELECTION_WORKER, type ElectionFrame, type ElectionKind } from "../flow/election.js";
 import { FLOW_WORKER, type FlowRequest, type FlowResponse } from "../flow/view.js";
+import { recordElection } from "./flow/election.js";
 import { createFlowResponder } from "./flow/responder.js";
 import type { FromWorker, ToWorker } from "./protocol.js";
 import { TabSession } from "./session.js";
@@ -13,7 +15,11 @@ interface WorkerScope<Request, Response> {
 }
 
 // The casts are needed because this file is checked without the types of a browser.
-if ((globalThis as { name?: string }).name === FLOW_WORKER) {
+const { name } = globalThis as { name?: string };
+if (name === ELECTION_WORKER) {
+  const scope = globalThis as unknown as WorkerScope<{ kind: ElectionKind; seed: number }, ElectionFrame[]>;
+  scope.onmessage = ({ data }) => scope.postMessage(recordElection(data.kind, data.seed));
+} else if (name === FLOW_WORKER) {
   const scope = globalThis as unknown as WorkerScope<FlowRequest, FlowResponse>;
   const respond = createFlowResponder();
   scope.onmessage = ({ data }) => scope.postMessage(respond(data));

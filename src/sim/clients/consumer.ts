@@ -16,17 +16,22 @@ export interface ConsumerOptions {
   readonly topic: string;
   readonly partitionCount: number;
   onRead(value: string): void;
+  onCommitted(partition: number, offset: number): void;
 }
 
 interface Position {
   /** Next offset to read; null until the committed offset is known. */
   offset: number | null;
   isFetching: boolean;
+  /** Time until which a slow consumer works on the previous record, in ms. */
+  busyUntilMs: number;
 }
 
 /** A member of a consumer group. It uses the consumer protocol, and commits its offsets at intervals. */
 export class Consumer {
   readonly owned = new Map<number, Position>();
+  /** Time that each record takes, in ms. The partitions take turns. */
+  processingMs = 0;
   private readonly memberId: string;
   private readonly options: ConsumerOptions;
   private readonly client: ClusterClient;
@@ -116,7 +121,8 @@ export class Consumer {
     // The next owner continues at the committed offset.
     if (revoked.length > 0) this.commit();
     for (const each of revoked) this.owned.delete(each);
-    for (const each of partitions) if (!this.owned.has(each)) this.owned.set(each, { offset: null, isFetching: false });
+    for (const each of partitions)
+      if (!this.owned.has(each)) this.owned.set(each, { offset: null, isFetching: false, busyUntilMs: 0 });
   }
 
   private fetchOffsets(): void {
@@ -138,12 +144,16 @@ export class Consumer {
     if (partitions.length === 0) return;
     const member = { groupId: this.options.group, memberId: this.memberId, generationIdOrMemberEpoch: this.epoch };
     // The next commit replaces one that fails.
-    this.call("OffsetCommit", { ...member, topics: [{ name: this.options.topic, partitions }] }, () => undefined);
+    this.call("OffsetCommit", { ...member, topics: [{ name: this.options.topic, partitions }] }, ({ topics }) => {
+      if (topics[0]?.partitions.every(({ errorCode }) => errorCode === ErrorCode.NONE))
+        for (const each of partitions) this.options.onCommitted(each.partitionIndex, each.committedOffset);
+    });
   }
 
   private fetch(partition: number, position: Position): void {
     const { offset } = position;
-    if (offset === null || position.isFetching) return;
+    const { clock } = this.client.ports;
+    if (offset === null || position.isFetching || clock.monotonicMs() < position.busyUntilMs) return;
     const client = this.fetchers[partition];
     const info = client.partitionInfo(this.options.topic, partition);
     const link = client.link(info?.leader ?? -1);
@@ -163,6 +173,9 @@ export class Consumer {
       for (const record of records) {
         this.options.onRead(record.value);
         position.offset = record.offset + 1;
+        if (this.processingMs === 0) continue;
+        position.busyUntilMs = clock.monotonicMs() + this.processingMs * this.owned.size;
+        break;
       }
       // An empty response may come from a leader that does not know that it was replaced.
       if (records.length === 0) retry();

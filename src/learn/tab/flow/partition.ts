@@ -20,6 +20,8 @@ export class ObservedPartition {
   replicas: readonly number[] = [];
   isr: readonly number[] = [];
   leader = -1;
+  /** Offset that the consumer group has committed. */
+  committed = 0;
 
   constructor(index: number) {
     this.index = index;

@@ -4,7 +4,16 @@ import { PartitionWriter } from "../../../sim/clients/producer.js";
 import { SetupClient } from "../../../sim/clients/setup-client.js";
 import type { SimProcess } from "../../../sim/kernel/process.js";
 import type { SimNode } from "../../../sim/sim-node.js";
-import { type Action, brokersAt, CONSUMERS, MAX_TICKS, type Move, type Run, TICK_MS } from "../../flow/run.js";
+import {
+  type Action,
+  brokersAt,
+  CONSUMERS,
+  FIRST_CONSUMERS,
+  MAX_TICKS,
+  type Move,
+  type Run,
+  TICK_MS,
+} from "../../flow/run.js";
 import {
   COPY_TICKS,
   FLIGHT_TICKS,
@@ -17,6 +26,8 @@ import { FlowCluster } from "./cluster.js";
 import { Ledger, type Message, TOPIC, tailOf } from "./ledger.js";
 import { ObservedPartition } from "./partition.js";
 
+/** Time that a slow consumer needs for a message, in ms. */
+const SLOW_MS = 2_000;
 const START_US = 1_000_000;
 /** Ticks before tick 0, in which the group forms and the logs get their first messages. */
 const WARM_UP_TICKS = 50;
@@ -32,6 +43,8 @@ export class FlowWorld {
   private readonly admin: SetupClient;
   private readonly writers: readonly PartitionWriter<Message>[];
   private readonly consumers = new Map<string, { readonly process: SimProcess; readonly member: Consumer }>();
+  /** Names of the consumers that have ever run. */
+  private readonly joined = new Set<string>();
   private readonly wiped = new Set<number>();
 
   /** Starts the cluster, and plays the run up to its tick. */
@@ -55,7 +68,7 @@ export class FlowWorld {
     this.writers = this.partitions.map(
       ({ index }) => new PartitionWriter(cluster.connect(this.producer), { ...options, partition: index }),
     );
-    for (const name of CONSUMERS) this.revive(name);
+    for (const name of CONSUMERS.slice(0, FIRST_CONSUMERS)) this.revive(name);
     for (const action of actions) {
       this.advance(action.tick - this.tick);
       this.play(action);
@@ -85,6 +98,7 @@ export class FlowWorld {
     this.actions.push({ tick: this.tick, verb, target });
     if (verb === "revive") this.revive(target);
     else if (verb === "crash") this.crash(target);
+    else if (verb === "slow" || verb === "hurry") this.pace(target, verb === "slow" ? SLOW_MS : 0);
     else if (verb === "replicate") this.admin.reassign(TOPIC, this.diagonal(Number(target)));
     else {
       for (const id of brokersAt(target, this.start.settings)) {
@@ -107,7 +121,11 @@ export class FlowWorld {
       hash: cluster.simulation.trace.hex().slice(0, 8),
       brokers: cluster.brokers.map(({ id, running }) => ({ id, isUp: running, isCutOff: cluster.cutOff.has(id) })),
       partitions: this.partitions.map((partition) => this.partitionView(partition, losses)),
-      consumers: CONSUMERS.map((name) => ({ name, isUp: this.consumers.has(name) })),
+      consumers: Array.from(this.joined, (name) => ({
+        name,
+        isUp: this.consumers.has(name),
+        isSlow: this.consumers.get(name)?.member.processingMs === SLOW_MS,
+      })),
       counts: { ...ledger.counts, lost: losses.length },
       keys: ledger.keyTails(),
       overtaken: ledger.overtaken,
@@ -116,7 +134,13 @@ export class FlowWorld {
   }
 
   private partitionView(observed: ObservedPartition, losses: readonly Loss[]): PartitionView {
-    const { index, leader, replicas } = observed;
+    const { index, leader, replicas, committed } = observed;
+    const uncommitted = [...this.ledger.messages.values()].filter(
+      (each) =>
+        each.partition === index &&
+        (each.acknowledged?.offset ?? -1) >= committed &&
+        observed.lossOf(each, this.wiped) === null,
+    );
     const { keys, upcoming, deliveries, tick } = this.ledger;
     const read = deliveries[index];
     const departed = read.findLastIndex((each) => each.tick <= tick - COPY_TICKS) + 1;
@@ -128,6 +152,9 @@ export class FlowWorld {
       replicas: replicas.map((broker) => this.replicaView(observed, broker, losses)),
       waiting: this.writers[index].queue.length,
       consumer,
+      committed,
+      lag: uncommitted.length,
+      unread: uncommitted.filter(({ isRead }) => !isRead).length,
       read: tailOf(read, undefined, arrived),
       inbound: upcoming.flatMap(({ name, partition }) => (partition === index ? [name] : [])),
       outbound: [...new Set(tailOf(read.slice(arrived, departed)).last)],
@@ -182,9 +209,18 @@ export class FlowWorld {
     if (this.consumers.has(name)) return;
     const process = this.cluster.startClient(name);
     const onRead = (value: string): void => this.ledger.onRead(value);
-    const options = { group: "shipping", topic: TOPIC, partitionCount: this.partitions.length, onRead };
+    const onCommitted = (partition: number, offset: number): void => {
+      this.partitions[partition].committed = offset;
+    };
+    const options = { group: "shipping", topic: TOPIC, partitionCount: this.partitions.length, onRead, onCommitted };
     const member = new Consumer(`${name}-${process.id}`, options, () => this.cluster.connect(process));
     this.consumers.set(name, { process, member });
+    this.joined.add(name);
+  }
+
+  private pace(name: string, processingMs: number): void {
+    const consumer = this.consumers.get(name);
+    if (consumer !== undefined) consumer.member.processingMs = processingMs;
   }
 
   private crash(name: string): void {

@@ -37,6 +37,7 @@ import { Stage } from "../stage/stage";
 import type { ActionErrors } from "./controls";
 import { type Panel, findPanelContaining as panelContaining } from "./panels";
 import { usePredictions } from "./predictions";
+import { focusQuiz, Recap } from "./recap";
 
 /**
  * Loads the panels' code when the first panel is opened, because most visitors initially see only
@@ -166,6 +167,8 @@ export function Breakdown() {
     else if (next.do === "kill") await breakBroker("kill", next.broker);
     else if (next.do === "start") await breakBroker("restart", next.broker);
     else if (next.do === "heal") await breakBroker("heal", next.broker);
+    else if (next.do === "quiz") focusQuiz();
+    else if (next.do === "review") openPanel("steps");
     else if (next.do === "skip") store.skip();
     else if (next.do === "chapter") playChapter(next.id);
     else if (next.do === "leave") void navigate({ to: "/", search: {} });
@@ -294,6 +297,7 @@ export function Breakdown() {
           onMessage={setValue}
           busy={sending ? "send" : isReading ? "read" : null}
           problem={Object.values(errors).map(describeError).join(" ")}
+          recap={<Recap story={story} />}
           onAction={(next) => void act(next)}
         />
       )}

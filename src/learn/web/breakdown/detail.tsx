@@ -1,5 +1,6 @@
 import { type MouseEvent, useEffect, useRef } from "react";
 import { withQueryClient } from "../../../console/web/operations";
+import { loadBoard } from "../engine/saved-board";
 import { ChapterSteps } from "./chapter-steps";
 import type { Controls } from "./controls";
 import { JourneyView } from "./journey-view";
@@ -7,7 +8,7 @@ import { Lab } from "./lab";
 import { KeyMoments, Sample, Snapshot, Transcript } from "./learn";
 import { type Panel, TABS } from "./panels";
 import { ProcessTable, StatusTracker } from "./process-table";
-import { Quiz } from "./quiz";
+import { Quiz, Score } from "./quiz";
 import { Stepper } from "./stepper";
 
 interface DetailProps extends Controls {
@@ -25,6 +26,7 @@ function DetailPanel(props: DetailProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   const { story, base, chapter } = store;
   const isLoaded = story !== null && base !== null;
+  const saved = chapter === null && story?.run === null ? loadBoard() : null;
   const isLab = panel === "lab";
   // The list of a chapter's moves announces its events itself.
   const last = panel === "steps" && chapter !== null ? "" : (story?.transcript.at(-1)?.text ?? "");
@@ -56,9 +58,11 @@ function DetailPanel(props: DetailProps) {
               ? "Send your own messages, and break brokers in any way you like."
               : chapter !== null
                 ? `Your moves in “${chapter.chapter.title}”, and the events that each one caused.`
-                : story?.run == null
-                  ? "Nothing has been sent yet. Send a message to fill in the steps."
-                  : "Your message's path and its five steps, as the brokers reported them."}
+                : saved !== null
+                  ? "The path and the five steps of the message from your last story."
+                  : story?.run == null
+                    ? "Nothing has been sent yet. Send a message to fill in the steps."
+                    : "Your message's path and its five steps, as the brokers reported them."}
           </p>
         </div>
         <button type="button" className="back" onClick={() => onPanel(null)}>
@@ -80,10 +84,10 @@ function DetailPanel(props: DetailProps) {
         <ChapterSteps run={chapter} story={story} />
       ) : panel === "steps" ? (
         <>
-          <Stepper story={story} />
-          <ProcessTable story={story} highlighted={linkedRow(part)} />
+          <Stepper story={saved ?? story} />
+          <ProcessTable story={saved ?? story} highlighted={linkedRow(part)} />
           <div className="pair">
-            <StatusTracker story={story} />
+            <StatusTracker story={saved ?? story} />
             <Sample story={story} />
           </div>
         </>
@@ -94,10 +98,12 @@ function DetailPanel(props: DetailProps) {
         </>
       ) : (
         <div className="pair">
-          <Quiz {...props} story={story} base={base} />
+          <Quiz story={saved ?? story}>
+            <Score {...props} />
+          </Quiz>
           <div>
             <KeyMoments story={story} base={base} />
-            <Snapshot story={story} />
+            <Snapshot story={saved ?? story} />
           </div>
         </div>
       )}

@@ -94,7 +94,7 @@ export function KeyMoments({ story, base }: LearnProps & { readonly base: StoryB
   );
 }
 
-export function Snapshot({ story }: LearnProps) {
+export function Snapshot({ story }: { story: Pick<Story, "rows"> }) {
   const proof = (step: number) =>
     story.rows[step - 1].light === "dark" ? <span className="muted">not seen yet</span> : <RowLink step={step} />;
   return (

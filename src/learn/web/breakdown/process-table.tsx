@@ -1,10 +1,10 @@
 import { useState } from "react";
 import { Scroller } from "../../../console/web/ui/parts";
 import type { Row } from "../../story/parts";
-import type { Story } from "../../story/story";
+import type { BoardView } from "../engine/saved-board";
 import { Card } from "./card";
 
-export function ProcessTable({ story, highlighted }: { story: Story; highlighted: number | null }) {
+export function ProcessTable({ story, highlighted }: { story: BoardView; highlighted: number | null }) {
   return (
     <Card title="Process table" tag="filled by events">
       <Scroller className="scroll" label="Process table, scrollable">
@@ -35,7 +35,7 @@ export function ProcessTable({ story, highlighted }: { story: Story; highlighted
   );
 }
 
-function TableRow({ row, isHighlighted, story }: { row: Row; isHighlighted: boolean; story: Story }) {
+function TableRow({ row, isHighlighted, story }: { row: Row; isHighlighted: boolean; story: BoardView }) {
   const [open, setOpen] = useState(false);
   const done = row.light !== "dark";
   return (
@@ -74,12 +74,14 @@ function TableRow({ row, isHighlighted, story }: { row: Row; isHighlighted: bool
                   <dd>{each.value}</dd>
                 </div>
               ))}
-              <div>
-                <dt>Event</dt>
-                <dd>
-                  <a href={`#event-${row.seq}`}>#{row.seq}</a>
-                </dd>
-              </div>
+              {row.seq === 0 ? null : (
+                <div>
+                  <dt>Event</dt>
+                  <dd>
+                    <a href={`#event-${row.seq}`}>#{row.seq}</a>
+                  </dd>
+                </div>
+              )}
             </dl>
             {row.step === 5 && story.rows[4].light === "lit" ? (
               <p className="small muted">The broker must start, and fetch what it missed.</p>
@@ -95,7 +97,7 @@ function Dash() {
   return <span className="muted">–</span>;
 }
 
-export function StatusTracker({ story }: { story: Story }) {
+export function StatusTracker({ story }: { story: BoardView }) {
   return (
     <Card title="Status tracker">
       <Scroller className="scroll" label="Status tracker, scrollable">

@@ -1,12 +1,14 @@
+import { type ReactNode, useState } from "react";
+import { loadPreference, savePreference } from "../../../console/web/ui/keep";
 import { choices, grade, type Question } from "../../chapters/step";
-import type { Story } from "../../story/story";
-import { Ask } from "../parts/ask";
+import type { BoardView } from "../engine/saved-board";
+import { QuestionPrompt } from "../parts/ask";
 import { Card } from "./card";
 import type { LoadedControls } from "./controls";
 import { Outcome } from "./predictions";
 
 /** Returns the questions, each with a hint and the row of the process table that answers it. */
-const questionsAbout = (story: Story): readonly (Question & { hint: string; row: number })[] => [
+const questionsAbout = (story: BoardView): readonly (Question & { hint: string; row: number })[] => [
   {
     ask: "What is the broker status at step 3?",
     answers: choices(
@@ -48,30 +50,45 @@ const questionsAbout = (story: Story): readonly (Question & { hint: string; row:
   },
 ];
 
-export function Quiz({ predictions, story, onTogglePredictions }: LoadedControls) {
+/** Renders the questions. The browser remembers the answers. */
+export function Quiz({ story, children }: { story: BoardView; children?: ReactNode }) {
   return (
     <Card title="Test your understanding" id="quiz">
       {questionsAbout(story).map(({ hint, row, ...question }, index) => (
         <div key={question.ask} className="question" data-question={index + 1}>
-          <Ask
-            question={question}
-            replyTo={(guess) =>
-              guess && (
-                <span className={guess.right ? "is-right" : "is-wrong"}>{`${grade(guess.right)} ${guess.reply}`}</span>
-              )
-            }
-          />
+          <SavedQuestion name={`quiz-${index + 1}`} question={question} />
           <p className="small">
             Hint: {hint} <a href={`#row-${row}`}>Show step {row}</a>
           </p>
         </div>
       ))}
-      <Score predictions={predictions} onTogglePredictions={onTogglePredictions} />
+      {children}
     </Card>
   );
 }
 
-function Score({ predictions, onTogglePredictions }: Pick<LoadedControls, "predictions" | "onTogglePredictions">) {
+function SavedQuestion({ name, question }: { name: string; question: Question }) {
+  const [said, setSaid] = useState(() => loadPreference(name));
+  const guess = question.answers.find(({ say }) => say === said) ?? null;
+  return (
+    <QuestionPrompt
+      question={question}
+      guess={guess}
+      onGuess={({ say }) => {
+        setSaid(say);
+        savePreference(name, say);
+      }}
+      reply={
+        guess && <span className={guess.right ? "is-right" : "is-wrong"}>{`${grade(guess.right)} ${guess.reply}`}</span>
+      }
+    />
+  );
+}
+
+export function Score({
+  predictions,
+  onTogglePredictions,
+}: Pick<LoadedControls, "predictions" | "onTogglePredictions">) {
   const { isOn, results } = predictions;
   const right = results.filter(({ isRight }) => isRight).length;
   return (

@@ -1,4 +1,4 @@
-import type { Story } from "../../story/story";
+import type { BoardView } from "../engine/saved-board";
 
 const LIGHTS = { dark: "not yet", lit: "happened", amber: "happened, with weaker guarantees", red: "failed" };
 
@@ -6,7 +6,7 @@ const LIGHTS = { dark: "not yet", lit: "happened", amber: "happened, with weaker
  * Shows the seven stations on a message's path. A station is highlighted once its event has
  * occurred.
  */
-export function Stepper({ story }: { story: Story }) {
+export function Stepper({ story }: { story: BoardView }) {
   return (
     <section aria-label="Process flow" className="stepper">
       <ol>
@@ -23,11 +23,11 @@ export function Stepper({ story }: { story: Story }) {
             </span>
             <span className="station-title">{station.title}</span>
             <span className="station-note">
-              {station.seq === 0 ? (
+              {station.light === "dark" ? (
                 <span className="visually-hidden">{LIGHTS.dark}</span>
               ) : (
                 <>
-                  {station.note} <a href={`#event-${station.seq}`}>#{station.seq}</a>
+                  {station.note} {station.seq === 0 ? null : <a href={`#event-${station.seq}`}>#{station.seq}</a>}
                 </>
               )}
             </span>

@@ -1,5 +1,5 @@
 import { Link, useSearch } from "@tanstack/react-router";
-import { useEffect, useRef, useState } from "react";
+import { type CSSProperties, useEffect, useRef, useState } from "react";
 import { backend } from "../../../console/web/ui/backend";
 import { Loading } from "../../../console/web/ui/parts";
 import { RELEASE } from "../../../runtime/release";
@@ -17,6 +17,7 @@ import {
 } from "../../flow/run";
 import { FIRST_SETTINGS, type FlowStep, STEPS, type StepTexts } from "../../flow/steps";
 import type { FlowView } from "../../flow/view";
+import { RELEASE_FOLDER } from "../engine/place";
 import { markSceneSeen } from "../engine/seen";
 import { storeAnswer } from "../engine/stored-guesses";
 import { ChapterHeader } from "../parts/chapter-header";
@@ -24,13 +25,14 @@ import { PrimaryButton } from "../parts/go";
 import { Verdict } from "../parts/guess";
 import { Heading, Prediction } from "../parts/prediction";
 import { Problem, QuietButton } from "../parts/step";
-import { RELEASE_FOLDER } from "../tab/place";
 import { Counters, KeyOrder, Picture } from "./picture";
 import { Sandbox } from "./sandbox";
 import { useRun } from "./use-run";
 import "./flow.css";
 
 const SANDBOX = STEPS.length;
+const SPEEDS = [0.25, 0.5, 1, 2, 4];
+const STEP_BACK_TICKS = 20;
 
 /** The chapter "A whole cluster, alive". Its brokers run in the page, also in the console of a real cluster. */
 export function Page() {
@@ -59,8 +61,9 @@ function Chapter({ link, firstStep }: { link: RunLink | null; firstStep: number 
   const [index, setIndex] = useState(firstStep);
   const [run, setRun] = useState(() => link?.run ?? newRun(index < SANDBOX ? FIRST_SETTINGS : SAFE_SETTINGS));
   const [isPaused, setPaused] = useState(link !== null);
+  const [speed, setSpeed] = useState(1);
   const [guess, setGuess] = useState<Answer | null>(null);
-  const { view, isStarting, problem, play } = useRun(run, isPaused);
+  const { view, isStarting, problem, play } = useRun(run, isPaused, speed);
   const step: FlowStep | undefined = STEPS[index];
   /** The latest result. It stays if its condition fails for a moment, as when the producer retries a message. */
   const told = useRef<{ step: FlowStep; texts: StepTexts } | null>(null);
@@ -88,6 +91,14 @@ function Chapter({ link, firstStep }: { link: RunLink | null; firstStep: number 
     play(move);
     setPaused(false);
   };
+  const stepBack = (): void => {
+    // A step's text depends on its move, so only the sandbox takes moves back.
+    const earliest = step === undefined ? 0 : (view.run.actions.at(-1)?.tick ?? 0);
+    const tick = Math.max(earliest, view.run.tick - STEP_BACK_TICKS);
+    setRun({ ...view.run, tick, actions: view.run.actions.filter((each) => each.tick <= tick) });
+    setPaused(true);
+    told.current = null;
+  };
   const onNext = (): void => {
     if (step?.move !== undefined) onMove(step.move);
     if (step === undefined || !("question" in step)) setGuess(null);
@@ -101,7 +112,7 @@ function Chapter({ link, firstStep }: { link: RunLink | null; firstStep: number 
   const texts = step === undefined ? tellChallenge(view) : told.current?.step === step ? told.current.texts : null;
   const isWaiting = isStarting || (step !== undefined && "tell" in step && texts === null);
   return (
-    <div className="first">
+    <div className="first" style={{ "--speed": speed } as CSSProperties}>
       <div className={`scene is-flow ${isPaused ? "is-paused" : ""}`} data-step={index} aria-busy={isStarting}>
         {step === undefined ? null : (
           <ChapterHeader id="cluster" title="A whole cluster, alive" step={index} steps={SANDBOX} />
@@ -143,8 +154,19 @@ function Chapter({ link, firstStep }: { link: RunLink | null; firstStep: number 
         )}
         <Counters counts={view.counts} />
       </div>
-      <nav className="fold" aria-label="More">
+      <nav className="fold flow-fold" aria-label="More">
         <QuietButton label={isPaused ? "Continue" : "Pause"} onPress={() => setPaused(!isPaused)} />
+        <QuietButton label="Back 2 s" onPress={() => isStarting || stepBack()} />
+        <label className="flow-speed">
+          Speed
+          <select value={speed} onChange={({ target }) => setSpeed(Number(target.value))}>
+            {SPEEDS.map((each) => (
+              <option key={each} value={each}>
+                {each}×
+              </option>
+            ))}
+          </select>
+        </label>
         <QuietButton
           label="Start over"
           onPress={() => (step === undefined ? begin(SANDBOX, run.settings) : begin(0, FIRST_SETTINGS))}
@@ -158,7 +180,7 @@ function Chapter({ link, firstStep }: { link: RunLink | null; firstStep: number 
             Next chapter
           </Link>
         ) : null}
-        <p className="flow-origin">Holdfast's real broker code, on simulated machines in this page.</p>
+        <p className="flow-origin">Real broker code on simulated machines.</p>
       </nav>
     </div>
   );

@@ -80,7 +80,8 @@ export function Picture({ view, controlsOf }: PictureProps) {
 }
 
 function Lane({ view, partition, lane }: { view: FlowView; partition: PartitionView; lane: number }) {
-  const { keys, leader, replicas, waiting, consumer, read, inbound, outbound } = partition;
+  const { keys, leader, replicas, waiting, consumer, read, inbound, outbound, committed, lag, unread } = partition;
+  const isSlow = view.consumers.some((each) => each.name === consumer && each.isSlow);
   const end = view.brokers.length + 1;
   const isStopped = waiting > 0 || leader < 0;
   const lacksReplicas = replicas.filter(({ isInSync }) => isInSync).length < view.run.settings.minInsync;
@@ -144,8 +145,23 @@ function Lane({ view, partition, lane }: { view: FlowView; partition: PartitionV
         <Wire lane={lane} from={leader} to={end} leader={leader} flying={outbound} />
       )}
       <div className={`flow-cell is-reader ${consumer === "" ? "is-stopped" : ""}`} style={at(end, lane)}>
-        {consumer === "" ? <strong className="bad">nobody reads</strong> : <b>{consumer}</b>}
+        {consumer === "" ? (
+          <strong className="bad">nobody reads</strong>
+        ) : (
+          <span>
+            <b>{consumer}</b>
+            {isSlow ? <strong className="warn"> slow</strong> : null}
+          </span>
+        )}
         <Belt tail={read} />
+        <span className="flow-lag">
+          <span>
+            commit<span className="flow-long">ted</span> <span data-committed>{committed}</span>
+          </span>{" "}
+          <strong className={unread > 2 ? "warn" : ""}>
+            lag <span data-lag>{lag}</span>
+          </strong>
+        </span>
       </div>
     </>
   );

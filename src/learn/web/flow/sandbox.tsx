@@ -1,6 +1,15 @@
 import { useState } from "react";
 import { challengeHint } from "../../flow/challenge";
-import { brokersAt, choicesFor, hasWiped, KNOB_NAMES, type Knob, type Move, type Settings } from "../../flow/run";
+import {
+  brokersAt,
+  CONSUMERS,
+  choicesFor,
+  hasWiped,
+  KNOB_NAMES,
+  type Knob,
+  type Move,
+  type Settings,
+} from "../../flow/run";
 import type { FlowView, Loss } from "../../flow/view";
 import { Icon } from "../parts/icons";
 import { Picture } from "./picture";
@@ -25,6 +34,7 @@ interface SandboxProps {
 /** Renders the settings, and the cluster with buttons that break it. */
 export function Sandbox({ view, settings, onSetting, onMove }: SandboxProps) {
   const [showsHint, setShowsHint] = useState(false);
+  const spare = CONSUMERS.find((name) => view.consumers.every((each) => each.name !== name));
   const button = (label: string, verb: Move["verb"], target: string, what: string) => {
     const isUsedUp = verb === "wipe" && hasWiped(view.run.actions);
     return (
@@ -86,12 +96,23 @@ export function Sandbox({ view, settings, onSetting, onMove }: SandboxProps) {
             </span>
           );
         })}
-        {view.consumers.map(({ name, isUp }) => (
+        {view.consumers.map(({ name, isUp, isSlow }) => (
           <span key={name}>
             <b>{name}</b>
+            {isUp && view.partitions.every(({ consumer }) => consumer !== name) ? <i className="muted">idle</i> : null}
             {button(isUp ? "Crash" : "Start", isUp ? "crash" : "revive", name, name)}
+            {isUp ? button(isSlow ? "Speed up" : "Slow down", isSlow ? "hurry" : "slow", name, name) : null}
           </span>
         ))}
+        <span>
+          <button
+            type="button"
+            aria-disabled={spare === undefined}
+            onClick={() => spare && onMove({ verb: "revive", target: spare })}
+          >
+            Add a consumer
+          </button>
+        </span>
       </div>
     </>
   );

@@ -1,9 +1,7 @@
 import { useCallback, useEffect, useRef, useState } from "react";
-import { backend } from "../../../console/web/ui/backend";
-import { RELEASE } from "../../../runtime/release";
 import { MAX_ACTIONS, MAX_TICKS, type Move, type Run, TICK_MS } from "../../flow/run";
 import { FLOW_WORKER, type FlowRequest, type FlowResponse, type FlowView } from "../../flow/view";
-import { RELEASE_FOLDER } from "../tab/place";
+import { startWorker } from "../engine/start-worker";
 
 /** Most ticks that one request catches up on, so that a slow machine slows the run down. */
 const MAX_CATCH_UP_TICKS = 5;
@@ -18,7 +16,7 @@ export interface RunControls {
 }
 
 /** Plays a run in a worker, and lets its time pass while the page is visible and not paused. */
-export function useRun(run: Run, isPaused: boolean): RunControls {
+export function useRun(run: Run, isPaused: boolean, speed: number): RunControls {
   const [shown, setShown] = useState<{ view: FlowView; run: Run } | null>(null);
   const [failure, setFailure] = useState("");
   const worker = useRef<Worker | null>(null);
@@ -32,11 +30,8 @@ export function useRun(run: Run, isPaused: boolean): RunControls {
     [run],
   );
   useEffect(() => {
-    const folder = backend.isInPage ? RELEASE_FOLDER : new URL(`/tab/releases/${RELEASE}/`, location.href);
-    const started = new Worker(new URL("tab-worker.js", folder), { type: "module", name: FLOW_WORKER });
+    const started = startWorker(FLOW_WORKER, setFailure);
     worker.current = started;
-    started.onerror = ({ message }) =>
-      setFailure(`The brokers could not be started. ${message || "Their file could not be loaded."}`);
     started.onmessage = ({ data }: MessageEvent<FlowResponse>) => {
       const answered = pending.current.shift();
       setFailure("error" in data ? data.error : "");
@@ -56,13 +51,13 @@ export function useRun(run: Run, isPaused: boolean): RunControls {
     let playedMs = performance.now();
     let frame = requestAnimationFrame(function onFrame(nowMs) {
       frame = requestAnimationFrame(onFrame);
-      const ticks = Math.floor((nowMs - playedMs) / TICK_MS);
+      const ticks = Math.floor(((nowMs - playedMs) * speed) / TICK_MS);
       if (ticks < 1 || pending.current.length > 0) return;
-      playedMs += ticks * TICK_MS;
+      playedMs += (ticks * TICK_MS) / speed;
       send({ ticks: Math.min(ticks, MAX_CATCH_UP_TICKS) });
     });
     return () => cancelAnimationFrame(frame);
-  }, [isRunning, send]);
+  }, [isRunning, send, speed]);
   const play = (move: Move): void => {
     if (problem === "") send({ move });
   };

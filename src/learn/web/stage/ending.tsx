@@ -22,7 +22,8 @@ export function Ending({ play, story }: EndingProps) {
   // The path below must already show the story as done.
   markSceneSeen(FIRST_SCENE);
   return (
-    <>
+    <div className="scene is-after">
+      <h2>Eight terms explain why</h2>
       <div className="end">
         <ReceiptCard receipt={buildReceipt(play)} />
         <dl className="terms">
@@ -40,6 +41,6 @@ export function Ending({ play, story }: EndingProps) {
         </dl>
       </div>
       <Contents />
-    </>
+    </div>
   );
 }

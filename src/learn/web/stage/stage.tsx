@@ -1,4 +1,4 @@
-import { type FormEvent, useEffect, useRef, useState } from "react";
+import { type FormEvent, lazy, type ReactNode, Suspense, useEffect, useRef, useState } from "react";
 import type { StoryBase } from "../../../console/event";
 import { backend } from "../../../console/web/ui/backend";
 import { useMedia } from "../../../console/web/ui/media";
@@ -7,6 +7,7 @@ import { chapterTexts } from "../../story/chapter-telling";
 import { buildPicture } from "../../story/pictures/pictures";
 import type { Story } from "../../story/story";
 import { answerQuestions, buildPageTexts, numberWord, type PageAction } from "../../story/telling";
+import { loadBoard } from "../engine/saved-board";
 import type { StoryStore } from "../engine/store";
 import { LearningPathList } from "../lessons/way-list";
 import { ChapterHeader } from "../parts/chapter-header";
@@ -22,6 +23,8 @@ import { Hint } from "./hint";
 import { PictureView } from "./picture";
 import { Indicators } from "./witnesses";
 
+const ElectionDialog = lazy(async () => ({ default: (await import("./election")).ElectionDialog }));
+
 interface StageProps {
   readonly store: StoryStore;
   readonly story: Story;
@@ -33,6 +36,8 @@ interface StageProps {
   /** Error from the last action; "" if the action succeeded. */
   readonly problem: string;
   onAction(act: PageAction): void;
+  /** The learner's run, which is shown when the story has ended. */
+  readonly recap: ReactNode;
 }
 
 /**
@@ -47,6 +52,7 @@ export function Stage(props: StageProps) {
   const telling = chapter === null ? buildPageTexts(play, story, base) : chapterTexts(chapter, play, backend.isInPage);
   const { scene, heading, why, next, alternatives, highlight, question, settledGuess = null, difference } = telling;
   const [isWritingMore, setWritingMore] = useState(false);
+  const [showsElection, setShowsElection] = useState(false);
   const isWriting = scene === "write" || isWritingMore;
   const isRunning =
     scene === "travel" || scene === "elect" || scene === "return" || (scene === "chapter" && next?.do === "skip");
@@ -106,7 +112,7 @@ export function Stage(props: StageProps) {
   const home = chapter?.whatIf?.home ?? chapter;
   const isMoved = chapter?.isMoved === true;
   const pid = next?.do === "kill" ? (story.lanes.get(next.broker)?.pid ?? null) : null;
-  return (
+  const stage = (
     <div className={`scene is-${scene}`} data-scene={scene}>
       {home === null ? null : (
         <ChapterHeader
@@ -180,6 +186,14 @@ export function Stage(props: StageProps) {
             : alternatives.map((each) => (
                 <QuietButton key={each.label} label={each.label} onPress={() => press(each)} />
               ))}
+          {scene === "write" && alternatives.length === 0 && loadBoard() !== null ? (
+            <QuietButton label="Your last table and quiz" onPress={() => onAction({ do: "review", label: "" })} />
+          ) : null}
+          {chapter?.chapter.picture === "quorum" ? (
+            <button type="button" className="watch" onClick={() => setShowsElection(true)}>
+              <Icon name="play" /> Watch an election in slow motion
+            </button>
+          ) : null}
           {pid === null || base.inProcess ? null : <InTerminal command={`kill -9 ${pid}`} />}
         </div>
         <Clock
@@ -190,9 +204,7 @@ export function Stage(props: StageProps) {
         />
       </div>
       <Problem problem={problem} />
-      {scene === "end" ? (
-        <Ending play={play} story={story} />
-      ) : picture !== null ? (
+      {scene === "end" ? null : picture !== null ? (
         <PictureView picture={picture} frame={frame} />
       ) : (
         <>
@@ -247,6 +259,18 @@ export function Stage(props: StageProps) {
         </>
       )}
     </div>
+  );
+  return (
+    <>
+      {stage}
+      {scene === "end" ? (
+        <>
+          {props.recap}
+          <Ending play={play} story={story} />
+        </>
+      ) : null}
+      <Suspense>{showsElection ? <ElectionDialog onClose={() => setShowsElection(false)} /> : null}</Suspense>
+    </>
   );
 }
 

@@ -1,6 +1,6 @@
 import { writeLink } from "../../tab/link";
 import type { WorkerBackend } from "../../tab/worker-backend";
-import { RELEASE } from "./place";
+import { RELEASE } from "../engine/place";
 
 /**
  * Returns a link to this page that replays the run so far. `chapter` is the id of the chapter being

@@ -1,4 +1,4 @@
-import { SITE } from "./place";
+import { SITE } from "../engine/place";
 
 /** Explains what cannot be opened and why, and offers an alternative. */
 export function ErrorPage({ title, why }: { title: string; why: string }) {

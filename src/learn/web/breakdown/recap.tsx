@@ -1,0 +1,34 @@
+import { type MouseEvent, useEffect, useState } from "react";
+import { type BoardView, saveBoard, withoutEvents } from "../engine/saved-board";
+import { ProcessTable, StatusTracker } from "./process-table";
+import { Quiz } from "./quiz";
+import { Stepper } from "./stepper";
+
+/** Ends the first story with the learner's own run, and keeps that for later visits. */
+export function Recap({ story }: { story: BoardView }) {
+  const board = withoutEvents(story);
+  const [row, setRow] = useState<number | null>(null);
+  useEffect(() => saveBoard(board));
+  const follow = (event: MouseEvent): void => {
+    const [, step] = /^#row-(\d)$/.exec((event.target as Element).getAttribute("href") ?? "") ?? [];
+    if (step === undefined) return;
+    event.preventDefault();
+    event.stopPropagation();
+    setRow(Number(step));
+    document.getElementById(`row-${step}`)?.scrollIntoView({ block: "nearest" });
+  };
+  return (
+    <div className="breakdown recap" onClickCapture={follow}>
+      <Stepper story={board} />
+      <ProcessTable story={board} highlighted={row} />
+      <StatusTracker story={board} />
+      <Quiz story={board} />
+    </div>
+  );
+}
+
+/** Scrolls to the quiz, and moves the focus to its first answer. */
+export function focusQuiz(): void {
+  document.getElementById("quiz")?.scrollIntoView({ block: "nearest" });
+  document.querySelector<HTMLElement>("#quiz button")?.focus({ preventScroll: true });
+}
