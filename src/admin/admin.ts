@@ -43,6 +43,11 @@ export interface BrokerResponse<R> {
  * responds, but with outdated metadata.
  */
 export class Admin {
+  /**
+   * Whether several callers use this client at once. Requests for the controller then get their own
+   * connections, because a broker holds them while there is no controller, and responds in order.
+   */
+  isShared = false;
   private readonly bootstrap: readonly Address[];
   private readonly links = new Map<string, BrokerLink>();
   /** Addresses of the brokers by id, from the latest metadata. */
@@ -174,6 +179,8 @@ export class Admin {
     const addresses = this.addressesToQuery();
     const responses: (BrokerResponse<ResponseOf<A>> | null)[] = addresses.map(() => null);
     const expected = addresses.filter((address) => !this.silent.has(keyOf(address))).length;
+    // `findController` passes the connection of this request on to all other forwarded requests.
+    const isForwarded = this.isShared && api.key === Apis.DescribeQuorum.key;
     const reasons: string[] = [];
     const codes: string[] = [];
     let answered = 0;
@@ -187,7 +194,7 @@ export class Admin {
       addresses.forEach(async (address, index) => {
         let link: BrokerLink | undefined;
         try {
-          link = this.linkTo(address);
+          link = this.linkTo(address, isForwarded);
           await link.opened;
           const body = request instanceof Function ? request(link) : request;
           responses[index] = { link, response: await link.call(api, body, limitMs) };
@@ -253,9 +260,9 @@ export class Admin {
     return (first === undefined ? others : [first, ...others]).slice(0, MAX_PARALLEL_REQUESTS);
   }
 
-  private linkTo(address: Address): BrokerLink {
+  private linkTo(address: Address, isForwarded = false): BrokerLink {
     if (this.isClosed) throw new Failure("This cluster client is closed.");
-    const key = keyOf(address);
+    const key = `${keyOf(address)}${isForwarded ? " forwarded" : ""}`;
     const known = this.links.get(key);
     if (known?.isOpen) return known;
     const link = new BrokerLink(address, this.connectTimeoutMs, this.clientId, this.runtime);

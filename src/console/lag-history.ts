@@ -1,5 +1,5 @@
-import { measureRates, RATE_WINDOW_MS, type Sample } from "./lag-rates.js";
-import { type GroupTrends, HISTORY_MS, type Point, type Reading } from "./shapes.js";
+import { lastMove, measureRates, RATE_WINDOW_MS, type Sample } from "./lag-rates.js";
+import { type GroupTrends, HISTORY_MS, type Point, type Rates, type Reading } from "./shapes.js";
 import { partitionName } from "./why-lag.js";
 
 /** Maximum number of partitions with a history, counted once per group. Each has at most 70 samples. */
@@ -9,12 +9,17 @@ const MIN_GAP_MS = 1_500;
 /** Minimum time between two samples that are too old for measuring rates, in ms. */
 const OLD_GAP_MS = 30_000;
 
+/** Time after which any commit is overdue, in ms. */
+const MAX_COMMIT_PAUSE_MS = 300_000;
+
 type Offsets = Pick<Reading, "topic" | "partition" | "committed" | "start" | "end" | "unread" | "unfinished">;
 
 interface PartitionHistory {
   readonly samples: readonly Sample[];
   /** The last committed offset; −1 if there is none. */
   readonly committed: number;
+  /** Time for which records waited for the last commit, in ms. */
+  readonly pauseMs: number;
 }
 
 interface GroupHistory {
@@ -56,6 +61,16 @@ export class LagHistory {
       return [name, { rates: measureRates(samples), trail: trail.map((each): Point => [each.at, each.unread]) }];
     });
     return { totals: history.totals, partitions: Object.fromEntries(trends) };
+  }
+
+  /**
+   * Returns a group's rates in a partition if its commit is overdue, and otherwise null. Kafka Streams and Connect
+   * commit only every 30 or 60 s, so the pause must be clearly longer than the one before.
+   */
+  ratesIfOverdue(group: string, partition: Offsets): Rates | null {
+    const { samples = [], pauseMs = 0 } = this.groups.get(group)?.partitions.get(partitionName(partition)) ?? {};
+    const rates = measureRates(samples);
+    return rates !== null && rates.stuckMs > Math.min(1.5 * pauseMs, MAX_COMMIT_PAUSE_MS) ? rates : null;
   }
 
   /** Drops the groups that have had no sample since time `at`, in ms. */
@@ -106,7 +121,7 @@ function extend(history: GroupHistory | undefined, at: number, partitions: reado
  */
 function addSample(before: PartitionHistory | undefined, at: number, offsets: Offsets): PartitionHistory {
   const { committed, end, unread } = offsets;
-  if (end < 0) return before ?? { samples: [], committed };
+  if (end < 0) return before ?? { samples: [], committed, pauseMs: 0 };
   const isContinuous =
     before !== undefined &&
     before.committed < 0 === committed < 0 &&
@@ -114,7 +129,9 @@ function addSample(before: PartitionHistory | undefined, at: number, offsets: Of
     end >= (before.samples.at(-1)?.end ?? 0);
   const kept = isContinuous ? before.samples : [];
   const sample = { at, committed: progressOf(offsets, kept.at(-1)), end, unread };
-  return { samples: thin([...kept, sample], at), committed };
+  const hasMoved = sample.committed !== kept.at(-1)?.committed;
+  const pauseMs = hasMoved ? at - (lastMove(kept)?.at ?? at) : (before?.pauseMs ?? 0);
+  return { samples: thin([...kept, sample], at), committed, pauseMs };
 }
 
 /** Returns how far the group has got, as an offset. */

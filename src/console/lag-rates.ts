@@ -42,8 +42,13 @@ export function measureRates(history: readonly Sample[]): Rates | null {
       : difference < 0 && hasShrunk
         ? "shrinks"
         : "steady";
-  const moved = history.findLast((each, index) => each.unread === 0 || isCommit(each, index, history)) ?? history[0];
+  const moved = lastMove(history) ?? last;
   return { arrivalRate, consumptionRate, trend, stuckMs: last.at - moved.at, isKeepingUp };
+}
+
+/** Returns the last sample with a new commit or nothing to read, or else the first sample. */
+export function lastMove(history: readonly Sample[]): Sample | undefined {
+  return history.findLast((each, index) => each.unread === 0 || isCommit(each, index, history)) ?? history[0];
 }
 
 function isCommit({ committed }: Sample, index: number, samples: readonly Sample[]): boolean {

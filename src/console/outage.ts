@@ -1,5 +1,6 @@
 // Describes partitions that do not take writes, in the same words on every page.
 
+import { clientAbilities } from "../admin/health/abilities.js";
 import type { Status } from "./shapes.js";
 import { counted } from "./units.js";
 
@@ -16,6 +17,13 @@ export function outageHeadline({ offline, underMinIsr }: Health): string | null 
       : `${counted(underMinIsr.length, "partition")} ${underMinIsr.length === 1 ? "rejects" : "reject"} acks=all`,
   ];
   return parts.filter((part) => part !== "").join(", and ") || null;
+}
+
+/** Returns whether some clients cannot work. `status` is null if no broker responds. */
+export function isOutage(status: Status["status"]): boolean {
+  return (
+    status === null || outageHeadline(status) !== null || clientAbilities(status).some(({ works }) => works === "no")
+  );
 }
 
 /** Returns the topic of a partition name such as "orders-3". */

@@ -1,11 +1,11 @@
 import { Matcher, type RecordFilter } from "../admin/search/record-filter.js";
 import type { DecodedParts, SearchedRecord } from "../admin/search/record-view.js";
 import type { StepRequest } from "../admin/search/stepped-search.js";
-import type { Message, Shown } from "./shapes.js";
+import { CHOSEN_FORMAT, type Message, type Shown } from "./shapes.js";
 
 // The parts of the search that the server and the page share.
 
-/** Number of matches at which a search stops. */
+/** Number of matches at which a search pauses. */
 export const MAX_MATCHES = 1000;
 
 const UTF8 = new TextEncoder();
@@ -34,11 +34,17 @@ export function matchMessages(
         key: key?.decoded?.json ?? undefined,
         value: value?.decoded?.json ?? undefined,
         reason: value?.decoded?.problem ?? key?.decoded?.problem ?? undefined,
+        misfits: { key: misfitOf(key), value: misfitOf(value) },
         logicalValues: (part) => ({ key, value })[part]?.decoded?.logicalValues,
       },
     }),
   );
   return { matches, notes: matcher.notes() };
+}
+
+/** Returns the chosen format if the part does not fit it. */
+export function misfitOf(part: Shown | null): string | undefined {
+  return part?.decoded?.type === CHOSEN_FORMAT && part.decoded.problem !== null ? part.decoded.name : undefined;
 }
 
 export function toBytes({ text, hex }: Shown): Uint8Array {

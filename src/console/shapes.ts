@@ -44,7 +44,15 @@ export interface TopicThrottle {
   readonly rate: number | null;
 }
 
+/** A value, and the time at which it was read, in ms since 1970. */
+export interface Dated<T> {
+  readonly at: number;
+  readonly value: T;
+}
+
 export interface Status {
+  /** The latest status, if no broker responds now. */
+  readonly lastKnown?: Dated<ClusterStatus> | undefined;
   readonly status: ClusterStatus | null;
   readonly problem: string;
   readonly processes: readonly Process[];
@@ -156,9 +164,19 @@ export interface GroupLag extends LagSum {
   readonly topics: readonly string[];
 }
 
+/** A group's lag as the lists show it. */
+export interface GroupStanding extends GroupLag {
+  /** Age of the oldest record that the group reads next, in ms; 0 if none is waiting, and null if it is unknown. */
+  readonly behindMs: number | null;
+  /** Where the group is stuck, as a sentence; null if it is not known to be. */
+  readonly stuck: string | null;
+}
+
 /** The lag of all groups, largest first. */
 export interface ClusterLag {
-  readonly groups: readonly GroupLag[];
+  readonly groups: readonly GroupStanding[];
+  /** Sentences about brokers whose groups are missing. */
+  readonly unlisted: readonly string[];
   /** Number of groups that were not measured, because there are too many. */
   readonly omitted: number;
 }
@@ -224,6 +242,9 @@ export interface Shown {
   /** Value decoded with its schema; null if it was not written by a schema registry serializer. */
   readonly decoded: Decoded | null;
 }
+
+/** `Decoded.type` of data that was read in a format that the user chose. */
+export const CHOSEN_FORMAT = "CHOSEN";
 
 /** The result of decoding a key or value with its schema. */
 export interface Decoded {
@@ -379,6 +400,9 @@ export const MAX_MERGED_PARTITIONS = 200;
  */
 export const READ_ONLY_POSTS: ReadonlySet<string> = new Set([
   "/api/group-lags",
+  "/api/messages",
+  "/api/messages/decoded",
+  "/api/messages/formats",
   "/api/messages/merged",
   "/api/messages/range",
   "/api/messages/search",

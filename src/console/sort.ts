@@ -31,3 +31,17 @@ export function nextSort(sort: Sort, column: string, isNumber: boolean): Sort {
   if (sort === first) return second;
   return sort === second ? undefined : first;
 }
+
+/** Returns the groups that have members, and then the others. */
+export function liveFirst<T extends { readonly state: string }>(groups: readonly T[]): T[] {
+  return groups.toSorted((a, b) => Number(a.state === "Empty") - Number(b.state === "Empty"));
+}
+
+/** Returns whether `text` contains every word of `query`, in any order and case. */
+export function hasWords(text: string, query: string): boolean {
+  const lower = text.toLowerCase();
+  return query
+    .toLowerCase()
+    .split(/\s+/)
+    .every((word) => lower.includes(word));
+}

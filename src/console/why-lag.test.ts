@@ -192,3 +192,15 @@ test("a share group's progress counts its finished records, although its start o
     /is stuck: no member has finished a record for 30 seconds, and about 3 records/,
   );
 });
+
+test("a group that commits once a minute is overdue only when it misses a commit", () => {
+  const history = new LagHistory();
+  const overdue: number[] = [];
+  for (let second = 0; second <= 280; second += 5) {
+    const committed = Math.min(180, second - (second % 60));
+    const offsets = { topic: "a", partition: 0, committed, start: 0, end: second + 1, unread: second + 1 - committed };
+    history.add("sink", second * 1000, [offsets]);
+    if (second >= 60 && history.ratesIfOverdue("sink", offsets) !== null) overdue.push(second);
+  }
+  assert.deepEqual(overdue, [275, 280]);
+});

@@ -65,6 +65,11 @@ export function lagText({ lag, partitions, unknown }: Pick<GroupLag, "lag" | "pa
   return `at least ${count(lag)}; no leader is responding for ${counted(unknown, "partition")}`;
 }
 
+/** Formats the age of the oldest record that a group has not read. */
+export function behindText(behindMs: number | null): string {
+  return behindMs === null ? "unknown" : behindMs === 0 ? "up to date" : formatDuration(behindMs);
+}
+
 export interface LagExplanation {
   readonly kind: LagState;
   readonly text: string;
@@ -110,7 +115,7 @@ export function explainLag(
   return { kind, text: [describeState(kind, reading, rates, nameOf), ...others].join(" "), worst: reading };
 }
 
-function describeState(
+export function describeState(
   kind: LagState,
   reading: Reading,
   rates: Rates | null,

@@ -158,7 +158,7 @@ test("Topics: the list shows the rate at which a topic grows", async () => {
 
 test("Topics: replicas can be reassigned away from a broker after a preview", async () => {
   const name = await makeTopic(stage.cluster, "moved:2:2");
-  const page = await stage.visit(`topics?topic=${name}`);
+  const page = await stage.visit(`topics?topic=${name}&tab=partitions`);
   const clicks = await Clicks.on(page);
   await page.getByRole("button", { name: "Move replicas" }).click();
   const dialog = page.getByRole("dialog");
@@ -182,7 +182,7 @@ test("Topics: replicas can be reassigned away from a broker after a preview", as
 
 test("Topics: a reassignment to too few brokers is blocked with an explanation", async () => {
   const name = await makeTopic(stage.cluster, "narrow:1:3");
-  const page = await stage.visit(`topics?topic=${name}`);
+  const page = await stage.visit(`topics?topic=${name}&tab=partitions`);
   await page.getByRole("button", { name: "Move replicas" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("checkbox", { name: "1" }).uncheck();
@@ -194,7 +194,7 @@ test("Topics: a reassignment to too few brokers is blocked with an explanation",
 
 test("Messages: several copies of a record can be sent with headers and compression", async () => {
   const name = await makeTopic(stage.cluster, "produced:2:3");
-  const page = await stage.visit(`topics?topic=${name}`);
+  const page = await stage.visit(`topics?topic=${name}&tab=partitions`);
   const clicks = await Clicks.on(page);
   await page.getByRole("button", { name: "Produce" }).press("Enter");
   await expect(page.getByLabel("Value", { exact: true })).toBeFocused();
@@ -222,7 +222,7 @@ test("Messages: several copies of a record can be sent with headers and compress
 test("Messages: a record is sent again from its line in the list", async () => {
   const name = await makeTopic(stage.cluster, "repeated:1:3");
   await produce(name, [Date.now()]);
-  const page = await stage.visit(`topics?topic=${name}`);
+  const page = await stage.visit(`topics?topic=${name}&tab=partitions`);
   const clicks = await Clicks.on(page);
   await openTopicTab(page, "Messages");
   await page.getByRole("button", { name: "Resend" }).click();
@@ -240,7 +240,7 @@ test("Messages: the produce form and the command that it shows send identical re
   const folder = await mkdtemp(join(tmpdir(), "holdfast-files-"));
   t.after(() => rm(folder, { recursive: true, force: true }));
   await writeFile(join(folder, "a b.png"), Buffer.from("89504eff000a", "hex"));
-  const page = await stage.visit(`topics?topic=${name}`);
+  const page = await stage.visit(`topics?topic=${name}&tab=partitions`);
   const clicks = await Clicks.on(page);
   await page.getByRole("button", { name: "Produce" }).click();
   const form = page.getByRole("dialog", { name: "Produce" });
@@ -317,7 +317,7 @@ test("Topics: a shorter retention shows what it deletes, and a protected topic r
 
 test("Brokers: a broker's config can be changed and reset on a phone", async () => {
   const topic = await makeTopic(stage.cluster, "led:3:1");
-  const page = await stage.visit(`topics?topic=${topic}`, { width: 390 });
+  const page = await stage.visit(`topics?topic=${topic}&tab=partitions`, { width: 390 });
   const clicks = await Clicks.on(page);
   await page.getByRole("link", { name: "Broker 2" }).click();
   await page.locator("section:focus", { hasText: "Configs of broker 2" }).waitFor();
@@ -378,7 +378,7 @@ test("Topics: a topic's page names the groups whose offsets cannot be fetched", 
     }
     return fetchTopicGroups(admin, "popular");
   });
-  const page = await stage.visit("topics?topic=popular");
+  const page = await stage.visit("topics?topic=popular&tab=partitions");
   await page.route("**/popular/groups?*", (route) => route.fulfill({ json: { ...report, offlinePartitions: 0 } }));
   await openTopicTab(page, "Groups");
   await page
@@ -399,7 +399,7 @@ test("Topics: a stuck reassignment can be throttled and cancelled", async () => 
   assert.ok(target !== undefined);
   await target.stop();
   await withAdmin(stage.cluster, (admin) => reassign(admin, name, [{ partition: 0, replicas: [target.plan.id] }]));
-  const page = await stage.visit(`topics?topic=${name}`, { theme: "light" });
+  const page = await stage.visit(`topics?topic=${name}&tab=partitions`, { theme: "light" });
   await page.getByText("1 partition is being copied to other brokers.").waitFor();
   await openTopicTab(page, "Groups");
   await page.getByText("they have no coordinator: 1 partition of __consumer_offsets is offline.").waitFor();

@@ -35,7 +35,7 @@ test("the console shows a bad batch and set-aside data, and names the command th
   await page.goto(`${stage.server.url}messages?topic=orders&partition=all`);
   await page.getByText(/orders-0 cannot be read at offset 0.*holdfast recover/s).waitFor();
   await page.goto(`${stage.server.url}overview`);
-  await page.getByRole("heading", { name: "The cluster needs attention" }).waitFor();
+  await page.getByRole("heading", { name: "Broker 1 has damaged replicas" }).waitFor();
   await page
     .getByRole("region", { name: "Damaged replicas" })
     .getByText(/^offset 0: /)

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
-import { readFile, stat } from "node:fs/promises";
+import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { recordPorts } from "../../src/admin/client/record-ports.js";
 import { alterConfigs } from "../../src/admin/configs.js";
@@ -12,6 +14,7 @@ import { serveConsole } from "../../src/console/server/serve.js";
 import { partitionForKey } from "../../src/core/base/partitioner.js";
 import type { RecordInput } from "../../src/core/protocol/records/builder.js";
 import { makeTopic, withAdmin } from "../support/cluster.js";
+import { holdfast } from "../support/node-group.js";
 import { axe, navigate, Stage } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { checkLooks } from "./operations.js";
@@ -53,7 +56,7 @@ test("choosing another topic on the page shows its messages", async () => {
   await send("parts", 2, [{ value: "of parts" }]);
   const page = await stage.visit("overview");
   const choose = async (topic: string): Promise<void> => {
-    await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Messages" }).click();
+    await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Topics" }).click();
     await page.getByRole("link", { name: topic }).click();
     await page.locator(".record .value", { hasText: `of ${topic}` }).waitFor();
   };
@@ -501,7 +504,7 @@ test("a field of an open record can be searched for, and the search can be limit
     ["t1999", 'headers["trace-id"] == "t1999"', "1 match", null],
     ["k499", 'key == "k499"', "4 matches", "Space"],
     ["s399", 'json.items[*].sku == "s399"', "5 matches", null],
-    ['"id"', "json.id == 1152921504606847975", "2 matches", "Enter"],
+    ["1152921504606847975", "json.id == 1152921504606847975", "2 matches", "Enter"],
   ] as const) {
     await page.locator("[data-offset='1999'] button").first().press("Enter");
     const field = page.getByRole("region", { name: "Record", exact: true }).getByRole("button", { name });
@@ -533,4 +536,81 @@ test("a field of an open record can be searched for, and the search can be limit
   await page.getByTitle('Search for key == "k401"').waitFor();
   await checkLooks(page, "search-field");
   await page.context().close();
+});
+
+test("a field becomes a column that a link keeps, a hit shows its match, and a search goes on after 1,000", async () => {
+  const topic = await makeTopic(stage.cluster, "envelopes:2:1");
+  const envelope = { specversion: "1.0", source: `https://shop.example/${"checkout/".repeat(30)}` };
+  for (const partition of [0, 1])
+    await send(
+      topic,
+      partition,
+      Array.from({ length: 600 }, (_, at) => ({
+        value: JSON.stringify({ ...envelope, data: { order: 2 * at + partition, state: "Refunded" } }),
+        timestamp: Date.now() - 3_600_000 + 2000 * at + 1000 * partition,
+      })),
+    );
+  const page = await stage.visit(`topics?topic=${topic}`);
+  await page.locator("[data-id='1-599'] .offset button").press("Enter");
+  for (const name of ["order", "state"])
+    await page.getByRole("button", { name: `"${name}"`, exact: true }).press("Enter");
+  await expect(page.locator("[data-id='1-599'] .chosen")).toHaveText(["1199", "Refunded"]);
+  await shoot(page, "columns-panel");
+  await page.keyboard.press("Escape");
+  await expect(page).not.toHaveURL(/record=/);
+  await page.reload();
+  await page.getByRole("searchbox").fill("refunded");
+  await page.getByRole("searchbox").press("Enter");
+  await page.getByText("The newest 1,000 matches").waitFor();
+  await expect(page.locator("mark").first()).toHaveText("Refunded");
+  await expect(page.locator("mark").first()).toBeInViewport();
+  await checkLooks(page, "columns");
+  await page.getByRole("button", { name: "Find more" }).press("Enter");
+  await page.getByText("Searched about 1,200 records in 2 partitions: 1,200 matches.").waitFor();
+  await page.getByRole("button", { name: "Remove the column json.data.state" }).press("Enter");
+  await expect(page.locator("[data-id='1-599'] .chosen")).toHaveText(["1199"]);
+});
+
+test("keys and values are read and searched as numbers and with a schema file, in consume too", async (t) => {
+  const topic = await makeTopic(stage.cluster, "binary:1:1");
+  const folder = await mkdtemp(join(tmpdir(), "holdfast-formats-"));
+  t.after(() => rm(folder, { recursive: true }));
+  const [money, order, broken] = ["money", "order", "broken"].map((name) => join(folder, `${name}.proto`));
+  await writeFile(money, 'syntax = "proto3"; message Money { int32 cents = 1; }');
+  await writeFile(
+    order,
+    '\ufeffsyntax = "proto3";\r\nimport "money.proto"; message Other {} message Order { Money total = 1; }',
+    "utf16le",
+  );
+  await writeFile(broken, "message {");
+  await sendRecords(
+    topic,
+    0,
+    [
+      ["00000000000003e9", "0a020807"],
+      ["00000000000003ea", "0a020863"],
+      ["00000000000003eb", "0aff"],
+    ].map(([key, value]) => ({ key: Buffer.from(key, "hex"), value: Buffer.from(value, "hex") })),
+  );
+  const page = await stage.visit(`topics?topic=${topic}&q=1001&search=all`);
+  await expect(page.locator(".record .key")).toHaveText(["0x00000000000003e9"]);
+  await page.getByRole("button", { name: "Read as" }).press("Enter");
+  await page.getByRole("combobox", { name: "Keys" }).selectOption("long");
+  await page.getByRole("combobox", { name: "Values" }).selectOption("schema");
+  await page.getByLabel(".avsc").setInputFiles(broken);
+  await expect(page.getByRole("alert")).toContainText("broken.proto cannot be used");
+  await page.getByLabel(".avsc").setInputFiles([money, order]);
+  await page.getByRole("combobox", { name: "Message" }).selectOption("Order");
+  await checkLooks(page, "read-as");
+  await page.getByRole("button", { name: "Done" }).press("Enter");
+  await expect(page.locator(".record :is(.key mark, .value)")).toHaveText(["1001", '{"total":{"cents":7}}']);
+  await navigate(page, `topics?topic=${topic}&mode=field&q=json.total.cents>50&search=all`);
+  await expect(page.locator(".record :is(.key, .chosen)")).toHaveText(["1002", "99"]);
+  await page.getByText("The value cannot be read as Order.").waitFor();
+  const { stdout, stderr } = await holdfast([
+    ...`consume ${topic} --from-beginning --key-separator = --key-format long --where json.total.cents>50`.split(" "),
+    ...["--value-format", `${order}#Order`, "--bootstrap-server", stage.cluster.bootstrapServers],
+  ]);
+  assert.equal(stdout, '1002={"total":{"cents":99}}\n');
+  assert.match(stderr, /The value cannot be read as Order/);
 });

@@ -69,15 +69,15 @@ test("Overview: the cluster's health reflects a killed broker and its recovery",
   const page = await stage.visit("overview");
   await page.getByText(/All 3 brokers are up/).waitFor();
   await stage.cluster.broker(3).kill();
-  await page.getByRole("heading", { name: "1 partition rejects acks=all" }).waitFor();
+  await page.getByText(/Producers with acks=all cannot write to 1 of/).waitFor();
   await page
     .getByRole("region", { name: "Voters" })
     .getByRole("row", { name: /^3 ✕ down/ })
     .waitFor();
-  await page.getByRole("heading", { name: "Problems" }).waitFor();
-  await page.locator(".lede", { hasText: "Broker 3 is not in the cluster (SIGKILL)." }).waitFor();
+  await page.getByRole("heading", { name: "Affected partitions" }).waitFor();
+  await page.locator(".situation", { hasText: "Broker 3 is not in the cluster (SIGKILL)." }).waitFor();
   await page.getByRole("row", { name: /^3 ✕ not in the cluster \(SIGKILL\)/ }).waitFor();
-  await page.getByRole("heading", { name: /^Under-replicated: \d+ of \d+ partitions$/ }).waitFor();
+  await page.getByText(/^Under-replicated: \d+ of \d+ partitions$/).click();
   await page
     .getByRole("listitem")
     .filter({ hasText: /^orders 0–/ })
@@ -116,7 +116,7 @@ test("Overview: the cluster's health reflects a killed broker and its recovery",
   await expect.poll(() => hasPixel(0x18)).toBe(true);
   await page.route("**/api/status", (route) => route.abort());
   await page.getByRole("alert").getByText("The console's server is not responding.").waitFor();
-  await page.getByText(/The data below is from/).waitFor();
+  await page.getByText(/The last known state is from/).waitFor();
   await expect(page.getByRole("heading", { name: "Quorum" })).toBeVisible();
   await page.unroute("**/api/status");
   await page.getByRole("alert").waitFor({ state: "detached" });
@@ -137,6 +137,7 @@ test("Topics: a topic can be created, configured and deleted", async () => {
   const [topic] = await withAdmin(stage.cluster, (admin) => describeTopics(admin, ["made-here"]));
   assert.equal(topic.partitions.length, 2);
   assert.equal(topic.partitions[0].replicas.length, 3);
+  await openTopicTab(page, "Partitions");
   await page.waitForSelector("[data-partition='1']");
   await page.getByRole("columnheader", { name: "ELR" }).waitFor();
 
@@ -196,7 +197,7 @@ test("Topics: preferred and unclean leader elections can be run after confirmati
   const leads = (id: number | null) =>
     until(`broker ${id} leads`, 60_000, async () => (await partition()).leader === id);
   const [first, second] = (await partition()).replicas;
-  const page = await stage.visit(`topics?topic=${name}`);
+  const page = await stage.visit(`topics?topic=${name}&tab=partitions`);
   const clicks = await Clicks.on(page);
   const dialog = page.getByRole("dialog");
 
@@ -284,7 +285,7 @@ test("Groups: a group's offsets can be reset after a dry run", async () => {
   await expect(names).toHaveText(["breakdown-reader", "near", "far"]);
   await commitOf("far", lag);
   await page.locator("tr[data-index='0']", { hasText: "far" }).locator("[data-lag='0']").waitFor();
-  await page.getByRole("row", { name: /^far .* counted 0 0$/ }).waitFor();
+  await page.getByRole("row", { name: /^far .* counted 0 0 up to date$/ }).waitFor();
   await navigate(page, "overview");
   await page.getByRole("region", { name: "Groups with the largest lag" }).getByRole("link", { name: "near" }).waitFor();
   await navigate(page, `groups?group=sharing`);
@@ -451,7 +452,7 @@ test("Events: the page shows both broker events and console actions", async () =
   );
   const changed = page.locator("tr[data-kind=config]", { hasText: "retention.ms was set to 7000, by client" });
   await changed.getByText(/User:ANONYMOUS at 127\.0\.0\.1/).waitFor();
-  await navigate(page, "topics?topic=later");
+  await navigate(page, "topics?topic=later&tab=partitions");
   await page.getByRole("button", { name: "Delete …" }).click();
   await page.getByRole("dialog").getByLabel("Name").fill("later");
   await page.getByRole("button", { name: "Delete it" }).click();
@@ -489,7 +490,7 @@ test("the operator pages are accessible and fit the window at desktop and phone 
   await sweep(stage, [
     "overview",
     "topics",
-    "topics?topic=orders",
+    "topics?topic=orders&tab=partitions",
     "groups?group=breakdown-reader",
     "brokers?broker=2",
     "events",

@@ -51,6 +51,7 @@ test("the dead letters with one error are previewed and sent back with the keybo
   await page.getByRole("heading", { name: "2 dead letters" }).waitFor();
   await reach(page.getByRole("button", { name: "Send these back" }), "Enter");
   await page.getByText("Would send 2 dead letters to orders.").waitFor();
+  await expect(page.locator("dialog:focus-within")).toBeVisible();
   await expect(page.getByRole("dialog")).toContainText("--error-group 'DataException: timeout after # ms'");
   await dlq.add([{ value: "after the preview", error: errors[0] }]);
   await reach(page.getByRole("button", { name: "Send 2 records" }), "Enter");

@@ -297,7 +297,7 @@ test("Messages: a value can be sent with a schema using only the keyboard", asyn
 });
 
 test("Messages: a record is sent with a partition, a header and the topic's schema", async () => {
-  await open("topics?topic=orders");
+  await open("topics?topic=orders&tab=partitions");
   await page.getByRole("button", { name: "Produce" }).click();
   await page.getByLabel("Value", { exact: true }).fill('{"id": "8", "note": "b", "total": "1"}');
   await page.getByText("There is no equivalent command, because the command line does not encode").waitFor();
@@ -310,7 +310,7 @@ test("Messages: a record is sent with a partition, a header and the topic's sche
 });
 
 test("Connect: connectors can be restarted, reconfigured, paused and created", async () => {
-  await open("topics?topic=orders", 390);
+  await open("topics?topic=orders&tab=partitions", 390);
   const ofTopic = page.getByRole("region", { name: "Connectors of this topic" });
   await ofTopic.getByText("✕ 1 of 1 failed").waitFor();
   assert.equal(await axe(page), "");

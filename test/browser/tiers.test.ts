@@ -35,7 +35,7 @@ test("a topic's page and `topic describe` show which offsets are remote and whic
   await withAdmin(cluster, async (admin) => {
     for (let i = 0; i < 4; i++) await produceRecords(admin, topic, ["x".repeat(20_000)], {});
   });
-  const page = await stage.visit(`topics?topic=${topic}`);
+  const page = await stage.visit(`topics?topic=${topic}&tab=partitions`);
   const cells = page.getByRole("region", { name: "Offsets by tier" }).getByRole("cell");
   await expect(cells).toHaveText(["0", "0–1", "2", "3", ""]);
   await checkLooks(page, "tiers");

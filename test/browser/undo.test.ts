@@ -65,7 +65,7 @@ test("the undo can be turned on, and a deleted topic restored, with the keyboard
   await withAdmin(stage.cluster, async (admin) => {
     await commitOffsets(admin, "billing", [{ topic, partition: 0, before: null, after: 1 }]);
   });
-  await stage.visit(`topics?topic=${topic}`);
+  await stage.visit(`topics?topic=${topic}&tab=partitions`);
   await pressWithKeys(page, "Delete …");
   await expect(page.getByRole("dialog")).toContainText("You can undo this for 1 day");
   await page.keyboard.type(topic);
@@ -84,7 +84,7 @@ test("the undo can be turned on, and a deleted topic restored, with the keyboard
 test("a recreated topic is replaced only after its name is typed, and can then be purged", async () => {
   const topic = await makeFilled("prices:1:1", ["old"]);
   await withAdmin(stage.cluster, (admin) => deleteTopicAndWait(admin, topic));
-  const page = await stage.visit(`topics?topic=${topic}`);
+  const page = await stage.visit(`topics?topic=${topic}&tab=partitions`);
   await page.getByRole("link", { name: "Undo may have it" }).click();
   await makeFilled("prices:1:1", ["interim"]);
   await page.reload();

@@ -82,7 +82,7 @@ async function why(offset: number): Promise<string> {
 
 test("`consume --share` takes only the records that it prints, and `group` describes, resets and deletes its group", async () => {
   assert.equal(await holdfast(`${CONSUME} --max-messages 1`), "a\n");
-  assert.match(await holdfast("group list"), /^workers +Empty +share +share +1$/m);
+  assert.match(await holdfast("group list"), /^workers +Empty +share +share +1 +\S+ +\S/m);
   assert.match(await holdfast("group describe workers"), /^jobs +0 +0 +4 +3 +-$/m);
   assert.equal(await holdfast(CONSUME), "b\nc\nd\n");
   assert.match(await why(3), /^already-read: The record was delivered once, then accepted/);

@@ -57,7 +57,7 @@ async function lastCause(): Promise<string | null | undefined> {
 
 test("`group` and the console list, describe, reset and delete a streams group", async () => {
   const ann = await joinAnn();
-  assert.match(await holdfast("group list"), /^count +Stable +streams +streams +\d$/m);
+  assert.match(await holdfast("group list"), /^count +Stable +streams +streams +\d +\S+ +\S/m);
   assert.match(await holdfast("group describe count"), /^lines +0 +1 +3 +2 +holdfast-cli/m);
   assert.match(await why(), /^already-read/);
   assert.deepEqual(await listGroups(admin), [{ group: "count", type: "streams", state: "Stable", coordinator: 1 }]);

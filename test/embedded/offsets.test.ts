@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { promisify } from "node:util";
 import { Admin } from "../../src/admin/admin.js";
-import { fetchGroupLags } from "../../src/admin/groups/group-lags.js";
+import { fetchProgress, sumLags } from "../../src/admin/groups/group-lags.js";
 import { callCoordinator } from "../../src/admin/groups/groups.js";
 import { planDeletion } from "../../src/admin/records/delete-records.js";
 import { Apis } from "../../src/core/protocol/apis.js";
@@ -56,7 +56,7 @@ test("a committed offset beyond the log does not make the group's lag negative",
     const response = await link.call(Apis.OffsetCommit, { groupId: "billing", topics }, undefined, 9);
     return { errorCode: response.topics[0].partitions[0].errorCode, result: null };
   });
-  const [{ lag, partitions }] = await fetchGroupLags(admin, [{ group: "billing", coordinator: 1 }], 1);
+  const [{ lag, partitions }] = (await fetchProgress(admin, [{ group: "billing", coordinator: 1 }])).map(sumLags);
   assert.deepEqual({ lag, partitions }, { lag: 0, partitions: 1 });
 });
 

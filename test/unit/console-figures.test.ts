@@ -73,8 +73,15 @@ test("every route counts a partition without a committed offset as lag, and its 
   };
   assert.deepEqual(group.totals, expected);
   const groups = await simulated.route<object[]>("/api/groups");
-  assert.deepEqual(await simulated.route("/api/group-lags", { groups }), [expected]);
-  assert.deepEqual((await simulated.route<ClusterLag>("/api/cluster-lag")).groups, [expected]);
+  const listed = await simulated.route<ClusterLag["groups"]>("/api/group-lags", { groups });
+  for (const [{ behindMs, stuck, ...totals }] of [
+    listed,
+    (await simulated.route<ClusterLag>("/api/cluster-lag")).groups,
+  ]) {
+    assert.deepEqual(totals, expected);
+    assert.ok(Number(behindMs) >= 21_000);
+    assert.match(stuck ?? "", /of orders is stuck/);
+  }
   const [{ state: _, ...inTopic }] = await simulated.route<TopicGroups["groups"]>("/api/topics/orders/groups");
   assert.deepEqual(inTopic, expected);
   assert.deepEqual(

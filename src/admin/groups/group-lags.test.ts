@@ -7,14 +7,12 @@ import type { Admin } from "../admin.js";
 import { THIS_PROCESS } from "../client/this-process.js";
 import { EARLIEST } from "../records/partition-offsets.js";
 import type { GroupLag } from "../reports.js";
-import { fetchGroupLags, type RequestedGroup } from "./group-lags.js";
-
-const MAX_GROUPS = 40;
+import { fetchProgress, type RequestedGroup, sumLags } from "./group-lags.js";
 
 /** Returns the lags of groups that have no members. */
 async function fetchLags(admin: Admin, wanted: readonly RequestedGroup[]): Promise<GroupLag[]> {
   const groups = wanted.map((each) => ({ ...each, state: "Empty" }));
-  const found = await fetchGroupLags(admin, groups, MAX_GROUPS);
+  const found = (await fetchProgress(admin, groups)).map(sumLags);
   return found.map(({ group, lag, partitions, unknown, problem }) => ({ group, lag, partitions, unknown, problem }));
 }
 
@@ -171,10 +169,7 @@ test("if a coordinator or leader does not respond, only the lags that depend on 
   );
 });
 
-test("groups beyond a round's group or partition limit are left for the next round", async () => {
-  const many = Array.from({ length: MAX_GROUPS + 1 }, (_, index) => ({ group: `g${index}`, coordinator: 1 }));
-  const few = fakeAdmin({ committed: {}, ends: {} });
-  assert.equal((await fetchLags(few.admin, many)).length, MAX_GROUPS);
+test("groups beyond a round's partition limit are left for the next round", async () => {
   const partitions = 15_000;
   const wide = (topic: string) =>
     Object.fromEntries(Array.from({ length: partitions }, (_, index) => [`${topic}-${index}`, 0]));

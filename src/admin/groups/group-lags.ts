@@ -52,18 +52,6 @@ export interface GroupTotals extends GroupLag {
   readonly topics: readonly string[];
 }
 
-/**
- * Returns the total lag of the groups in `wanted`. Omits groups beyond `maxGroups` or beyond the
- * partition limit, but always includes the first group.
- */
-export async function fetchGroupLags(
-  admin: Admin,
-  wanted: readonly RequestedGroup[],
-  maxGroups: number,
-): Promise<GroupTotals[]> {
-  return (await fetchProgress(admin, wanted.slice(0, maxGroups))).map(sumLags);
-}
-
 export function sumLags({ group, members, partitions, problem }: GroupProgress): GroupTotals {
   const known = partitions.filter(({ unread }) => unread >= 0);
   return {

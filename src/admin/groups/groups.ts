@@ -33,13 +33,18 @@ const RESPONSE_TIMEOUT_MS = 4_000;
 const LAST_COMMIT_WITH_NAMES = 9;
 
 /** Returns the groups of all brokers. */
-export async function listGroups(admin: Admin): Promise<GroupListing[]> {
+export async function listGroups(admin: Admin, onUnlisted?: (note: string) => void): Promise<GroupListing[]> {
   const { brokers } = await admin.metadata([]);
   const lists = await Promise.all(
     brokers.map(async ({ nodeId }) => {
       const found = await retry(admin, `Broker ${nodeId} cannot list its groups`, async () => {
         const { errorCode, groups } = await (await admin.broker(nodeId)).call(Apis.ListGroups, {}, RESPONSE_TIMEOUT_MS);
         return { errorCode, result: groups };
+      }).catch((error: unknown) => {
+        // Without a controller, the metadata still lists brokers that are down.
+        if (onUnlisted === undefined || !(error instanceof Failure)) throw error;
+        onUnlisted(`Broker ${nodeId} did not list its groups, so some may be missing. ${error.message}`);
+        return [];
       });
       return found.map(({ groupId, protocolType, groupState, groupType }) => {
         return { group: groupId, protocolType, state: groupState, type: groupType, coordinator: nodeId };

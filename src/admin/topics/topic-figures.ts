@@ -101,10 +101,11 @@ export async function fetchLeaderSizes(
   return { sizes, failure };
 }
 
-/** Returns the number of groups that read each topic; null if there are too many groups. */
+/** Returns the number of groups that read each topic; null if there are too many groups, or some are unknown. */
 async function groupCounts(admin: Admin): Promise<Map<string, number> | null> {
-  const groups = await listGroups(admin);
-  if (groups.length > MAX_GROUPS) return null;
+  const unlisted: string[] = [];
+  const groups = await listGroups(admin, (note) => unlisted.push(note));
+  if (unlisted.length > 0 || groups.length > MAX_GROUPS) return null;
   const counts = new Map<string, number>();
   for (const state of (await fetchGroupStates(admin, groups)).values()) {
     if (state instanceof Failure) continue;

@@ -29,8 +29,10 @@ type Target =
   | { readonly kind: "group"; readonly name: string };
 
 export function define(): Command {
-  const group = new Command("group").description("manage consumer groups and their offsets");
-  addCommonOptions(group.command("list").description("list all groups")).action(list);
+  const group = new Command("group").description("show the lag of consumer groups, and manage their offsets");
+  addCommonOptions(
+    group.command("list").description("list all groups with their lag, those with members first"),
+  ).action(list);
   addCommonOptions(
     group
       .command("describe")
@@ -118,15 +120,8 @@ Examples:
 }
 
 async function list(options: CommonOptions): Promise<void> {
-  await withAdmin(options, async (admin) => {
-    const [{ listGroups }, { print, printJson, table }] = await loadModules();
-    const groups = await listGroups(admin);
-    if (options.json) printJson(groups);
-    else if (groups.length > 0) {
-      const rows = groups.map((each) => [each.group, each.state, each.type, each.protocolType, each.coordinator]);
-      print(table(["group", "state", "type", "protocol", "coordinator"], rows));
-    }
-  });
+  const { printGroups } = await import("../output/group-list.js");
+  await withAdmin(options, (admin) => printGroups(admin, options.json === true));
 }
 
 async function describe(names: readonly string[], options: CommonOptions): Promise<void> {

@@ -25,7 +25,7 @@ test("a reset request is validated field by field and defaults to a dry run", ()
   }
 });
 
-test("the description of a reset lists at most three partitions", () => {
+test("the description of a reset lists every previous offset", () => {
   const plan = [0, 1, 2, 3, 4].map((partition) => ({
     topic: "orders",
     partition,
@@ -37,6 +37,6 @@ test("the description of a reset lists at most three partitions", () => {
   }));
   assert.equal(
     describeReset("readers", { plan, done: true }),
-    "reset the offsets of group readers: orders-0 from 5 to 0, orders-1 from 5 to 1, orders-2 from 5 to 2 and 2 more",
+    "reset the offsets of group readers: orders-0 from 5 to 0, orders-1 from 5 to 1, orders-2 from 5 to 2, orders-3 from 5 to 3, orders-4 from 5 to 4",
   );
 });

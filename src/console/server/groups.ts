@@ -1,12 +1,6 @@
 import type { Admin } from "../../admin/admin.js";
 import { describeGroupWithoutLags } from "../../admin/groups/group-description.js";
-import {
-  comparePartitions,
-  fetchProgress,
-  type GroupProgress,
-  measureProgress,
-  sumLags,
-} from "../../admin/groups/group-lags.js";
+import { comparePartitions, measureProgress, sumLags } from "../../admin/groups/group-lags.js";
 import {
   byPartitionName,
   commitOffsets,
@@ -18,13 +12,14 @@ import {
   planResets,
   type ResetTarget,
 } from "../../admin/groups/groups.js";
+import { fetchNextUnread } from "../../admin/groups/next-unread.js";
 import { partitionLag } from "../../admin/groups/partition-lag.js";
 import { exportOffsets, planImport } from "../../admin/groups/saved-offsets.js";
 import { missingTopics } from "../../admin/lookups.js";
 import type { PartitionReading } from "../../admin/reports.js";
 import { groupPartitionsByTopic, nameOf } from "../../core/base/topic-partition.js";
-import type { ClusterLag, Reading } from "../shapes.js";
-import { fetchNextUnread } from "./records/next-unread.js";
+import type { Reading } from "../shapes.js";
+import { liveFirst } from "../sort.js";
 import { FieldFailure } from "./routes/request-fields.js";
 
 export interface GroupSummary {
@@ -34,27 +29,36 @@ export interface GroupSummary {
   readonly coordinator: number;
 }
 
-export async function listGroups(admin: Admin): Promise<GroupSummary[]> {
-  const groups = await groupsOf(admin);
+export async function listGroups(admin: Admin, onUnlisted?: (note: string) => void): Promise<GroupSummary[]> {
+  const groups = await groupsOf(admin, onUnlisted);
   return groups.map(({ group, type, protocolType, state, coordinator }) => {
     return { group, type: type || protocolType || "classic", state, coordinator };
   });
 }
 
+/** Lists the groups of the brokers that respond. `unlisted` has a sentence about each other broker. */
+export async function listKnownGroups(admin: Admin): Promise<{ groups: GroupSummary[]; unlisted: string[] }> {
+  const unlisted: string[] = [];
+  return { groups: await listGroups(admin, (note) => unlisted.push(note)), unlisted: unlisted.sort() };
+}
+
+/** Returns a `listKnownGroups` that keeps the groups of its previous call while their coordinators do not respond. */
+export function rememberingGroups(): typeof listKnownGroups {
+  let known: GroupSummary[] = [];
+  return async (admin) => {
+    const { groups, unlisted } = await listKnownGroups(admin);
+    const names = new Set(groups.map(({ group }) => group));
+    const silent = unlisted.length === 0 ? [] : known.filter(({ group }) => !names.has(group));
+    known = [...groups, ...silent.map((each) => ({ ...each, state: "Unknown" }))];
+    return { groups: known, unlisted };
+  };
+}
+
 /** Maximum number of groups that the overview and the history measure. */
 const MAX_MEASURED_GROUPS = 1_000;
 
-/** Returns the lag of all groups, and the number of groups that were omitted because there are too many. */
-export async function fetchAllProgress(admin: Admin): Promise<{ groups: GroupProgress[]; omitted: number }> {
-  const listed = await groupsOf(admin);
-  const activeFirst = listed.toSorted((a, b) => Number(a.state === "Empty") - Number(b.state === "Empty"));
-  const groups = await fetchProgress(admin, activeFirst.slice(0, MAX_MEASURED_GROUPS));
-  return { groups, omitted: listed.length - groups.length };
-}
-
-export async function fetchClusterLag(admin: Admin): Promise<ClusterLag> {
-  const { groups, omitted } = await fetchAllProgress(admin);
-  return { groups: groups.map(sumLags).sort((a, b) => b.lag - a.lag), omitted };
+export function groupsToMeasure(listed: readonly GroupSummary[]): GroupSummary[] {
+  return liveFirst(listed).slice(0, MAX_MEASURED_GROUPS);
 }
 
 /**
@@ -135,7 +139,10 @@ export interface Reset {
 }
 
 export interface ResetPlan {
-  readonly plan: readonly (Omit<PartitionReading, "owners" | "next"> & { readonly target: number })[];
+  readonly plan: readonly (Omit<PartitionReading, "owners" | "next"> & {
+    readonly target: number;
+    readonly isNew?: true;
+  })[];
   readonly done: boolean;
   /** Warnings about saved offsets that are outside their logs. */
   readonly notes?: readonly string[];
@@ -178,11 +185,10 @@ function parseResetTarget(body: { to?: unknown; value?: unknown; dryRun?: unknow
 
 const RESET_TARGETS = ["earliest", "latest", "offset", "shift", "time", "group", "file"] as const;
 
-/** Describes a reset for the event feed. */
+/** Describes a reset for the event feed, with every previous offset, so that it can be undone later. */
 export function describeReset(group: string, { plan }: ResetPlan): string {
   const moved = plan.map((each) => `${nameOf(each)} from ${each.committed} to ${each.target}`);
-  const more = moved.length > 3 ? ` and ${moved.length - 3} more` : "";
-  return `reset the offsets of group ${group}: ${moved.slice(0, 3).join(", ")}${more}`;
+  return `reset the offsets of group ${group}: ${moved.join(", ")}`;
 }
 
 /**
@@ -193,7 +199,16 @@ export async function resetGroup(admin: Admin, group: string, reset: Reset): Pro
   const { resets: moves, ...warnings } = await planMoves(admin, group, reset);
   const plan = moves.map(({ topic, partition, before, after: target, start, end }) => {
     const at = before ?? start;
-    return { topic, partition, committed: at, end, start, lag: partitionLag({ committed: at, start, end }), target };
+    return {
+      topic,
+      partition,
+      committed: at,
+      end,
+      start,
+      lag: partitionLag({ committed: at, start, end }),
+      target,
+      ...(before === null && { isNew: true as const }),
+    };
   });
   if (!reset.dryRun && moves.length > 0) await commitOffsets(admin, group, moves);
   return { plan, done: !reset.dryRun, ...warnings };

@@ -1,11 +1,13 @@
 import type { Admin } from "../../admin/admin.js";
 import type { ScheduledCall } from "../../admin/client/client-runtime.js";
+import { fetchProgress } from "../../admin/groups/group-lags.js";
 import { Failure } from "../../runtime/failure.js";
 import { LagHistory } from "../lag-history.js";
 import { HISTORY_MS, type Throughput } from "../shapes.js";
 import { MIN_SAMPLE_GAP_MS, ThroughputHistory } from "../throughput-history.js";
 import { sumEndOffsetsByTopic } from "./end-offsets.js";
-import { fetchAllProgress } from "./groups.js";
+import { groupsToMeasure, listKnownGroups } from "./groups.js";
+import { LastKnown } from "./last-known.js";
 import type { Target } from "./target.js";
 
 const MIN_PAUSE_MS = 5_000;
@@ -16,6 +18,7 @@ const MAX_PAUSE_MS = 60_000;
 /** Samples a cluster's end offsets and lag in the background, so that charts and rates have a history. */
 export class HistoryRecorder {
   readonly lags = new LagHistory();
+  readonly lastKnown: LastKnown;
   private readonly rates = new ThroughputHistory();
   private readonly target: Target;
   private timer: ScheduledCall | null = null;
@@ -26,6 +29,7 @@ export class HistoryRecorder {
 
   constructor(target: Target) {
     this.target = target;
+    this.lastKnown = new LastKnown(target);
     target.onClose.add(() => {
       this.isClosed = true;
       this.timer?.cancel();
@@ -53,19 +57,23 @@ export class HistoryRecorder {
   private async round(): Promise<void> {
     const { runtime } = this.target;
     const beganMs = runtime.wallMs();
+    let sampledMs: number | undefined;
     try {
       await this.target.ask(async (admin) => {
         await this.sampleEnds(admin);
-        const { groups } = await fetchAllProgress(admin);
+        const groups = await fetchProgress(admin, groupsToMeasure((await listKnownGroups(admin)).groups));
         for (const { group, partitions, problem } of groups)
           if (problem === null) this.lags.add(group, runtime.wallMs(), partitions);
       });
+      sampledMs = runtime.wallMs();
+      await this.lastKnown.refresh();
     } catch (error) {
       // The history has a gap then. Pages send the same requests, and show their errors.
       if (!(error instanceof Failure)) this.defect = error;
     }
     this.lags.expire(beganMs - HISTORY_MS);
-    this.schedule(Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, (runtime.wallMs() - beganMs) * PAUSE_FACTOR)));
+    const tookMs = (sampledMs ?? runtime.wallMs()) - beganMs;
+    this.schedule(Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, tookMs * PAUSE_FACTOR)));
   }
 
   /** Samples the end offsets. Callers that come at about the same time share one sample. */

@@ -3,7 +3,7 @@ import type { HttpAddress } from "../../admin/client/broker-link.js";
 import type { ClientRuntime, RecordPorts } from "../../admin/client/client-runtime.js";
 import { THIS_PROCESS } from "../../admin/client/this-process.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
-import { Failure } from "../../runtime/failure.js";
+import { Failure, NoResponseFailure } from "../../runtime/failure.js";
 
 const RETRY_PAUSE_MS = 50;
 /** Timeout of a request, in ms. */
@@ -121,7 +121,10 @@ export class Target {
     const previous = this.shared;
     // Close the old connections later, so that pending requests can complete.
     if (previous !== null) this.runtime.later(REQUEST_TIMEOUT_MS, () => closeWhenOpen(previous), false);
-    const opening = Admin.connect(reachable, undefined, PAGE_RETRY_LIMIT_MS, this.runtime);
+    const opening = Admin.connect(reachable, undefined, PAGE_RETRY_LIMIT_MS, this.runtime).then((admin) => {
+      admin.isShared = true;
+      return admin;
+    });
     this.shared = opening;
     this.sharedAddresses = reachable;
     try {
@@ -136,7 +139,7 @@ export class Target {
     const { local } = this;
     if (local === null) return this.bootstrapServers;
     const up = local.brokers.filter((broker) => broker.state === "running");
-    if (up.length === 0) throw new Failure("No broker is running.", "Start a broker.");
+    if (up.length === 0) throw new NoResponseFailure("No broker is running.", "Start a broker.");
     return up.map(({ plan }) => `${plan.host ?? local.plan.host}:${plan.port}`).join(",");
   }
 }

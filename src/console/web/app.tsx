@@ -47,6 +47,9 @@ const SEARCH = [
   "record",
   "produce",
   "search",
+  "columns",
+  "keys",
+  "values",
 ] as const;
 type PageSearch = Partial<Record<(typeof SEARCH)[number], string>>;
 const pageSearch = (search: Record<string, unknown>): PageSearch => {
@@ -85,10 +88,9 @@ const routes = root.addChildren([
     path: "/messages",
     // A topic's messages are a tab of its page.
     beforeLoad: ({ search }): void => {
-      if (search.topic !== undefined)
-        throw redirect({ to: "/topics", search: { ...search, tab: "messages" }, replace: true });
+      const tab = search.topic === undefined ? undefined : "messages";
+      throw redirect({ to: "/topics", search: { ...search, tab }, replace: true });
     },
-    component: pollingPage(() => import("./pages/messages")),
   }),
   createRoute({ ...page, path: "/groups", component: pollingPage(() => import("./pages/groups")) }),
   createRoute({

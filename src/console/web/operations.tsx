@@ -1,20 +1,36 @@
-import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
+import { QueryCache, QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ComponentType, Fragment, useContext } from "react";
-import { outageHeadline } from "../outage";
+import { isOutage } from "../outage";
+import { ApiError } from "./ui/api";
 import { backend } from "./ui/backend";
 import { CHOSEN_CLUSTER, openCluster } from "./ui/chosen-cluster";
 import { QueryClientContext } from "./ui/query-client";
+import { useSearchKey } from "./ui/search-key";
 import { useStatus } from "./ui/status";
 import { saveTheme, useTheme } from "./ui/theme";
 
 // Parts shared by every page except the first: polling, the end of the header, and the footer.
 
+/** Returns a client whose failed queries keep their data, or get the last data that the server knows. */
+function createQueryClient(): QueryClient {
+  const queryCache = new QueryCache({
+    onError(error, query) {
+      if (!(error instanceof ApiError) || error.similar !== undefined) return;
+      const { lastKnown } = error;
+      if (lastKnown !== undefined && query.state.data === undefined && !backend.isInPage)
+        query.setState({ data: lastKnown.value, dataUpdatedAt: lastKnown.at });
+      if (query.state.data !== undefined) error.shownFrom = query.state.dataUpdatedAt;
+    },
+  });
+  return new QueryClient({ queryCache, defaultOptions: { queries: { retry: false, refetchOnWindowFocus: false } } });
+}
+
 /** Gives a component access to the pages' query client. */
 export function withQueryClient<Props extends object>(Component: ComponentType<Props>): ComponentType<Props> {
   return function WithQueryClient(props: Props) {
     const shared = useContext(QueryClientContext);
-    shared.client ??= new QueryClient({ defaultOptions: { queries: { retry: false, refetchOnWindowFocus: false } } });
+    shared.client ??= createQueryClient();
     return (
       <QueryClientProvider client={shared.client}>
         <Component {...props} />
@@ -24,16 +40,16 @@ export function withQueryClient<Props extends object>(Component: ComponentType<P
 }
 
 export const HeaderEnd = withQueryClient(() => {
+  useSearchKey();
   const theme = useTheme();
   const status = useStatus(3000);
   const clusters = status.data?.clusters ?? [];
   const found = status.data?.status;
-  const isOutage = found && outageHeadline(found) !== null;
   const [health, label] = status.isError
     ? ["lost", "Console lost"]
     : status.data === undefined
       ? ["unknown", "…"]
-      : isOutage
+      : isOutage(status.data.status)
         ? ["lost", "Outage"]
         : found?.healthy
           ? ["good", "Healthy"]
@@ -64,6 +80,16 @@ export const HeaderEnd = withQueryClient(() => {
     </>
   );
 });
+
+/** Warns on other pages than Overview that their leaders and ISRs prove nothing. */
+export const FrozenMetadata = withQueryClient(() =>
+  useStatus().data?.status?.hasController === false ? (
+    <p className="note is-red frozen">
+      <strong>There is no controller,</strong> so leaders and in-sync replicas may be outdated, and groups may be
+      missing. <Link to="/overview">See what broke</Link>
+    </p>
+  ) : null,
+);
 
 export const Footer = withQueryClient(() => {
   const status = useStatus(3000);

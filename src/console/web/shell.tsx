@@ -3,12 +3,12 @@ import { lazy, Suspense, useContext, useEffect } from "react";
 import { ToolsContext } from "./ui/tools";
 
 const HeaderEnd = lazy(() => import("./operations").then(({ HeaderEnd }) => ({ default: HeaderEnd })));
+const FrozenMetadata = lazy(() => import("./operations").then(({ FrozenMetadata }) => ({ default: FrozenMetadata })));
 const Footer = lazy(() => import("./operations").then(({ Footer }) => ({ default: Footer })));
 
 const PAGES = [
   ["/overview", "Overview"],
   ["/topics", "Topics"],
-  ["/messages", "Messages"],
   ["/groups", "Groups"],
   ["/transactions", "Transactions"],
   ["/brokers", "Brokers"],
@@ -132,6 +132,7 @@ export function Shell() {
       </header>
       {isFirst ? null : tools(null)}
       <main id="content" tabIndex={-1}>
+        <Suspense>{isStage || pathname === "/overview" ? null : <FrozenMetadata />}</Suspense>
         <Outlet />
       </main>
       {isStage ? null : (

@@ -5,7 +5,7 @@ import { defineConfig, type Plugin } from "vite";
 
 /** Navigation bar of the first page. It contains only a link to the console. */
 const FIRST_NAV = '<nav aria-label="Pages"><a class="nav-link" href="/overview">Console</a></nav>';
-const PAGES = ["overview", "topics", "messages", "groups", "brokers", "events", "glossary"];
+const PAGES = ["overview", "topics", "groups", "brokers", "events", "glossary"];
 
 /**
  * Writes an HTML file for each page, with the page's title and links that preload its code. The

@@ -8,13 +8,14 @@ import {
   recordsIn,
 } from "../../../admin/records/fetch-records.js";
 import type { SchemaKey, SchemaRegistry } from "../../../admin/registry/schema-registry.js";
+import type { PartReader, PartReaders } from "../../../admin/search/part-readers.js";
 import { describeTopics } from "../../../admin/topics/topics.js";
 import type { TopicPartition } from "../../../core/base/topic-partition.js";
 import type { RecordInput } from "../../../core/protocol/records/builder.js";
 import { Failure } from "../../../runtime/failure.js";
 import { indentJson } from "../../../schemas/json-text.js";
 import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "../../../schemas/schema-id.js";
-import type { Decoded, Message, Shown, Slice } from "../../shapes.js";
+import { CHOSEN_FORMAT, type Decoded, type Message, type Shown, type Slice } from "../../shapes.js";
 
 /** Maximum number of bytes shown per field in lists. `fetchRecord` returns whole fields. */
 export const SHOWN_BYTES = 16 * 1024;
@@ -63,12 +64,13 @@ export async function fetchSlice(
   },
   ports: RecordPorts,
   registry: SchemaRegistry | null = null,
+  readers: PartReaders = {},
 ): Promise<Slice> {
   const found = await fetchPartition(admin, broker, at, limits);
   const { records, next, batchError } = recordsIn(found.records, at.offset, limits.records, ports, found.aborted);
   const shownBytes = limits.shownBytes ?? SHOWN_BYTES;
   return {
-    records: await toMessages(records, at, { ports, registry, shownBytes }),
+    records: await toMessages(records, at, { ports, registry, shownBytes, readers }),
     highWatermark: found.highWatermark,
     start: found.logStartOffset,
     next,
@@ -82,16 +84,16 @@ export async function toMessages(
   place: TopicPartition,
   displayOptions: DisplayOptions,
 ): Promise<Message[]> {
-  await displayOptions.registry?.load(schemaKeys(records, place.topic));
+  await displayOptions.registry?.load(schemaKeys(records, place.topic, displayOptions.readers));
   return records.map((each) => toMessage(each, place, displayOptions));
 }
 
-function* schemaKeys(records: readonly RecordInput[], topic: string): Generator<SchemaKey> {
+function* schemaKeys(records: readonly RecordInput[], topic: string, readers?: PartReaders): Generator<SchemaKey> {
   const guesses = new Set<unknown>();
   for (const record of records) {
     for (const part of ["key", "value"] as const) {
       const named = schemaReference(record, part);
-      if (named === null || named.id === null) continue;
+      if (named === null || named.id === null || readers?.[part]) continue;
       if (isGuess(named) && guesses.add(named.id).size > MAX_GUESSES) continue;
       yield { id: named.id, subject: subjectName(topic, part) };
     }
@@ -115,7 +117,11 @@ export async function decodeToText(
   record: RecordInput,
   topic: string,
   registry: SchemaRegistry | null,
+  reader?: PartReader,
 ): Promise<string> {
+  const content = record.value && reader?.read(record.value);
+  if (content?.problem !== undefined) throw new Failure(content.problem);
+  if (content) return indentJson(content.json) ?? content.json;
   const named = schemaReference(record, "value");
   if (named === null) throw new Failure("Neither the value's first bytes nor a header refers to a schema.");
   if (registry === null) throw new Failure(NO_REGISTRY);
@@ -130,6 +136,8 @@ export interface DisplayOptions {
   readonly ports: RecordPorts;
   readonly registry: SchemaRegistry | null;
   readonly shownBytes: number;
+  /** Formats that the user has chosen. They take the place of the registry. */
+  readonly readers?: PartReaders;
 }
 
 function toMessage(
@@ -137,16 +145,32 @@ function toMessage(
   { topic, partition }: TopicPartition,
   displayOptions: DisplayOptions,
 ): Message {
-  const { offset, timestamp, exactTimestamp, key, value, headers } = record;
+  const { offset, timestamp, exactTimestamp, value, headers } = record;
   return {
     partition,
     offset,
     timestamp,
     ...(exactTimestamp === null ? {} : { exactTimestamp }),
-    key: toShown(key, displayOptions, schemaReference(record, "key"), subjectName(topic, "key")),
-    value: toShown(value, displayOptions, schemaReference(record, "value"), subjectName(topic, "value")),
+    key: toShownPart(record, "key", topic, displayOptions),
+    value: toShownPart(record, "value", topic, displayOptions),
     headers: (headers ?? []).map((each) => toShownHeader(each, displayOptions)),
     crc: value === null ? 0 : displayOptions.ports.digest.crc32c(value, 0, value.length),
+  };
+}
+
+function toShownPart(record: FetchedRecord, part: SchemaPart, topic: string, options: DisplayOptions): Shown | null {
+  const [bytes, reader] = [record[part], options.readers?.[part]];
+  const shown = toShown(bytes, options, reader ? null : schemaReference(record, part), subjectName(topic, part));
+  if (bytes === null || shown === null || reader === undefined) return shown;
+  const { json, problem = null, logicalValues } = reader.read(bytes);
+  const cut = json !== undefined && json.length > options.shownBytes;
+  const content = {
+    json: json?.slice(0, options.shownBytes) ?? null,
+    logicalValues: cut ? undefined : logicalValues?.(),
+  };
+  return {
+    ...shown,
+    decoded: { id: null, inHeader: false, type: CHOSEN_FORMAT, name: reader.name, cut, problem, ...content },
   };
 }
 

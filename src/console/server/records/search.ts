@@ -1,5 +1,7 @@
 import type { Admin } from "../../../admin/admin.js";
+import type { ReadRecord } from "../../../admin/records/record-reader.js";
 import { RecordDecoder } from "../../../admin/registry/record-decoder.js";
+import { readParts } from "../../../admin/search/part-readers.js";
 import { Matcher, parseFilter } from "../../../admin/search/record-filter.js";
 import { searchStep } from "../../../admin/search/search-step.js";
 import { MAX_STEP_PARTITIONS, type SearchCursor, type StepResult } from "../../../admin/search/stepped-search.js";
@@ -15,10 +17,13 @@ export async function searchMessages(
   displayOptions: DisplayOptions,
 ): Promise<StepResult<Message>> {
   const { topic, filter, script, ...step } = parseRequest(Object(body));
-  const { ports, registry } = displayOptions;
-  const decoder = registry && new RecordDecoder(registry);
+  const { ports, registry, readers = {} } = displayOptions;
+  const parts = (["key", "value"] as const).filter((part) => readers[part] === undefined);
+  const decoder = registry && new RecordDecoder(registry, { parts });
   const where = (filter.where ?? []).concat(script ?? []);
-  const { matches, undecided } = new Matcher({ ...filter, where }, decoder?.decodeForFilter);
+  const { matches, undecided } = new Matcher({ ...filter, where }, (record: ReadRecord) =>
+    readParts(readers, record, decoder?.decodeForFilter(record)),
+  );
   const result = await searchStep(admin, topic, ports, { ...step, matches, prepare: decoder?.prepare });
   const records: Message[] = [];
   for (const { partition } of step.cursors) {

@@ -6,30 +6,44 @@ import { alterConfigs } from "../../../admin/configs.js";
 import { previewConfigChange } from "../../../admin/retention/change-preview.js";
 import { clusterStatus } from "../../../admin/status.js";
 import { Failure } from "../../../runtime/failure.js";
-import type { Status } from "../../shapes.js";
+import type { BrokerReport, Status } from "../../shapes.js";
 import { fetchBrokerReports } from "../brokers.js";
+import { type LastKnown, OutdatedFailure } from "../last-known.js";
 import { audit, brokerProcesses, commonStatus, type ServedCluster } from "../served-cluster.js";
 import type { Target } from "../target.js";
 
 /** Adds the routes that show the cluster's state and its brokers. */
-export function addBrokerRoutes(app: Hono, cluster: ServedCluster): void {
+export function addBrokerRoutes(app: Hono, cluster: ServedCluster, known: LastKnown): void {
   const { target, feed, history } = cluster;
+  const fetchStatus = known.follow((admin) => clusterStatus(admin, stoppedBrokers(target), target.local?.losses));
   app.get("/api/status", async (context) => {
     let status: Status["status"] = null;
     let problem = "";
+    let lastKnown: Status["lastKnown"];
     try {
-      status = await target.ask((admin) => clusterStatus(admin, stoppedBrokers(target), target.local?.losses));
+      status = await fetchStatus();
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       problem = error.message;
+      if (error instanceof OutdatedFailure) lastKnown = error.lastKnown as Status["lastKnown"];
     }
-    const response: Status = { status, problem, processes: brokerProcesses(target), ...commonStatus(cluster) };
+    const response: Status = {
+      status,
+      problem,
+      lastKnown,
+      processes: brokerProcesses(target),
+      ...commonStatus(cluster),
+    };
     return context.json(response);
   });
+  const withProcesses = (brokers: readonly BrokerReport[]): object => ({
+    brokers,
+    processes: brokerProcesses(target).map((each) => ({ ...each, history: history.of(each.broker) })),
+  });
+  const fetchBrokers = known.follow(async (admin) => withProcesses(await fetchBrokerReports(admin, target)));
   app.get("/api/brokers", async (context) => {
-    const brokers = await target.ask((admin) => fetchBrokerReports(admin, target));
-    const processes = brokerProcesses(target).map((each) => ({ ...each, history: history.of(each.broker) }));
-    return context.json({ brokers, processes });
+    const areAllStopped = stoppedBrokers(target).size === target.local?.brokers.length;
+    return context.json(areAllStopped ? withProcesses([]) : await fetchBrokers());
   });
   app.get("/api/brokers/:id/versions", async (context) => {
     const id = Number(context.req.param("id"));

@@ -1,7 +1,8 @@
 import type { Hono } from "hono";
+import type { Admin } from "../../../admin/admin.js";
 import { configsWithFallbacks } from "../../../admin/config-fallbacks.js";
 import { alterConfigs } from "../../../admin/configs.js";
-import { fetchGroupLags, type RequestedGroup } from "../../../admin/groups/group-lags.js";
+import type { RequestedGroup } from "../../../admin/groups/group-lags.js";
 import { deleteGroup } from "../../../admin/groups/groups.js";
 import { exportOffsets } from "../../../admin/groups/saved-offsets.js";
 import { ShareDeliveries } from "../../../admin/groups/share-deliveries.js";
@@ -9,7 +10,9 @@ import { Failure } from "../../../runtime/failure.js";
 import { MAX_GROUPS_PER_ROUND } from "../../lag-rounds.js";
 import { dropOldest } from "../feed/committed-changes.js";
 import { GroupRebalances } from "../group-rebalances.js";
-import { describeGroup, describeReset, fetchClusterLag, listGroups, parseReset, resetGroup } from "../groups.js";
+import { GroupStandings } from "../group-standings.js";
+import { describeGroup, describeReset, listGroups, parseReset, rememberingGroups, resetGroup } from "../groups.js";
+import type { LastKnown } from "../last-known.js";
 import { audit, type ServedCluster } from "../served-cluster.js";
 import { FieldFailure, requireTypedName } from "./request-fields.js";
 import { suggestingNames } from "./unknown-name.js";
@@ -17,9 +20,13 @@ import { suggestingNames } from "./unknown-name.js";
 const MAX_FOLLOWED_SHARE_GROUPS = 20;
 
 /** Adds the routes that list, show, configure, delete and reset groups. */
-export function addGroupRoutes(app: Hono, { target, feed, recorder }: ServedCluster): void {
+export function addGroupRoutes(app: Hono, { target, feed, recorder }: ServedCluster, known: LastKnown): void {
   const rebalances = new GroupRebalances(target, feed);
-  app.get("/api/groups", async (context) => context.json(await target.ask(listGroups)));
+  const standings = new GroupStandings(target, recorder?.lags);
+  const fetchKnownGroups = known.follow(rememberingGroups());
+  app.get("/api/groups", async (context) =>
+    context.json(await (context.req.query("partial") === "1" ? fetchKnownGroups() : target.ask(listGroups))),
+  );
   app.post("/api/group-lags", async (context) => {
     const { groups } = await context.req.json<{ groups: RequestedGroup[] }>();
     if (!Array.isArray(groups)) throw new Failure("`groups` must be a list.");
@@ -28,20 +35,22 @@ export function addGroupRoutes(app: Hono, { target, feed, recorder }: ServedClus
       coordinator: Number(coordinator),
       state: String(state),
     }));
-    return context.json(await target.ask((admin) => fetchGroupLags(admin, wanted, MAX_GROUPS_PER_ROUND)));
+    return context.json(await target.ask((admin) => standings.of(admin, wanted.slice(0, MAX_GROUPS_PER_ROUND))));
   });
-  app.get("/api/cluster-lag", async (context) => context.json(await target.ask(fetchClusterLag)));
+  app.get("/api/cluster-lag", async (context) =>
+    context.json(await known.ask("lag", (admin) => standings.ofAll(admin))),
+  );
   app.get("/api/groups/:group", async (context) => {
     const group = context.req.param("group");
     // Start observing rebalances first, because one may begin while the group is being described.
     if (feed.source === "events") feed.rebalanceOf(group);
-    const found = await suggestingNames(
-      group,
-      () => target.ask((admin) => describeGroup(admin, group, target.recordPorts())),
-      async () => (await target.ask(listGroups)).map((each) => each.group),
-    );
-    const trends = recorder?.lags.observe(group, found.at, found.partitions);
-    return context.json({ ...found, trends, rebalance: await rebalances.lastOf(found) });
+    const describe = async (admin: Admin): Promise<object> => {
+      const found = await describeGroup(admin, group, target.recordPorts());
+      const trends = recorder?.lags.observe(group, found.at, found.partitions);
+      return { ...found, trends, rebalance: await rebalances.lastOf(found) };
+    };
+    const listNames = async (): Promise<string[]> => (await target.ask(listGroups)).map((each) => each.group);
+    return context.json(await suggestingNames(group, () => known.ask(`group ${group}`, describe), listNames));
   });
   const deliveries = new Map<string, ShareDeliveries>();
   app.get("/api/groups/:group/deliveries", async (context) => {

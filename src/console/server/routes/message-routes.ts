@@ -1,9 +1,10 @@
-import type { Hono } from "hono";
+import type { Context, Hono } from "hono";
 import type { Admin } from "../../../admin/admin.js";
 import { fetchRecord } from "../../../admin/records/fetch-records.js";
 import { type LogOffsets, logOffsets, offsetsAt } from "../../../admin/records/partition-offsets.js";
 import { RecordSender } from "../../../admin/records/record-sender.js";
 import type { SchemaRegistry } from "../../../admin/registry/schema-registry.js";
+import type { PartReaders } from "../../../admin/search/part-readers.js";
 import { nameOf } from "../../../core/base/topic-partition.js";
 import type { CodecId } from "../../../core/ports/compression.js";
 import type { RecordInput } from "../../../core/protocol/records/builder.js";
@@ -14,6 +15,7 @@ import { fetchMergedSlice, fetchSearchRange } from "../records/merged-slice.js";
 import { fetchNewestSlice } from "../records/newest-slice.js";
 import { encodeProduceRequest } from "../records/produced-records.js";
 import { decodeToText, fetchSlice, findLeader, findPartition, SHOWN_BYTES } from "../records/records.js";
+import { requestedReaders } from "../records/requested-formats.js";
 import { searchMessages } from "../records/search.js";
 import type { Target } from "../target.js";
 import { FieldFailure, wholeNumberParam } from "./request-fields.js";
@@ -33,7 +35,8 @@ export function addMessageRoutes(
   { target, registry }: { target: Target; registry: SchemaRegistry | null },
   audit: (what: string) => void,
 ): void {
-  app.get("/api/messages", async (context) => {
+  app.on(["GET", "POST"], "/api/messages", async (context) => {
+    const readers = await readersOf(context);
     const { topic = "", from = "newest", limit = "50", whole = "", contains = "" } = context.req.query();
     const partition = wholeNumberParam(context, "partition", 0);
     const slice = await target.ask(async (admin) => {
@@ -55,7 +58,7 @@ export function addMessageRoutes(
           : { bytes: SLICE_BYTES, waitMs: 100, records };
       const ports = await target.recordPorts();
       const read = (at: number): Promise<Slice> =>
-        fetchSlice(admin, leader, { topic, partition, offset: at }, limits, ports, registry);
+        fetchSlice(admin, leader, { topic, partition, offset: at }, limits, ports, registry, readers);
       return { ...(await (from === "newest" ? fetchNewestSlice(offsets, records, read) : read(offset))), topicId };
     });
     return context.json(keepMatches(slice, contains));
@@ -63,8 +66,11 @@ export function addMessageRoutes(
   app.post("/api/messages/merged", async (context) => {
     const request = parseMergedRequest(await context.req.json());
     const ports = await target.recordPorts();
+    const readers = await readersOf(context);
     const shownBytes = request.whole ? WHOLE_SHOWN_BYTES : SHOWN_BYTES;
-    const slice = await target.ask((admin) => fetchMergedSlice(admin, request, { ports, registry, shownBytes }));
+    const slice = await target.ask((admin) =>
+      fetchMergedSlice(admin, request, { ports, registry, shownBytes, readers }),
+    );
     return context.json(keepMatches(slice, request.contains ?? ""));
   });
   app.post("/api/messages/range", async (context) => {
@@ -73,8 +79,17 @@ export function addMessageRoutes(
   });
   app.post("/api/messages/search", async (context) => {
     const body: unknown = await context.req.json();
-    const displayOptions = { ports: await target.recordPorts(), registry, shownBytes: SHOWN_BYTES };
+    const displayOptions = {
+      ports: await target.recordPorts(),
+      registry,
+      shownBytes: SHOWN_BYTES,
+      readers: await readersOf(context),
+    };
     return context.json(await target.ask((admin) => searchMessages(admin, body, displayOptions)));
+  });
+  app.post("/api/messages/formats", async (context) => {
+    const { key, value } = await readersOf(context);
+    return context.json({ key: key?.messages ?? [], value: value?.messages ?? [] });
   });
   app.get("/api/messages/value", async (context) => {
     const { topic = "" } = context.req.query();
@@ -92,7 +107,7 @@ export function addMessageRoutes(
       },
     });
   });
-  app.get("/api/messages/decoded", async (context) => {
+  app.on(["GET", "POST"], "/api/messages/decoded", async (context) => {
     const { topic = "" } = context.req.query();
     const place = {
       topic,
@@ -100,7 +115,7 @@ export function addMessageRoutes(
       offset: wholeNumberParam(context, "offset", 0),
     };
     const record = await target.ask((admin) => recordAt(target, admin, place));
-    return context.text(await decodeToText(record, topic, registry));
+    return context.text(await decodeToText(record, topic, registry, (await readersOf(context)).value));
   });
   app.post("/api/messages/send", async (context) => {
     const { topic, partition, records, codec } = await encodeProduceRequest(await context.req.json(), registry);
@@ -121,6 +136,11 @@ export function addMessageRoutes(
     audit(`sent ${from.topic}-${from.partition}@${from.offset} again, to ${to.topic}-${sent.partition}@${sent.offset}`);
     return context.json(sent);
   });
+}
+
+/** Schema files do not fit into a URL, so a read with formats is a POST. */
+async function readersOf({ req }: Context): Promise<PartReaders> {
+  return req.method === "POST" ? requestedReaders(await req.json()) : {};
 }
 
 const MERGED_FROM: readonly MergedFrom[] = ["newest", "oldest", "time", "before", "after"];

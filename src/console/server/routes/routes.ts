@@ -1,6 +1,7 @@
 import type { Hono } from "hono";
 import { Failure, messageOf } from "../../../runtime/failure.js";
 import { READ_ONLY_POSTS } from "../../shapes.js";
+import { LastKnown, OutdatedFailure } from "../last-known.js";
 import { audit, type ServedCluster } from "../served-cluster.js";
 import { addBrokerRoutes } from "./broker-routes.js";
 import { addDeadLetterRoutes } from "./dead-letter-routes.js";
@@ -28,6 +29,7 @@ const READ_ONLY_ADVICE =
  * Adds the console's API. All responses are JSON. Errors have the form `{error, advice, field}`,
  * where `field` is present only if the error concerns a single request field. An error about
  * an unknown topic or group also has `similar`: the name that the user probably meant, or null.
+ * If brokers do not respond, `lastKnown` has the route's previous response and its time.
  */
 export function addRoutes(app: Hono, cluster: ServedCluster, addMore: MoreRoutes = () => {}): void {
   const { target, feed } = cluster;
@@ -35,7 +37,8 @@ export function addRoutes(app: Hono, cluster: ServedCluster, addMore: MoreRoutes
     if (error instanceof Failure) {
       const field = error instanceof FieldFailure ? error.field : undefined;
       const similar = error instanceof UnknownNameFailure ? error.similar : undefined;
-      return context.json({ error: error.message, advice: error.advice, field, similar }, 409);
+      const lastKnown = error instanceof OutdatedFailure ? error.lastKnown : undefined;
+      return context.json({ error: error.message, advice: error.advice, field, similar, lastKnown }, 409);
     }
     if (error instanceof SyntaxError) return context.json({ error: "The request is not valid JSON.", advice: "" }, 400);
     return context.json({ error: `Internal error in the console: ${messageOf(error)}`, advice: "" }, 500);
@@ -47,10 +50,11 @@ export function addRoutes(app: Hono, cluster: ServedCluster, addMore: MoreRoutes
     await next();
     return undefined;
   });
-  addBrokerRoutes(app, cluster);
-  addTopicRoutes(app, cluster);
+  const known = cluster.recorder?.lastKnown ?? new LastKnown(target);
+  addBrokerRoutes(app, cluster, known);
+  addTopicRoutes(app, cluster, known);
   addReassignmentRoutes(app, cluster);
-  addGroupRoutes(app, cluster);
+  addGroupRoutes(app, cluster, known);
   addDeadLetterRoutes(app, cluster);
   addTransactionRoutes(app, cluster);
   addUndoRoutes(app, cluster);

@@ -12,23 +12,26 @@ import { GROUP_COORDINATOR } from "../../../core/metadata/coordinator-types.js";
 import { Failure } from "../../../runtime/failure.js";
 import type { ElectionKind, RecordDeletion, Topic, TopicGroups } from "../../shapes.js";
 import { sumEndOffsetsByTopic } from "../end-offsets.js";
+import type { LastKnown } from "../last-known.js";
 import { audit, type ServedCluster } from "../served-cluster.js";
 import { fetchTopicDetail } from "../topic-detail.js";
 import { FieldFailure, requireTypedName } from "./request-fields.js";
 import { suggestingNames } from "./unknown-name.js";
 
 /** Adds the routes that list, show and change topics, and elect their leaders. */
-export function addTopicRoutes(app: Hono, { target, feed, recorder }: ServedCluster): void {
-  app.get("/api/topics", async (context) => {
-    const topics: readonly Topic[] = await target.ask((admin) => describeTopics(admin, null));
-    return context.json(topics);
-  });
-  app.get("/api/topic-figures", async (context) => context.json(await target.ask(topicFigures)));
+export function addTopicRoutes(app: Hono, { target, feed, recorder }: ServedCluster, known: LastKnown): void {
+  const fetchTopics = known.follow<readonly Topic[]>((admin) => describeTopics(admin, null));
+  app.get("/api/topics", async (context) => context.json(await fetchTopics()));
+  app.get("/api/topic-figures", async (context) => context.json(await known.ask("figures", topicFigures)));
   app.get("/api/topics/:name", async (context) => {
     const name = context.req.param("name");
     const listNames = async () => (await target.ask((admin) => describeTopics(admin, null))).map((each) => each.name);
     return context.json(
-      await suggestingNames(name, () => target.ask((admin) => fetchTopicDetail(admin, name)), listNames),
+      await suggestingNames(
+        name,
+        () => known.ask(`topic ${name}`, (admin) => fetchTopicDetail(admin, name)),
+        listNames,
+      ),
     );
   });
   app.get("/api/ends", async (context) => context.json(await target.ask(sumEndOffsetsByTopic)));

@@ -1,5 +1,5 @@
-import type { GroupLag } from "../../shapes";
-import { lagText } from "../../why-lag";
+import type { GroupLag, GroupStanding } from "../../shapes";
+import { behindText, lagText } from "../../why-lag";
 import { counted } from "../ui/parts";
 
 /** Shows a group's total lag, in the same words on every page. */
@@ -15,5 +15,16 @@ export function LagFigure({ found }: { found: GroupLag }) {
         <span className="warn lag-flag"> ! no commit in {counted(uncommitted, "partition")}</span>
       )}
     </>
+  );
+}
+
+/** Shows how old a group's next record is, and whether the group is stuck. */
+export function BehindFigure({ found: { behindMs, stuck, partitions } }: { found: GroupStanding }) {
+  if (stuck === null)
+    return <span className={behindMs ? "" : "muted"}>{partitions === 0 ? "–" : behindText(behindMs)}</span>;
+  return (
+    <span className="bad" title={stuck}>
+      <b className="unbroken">✕ stuck</b> · <span className="unbroken">{behindText(behindMs)}</span>
+    </span>
   );
 }

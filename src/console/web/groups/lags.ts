@@ -1,6 +1,6 @@
 import { useCallback, useEffect, useRef, useState } from "react";
 import { MAX_GROUPS_PER_ROUND, nextRound } from "../../lag-rounds";
-import type { GroupLag } from "../../shapes";
+import type { GroupStanding } from "../../shapes";
 import { command } from "../ui/api";
 
 interface GroupRef {
@@ -11,7 +11,7 @@ interface GroupRef {
 
 export interface Lags {
   /** Last known lag of each group. */
-  readonly known: ReadonlyMap<string, GroupLag>;
+  readonly known: ReadonlyMap<string, GroupStanding>;
   /** Error of the last request; null if it succeeded. */
   readonly problem: unknown;
   /** Called with the groups that are now visible. */
@@ -28,7 +28,7 @@ const BETWEEN_ROUNDS_MS = 100;
  * first.
  */
 export function useLags(others: readonly GroupRef[]): Lags {
-  const [known, setKnown] = useState<ReadonlyMap<string, GroupLag>>(new Map());
+  const [known, setKnown] = useState<ReadonlyMap<string, GroupStanding>>(new Map());
   const [problem, setProblem] = useState<unknown>(null);
   const wanted = useRef({ visible: [] as readonly GroupRef[], others });
   wanted.current.others = others;
@@ -48,7 +48,7 @@ export function useLags(others: readonly GroupRef[]): Lags {
     const ask = async (groups: readonly GroupRef[]): Promise<void> => {
       const requested = groups.map(({ group, coordinator, state }) => ({ group, coordinator, state }));
       try {
-        const lags = await command<readonly GroupLag[]>("/api/group-lags", { groups: requested });
+        const lags = await command<readonly GroupStanding[]>("/api/group-lags", { groups: requested });
         if (isOver) return;
         for (const { group } of lags) requestedAt.set(group, Date.now());
         setKnown((old) => withNewLags(old, lags));
@@ -72,7 +72,10 @@ export function useLags(others: readonly GroupRef[]): Lags {
  * Merges `lags` into `old`. Returns `old` itself if no lag has changed, so that the page does not
  * re-render.
  */
-function withNewLags(old: ReadonlyMap<string, GroupLag>, lags: readonly GroupLag[]): ReadonlyMap<string, GroupLag> {
+function withNewLags(
+  old: ReadonlyMap<string, GroupStanding>,
+  lags: readonly GroupStanding[],
+): ReadonlyMap<string, GroupStanding> {
   const changed = lags.filter((each) => JSON.stringify(each) !== JSON.stringify(old.get(each.group)));
   return changed.length === 0 ? old : new Map([...old, ...changed.map((each) => [each.group, each] as const)]);
 }

@@ -23,7 +23,10 @@ const FIELDS: Readonly<Record<string, { label: string; type: string } | undefine
 };
 
 interface Plan {
-  readonly plan: readonly (Pick<Reading, "topic" | "partition" | "committed"> & { readonly target: number })[];
+  readonly plan: readonly (Pick<Reading, "topic" | "partition" | "committed"> & {
+    readonly target: number;
+    readonly isNew?: true;
+  })[];
   readonly done: boolean;
   readonly notes?: readonly string[];
 }
@@ -142,6 +145,7 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
               </li>
             ))}
           </ul>
+          {reset.data.done ? <UndoReset path={path} plan={reset.data.plan} /> : null}
           <Equivalent
             words={[
               ...["group", "reset", group.group],
@@ -154,6 +158,30 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
         </>
       )}
     </section>
+  );
+}
+
+/** Offers to commit the offsets that the group had before a reset. */
+function UndoReset({ path, plan }: { path: string } & Pick<Plan, "plan">) {
+  const before = plan
+    .filter(({ isNew }) => !isNew)
+    .map(({ topic, partition, committed }) => ({ topic, partition, offset: committed }));
+  const undo = useMutation({
+    mutationFn: () => command<Plan>(`${path}/reset`, { to: "file", value: formatOffsets(before), dryRun: false }),
+  });
+  if (before.length === 0) return null;
+  const isUsed = undo.isPending || undo.isSuccess;
+  const rest = before.length < plan.length ? ["Partitions that had no offset keep the new one."] : [];
+  return (
+    <div className="after-form">
+      <button type="button" aria-disabled={isUsed} onClick={() => isUsed || undo.mutate()}>
+        {undo.isSuccess ? "Undone" : "Undo"}
+      </button>{" "}
+      <span aria-live="polite">
+        {undo.data && ["The previous offsets are back.", ...rest, ...(undo.data.notes ?? [])].join(" ")}
+      </span>
+      <ErrorNote error={undo.error} />
+    </div>
   );
 }
 

@@ -1,7 +1,7 @@
 import { type ReactNode, useMemo, useState } from "react";
-import { equalityCondition } from "../../../admin/search/condition";
+import { equalityCondition, pathText } from "../../../admin/search/condition";
 import { indentedLines } from "../../../schemas/json-text";
-import { FindButton } from "./find-button";
+import { ColumnButton, FindButton } from "./find-button";
 
 /** Shows indented JSON in colours. Each object and array can be folded. */
 export function JsonView({ indented }: { indented: string }) {
@@ -37,12 +37,15 @@ export function JsonView({ indented }: { indented: string }) {
           />
         )}
         {indent}
+        {name === "" ? null : (
+          <>
+            <ColumnButton path={pathText("json", path)}>
+              <span className="json-name">{name}</span>
+            </ColumnButton>
+            :{" "}
+          </>
+        )}
         <FindButton condition={kind === "bracket" ? null : equalityCondition("json", path, value)}>
-          {name === "" ? null : (
-            <>
-              <span className="json-name">{name}</span>:{" "}
-            </>
-          )}
           <span className={`json-${kind}`}>{value}</span>
         </FindButton>
         {isFolded ? ` … ${lines[at].value}${lines[at].comma}` : comma}

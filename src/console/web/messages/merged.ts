@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from "react";
+import type { PartFormats } from "../../../admin/search/part-formats";
 import { MAX_MERGED_PARTITIONS, type MergedRequest, type MergedSlice, type PartitionOffset } from "../../shapes";
 import { command } from "../ui/api";
 import { EMPTY_TAIL, MAX_TAIL_RECORDS, type Tail } from "./tail";
@@ -52,7 +53,7 @@ function parsePositions(text: string): PartitionOffset[] {
   return [...text.matchAll(/(\d+)\.(\d+)/g)].map(([, partition, offset]) => [Number(partition), Number(offset)]);
 }
 
-export function fetchMerged(request: MergedRequest): Promise<MergedSlice> {
+export function fetchMerged(request: MergedRequest & { readonly formats: PartFormats }): Promise<MergedSlice> {
   return command<MergedSlice>("/api/messages/merged", request);
 }
 
@@ -60,7 +61,7 @@ export function fetchMerged(request: MergedRequest): Promise<MergedSlice> {
  * Tails all partitions of a topic, each from its own offset. Also counts the offsets that were
  * skipped or deleted.
  */
-export function useMergedTail(on: boolean, topic: string): Tail {
+export function useMergedTail(on: boolean, topic: string, formats: PartFormats): Tail {
   const [state, setState] = useState<Tail>(EMPTY_TAIL);
   const known = useRef<Map<number, number> | null>(null);
   useEffect(() => {
@@ -74,7 +75,7 @@ export function useMergedTail(on: boolean, topic: string): Tail {
       const positions = known.current;
       const isNewest = positions === null || mustSkip;
       const where = isNewest ? ({ from: "newest" } as const) : ({ from: "after", positions: [...positions] } as const);
-      const slice = await fetchMerged({ topic, ...where, follow: true, limit: REQUEST_RECORDS });
+      const slice = await fetchMerged({ topic, formats, ...where, follow: true, limit: REQUEST_RECORDS });
       if (isOver) return 0;
       const isRecreated = topicId !== null && slice.topicId !== topicId;
       topicId = slice.topicId;
@@ -122,7 +123,7 @@ export function useMergedTail(on: boolean, topic: string): Tail {
     return () => {
       isOver = true;
     };
-  }, [on, topic]);
+  }, [on, topic, formats]);
   return state;
 }
 

@@ -3,7 +3,7 @@ import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useEffect, useRef, useState } from "react";
 import { undecidedLines } from "../../../admin/search/verdict";
 import { describeLoaded, describeSearch, isEverything } from "../../read-summary";
-import { isTruncated, MAX_MATCHES } from "../../record-search";
+import { isTruncated } from "../../record-search";
 import type { Message, Topic, TopicDetail } from "../../shapes";
 import { ask } from "../ui/api";
 import { CopyButton } from "../ui/copy-button";
@@ -11,6 +11,7 @@ import { count, counted, ErrorNote, findFieldError, Loading } from "../ui/parts"
 import { saveFile } from "../ui/save-file";
 import { useStatus } from "../ui/status";
 import { MergedNotes, Problems } from "./all-partitions";
+import { ColumnsContext, useColumns } from "./columns";
 import { recordId, toSpreadsheetText } from "./field-text";
 import { type Filter, isActive, useFilter } from "./filter";
 import { useFilterInUrl } from "./filter-in-url";
@@ -18,6 +19,7 @@ import { FindContext } from "./find-button";
 import { ALL, isNewestFirst, isPositioned, useMergedTail } from "./merged";
 import { NoRecords } from "./no-records";
 import { Produce } from "./produce";
+import { FormatsContext, ReadAs, useFormats } from "./read-as";
 import { RecordList } from "./record-list";
 import { usePageOfRecords } from "./record-page";
 import { RecordPanel } from "./record-panel";
@@ -52,14 +54,22 @@ export function MessagesTab({
   const [resent, setResent] = useState<Message | null>(null);
   const { filter, setFilter, isSubmitted, submit } = useFilterInUrl();
   const isFiltered = isActive(filter);
+  const chosen = useFormats(topic);
+  const { formats } = chosen;
+  const columns = useColumns(filter);
   const status = useRef<HTMLParagraphElement>(null);
   /** Whether a click on a field is replacing both the panel and the row that opened it. */
   const isFocusLost = useRef(false);
-  const page = usePageOfRecords({ topic, partition, from, isWhole: isFiltered }, !isLive);
-  const partitionTail = useTail(isLive && !isAll, topic, partition);
-  const mergedTail = useMergedTail(isLive && isAll, topic);
+  const page = usePageOfRecords(
+    { topic, partition, from, formats, isWhole: isFiltered || columns.shown.length > 0 },
+    !isLive,
+  );
+  const partitionTail = useTail(isLive && !isAll, topic, partition, formats);
+  const mergedTail = useMergedTail(isLive && isAll, topic, formats);
   const live = isAll ? mergedTail : partitionTail;
-  const { scan, stop, restart } = useScan(isSubmitted && !isLive ? { topic, partition, from, filter } : null);
+  const { scan, stop, restart, findMore } = useScan(
+    isSubmitted && !isLive ? { topic, partition, from, filter, formats } : null,
+  );
   const records = isLive ? live.records : page.records;
   const filtered = useFilter(isLive ? { ...filter, until: undefined } : filter, records);
   const shown = scan?.found ?? filtered.shown;
@@ -103,9 +113,10 @@ export function MessagesTab({
     queryFn: () => ask<readonly Topic[]>("/api/topics"),
     enabled: resent !== null,
   });
+  const hasMore = scan !== null && scan.rest.length > 0;
   const sentence = (): string => {
-    if (scan?.isRunning === false && shown.length === MAX_MATCHES)
-      return `${describeSearch(scan, shown.length)} A search shows only the ${isNewestFirst(from) ? "newest" : "oldest"} ${count(MAX_MATCHES)}.`;
+    if (hasMore)
+      return `The ${isNewestFirst(from) ? "newest" : "oldest"} ${count(shown.length)} matches in about ${counted(scan.total, "record")}.`;
     if (scan !== null) return describeSearch(scan, shown.length);
     if (filtered.error !== null) return "The filter is invalid, so the previous records are still shown.";
     if (isLive) return describeTail(live, isAll);
@@ -143,7 +154,7 @@ export function MessagesTab({
         }
       />
       <Problems problems={scan?.problems ?? (isLive ? [] : page.problems)} />
-      <Problems problems={notes} tone="amber" />
+      <Problems problems={[...chosen.missing, ...columns.problems, ...notes]} tone="amber" />
       {isPaged && page.merged !== undefined ? <MergedNotes slice={page.merged} isPaged={isPositioned(from)} /> : null}
       {isFiltered ? (
         <TruncationWarning
@@ -169,11 +180,23 @@ export function MessagesTab({
             </button>
           </>
         ) : null}
+        {hasMore ? (
+          <button
+            type="button"
+            onClick={() => {
+              findMore();
+              status.current?.focus();
+            }}
+          >
+            Find more
+          </button>
+        ) : null}
         {canSearchMore ? (
           <button type="button" onClick={searchTopic}>
             Search the whole topic
           </button>
         ) : null}
+        <ReadAs {...chosen} />
         {shown.length === 0 ? null : (
           <span className="buttons exports">
             <CopyButton
@@ -197,6 +220,8 @@ export function MessagesTab({
         <RecordList
           records={shown}
           openId={search.record}
+          columns={columns}
+          wanted={filter.mode === "contains" ? filter.text : ""}
           hasRegistry={hasRegistry}
           onOpen={open}
           onResend={readOnly ? null : setResent}
@@ -213,6 +238,13 @@ export function MessagesTab({
           onSearchTopic={searchTopic}
         />
       )}
+      {hasMore ? (
+        <div className="buttons">
+          <button type="button" onClick={findMore}>
+            Continue the search
+          </button>
+        </div>
+      ) : null}
       {/* The buttons stay while the next page loads, so that they keep the focus. */}
       {isPaged && ((page.older ?? page.newer) !== null || (page.isPending && from !== "newest")) ? (
         <div className="buttons">
@@ -231,14 +263,18 @@ export function MessagesTab({
       ) : null}
       {search.record === undefined ? null : (
         <FindContext value={find}>
-          <RecordPanel
-            topic={topic}
-            id={search.record}
-            listed={shown}
-            onOpen={open}
-            onResend={readOnly ? null : setResent}
-            onClose={close}
-          />
+          <ColumnsContext value={columns}>
+            <FormatsContext value={formats}>
+              <RecordPanel
+                topic={topic}
+                id={search.record}
+                listed={shown}
+                onOpen={open}
+                onResend={readOnly ? null : setResent}
+                onClose={close}
+              />
+            </FormatsContext>
+          </ColumnsContext>
         </FindContext>
       )}
       {readOnly ? null : (

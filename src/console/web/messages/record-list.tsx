@@ -1,11 +1,22 @@
 import { useWindowVirtualizer } from "@tanstack/react-virtual";
-import { type KeyboardEvent, useEffect, useLayoutEffect, useRef, useState } from "react";
+import {
+  type CSSProperties,
+  type KeyboardEvent,
+  type ReactNode,
+  useEffect,
+  useLayoutEffect,
+  useRef,
+  useState,
+} from "react";
 import { formatTimestamp, zoneName } from "../../moment";
+import { excerpt, fieldText } from "../../record-columns";
+import { misfitOf } from "../../record-search";
 import type { Message } from "../../shapes";
 import { backend } from "../ui/backend";
 import { formatBytes } from "../ui/parts";
 import { Spacer } from "../ui/table";
-import { previewText, recordId } from "./field-text";
+import type { Columns } from "./columns";
+import { fullText, previewText, recordId } from "./field-text";
 
 const ROW_PX = 34;
 const COLUMNS = 6;
@@ -25,6 +36,9 @@ interface RecordListProps {
   /** Id of the record that the panel shows. */
   readonly openId: string | undefined;
   readonly hasRegistry: boolean;
+  readonly columns: Columns;
+  /** Text to mark in each record; "" for none. */
+  readonly wanted: string;
   onOpen(record: Message): void;
   /** Null if the console is read-only. */
   readonly onResend: ((record: Message) => void) | null;
@@ -34,7 +48,7 @@ interface RecordListProps {
  * Renders a table of records that scrolls with the page. Only the visible records are in the DOM.
  * The table is one tab stop, and the arrow keys move between its rows.
  */
-export function RecordList({ records, openId, hasRegistry, onOpen, onResend }: RecordListProps) {
+export function RecordList({ records, openId, hasRegistry, columns, wanted, onOpen, onResend }: RecordListProps) {
   const body = useRef<HTMLTableSectionElement>(null);
   const [top, setTop] = useState(0);
   const [currentId, setCurrentId] = useState(openId);
@@ -72,9 +86,13 @@ export function RecordList({ records, openId, hasRegistry, onOpen, onResend }: R
   const tabStop = items.find(({ key }) => key === currentId) ?? items[0];
   const before = (items[0]?.start ?? top) - top;
   const after = rows.getTotalSize() - ((items.at(-1)?.end ?? top) - top);
+  const fields = columns.shown;
   const year = `${formatTimestamp(backend.now()).slice(0, 4)}-`;
   return (
-    <div className="records">
+    <div
+      className={fields.length === 0 ? "records" : "records has-fields"}
+      style={{ "--fields": fields.length } as CSSProperties}
+    >
       <table aria-label="Records" aria-rowcount={records.length + 1}>
         <thead>
           <tr>
@@ -90,6 +108,23 @@ export function RecordList({ records, openId, hasRegistry, onOpen, onResend }: R
             <th scope="col" className="key">
               Key
             </th>
+            {fields.map(({ name, path }) => (
+              <th key={name} scope="col" className="chosen" title={name}>
+                <span>{path.steps.findLast((step) => step !== null) ?? name}</span>
+                {columns.chosen.includes(name) ? (
+                  <button
+                    type="button"
+                    aria-label={`Remove the column ${name}`}
+                    onClick={() => {
+                      toFocus.current = tabStop === undefined ? null : String(tabStop.key);
+                      columns.toggle(name);
+                    }}
+                  >
+                    ✕
+                  </button>
+                ) : null}
+              </th>
+            ))}
             <th scope="col" className="value">
               Value
             </th>
@@ -99,12 +134,13 @@ export function RecordList({ records, openId, hasRegistry, onOpen, onResend }: R
           </tr>
         </thead>
         <tbody ref={body}>
-          {before > 0 ? <Spacer height={before} columns={COLUMNS} /> : null}
+          {before > 0 ? <Spacer height={before} columns={COLUMNS + fields.length} /> : null}
           {items.map((item) => {
             const record = records[item.index];
             const { key, value, partition, offset } = record;
             const id = recordId(record);
-            const isUndecoded = hasRegistry && (value?.decoded?.problem ?? key?.decoded?.problem ?? null) !== null;
+            const isUndecoded = [key, value].some((part) => (hasRegistry ? part?.decoded?.problem : misfitOf(part)));
+            const marked = markMatch(record, wanted, fields.length === 0 ? 32 : 10);
             return (
               <tr
                 key={item.key}
@@ -133,13 +169,21 @@ export function RecordList({ records, openId, hasRegistry, onOpen, onResend }: R
                 <td className="time">
                   <RecordTime record={record} year={year} />
                 </td>
-                <td className="key">{key === null ? <span className="muted">no key</span> : previewText(key)}</td>
+                <td className="key">
+                  {key === null ? <span className="muted">no key</span> : (marked.key ?? previewText(key))}
+                </td>
+                {fields.map(({ name, path }) => (
+                  <td key={name} className="chosen">
+                    {fieldText(record, path)?.slice(0, PREVIEW_CHARS) ?? <span className="muted">–</span>}
+                  </td>
+                ))}
                 <td className="value">
                   {isUndecoded ? <span className="warn">! not decoded </span> : null}
+                  {marked.header}
                   {value === null ? (
                     <span className="muted">null (a tombstone)</span>
                   ) : (
-                    previewText(value, PREVIEW_CHARS)
+                    (marked.value ?? previewText(value, PREVIEW_CHARS))
                   )}
                 </td>
                 <td className="size">
@@ -162,11 +206,38 @@ export function RecordList({ records, openId, hasRegistry, onOpen, onResend }: R
               </tr>
             );
           })}
-          {after > 0 ? <Spacer height={after} columns={COLUMNS} /> : null}
+          {after > 0 ? <Spacer height={after} columns={COLUMNS + fields.length} /> : null}
         </tbody>
       </table>
     </div>
   );
+}
+
+/** Returns the key and value around their matches, or else the header that matches. */
+function markMatch(
+  { key, value, headers }: Message,
+  wanted: string,
+  lead: number,
+): Partial<Record<"key" | "value" | "header", ReactNode>> {
+  if (wanted === "") return {};
+  const mark = (text: string | null, chars: number): ReactNode => {
+    const parts = text === null ? null : excerpt(text, wanted, chars);
+    return (
+      parts && (
+        <>
+          {parts[0]}
+          <mark>{parts[1]}</mark>
+          {parts[2]}
+        </>
+      )
+    );
+  };
+  const found = { key: mark(key && fullText(key), 10), value: mark(value && fullText(value), lead) };
+  if (found.key ?? found.value) return found;
+  const header = headers
+    .map((each) => mark(`${each.key}: ${each.number ?? (each.value && fullText(each.value))}`, lead))
+    .find(Boolean);
+  return { header: header && <span className="in-header">{header}</span> };
 }
 
 /** Shows a record's time. A narrow list omits the milliseconds, and the year if it is `year`. */

@@ -1,18 +1,20 @@
 import { useQuery } from "@tanstack/react-query";
 import { useMemo } from "react";
+import type { PartFormats } from "../../../admin/search/part-formats";
 import type { Loaded } from "../../read-summary";
 import type { MergedSlice, Message, Slice } from "../../shapes";
-import { ask } from "../ui/api";
 import { ALL, fetchMerged, formatMergedFrom, isNewestFirst, parseMergedFrom } from "./merged";
-import { messagesPath } from "./tail";
+import { fetchSlice, messagesPath } from "./tail";
 
 const RECORDS_PER_PAGE = 100;
+const RETRY_MS = 3000;
 const NONE: readonly Message[] = [];
 
 interface PageRequest {
   readonly topic: string;
   readonly partition: string;
   readonly from: string;
+  readonly formats: PartFormats;
   /** Whether to load up to a megabyte of each field, as filters require. */
   readonly isWhole: boolean;
 }
@@ -35,15 +37,20 @@ export interface RecordPage {
   reload(): void;
 }
 
-export function usePageOfRecords({ topic, partition, from, isWhole }: PageRequest, isEnabled: boolean): RecordPage {
+export function usePageOfRecords(
+  { topic, partition, from, formats, isWhole }: PageRequest,
+  isEnabled: boolean,
+): RecordPage {
   const place = JSON.stringify([topic, partition, from]);
   const query = useQuery<Slice | MergedSlice>({
-    queryKey: ["messages", place, isWhole],
+    queryKey: ["messages", place, isWhole, formats],
     queryFn: () =>
       partition === ALL
-        ? fetchMerged({ topic, ...parseMergedFrom(from), limit: RECORDS_PER_PAGE, whole: isWhole })
-        : ask<Slice>(messagesPath(topic, partition, from, RECORDS_PER_PAGE, isWhole)),
+        ? fetchMerged({ topic, formats, ...parseMergedFrom(from), limit: RECORDS_PER_PAGE, whole: isWhole })
+        : fetchSlice(messagesPath(topic, partition, from, RECORDS_PER_PAGE, isWhole), formats),
     enabled: isEnabled,
+    // A topic that was just created, or has lost its leader, becomes readable by itself.
+    refetchInterval: ({ state }) => state.error !== null && RETRY_MS,
     // Keep showing the records while they are reloaded with longer fields for a filter.
     placeholderData: (old, previous) => (previous?.queryKey[1] === place ? old : undefined),
   });

@@ -1,18 +1,20 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
-import { equalityCondition } from "../../../admin/search/condition";
+import { useContext } from "react";
+import { equalityCondition, pathText } from "../../../admin/search/condition";
+import type { PartFormats } from "../../../admin/search/part-formats";
 import { formatTimestamp, zoneName } from "../../moment";
-import type { Message, Shown, Slice } from "../../shapes";
-import { ask } from "../ui/api";
+import type { Message, Shown } from "../../shapes";
 import { backend } from "../ui/backend";
 import { CLUSTER_PATH } from "../ui/chosen-cluster";
 import { CopyButton } from "../ui/copy-button";
 import { ErrorNote, Loading } from "../ui/parts";
 import { SidePanel } from "../ui/side-panel";
 import { fullText, recordId } from "./field-text";
-import { FindButton } from "./find-button";
+import { ColumnButton, FindButton } from "./find-button";
+import { FormatsContext } from "./read-as";
 import { RecordValue, SchemaNote } from "./record-value";
-import { messagesPath } from "./tail";
+import { fetchSlice, messagesPath } from "./tail";
 
 interface RecordPanelProps {
   readonly topic: string;
@@ -29,6 +31,7 @@ interface RecordPanelProps {
 /** Shows one record in full: its headers, key and value. */
 export function RecordPanel({ topic, id, listed, onOpen, onResend, onClose }: RecordPanelProps) {
   const [partition, offset = ""] = id.split("-");
+  const formats = useContext(FormatsContext);
   const index = listed.findIndex((each) => recordId(each) === id);
   const {
     data: record,
@@ -36,7 +39,7 @@ export function RecordPanel({ topic, id, listed, onOpen, onResend, onClose }: Re
     isPending,
   } = useQuery({
     queryKey: ["record", topic, id],
-    queryFn: () => fetchRecord(topic, partition, offset),
+    queryFn: () => fetchRecord(topic, partition, offset, formats),
     initialData: () => listed[index],
     staleTime: Number.POSITIVE_INFINITY,
     gcTime: 0,
@@ -71,10 +74,10 @@ export function RecordPanel({ topic, id, listed, onOpen, onResend, onClose }: Re
   );
 }
 
-async function fetchRecord(topic: string, partition: string, offset: string): Promise<Message> {
+async function fetchRecord(topic: string, partition: string, offset: string, formats: PartFormats): Promise<Message> {
   if (!/^\d+$/.test(partition) || !/^\d+$/.test(offset))
     throw new Error("The address must name a record as PARTITION-OFFSET, such as record=0-42.");
-  const [record] = (await ask<Slice>(messagesPath(topic, partition, offset, 1))).records;
+  const [record] = (await fetchSlice(messagesPath(topic, partition, offset, 1), formats)).records;
   if (record?.offset !== Number(offset)) throw new Error(`${topic}-${partition} has no record at offset ${offset}.`);
   return record;
 }
@@ -124,7 +127,9 @@ function RecordParts({ topic, record, onResend }: Pick<RecordPanelProps, "topic"
             {headers.map((each, index) => (
               // biome-ignore lint/suspicious/noArrayIndexKey: headers may repeat a key, and they never move
               <div key={index}>
-                <dt>{each.key}</dt>
+                <dt>
+                  <ColumnButton path={pathText("headers", [each.key])}>{each.key}</ColumnButton>
+                </dt>
                 <dd>
                   {each.value === null ? (
                     <span className="muted">null</span>

@@ -1,7 +1,7 @@
-import { useMemo, useState } from "react";
+import { useContext, useMemo, useState } from "react";
 import { indentJson, isJson } from "../../../schemas/json-text";
 import { toBytes } from "../../record-search";
-import type { Decoded, Message, Shown } from "../../shapes";
+import { CHOSEN_FORMAT, type Decoded, type Message, type Shown } from "../../shapes";
 import { useAction } from "../ui/act";
 import { ApiError } from "../ui/api";
 import { backend } from "../ui/backend";
@@ -9,8 +9,10 @@ import { CLUSTER_PATH } from "../ui/chosen-cluster";
 import { CopyButton } from "../ui/copy-button";
 import { dumpLines, type Lines, LongText, textLines } from "../ui/long-text";
 import { ErrorNote, formatBytes } from "../ui/parts";
+import { ColumnsContext } from "./columns";
 import { isBinary, toHex } from "./field-text";
 import { JsonView } from "./json-view";
+import { FormatsContext } from "./read-as";
 
 const FORMATS = ["text", "json", "hex", "number"] as const;
 type ValueFormat = (typeof FORMATS)[number] | "decoded";
@@ -25,6 +27,8 @@ export function RecordValue({ topic, record: { value, partition, offset } }: { t
   const [format, setFormat] = useState<ValueFormat>(() => initialFormat(value));
   const [whole, setWhole] = useState<Uint8Array | null>(null);
   const [wholeDecoded, setWholeDecoded] = useState<string | null>(null);
+  const formats = useContext(FormatsContext);
+  const hasColumns = useContext(ColumnsContext) !== null;
   const { busy, error, act } = useAction();
   const shown = useMemo(
     () => value && formatValue(value, format, whole, wholeDecoded),
@@ -46,7 +50,8 @@ export function RecordValue({ topic, record: { value, partition, offset } }: { t
   const isIncomplete = isDecoded ? decoded?.cut === true && wholeDecoded === null : value.cut && whole === null;
   const load = (): Promise<void> =>
     act(async () => {
-      const response = await backend.ask(`/api/messages/${isDecoded ? "decoded" : "value"}?${place}`);
+      const path = `/api/messages/${isDecoded ? "decoded" : "value"}?${place}`;
+      const response = await (isDecoded && formats.value ? backend.command(path, { formats }) : backend.ask(path));
       if (!response.ok) throw new ApiError(await response.json());
       if (isDecoded) setWholeDecoded(await response.text());
       else setWhole(new Uint8Array(await response.arrayBuffer()));
@@ -89,7 +94,12 @@ export function RecordValue({ topic, record: { value, partition, offset } }: { t
       <ErrorNote error={error} />
       {lines !== null ? <LongText lines={lines} label={`The value as ${format}`} /> : null}
       {lines !== null || !isText ? null : shown.kind === "json" ? (
-        <JsonView indented={shown.text} />
+        <>
+          {hasColumns ? (
+            <p className="small muted">Click a name to make it a column, or a value to search for it.</p>
+          ) : null}
+          <JsonView indented={shown.text} />
+        </>
       ) : (
         <pre>{shown.text}</pre>
       )}
@@ -137,6 +147,12 @@ export function SchemaNote({ what, decoded }: { what: "key" | "value"; decoded: 
       </p>
     );
   }
+  if (type === CHOSEN_FORMAT)
+    return (
+      <p className="small muted">
+        The {what} is read as {name}.
+      </p>
+    );
   return (
     <p className={doubt === undefined ? "small muted" : "note is-amber"}>
       The {what}: {SCHEMA_TYPES[type] ?? type}, schema {id}

@@ -1,5 +1,6 @@
 // Searches with a JavaScript filter. The server runs no code, so every record is sent to the page.
 
+import type { PartFormats } from "../../../admin/search/part-formats";
 import { firstMatches, type SearchState } from "../../../admin/search/stepped-search";
 import { isTruncated, MAX_MATCHES } from "../../record-search";
 import { MAX_MERGED_PARTITIONS, MAX_SEARCH_RECORDS, type Message, type SearchRange, type Shown } from "../../shapes";
@@ -13,9 +14,14 @@ import { fetchMerged } from "./merged";
 const MAX_FILTER_BATCH = 500;
 const SHOWN_CHARS = 16 * 1024;
 
+interface Source {
+  readonly topic: string;
+  readonly formats: PartFormats;
+}
+
 /** Yields the state after each response. `cut` counts the records that were too long to be searched completely. */
 export async function* scanInPage(
-  topic: string,
+  source: Source,
   ranges: SearchRange["ranges"],
   isNewestFirst: boolean,
   filter: Filter,
@@ -24,7 +30,7 @@ export async function* scanInPage(
   const runner = new FilterRunner();
   let state: SearchState<Message> & { cut: number } = { found: [], done: 0, cut: 0, problems: [] };
   try {
-    for await (const { records, offsets, problems } of readRanges(topic, ranges, isNewestFirst)) {
+    for await (const { records, offsets, problems } of readRanges(source, ranges, isNewestFirst)) {
       const matches: Message[] = [];
       for (let at = 0; at < records.length; at += MAX_FILTER_BATCH)
         matches.push(...(await runner.apply(filter, records.slice(at, at + MAX_FILTER_BATCH))).shown);
@@ -52,7 +58,7 @@ interface ScanStep {
 
 /** Reads the ranges, in groups of partitions that are small enough to be merged. */
 async function* readRanges(
-  topic: string,
+  source: Source,
   ranges: SearchRange["ranges"],
   isBackward: boolean,
 ): AsyncGenerator<ScanStep> {
@@ -61,7 +67,7 @@ async function* readRanges(
     const left = new Map(group.map(([partition, first, end]) => [partition, { first, end }]));
     while (left.size > 0) {
       const slice = await fetchMerged({
-        topic,
+        ...source,
         from: isBackward ? "before" : "after",
         positions: Array.from(left, ([partition, { first, end }]) => [partition, isBackward ? end : first]),
         limit: MAX_SEARCH_RECORDS,

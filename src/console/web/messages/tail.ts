@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from "react";
+import type { PartFormats } from "../../../admin/search/part-formats";
 import type { Message, Slice } from "../../shapes";
-import { ask } from "../ui/api";
+import { ask, command } from "../ui/api";
 
 export const MAX_TAIL_RECORDS = 500;
 /** Number of records per request. */
@@ -29,7 +30,7 @@ export interface Tail {
 export const EMPTY_TAIL: Tail = { records: [], seen: 0, dropped: 0, hasSkipped: false, error: null };
 
 /** Tails a partition. Counts the records that the page drops because they arrive too fast. */
-export function useTail(on: boolean, topic: string, partition: string): Tail {
+export function useTail(on: boolean, topic: string, partition: string, formats: PartFormats): Tail {
   const [state, setState] = useState<Tail>(EMPTY_TAIL);
   const next = useRef<number | "oldest" | null>(null);
   useEffect(() => {
@@ -40,7 +41,7 @@ export function useTail(on: boolean, topic: string, partition: string): Tail {
     setState(EMPTY_TAIL);
     const round = async (): Promise<number> => {
       const from = next.current === null ? "newest" : String(next.current);
-      const slice = await ask<Slice>(messagesPath(topic, partition, from, REQUEST_RECORDS));
+      const slice = await fetchSlice(messagesPath(topic, partition, from, REQUEST_RECORDS), formats);
       if (isOver) return 0;
       const isRecreated = topicId !== undefined && slice.topicId !== topicId;
       topicId = slice.topicId;
@@ -85,7 +86,7 @@ export function useTail(on: boolean, topic: string, partition: string): Tail {
     return () => {
       isOver = true;
     };
-  }, [on, topic, partition]);
+  }, [on, topic, partition, formats]);
   return state;
 }
 
@@ -96,4 +97,8 @@ export function useTail(on: boolean, topic: string, partition: string): Tail {
 export function messagesPath(topic: string, partition: string, from: string, limit: number, whole = false): string {
   const place = `topic=${encodeURIComponent(topic)}&partition=${partition}&from=${from}`;
   return `/api/messages?${place}&limit=${limit}${whole ? "&whole=1" : ""}`;
+}
+
+export function fetchSlice(path: string, formats: PartFormats): Promise<Slice> {
+  return (formats.key ?? formats.value) === undefined ? ask(path) : command(path, { formats });
 }

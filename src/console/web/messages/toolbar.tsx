@@ -15,7 +15,7 @@ const MODES = {
   field: {
     label: "Condition",
     example: 'json.total > 100 && key == "a"',
-    help: 'Compare json.NAME, key or headers.NAME with a number or "text", or click a field of an open record.',
+    help: 'Compare json.NAME, key or headers.NAME with a number or "text", or click a value of an open record.',
   },
   javascript: {
     label: "Expression",

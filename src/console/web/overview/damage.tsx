@@ -85,7 +85,7 @@ const PARTITION: Column<{ readonly topic: string; readonly partition: number }> 
     topic === METADATA_TOPIC ? (
       "metadata log"
     ) : (
-      <Link to="/topics" search={{ topic }}>
+      <Link to="/topics" search={{ topic, tab: "partitions" }}>
         {topic}-{partition}
       </Link>
     ),

@@ -1,14 +1,14 @@
-import { useQuery } from "@tanstack/react-query";
+import { type UseQueryResult, useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
-import type { ClusterLag, GroupLag } from "../../shapes";
-import { LagFigure } from "../groups/lag-figure";
+import type { ClusterLag, GroupStanding } from "../../shapes";
+import { BehindFigure, LagFigure } from "../groups/lag-figure";
 import { ask } from "../ui/api";
 import { count, counted, ErrorNote, Loading } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 
 const MAX_SHOWN = 5;
 
-const COLUMNS: readonly Column<GroupLag>[] = [
+const COLUMNS: readonly Column<GroupStanding>[] = [
   {
     title: "Group",
     className: "place",
@@ -18,19 +18,27 @@ const COLUMNS: readonly Column<GroupLag>[] = [
       </Link>
     ),
   },
-  { title: "Members", isNumber: true, cell: ({ members }) => count(members) },
+  { title: "Members", isNumber: true, isWideOnly: true, cell: ({ members }) => count(members) },
   { title: "Lag", isNumber: true, cell: (found) => <LagFigure found={found} /> },
+  { title: "Behind", isNumber: true, cell: (found) => <BehindFigure found={found} /> },
 ];
 
-/** Lists the groups with the largest lag, and those whose lag is unknown. */
-export function LargestLags() {
-  const lags = useQuery({
+export function useClusterLag(): UseQueryResult<ClusterLag> {
+  return useQuery({
     queryKey: ["cluster-lag"],
     queryFn: () => ask<ClusterLag>("/api/cluster-lag"),
     refetchInterval: 5000,
   });
-  const { groups = [], omitted = 0 } = lags.data ?? {};
-  const lagging = groups.filter(({ lag, unknown, problem }) => lag > 0 || unknown > 0 || problem !== null);
+}
+
+const urgency = ({ stuck, members }: GroupStanding): number => (stuck !== null ? 2 : Math.sign(members));
+
+/** Lists the groups that lag or whose lag is unknown: stuck ones, then those with members, then the others. */
+export function LargestLags({ lags }: { lags: UseQueryResult<ClusterLag> }) {
+  const { groups = [], omitted = 0, unlisted = [] } = lags.data ?? {};
+  const lagging = groups
+    .filter(({ lag, unknown, problem }) => lag > 0 || unknown > 0 || problem !== null)
+    .sort((a, b) => urgency(b) - urgency(a));
   return (
     <section className="card" aria-label="Lag">
       <header>
@@ -50,8 +58,11 @@ export function LargestLags() {
           rows={lagging.slice(0, MAX_SHOWN)}
           rowKey={({ group }) => group}
         />
-      ) : lags.data === undefined ? null : (
+      ) : lags.data === undefined || unlisted.length > 0 ? null : (
         <p className="muted">{groups.length === 0 ? "There are no consumer groups." : "No group lags."}</p>
+      )}
+      {unlisted.length === 0 ? null : (
+        <p className="small warn">The groups of {counted(unlisted.length, "broker")} are unknown.</p>
       )}
       {omitted === 0 ? null : <p className="small muted">Not measured: {counted(omitted, "more group")}.</p>}
     </section>

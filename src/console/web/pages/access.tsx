@@ -2,6 +2,7 @@ import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useState } from "react";
 import type { Acl, User } from "../../shapes";
+import { hasWords } from "../../sort";
 import { aclOptions, RESOURCE_TYPES } from "../access/acl-options";
 import { CreateAclDialog } from "../access/create-acl";
 import { hasNoAuthorizer, NoAuthorizer } from "../access/no-authorizer";
@@ -31,8 +32,7 @@ export function Page() {
     retry: false,
     refetchInterval,
   });
-  const wanted = q.toLowerCase();
-  const shown = (acls.data ?? []).filter((acl) => Object.values(acl).join(" ").toLowerCase().includes(wanted));
+  const shown = (acls.data ?? []).filter((acl) => hasWords(Object.values(acl).join(" "), q));
   const close = () => setOpen(null);
   const aclColumns: readonly Column<Acl>[] = [
     ...ACL_COLUMNS,

@@ -1,6 +1,7 @@
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
-import { useMemo } from "react";
+import { useMemo, useState } from "react";
 import type { ConsoleEvent } from "../../event";
+import { describeGroupOfEvents, type EventGroup, groupByCause } from "../../event-groups";
 import { MAX_EVENTS_PER_KIND } from "../../event-history";
 import { describeCause, describeChange, describeSubject } from "../../event-text";
 import { useEvents } from "../events/stream";
@@ -14,19 +15,18 @@ export function Page() {
   const navigate = useNavigate({ from: "/events" });
   const { events, isTruncated, state, hello, lostAt } = useEvents();
   const kinds = [...new Set([...events.map((event) => event.kind), ...(kind === undefined ? [] : [kind])])].sort();
-  const shown = useMemo(() => {
-    const wanted = q.toLowerCase();
-    return events.filter(
-      (event) =>
-        (kind === undefined || event.kind === kind) &&
-        (wanted === "" ||
-          `${describeSubject(event)} ${describeChange(event)} ${describeCause(event)}`.toLowerCase().includes(wanted)),
-    );
+  const grouped = useMemo(() => {
+    const isWanted = (event: ConsoleEvent): boolean =>
+      (kind === undefined || event.kind === kind) &&
+      (q === "" ||
+        `${describeSubject(event)} ${describeChange(event)} ${describeCause(event)}`
+          .toLowerCase()
+          .includes(q.toLowerCase()));
+    return groupByCause(events.filter(isWanted));
   }, [events, kind, q]);
-  const columns = useMemo((): readonly Column<ConsoleEvent>[] => {
-    const when = ({ tNs }: ConsoleEvent): string => formatTime(hello.ms - (hello.tNs - tNs) / 1e6);
-    return [{ title: "When", className: "mono unbroken", cell: when }, ...COLUMNS];
-  }, [hello]);
+  const shown = useUnfolded(grouped);
+  const when = ({ event }: Row): string => formatTime(hello.ms - (hello.tNs - event.tNs) / 1e6);
+  const columns = [{ title: "When", className: "mono unbroken", cell: when }, ...COLUMNS];
   return (
     <div className="page">
       <header className="page-head">
@@ -82,8 +82,11 @@ export function Page() {
             columns={columns}
             isStacked
             rows={shown}
-            rowKey={(event) => `${event.seq} ${event.kind}`}
-            rowProps={(event) => ({ "data-kind": event.kind })}
+            rowKey={({ event, group }) => `${event.seq} ${group === undefined ? event.kind : "effects"}`}
+            rowProps={({ event, group, isEffect }) => ({
+              "data-kind": group === undefined ? event.kind : "effects",
+              ...(isEffect && { "data-effect": "" }),
+            })}
           />
           {isTruncated ? (
             <p className="list-foot">The console keeps the newest {count(MAX_EVENTS_PER_KIND)} events of each kind.</p>
@@ -104,15 +107,48 @@ export function Page() {
   );
 }
 
-const COLUMNS: readonly Column<ConsoleEvent>[] = [
-  { title: "Kind", className: "unbroken", cell: ({ kind }) => kind },
-  { title: "About", cell: (event) => <Subject event={event} /> },
-  { title: "What", className: "wraps", cell: describeChange },
-  { title: "Cause", className: "wraps", cell: describeCause },
+/** An event, or a group with its oldest event. */
+interface Row {
+  readonly event: ConsoleEvent;
+  readonly group?: ReturnType<typeof describeGroupOfEvents> & { cause: string; isOpen: boolean; toggle(): void };
+  /** Whether the event belongs to the group above it. */
+  readonly isEffect?: true;
+}
+
+/** Returns the rows, with the events of the groups that the user has opened. */
+function useUnfolded(items: readonly (ConsoleEvent | EventGroup)[]): Row[] {
+  const [opened, setOpened] = useState<readonly number[]>([]);
+  return items.flatMap((item): Row[] => {
+    if (!("events" in item)) return [{ event: item }];
+    const oldest = item.events[item.events.length - 1];
+    const isOpen = opened.includes(oldest.seq);
+    const toggle = (): void => setOpened(isOpen ? opened.filter((seq) => seq !== oldest.seq) : [...opened, oldest.seq]);
+    const head = { event: oldest, group: { ...describeGroupOfEvents(item), cause: item.cause, isOpen, toggle } };
+    return [head, ...(isOpen ? item.events.map((event): Row => ({ event, isEffect: true })) : [])];
+  });
+}
+
+const COLUMNS: readonly Column<Row>[] = [
+  { title: "Kind", className: "unbroken", cell: ({ event, group }) => group?.kinds ?? event.kind },
+  {
+    title: "About",
+    cell: ({ event, group }) =>
+      group === undefined ? (
+        <Subject event={event} />
+      ) : (
+        <button type="button" className="sort unfold" aria-expanded={group.isOpen} onClick={group.toggle}>
+          <span aria-hidden="true">{group.isOpen ? "▾" : "▸"}</span>
+          {group.subject}
+        </button>
+      ),
+  },
+  { title: "What", className: "wraps", cell: ({ event, group }) => group?.change ?? describeChange(event) },
+  { title: "Cause", className: "wraps", cell: ({ event, group }) => group?.cause ?? describeCause(event) },
   {
     title: "Reported by",
     isWideOnly: true,
-    cell: ({ broker }) => (broker < 0 ? "console" : <BrokerTag id={broker} />),
+    cell: ({ event: { broker }, group }) =>
+      group !== undefined ? null : broker < 0 ? "console" : <BrokerTag id={broker} />,
   },
 ];
 
@@ -127,7 +163,7 @@ function Subject({ event }: { event: ConsoleEvent }) {
     );
   if (topic === undefined) return text;
   return (
-    <Link to="/topics" search={{ topic }}>
+    <Link to="/topics" search={{ topic, tab: kind === "config" ? "configs" : "partitions" }}>
       {text}
     </Link>
   );

@@ -2,12 +2,13 @@ import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useMemo, useState } from "react";
 import { rebalanceText } from "../../../admin/groups/group-rebalance-report";
-import type { GroupLag } from "../../shapes";
+import type { GroupStanding } from "../../shapes";
+import { hasWords, liveFirst } from "../../sort";
 import { ResourceAccess } from "../access/resource-access";
 import { Deliveries } from "../groups/deliveries";
 import { type Member, useGroup } from "../groups/group";
 import { GroupConfigs } from "../groups/group-configs";
-import { LagFigure } from "../groups/lag-figure";
+import { BehindFigure, LagFigure } from "../groups/lag-figure";
 import { useLags } from "../groups/lags";
 import { ResetForm } from "../groups/reset-form";
 import { Streams } from "../groups/streams";
@@ -15,6 +16,7 @@ import { TopicLinks } from "../groups/topic-links";
 import { WhyLag } from "../groups/why-lag";
 import { ask } from "../ui/api";
 import { DeleteDialog } from "../ui/delete-dialog";
+import { ItemName } from "../ui/item-name";
 import { BrokerTag, count, counted, Empty, ErrorNote, Loading, SearchField } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
@@ -58,8 +60,8 @@ const LIST_COLUMNS: readonly Column<GroupRow>[] = [
 const MAX_TOPICS = 3;
 
 /** Returns the columns whose values are loaded a few groups at a time. */
-function loadedColumns(known: ReadonlyMap<string, GroupLag>): Column<GroupRow>[] {
-  const of = ({ group }: GroupRow): GroupLag | undefined => {
+function loadedColumns(known: ReadonlyMap<string, GroupStanding>): Column<GroupRow>[] {
+  const of = ({ group }: GroupRow): GroupStanding | undefined => {
     const found = known.get(group);
     return found?.problem === null ? found : undefined;
   };
@@ -81,9 +83,19 @@ function loadedColumns(known: ReadonlyMap<string, GroupLag>): Column<GroupRow>[]
       title: "Lag",
       isNumber: true,
       sortKey: (row) => (of(row)?.partitions ? (of(row)?.lag ?? null) : null),
-      cell: ({ group }) => {
+      cell: ({ group, state }) => {
+        if (state === "Unknown") return <span className="muted">unknown</span>;
         const found = known.get(group);
         return found === undefined ? <span className="muted">not loaded yet</span> : <LagFigure found={found} />;
+      },
+    },
+    {
+      title: "Behind",
+      isNumber: true,
+      sortKey: (row) => of(row)?.behindMs ?? null,
+      cell: (row) => {
+        const found = of(row);
+        return found === undefined ? null : <BehindFigure found={found} />;
       },
     },
   ];
@@ -110,17 +122,15 @@ const NONE: readonly GroupRow[] = [];
 function List() {
   const { q = "", sort } = useSearch({ from: "/groups" });
   const navigate = useNavigate({ from: "/groups" });
-  const groups = useQuery({
-    queryKey: ["groups"],
-    queryFn: () => ask<readonly GroupRow[]>("/api/groups"),
+  const query = useQuery({
+    queryKey: ["groups", "partial"],
+    queryFn: () => ask<{ groups: readonly GroupRow[]; unlisted: readonly string[] }>("/api/groups?partial=1"),
     refetchInterval: 3000,
   });
-  const shown = useMemo(
-    () => (groups.data ?? []).filter(({ group }) => group.toLowerCase().includes(q.toLowerCase())),
-    [groups.data, q],
-  );
+  const { groups, unlisted = [] } = query.data ?? {};
+  const shown = useMemo(() => liveFirst(groups ?? []).filter(({ group }) => hasWords(group, q)), [groups, q]);
   // When the list is sorted by lag or members, hidden groups are loaded too, a few at a time.
-  const isByLag = /^-?(lag|members)$/.test(sort ?? "");
+  const isByLag = /^-?(lag|behind|members)$/.test(sort ?? "");
   const { known, problem, onVisible } = useLags(isByLag ? shown : NONE);
   const columns = useMemo(() => [...LIST_COLUMNS, ...loadedColumns(known)], [known]);
   const loaded = isByLag ? shown.filter(({ group }) => known.has(group)).length : shown.length;
@@ -129,7 +139,7 @@ function List() {
       <header className="page-head">
         <div>
           <p className="eyebrow">Groups</p>
-          <h1>{groups.data === undefined ? "Groups" : counted(groups.data.length, "group")}</h1>
+          <h1>{groups === undefined ? "Groups" : counted(groups.length, "group")}</h1>
         </div>
         <div className="page-do">
           <SearchField
@@ -143,14 +153,19 @@ function List() {
           />
         </div>
       </header>
-      {groups.isPending ? <Loading what="groups" /> : null}
-      <ErrorNote error={groups.error ?? problem} />
-      {groups.data?.length === 0 ? (
+      {query.isPending ? <Loading what="groups" /> : null}
+      <ErrorNote error={query.error ?? problem} />
+      {unlisted.map((text) => (
+        <p key={text} className="note is-amber">
+          {text}
+        </p>
+      ))}
+      {groups?.length === 0 && unlisted.length === 0 ? (
         <Empty title="No groups yet">
           <p>A group appears when a consumer subscribes, or when you press “Read it” in the course.</p>
         </Empty>
       ) : null}
-      {groups.data === undefined || groups.data.length === 0 ? null : shown.length === 0 ? (
+      {groups === undefined || groups.length === 0 ? null : shown.length === 0 ? (
         <Empty title="No matching groups" />
       ) : (
         <div className="card list">
@@ -189,16 +204,10 @@ function Detail({ name }: { name: string }) {
   const unknown = useUnknownName(group);
   if (unknown !== null) return <UnknownName kind="group" error={unknown} />;
   return (
-    <div className="page">
-      <header className="page-head">
+    <div className="page topic-page">
+      <header className="topic-head">
         <div>
-          <p className="eyebrow">
-            <Link to="/groups" search={{}}>
-              Groups
-            </Link>{" "}
-            /
-          </p>
-          <h1>{name}</h1>
+          <ItemName list="Groups" name={name} />
           {group.data === undefined ? null : (
             <p className="lede">
               {TYPE_LABELS[group.data.type]}

@@ -1,21 +1,25 @@
 import { Link } from "@tanstack/react-router";
-import { beyondSummary } from "../../../admin/health/summary";
-import { outageHeadline } from "../../outage";
 import { groupByTopic } from "../../partition-ranges";
 import type { Status } from "../../shapes";
 import { Damage } from "../overview/damage";
 import { Findings } from "../overview/findings";
-import { LargestLags } from "../overview/lag";
+import { LargestLags, useClusterLag } from "../overview/lag";
 import { CordonBadge, PlannedWork } from "../overview/planned-work";
 import { CurrentRates, useThroughput } from "../overview/rates";
-import { BrokerTag, clockTime, count, counted, ErrorNote, Loading } from "../ui/parts";
+import { findTroubles, Situation } from "../overview/situation";
+import { backend } from "../ui/backend";
+import { BrokerTag, count, counted, ErrorNote, LastKnownAge, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 import { TimeChart } from "../ui/time-chart";
 
+/** Longer lists of affected partitions begin folded. */
+const MAX_UNFOLDED = 10;
+
 export function Page() {
   const status = useStatus(2000);
   const throughput = useThroughput();
+  const lags = useClusterLag();
   if (status.data === undefined) {
     return (
       <div className="page">
@@ -29,36 +33,39 @@ export function Page() {
       </div>
     );
   }
-  const { status: found, problem, processes } = status.data;
+  const { lastKnown, processes } = status.data;
+  const found = status.data.status ?? lastKnown?.value ?? null;
+  const troubles = findTroubles(status.data, lags.data?.groups ?? []);
+  const silent =
+    found?.findings.flatMap(({ cause, node }) => (cause === "broker-unreachable" ? (node ?? []) : [])) ?? [];
   return (
     <div className="page">
       <header className="page-head">
         <div>
           <p className="eyebrow">Overview</p>
-          <h1>
-            {status.isError || found === null
-              ? "No response"
-              : found.healthy
-                ? "The cluster is healthy"
-                : (outageHeadline(found) ?? "The cluster needs attention")}
-          </h1>
-          <p className="lede">
-            {status.isError ? `The data below is from ${clockTime(status.dataUpdatedAt)}.` : (found?.health ?? problem)}
-          </p>
+          <h1>{status.isError ? "No response" : (troubles[0]?.headline ?? "The cluster is healthy")}</h1>
+          {troubles.length > 0 || status.isError ? null : <p className="lede">{found?.health}</p>}
         </div>
       </header>
       <ErrorNote error={status.error} />
+      {troubles.length === 0 ? null : <Situation report={status.data} troubles={troubles} />}
+      {lastKnown === undefined ? null : (
+        <p className="note is-amber">
+          <LastKnownAge at={lastKnown.at + Date.now() - backend.now()} />
+        </p>
+      )}
       {found === null ? null : (
-        <>
+        <div className={lastKnown === undefined ? "page" : "page is-outdated"}>
           <dl className="figures">
             <Figure
               label="brokers"
-              value={`${found.brokers.length}`}
+              value={`${found.brokers.length - silent.length}`}
               of={processes.length || found.brokers.length + found.missingBrokers.length}
-              bad={found.missingBrokers.length > 0}
+              bad={found.missingBrokers.length + silent.length > 0}
             />
             <Figure
               label="controller"
+              bad={!found.hasController}
               value={
                 found.controller === null ? (found.hasController ? "unknown" : "none") : `Node ${found.controller}`
               }
@@ -67,12 +74,12 @@ export function Page() {
             <Figure label="partitions" value={count(found.partitions)} />
             <Figure
               label="under-replicated"
-              value={count(found.underReplicated.length)}
+              value={countPartitions(found, found.underReplicated)}
               bad={found.underReplicated.length > 0}
             />
-            <Figure label="offline" value={count(found.offline.length)} bad={found.offline.length > 0} />
+            <Figure label="offline" value={countPartitions(found, found.offline)} bad={found.offline.length > 0} />
           </dl>
-          <Findings findings={beyondSummary(found.findings)} />
+          <Findings findings={found.findings.filter(({ level }) => level !== "problem")} />
           <PartitionProblems found={found} />
           <PlannedWork found={found} />
           <Damage found={found} />
@@ -83,9 +90,9 @@ export function Page() {
                 <span className="tag">records per second, up to 15 minutes</span>
               </header>
               <TimeChart points={throughput.points} label="Records per second in all topics" />
-              <CurrentRates throughput={throughput} />
+              {lastKnown === undefined ? <CurrentRates throughput={throughput} /> : null}
             </section>
-            <LargestLags />
+            <LargestLags lags={lags} />
           </div>
           <div className="two">
             <section className="card">
@@ -124,7 +131,7 @@ export function Page() {
               <Table label="Brokers" columns={BROKER_COLUMNS} rows={brokerRows(found)} rowKey={({ id }) => id} />
             </section>
           </div>
-        </>
+        </div>
       )}
     </div>
   );
@@ -145,27 +152,32 @@ function PartitionProblems({ found }: { found: ClusterStatus }) {
   return (
     <section className="card">
       <header>
-        <h2>Problems</h2>
+        <h2>Affected partitions</h2>
       </header>
       {kinds.map(({ title, names, className }) => (
-        <div key={title} className="missing">
-          <h3 className={className}>
+        <details key={title} className="affected" open={names.length <= MAX_UNFOLDED}>
+          <summary className={className}>
             {title}: {count(names.length)} of {counted(found.partitions, "partition")}
-          </h3>
+          </summary>
           <ul className="chips">
             {groupByTopic(names).map(({ topic, ranges }) => (
               <li key={topic} className={className}>
-                <Link to="/topics" search={{ topic }}>
+                <Link to="/topics" search={{ topic, tab: "partitions" }}>
                   {topic}
                 </Link>{" "}
                 {ranges}
               </li>
             ))}
           </ul>
-        </div>
+        </details>
       ))}
     </section>
   );
+}
+
+/** Without a controller, the metadata lacks the effects of the latest failures. */
+function countPartitions({ hasController }: ClusterStatus, { length }: readonly string[]): string {
+  return hasController ? count(length) : length === 0 ? "unknown" : `≥ ${count(length)}`;
 }
 
 function Figure({ label, value, of, bad }: { label: string; value: string; of?: number | undefined; bad?: boolean }) {

@@ -3,6 +3,7 @@ import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useState } from "react";
 import { detectSchemaType } from "../../../admin/registry/schema-choice";
 import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject, SubjectDetail, Topic } from "../../shapes";
+import { hasWords } from "../../sort";
 import { CompatibilityDialog } from "../schemas/compatibility-dialog";
 import { SchemaDiff, SchemaText } from "../schemas/schema-text";
 import { ask, command } from "../ui/api";
@@ -53,7 +54,7 @@ function List({ readOnly }: { readOnly: boolean }) {
   const navigate = useNavigate({ from: "/schemas" });
   const [adding, setAdding] = useState(false);
   const subjects = useQuery({ queryKey: ["subjects"], queryFn: () => ask<readonly Subject[]>("/api/subjects") });
-  const shown = (subjects.data ?? []).filter(({ name }) => name.toLowerCase().includes(q.toLowerCase()));
+  const shown = (subjects.data ?? []).filter(({ name }) => hasWords(name, q));
   return (
     <div className="page">
       <header className="page-head">

@@ -4,6 +4,7 @@ import { type ReactNode, useEffect, useRef, useState } from "react";
 import { missingText } from "../../../core/undo/missing";
 import { zoneName } from "../../moment";
 import type { CopyList, KeptEntry, ListedCopy, UndoReport, UndoResult } from "../../shapes";
+import { hasWords } from "../../sort";
 import { configQuantity } from "../../units";
 import { ask, command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
@@ -56,7 +57,7 @@ export function Page() {
   });
   const { entries = [], windowMs = 0, missingBrokers = [] } = report.data ?? {};
   const { copies = [], olderBrokers = [] } = retained.data ?? {};
-  const matches = ({ topic }: { topic: string }): boolean => topic.toLowerCase().includes(q.toLowerCase());
+  const matches = ({ topic }: { topic: string }): boolean => hasWords(topic, q);
   const [found, foundCopies] = [entries.filter(matches), copies.filter(matches)];
   const isEmpty = entries.length + copies.length === 0;
   const hasMatches = found.length + foundCopies.length > 0;

@@ -2,6 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useMemo, useState } from "react";
 import type { Topic, TopicFigures } from "../../shapes";
+import { hasWords } from "../../sort";
 import { useThroughput } from "../overview/rates";
 import { ask } from "../ui/api";
 import { loadPreference, savePreference } from "../ui/keep";
@@ -59,8 +60,7 @@ export function TopicList({ readOnly }: { readOnly: boolean }) {
     );
   }, [topics.data, figures.data, rates, replication]);
   const { total, shown, hidden } = useMemo(() => {
-    const wanted = q.toLowerCase();
-    const matches = ({ name }: Topic): boolean => name.toLowerCase().includes(wanted);
+    const matches = ({ name }: Topic): boolean => hasWords(name, q);
     const internal = lines.filter(isInternalTopic);
     const listed = [...lines.filter((each) => !isInternalTopic(each)), ...(hidesInternal ? [] : internal)];
     return {

@@ -9,6 +9,7 @@ import { MessagesTab } from "../messages/messages-tab";
 import { ApiError, ask } from "../ui/api";
 import { ConfigList } from "../ui/config-list";
 import { DeleteDialog } from "../ui/delete-dialog";
+import { ItemName } from "../ui/item-name";
 import { ErrorNote, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { UnknownName, useUnknownName } from "../ui/unknown-name";
@@ -36,7 +37,7 @@ export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean 
   const search = useSearch({ from: "/topics" });
   const navigate = useNavigate({ from: "/topics" });
   const tab =
-    Object.keys(TABS).find((each) => each === search.tab) ?? (search.all === undefined ? "partitions" : "configs");
+    Object.keys(TABS).find((each) => each === search.tab) ?? (search.all === undefined ? "messages" : "configs");
   const tabs = Object.entries(TABS).filter(
     ([id]) => id !== "dead-letters" || id === tab || DEAD_LETTER_NAME.test(name),
   );
@@ -67,14 +68,9 @@ export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean 
   return (
     <div className="page topic-page" data-tab={tab}>
       <header className="topic-head">
-        <div className="topic-name">
-          <Link to="/topics" search={{}} activeOptions={{ exact: true }}>
-            Topics
-          </Link>
-          <span aria-hidden="true">/</span>
-          <h1>{name}</h1>
+        <ItemName list="Topics" name={name}>
           {isProtected ? <span className="badge">protected</span> : null}
-        </div>
+        </ItemName>
         {topic === undefined ? null : (
           <div className="page-do">
             <button type="button" className="primary" disabled={readOnly} onClick={produce}>
@@ -111,7 +107,7 @@ export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean 
               </Link>
             ))}
           </nav>
-          {tab === "messages" ? <MessagesTab topic={topic} readOnly={readOnly} /> : null}
+          {tab === "messages" ? <MessagesTab key={name} topic={topic} readOnly={readOnly} /> : null}
           {tab === "dead-letters" ? <DeadLettersTab topic={name} readOnly={readOnly} /> : null}
           {tab === "partitions" ? <PartitionsTab topic={topic} readOnly={readOnly} /> : null}
           {tab === "groups" ? <TopicGroups topic={name} /> : null}

@@ -1,3 +1,4 @@
+import type { Dated } from "../../shapes";
 import { backend } from "./backend";
 
 export interface ErrorBody {
@@ -10,6 +11,8 @@ export interface ErrorBody {
   readonly field?: string;
   /** Present if a topic or group does not exist: the name that was probably meant, or null. */
   readonly similar?: string | null;
+  /** Present if brokers do not respond: the previous response to this request. */
+  readonly lastKnown?: Dated<unknown>;
 }
 
 /** An error returned by the server, with the server's advice. */
@@ -17,12 +20,16 @@ export class ApiError extends Error {
   readonly advice: string;
   readonly field: string | null;
   readonly similar: ErrorBody["similar"];
+  readonly lastKnown: ErrorBody["lastKnown"];
+  /** Time of the data that the page shows in spite of this error, in ms since 1970; null if it shows none. */
+  shownFrom: number | null = null;
 
-  constructor({ error, advice, field, similar }: ErrorBody) {
+  constructor({ error, advice, field, similar, lastKnown }: ErrorBody) {
     super(error);
     this.advice = advice;
     this.field = field ?? null;
     this.similar = similar;
+    this.lastKnown = lastKnown;
   }
 }
 

@@ -1,4 +1,5 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
+import { formatDuration } from "../../units";
 import { ApiError } from "./api";
 import { brokerColour } from "./theme";
 
@@ -19,7 +20,22 @@ export function ErrorNote({ error }: { error: unknown }) {
     <div className={isDenied ? "note is-amber" : "note is-red"} role="alert">
       <strong>{withCode(error instanceof Error ? error.message : String(error))}</strong>
       {advice === "" ? null : <span> {withCode(advice)}</span>}
+      {error instanceof ApiError && error.shownFrom !== null ? <LastKnownAge at={error.shownFrom} /> : null}
     </div>
+  );
+}
+
+/** Says that the data below is from time `at`, in ms since 1970. */
+export function LastKnownAge({ at }: { at: number }) {
+  const [now, setNow] = useState(Date.now);
+  useEffect(() => {
+    const timer = setInterval(() => setNow(Date.now()), 1000);
+    return () => clearInterval(timer);
+  }, []);
+  return (
+    <span className="last-known" aria-live="off">
+      The last known state is from {clockTime(at)}, {formatDuration(now - at)} ago.
+    </span>
   );
 }
 
@@ -112,8 +128,13 @@ export function Dialog({ title, onClose, children }: { title: string; onClose():
       if (document.activeElement === document.body && opener instanceof HTMLElement) opener.focus();
     };
   }, []);
+  useEffect(() => {
+    // A control loses the focus when it is disabled, as a form's controls are while it is sent.
+    const focused = document.activeElement;
+    if (focused === document.body || focused?.matches(":disabled")) dialog.current?.focus();
+  });
   return (
-    <dialog ref={dialog} aria-label={title} onClose={onClose} className="dialog">
+    <dialog ref={dialog} aria-label={title} onClose={onClose} className="dialog" tabIndex={-1}>
       <header>
         <h2>{title}</h2>
         <button type="button" className="quiet" onClick={() => dialog.current?.close()}>
@@ -176,7 +197,12 @@ export function SearchField({ value, onChange }: { value: string; onChange(value
   return (
     <label className="field">
       <span>Find</span>
-      <input type="search" value={value} onChange={(event) => onChange(event.target.value)} />
+      <input
+        type="search"
+        aria-keyshortcuts="/ Control+K"
+        value={value}
+        onChange={(event) => onChange(event.target.value)}
+      />
     </label>
   );
 }

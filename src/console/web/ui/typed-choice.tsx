@@ -1,4 +1,5 @@
 import { useId, useMemo, useState } from "react";
+import { hasWords } from "../../sort";
 
 /**
  * Maximum number of entries in a native list. Rendering thousands of entries would freeze the page,
@@ -62,10 +63,9 @@ export function TypedChoice({ label, value, names, onChange }: TypedChoiceProps)
 
 /** Returns the first names that contain the text. */
 function findSuggestions(names: readonly string[], text: string): string[] {
-  const wanted = text.toLowerCase();
   const found: string[] = [];
   for (const name of names) {
-    if (name.toLowerCase().includes(wanted)) found.push(name);
+    if (hasWords(name, text)) found.push(name);
     if (found.length === MAX_SUGGESTED) break;
   }
   return found;

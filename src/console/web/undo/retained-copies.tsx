@@ -49,8 +49,9 @@ export function RetainedCopies({ copies, onOpen }: { copies: readonly ListedCopy
         <h2>Retained copies</h2>
       </header>
       <p className="small muted">
-        {formatBytes(copies.reduce((sum, { bytes }) => sum + bytes, 0))} in {counted(copies.length, "folder")}. A copy
-        gives way if its disk fills, unless it may be the last one.
+        {formatBytes(copies.reduce((sum, { bytes }) => sum + bytes, 0))} in {counted(copies.length, "folder")}. If a
+        disk fills, its copies are erased early, even every copy of a deleted topic.
+        {copies.some(({ mayBeLast }) => mayBeLast) ? " Only those marked as possibly the last one stay." : ""}
       </p>
       <Table
         label="Retained copies"

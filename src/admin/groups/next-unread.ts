@@ -1,18 +1,18 @@
-import type { Admin } from "../../../admin/admin.js";
-import type { RecordPorts } from "../../../admin/client/client-runtime.js";
-import type { PartitionLag } from "../../../admin/groups/group-lags.js";
-import { fetchGroupProgress } from "../../../admin/groups/group-reading.js";
-import { fetchPartition, recordsIn } from "../../../admin/records/fetch-records.js";
-import { nameOf } from "../../../core/base/topic-partition.js";
-import { Failure } from "../../../runtime/failure.js";
-import type { Reading } from "../../shapes.js";
+import { nameOf } from "../../core/base/topic-partition.js";
+import { Failure } from "../../runtime/failure.js";
+import type { Admin } from "../admin.js";
+import type { RecordPorts } from "../client/client-runtime.js";
+import { fetchPartition, recordsIn } from "../records/fetch-records.js";
+import type { PartitionReading } from "../reports.js";
+import type { PartitionLag } from "./group-lags.js";
+import { fetchGroupProgress } from "./group-reading.js";
 
 /** Maximum number of partitions that get a fetch of their own. */
 const MAX_SINGLE_FETCHES = 12;
 
 export interface NextUnread {
   /** First unread record of each lagging partition, by partition name. */
-  readonly records: ReadonlyMap<string, Reading["next"]>;
+  readonly records: ReadonlyMap<string, PartitionReading["next"]>;
   /** Names of the partitions whose lag includes no record. */
   readonly exhausted: ReadonlySet<string>;
   /** Reason why some records could not be read; null if there was no error. */
@@ -30,7 +30,7 @@ export async function fetchNextUnread(
     .filter(({ unread }) => unread > 0)
     .sort((a, b) => b.unread - a.unread)
     .map((each) => ({ ...each, committed: Math.max(each.committed, each.start) }));
-  const records = new Map<string, Reading["next"]>();
+  const records = new Map<string, PartitionReading["next"]>();
   const exhausted = new Set<string>();
   try {
     for (const each of await fetchGroupProgress(admin, lagging, [], ports, turn)) {
@@ -50,4 +50,16 @@ export async function fetchNextUnread(
     if (!(error instanceof Failure)) throw error;
     return { records, exhausted, problem: error.message };
   }
+}
+
+/** Returns the age of the oldest record that a group reads next, in ms; 0 if none is waiting, and null if it is unknown. */
+export function timeBehind(
+  partitions: readonly PartitionLag[],
+  next: NextUnread | undefined,
+  nowMs: number,
+): number | null {
+  const waiting = partitions.filter((each) => each.unread !== 0 && !next?.exhausted.has(nameOf(each)));
+  const times = waiting.map((each) => next?.records.get(nameOf(each))?.timestamp ?? -1).filter((ms) => ms >= 0);
+  if (times.length > 0) return Math.max(1, nowMs - times.reduce((a, b) => Math.min(a, b)));
+  return waiting.length === 0 && partitions.length > 0 ? 0 : null;
 }

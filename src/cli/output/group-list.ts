@@ -1,0 +1,47 @@
+import type { Admin } from "../../admin/admin.js";
+import { fetchProgress, type RequestedGroup, sumLags } from "../../admin/groups/group-lags.js";
+import { listGroups } from "../../admin/groups/groups.js";
+import { fetchNextUnread, timeBehind } from "../../admin/groups/next-unread.js";
+import { MAX_GROUPS_PER_ROUND } from "../../console/lag-rounds.js";
+import { liveFirst } from "../../console/sort.js";
+import { behindText } from "../../console/why-lag.js";
+import { ExitCode } from "../../runtime/failure.js";
+import { note, print, printJson, table } from "./output.js";
+
+/** How far behind a group is. Both are null if they are unknown, or the group has no offsets. */
+interface Lag {
+  readonly lag: number | null;
+  readonly behindMs: number | null;
+}
+
+/** Runs `group list`. If a broker does not respond, prints the other brokers' groups and fails. */
+export async function printGroups(admin: Admin, asJson: boolean): Promise<void> {
+  const listed = await listGroups(admin, (text) => {
+    note(text);
+    process.exitCode = ExitCode.failure;
+  });
+  const lags = await measureLags(admin, listed);
+  const groups = listed.map((each) => ({ ...each, ...(lags.get(each.group) as Lag) }));
+  if (asJson) return printJson(groups);
+  const rows = liveFirst(groups).map(({ group, state, type, protocolType, coordinator, lag, behindMs }) => {
+    return [group, state, type, protocolType, coordinator, lag ?? "-", lag === null ? "-" : behindText(behindMs)];
+  });
+  if (rows.length > 0) print(table(["group", "state", "type", "protocol", "coordinator", "lag", "behind"], rows));
+}
+
+async function measureLags(admin: Admin, groups: readonly RequestedGroup[]): Promise<Map<string, Lag>> {
+  const lags = new Map<string, Lag>();
+  const ports = await admin.runtime.recordPorts();
+  for (let left = groups; left.length > 0; left = left.filter(({ group }) => !lags.has(group))) {
+    const measuring = (await fetchProgress(admin, left.slice(0, MAX_GROUPS_PER_ROUND))).map(async (each) => {
+      const { group, lag, partitions, unknown, problem } = sumLags(each);
+      if (problem !== null || unknown > 0)
+        note(`The lag of ${group} is unknown. ${problem ?? "A partition's leader does not respond."}`);
+      if (partitions === 0 || unknown > 0) return lags.set(group, { lag: null, behindMs: null });
+      const next = await fetchNextUnread(admin, each.partitions, ports, 0);
+      return lags.set(group, { lag, behindMs: timeBehind(each.partitions, next, admin.runtime.wallMs()) });
+    });
+    await Promise.all(measuring);
+  }
+  return lags;
+}

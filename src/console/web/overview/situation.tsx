@@ -1,0 +1,150 @@
+import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { Link } from "@tanstack/react-router";
+import type { ReactNode } from "react";
+import { type Ability, clientAbilities } from "../../../admin/health/abilities";
+import { describeIncident, findIncidents, type Incident } from "../../../admin/health/incidents";
+import { mergeBrokers, OUTAGES } from "../../../admin/health/summary";
+import { isOutage } from "../../outage";
+import type { GroupStanding, HealthFinding, Process, Status } from "../../shapes";
+import { command } from "../ui/api";
+import { counted, ErrorNote, withCode } from "../ui/parts";
+
+/** One thing that is wrong, as Overview tells it. */
+export interface Trouble {
+  readonly headline: string;
+  readonly cause: string;
+  readonly effects: readonly string[];
+  readonly next: ReactNode;
+}
+
+const MARKS = { yes: "✓", partly: "!", no: "✕" } as const;
+const NOTHING_WORKS: readonly Ability[] = [{ works: "no", text: "From here, clients can neither read nor write." }];
+
+/** Returns what is wrong with the cluster and its groups, the gravest first. */
+export function findTroubles(report: Status, groups: readonly GroupStanding[]): Trouble[] {
+  if (report.status === null) return [silence(report)];
+  const stuck = groups.filter((each) => each.stuck !== null);
+  const incidents = findIncidents(report.status.findings).map((each) => ofIncident(each, report));
+  // Without a controller, groups cannot commit, which is not their fault.
+  return stuck.length === 0 || !report.status.hasController ? incidents : [...incidents, ofStuck(stuck)];
+}
+
+function silence({ problem, processes }: Status): Trouble {
+  const areStopped = processes.length > 0 && processes.every(({ state }) => state !== "running");
+  return {
+    headline: areStopped ? "All brokers are down" : "No broker responds",
+    cause: problem,
+    effects: [],
+    next: areStopped
+      ? "Start all brokers. A partition may wait for its last replica."
+      : "Start the brokers. If they are running, check the network and this console's login.",
+  };
+}
+
+function ofIncident(incident: Incident, { processes }: Status): Trouble {
+  const { causes, effects } = incident;
+  const { headline, next } = describeIncident(incident);
+  const areStopped = causes.every(
+    ({ cause, node }) =>
+      cause === "broker-missing" && processes.some(({ broker, state }) => broker === node && state !== "running"),
+  );
+  return {
+    headline,
+    cause: mergeBrokers(causes).join(" "),
+    // Partitions that merely lack a replica are not worth a line beside worse effects.
+    effects: effects.filter(({ cause }, at) => at === 0 || cause !== "under-replicated").map(shortEffect),
+    next: areStopped
+      ? `Bring the ${causes.length === 1 ? "broker" : "brokers"} back, and stop no other.`
+      : withCode(next),
+  };
+}
+
+/** Leaves out the partitions' names and the advice, which have their own places on the page. */
+function shortEffect({ cause, message }: HealthFinding): string {
+  if (cause === "no-controller") return message.replace(/\. .*/, ".");
+  return OUTAGES.includes(cause) ? message.replace(/(:|, because) .*/, ".") : message;
+}
+
+function ofStuck([{ group, stuck }, ...others]: readonly GroupStanding[]): Trouble {
+  return {
+    headline: others.length === 0 ? `Group ${group} is stuck` : `${others.length + 1} groups are stuck`,
+    cause: `Group ${group}${others.length === 0 ? " makes" : ` and ${counted(others.length, "other")} make`} no progress.`,
+    effects: [stuck ?? ""],
+    next: (
+      <>
+        <Link to="/groups" search={{ group }}>
+          Open group {group}
+        </Link>{" "}
+        to see the record that it stops at, and read its consumer's log.
+      </>
+    ),
+  };
+}
+
+/** Answers the three questions of an incident. */
+export function Situation({ report, troubles }: { report: Status; troubles: readonly Trouble[] }) {
+  const { status, processes, noFaults } = report;
+  const stopped = processes.filter(({ state }) => state !== "running");
+  return (
+    <div className={isOutage(status) ? "situation is-outage" : "situation"}>
+      <Answer question="What broke">
+        {troubles.map(({ cause, effects }) => (
+          <li key={cause}>
+            <strong>{withCode(cause)}</strong>
+            {effects.map((effect) => (
+              <p key={effect} className="effect">
+                {withCode(effect)}
+              </p>
+            ))}
+          </li>
+        ))}
+      </Answer>
+      <Answer question="What clients can do">
+        {(status === null ? NOTHING_WORKS : clientAbilities(status)).map(({ works, text }) => (
+          <li key={text} data-works={works}>
+            <b aria-hidden="true">{MARKS[works]}</b>
+            {text}
+          </li>
+        ))}
+      </Answer>
+      <Answer question="What to do next">
+        {troubles.map(({ cause, next }) => (
+          <li key={cause}>{next}</li>
+        ))}
+        {noFaults === null && stopped.length > 0 ? <StartBrokers stopped={stopped} /> : null}
+      </Answer>
+    </div>
+  );
+}
+
+function Answer({ question, children }: { question: string; children: ReactNode }) {
+  return (
+    <section aria-label={question}>
+      <h2>{question}</h2>
+      <ul>{children}</ul>
+    </section>
+  );
+}
+
+function StartBrokers({ stopped }: { stopped: readonly Process[] }) {
+  const client = useQueryClient();
+  const start = useMutation({
+    mutationFn: () => Promise.all(stopped.map(({ broker }) => command("/api/fault", { verb: "heal", broker }))),
+    onSuccess: () => client.invalidateQueries({ queryKey: ["status"] }),
+  });
+  const verb = stopped.every(({ state }) => state === "paused") ? "Resume" : "Start";
+  const which = stopped.length === 1 ? `broker ${stopped[0].broker}` : `${stopped.length} brokers`;
+  return (
+    <li>
+      <button
+        type="button"
+        className="primary"
+        aria-disabled={start.isPending}
+        onClick={() => start.isPending || start.mutate()}
+      >
+        {start.isPending ? "Working …" : `${verb} ${which}`}
+      </button>
+      <ErrorNote error={start.error} />
+    </li>
+  );
+}
