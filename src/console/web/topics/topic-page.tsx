@@ -17,6 +17,7 @@ import { UndoOutlook } from "../undo/undo-notes";
 import { DeleteRecordsDialog } from "./delete-records-dialog";
 import { PartitionsTab } from "./partitions-tab";
 import { ProtectionDialog } from "./protection-dialog";
+import { RelatedLinks } from "./related-links";
 import { TopicSummary } from "./summary";
 import { TopicGroups } from "./topic-groups";
 
@@ -107,6 +108,7 @@ export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean 
               </Link>
             ))}
           </nav>
+          {tab === "messages" ? <RelatedLinks topic={name} /> : null}
           {tab === "messages" ? <MessagesTab key={name} topic={topic} readOnly={readOnly} /> : null}
           {tab === "dead-letters" ? <DeadLettersTab topic={name} readOnly={readOnly} /> : null}
           {tab === "partitions" ? <PartitionsTab topic={topic} readOnly={readOnly} /> : null}
