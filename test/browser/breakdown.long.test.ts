@@ -342,6 +342,8 @@ test("the Breakdown page is accessible and fits the window at desktop and phone 
 });
 
 test("each tab of “What just happened” is at most two screens tall on a phone", async () => {
+  // The browser remembers the answers of the test above, whose replies would count too.
+  await page.evaluate("localStorage.clear()");
   await page.setViewportSize({ width: 390, height: 844 });
   await page.emulateMedia({ colorScheme: "light" });
   await page.goto(stage.server.url);

@@ -66,6 +66,7 @@ test("the cluster selector opens the current page for another cluster", async ()
   await page.waitForURL(/\/clusters\/staging\/topics\?.*trial/);
   await page.reload();
   await page.getByRole("heading", { name: "trial" }).waitFor();
+  await page.getByRole("link", { name: "Partitions", exact: true }).click();
   await page.getByRole("button", { name: "Add partitions" }).click();
   await page
     .getByText(`--bootstrap-server ${staging.bootstrapServers} --command-config CLIENT_PROPERTIES_FILE`)
