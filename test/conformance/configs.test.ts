@@ -269,7 +269,8 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
     for (const [kind, type, configs] of cases) {
       const [theirs] = await kafka.request(kind, JSON.stringify(configs), JSON.stringify(properties));
       const ours = rules.validate(type, "x", new Map(Object.entries(configs)));
-      if ((theirs === "ok") !== (ours === null))
+      const lacksPhrase = kind === "topic" && ours?.message.includes(theirs.replace("rejected: ", "")) === false;
+      if ((theirs === "ok") !== (ours === null) || lacksPhrase)
         differing.push(`${JSON.stringify(configs)}: ${theirs} / ${ours?.message}`);
     }
     assert.deepEqual(differing, []);

@@ -297,7 +297,7 @@ test("disabling tiered storage and enabling it again loses no record that was st
   assert.equal(cluster.alter({ "local.retention.bytes": "-2" }), null);
   cluster.produce(2 * PER_SEGMENT);
   cluster.until(() => cluster.stored.length === 5, 5000, "the new segments are copied");
-  assert.match(cluster.alter({ "remote.storage.enable": "false" }) ?? "", /requires remote.log.delete.on.disable=true/);
+  assert.match(cluster.alter({ "remote.storage.enable": "false" }) ?? "", /remote.log.delete.on.disable=true/);
   assert.equal(cluster.alter({ "remote.storage.enable": "false", "remote.log.delete.on.disable": "true" }), null);
   cluster.run(2000);
   assert.deepEqual(startsInStore(cluster), [30, 40]);
@@ -309,7 +309,10 @@ test("disabling tiered storage and enabling it again loses no record that was st
 
 test("with copying disabled, remote records stay readable and retention covers both tiers", () => {
   const cluster = offloaded();
-  assert.match(cluster.alter({ "remote.log.copy.disable": "true" }) ?? "", /must be -2 or equal to retention.bytes/);
+  assert.match(
+    cluster.alter({ "remote.log.copy.disable": "true" }) ?? "",
+    /`retention.bytes` must be set to the identical/,
+  );
   assert.equal(cluster.alter({ "remote.log.copy.disable": "true", "local.retention.bytes": "-2" }), null);
   cluster.produce(3 * PER_SEGMENT);
   cluster.run(5000);
@@ -331,7 +334,7 @@ test("a topic that was compacted before it became tiered is read across its gaps
   for (let i = 0; i < 45; i++) cluster.produce(1, { key: i % 10 === 3 && i < 20 ? `kept ${i}` : "same" });
   cluster.produce(PER_SEGMENT, { key: "last" });
   cluster.run(10_000);
-  assert.match(cluster.alter(TIERED) ?? "", /compacted topic cannot have remote.storage.enable=true/);
+  assert.match(cluster.alter(TIERED) ?? "", /only supports topics with cleanup.policy=delete/);
   assert.equal(cluster.alter({ ...TIERED, "cleanup.policy": "delete" }), null);
   const { values } = cluster.read(0);
   assert.ok(Object.keys(values).length < 20);

@@ -32,12 +32,12 @@ test("an invalid topic config is rejected with an error that states the reason",
   );
   assert.equal(
     rejectionReason(topic, "t", { "retention.ms": "-2" }),
-    "Invalid value -2 for configuration retention.ms: it must be at least -1.",
+    "Invalid value -2 for configuration retention.ms: Value must be at least -1",
   );
   assert.equal(rejectionReason(topic, "t", { "retention.mss": "1" }), "Unknown topic config name: retention.mss");
   assert.match(
     rejectionReason(topic, "t", { "cleanup.policy": "purge" })!,
-    /Invalid value purge .* some of compact, delete/,
+    /Invalid value purge .* one of: compact, delete/,
   );
   assert.match(
     rejectionReason(topic, "t", { "min.compaction.lag.ms": "9", "max.compaction.lag.ms": "8" })!,
@@ -49,7 +49,10 @@ test("an invalid topic config is rejected with an error that states the reason",
   );
   assert.equal(rejectionReason(topic, "t", { "leader.replication.throttled.replicas": "0:1,1:2" }), null);
   assert.equal(rejectionReason(topic, "t", { "leader.replication.throttled.replicas": "*" }), null);
-  assert.match(rejectionReason(topic, "t", { "leader.replication.throttled.replicas": "*,0:1" })!, /PARTITION:BROKER/);
+  assert.match(
+    rejectionReason(topic, "t", { "leader.replication.throttled.replicas": "*,0:1" })!,
+    /the literal '\*' or a list/,
+  );
 });
 
 test("altering a broker config requires a suitable update mode and a valid value", () => {
@@ -78,23 +81,17 @@ test("altering a broker config requires a suitable update mode and a valid value
     rejectionReason(broker, "1", { "holdfast.ack.after": "fsync" })!,
     /only be updated for the whole cluster/,
   );
-  assert.match(
-    rejectionReason(broker, "1", { "node.id": "2" })!,
-    /This config cannot be updated dynamically.*node\.id/,
-  );
+  assert.match(rejectionReason(broker, "1", { "node.id": "2" })!, /Cannot update these configs dynamically.*node\.id/);
   assert.match(
     rejectionReason(broker, "1", { "log.retention.ms": "long" })!,
     /Invalid value long for configuration log\.retention\.ms/,
   );
-  assert.match(
-    rejectionReason(broker, "", { listeners: "PLAINTEXT://:1" })!,
-    /only be updated for one broker.*listeners/,
-  );
+  assert.match(rejectionReason(broker, "", { listeners: "PLAINTEXT://:1" })!, /broker id must be specified.*listeners/);
   assert.match(
     rejectionReason(broker, "1", { listeners: "PLAINTEXT://:1" })!,
     /cannot change this config while it runs: listeners/,
   );
-  assert.match(rejectionReason(broker, "1", { "ssl.keystore.location": "/x" })!, /only with a listener.s prefix/);
+  assert.match(rejectionReason(broker, "1", { "ssl.keystore.location": "/x" })!, /using the listener prefix/);
 });
 
 test("configs that have no effect in Holdfast can be altered, as in Apache Kafka", () => {
@@ -118,7 +115,7 @@ test("a listener's keystore and truststore can be altered per broker", () => {
   assert.equal(rejectionReason(broker, "1", { "listener.name.external.ssl.key.password": "x" }), null);
   assert.match(
     rejectionReason(broker, "", { "listener.name.external.ssl.keystore.location": "/x" })!,
-    /a broker id is required/,
+    /broker id must be specified/,
   );
 });
 
@@ -138,11 +135,11 @@ test("group configs outside the broker's limits are rejected", () => {
   assert.equal(rejectionReason(group, "g", { "consumer.session.timeout.ms": "50000" }), null);
   assert.match(
     rejectionReason(group, "g", { "consumer.session.timeout.ms": "1000" })!,
-    /group\.consumer\.min\.session\.timeout\.ms \(45000\)/,
+    /in the range 45000 to 60000 inclusive.*group\.consumer\.min\.session\.timeout\.ms/,
   );
   assert.match(
     rejectionReason(group, "g", { "streams.num.standby.replicas": "3" })!,
-    /group\.streams\.max\.standby\.replicas \(2\)/,
+    /less than or equal to 2.*group\.streams\.max\.standby\.replicas/,
   );
   assert.match(rejectionReason(group, "g", { "share.auto.offset.reset": "never" })!, /latest, earliest or by_duration/);
   assert.equal(rejectionReason(group, "g", { "share.auto.offset.reset": "by_duration:P1DT2H" }), null);

@@ -30,7 +30,7 @@ import {
 import { baseConfigName, isListenerTlsStore, isTlsStore } from "./synonyms.js";
 import { validateTieredTopic } from "./tiered-storage.js";
 import { KAFKA_CLASS } from "./unsupported.js";
-import { parseValue } from "./values.js";
+import { invalidValueMessage } from "./values.js";
 
 /** Ids of Kafka's ConfigResource.Type. */
 const TOPIC = 2;
@@ -74,11 +74,10 @@ const MATCH_NAMES = [
 const LISTENER_LIMITS = ["max.connections", "max.connection.creation.rate"];
 const ADDRESS_LIMITS = "max.connections.per.ip.overrides";
 const GROUP_TEXT_RULES: readonly (readonly [name: string, rule: string, isValid: (value: string) => boolean])[] = [
-  ["errors.deadletterqueue.topic.name", "it must not begin with __", (value) => !value.startsWith("__")],
-  ["streams.assignor.name", "the only assignor is sticky", (value) => value === "sticky"],
+  ["errors.deadletterqueue.topic.name", "DLQ topic name must not start with '__'", (value) => !value.startsWith("__")],
   [
     "streams.rack.aware.assignment.tags",
-    "it must not repeat a tag",
+    "it must not contain duplicate tag keys",
     (value) => repeatedValues(value.split(/\s*,\s*/)).size === 0,
   ],
 ];
@@ -216,7 +215,7 @@ export class ConfigRules {
     const lowest = values.number("min.compaction.lag.ms");
     const highest = values.number("max.compaction.lag.ms");
     if (lowest > highest) {
-      return `The topic's min.compaction.lag.ms (${lowest}) must not be more than its max.compaction.lag.ms (${highest}).`;
+      return `conflict topic config setting min.compaction.lag.ms (${lowest}) > max.compaction.lag.ms (${highest})`;
     }
     return validateTieredTopic(values, previous, this.node);
   }
@@ -226,21 +225,23 @@ export class ConfigRules {
     for (const { name, min, max, onlyIfSet } of groupRanges) {
       if (onlyIfSet && !overrides.has(name)) continue;
       const value = values.number(name);
-      const given = `Invalid value ${value} for configuration ${name}`;
-      if (min !== null && value < this.node.number(min)) {
-        return `${given}: it must be greater than or equal to ${min} (${this.node.number(min)}).`;
-      }
-      if (max !== null && value > this.node.number(max)) {
-        return `${given}: it must be less than or equal to ${max} (${this.node.number(max)}).`;
-      }
+      const lowest = min === null ? value : this.node.number(min);
+      const highest = max === null ? value : this.node.number(max);
+      if (value >= lowest && value <= highest) continue;
+      const bound = value < lowest ? `greater than or equal to ${lowest}` : `less than or equal to ${highest}`;
+      const allowed = min !== null && max !== null ? `in the range ${lowest} to ${highest} inclusive` : bound;
+      return `${name} must be ${allowed}. It is ${value}, and the limit is the broker's ${value < lowest ? min : max}.`;
     }
     for (const kind of ["consumer", "share", "streams"] as const) {
       const heartbeat = values.number(`${kind}.heartbeat.interval.ms`);
       const session = values.number(`${kind}.session.timeout.ms`);
       if (heartbeat >= session) {
-        return `${kind}.heartbeat.interval.ms (${heartbeat}) must be less than ${kind}.session.timeout.ms (${session}).`;
+        return `${kind}.session.timeout.ms must be greater than ${kind}.heartbeat.interval.ms (${heartbeat}), but is ${session}.`;
       }
     }
+    const assignor = overrides.get("streams.assignor.name")?.trim() ?? "sticky";
+    if (assignor !== "sticky")
+      return `streams.assignor.name '${assignor}' is not a registered task assignor. Registered assignors are: [sticky]`;
     for (const [name, rule, isValid] of GROUP_TEXT_RULES) {
       const value = overrides.get(name)?.trim();
       if (value !== undefined && !isValid(value)) return `Invalid value ${value} for configuration ${name}: ${rule}.`;
@@ -284,8 +285,8 @@ function validateValues(definitions: Definitions, scope: string, overrides: Over
   for (const [name, text] of overrides) {
     const definition = definitions.get(name);
     if (definition === undefined) return `Unknown ${scope} config name: ${name}`;
-    const { reason } = parseValue(definition, text);
-    if (reason !== null) return `Invalid value ${text} for configuration ${name}: ${reason}.`;
+    const message = invalidValueMessage(definition, name, text);
+    if (message !== null) return message;
   }
   return null;
 }
@@ -299,14 +300,14 @@ function validateBroker(resource: string, overrides: Overrides): string | null {
     const definition = findDefinition(BROKER, name);
     if (definition === undefined) continue;
     if (definition.updateMode === "read-only") {
-      return `This config cannot be updated dynamically, only in the broker's file: ${name}`;
+      return `Cannot update these configs dynamically: [${name}]. Set them in the broker's file.`;
     }
     if (isTlsStore(name)) {
-      return `This security config can be updated dynamically only with a listener's prefix: ${name}`;
+      return `These security configs can be dynamically updated only per-listener using the listener prefix: [${name}]`;
     }
     const isOfListener = baseConfigName(name) !== null;
     if (resource === "" && (definition.updateMode === "per-broker" || isOfListener)) {
-      return `This config can only be updated for one broker, so a broker id is required: ${name}`;
+      return `Cannot update these configs at default cluster level, broker id must be specified: [${name}]`;
     }
     if (resource !== "" && WHOLE_CLUSTER_ONLY.has(name)) {
       return `This config can only be updated for the whole cluster, not for one broker: ${name}`;
@@ -314,11 +315,8 @@ function validateBroker(resource: string, overrides: Overrides): string | null {
     if (isFixedWhileRunning(name, text, definition)) {
       return `A Holdfast broker cannot change this config while it runs: ${name}`;
     }
-    const { reason } = parseValue(definition, text);
-    if (reason !== null) {
-      const value = definition.isSensitive ? "[hidden]" : text;
-      return `Invalid value ${value} for configuration ${name}: ${reason}.`;
-    }
+    const message = invalidValueMessage(definition, name, text);
+    if (message !== null) return message;
   }
   return null;
 }

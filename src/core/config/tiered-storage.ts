@@ -160,27 +160,30 @@ export function validateTieredTopic(
     const wasTiered = previous.get("remote.storage.enable")?.trim().toLowerCase() === "true";
     if (!wasTiered || values.boolean("remote.log.delete.on.disable")) return null;
     return (
-      "Disabling remote.storage.enable deletes the remote records, so it requires remote.log.delete.on.disable=true. " +
-      "To keep them readable and only stop copying, set remote.log.copy.disable=true instead."
+      "It is invalid to disable remote storage without deleting remote data. If you want to keep the remote data and " +
+      "turn to read only, please set `remote.storage.enable=true,remote.log.copy.disable=true`. If you want to disable " +
+      "remote storage and delete all remote data, please set `remote.storage.enable=false,remote.log.delete.on.disable=true`."
     );
   }
   if (!node.boolean("remote.log.storage.system.enable"))
-    return "remote.storage.enable=true requires remote.log.storage.system.enable=true on all brokers and controllers.";
+    return "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage. remote.storage.enable=true requires remote.log.storage.system.enable=true on all brokers and controllers.";
   if (values.list("cleanup.policy").includes("compact"))
-    return "A compacted topic cannot have remote.storage.enable=true; its cleanup.policy must be delete.";
+    return "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list.";
   for (const unit of ["ms", "bytes"] as const) {
     const local = values.number(`local.retention.${unit}`);
     const total = values.number(`retention.${unit}`);
     const lag = values.number(`remote.copy.lag.${unit}`);
     const kept = local === SAME_AS_TOTAL ? total : local;
     if (kept >= 0 && lag > kept)
-      return `Invalid value ${lag} for configuration remote.copy.lag.${unit}: it must not exceed the local retention (${kept}).`;
+      return `Invalid value ${lag} for configuration remote.copy.lag.${unit}: Value must not exceed local.retention.${unit} (effective value: ${kept})`;
     if (local === SAME_AS_TOTAL || local === total) continue;
     const invalid = `Invalid value ${local} for configuration local.retention.${unit}`;
     if (values.boolean("remote.log.copy.disable"))
-      return `${invalid}: with remote.log.copy.disable=true, it must be -2 or equal to retention.${unit} (${total}).`;
-    if (total >= 0 && (local < 0 || local > total))
-      return `${invalid}: it must not exceed retention.${unit} (${total}).`;
+      return `When \`remote.log.copy.disable\` is set to true, the \`local.retention.${unit}\` and \`retention.${unit}\` must be set to the identical value because there will be no more logs copied to the remote storage.`;
+    if (total >= 0 && local < 0)
+      return `${invalid}: Value must not be -1 as retention.${unit} value is set as ${total}.`;
+    if (total >= 0 && local > total)
+      return `${invalid}: Value must not be more than retention.${unit} property value: ${total}`;
   }
   return null;
 }

@@ -201,3 +201,34 @@ export abstract class DefinedValues<Names extends ConfigNames = BrokerNames> imp
     return definition;
   }
 }
+
+/**
+ * Returns the message for a client that sets the config `name` to `text`, or null if the value is valid. It has Apache
+ * Kafka's phrase, because applications' tests compare messages.
+ */
+export function invalidValueMessage(definition: ConfigDefinition, name: string, text: string): string | null {
+  const { reason } = parseValue(definition, text);
+  if (reason === null) return null;
+  const { min, max, oneOf, pattern, nonEmpty, exclusiveItem, ...unlimited } = definition;
+  const { type, alsoAllowed, isSensitive } = definition;
+  const invalid = (shown: string, phrase: string): string =>
+    `Invalid value ${isSensitive ? "[hidden]" : shown} for configuration ${name}: ${phrase}`;
+  const { value } = parseValue(unlimited, text);
+  if (type === "boolean") return invalid(text, "Expected value to be either true or false");
+  if (value === null) {
+    if (type === "list") return `Configuration '${name}' values must not be empty.`;
+    return invalid(text, `Not a number of type ${type.toUpperCase()}; ${reason}`);
+  }
+  if (typeof value === "number") {
+    const bound = value < (min ?? value) ? `at least ${min}` : `no more than ${max}`;
+    const range = alsoAllowed === undefined || max === undefined ? bound : `between ${min} and ${max}`;
+    const orElse = alsoAllowed === undefined ? "" : ` or equal to ${alsoAllowed}`;
+    return invalid(type === "double" ? javaDouble(value) : text, `Value must be ${range}${orElse}`);
+  }
+  const items = [value].flat().map(String);
+  const unknown = oneOf && items.find((item) => parseValue(definition, item).reason !== null);
+  if (unknown !== undefined) return invalid(unknown, `String must be one of: ${oneOf?.join(", ")}`);
+  if (!name.endsWith(".throttled.replicas")) return invalid(text, reason);
+  const format = "a list of replicas in the following format: [partitionId]:[brokerId],[partitionId]:[brokerId],...";
+  return invalid(`[${items.join(", ")}]`, `${name} must be the literal '*' or ${format}`);
+}
