@@ -43,7 +43,7 @@ export interface ChaosOptions {
    * program gets the address of a proxy in the variable, or finds the proxy on the port.
    */
   readonly dependency?: string | readonly string[];
-  /** Time for which a dependency fails, in ms. Default: 10,000. */
+  /** Time for which a dependency or the brokers fail, in ms. Default: 10,000 and 20,000. */
   readonly outageMs?: number;
   /** Shell command that runs before the program first starts, for example to create empty tables. */
   readonly setup?: string;

@@ -13,15 +13,18 @@ export type ScenarioName =
   | "write-fails"
   | "kill-during-write"
   | "response-lost"
+  | "long-outage"
   | "leader-dies"
   | "aborted-input"
-  | "poison";
+  | "rolling-deploy"
+  | "poison"
+  | "dead-letter-fails";
 
 export const SCENARIO_NAMES: readonly ScenarioName[] = [
   ...(["baseline", "first-batch-fails", "send-fails", "kill-after-commit", "kill-before-commit"] as const),
   ...(["idle-restart", "busy-stop", "zombie", "slow-handler"] as const),
   ...(["dependency-down", "write-fails", "kill-during-write", "response-lost"] as const),
-  ...(["leader-dies", "aborted-input", "poison"] as const),
+  ...(["long-outage", "leader-dies", "aborted-input", "rolling-deploy", "poison", "dead-letter-fails"] as const),
 ];
 
 /** The result of `Holdfast.chaos`, and the output of `holdfast chaos --json`. */

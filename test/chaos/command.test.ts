@@ -39,7 +39,7 @@ test("the guide's faulty example loses a record, and the report says why", { ski
   const general = (text: string): string => text.replace(/\d+/g, "N").replace(/ -- .*/, "");
   assert.equal(general(stdout), general(documented));
   const xml = readFileSync(junit, "utf8");
-  assert.match(xml, /<testsuite name="holdfast chaos" tests="16" failures="1" errors="0" skipped="14"/);
+  assert.match(xml, /<testsuite name="holdfast chaos" tests="19" failures="1" errors="0" skipped="17"/);
   assert.match(xml, /name="kill-after-commit".*\n *<failure type="lost" message="1 of 12 records never reached &#34;/);
 });
 
@@ -93,7 +93,7 @@ test("the report names the faults that were not injected, and why", async () => 
   );
   assert.doesNotMatch(stdout, /--dependency/);
   assert.match(stdout, /untested +kill-after-commit, .*: Left out by --only\./);
-  assert.match(stdout, /1 of 1 scenario passed\. 15 more did not run\./);
+  assert.match(stdout, /1 of 1 scenario passed\. 18 more did not run\./);
 });
 
 test("invalid options are rejected before anything starts", async () => {
@@ -241,7 +241,7 @@ test("an interrupted run reports the scenarios that have finished", { skip: with
   child.stderr?.on("data", (chunk) => {
     progress += chunk;
   });
-  await until("the baseline has finished", 120_000, async () => progress.includes("[2/12]"));
+  await until("the baseline has finished", 120_000, async () => progress.includes("[2/14]"));
   child.kill("SIGTERM");
   const { code, stdout } = await ended;
   assert.equal(code, 143);

@@ -79,5 +79,5 @@ test("a path that ends in another topic is untested", VARIANT, async () => {
 });
 
 test("a program with three careful paths passes every scenario", VARIANT, async () => {
-  assert.match(await run([...TOPICS, ...program("none")], 0), /12 of 12 scenarios passed\. 4 more did not run\.\n/);
+  assert.match(await run([...TOPICS, ...program("none")], 0), /14 of 14 scenarios passed\. 5 more did not run\.\n/);
 });

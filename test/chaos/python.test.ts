@@ -5,10 +5,12 @@ import { PROGRAMS, testSamples } from "./samples.js";
 
 const HTTP = { output: undefined, outputHttp: true } as const;
 const FILE = { output: undefined, outputFile: "ledger.txt" };
+const DEAD_LETTERS = { deadLetter: "failed-orders" };
 const PRODUCER = { input: undefined, output: "orders" };
 
 function scriptOf(variant: string): string[] {
   if (variant.endsWith(".py")) return [join(repositoryRoot(), "examples", "chaos", variant)];
+  if (variant.startsWith("buffer")) return [join(PROGRAMS, "buffers.py"), variant];
   return [join(PROGRAMS, ["avro", "protobuf"].includes(variant) ? "registry_billing.py" : "billing.py"), variant];
 }
 
@@ -30,6 +32,15 @@ testSamples(
     { variant: "http", options: HTTP },
     { variant: "file", options: { output: undefined, check: "touch ledger.txt && cat ledger.txt" } },
     { variant: "producer", options: PRODUCER },
+    { variant: "buffer", options: DEAD_LETTERS },
+    { variant: "buffer-is-cleared", bug: ["rolling-deploy", "lost", /discard only their records/] },
+    { variant: "buffer-stops-waiting", bug: ["long-outage", "lost", /flush\(timeout\)/], isInGate: true },
+    {
+      variant: "buffer-ignores-dead-letters",
+      options: DEAD_LETTERS,
+      bug: ["dead-letter-fails", "lost", /dead letter was not written/],
+      isInGate: true,
+    },
     { variant: "auto-commit", bug: ["kill-after-commit", "lost", /enable\.auto\.commit=false/] },
     { variant: "random-group", bug: ["idle-restart", "duplicated", /new group id each time/] },
     { variant: "offsets-outside", bug: ["kill-before-commit", "duplicated", /send_offsets_to_transaction/] },

@@ -33,6 +33,7 @@ export interface Plan extends Omit<ChaosOptions, PerSource | "input" | "inputHtt
   readonly hasStore: boolean;
   readonly patienceMs: number;
   readonly outageMs: number;
+  readonly brokerOutageMs: number;
   readonly nameOf: OptionNamer;
 }
 
@@ -61,6 +62,7 @@ export function planOf(options: ChaosOptions, nameOf: OptionNamer): Plan {
     hasStore: check !== undefined || typeof output === "function",
     patienceMs: options.patienceMs ?? 30_000,
     outageMs: options.outageMs ?? 10_000,
+    brokerOutageMs: options.outageMs ?? 20_000,
     ...chooseScenarios(options, nameOf),
   };
 }
@@ -86,7 +88,7 @@ function checkCombination(options: ChaosOptions, outputTopic: string | null, nam
     throw invalid(`${nameOf("inputHttp")} needs a topic as ${nameOf("output")}.`);
   for (const name of outputTopic === null ? outputs : INPUT_OPTIONS) demand(name, "input");
   demand("header", "inputHttp");
-  demand("outageMs", "dependency");
+  if (outputTopic === null) demand("outageMs", "dependency", `, or a topic as ${nameOf("output")}`);
   if (outputTopic === null) demand("aggregate", "setup", ", which must empty the store before each of the two runs");
 }
 

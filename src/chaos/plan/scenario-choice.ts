@@ -9,7 +9,9 @@ export interface ScenarioChoice {
 }
 
 /** What each scenario needs besides the program. */
-const NEEDS: Readonly<Record<ScenarioName, "input" | "topic" | "topic or http" | "dependency" | null>> = {
+const NEEDS: Readonly<
+  Record<ScenarioName, "input" | "topic" | "topic or http" | "dependency" | "dead letters" | null>
+> = {
   baseline: null,
   "first-batch-fails": "topic",
   "send-fails": "topic or http",
@@ -23,9 +25,12 @@ const NEEDS: Readonly<Record<ScenarioName, "input" | "topic" | "topic or http" |
   "write-fails": "dependency",
   "kill-during-write": "dependency",
   "response-lost": "dependency",
+  "long-outage": "topic",
   "leader-dies": "topic",
   "aborted-input": "input",
+  "rolling-deploy": "input",
   poison: "input",
+  "dead-letter-fails": "dead letters",
 };
 
 /** Throws a `HoldfastError` if `only` names a scenario that does not apply. */
@@ -40,6 +45,7 @@ export function chooseScenarios(options: ChaosOptions, nameOf: OptionNamer): Sce
     topic: !hasTopic && `a topic as ${nameOf("output")}`,
     "topic or http": !canFail && `a topic as ${nameOf("output")}, or ${nameOf("outputHttp")}`,
     dependency: dependency === undefined && nameOf("dependency"),
+    "dead letters": input === undefined ? nameOf("input") : options.deadLetter === undefined && nameOf("deadLetter"),
   };
   const dependencyHint =
     options.outputFile === undefined

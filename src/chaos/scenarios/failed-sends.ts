@@ -1,11 +1,12 @@
 // Scenarios in which a write to the output fails.
 
+import { awakeMs } from "../../runtime/time/awake-time.js";
 import type { HeldWrite } from "../outputs/output.js";
 import { RECORDS } from "../trial/baseline.js";
 import { READY_TIMEOUT_MS } from "../trial/stage.js";
 import type { Trial } from "../trial/trial.js";
 import { type Injection, NO_WRITE } from "./injection.js";
-import { aimedOutput, commitWaitMs, FIRST_WAVE, holdWrites, untilBrokenPromise } from "./moments.js";
+import { aimedOutput, commitWaitMs, FIRST_WAVE, holdWrites, promiseText, untilBrokenPromise } from "./moments.js";
 
 /** Time for a second request to follow a held one, in ms. */
 const SECOND_BATCH_MS = 700;
@@ -50,6 +51,37 @@ export async function sendFails(trial: Trial): Promise<Injection> {
       broker === 0
         ? "The endpoint responded to one call with status 500."
         : `Broker ${broker} rejected one batch with UNKNOWN_SERVER_ERROR, which clients do not retry.`,
+  };
+}
+
+export async function longOutage(trial: Trial): Promise<Injection> {
+  const { brokerOutageMs } = trial.options;
+  const { held, stop } = holdWrites(aimedOutput(trial));
+  await trial.feed(RECORDS);
+  if (!(await trial.until(() => held.length > 0, trial.patienceMs))) {
+    stop();
+    return NO_WRITE;
+  }
+  const startMs = awakeMs();
+  if (trial.mayDeliverLater) await trial.until(() => false, brokerOutageMs);
+  else await untilBrokenPromise(trial, brokerOutageMs);
+  const when = `No broker responded to writes for ${Math.round((awakeMs() - startMs) / 1000)} s.`;
+  const promised = trial.brokenPromises();
+  // A program may exit, or leave its group, as often as it likes while it cannot write.
+  if (promised.length === 0 && trial.program.end === null) {
+    stop();
+    for (const write of held) write.release();
+    trial.traffic.memberships.forget();
+    trial.onProgress();
+    return { when };
+  }
+  await trial.restart(() => {
+    stop();
+    for (const write of held) write.drop();
+  });
+  return {
+    when: promised.length === 0 ? when : `${when} Your program was killed after ${promiseText(trial, promised)}.`,
+    promised,
   };
 }
 

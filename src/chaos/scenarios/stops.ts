@@ -6,7 +6,7 @@ import type { Trial } from "../trial/trial.js";
 import { type Injection, NO_SIGNALS, NO_WRITE } from "./injection.js";
 import { holdNextCommits, holdWrites, receiverOf, untilCommitted } from "./moments.js";
 
-const GRACEFUL_STOP_MS = 10_000;
+export const GRACEFUL_STOP_MS = 10_000;
 /** Time for which writes stay held after SIGTERM, in ms. */
 const SLOW_WRITE_MS = 2000;
 /** Number of records that keep a program busy whose writes cannot be held. */

@@ -9,6 +9,7 @@ import { PARTITIONS } from "../inputs/templates.js";
 import { type Input, placeOf } from "../ledger.js";
 import type { ChaosFramework } from "../options.js";
 import { type AcknowledgeResponse, contains, finishedIn, isStored, type OffsetRun } from "./acknowledgements.js";
+import { Connections } from "./connections.js";
 import { frameworkIn } from "./frameworks.js";
 import { type Library, libraryOf } from "./libraries.js";
 import { Memberships, subscriptionOf } from "./memberships.js";
@@ -51,7 +52,7 @@ export class Traffic implements RequestWatcher {
   readonly subscriptions = new Map<string, string>();
   readonly topicsRead = new Set<string>();
   readonly topicsWritten = new Set<string>();
-  readonly openConnections = new Set<number>();
+  readonly connections = new Connections();
   /** The committed offset of each input partition, by the partition's name. */
   readonly committed = new Map<string, number>();
   /** Member ids that coordinators have handed out, by group. They include members that have not joined yet. */
@@ -93,6 +94,7 @@ export class Traffic implements RequestWatcher {
 
   onInstanceStarted(): void {
     this.fetched.clear();
+    this.connections.onInstanceStarted();
   }
 
   get hasCommitted(): boolean {
@@ -123,7 +125,7 @@ export class Traffic implements RequestWatcher {
     const ofInput = partitions.filter(({ topic }) => this.inputs.includes(topic));
     const isOutput = api === "Produce" && partitions.some(({ topic }) => topic === this.output);
     this.hasConnected = true;
-    this.openConnections.add(summary.connection);
+    this.connections.onRequest(summary);
     if (api !== "ApiVersions") this.library = libraryOf(request, this.library);
     this.framework ??= frameworkIn(summary.clientId);
     if (isOutput || ofInput.length > 0 || (JOINING_APIS.includes(api) && this.onJoining(summary, request))) {
@@ -188,7 +190,7 @@ export class Traffic implements RequestWatcher {
   }
 
   onConnectionClosed(connection: number): void {
-    this.openConnections.delete(connection);
+    this.connections.open.delete(connection);
     for (const each of this.pending) if (each.connection === connection) this.pending.delete(each);
   }
 
@@ -208,10 +210,12 @@ export class Traffic implements RequestWatcher {
     });
   }
 
-  private onFetch({ partitions }: ClientRequest): void {
+  private onFetch({ partitions, connection }: ClientRequest): void {
     for (const { topic, partition } of partitions) {
       this.topicsRead.add(topic);
-      if (this.inputs.includes(topic)) this.fetched.add(placeOf({ topic, partition }));
+      if (!this.inputs.includes(topic) || !this.connections.isNew(connection)) continue;
+      this.fetched.add(placeOf({ topic, partition }));
+      this.connections.hasNewReader = true;
     }
   }
 

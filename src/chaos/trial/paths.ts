@@ -37,9 +37,12 @@ const REACH: Readonly<Record<ScenarioName, "all" | "record" | "output">> = {
   "write-fails": "record",
   "kill-during-write": "record",
   "response-lost": "record",
+  "long-outage": "output",
   "leader-dies": "output",
   "aborted-input": "all",
+  "rolling-deploy": "all",
   poison: "all",
+  "dead-letter-fails": "all",
 };
 
 /** Returns the paths for the number of outputs of each kind of record. All first outputs come before any second one. */

@@ -32,7 +32,8 @@ export async function settle(trial: Trial): Promise<Settled> {
   const isOwed = (input: Input): boolean => (isFromTopic || trial.isPromised(input)) && !ledger.isDone(input);
   const missing = (): Input[] => trial.inputs.filter((input) => isOwed(input) || ledger.isMismatched(input));
   const quietMs = (): number => trial.quietMs;
-  const patienceMs = (): number => Math.max(trial.patienceMs, scenario === "leader-dies" ? FAILOVER_PATIENCE_MS : 0);
+  const patienceMs = (): number =>
+    Math.max(trial.patienceMs, ["leader-dies", "long-outage"].includes(scenario) ? FAILOVER_PATIENCE_MS : 0);
   // Probes take all paths, so that no handler is still repeating older records when the next fault comes.
   const feedProbes = (): Promise<Input[]> => trial.send(trial.records.take(PARTITIONS, ledger.pattern, null));
   let probes: readonly Input[] = [];

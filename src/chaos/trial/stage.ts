@@ -155,6 +155,17 @@ export class Stage {
     for (const [group, ids] of handedOut) members.set(group, [...new Set([...(members.get(group) ?? []), ...ids])]);
     handedOut.clear();
     for (const broker of this.cluster.brokers) broker.closeShareSessions();
+    await this.removeMembers(members);
+  }
+
+  /** Removes the members and aborts the transactions whose ids `isDead` selects. */
+  async expireOnly(isDead: (id: string) => boolean): Promise<void> {
+    const members = [...groupMembers(this.cluster.brokers)].map(([group, ids]) => [group, ids.filter(isDead)] as const);
+    await this.removeMembers(new Map(members.filter(([, ids]) => ids.length > 0)));
+    await this.abortTransactions(isDead);
+  }
+
+  private async removeMembers(members: ReadonlyMap<string, readonly string[]>): Promise<void> {
     let attempts = 0;
     await removeFromGroups(this.cluster.brokers, members, "the session expired", () => {
       if (++attempts > READY_TIMEOUT_MS / 2) throw new HoldfastError("NOT_READY", "The groups have no coordinator.");
@@ -168,8 +179,9 @@ export class Stage {
   }
 
   /** Aborts the open transactions, as their timeouts would. */
-  async abortTransactions(): Promise<void> {
-    for (const id of await this.openTransactions()) await new ProducerTransaction(this.admin, id).begin();
+  async abortTransactions(isDead: (id: string) => boolean = () => true): Promise<void> {
+    for (const id of (await this.openTransactions()).filter(isDead))
+      await new ProducerTransaction(this.admin, id).begin();
   }
 
   async close(): Promise<void> {

@@ -36,6 +36,7 @@ export class Trial {
   readonly source: Feed;
   readonly output: Output;
   readonly store: Output | null;
+  readonly deadLetters: Output | null;
   readonly proxies: readonly DependencyProxy[];
   readonly ledger: Ledger;
   readonly records: RecordMaker;
@@ -44,7 +45,7 @@ export class Trial {
   path: Path | null = null;
   /** The records of the current experiment. */
   inputs: Input[] = [];
-  /** The running instances, oldest first. There are two only in `zombie`. */
+  /** The running instances, oldest first. There are two only in `zombie` and `rolling-deploy`. */
   instances: Program[] = [];
   starts = 0;
   /** Number of times that the program has exited by itself since its last progress. */
@@ -78,6 +79,7 @@ export class Trial {
     this.source = surroundings.source;
     this.output = surroundings.output;
     this.store = surroundings.store;
+    this.deadLetters = surroundings.deadLetters;
     this.proxies = surroundings.proxies;
     this.records = new RecordMaker(options.sources);
     this.ledger = new Ledger(options.aggregate ? (input) => this.isPromised(input) : null);
@@ -280,11 +282,20 @@ export class Trial {
     onDead?.();
     // A request that is still in a socket could otherwise add a member or open a transaction again.
     await this.idle(
-      () => traffic.openConnections.size === 0 && instances.every(({ isGone }) => isGone),
+      () => traffic.connections.open.size === 0 && instances.every(({ isGone }) => isGone),
       CLOSE_TIMEOUT_MS,
     );
     await stage.expireMembers(traffic.memberIds);
     await stage.abortTransactions();
+  }
+
+  /** Like `killAll`, for the older of two instances. */
+  async retire(program: Program): Promise<void> {
+    const { connections } = this.traffic;
+    await program.kill();
+    await this.idle(() => [...connections.open].every((id) => connections.isNew(id)), CLOSE_TIMEOUT_MS);
+    this.instances = this.instances.filter((each) => each !== program);
+    await this.stage.expireOnly((id) => connections.isAbandoned(id));
   }
 
   async restart(onDead?: () => void): Promise<void> {

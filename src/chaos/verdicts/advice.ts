@@ -38,6 +38,13 @@ const ADVICE = {
     "kafka-python": "call get() on the future of each send; flush() does not report failures",
     aiokafka: "use send_and_wait()",
   },
+  "outlast-outage": {
+    any: "If a wait for a send times out, keep waiting, rewind or exit, but do not commit.",
+    librdkafka: "check that flush(timeout) has left no message in the queue",
+  },
+  "finish-on-revoke": {
+    any: "When partitions are revoked, discard only their records, and commit only what is finished. The partitions that an instance keeps are not read again.",
+  },
   "check-calls": { any: "Check the status of every call. After a failure, retry, rewind or exit, but do not commit." },
   "check-writes": {
     any: "After a failed write, retry until it succeeds, seek back, exit, or use a dead-letter topic. Leaving out one commit is not enough, because the next one covers the record too.",

@@ -35,6 +35,8 @@ export function whyLost(trial: Trial, observation: Observation, lost: readonly I
   if (!trial.isFromTopic) return whyUnsent(trial, name, wasPromised);
 
   const place = placesOf(lost);
+  if (name === "dead-letter-fails" && injection.missed === undefined)
+    return [`The dead letter was not written, but your program continued past ${place}.`, "check-sends"];
   const isStored = options.outputTopic === null || isOnDependency;
   const hasFailed = FAILED_WRITES.includes(name) || (name === "leader-dies" && !injection.promised?.length);
   if (hasFailed && !wasPromised) {
@@ -74,6 +76,13 @@ export function whyLost(trial: Trial, observation: Observation, lost: readonly I
       `Your program got ${place} again after the restart, but wrote nothing. It may mark a record as handled before the output is ${state}.`,
       "mark-last",
     ];
+  if (name === "rolling-deploy")
+    return [
+      `When its partitions changed, your program dropped ${place}, or committed that part too early.`,
+      "finish-on-revoke",
+    ];
+  if (name === "long-outage" && !ledger.inputsOf("kill-after-commit").some((input) => !ledger.isDone(input)))
+    return [`Your program committed past ${place} while the output was still pending.`, "outlast-outage"];
   if (name === "busy-stop" && !wasPromised)
     return [`While it shut down, your program committed past ${place}, which had no output yet.`, "finish-on-stop"];
   return [

@@ -59,7 +59,8 @@ export function untestedPathsOf({ traffic, options, output, ledger, records, pat
     if (topic !== outputTopic && topic !== deadLetter && !isInternal(topic))
       add(`writes to "${topic}"`, `None was made to fail. This needs a run with that topic as ${nameOf("output")}.`);
   }
-  if (deadLetter !== undefined) add(`writes to "${deadLetter}"`, "No dead letter was made to fail.");
+  if (deadLetter !== undefined && !options.scenarios.includes("dead-letter-fails"))
+    add(`writes to "${deadLetter}"`, "No dead letter was made to fail.");
   for (const { label } of paths.slice(MAX_PATHS))
     add(label, `Only ${counted(MAX_PATHS, "path")} get faults of their own in one run.`);
   return untested;

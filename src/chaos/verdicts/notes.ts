@@ -24,7 +24,10 @@ export function notesOf(trial: Trial): string[] {
       scenarios.includes("kill-after-commit") &&
       `Writes to ${output.label} cannot be held, so kill-after-commit can miss a commit that runs ahead of a fast handler.${options.hasStore ? ` ${nameOf("dependency")} can hold them if the store is a server, but not if it is a file.` : ""}`,
     (scenarios.includes("dependency-down") || scenarios.includes("write-fails")) &&
-      `Each outage lasted about ${options.outageMs / 1000} s. If the program gives up on a record after a longer time, raise ${nameOf("outageMs")} above it.`,
+      `Each outage of a dependency lasted about ${options.outageMs / 1000} s. If the program gives up on a record after a longer time, raise ${nameOf("outageMs")} above it.`,
+    scenarios.includes("long-outage") &&
+      `Not tried: brokers that stay silent for more than ${options.brokerOutageMs / 1000} s. If the program or its producer gives up later, raise ${nameOf("outageMs")} above that.`,
+    scenarios.includes("rolling-deploy") && "Not tried: more than two instances, or two versions of the program.",
   ].filter((note) => note !== false);
 }
 

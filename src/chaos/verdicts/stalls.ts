@@ -26,7 +26,7 @@ export async function explainStall(
       doubt: `After its restart, the program did not take records within ${seconds} s. If it starts slowly, raise ${options.nameOf("patienceMs")}.`,
     };
   if (DEPENDENCY_FAILURES.includes(scenario)) remedy = "reconnect";
-  if (scenario === "slow-handler") remedy = "rejoin";
+  if (scenario === "slow-handler" || scenario === "rolling-deploy") remedy = "rejoin";
   if (options.endpoint !== null)
     return stall(`It kept running, but no new request reached ${trial.output.label} for ${seconds} s.`, remedy);
   const because = `It kept running, but wrote and committed nothing new for ${seconds} s.`;

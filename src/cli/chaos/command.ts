@@ -55,7 +55,11 @@ export function define(): Command {
       collect(nonEmpty("--dependency")),
       [],
     )
-    .option("--outage <time>", "time for which a dependency fails (default: 10s)", time("--outage"))
+    .option(
+      "--outage <time>",
+      "time for which a dependency or the brokers fail (default: 10s and 20s)",
+      time("--outage"),
+    )
     .option(
       "--setup <command>",
       "shell command that runs first, for example to create empty tables",
