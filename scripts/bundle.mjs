@@ -14,6 +14,7 @@ export const ENTRIES = {
   vitest: "embedded/vitest",
   jest: "embedded/jest",
   "jest-teardown": "embedded/jest-teardown",
+  testcontainers: "embedded/switching/testcontainers",
   protocol: "core/protocol/index",
   sim: "sim/index",
 };
@@ -32,7 +33,7 @@ const LIB_ENTRIES = {
  * Libraries that are bundled, so that users need not install them. Only a small part of each
  * library is used.
  */
-const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "aws4fetch", "jose"];
+const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "aws4fetch", "jose", "yaml"];
 
 /**
  * Bundles the program that runs a broker, and all files of the package: library, command line,
@@ -60,8 +61,8 @@ export async function bundle(root, { withTypes }) {
   await writeBundle(root, "lib", Object.fromEntries(modules.map(([name, module]) => [name, compiled(module)])));
   completeNotices(join(root, "dist", "lib", "licenses.md"));
   if (withTypes) writeTypes(root, Object.values(ENTRIES));
-  const { index, vitest, protocol, sim } = ENTRIES;
-  await writeCommonJs(root, { index, vitest, protocol, sim }, { withTypes });
+  const { index, vitest, testcontainers, protocol, sim } = ENTRIES;
+  await writeCommonJs(root, { index, vitest, testcontainers, protocol, sim }, { withTypes });
 }
 
 async function writeBundle(

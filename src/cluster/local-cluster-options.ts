@@ -29,6 +29,8 @@ export interface LocalClusterOptions {
    * Client ports, one per broker; null or undefined to choose them based on `port` and `anyPort`.
    */
   readonly brokerPorts?: readonly number[] | null;
+  /** Ids of the brokers of a temporary cluster. By default, they count from 1. */
+  readonly brokerIds?: readonly number[] | undefined;
   readonly anyPort: boolean;
   /** Whether ports are chosen although the data directory has some, because its first start lost one. */
   readonly ignoresSavedPorts?: boolean;

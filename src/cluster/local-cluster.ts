@@ -255,6 +255,7 @@ export class LocalCluster implements RunningCluster {
       return snapshotFromFiles({
         clusterId,
         properties,
+        brokerIds: brokers.map(({ id }) => id),
         directories: brokers.map(({ dataDir }) => dataDir),
         takenAt: this.clock.wallMs(),
         skips: this.clock.skips,
@@ -474,5 +475,10 @@ function withSnapshot(options: LocalClusterOptions, from: ClusterSnapshot): Loca
     const text = `The number of brokers in the snapshot is ${count}, not ${options.brokers}.`;
     throw new Failure(text, "Omit the number of brokers.", ExitCode.usage);
   }
-  return { ...options, brokers: count, properties: { ...from.properties, ...options.properties } };
+  return {
+    ...options,
+    brokers: count,
+    brokerIds: from.brokerIds,
+    properties: { ...from.properties, ...options.properties },
+  };
 }

@@ -85,7 +85,9 @@ export async function makePlan(
       ephemeral,
       host: HOST,
       secondHost: taken === null ? secondHost : null,
-      brokers: ports.brokers.map((port, index) => brokerPlan(directory, engine, ports, port, index)),
+      brokers: ports.brokers.map((_, index) =>
+        brokerPlan(directory, engine, ports, options.brokerIds?.[index] ?? index + 1, index),
+      ),
       consolePort: options.consolePort === null ? null : ports.console,
       ports,
       properties: options.properties,
@@ -185,11 +187,10 @@ function hasIpv6Loopback(): boolean {
   return Object.values(networkInterfaces()).some((each) => each?.some(({ address }) => address === IPV6_LOOPBACK));
 }
 
-function brokerPlan(directory: string, engine: Engine, ports: ClusterPorts, port: number, index: number): BrokerPlan {
-  const id = index + 1;
+function brokerPlan(directory: string, engine: Engine, ports: ClusterPorts, id: number, index: number): BrokerPlan {
   return {
     id,
-    port,
+    port: ports.brokers[index],
     controllerPort: ports.controllers[index],
     httpPort: engine.hasHttp ? ports.http[index] : null,
     advertisedPorts: ports.advertised[index],

@@ -24,9 +24,11 @@ import type { Hold, HoldSpec } from "./holds.js";
 import { ClusterWaits } from "./lifecycle/cluster-waits.js";
 import { LazyAdmin } from "./lifecycle/lazy-admin.js";
 import { RestoreQueue } from "./lifecycle/restore-queue.js";
+import { requireRealTimers, requireRuntimeSupport } from "./lifecycle/runtime-checks.js";
 import {
   type ConsoleHandle,
   type LocalOrInProcessCluster,
+  loadOptions,
   loadSeed,
   startCluster,
   startConsole,
@@ -34,14 +36,7 @@ import {
 import { type Login, type LoginOptions, Logins, requireIssuer, type TokenOptions } from "./logins.js";
 import { Namespace } from "./namespace.js";
 import type { TopicSpec } from "./options.js";
-import {
-  type ClusterOptions,
-  checkOptionNames,
-  invalidValue,
-  type ResolvedOptions,
-  resolveOptions,
-  withSnapshot,
-} from "./options.js";
+import { type ClusterOptions, checkOptionNames, invalidValue, type ResolvedOptions } from "./options.js";
 import type { NewRecord, ProducedRecord, ProduceOptions, RecordsOptions, TopicRecord } from "./records.js";
 import { type AclSpec, type ResolvedSecureOptions, resolveAcl, resolveSecureOptions } from "./secure-options.js";
 import { readSnapshot, type Snapshot, unwrapSnapshot, usersOf, wrapSnapshot } from "./snapshot.js";
@@ -58,6 +53,8 @@ export class Holdfast implements AsyncDisposable {
   readonly bootstrapServers: string;
   /** The same addresses as a list. */
   readonly brokerList: string[];
+  /** The brokers' ids, in the same order. */
+  readonly brokerIds: readonly number[];
   /** Address of the web console, if the `console` option is set. */
   readonly consoleUrl?: string;
   /** Address of the built-in schema registry, which outlasts any single broker; "" if there is none. */
@@ -155,6 +152,7 @@ export class Holdfast implements AsyncDisposable {
   ) {
     const { host, brokers, clusterId, security } = cluster.plan;
     this.brokerList = brokers.map(({ port }) => `${host}:${port}`);
+    this.brokerIds = brokers.map(({ id }) => id);
     this.bootstrapServers = this.brokerList.join(",");
     if (console !== null) this.consoleUrl = console.url;
     this.registryUrl = registry?.url ?? "";
@@ -200,8 +198,10 @@ export class Holdfast implements AsyncDisposable {
   static async start(options: ClusterOptions = {}): Promise<Holdfast> {
     const problem = nodeVersionProblem();
     if (problem !== null) throw new HoldfastError("UNSUPPORTED", problem);
-    const resolved = resolveOptions(await withSnapshot(options));
+    await requireRealTimers();
+    const resolved = await loadOptions(options);
     const secure = resolveSecureOptions(options.secure);
+    requireRuntimeSupport(resolved, secure !== null);
     const seed = options.seedFile === undefined ? null : await loadSeed(options.seedFile, resolved);
     const running = await withHoldfastErrors(() => startCluster(resolved, secure?.oauth ? "oauth" : secure !== null));
     let console: ConsoleHandle | null = null;

@@ -22,6 +22,8 @@ export interface TopicSpec {
 export interface ClusterOptions {
   /** Number of brokers, 1 to 9. Default: 3. */
   readonly brokers?: number;
+  /** One id per broker. Cannot be combined with `from` or `dataDir`. Default: 1, 2, 3 and so on. */
+  readonly brokerIds?: readonly number[];
   /** One port per broker, or "any" for free ports. Default: "any". */
   readonly ports?: "any" | readonly number[];
   /**
@@ -43,6 +45,12 @@ export interface ClusterOptions {
   readonly engine?: "holdfast" | "kafka";
   /** Broker configs, using Kafka's names, such as `log.retention.hours`. */
   readonly properties?: Readonly<Record<string, string>>;
+  /**
+   * The configs or `KAFKA_*` variables of a broker that this cluster replaces. Its id becomes the first
+   * id, and topics have one replica by default, as in Kafka. Its listeners, directories and quorum are
+   * ignored, as are unknown configs. The other options take precedence.
+   */
+  readonly kafkaConfig?: Readonly<Record<string, string>>;
   /**
    * Topics to create before `start` resolves: "orders", "orders:3" (3 partitions), "orders:3:2" (3
    * partitions, 2 replicas), or objects.
@@ -81,6 +89,7 @@ export interface ResolvedOptions {
    * directory is new.
    */
   readonly brokers: number | null;
+  readonly brokerIds?: readonly number[];
   readonly ports: readonly number[] | null;
   readonly from: ClusterSnapshot | null;
   readonly dataDir: string | null;
@@ -107,14 +116,16 @@ const OPTION_NAMES: readonly (keyof ClusterOptions)[] = [
   "secure",
   "strict",
   "readyTimeoutMs",
+  "brokerIds",
+  "kafkaConfig",
 ];
 /**
  * Properties that users cannot set, because the cluster sets them for each broker. Each value gives
  * the reason or names the option to use instead.
  */
 const RESERVED_PROPERTIES: ReadonlyMap<string, string> = new Map([
-  ["node.id", "broker ids start at 1"],
-  ["broker.id", "broker ids start at 1"],
+  ["node.id", "use `brokerIds`"],
+  ["broker.id", "use `brokerIds`"],
   ["process.roles", "each broker is a controller too"],
   ["controller.quorum.voters", "each broker is a controller too"],
   ["controller.quorum.bootstrap.servers", "each broker is a controller too"],
@@ -153,9 +164,10 @@ export function resolveOptions(options: ClusterOptions = {}): ResolvedOptions {
   }
   const ports = resolvePorts(options.ports);
   const from = resolveSnapshot(options, engine);
+  const brokerIds = resolveBrokerIds(options);
   const brokers =
     options.brokers === undefined
-      ? (from?.disks.length ?? null)
+      ? (from?.disks.length ?? brokerIds?.length ?? null)
       : checkCount("brokers", options.brokers, MAX_LOCAL_BROKERS);
   if (from !== null && brokers !== from.disks.length) {
     throw invalidValue("The option `brokers`", brokers, `${from.disks.length}, the number of brokers in the snapshot`);
@@ -166,6 +178,7 @@ export function resolveOptions(options: ClusterOptions = {}): ResolvedOptions {
   }
   return {
     brokers: brokers ?? ports?.length ?? null,
+    ...(brokerIds === null ? {} : { brokerIds }),
     ports,
     from,
     dataDir: resolveDirectory(options.dataDir),
@@ -237,6 +250,17 @@ function checkReplicas(
     throw invalidValue(subject, given, `a replication factor of at most ${brokers}, the number of brokers`, code);
   }
   return topic;
+}
+
+function resolveBrokerIds({ brokerIds: ids, brokers, from, dataDir }: ClusterOptions): readonly number[] | null {
+  if (ids === undefined) return null;
+  const invalid = (allowed: string): HoldfastError => invalidValue("The option `brokerIds`", ids, allowed);
+  if (from !== undefined || dataDir !== undefined) throw invalid("omitted with `from` or `dataDir`");
+  const areIds = Array.isArray(ids) && ids.every((id) => Number.isInteger(id) && id >= 0 && id < 2 ** 31);
+  if (!areIds || ids.length === 0 || ids.length > MAX_LOCAL_BROKERS || new Set(ids).size < ids.length)
+    throw invalid(`1 to ${MAX_LOCAL_BROKERS} different whole numbers from 0`);
+  if (ids.length !== (brokers ?? ids.length)) throw invalid(`one id for each of the ${brokers} brokers`);
+  return ids;
 }
 
 function resolvePorts(given: unknown): readonly number[] | null {

@@ -36,7 +36,7 @@ const INVALID_OPTIONS: readonly [unknown, RegExp][] = [
   [{ engine: "kafka", mode: "in-process" }, /requires "processes"/],
   [{ properties: [] }, /`properties` is \[\], but must be an object/],
   [{ properties: { "num.partitions": 3 } }, /for num.partitions, is 3, but must be a string, such as "3"/],
-  [{ properties: { "node.id": "7" } }, /must not set node.id, .*start at 1/],
+  [{ properties: { "node.id": "7" } }, /must not set node.id, .*use `brokerIds`/],
   [{ properties: { listeners: "PLAINTEXT://:1" } }, /use `ports`/],
   [{ properties: { "num.partitions": "many" } }, /num\.partitions.*many/],
   [{ topics: "orders" }, /`topics` is "orders", but must be an array/],
@@ -79,6 +79,8 @@ for (const [options, message] of INVALID_OPTIONS) {
 /** Values in `CANDIDATES` that are valid, by option. */
 const VALID_VALUES: Readonly<Record<keyof ClusterOptions, readonly unknown[]>> = {
   brokers: [],
+  brokerIds: [],
+  kafkaConfig: ["{}"],
   ports: [],
   from: [],
   dataDir: ["x y"],

@@ -109,7 +109,7 @@ test("CommonJS and ES modules get the same classes", () => {
   const use = `
     const required = require("holdfast");
     import("holdfast").then((imported) => console.log(required.Holdfast === imported.Holdfast));
-    for (const name of ["vitest", "jest", "jest/teardown", "protocol", "sim"]) require("holdfast/" + name);`;
+    for (const name of ["vitest", "jest", "jest/teardown", "testcontainers", "protocol", "sim"]) require("holdfast/" + name);`;
   assert.equal(run(project, process.execPath, "--input-type=commonjs", "-e", use), "true\n");
 });
 

@@ -53,6 +53,8 @@ export interface InProcessOptions {
    * three for a new cluster.
    */
   readonly brokers: number | null;
+  /** Ids of the brokers of a new cluster in memory. By default, they count from 1. */
+  readonly brokerIds?: readonly number[] | undefined;
   /** Data directory; null to keep all data in memory. */
   readonly dataDir: string | null;
   /** Client ports, one per broker; null for any free ports. */
@@ -183,7 +185,12 @@ export class InProcessCluster implements RunningCluster {
       const security = options.from?.security ?? created;
       const properties = { ...options.from?.properties, ...options.properties };
       const consolePort = options.reservedPorts?.console ?? null;
-      const layout = { ...buildPlan(clusterId, directory, opened === null, ports, properties), security, consolePort };
+      const ids = (options.from ?? options).brokerIds;
+      const layout = {
+        ...buildPlan(clusterId, directory, opened === null, ports, properties, ids),
+        security,
+        consolePort,
+      };
       const plan: ClusterPlan =
         options.secure === "oauth" || security?.oauth !== undefined
           ? await (await import("../security/open-issuer.js")).withIssuer(layout, { isDurable: true })
@@ -387,6 +394,7 @@ export class InProcessCluster implements RunningCluster {
       takenAt: shared.clock.wallMs(),
       skips: shared.clock.skips,
       disks: disks.map((disk) => disk.snapshot()),
+      brokerIds: plan.brokers.map(({ id }) => id),
       image,
     };
   }
@@ -607,9 +615,10 @@ function buildPlan(
   ephemeral: boolean,
   ports: ClusterPorts,
   properties: Readonly<Record<string, string>>,
+  ids: readonly number[] = [],
 ): ClusterPlan {
   const brokers: BrokerPlan[] = ports.brokers.map((port, index) => ({
-    id: index + 1,
+    id: ids[index] ?? index + 1,
     port,
     controllerPort: ports.controllers[index],
     httpPort: null,

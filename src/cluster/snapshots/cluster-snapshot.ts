@@ -19,15 +19,17 @@ export interface ClusterSnapshot {
   readonly skips: readonly TimeSkip[];
   /** Files of each broker, in the directory that `memoryDirectoryOf` returns. */
   readonly disks: readonly MemoryTree[];
+  /** The id of each disk's broker. By default, they count from 1. */
+  readonly brokerIds?: readonly number[] | undefined;
   readonly image: MetadataImage;
 }
 
 /** Directory on an in-memory disk that contains the directories of all brokers. */
 export const MEMORY_DIRECTORY = "/holdfast";
 
-/** Returns the directory of a broker on an in-memory disk. */
-export function memoryDirectoryOf(brokerId: number): string {
-  return `${MEMORY_DIRECTORY}/broker-${brokerId}`;
+/** Returns the directory of a broker on an in-memory disk. `position` counts from 1, whatever the ids are. */
+export function memoryDirectoryOf(position: number): string {
+  return `${MEMORY_DIRECTORY}/broker-${position}`;
 }
 
 export interface RestorePorts {

@@ -11,6 +11,8 @@ export interface Manifest {
   readonly release: string;
   readonly clusterId: string;
   readonly brokers: number;
+  /** Absent in older files, whose brokers count from 1. */
+  readonly brokerIds?: readonly number[] | undefined;
   readonly takenAt: number;
   readonly skips: readonly TimeSkip[];
   readonly properties: Readonly<Record<string, string>>;
@@ -26,6 +28,7 @@ export interface Manifest {
  * One of a broker's files. Replicas often have identical files, whose content is stored only once.
  */
 export interface ManifestFile {
+  /** Position of the broker, from 1. */
   readonly broker: number;
   /** Path relative to the broker's log directory. */
   readonly path: string;
@@ -56,10 +59,11 @@ export function parseManifest(line: string): Manifest {
   if (manifest.version !== 1) {
     throw new Error(`it has version ${String(manifest.version)}, but this release of Holdfast reads version 1`);
   }
-  const { brokers, contents: lengths, files } = manifest;
+  const { brokers, brokerIds: ids, contents: lengths, files } = manifest;
   const checks: Readonly<Record<string, boolean>> = {
     clusterId: isString(manifest.clusterId),
     brokers: isCount(brokers) && brokers > 0 && brokers <= MAX_LOCAL_BROKERS,
+    brokerIds: ids === undefined || (isListOf(ids, isCount) && ids.length === brokers && new Set(ids).size === brokers),
     takenAt: isCount(manifest.takenAt),
     skips: isListOf(manifest.skips, ({ atMs, ms }) => Number.isFinite(atMs) && Number.isFinite(ms)),
     properties: isRecordOf(manifest.properties, isString),

@@ -53,6 +53,7 @@ export async function writeSnapshotFile(snapshot: ClusterSnapshot, path: string)
     release: RELEASE,
     clusterId: snapshot.clusterId,
     brokers: snapshot.disks.length,
+    brokerIds: snapshot.brokerIds,
     takenAt: snapshot.takenAt,
     skips: snapshot.skips,
     properties: portableProperties(snapshot.properties),
@@ -230,6 +231,7 @@ class SnapshotReader {
       security: null,
       takenAt,
       skips: [...skips, { atMs, ms: takenAt - skippedMs - atMs }],
+      brokerIds: manifest.brokerIds,
       disks: buildDisks(manifest, contents),
       image: imageFromSnapshot(records.filter(isPortableRecord), 0, 0),
     };

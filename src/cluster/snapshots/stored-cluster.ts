@@ -21,6 +21,7 @@ const LOCK_FILE = ".lock";
 export interface StoredCluster {
   readonly clusterId: string;
   readonly properties: Readonly<Record<string, string>>;
+  readonly brokerIds?: readonly number[];
   /** Log directory of each broker. */
   readonly directories: readonly string[];
   /** Time on the brokers' clocks, in ms since 1970; null to use the time of the last write. */
@@ -33,7 +34,7 @@ export interface StoredCluster {
  * call.
  */
 export function snapshotFromFiles(cluster: StoredCluster): ClusterSnapshot {
-  const { clusterId, properties, directories, skips } = cluster;
+  const { clusterId, properties, directories, skips, brokerIds } = cluster;
   const bytes = directories.reduce((sum, directory) => sum + directorySize(directory), 0);
   // Most files are identical on all brokers and are stored only once, so only the average size per
   // broker can be checked here.
@@ -60,7 +61,7 @@ export function snapshotFromFiles(cluster: StoredCluster): ClusterSnapshot {
   const takenAt = cluster.takenAt ?? writtenMs;
   const { image } = latest;
   requireUntiered(image);
-  return { clusterId, properties, security: null, takenAt, skips, disks, image };
+  return { clusterId, properties, security: null, takenAt, skips, disks, brokerIds, image };
 }
 
 /** Reads the state of a stopped cluster from its data directory. */

@@ -4,7 +4,7 @@ import type { LocalCluster } from "../../cluster/local-cluster.js";
 import type { RegistryPort } from "../../cluster/registry/registry-port.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import { withHoldfastErrors } from "../error.js";
-import { invalidValue, type ResolvedOptions } from "../options.js";
+import { type ClusterOptions, invalidValue, type ResolvedOptions, resolveOptions, withSnapshot } from "../options.js";
 import type { ClusterSeed } from "../seed/cluster-seed.js";
 
 export type LocalOrInProcessCluster = LocalCluster | InProcessCluster;
@@ -13,6 +13,14 @@ export type LocalOrInProcessCluster = LocalCluster | InProcessCluster;
 export interface ConsoleHandle {
   readonly url: string;
   close(): Promise<void>;
+}
+
+/** Loads what the options refer to, and validates them. */
+export async function loadOptions(given: ClusterOptions): Promise<ResolvedOptions> {
+  const options = await withSnapshot(given);
+  if (options?.kafkaConfig === undefined) return resolveOptions(options);
+  const { resolveWithKafkaConfig } = await import("../switching/kafka-options.js");
+  return withHoldfastErrors(async () => resolveWithKafkaConfig(options));
 }
 
 export async function loadSeed(path: unknown, options: ResolvedOptions): Promise<ClusterSeed> {
@@ -25,10 +33,10 @@ export async function startCluster(
   options: ResolvedOptions,
   secure: boolean | "oauth",
 ): Promise<LocalOrInProcessCluster> {
-  const { brokers, dataDir, from, ports, properties, readyTimeoutMs } = options;
+  const { brokers, brokerIds, dataDir, from, ports, properties, readyTimeoutMs } = options;
   if (options.mode === "in-process") {
     const { InProcessCluster } = await import("../../cluster/in-process/in-process-cluster.js");
-    return InProcessCluster.start({ brokers, dataDir, from, ports, properties, readyTimeoutMs, secure });
+    return InProcessCluster.start({ brokers, brokerIds, dataDir, from, ports, properties, readyTimeoutMs, secure });
   }
   const { DEFAULT_OPTIONS, LocalCluster } = await import("../../cluster/local-cluster.js");
   return LocalCluster.start({
@@ -38,6 +46,7 @@ export async function startCluster(
     engine: options.engine,
     dataDir,
     anyPort: true,
+    brokerIds,
     brokerPorts: ports,
     consolePort: null,
     properties,

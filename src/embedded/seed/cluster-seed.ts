@@ -50,6 +50,11 @@ export class ClusterSeed {
     return new ClusterSeed(label, seed, readyTimeoutMs || DEFAULT_TIMEOUT_MS);
   }
 
+  /** Returns a seed that creates only these topics. */
+  static ofTopics(label: string, topics: Seed["topics"]): ClusterSeed {
+    return new ClusterSeed(label, { topics, users: new Map(), acls: [], schemas: [], groups: [] }, DEFAULT_TIMEOUT_MS);
+  }
+
   async applyTo(cluster: ReadyCluster, registryUrl: string, warn: (text: string) => void): Promise<void> {
     const { label, seed, timeoutMs } = this;
     const { plan } = cluster;

@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { KafkaContainer } from "../../src/embedded/switching/testcontainers.js";
+import { Holdfast } from "../../src/index.js";
+import { consume } from "../support/embedded-cluster.js";
+import { kafkaJs } from "../support/kafkajs.js";
+
+test("KafkaContainer is one broker with the container's variables", async (context) => {
+  const container = await new KafkaContainer("confluentinc/cp-kafka:7.8.0")
+    .withKraft()
+    .withExposedPorts(9093)
+    .withEnvironment({ KAFKA_NUM_PARTITIONS: "4", KAFKA_LOG_DIRS: "/data", KAFKA_ZOOKEEPER_CONNECT: "zk:2181" })
+    .start();
+  context.after(() => container.stop());
+  const kafka = kafkaJs(`${container.getHost()}:${container.getMappedPort(9093)}`);
+  const producer = kafka.producer();
+  context.after(() => producer.disconnect());
+  await producer.connect();
+  await producer.send({ topic: "orders", messages: [{ value: "tea" }] });
+  await container.restart();
+  assert.deepEqual(await consume(kafka, "orders", "readers", 1), ["tea"]);
+  assert.equal((await container.cluster.leader("orders", 3)).id, 1);
+  assert.deepEqual(container.cluster.warnings, []);
+  assert.throws(() => container.exec(["ls"]), /exec\(\) needs a container.*Use `cluster`/);
+});
+
+test("a config with a login does not silently become an open broker", async () => {
+  const kafkaConfig = { listeners: "CLIENT://:9092", "listener.security.protocol.map": "CLIENT:SASL_PLAINTEXT" };
+  await assert.rejects(Holdfast.start({ kafkaConfig }), /listener with SASL_PLAINTEXT.*`secure`/);
+});
+
+test("chosen broker ids survive a failover, a restore and a snapshot file", async (context) => {
+  const folder = await mkdtemp(join(tmpdir(), "holdfast-ids-"));
+  context.after(() => rm(folder, { recursive: true }));
+  const cluster = await Holdfast.start({ brokerIds: [1001, 0, 7], topics: ["orders:3:3"] });
+  context.after(() => cluster.stop());
+  await cluster.produce("orders", ["tea"]);
+  const snapshot = await cluster.snapshot();
+  await cluster.broker(0).kill();
+  await cluster.produce(
+    "orders",
+    [0, 1, 2].map((partition) => ({ partition, value: "coffee" })),
+  );
+  await cluster.restore(snapshot);
+  await snapshot.save(join(folder, "ids.snapshot"));
+  const copy = await Holdfast.start({ from: join(folder, "ids.snapshot") });
+  context.after(() => copy.stop());
+  assert.deepEqual(copy.brokerIds, [1001, 0, 7]);
+  for (const each of [cluster, copy])
+    assert.deepEqual(
+      (await each.records("orders")).map((record) => record.text()),
+      ["tea"],
+    );
+});
