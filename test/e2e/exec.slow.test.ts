@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { CommandLine } from "../support/command-line.js";
 import { MAIN } from "../support/main-process.js";
+import { freePorts } from "../support/node-group.js";
 
 let cli: CommandLine;
 before(async () => {
@@ -84,3 +86,44 @@ test("`up --in-process` has a console, skips time and restores a snapshot", asyn
   assert.deepEqual(await (await fetch(`${ready.registryUrl}/subjects`)).json(), []);
   assert.equal((await cli.stop(running)).code, 0);
 });
+
+for (const flags of [[], ["--in-process"]]) {
+  test(`\`${["exec", ...flags].join(" ")} --compose\` starts the file's brokers, topics and registry`, async () => {
+    const [first, registry, second] = (await freePorts(3)).brokers;
+    const [file, portsFile] = ["compose.yaml", "ports.json"].map((name) => join(cli.scratch, name));
+    const broker = (id: number, port: number) => ({
+      ports: [`${port}:9092`],
+      environment: {
+        KAFKA_NODE_ID: id,
+        KAFKA_ADVERTISED_LISTENERS: `HOST://localhost:${port}`,
+        KAFKA_LOG_RETENTION_MS: 123456,
+      },
+    });
+    const services = {
+      a: broker(0, first),
+      b: broker(101, second),
+      registry: { image: "confluentinc/cp-schema-registry", ports: [`${registry}:8081`] },
+      init: { command: "kafka-topics --create --topic orders --partitions 3 --replication-factor 2" },
+      db: { image: "postgres" },
+    };
+    writeFileSync(file, JSON.stringify({ services }));
+    const program = `const ready = require(process.argv[1]);
+      console.log(ready.brokers.map(({ id, port }) => id + "@" + port).join());
+      child_process.execSync("holdfast config describe topic/orders --all", { stdio: "inherit" });
+      Promise.all([fetch("http://127.0.0.1:${registry}/subjects"), fetch(ready.console)])
+        .then((responses) => console.log(responses.map(({ status }) => status).join()));`;
+    const options = ["--compose", file, "--console", "--ports-file", portsFile, ...flags];
+    const { code, stdout, stderr } = await cli.start([
+      "exec",
+      ...options,
+      "--",
+      process.execPath,
+      "-e",
+      program,
+      portsFile,
+    ]).ended;
+    assert.equal(code, 0, stderr);
+    assert.match(stdout, new RegExp(`^0@${first},101@${second}\\n.*retention.ms +123456.*\\n200,200\\n$`, "s"));
+    assert.match(stderr, /Not started: init, db\./);
+  });
+}

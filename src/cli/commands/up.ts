@@ -56,24 +56,11 @@ export function define(): Command {
         .argParser(wholeNumber("--console-port", 1, 65_535, "HOLDFAST_CONSOLE_PORT")),
     )
     .option("--no-console", "do not start a console")
-    .option("--read-only", "make the console reject all changes")
-    .option(
-      "--registry-port <port>",
-      "also serve the built-in schema registry on this port, such as 8081",
-      wholeNumber("--registry-port", 1, 65_535),
-    )
-    .addOption(schemaRegistryOption())
-    .addOption(connectOption())
-    .option("--open", "open the console in a browser")
-    .option("--strict-ports", "exit with code 4 if a port is taken, instead of using the next free ports")
-    .option("--ports-file <file>", "write the line of --json to this file when ready", nonEmpty("--ports-file"))
-    .option("--exit-with-parent", "stop when the parent process exits")
     .addOption(new Option("--end-with-parent").hideHelp())
     .option(
       "--in-process",
       "run the brokers within this process, with their data in memory, for `holdfast time advance` and `snapshot restore`",
     )
-    .option("--restart", "restart a broker that dies")
     .addOption(jsonOption())
     .addHelpText(
       "after",
@@ -168,7 +155,20 @@ export function addClusterShapeOptions(command: Command, defaultPort?: string): 
       new Option("--ready-timeout <seconds>", "exit with code 3 if the cluster is not ready within this time")
         .default(0, "30, with Apache Kafka 120")
         .argParser(wholeNumber("--ready-timeout", 1, 3600)),
-    );
+    )
+    .option("--read-only", "make the console reject all changes")
+    .option(
+      "--registry-port <port>",
+      "also serve the built-in schema registry on this port, such as 8081",
+      wholeNumber("--registry-port", 1, 65_535),
+    )
+    .addOption(schemaRegistryOption())
+    .addOption(connectOption())
+    .option("--open", "open the console in a browser")
+    .option("--strict-ports", "exit with code 4 if a port is taken, instead of using the next free ports")
+    .option("--ports-file <file>", "write the line of `up --json` to this file when ready", nonEmpty("--ports-file"))
+    .option("--exit-with-parent", "stop when the parent process exits")
+    .option("--restart", "restart a broker that dies");
 }
 
 function topicSpec(value: string): string {

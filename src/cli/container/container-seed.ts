@@ -10,10 +10,9 @@ const SEPARATOR = "KAFKA_CREATE_TOPICS_SEPARATOR";
  * that the node would mistake for properties. Throws a usage `Failure` if the seed is invalid.
  */
 export async function takeSeed(environment: NodeJS.ProcessEnv): Promise<Seed | null> {
-  const entries = (environment[TOPICS] ?? "").split(environment[SEPARATOR] || ",").map((entry) => entry.trim());
+  const listed = listedTopics(environment);
   delete environment[TOPICS];
   delete environment[SEPARATOR];
-  const listed = entries.filter((entry) => entry !== "").map(parseEntry);
   const path = environment.HOLDFAST_SEED_FILE;
   if (path === undefined && listed.length === 0) return null;
   if (path === "") throw new Failure("HOLDFAST_SEED_FILE=: the value is empty.", "", ExitCode.usage);
@@ -26,6 +25,12 @@ export async function takeSeed(environment: NodeJS.ProcessEnv): Promise<Seed | n
     throw new Failure(`${TOPICS}: ${repeated.name} is given twice${where}.`, "", ExitCode.usage);
   }
   return { users: new Map(), acls: [], schemas: [], groups: [], ...file, topics };
+}
+
+/** Returns the topics of KAFKA_CREATE_TOPICS. */
+export function listedTopics(environment: Readonly<NodeJS.ProcessEnv>): SeedTopic[] {
+  const entries = (environment[TOPICS] ?? "").split(environment[SEPARATOR] || ",").map((entry) => entry.trim());
+  return entries.filter((entry) => entry !== "").map(parseEntry);
 }
 
 /** Parses `NAME[:PARTITIONS[:REPLICATION-FACTOR[:CLEANUP-POLICY]]]`. */

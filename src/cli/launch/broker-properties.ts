@@ -6,7 +6,10 @@ import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
 import { DIRECTORY_PROPERTIES, RESERVED_PROPERTIES, type UpOptions } from "../commands/up.js";
 import { note } from "../output/output.js";
 
-export type PropertyOptions = Pick<UpOptions, "config" | "set" | "engine" | "dataDir">;
+export type PropertyOptions = Pick<UpOptions, "config" | "set" | "engine" | "dataDir"> & {
+  /** Properties of a compose file, which all others override. */
+  readonly base?: { readonly label: string; readonly properties: Readonly<Record<string, string>> } | undefined;
+};
 
 /** The origin of a property, for error messages. */
 interface Source {
@@ -26,7 +29,7 @@ type Sources = Map<string, Source>;
 export async function brokerPropertiesFrom(options: PropertyOptions): Promise<Record<string, string>> {
   const hasVariables = Object.keys(process.env).some((name) => name.startsWith("KAFKA_"));
   // Avoid loading the config definitions unless they are needed.
-  if (options.config === undefined && options.set.length === 0 && !hasVariables) return {};
+  if ((options.config ?? options.base) === undefined && options.set.length === 0 && !hasVariables) return {};
   const sources = await collectSources(options);
   ignoreReservedProperties(sources, options.dataDir);
   if (sources.size > 0) await validateAndWarn(sources, options.engine);
@@ -40,6 +43,8 @@ async function collectSources(options: PropertyOptions): Promise<Sources> {
     import("../../core/config/environment.js"),
   ]);
   const sources: Sources = new Map();
+  for (const [name, value] of Object.entries(options.base?.properties ?? {}))
+    sources.set(name, { where: `${options.base?.label}:`, property: { value, line: 0 }, variable: null });
   if (options.config !== undefined) {
     const where = `--config ${options.config}:`;
     for (const [name, property] of parseProperties(decodeTextFile(await readConfigFile(options.config)))) {

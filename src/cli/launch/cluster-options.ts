@@ -4,11 +4,11 @@ import type { ClusterSnapshot } from "../../cluster/snapshots/cluster-snapshot.j
 import type { ClusterSeed } from "../../embedded/seed/cluster-seed.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import type { IsExplicit, UpOptions } from "../commands/up.js";
-import { brokerPropertiesFrom } from "./broker-properties.js";
+import { brokerPropertiesFrom, type PropertyOptions } from "./broker-properties.js";
 
 const MAX_PORT = 65_535;
 
-export type ClusterShape = Omit<UpOptions, "console" | "consolePort">;
+export type ClusterShape = Omit<UpOptions, "console" | "consolePort"> & PropertyOptions;
 
 export interface LaunchOptions extends LocalClusterOptions {
   /** The seed to apply once the cluster is ready; null if there is none. */

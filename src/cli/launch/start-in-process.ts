@@ -39,7 +39,8 @@ export async function startInProcess(
     ...{
       brokers: from === null || shape.isBrokerCountExplicit ? brokers : null,
       dataDir: null,
-      ports,
+      ports: shape.brokerPorts ?? ports,
+      brokerIds: shape.brokerIds,
       properties,
       from,
     },

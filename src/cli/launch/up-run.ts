@@ -1,19 +1,21 @@
-import { access, constants, readFile, rm, stat } from "node:fs/promises";
-import { dirname, resolve } from "node:path";
-import { consoleRegistry } from "../../admin/registry/own-registry.js";
+import { rm } from "node:fs/promises";
+import { resolve } from "node:path";
 import { Guardian } from "../../cluster/guardian.js";
-import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
 import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.js";
-import { bootstrapServersOf, type ClusterPlan } from "../../cluster/plan.js";
 import { retryOnOtherPorts } from "../../cluster/port-race.js";
-import { brokerRegistryUrls, openRegistryPort } from "../../cluster/registry/registry-port.js";
-import { clientSettings } from "../../cluster/security/cluster-security.js";
+import { brokerRegistryUrls } from "../../cluster/registry/registry-port.js";
 import { asFailure } from "../../cluster/system-failure.js";
-import { replaceFile } from "../../runtime/disk/held-files.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
 import type { IsExplicit, UpOptions } from "../commands/up.js";
 import { note, print } from "../output/output.js";
 import { clusterOptionsFrom, type LaunchOptions } from "./cluster-options.js";
+import {
+  checkOutputs,
+  openInBrowser,
+  readyLine,
+  reportPorts,
+  serveRegistry,
+  startConsole,
+} from "./cluster-services.js";
 import { registerCluster } from "./register-cluster.js";
 import { StopSignals } from "./stop-signals.js";
 import { BrokerEndReporter } from "./up-ends.js";
@@ -54,7 +56,10 @@ async function runCluster(shape: LaunchOptions, options: UpOptions, stop: StopSi
   const cleanUp: (() => Promise<void> | void)[] = [];
   stop.onSecondRequest = () => void cluster.stopNow().then(() => process.exit(1));
   try {
-    const registryUrls = await serveRegistry(cluster, cleanUp, options);
+    const needsPort = options.registryPort !== undefined || options.inProcess;
+    const registryUrls = needsPort
+      ? await serveRegistry(cluster, cleanUp, options.registryPort)
+      : brokerRegistryUrls(cluster);
     // Start the console while the brokers start, so that it does not delay the cluster. Only the
     // console of a secured cluster has to wait: it logs in as the cluster's user, which exists once
     // the brokers are ready.
@@ -110,118 +115,4 @@ async function waitUntilStopped(stop: StopSignals, endReporter: BrokerEndReporte
   } finally {
     clearInterval(keepAlive);
   }
-}
-
-/**
- * Validates the options for the console and the ports file before anything starts, so that errors
- * appear immediately.
- */
-async function checkOutputs({ open, console: wantsConsole, portsFile }: UpOptions): Promise<void> {
-  if (open && !wantsConsole) throw new Failure("--open and --no-console cannot be combined.", "", ExitCode.usage);
-  if (portsFile === undefined) return;
-  try {
-    await access(dirname(resolve(portsFile)), constants.W_OK);
-    const found = await stat(portsFile).catch(() => null);
-    if (found !== null && !found.isFile())
-      throw new Error(found.isDirectory() ? "it is a directory" : "it is not a regular file");
-  } catch (error) {
-    throw new Failure(`--ports-file ${portsFile} cannot be written: ${messageOf(error)}.`, "", ExitCode.usage);
-  }
-}
-
-/** Opens a port for --registry-port or --in-process. Returns the addresses for the registry's clients. */
-async function serveRegistry(
-  cluster: LocalCluster | InProcessCluster,
-  cleanUp: (() => Promise<void> | void)[],
-  { registryPort, inProcess }: UpOptions,
-): Promise<string[]> {
-  if (registryPort === undefined && !inProcess) return brokerRegistryUrls(cluster);
-  const port = await openRegistryPort(cluster, registryPort);
-  if (port === null && registryPort === undefined) return [];
-  if (port === null)
-    throw new Failure(
-      "--registry-port cannot be combined with --engine kafka or holdfast.schema.registry=false.",
-      "",
-      ExitCode.usage,
-    );
-  cleanUp.push(port.close);
-  return [port.url];
-}
-
-/** Starts the console. Returns its URL, or null if the cluster has no console. */
-async function startConsole(
-  cluster: LocalCluster | InProcessCluster,
-  cleanUp: (() => Promise<void> | void)[],
-  { readOnly = false, schemaRegistry, connect }: UpOptions,
-  registryUrls: readonly string[],
-): Promise<string | null> {
-  if (cluster.plan.consolePort === null) return null;
-  const { serveConsole } = await import("../../console/server/serve.js");
-  const server = await serveConsole(cluster, cluster.plan.host, cluster.plan.consolePort, {
-    readOnly,
-    schemaRegistry: schemaRegistry ? { urls: schemaRegistry } : consoleRegistry(registryUrls, cluster.runtime),
-    connect,
-  });
-  cleanUp.push(() => server.close());
-  return server.url;
-}
-
-/** Returns the line that scripts wait for. Its format is documented. */
-function readyLine(
-  cluster: LocalCluster | InProcessCluster,
-  console: string | null,
-  registryUrls: readonly string[],
-  readyMs: number,
-): string {
-  const { plan } = cluster;
-  return JSON.stringify({
-    clusterId: plan.clusterId,
-    bootstrapServers: bootstrapServersOf(plan),
-    brokers: cluster.brokers.map((broker) => ({
-      id: broker.plan.id,
-      pid: broker.pid,
-      host: plan.host,
-      port: broker.plan.port,
-      ...(broker.plan.httpPort === null ? {} : { httpPort: broker.plan.httpPort }),
-      dataDir: broker.plan.dataDir,
-    })),
-    ...(console === null ? {} : { console }),
-    ...(registryUrls.length === 0 ? {} : { registryUrl: registryUrls[0], registryUrls }),
-    ...(plan.security ? { security: clientSettings(plan.security) } : {}),
-    readyMs,
-  });
-}
-
-/**
- * Writes the ready line to a file. The file is replaced atomically, so that programs that poll it
- * never read an incomplete line or a line from an earlier cluster. Returns a function that deletes
- * the file.
- */
-async function reportPorts(
-  { clusterId, security }: ClusterPlan,
-  guardian: Guardian,
-  path: string,
-  line: string,
-): Promise<() => Promise<void>> {
-  guardian.removeFileWith(clusterId, path);
-  try {
-    // The line of a secured cluster has its password.
-    await replaceFile(path, `${line}\n`, security ? 0o600 : 0o666);
-  } catch (error) {
-    throw new Failure(`--ports-file ${path} cannot be written: ${messageOf(error)}.`);
-  }
-  return async () => {
-    // Another `holdfast up` may have replaced the file in the meantime, so delete the file only if
-    // it still belongs to this cluster.
-    const text = await readFile(path, "utf8").catch(() => "");
-    if (text.includes(clusterId)) await rm(path, { force: true });
-  };
-}
-
-async function openInBrowser(url: string): Promise<void> {
-  const { spawn } = await import("node:child_process");
-  const opener = process.platform === "darwin" ? "open" : process.platform === "win32" ? "explorer" : "xdg-open";
-  const child = spawn(opener, [url], { detached: true, stdio: "ignore" });
-  child.on("error", (error) => note(`Could not open the browser: ${messageOf(error)}. The console is at ${url}`));
-  child.unref();
 }

@@ -1,0 +1,162 @@
+import { rm } from "node:fs/promises";
+import { resolve } from "node:path";
+import { REGISTRY_VARIABLE } from "../../admin/registry/own-registry.js";
+import { Guardian } from "../../cluster/guardian.js";
+import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
+import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.js";
+import { bootstrapServersOf, type ClusterPlan } from "../../cluster/plan.js";
+import { clientPropertiesPath } from "../../cluster/security/cluster-security.js";
+import type { ClusterSeed } from "../../embedded/seed/cluster-seed.js";
+import { ExitCode, Failure } from "../../runtime/failure.js";
+import type { ExecOptions } from "../commands/exec.js";
+import type { IsExplicit } from "../commands/up.js";
+import { note } from "../output/output.js";
+import { clusterOptionsFrom, type LaunchOptions } from "./cluster-options.js";
+import {
+  checkOutputs,
+  openInBrowser,
+  readyLine,
+  reportPorts,
+  serveRegistry,
+  startConsole,
+} from "./cluster-services.js";
+import { withOwnCommand } from "./own-command.js";
+import { registerCluster } from "./register-cluster.js";
+import { type StopSignal, StopSignals } from "./stop-signals.js";
+import { describeEnd } from "./up-ends.js";
+
+type Cluster = LocalCluster | InProcessCluster;
+
+interface Shape extends LaunchOptions {
+  readonly composeSeed?: ClusterSeed;
+  readonly registryPort?: number | undefined;
+}
+
+export async function runExec(words: readonly string[], options: ExecOptions, isExplicit: IsExplicit): Promise<void> {
+  const startMs = performance.now();
+  const consolePort = options.consolePort ?? (options.console || options.open ? 0 : null);
+  await checkOutputs({ ...options, console: consolePort !== null });
+  const shape = await shapeOf(options, isExplicit);
+  if (options.portsFile !== undefined) await rm(options.portsFile, { force: true });
+  const stop = new StopSignals();
+  if (options.exitWithParent) stop.starter.watchParent();
+  const cleanUp: (() => Promise<void> | void)[] = [];
+  try {
+    const cluster = await startCluster(shape, options.inProcess === true, stop);
+    const guardian = cluster instanceof LocalCluster ? cluster.guardian : new Guardian();
+    cleanUp.push(() => cluster.stopNow().then(() => guardian.close()));
+    const registryUrls = await serveRegistry(cluster, cleanUp, options.registryPort ?? shape.registryPort);
+    for (const seed of [shape.seed, shape.composeSeed]) await seed?.applyTo(cluster, registryUrls.join(), note);
+    const consoleUrl = await startConsole(cluster, cleanUp, options, registryUrls, consolePort);
+    if (consoleUrl !== null) note(`Console: ${consoleUrl}`);
+    if (consoleUrl !== null && options.open) await openInBrowser(consoleUrl);
+    cleanUp.push(
+      await registerCluster(cluster, guardian, { console: consoleUrl, registryUrls, isForCommand: true }, stop),
+    );
+    if (options.portsFile !== undefined) {
+      const line = readyLine(cluster, consoleUrl, registryUrls, Math.round(performance.now() - startMs));
+      cleanUp.push(await reportPorts(cluster.plan, guardian, resolve(options.portsFile), line));
+    }
+    process.exitCode = await withOwnCommand(guardian, (path) =>
+      runWith(cluster.plan, guardian, words, { ...path, [REGISTRY_VARIABLE]: registryUrls.join() }, stop),
+    );
+  } catch (error) {
+    if (cleanUp.length > 0 || !stop.requested) throw error;
+    // The command was never started, so the exit code must not be 0.
+    process.exitCode = exitCodeOf(await stop.first);
+  } finally {
+    for (const each of cleanUp.reverse()) await each();
+    stop.close();
+  }
+}
+
+async function shapeOf(options: ExecOptions, isExplicit: IsExplicit): Promise<Shape> {
+  if (options.compose === undefined) return clusterOptionsFrom(options, null, isExplicit);
+  const [{ readComposeCluster }, { ClusterSeed }] = await Promise.all([
+    import("../compose/compose-cluster.js"),
+    import("../../embedded/seed/cluster-seed.js"),
+  ]);
+  const base = readComposeCluster(options.compose, process.env, options.secure === true);
+  const shape = await clusterOptionsFrom({ ...options, brokers: base.brokerIds.length, base }, null, isExplicit);
+  for (const text of base.notes) note(text);
+  const topics = base.topics.filter((topic) => !shape.topics.some(({ name }) => name === topic.name));
+  return {
+    ...shape,
+    brokerIds: base.brokerIds,
+    brokerPorts: shape.anyPort || shape.isPortExplicit ? null : base.brokerPorts,
+    registryPort: shape.anyPort ? undefined : base.registryPort,
+    composeSeed: ClusterSeed.ofTopics(base.label, topics),
+  };
+}
+
+async function startCluster(shape: LaunchOptions, isInProcess: boolean, stop: StopSignals): Promise<Cluster> {
+  if (isInProcess) {
+    const { startInProcess } = await import("./start-in-process.js");
+    return startInProcess(shape, shape.isPortExplicit ? "exact" : "any", stop);
+  }
+  // The command gets the addresses from its environment, so any free ports will do, unless the user
+  // chose ports or a data directory.
+  const anyPort = shape.anyPort || (!shape.isPortExplicit && shape.dataDir === null);
+  const observer: ClusterObserver = { onWarning: note };
+  const cluster = await LocalCluster.start({ ...shape, anyPort }, observer, stop.cancel);
+  observer.onBrokerDied = (broker, end) => note(describeEnd(broker, end));
+  return cluster;
+}
+
+/** Runs the command to completion, with `variables` in its environment, and returns its exit code. */
+async function runWith(
+  plan: ClusterPlan,
+  guardian: Guardian,
+  words: readonly string[],
+  variables: Readonly<Record<string, string>>,
+  stop: StopSignals,
+): Promise<number> {
+  // On Windows, npm and many other commands are .cmd files, which `cross-spawn` finds and quotes.
+  const [{ default: spawn }, { Descendants }] = await Promise.all([import("cross-spawn"), import("./descendants.js")]);
+  const [file, ...args] = words;
+  const bootstrapServers = bootstrapServersOf(plan);
+  const env = {
+    ...process.env,
+    ...variables,
+    KAFKA_BROKERS: bootstrapServers,
+    KAFKA_BOOTSTRAP_SERVERS: bootstrapServers,
+    ...(plan.security ? { HOLDFAST_COMMAND_CONFIG: clientPropertiesPath(plan.security) } : {}),
+  };
+  const child = spawn(file, args, { stdio: "inherit", env });
+  const { pid } = child;
+  const ended = new Promise<number>((resolve, reject) => {
+    child.once("error", (error) =>
+      reject(new Failure(`${file} could not be started: ${error.message}.`, "", ExitCode.failure)),
+    );
+    child.once("exit", (code, signal) => resolve(code ?? exitCodeOf(signal ?? "")));
+  });
+  if (pid === undefined) return ended;
+  guardian.addUserProgram(pid);
+  let descendants: InstanceType<typeof Descendants> | null = null;
+  void stop.first.then((signal) => {
+    descendants = new Descendants(pid);
+    // At a terminal, Ctrl-C already reaches the command, because the terminal sends SIGINT to all
+    // foreground processes.
+    if (signal !== "SIGINT" || !hasTerminal()) child.kill(signal);
+  });
+  stop.onSecondRequest = () => child.kill("SIGKILL");
+  const code = await ended;
+  guardian.forget(pid);
+  // Some programs, such as npm, exit on a signal but leave child processes running.
+  (descendants as InstanceType<typeof Descendants> | null)?.end();
+  return code;
+}
+
+function hasTerminal(): boolean {
+  return process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
+}
+
+/**
+ * Signal numbers. Shells report a process killed by a signal with the exit code 128 plus this
+ * number.
+ */
+const SIGNAL_NUMBERS: Record<string, number> = { SIGHUP: 1, SIGINT: 2, SIGKILL: 9, SIGTERM: 15 };
+
+function exitCodeOf(signal: StopSignal | string): number {
+  return 128 + (SIGNAL_NUMBERS[signal] ?? 0);
+}
