@@ -19,7 +19,9 @@ type Cluster struct {
 	BootstrapServers string
 	// BrokerList has the same addresses as a slice.
 	BrokerList []string
-	ClusterID  string
+	// BrokerIDs has the brokers' ids, in the same order.
+	BrokerIDs []int
+	ClusterID string
 	// RegistryURL is the address of the built-in schema registry.
 	RegistryURL string
 	// ConsoleURL is empty without the option "console".
@@ -87,7 +89,7 @@ func (c *Cluster) WithContext(ctx context.Context) *Cluster {
 	return &view
 }
 
-// Broker returns a broker. Ids start at 1.
+// Broker returns a broker. By default, ids start at 1.
 func (c *Cluster) Broker(id int) Broker {
 	c.t.Helper()
 	return c.broker("broker", Fields{"id": id})

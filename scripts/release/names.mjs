@@ -28,12 +28,19 @@ function rulesFor({ repository, npm, pypi, mavenGroup, image }) {
   ];
   const rules = [
     swap(/^package(-lock)?\.json$/, '"name": "', oldNpm, '"', npm),
-    swap(/\.(md|ts)$/, '(from |require\\(|import\\(|["\\[])"', oldNpm, "/(vitest|jest|protocol|sim)", npm),
+    swap(
+      /\.(md|ts)$/,
+      '(from |require\\(|import\\(|["\\[])"',
+      oldNpm,
+      "/(vitest|jest|testcontainers|protocol|sim)",
+      npm,
+    ),
     swap(/\.(md|ts)$/, '(from |require\\(|import\\()"', oldNpm, '"', npm),
     swap(/\.(md|ts)$/, "[ /]", archiveOf(oldNpm), "-[\\d.]+\\.tgz", archiveOf(npm)),
     swap(/pyproject\.toml$/, '^\\[project\\]\\nname = "', oldPypi, '"', pypi),
     swap(/\.md$/, "/", wheelOf(oldPypi), "-[\\d.]+-py3", wheelOf(pypi)),
     swap(/\.(md|xml)$/, "<groupId>|-DgroupId=", oldGroup, "[< ]", mavenGroup),
+    swap(/\.md$/, '["`]', oldGroup, ":holdfast-", mavenGroup),
     swap(/\.(md|ts|mjs|yaml)$/, '[ `"]', oldImage, ":", image),
     swap(/\.(md|yaml)$/, "repository: ", oldImage, ",|$", image),
     swap(
@@ -43,7 +50,7 @@ function rulesFor({ repository, npm, pypi, mavenGroup, image }) {
       "[@=`]|$",
       module,
     ),
-    swap(/\.go$|\/go\.(md|test\.ts)$/, '^\\t"|import \\("', oldModule, '"', module),
+    swap(/\.go$|\/go\.(md|test\.ts)$/, '^\\+?\\t"|import \\("', oldModule, '(/kafka)?"', module),
   ];
   if (repository === null) return rules;
   const scm = `  <url>${repository}</url>\n  <scm>\n    <url>${repository}</url>\n    <connection>scm:git:${repository}.git</connection>\n  </scm>\n`;

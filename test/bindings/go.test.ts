@@ -22,7 +22,7 @@ describe("the Go module, in another module", { skip: unlessOnLinux }, () => {
   });
 
   test("the binding's own tests pass", async () => {
-    await project.run("go -C ../bindings/go test -count=1 .");
+    await project.run("go -C ../bindings/go test -count=1 ./...");
   });
 
   test("a test holds the requests of franz-go", { skip: unlessAllVariants }, async () => {

@@ -1,0 +1,158 @@
+// Package kafka replaces the Kafka module of Testcontainers with one broker that needs no container.
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"reflect"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"holdfast"
+)
+
+// ErrNeedsContainer is the error of the methods and options that only a container has.
+var ErrNeedsContainer = errors.New("this needs a container, but Holdfast runs without one; " +
+	"use Cluster for topics, faults and the schema registry, or run Holdfast's image with Testcontainers")
+
+// KafkaContainer is a running broker.
+type KafkaContainer struct {
+	// Cluster has all methods of Holdfast. In a test, use Cluster.For(t).
+	Cluster *holdfast.Cluster
+	// ClusterID is the value of WithClusterID. The broker reports its own id, as in Testcontainers.
+	ClusterID string
+}
+
+// Env is an option with variables such as KAFKA_NUM_PARTITIONS.
+type Env map[string]string
+
+// WithClusterID sets the field ClusterID.
+func WithClusterID(id string) Env { return Env{"CLUSTER_ID": id} }
+
+// Run starts a broker; the image is not used. An option is an [Env], a [holdfast.Option], or an option of
+// Testcontainers, of which only the variables have an effect.
+func Run(ctx context.Context, image string, options ...any) (*KafkaContainer, error) {
+	env := Env{"KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS": "1"}
+	own := []holdfast.Option{holdfast.Brokers(1), holdfast.With("kafkaConfig", env)}
+	for _, option := range options {
+		switch option := option.(type) {
+		case holdfast.Option:
+			own = append(own, option)
+		case Env:
+			for name, value := range option {
+				env[name] = value
+			}
+		default:
+			if err := customize(env, option); err != nil {
+				return nil, fmt.Errorf("holdfast: option %T: %w", option, err)
+			}
+		}
+	}
+	cluster, err := holdfast.Open(ctx, own...)
+	if err != nil {
+		return nil, err
+	}
+	return &KafkaContainer{cluster, env["CLUSTER_ID"]}, nil
+}
+
+// RunContainer is like Run, without an image.
+func RunContainer(ctx context.Context, options ...any) (*KafkaContainer, error) {
+	return Run(ctx, "", options...)
+}
+
+// customize applies an option of Testcontainers. Reflection keeps Docker's client out of this module's dependencies.
+func customize(env Env, option any) error {
+	if option == nil || !reflect.ValueOf(option).MethodByName("Customize").IsValid() {
+		return errors.New("it must be a kafka.Env, a holdfast.Option or an option of Testcontainers")
+	}
+	method := reflect.ValueOf(option).MethodByName("Customize")
+	request := reflect.New(method.Type().In(0).Elem())
+	for _, result := range method.Call([]reflect.Value{request}) {
+		if err, failed := result.Interface().(error); failed {
+			return err
+		}
+	}
+	for _, name := range []string{"Networks", "Files", "Mounts", "LifecycleHooks"} {
+		if field := request.Elem().FieldByName(name); field.IsValid() && field.Len() > 0 {
+			return fmt.Errorf("%s: %w", name, ErrNeedsContainer)
+		}
+	}
+	for name, value := range request.Elem().FieldByName("Env").Interface().(map[string]string) {
+		env[name] = value
+	}
+	return nil
+}
+
+// Brokers returns the broker's address.
+func (c *KafkaContainer) Brokers(context.Context) ([]string, error) { return c.Cluster.BrokerList, nil }
+
+// Host returns the broker's host.
+func (c *KafkaContainer) Host(context.Context) (string, error) { return "127.0.0.1", nil }
+
+// Port is a port such as "9093/tcp".
+type Port string
+
+// Port returns the number as text.
+func (p Port) Port() string { return strings.TrimSuffix(string(p), "/tcp") }
+
+// Int returns the number, or 0 if the port is invalid.
+func (p Port) Int() int {
+	number, _ := strconv.Atoi(p.Port())
+	return number
+}
+
+// MappedPort returns the broker's port, for Kafka's port in the container.
+func (c *KafkaContainer) MappedPort(_ context.Context, port Port) (Port, error) {
+	if port.Int() != 9092 && port.Int() != 9093 {
+		return "", fmt.Errorf("holdfast: port %s is not mapped; use 9092 or 9093", port)
+	}
+	_, number, _ := strings.Cut(c.Cluster.BrokerList[0], ":")
+	return Port(number + "/tcp"), nil
+}
+
+// Stop shuts the broker down, and keeps its data and port for Start.
+func (c *KafkaContainer) Stop(ctx context.Context, _ *time.Duration) error {
+	for _, id := range c.Cluster.BrokerIDs {
+		if err := c.Cluster.Broker(id).CallContext(ctx, "stop", nil, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Start starts the broker if it is down.
+func (c *KafkaContainer) Start(ctx context.Context) error {
+	return c.Cluster.CallContext(ctx, "healAll", nil, nil)
+}
+
+// Terminate stops the broker and deletes its data. The container may be nil.
+func (c *KafkaContainer) Terminate(context.Context, ...any) error { return TerminateContainer(c) }
+
+// Exec returns ErrNeedsContainer.
+func (c *KafkaContainer) Exec(context.Context, []string, ...any) (int, io.Reader, error) {
+	return 0, nil, fmt.Errorf("holdfast: Exec: %w", ErrNeedsContainer)
+}
+
+// Logs returns ErrNeedsContainer.
+func (c *KafkaContainer) Logs(context.Context) (io.ReadCloser, error) {
+	return nil, fmt.Errorf("holdfast: Logs: %w", ErrNeedsContainer)
+}
+
+// TerminateContainer replaces testcontainers.TerminateContainer. It never fails.
+func TerminateContainer(c *KafkaContainer, _ ...any) error {
+	if c != nil {
+		c.Cluster.Close()
+	}
+	return nil
+}
+
+// CleanupContainer replaces testcontainers.CleanupContainer.
+func CleanupContainer(t testing.TB, c *KafkaContainer, _ ...any) {
+	if c != nil {
+		t.Cleanup(c.Cluster.Close)
+	}
+}
