@@ -71,9 +71,8 @@ jobs:
           cd ../executable
           ./holdfast exec --topic orders:3:3 -- holdfast produce orders hello
       - run: node scripts/release/jars.mjs out
-      - name: Keep only one copy of the JUnit extension
-        if: matrix.target != 'linux-x64'
-        run: rm out/holdfast-junit-*
+      - name: Keep only the runtime jar
+        run: rm out/holdfast-junit-* out/holdfast-quarkus-*
       - name: Build and try the image
         if: runner.os == 'Linux'
         run: |
@@ -90,9 +89,36 @@ jobs:
           path: out
           if-no-files-found: error
 
+  # The extension depends on the runtime jars that its build finds.
+  jars:
+    needs: platforms
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version-file: scripts/release/node-version
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 17
+      - uses: actions/download-artifact@v4
+        with:
+          merge-multiple: true
+          path: out
+      - run: node scripts/release/jars.mjs out
+      - uses: actions/upload-artifact@v4
+        with:
+          name: jars
+          path: |
+            out/holdfast-junit-*
+            out/holdfast-quarkus-*
+          if-no-files-found: error
+
   draft:
     if: github.ref_type == 'tag'
-    needs: [gate, packages, platforms]
+    needs: [gate, packages, platforms, jars]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:

@@ -26,13 +26,6 @@
       <version>0.1.0</version>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>holdfast</groupId>
-      <artifactId>holdfast-runtime</artifactId>
-      <version>0.1.0</version>
-      <classifier>linux-x64</classifier>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
   <build>
     <!-- The defaults of Maven 3.8 know neither Java 17 nor JUnit 5. -->

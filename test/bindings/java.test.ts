@@ -4,6 +4,7 @@ import { after, before, describe, test } from "node:test";
 import { read } from "../house/source.js";
 import { CACHE } from "../support/tools.js";
 import { unlessAllVariants } from "../support/variants.js";
+import { quarkusPom, springPom } from "./maven-projects.js";
 import { blocksOf, UserProject, unlessOnLinux } from "./user-project.js";
 
 /** The tests install the jars here, instead of in the developer's own repository. */
@@ -13,20 +14,14 @@ const CLASSES = ["Billing", "Shop", "Holds", "Binding", "ControlProcess", "Isola
 );
 const forThisMachine = (text: string): string => text.replaceAll("linux-x64", `linux-${process.arch}`);
 
-/** Returns a Spring Boot project with the guide's dependencies. */
-function pom(bootVersion: string, kafka: string): string {
-  const coordinates = (name: string) => name.replace(/(.*):(.*)/, "<groupId>$1</groupId><artifactId>$2</artifactId>");
-  return `<project>
-    <modelVersion>4.0.0</modelVersion>
-    <parent>${coordinates("org.springframework.boot:spring-boot-starter-parent")}<version>${bootVersion}</version></parent>
-    ${coordinates("shop:shop")}
-    <dependencies>
-      <dependency>${coordinates("org.springframework.boot:spring-boot-starter-test")}</dependency>
-      <dependency>${coordinates(kafka)}</dependency>
-      ${forThisMachine(blocksOf("junit", "xml")[0])}
-    </dependencies>
-  </project>`;
-}
+const EMBEDDED_KAFKA = ["spring-kafka", "spring-kafka-test"].map((name) => `org.springframework.kafka:${name}`);
+const SWITCHED = [
+  ...EMBEDDED_KAFKA,
+  "org.apache.kafka:kafka-streams",
+  "org.springframework.boot:spring-boot-testcontainers",
+];
+const BINDER = "org.springframework.cloud:spring-cloud-stream-binder-kafka";
+const SWITCHED_CLASSES = ["EmbeddedTest", "WithoutContextTest", "ContainerTest", "RedirectTest"];
 
 describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
   const [build, runTests, installFiles] = blocksOf("junit", "sh").map(forThisMachine);
@@ -38,6 +33,8 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
     Object.assign(project.environment, {
       MAVEN_OPTS: `${MAVEN_OPTS} -Dmaven.repo.local=${REPOSITORY}`,
       JAVA_TOOL_OPTIONS: `${JAVA_TOOL_OPTIONS} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData`,
+      // No test may reach the developer's Docker.
+      DOCKER_HOST: `unix://${project.folder}/no-docker.sock`,
       XDG_CACHE_HOME: join(project.folder, "cache"),
     });
     await project.run(build);
@@ -57,7 +54,7 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
   }
 
   test("the guide's first test passes in the example project", async () => {
-    project.write("first/pom.xml", forThisMachine(read("examples/junit/pom.xml")));
+    project.write("first/pom.xml", read("examples/junit/pom.xml"));
     project.write("first/src/test/java/shop/FirstTest.java", blocksOf("junit", "java")[0]);
     assert.match(await project.run(`cd first; ${runTests}`), /Tests run: 1, Failures: 0, Errors: 0, Skipped: 0/);
   });
@@ -68,13 +65,17 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
     assert.match(await project.run(list("javadoc")), /^holdfast\/Cluster.html$/m);
   });
 
+  test("the runtime has the POM that Gradle needs", async () => {
+    assert.match(await project.run(`cat ${REPOSITORY}/holdfast/holdfast-runtime/*/*.pom`), /<packaging>pom</);
+  });
+
   test("the built jars can be installed without the clone", { skip: unlessAllVariants }, async () => {
     await project.run(`rm -r ${REPOSITORY}/holdfast; mkdir other; cp -R vendor other; cd other; ${installFiles}`);
     assert.match(await project.run(`cd first; ${runTests}`), /BUILD SUCCESS/);
   });
 
   test("the guide's examples and the binding's own tests pass with Spring Boot 3 and JUnit 5", async () => {
-    project.write("pom.xml", pom("3.5.6", "org.springframework.kafka:spring-kafka"));
+    project.write("pom.xml", springPom("3.5.6", "org.springframework.kafka:spring-kafka"));
     const output = await assertTestsPass();
     assert.match(output, /num.partition\b.*did you mean num.partitions\?/);
     assert.match(output, /DirtyContextTest: .* the changes of @BeforeAll are lost/);
@@ -86,16 +87,52 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
   });
 
   test("the same tests pass with Spring Boot 4 and JUnit 6", { skip: unlessAllVariants }, async () => {
-    project.write("pom.xml", pom("4.0.0", "org.springframework.boot:spring-boot-starter-kafka"));
+    project.write("pom.xml", springPom("4.0.0", "org.springframework.boot:spring-boot-starter-kafka"));
     await assertTestsPass();
   });
 
   test("JUnit 5.11 runs the guide's tests, and rejects concurrent ones", { skip: unlessAllVariants }, async () => {
-    project.write("pom.xml", pom("3.5.6", "org.springframework.kafka:spring-kafka"));
+    project.write("pom.xml", springPom("3.5.6", "org.springframework.kafka:spring-kafka"));
     const old = "-Djunit-jupiter.version=5.11.4 -Dmaven.test.failure.ignore -Dtest=BillingTest,IsolationTest";
     const output = await assertTestsPass(old, []);
     assert.match(output, /Tests run: 5, Failures: 0, Errors: 0, .* in shop.BillingTest/);
     assert.match(output, /Remove @Execution\(CONCURRENT\), or use JUnit 5.12/);
+  });
+
+  async function assertSwitchedTestsPass(folder: string, pom: string, classes: string[]): Promise<void> {
+    project.write(`${folder}/pom.xml`, pom);
+    project.write(
+      `${folder}/src/main/resources/application.properties`,
+      read("test/bindings/switching/application.properties"),
+    );
+    for (const name of classes)
+      project.write(`${folder}/src/test/java/switched/${name}.java`, read(`test/bindings/switching/${name}.java`));
+    await assertTestsPass(`--file ${folder}`, classes);
+  }
+
+  test("switched tests pass with Spring Boot 3 and Testcontainers 1", async () => {
+    const pom = springPom("3.5.6", ...SWITCHED, `${BINDER}:4.3.0`, "org.testcontainers:junit-jupiter");
+    await assertSwitchedTestsPass("boot-3", pom, SWITCHED_CLASSES);
+  });
+
+  test("switched tests pass with Spring Boot 4 and Testcontainers 2", { skip: unlessAllVariants }, async () => {
+    const own = [
+      "org.springframework.boot:spring-boot-starter-kafka",
+      "org.testcontainers:testcontainers-junit-jupiter",
+    ];
+    await assertSwitchedTestsPass(
+      "boot-4",
+      springPom("4.0.0", ...SWITCHED, `${BINDER}:5.0.0`, ...own),
+      SWITCHED_CLASSES,
+    );
+  });
+
+  test("switched tests pass with Spring Boot 3.0, whose broker is a class", { skip: unlessAllVariants }, async () => {
+    await assertSwitchedTestsPass("boot-3.0", springPom("3.0.13", ...EMBEDDED_KAFKA), SWITCHED_CLASSES.slice(0, 2));
+  });
+
+  test("switched tests pass with Quarkus", async () => {
+    await assertSwitchedTestsPass("quarkus", quarkusPom("3.33.2"), ["DevServicesTest"]);
   });
 
   test("killing the JVM leaves no process or directory", async () => {

@@ -93,7 +93,7 @@ public final class Cluster extends Client implements AutoCloseable {
     return new Namespace(remote.open("namespace", Map.of()));
   }
 
-  /** Returns a broker. Ids start at 1. */
+  /** Returns a broker. By default, ids start at 1. */
   public Broker broker(int id) {
     return new Broker(remote.open("broker", Map.of("id", id)));
   }

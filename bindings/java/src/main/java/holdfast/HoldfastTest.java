@@ -15,7 +15,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /**
  * Runs a test class with a Kafka cluster, and undoes each test's changes to it. Constructors, tests
  * and lifecycle methods may take a {@link Cluster} parameter. In a Spring test, the cluster is also
- * a bean, and {@code spring.kafka.bootstrap-servers} points to it.
+ * a bean, and all clients and binders that Spring Boot configures connect to it.
  */
 @Documented
 @Inherited

@@ -15,21 +15,27 @@ import java.util.zip.ZipInputStream;
 
 /** Finds the program to run: HOLDFAST_BIN, or the contents of the runtime jar. */
 final class Installation {
+  private static final List<String> PLATFORMS =
+      List.of("linux-x64", "linux-arm64", "darwin-arm64", "darwin-x64", "win32-x64", "win32-arm64");
+
   private Installation() {}
 
   static synchronized List<String> controlCommand() {
     String program = System.getenv("HOLDFAST_BIN");
     if (program != null && !program.isEmpty()) return List.of(program, "control");
-    String platform = platform();
+    String platform = Stream.concat(Stream.of(platform()), PLATFORMS.stream())
+        .filter(each -> Installation.class.getResource("/holdfast-runtime/" + each + ".sha256") != null)
+        .findFirst()
+        .orElseThrow(() -> new HoldfastException("UNSUPPORTED", "Holdfast's runtime is not on the class path. Add the "
+            + "dependency holdfast:holdfast-runtime with the classifier " + platform() + ", or set HOLDFAST_BIN."));
     String node = platform.startsWith("win") ? "node.exe" : "node";
     try (InputStream hash = Installation.class.getResourceAsStream("/holdfast-runtime/" + platform + ".sha256")) {
-      if (hash == null) {
-        throw new HoldfastException("UNSUPPORTED", "Holdfast's runtime is not on the class path. Add the dependency "
-            + "holdfast:holdfast-runtime with the classifier " + platform + ", or set HOLDFAST_BIN.");
-      }
       Path folder = cache().resolve("runtime-" + new String(hash.readNBytes(16), UTF_8));
       if (!Files.isDirectory(folder)) unpack("/holdfast-runtime/" + platform + ".zip", folder, node);
-      return List.of(folder.resolve(node).toString(), folder.resolve("bin/holdfast.js").toString(), "control");
+      // Apart from Node, the runtime of any platform works everywhere.
+      boolean isOwn = platform.equals(platform());
+      if (!isOwn) Cluster.warn("Holdfast has no runtime jar for " + platform() + ", so it needs Node on the PATH.");
+      return List.of(isOwn ? folder.resolve(node).toString() : "node", folder.resolve("bin/holdfast.js").toString(), "control");
     } catch (IOException error) {
       throw new HoldfastException("FAILED", "Holdfast could not be unpacked into " + cache() + ": " + error
           + ". Set XDG_CACHE_HOME to a writable directory.", error);

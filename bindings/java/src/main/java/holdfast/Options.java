@@ -86,7 +86,7 @@ public final class Options {
         .with("console", test.console());
   }
 
-  private static String nameOf(String topic) {
+  static String nameOf(String topic) {
     return topic.split(":", 2)[0];
   }
 

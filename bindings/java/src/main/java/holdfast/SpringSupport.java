@@ -1,13 +1,12 @@
 package holdfast;
 
-import java.util.HashMap;
+import holdfast.spring.ClusterBeans;
 import java.util.List;
-import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
-import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.test.context.ContextConfigurationAttributes;
 import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.ContextCustomizerFactory;
@@ -20,8 +19,6 @@ import org.springframework.test.context.junit.jupiter.SpringExtension;
  * because Spring reuses contexts for later classes. Spring finds this class through spring.factories.
  */
 final class SpringSupport implements ContextCustomizerFactory {
-  private static final String BEAN = "holdfastCluster";
-
   @Override
   public ContextCustomizer createContextCustomizer(Class<?> testClass, List<ContextConfigurationAttributes> configs) {
     HoldfastTest test = TestContextAnnotationUtils.findMergedAnnotation(testClass, HoldfastTest.class);
@@ -29,7 +26,7 @@ final class SpringSupport implements ContextCustomizerFactory {
   }
 
   static Cluster cluster(ExtensionContext context) {
-    return SpringExtension.getApplicationContext(context).getBean(BEAN, Cluster.class);
+    return ClusterBeans.clusterOf(SpringExtension.getApplicationContext(context));
   }
 
   /** Returns whether Spring injects the parameter. JUnit rejects a parameter that has two resolvers. */
@@ -41,17 +38,14 @@ final class SpringSupport implements ContextCustomizerFactory {
   private record Customizer(HoldfastTest test) implements ContextCustomizer {
     @Override
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration config) {
-      Cluster cluster = Cluster.start(Options.of(test, context.getEnvironment()::resolveRequiredPlaceholders));
-      var beans = (DefaultSingletonBeanRegistry) context.getBeanFactory();
-      beans.registerSingleton(BEAN, cluster);
-      // The first bean is destroyed last, so the application's clients can close cleanly.
-      beans.registerDisposableBean(BEAN, cluster::close);
-      var properties = new HashMap<String, Object>();
-      Map<String, Object> client = cluster.clientProperties();
-      properties.put("spring.kafka.bootstrap-servers", client.remove("bootstrap.servers"));
-      properties.put("holdfast.registry-url", cluster.registryUrl());
-      client.forEach((name, value) -> properties.put("spring.kafka.properties." + name, value));
-      context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("holdfast", properties));
+      ConfigurableEnvironment environment = context.getEnvironment();
+      Cluster cluster = Cluster.start(Options.of(test, environment::resolveRequiredPlaceholders));
+      var topics = Stream.of(test.topics()).map(environment::resolveRequiredPlaceholders).map(Options::nameOf).toList();
+      new ClusterBeans(cluster, topics, 1).addTo(context);
+      var properties = new SpringProperties(cluster);
+      properties.applyTo(environment.getPropertySources());
+      // Other customizers and @PropertySource add their sources later.
+      context.addBeanFactoryPostProcessor(beans -> properties.applyTo(environment.getPropertySources()));
     }
   }
 }

@@ -1,0 +1,66 @@
+package switched;
+
+import static org.junit.jupiter.api.Assertions.*;
+
+import holdfast.testcontainers.*;
+import java.util.List;
+import org.junit.jupiter.api.*;
+import org.junit.jupiter.api.function.Executable;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.testcontainers.lifecycle.TestcontainersLifecycleApplicationContextInitializer;
+import org.springframework.boot.testcontainers.service.connection.ServiceConnection;
+import org.springframework.context.annotation.*;
+import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.test.annotation.DirtiesContext;
+import org.testcontainers.images.builder.Transferable;
+import org.testcontainers.junit.jupiter.*;
+
+@SpringBootTest(properties = "spring.kafka.producer.value-serializer=org.apache.kafka.common.serialization.StringSerializer")
+@Testcontainers
+@DirtiesContext
+class ContainerTest {
+  @Container @ServiceConnection
+  static KafkaContainer kafka = new KafkaContainer("apache/kafka:4.0.0").withEnv("KAFKA_NUM_PARTITIONS", "5");
+
+  @Configuration
+  @EnableAutoConfiguration
+  static class Shop {}
+
+  @EnableAutoConfiguration
+  static class WithBean {
+    @Bean
+    @ServiceConnection
+    ConfluentKafkaContainer kafka() {
+      return new ConfluentKafkaContainer("confluentinc/cp-kafka:7.8.0");
+    }
+  }
+
+  @Test
+  void aFieldIsTheServiceConnection(@Autowired KafkaTemplate<Object, Object> template) throws Exception {
+    template.send("orders", 4, null, "tea").get();
+    assertEquals("tea", kafka.cluster().waitForRecord("orders").text());
+    assertEquals(kafka.cluster().broker(1).address(), kafka.getHost() + ":" + kafka.getMappedPort(9092));
+  }
+
+  @Test
+  void aBeanIsTheServiceConnection() {
+    new ApplicationContextRunner()
+        .withInitializer(new TestcontainersLifecycleApplicationContextInitializer())
+        .withUserConfiguration(WithBean.class)
+        .run(context -> assertEquals(
+            List.of(context.getBean(ConfluentKafkaContainer.class).getBootstrapServers()),
+            context.getBean(KafkaTemplate.class).getProducerFactory().getConfigurationProperties().get("bootstrap.servers")));
+  }
+
+  @Test
+  void methodsThatNeedAContainerGiveAdvice() {
+    List<Executable> calls =
+        List.of(() -> kafka.execInContainer("ls"), kafka::getLogs, () -> kafka.copyFileToContainer(Transferable.of(""), "/a"));
+    for (Executable call : calls) {
+      assertTrue(assertThrows(UnsupportedOperationException.class, call).getMessage().contains("Use cluster()"));
+    }
+  }
+}
