@@ -6,6 +6,7 @@ import { FEATURES } from "./features.js";
 import { RECORDS } from "./records.js";
 import type { Rows } from "./row.js";
 import { SCALE } from "./scale.js";
+import { SPRING } from "./spring.js";
 import { STARTS } from "./starts.js";
 import { WARM } from "./warm.js";
 
@@ -18,6 +19,7 @@ export const ROWS: Rows = {
   ...FEATURES,
   ...CONSOLE,
   ...CROWDS,
+  ...SPRING,
   // These come last, because their clusters keep running.
   ...WARM,
 };
