@@ -31,6 +31,7 @@ export interface LocalClusterOptions {
   readonly brokerPorts?: readonly number[] | null;
   /** Ids of the brokers of a temporary cluster. By default, they count from 1. */
   readonly brokerIds?: readonly number[] | undefined;
+  readonly advertisedHost?: ClusterPlan["advertisedHost"];
   readonly anyPort: boolean;
   /** Whether ports are chosen although the data directory has some, because its first start lost one. */
   readonly ignoresSavedPorts?: boolean;

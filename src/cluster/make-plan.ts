@@ -1,5 +1,4 @@
 import { mkdir, writeFile } from "node:fs/promises";
-import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { formatProperties } from "../core/config/properties.js";
 import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.js";
@@ -23,6 +22,7 @@ import {
   chooseConsolePort,
   choosePorts,
   findTakenOnSecondHost,
+  ipv6Loopback,
   portsForBrokers,
   releasePorts,
   requirePorts,
@@ -64,7 +64,7 @@ export async function makePlan(
   async function plan(directory: string, saved: ExistingCluster | null): Promise<ClusterPlan> {
     if (saved !== null) checkExisting(directory, saved);
     else if (!options.secure && !options.from) requireAuthorizedBrokers(options.properties);
-    const secondHost = hasIpv6Loopback() ? IPV6_LOOPBACK : null;
+    const secondHost = ipv6Loopback();
     const { ports, conflictingPort, consoleMovedFrom } =
       saved === null || saved.ports === null || options.ignoresSavedPorts
         ? await reserveNewPorts(saved?.brokerCount ?? options.brokers, secondHost)
@@ -84,6 +84,7 @@ export async function makePlan(
       directory,
       ephemeral,
       host: HOST,
+      advertisedHost: options.advertisedHost,
       secondHost: taken === null ? secondHost : null,
       brokers: ports.brokers.map((_, index) =>
         brokerPlan(directory, engine, ports, options.brokerIds?.[index] ?? index + 1, index),
@@ -181,10 +182,6 @@ export async function makePlan(
       throw error;
     }
   }
-}
-
-function hasIpv6Loopback(): boolean {
-  return Object.values(networkInterfaces()).some((each) => each?.some(({ address }) => address === IPV6_LOOPBACK));
 }
 
 function brokerPlan(directory: string, engine: Engine, ports: ClusterPorts, id: number, index: number): BrokerPlan {

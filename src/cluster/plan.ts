@@ -11,6 +11,8 @@ export interface ClusterPlan {
   /** Whether the data is deleted when the cluster stops. */
   readonly ephemeral: boolean;
   readonly host: string;
+  /** The name under which brokers report themselves to clients, instead of their address. */
+  readonly advertisedHost?: "localhost" | undefined;
   /**
    * A second address at which brokers accept clients on the same ports, because `localhost` may
    * resolve to either address. Null if the machine has no second address.
@@ -68,11 +70,12 @@ export function brokerProperties(plan: Omit<ClusterPlan, "ports">, broker: Broke
   const { security = null } = plan;
   const protocol = security === null ? "PLAINTEXT" : "SASL_SSL";
   const mainListener = [`${protocol}://${plan.host}:${broker.port}`];
+  const advertised = `${plan.advertisedHost ?? plan.host}:${broker.port}`;
   const secondListener =
     plan.secondHost === null ? [] : [`${SECOND_LISTENER}://${bracketIpv6(plan.secondHost)}:${broker.port}`];
   // Clients that connect to the second address receive the main address in responses, like all
   // other clients.
-  const secondAdvertised = secondListener.map(() => `${SECOND_LISTENER}://${plan.host}:${broker.port}`);
+  const secondAdvertised = secondListener.map(() => `${SECOND_LISTENER}://${advertised}`);
   const listeners = [protocol, "CONTROLLER", ...secondListener.map(() => SECOND_LISTENER), ...names];
   const additionalListeners = names.map(
     (name, index) => `${name}://${bracketIpv6(plan.advertise[index].bind)}:${broker.advertisedPorts[index]}`,
@@ -90,7 +93,7 @@ export function brokerProperties(plan: Omit<ClusterPlan, "ports">, broker: Broke
       ...secondListener,
       ...additionalListeners,
     ].join(","),
-    "advertised.listeners": [...mainListener, ...secondAdvertised, ...additionalAdvertised].join(","),
+    "advertised.listeners": [`${protocol}://${advertised}`, ...secondAdvertised, ...additionalAdvertised].join(","),
     "controller.listener.names": "CONTROLLER",
     "inter.broker.listener.name": protocol,
     "listener.security.protocol.map": listeners.map((name) => `${name}:${protocol}`).join(","),

@@ -1,4 +1,5 @@
 import { createConnection, createServer } from "node:net";
+import { networkInterfaces } from "node:os";
 import { ExitCode, Failure } from "../runtime/failure.js";
 import { BLOCK_PORTS, freePorts, reservePorts, takePorts } from "./port-blocks.js";
 
@@ -293,4 +294,13 @@ async function reserveAnyPorts(
     advertised: Array.from({ length: preferences.brokers }, () => take(preferences.advertised)),
     console: preferences.consolePort === null ? null : take(1)[0],
   };
+}
+
+/** Returns the second address that `localhost` may resolve to, or null if this machine lacks it. */
+export function ipv6Loopback(): string | null {
+  return (
+    Object.values(networkInterfaces())
+      .flat()
+      .find((each) => each?.address === "::1")?.address ?? null
+  );
 }

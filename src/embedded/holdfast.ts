@@ -96,7 +96,7 @@ export class Holdfast implements AsyncDisposable {
 
     constructor(holdfast: Holdfast, broker: RunningBroker) {
       this.id = broker.plan.id;
-      this.host = holdfast.#cluster.plan.host;
+      this.host = holdfast.#cluster.plan.advertisedHost ?? holdfast.#cluster.plan.host;
       this.port = broker.plan.port;
       this.#holdfast = holdfast;
       this.#broker = broker;
@@ -150,8 +150,8 @@ export class Holdfast implements AsyncDisposable {
     console: ConsoleHandle | null,
     registry: RegistryPort | null,
   ) {
-    const { host, brokers, clusterId, security } = cluster.plan;
-    this.brokerList = brokers.map(({ port }) => `${host}:${port}`);
+    const { host, advertisedHost = host, brokers, clusterId, security } = cluster.plan;
+    this.brokerList = brokers.map(({ port }) => `${advertisedHost}:${port}`);
     this.brokerIds = brokers.map(({ id }) => id);
     this.bootstrapServers = this.brokerList.join(",");
     if (console !== null) this.consoleUrl = console.url;

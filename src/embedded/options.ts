@@ -47,8 +47,8 @@ export interface ClusterOptions {
   readonly properties?: Readonly<Record<string, string>>;
   /**
    * The configs or `KAFKA_*` variables of a broker that this cluster replaces. Its id becomes the first
-   * id, and topics have one replica by default, as in Kafka. Its listeners, directories and quorum are
-   * ignored, as are unknown configs. The other options take precedence.
+   * id, the host is "localhost", and topics have one replica by default. Its listeners, directories and
+   * quorum are ignored, as are unknown configs. The other options take precedence.
    */
   readonly kafkaConfig?: Readonly<Record<string, string>>;
   /**
@@ -90,6 +90,7 @@ export interface ResolvedOptions {
    */
   readonly brokers: number | null;
   readonly brokerIds?: readonly number[];
+  readonly advertisedHost?: "localhost";
   readonly ports: readonly number[] | null;
   readonly from: ClusterSnapshot | null;
   readonly dataDir: string | null;

@@ -23,6 +23,11 @@ test("KafkaContainer is one broker with the container's variables", async (conte
   await container.restart();
   assert.deepEqual(await consume(kafka, "orders", "readers", 1), ["tea"]);
   assert.equal((await container.cluster.leader("orders", 3)).id, 1);
+  const admin = kafka.admin();
+  context.after(() => admin.disconnect());
+  assert.deepEqual((await admin.describeCluster()).brokers, [
+    { nodeId: 1, host: "localhost", port: container.getMappedPort(9093) },
+  ]);
   assert.deepEqual(container.cluster.warnings, []);
   assert.throws(() => container.exec(["ls"]), /exec\(\) needs a container.*Use `cluster`/);
 });

@@ -91,7 +91,10 @@ func customize(env Env, option any) error {
 func (c *KafkaContainer) Brokers(context.Context) ([]string, error) { return c.Cluster.BrokerList, nil }
 
 // Host returns the broker's host.
-func (c *KafkaContainer) Host(context.Context) (string, error) { return "127.0.0.1", nil }
+func (c *KafkaContainer) Host(context.Context) (string, error) { return "localhost", nil }
+
+// GetContainerID returns a name for logs, which Docker does not know.
+func (c *KafkaContainer) GetContainerID() string { return "holdfast-" + c.Cluster.ClusterID }
 
 // Port is a port such as "9093/tcp".
 type Port string

@@ -20,6 +20,7 @@ export interface ComposeCluster {
   /** The option and its path, for messages. */
   readonly label: string;
   readonly brokerIds: readonly number[];
+  readonly advertisedHost: "localhost" | undefined;
   /** Null if a broker has no fixed port. */
   readonly brokerPorts: readonly number[] | null;
   readonly registryPort: number | undefined;
@@ -59,6 +60,7 @@ function clusterOf(all: readonly Service[], isSecure: boolean): Omit<ComposeClus
   if (others.length > 0) notes.push(`Not started: ${others.map(({ name }) => name).join(", ")}.`);
   return {
     brokerIds: distinct("id", brokers.map(idOf)),
+    advertisedHost: brokers[0].config.listeners().some(({ host }) => host === "127.0.0.1") ? undefined : "localhost",
     brokerPorts: ports.length === brokers.length ? distinct("port", ports) : null,
     registryPort: registry && registryPort(registry),
     properties: sharedProperties(brokers, notes),

@@ -82,6 +82,7 @@ async function shapeOf(options: ExecOptions, isExplicit: IsExplicit): Promise<Sh
   const topics = base.topics.filter((topic) => !shape.topics.some(({ name }) => name === topic.name));
   return {
     ...shape,
+    advertisedHost: base.advertisedHost,
     brokerIds: base.brokerIds,
     brokerPorts: shape.anyPort || shape.isPortExplicit ? null : base.brokerPorts,
     registryPort: shape.anyPort ? undefined : base.registryPort,

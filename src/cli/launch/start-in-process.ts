@@ -40,6 +40,7 @@ export async function startInProcess(
       brokers: from === null || shape.isBrokerCountExplicit ? brokers : null,
       dataDir: null,
       ports: shape.brokerPorts ?? ports,
+      advertisedHost: shape.advertisedHost,
       brokerIds: shape.brokerIds,
       properties,
       from,

@@ -22,7 +22,15 @@ import type { Corruption, CorruptionSpec } from "../faults/corruption.js";
 import { type PowerLoss, PowerLosses, powerLossOf } from "../faults/power-losses.js";
 import { hasLogBytes } from "../log-bytes.js";
 import { type BrokerPlan, brokerProperties, type ClusterPlan } from "../plan.js";
-import { type ClusterPorts, choosePorts, portsForBrokers, releasePorts, requirePorts } from "../port-plan.js";
+import {
+  type ClusterPorts,
+  choosePorts,
+  findTakenOnSecondHost,
+  ipv6Loopback,
+  portsForBrokers,
+  releasePorts,
+  requirePorts,
+} from "../port-plan.js";
 import { retryOnOtherPorts } from "../port-race.js";
 import { RequestTap } from "../requests/request-tap.js";
 import { type RunningCluster, requireBroker, subscribeToAll } from "../running-cluster.js";
@@ -55,6 +63,7 @@ export interface InProcessOptions {
   readonly brokers: number | null;
   /** Ids of the brokers of a new cluster in memory. By default, they count from 1. */
   readonly brokerIds?: readonly number[] | undefined;
+  readonly advertisedHost?: ClusterPlan["advertisedHost"];
   /** Data directory; null to keep all data in memory. */
   readonly dataDir: string | null;
   /** Client ports, one per broker; null for any free ports. */
@@ -188,6 +197,7 @@ export class InProcessCluster implements RunningCluster {
       const ids = (options.from ?? options).brokerIds;
       const layout = {
         ...buildPlan(clusterId, directory, opened === null, ports, properties, ids),
+        ...(await hostNames(options, ports)),
         security,
         consolePort,
       };
@@ -584,6 +594,16 @@ async function chooseClusterPorts(options: InProcessOptions): Promise<ClusterPor
   const brokers = options.brokers ?? options.from?.disks.length ?? DEFAULT_BROKERS;
   const preferences = { brokers, host: HOST, port: 0, consolePort: null, advertised: 0, any: true, strict: true };
   return (await choosePorts(preferences)).ports;
+}
+
+/** Brokers that call themselves `localhost` also listen on its second address, if their ports are free there. */
+async function hostNames(
+  { advertisedHost }: InProcessOptions,
+  ports: ClusterPorts,
+): Promise<Pick<ClusterPlan, "advertisedHost" | "secondHost">> {
+  const secondHost = advertisedHost === undefined ? null : ipv6Loopback();
+  const isFree = (await findTakenOnSecondHost({ secondHost }, ports.brokers)) === null;
+  return { advertisedHost, secondHost: isFree ? secondHost : null };
 }
 
 /** Throws a `Failure` if the cluster in the directory differs from the requested one. */

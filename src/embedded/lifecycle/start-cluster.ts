@@ -33,10 +33,20 @@ export async function startCluster(
   options: ResolvedOptions,
   secure: boolean | "oauth",
 ): Promise<LocalOrInProcessCluster> {
-  const { brokers, brokerIds, dataDir, from, ports, properties, readyTimeoutMs } = options;
+  const { brokers, brokerIds, advertisedHost, dataDir, from, ports, properties, readyTimeoutMs } = options;
   if (options.mode === "in-process") {
     const { InProcessCluster } = await import("../../cluster/in-process/in-process-cluster.js");
-    return InProcessCluster.start({ brokers, brokerIds, dataDir, from, ports, properties, readyTimeoutMs, secure });
+    return InProcessCluster.start({
+      brokers,
+      brokerIds,
+      advertisedHost,
+      dataDir,
+      from,
+      ports,
+      properties,
+      readyTimeoutMs,
+      secure,
+    });
   }
   const { DEFAULT_OPTIONS, LocalCluster } = await import("../../cluster/local-cluster.js");
   return LocalCluster.start({
@@ -47,6 +57,7 @@ export async function startCluster(
     dataDir,
     anyPort: true,
     brokerIds,
+    advertisedHost,
     brokerPorts: ports,
     consolePort: null,
     properties,

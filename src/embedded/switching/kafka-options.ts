@@ -12,9 +12,10 @@ export function resolveWithKafkaConfig(options: ClusterOptions): ResolvedOptions
   }
   const { brokers, properties } = resolveOptions(options);
   const first = config.id() ?? 1;
-  return resolveOptions({
+  const resolved = resolveOptions({
     ...(first === 1 ? {} : { brokerIds: Array.from({ length: brokers ?? 3 }, (_, index) => first + index) }),
     ...options,
     properties: { ...config.properties(), ...properties },
   });
+  return { ...resolved, advertisedHost: "localhost" };
 }

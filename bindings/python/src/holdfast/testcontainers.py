@@ -55,7 +55,7 @@ class KafkaContainer:
         return self.cluster.bootstrap_servers
 
     def get_container_host_ip(self) -> str:
-        return "127.0.0.1"
+        return "localhost"
 
     def get_exposed_port(self, port: int | str) -> int:
         if not self._is_own(port):

@@ -69,7 +69,7 @@ public abstract class HoldfastContainer<S extends HoldfastContainer<S>> extends 
 
   @Override
   public String getHost() {
-    return "127.0.0.1";
+    return "localhost";
   }
 
   @Override
