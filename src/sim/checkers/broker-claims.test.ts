@@ -127,3 +127,10 @@ test("a log may start after a young record only if a compaction has seen the rec
   assert.throws(() => raiseStart(1, 1), /lets offset 0 go/);
   assert.throws(() => raiseStart(2, 2), /lets offset 1 go/);
 });
+
+test("without a fault, a broker may miss a file only of a replica that was moved away, and find no bad batch", () => {
+  const { damage } = setUp();
+  damage.onHole(LOG, `${SEGMENT} is missing or empty`, true);
+  assert.throws(() => damage.onHole(LOG, `${SEGMENT} is missing or empty`, false), /no fault caused/);
+  assert.throws(() => damage.onHole(LOG, "a batch has a wrong CRC", true), /no fault caused/);
+});

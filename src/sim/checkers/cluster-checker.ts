@@ -270,7 +270,9 @@ export class ClusterChecker {
   }
 
   onHole(log: LogProbe, detail: string): void {
-    this.currentState()?.damage.onHole(log, detail);
+    const state = this.currentState();
+    const shadow = state && this.partitions.get(`${log.topicId}/${log.partition}`)?.shadows.get(state.node.id);
+    state?.damage.onHole(log, detail, shadow?.wasMovedAway === true);
   }
 
   /** Called when the current node grants its vote in a response. */
@@ -470,6 +472,9 @@ export class ClusterChecker {
     // other checks cover their recovery.
     for (const member of counted) if (this.world.nodes[member - 1].damaged) counted.delete(member);
     counted.add(id);
+    // The leader may be the first to apply a config, within this event.
+    const image = state.probe?.image;
+    if (image && image.offset > (this.committed?.offset ?? -1)) this.onCommitted(image);
     checker.onLeaderHighWatermark(id, to, partition.leaderEpoch, counted, this.world.isDurable);
     checker.committedAtUs = this.world.simulation.nowUs;
     this.world.count("high watermark advanced");

@@ -69,9 +69,11 @@ export class DamageChecker {
   }
 
   /** Called when the broker finds a hole. Repairs must not hide a bug that damages its own files. */
-  onHole({ topic, partition }: LogProbe, detail: string): void {
+  onHole({ topic, partition }: LogProbe, detail: string, wasMovedAway: boolean): void {
     // A failed sync damages files too, and marks the node.
     if (this.wasEverHit || this.node.damaged) return;
+    // See `checkClaim`. An outdated inventory explains a missing file, but no bad batch.
+    if (wasMovedAway && detail.endsWith("is missing or empty")) return;
     throw new Violation(35, `${topic}-${partition}: node ${this.node.id} found damage that no fault caused: ${detail}`);
   }
 

@@ -2,6 +2,7 @@ import { type Task, TaskRunner } from "../../core/base/tasks.js";
 import { readNote } from "../../core/metadata/undo-notes.js";
 import { Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
+import type { MissingRecords } from "../../core/undo/missing.js";
 import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import { RESTORED_PREFIX } from "../checkers/partition-checker.js";
 import { Violation } from "../checkers/violation.js";
@@ -37,6 +38,15 @@ export const UNDO_PROPERTIES = {
 /** Returns the scenario with mistakes and undos. It has no restore of the cluster, which would replace their client. */
 export function withUndo(scenario: Scenario): Scenario {
   return { ...scenario, restore: undefined, hasUndo: true };
+}
+
+/**
+ * Returns whether an operator who has heard all brokers uses `--accept-loss`. The judge still needs a reason for each
+ * missing record. A topic that was deleted right after its replicas crashed is whole, but no copy is verified.
+ */
+export function mayAcceptLoss(missing: readonly MissingRecords[], isDeleted: boolean, refusals: number): boolean {
+  if (missing.length === 0) return false;
+  return isDeleted ? refusals >= MAX_REFUSALS && missing.every(({ ranges }) => ranges.length === 0) : refusals > 0;
 }
 
 /** A topic that suffers one mistake. */
@@ -219,8 +229,7 @@ export class UndoRun {
       if (listed != null && entry === undefined) refusals++;
       if (entry === undefined) continue;
       const order = { action: "restore", attempt: `${name} ${attempt}`, id: entry.id, topicId, name, replaces };
-      // Like an operator, accept a loss only if no broker can bring more. The judge still needs a reason for it.
-      const acceptsLoss = !isDeleted && refusals > 0 && entry.missing.length > 0 && listed?.missingBrokers.length === 0;
+      const acceptsLoss = listed?.missingBrokers.length === 0 && mayAcceptLoss(entry.missing, isDeleted, refusals);
       const result = yield* this.restore(admin, round, { ...order, acceptsLoss });
       if (result === "refused") refusals++;
       // An earlier attempt has finished, and more records were removed since.
