@@ -154,7 +154,7 @@ class CompactedWorld {
     return this.log;
   }
 
-  private run(body: () => void): void {
+  run(body: () => void): void {
     this.simulation.runAs(this.process as SimProcess, body);
   }
 
@@ -162,11 +162,11 @@ class CompactedWorld {
     this.simulation.runUntil(this.simulation.nowUs + ms * 1000);
   }
 
-  append(): void {
+  append(keys = KEYS): void {
     const count = 1 + this.random.below(4);
     const records: WrittenRecord[] = [];
     for (let i = 0; i < count; i++) {
-      const key = `key-${this.random.below(KEYS)}`;
+      const key = `key-${this.random.below(keys)}`;
       records.push({ key, value: this.random.below(5) === 0 ? null : `value-${this.written.length + i}` });
     }
     this.run(() => {
@@ -346,4 +346,18 @@ test("a compacted log keeps each key's last record despite random crashes, power
   }
   assert.ok(cleanings > 200, `${cleanings} cleanings`);
   assert.ok(swapsFinished > 10, `${swapsFinished} swaps were completed at startup`);
+});
+
+test("a crash at any moment while a compacted log is emptied does not make its gaps look like damage", () => {
+  for (let ms = 0; ms < 30; ms++) {
+    const world = new CompactedWorld(2);
+    for (let batch = 0; batch < 30; batch++) world.append(batch % 3 === 0 ? 1e6 : 1);
+    world.advance(100);
+    world.replicate();
+    world.advance(2000);
+    assert.ok(world.log.offsets.gapsEnd > 0);
+    world.run(() => world.log.truncateFullyAndStartAt(0, "missed-tombstones"));
+    world.advance(ms);
+    world.crash(ms % 2 === 1);
+  }
 });

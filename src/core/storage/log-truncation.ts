@@ -54,8 +54,9 @@ export function truncateLog(log: Log, offset: number, reason: DeletionReason): v
     refreshNewestTimestamp(log, segment);
     rebuildProducers(log);
     log.pendingFlushes.lowerTargets(point.endOffset);
+    const truncation = new Truncation(log, segment, removed, kept);
     log.offsets.forgetGapsFrom(point.endOffset);
-    new Truncation(log, segment, removed, kept).start(log.checkpoint.lowerTo(point.endOffset));
+    truncation.start(log.checkpoint.lowerTo(point.endOffset));
   });
 }
 
@@ -79,10 +80,18 @@ export function truncateFully(log: Log, offset: number, reason?: DeletionReason)
     log.snapshots.isSuspended = false;
     log.snapshots.missingAt = -1;
     log.pendingFlushes.lowerTargets(offset);
+    const truncation = new Truncation(log, segment, removed, kept);
     log.offsets.forgetGapsFrom(0);
     log.checkpoint.lowerTo(0);
-    new Truncation(log, segment, removed, kept).start(true);
+    truncation.start(true);
   });
+}
+
+/** Returns the offset below which the files may have gaps. They keep truncated batches until a truncation ends. */
+export function storedGapsEnd({ offsets, pendingTruncations }: Log): number {
+  let end = offsets.gapsEnd;
+  for (const { gapsEnd } of pendingTruncations) end = Math.max(end, gapsEnd);
+  return end;
 }
 
 /** Records that a truncation sets aside instead of deleting them. */
@@ -125,6 +134,8 @@ function reasonToKeep(log: Log, from: number): Cause | null {
  * contain some or all of the truncated records, but never a mix of old and new data.
  */
 export class Truncation implements DiskCompletion {
+  /** The log's `gapsEnd` before this truncation. */
+  readonly gapsEnd: number;
   private readonly log: Log;
   private readonly segment: Segment;
   private readonly removed: readonly Segment[];
@@ -133,6 +144,7 @@ export class Truncation implements DiskCompletion {
   private mustLowerCheckpoints = false;
 
   constructor(log: Log, segment: Segment, removed: readonly Segment[], kept: KeptRecords | null) {
+    this.gapsEnd = log.offsets.gapsEnd;
     this.kept = kept;
     this.log = log;
     this.segment = segment;

@@ -24,7 +24,7 @@ import type { AbortedTransaction, LogRead, OffsetLookup } from "./log-read.js";
 import { LogReader } from "./log-reader.js";
 import { LogSegments } from "./log-segments.js";
 import { LogSyncer } from "./log-syncer.js";
-import { type Truncation, truncateFully, truncateLog } from "./log-truncation.js";
+import { storedGapsEnd, type Truncation, truncateFully, truncateLog } from "./log-truncation.js";
 import { LogWriter } from "./log-writer.js";
 import { LogTail } from "./memory-tail.js";
 import { type LogCompletion, PendingFlushes } from "./pending-flushes.js";
@@ -451,7 +451,7 @@ export class Log implements LocalLog {
     const end = this.claimsOnlyDurable ? durableEnd : logEndOffset;
     // While a log is being emptied to restart at a higher offset, its files still end below that.
     const isRestarting = isTruncating && logEndOffset <= this.segments.first.baseOffset;
-    endSlot.note(isRestarting ? 0 : end, this.epochs.latestEpoch, this.offsets.gapsEnd, atTurnEnd);
+    endSlot.note(isRestarting ? 0 : end, this.epochs.latestEpoch, storedGapsEnd(this), atTurnEnd);
     const { baseOffset, firstCrc } = this.activeSegment;
     endSlot.noteFirstBatch(baseOffset, isTruncating || logEndOffset <= baseOffset ? -1 : firstCrc);
   }

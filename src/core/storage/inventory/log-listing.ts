@@ -1,6 +1,7 @@
 import { assert } from "../../base/assert.js";
 import { UNMATCHED_SEAL } from "../indexes/index-file.js";
 import type { Log } from "../log.js";
+import { storedGapsEnd } from "../log-truncation.js";
 import type { Segment } from "../segment.js";
 import { type ListedLog, type ListedSegment, type SegmentSeal, UNLISTED_GAP } from "./inventory.js";
 
@@ -27,7 +28,7 @@ export function listLog(log: Log, isClosed: boolean): ListedLog {
     ...(log.checkpoint.durablePoint > recoveryPoint && { durablePoint: log.checkpoint.durablePoint }),
     highWatermark: log.storedHighWatermark,
     cleanedOffset: log.offsets.cleanedOffset,
-    gapsEnd: log.offsets.gapsEnd,
+    gapsEnd: storedGapsEnd(log),
     checkedFrom: log.offsets.checkedFrom,
     isUnverified: log.isUnverified,
     ...(log.damage !== null && { lostEnd: log.damage.expectedEnd }),
