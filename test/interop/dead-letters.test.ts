@@ -75,6 +75,8 @@ test("`group reset` restores exported offsets, and copies another group's", asyn
   assert.match(await run("group", "reset", "audit", "--from-file", file), /^bills +1 +0 +1$/m);
   await run("group", "reset", "copy", "--from-group", "audit", "--topic", "bills:1");
   assert.equal(await run("group", "export", "copy"), "bills,1,1\n");
+  const partial = ["group", "reset", "audit", "--from-group", "copy", "--bootstrap-server", cluster.bootstrapServers];
+  assert.match((await cli.run(partial)).stderr, /lacks bills-0, where the group keeps its offsets/);
 });
 
 test("Spring Kafka's dead letters go back once, also from behind a retry topic", {

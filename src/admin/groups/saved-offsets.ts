@@ -6,6 +6,8 @@ import { comparePartitions } from "./group-lags.js";
 import { byPartitionName, expandTopics, groupPositions, planResets, type Reset, type ResetPlan } from "./groups.js";
 import type { SavedOffset } from "./offsets-file.js";
 
+const NAMED_PARTITIONS = 10;
+
 /** Partitions of some topics; null for all. */
 type Scope = readonly { readonly topic: string; readonly partitions: readonly number[] | null }[] | null;
 
@@ -42,11 +44,24 @@ export async function planImport(
   const topics = [...groupPartitionsByTopic(chosen)].map(([topic, partitions]) => ({ topic, partitions }));
   const wanted = new Map(chosen.map((each) => [nameOf(each), each.offset]));
   const plans = await planResets(admin, group, wanted, await expandTopics(admin, topics), { kind: "current" });
-  const committed = byPartitionName(await groupPositions(admin, group));
+  const positions = await groupPositions(admin, group);
+  const committed = byPartitionName(positions);
+  const isWholeTopic = (name: string): boolean =>
+    scope?.some(({ topic, partitions }) => topic === name && partitions === null) ?? true;
+  const untouched = positions.filter((each) => isWholeTopic(each.topic) && !wanted.has(nameOf(each)));
   return {
     resets: plans.map((each) => ({ ...each, before: committed.get(nameOf(each)) ?? null })),
-    notes: describeClamped(plans),
+    notes: [...describeClamped(plans), ...describeUntouched(untouched.toSorted(comparePartitions))],
   };
+}
+
+/** A partition that had no offset at the export keeps the one that a later reset gave it. */
+function describeUntouched(places: readonly TopicPartition[]): string[] {
+  if (places.length === 0) return [];
+  const names = places.slice(0, NAMED_PARTITIONS).map(nameOf).join(", ");
+  const more = places.length > NAMED_PARTITIONS ? ` and ${places.length - NAMED_PARTITIONS} more` : "";
+  const advice = "`holdfast group delete GROUP --topic TOPIC:PARTITION` removes one.";
+  return [`The source lacks ${names}${more}, where the group keeps its offsets. ${advice}`];
 }
 
 /** Names the saved offsets, which are the plans' `before`, that lie outside their logs. */
