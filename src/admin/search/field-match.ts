@@ -96,12 +96,23 @@ function testWhole(part: PartView, name: string, comparison: Comparison, constan
   const { operator, value: wanted, text, isExact } = comparison;
   if (wanted === null) return false;
   if (operator === "includes" && unescaped(part.text).some((each) => each.includes(text))) return true;
-  if (!part.isBinary && part.doubt === null) return isExact ? part.text === text : constant.testUntyped(part.text);
+  if (!part.isBinary && part.doubt === null) {
+    if (operator.startsWith("=") && spellsInteger(part.bytes, text))
+      return { reason: `\`${name}\` is this integer, or else text. Compare it with that text.` };
+    return isExact ? part.text === text : constant.testUntyped(part.text);
+  }
   if (text.startsWith("0x")) return constant.testUntyped(part.hex ?? part.text);
   const integer = JSON_NUMBER.test(text) ? part.integer : null;
   if (integer !== null && (integer === text || !part.mayBeAvroNumber)) return constant.testUntyped(integer);
   if (isMethod(operator) ? part.text[operator](text) : part.text === text) return constant.testUntyped(part.text);
   return part.doubt ?? { reason: `\`${name}\` is binary. Compare it with bytes, such as "0x00ff".` };
+}
+
+/** Returns whether bytes that read as text are also this integer of 4 or 8 bytes, which has at least nine digits. */
+function spellsInteger(bytes: Uint8Array, digits: string): boolean {
+  if (digits.length < 9 || (bytes.length !== 4 && bytes.length !== 8)) return false;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  return String(bytes.length === 4 ? view.getInt32(0) : view.getBigInt64(0)) === digits;
 }
 
 /** Parsing takes most of a search's time, and an object whose text lacks a constant has no field that equals it. */

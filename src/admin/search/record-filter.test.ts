@@ -159,3 +159,14 @@ test("text is found behind JSON's escapes, also in JSON within a string", () => 
       for (const filter of [{ contains: city }, { where: [`value.includes("${city}")`] }])
         assert.equal(new Matcher(filter).matches({ ...ORDER, value: Buffer.from(json) }), city === "台北", json);
 });
+
+test("text is found in any case, also with Greek and Turkish capitals", () => {
+  const record = { ...ORDER, value: Buffer.from("ΚΩΣΤΑΣ İstanbul") };
+  for (const contains of ["ΚΩΣ", "κωστας", "istanbul"]) assert.ok(new Matcher({ contains }).matches(record), contains);
+});
+
+test("the filter cannot tell whether four printable bytes are the integer that they spell", () => {
+  const verdict = (where: string) => new Matcher({ where: [where] }).verdictOn({ ...ORDER, key: Buffer.from("1111") });
+  assert.deepEqual(["key == 1111", "key == 825307442"].map(verdict), [true, false]);
+  assert.match(JSON.stringify(verdict("key != 825307441")), /is this integer, or else text/);
+});

@@ -122,16 +122,21 @@ function headerTest(header: string): RecordTest {
   return exactTest({ root: "headers", steps: [header.slice(0, at)] }, header.slice(at + 1));
 }
 
+/** `toLowerCase` alone makes a sigma depend on its place in the word, and adds a dot to the Turkish capital I. */
+function foldCase(text: string): string {
+  return text.toLowerCase().replaceAll("ς", "σ").replaceAll("i\u0307", "i");
+}
+
 function textTest(text: string): RecordTest {
-  const wanted = text.toLowerCase();
+  const wanted = foldCase(text);
   const spaced = /"\s*:/.test(wanted.slice(0, MAX_SPACED_CHARS)) ? withAnySpacing(wanted) : null;
   const mayBeHex = /^(0x)?[\da-f]+$/.test(wanted);
   const mayBeInteger = /^-?\d+$/.test(wanted);
   const isIn = (lower: string): boolean => (spaced === null ? lower.includes(wanted) : spaced.test(lower));
   const has = (part: PartView | null): boolean => {
     if (part === null) return false;
-    const lower = part.text.toLowerCase();
-    if (isIn(lower) || unescaped(part.text).some((each) => isIn(each.toLowerCase()))) return true;
+    const lower = foldCase(part.text);
+    if (isIn(lower) || unescaped(part.text).some((each) => isIn(foldCase(each)))) return true;
     if (mayBeInteger && part.integer === wanted) return true;
     return mayBeHex && (wanted.startsWith("0x") || lower.includes("\ufffd")) && part.hex?.includes(wanted) === true;
   };
