@@ -92,7 +92,7 @@ test("with two of three brokers down, `holdfast status` names the missing broker
     assert.match(health, /No controller: a majority of the voters is not reachable/);
     return true;
   });
-  const rows = (await cli.out("status")).split("\n").filter((row) => /^ *\d /.test(row));
+  const rows = (await cli.out("status")).split("\n").filter((row) => /^ *\d {2}/.test(row));
   assert.deepEqual(
     rows.map((row) => [row.trim()[0], row.includes("down (killed)")]),
     [
