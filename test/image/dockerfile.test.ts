@@ -13,8 +13,9 @@ needed=$(apt-cache depends --recurse --installed --important $required libstdc++
 prefix=$(dirname "$(dirname "$1")")
 {
   dpkg-query --listfiles $needed | sed -E 's,^/(s?bin|lib|lib64)/,/usr&,'
+  find "$2" "$(dirname "$(dirname "$(realpath "$2")")")"
   find /etc/passwd /etc/group /etc/alternatives/awk /usr/bin/awk /var/lib/dpkg
-  find "$prefix"/{bin/node,bin/npm,lib/node_modules/npm,LICENSE,share/doc/node,share/doc/nodejs/copyright} || true
+  find "$prefix"/{bin/node,LICENSE,share/doc/node,share/doc/nodejs/copyright} || true
 } | grep '^/' | sort -u | tar --create --file base.tar --no-recursion --ignore-failed-read --files-from -`;
 const FILL_CACHE = `
 tar --create --directory "$1" package.json package-lock.json test/tools/package.json | tar --extract
@@ -24,10 +25,12 @@ describe("the Dockerfile", { skip: unlessPodman }, () => {
   const podman = new Podman();
 
   before(async () => {
-    run(podman.folder, "bash", "-ec", MAKE_BASE, "bash", process.execPath);
+    // The Node that the slow suites run on may come without npm.
+    const npm = run(podman.folder, "bash", "-c", "command -v npm").trim();
+    run(podman.folder, "bash", "-ec", MAKE_BASE, "bash", process.execPath, npm);
     run(podman.folder, "bash", "-ec", FILL_CACHE, "bash", root);
     const variables = [
-      `PATH=${join(process.execPath, "..")}:/usr/bin`,
+      `PATH=${join(process.execPath, "..")}:${join(npm, "..")}:/usr/bin`,
       "npm_config_offline=true",
       "npm_config_cache=/npm-cache",
       `npm_config_registry=${run(podman.folder, "npm", "config", "get", "registry").trim()}`,
