@@ -111,6 +111,9 @@ test("a tiered topic travels between Apache Kafka and Holdfast, in a directory a
     await untilServing(first, LIMIT_MS);
     await withAdmin(first, (admin) => deleteTopicAndWait(admin, "archive"));
     const store = join(nodes.directory, "remote", "kafka-tiered-storage");
-    await until("the store is empty", LIMIT_MS, async () => (await readdir(store)).length === 0);
+    await until("the store is empty", LIMIT_MS, async () => {
+      const left = await readdir(store, { recursive: true });
+      return left.length === 0 || assert.fail(`${left.join("\n")}\n${(await nodes.logOf(1)).slice(-2000)}`);
+    });
   });
 });
