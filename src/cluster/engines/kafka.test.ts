@@ -24,6 +24,16 @@ Caused by: java.net.BindException: Address already in use`,
   });
 });
 
+test("a fatal error is reported although another thread has logged an error after it", () => {
+  const log = `2027-01-01 09:09:18,201 ERROR org.apache.kafka.server.fault.ProcessTerminatingFaultHandler Encountered fatal fault: Error starting LogManager
+org.apache.kafka.common.KafkaException: Found directory /data/holdfast.journal, 'holdfast.journal' is not in the form of topic-partition
+2027-01-01 09:09:18,211 ERROR kafka.server.ControllerApis [ControllerApis nodeId=1] Unexpected error handling request
+java.util.concurrent.CompletionException: org.apache.kafka.common.errors.NotControllerException: The active controller appears to be node 1.
+`;
+  assert.match(lastLogLines(log).text, /^.*Error starting LogManager\n[\s\S]*Start and stop the cluster with Holdfast/);
+  assert.match(lastLogLines(log.replace("fatal fault", "a fault")).text, /^.* Unexpected error handling request\n/);
+});
+
 test("a port that is already in use results in a dedicated exit code", () => {
   const log = `2026-11-25 18:25:27,033 ERROR kafka.Kafka$ Exiting Kafka due to fatal exception during startup.
 Caused by: org.apache.kafka.common.KafkaException: Socket server failed to bind to 127.0.0.1:26100: Address already in use.

@@ -84,10 +84,14 @@ export class KafkaEngine implements Engine {
     return { file: "java", args: [...allowed, ...this.javaArguments(), "kafka.Kafka", broker.configFile], env: {} };
   }
 
-  /** Returns the last logged error without its stack trace. */
+  /**
+   * Returns the last fatal error, or else the last error, without its stack trace. Other threads
+   * may log errors of their own while the process ends.
+   */
   lastLogLines(log: string): LogExcerpt {
     const lines = log.split("\n").filter((line) => line !== "" && !/^\s|^\S+ \S+ WARN /.test(line));
-    const error = lines.findLastIndex((line) => /^\S+ \S+ (ERROR|FATAL) /.test(line));
+    const fatal = lines.findLastIndex((line) => /^\S+ \S+ (FATAL |ERROR .*\b[Ff]atal )/.test(line));
+    const error = fatal >= 0 ? fatal : lines.findLastIndex((line) => /^\S+ \S+ ERROR /.test(line));
     const excerpt = error < 0 ? lines.slice(-MAX_LINES) : lines.slice(error, error + MAX_LINES);
     const exitCode = excerpt.some((line) => line.includes("failed to bind")) ? ExitCode.portTaken : ExitCode.failure;
     if (excerpt.some((line) => line.includes(JOURNAL_FOLDER))) excerpt.push(JOURNAL_ADVICE);
