@@ -289,6 +289,13 @@ groups:
         annotations:
           summary: "A certificate of node {{ $labels.node_id }} has expired."
           runbook: docs/guide/three-machines.md#certificateexpired
+      - alert: CertificateUnused
+        expr: holdfast_health{job="holdfast", cause="certificate-unused"} > 0
+        for: 5m
+        labels: { severity: warning, wake: "no" }
+        annotations:
+          summary: "Node {{ $labels.node_id }} does not use its new certificate or trust store."
+          runbook: docs/guide/three-machines.md#certificateunused
       - alert: MemoryLow
         expr: holdfast_health{job="holdfast", cause="memory-low"} > 0
         for: 5m

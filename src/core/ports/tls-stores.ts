@@ -3,6 +3,8 @@
  * running.
  */
 export interface TlsStores {
+  /** Why the stores that were read last are not in use; null if they are. */
+  readonly unusedReason: string | null;
   /**
    * Returns the reason why the node cannot use the stores that these dynamic configs specify, or
    * null if it can.

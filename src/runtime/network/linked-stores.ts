@@ -6,6 +6,8 @@ import { SECRET_FILES } from "./store-settings.js";
 import type { TlsContexts } from "./tls-contexts.js";
 
 const POLL_MS = 5000;
+/** Time for all nodes to take a step towards a new authority. By default, a kubelet sees a Secret within 90 s. */
+const STEP_MS = 120_000;
 
 /**
  * Reloads a node's key and trust stores when a symbolic link on the way to them changes, which is how Kubernetes
@@ -14,8 +16,11 @@ const POLL_MS = 5000;
 export class LinkedStores {
   private readonly contexts: TlsContexts;
   private readonly logger: Pick<Logger, "info" | "error">;
-  /** Targets of the links at the last reload. The first check reloads, because they may have changed since the start. */
-  private loaded = "";
+  /**
+   * Targets of the links at the last reload; null if it was not complete. The first check reloads, because they may
+   * have changed since the start.
+   */
+  private loaded: string | null = "";
   private loggedReason: string | null = null;
 
   constructor(contexts: TlsContexts, logger: Pick<Logger, "info" | "error">) {
@@ -24,22 +29,26 @@ export class LinkedStores {
   }
 
   /** Checks the links for as long as the process runs. */
-  watch(): void {
-    setTimeout(() => void this.check().then(() => this.watch()), POLL_MS).unref();
+  watch(delayMs = POLL_MS): void {
+    setTimeout(() => void this.check().then((nextMs) => this.watch(nextMs)), delayMs).unref();
   }
 
-  async check(): Promise<void> {
+  /** Returns the time until the next check, in ms. */
+  async check(): Promise<number> {
     const paths = this.contexts.locations().flatMap((path) => [path, ...SECRET_FILES.map((name) => join(path, name))]);
     const targets = (await Promise.all(paths.map(linkTarget))).join("");
-    if (targets === this.loaded) return;
-    const { reason, listeners } = this.contexts.reload();
+    if (targets === this.loaded) return POLL_MS;
+    const { reason, listeners, isComplete } = this.contexts.reload();
     // Rejected stores are tried again, because a certificate may not be valid yet.
-    if (reason === null) this.loaded = targets;
-    else if (reason !== this.loggedReason)
+    this.loaded = isComplete ? targets : null;
+    if (reason !== null && reason !== this.loggedReason)
       this.logger.error("The new key and trust stores cannot be used; keeping the previous stores.", { reason });
     this.loggedReason = reason;
     if (listeners.length > 0)
       this.logger.info("New connections will use the updated key and trust stores.", { listeners: listeners.join() });
+    if (isComplete || reason !== null) return POLL_MS;
+    this.logger.info("The authority is changing, so this node trusts both until its next step.", { inMs: STEP_MS });
+    return STEP_MS;
   }
 }
 

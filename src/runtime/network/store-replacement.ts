@@ -1,11 +1,11 @@
 import type { X509Certificate } from "node:crypto";
-import type { TlsOptions } from "node:tls";
+import type { SecureContextOptions, TlsOptions } from "node:tls";
 import type { NamedValues } from "../../core/config/listener-values.js";
 import { isAnchored } from "./key-stores/chains.js";
 import { readPem } from "./key-stores/pem.js";
 import { TlsSettingError } from "./tls-setting-error.js";
 
-// Checks before a running listener's stores are replaced. They throw a TlsSettingError.
+// The rules for replacing a running listener's stores. The checks throw a TlsSettingError.
 
 const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
@@ -30,7 +30,7 @@ export function requireSameNames(before: TlsOptions, after: TlsOptions, values: 
 export function requireMutualTrust(before: TlsOptions, after: TlsOptions, listener: string): void {
   const [old, next] = [chainIn(before), chainIn(after)];
   // If the node does not trust its own certificate, its stores say nothing about the others'.
-  if (!isAnchored(old, anchorsIn(before))) return;
+  if (!trustsItself(before)) return;
   if (!isAnchored(next, anchorsIn(before)))
     throw certificateError(listener, "the other nodes would not trust it; add its issuer to their trust stores first");
   if (!isAnchored(old, anchorsIn(after)) || !isAnchored(next, anchorsIn(after))) {
@@ -44,11 +44,26 @@ export function requireMutualTrust(before: TlsOptions, after: TlsOptions, listen
     throw certificateError(listener, "its extended key usage lacks clientAuth, with which the nodes log in");
 }
 
-function chainIn({ cert }: TlsOptions): readonly X509Certificate[] {
+/**
+ * Returns the stores that a node uses next on its way from `before` to `after`. A change of the
+ * authority takes three steps: trust both, present the new certificate, and trust only the new one.
+ */
+export function nextStep<T extends SecureContextOptions>(before: T, after: T): T {
+  if (!trustsItself(before) || !trustsItself(after)) return after;
+  const ca = [...new Set([...anchorsIn(before), ...anchorsIn(after)].map(String))];
+  if (!isAnchored(chainIn(after), anchorsIn(before))) return { ...before, ca };
+  return isAnchored(chainIn(before), anchorsIn(after)) ? after : { ...after, ca };
+}
+
+function trustsItself(stores: SecureContextOptions): boolean {
+  return stores.cert !== undefined && isAnchored(chainIn(stores), anchorsIn(stores));
+}
+
+function chainIn({ cert }: SecureContextOptions): readonly X509Certificate[] {
   return readPem(String(cert)).certificates;
 }
 
-function anchorsIn({ ca }: TlsOptions): readonly X509Certificate[] {
+function anchorsIn({ ca }: SecureContextOptions): readonly X509Certificate[] {
   return readPem([ca ?? process.getBuiltinModule("node:tls").rootCertificates].flat().join("\n")).certificates;
 }
 

@@ -1,4 +1,4 @@
-import type { ConnectionOptions, SecureContext, Server, TlsOptions } from "node:tls";
+import type { ConnectionOptions, SecureContext, SecureContextOptions, Server, TlsOptions } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { ListenerValues, type NamedValues } from "../../core/config/listener-values.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
@@ -7,7 +7,7 @@ import { isListenerTlsStore } from "../../core/config/synonyms.js";
 import type { TlsReplacement, TlsStores } from "../../core/ports/index.js";
 import type { ListenerCertificate } from "../../core/ports/tls-stores.js";
 import { listenerCertificates } from "./listener-certificates.js";
-import { requireMutualTrust, requireSameNames } from "./store-replacement.js";
+import { nextStep, requireMutualTrust, requireSameNames } from "./store-replacement.js";
 import { TlsSettingError } from "./tls-setting-error.js";
 import { secureContextOptions } from "./tls-settings.js";
 
@@ -27,6 +27,7 @@ const CLIENT_CONTEXTS = new WeakMap<ConnectionOptions, SecureContext>();
 
 /** The TLS settings of a node or a client. A node's key stores and trust stores can be replaced. */
 export class TlsContexts implements TlsStores {
+  unusedReason: string | null = null;
   /** Configuration of the node; null for a client. */
   private readonly config: NodeConfig | null;
   private contexts: Contexts;
@@ -88,7 +89,7 @@ export class TlsContexts implements TlsStores {
   }
 
   check(overrides: ReadonlyMap<string, string>): string | null {
-    const next = this.prepareReplacement(overrides, true);
+    const next = this.validate(this.read(overrides), true);
     return typeof next === "string" ? next : null;
   }
 
@@ -98,21 +99,54 @@ export class TlsContexts implements TlsStores {
     return [...properties].flatMap(([name, path]) => (/ssl\.(key|trust)store\.location$/.test(name) ? path : []));
   }
 
-  /** Reads the files of the current stores again. */
-  reload(): TlsReplacement {
-    return this.replace(this.overrides, true);
+  /**
+   * Reads the files of the current stores again. If they have a new authority, the listeners between
+   * nodes take only one step towards them, and `isComplete` is false.
+   */
+  reload(): TlsReplacement & { readonly isComplete: boolean } {
+    const wanted = this.read(this.overrides);
+    const next = typeof wanted === "string" ? wanted : stepTowards(this.contexts, wanted);
+    const result = this.use(this.validate(next, true));
+    if (typeof wanted === "string" || result.reason !== null) return { ...result, isComplete: false };
+    if ([...wanted.servers].some(([name, { cert }]) => cert !== this.server(name).cert))
+      this.unusedReason = "the other nodes first get time to trust its authority";
+    return { ...result, isComplete: isDeepStrictEqual(next, wanted) };
   }
 
-  replace(overrides: ReadonlyMap<string, string>, checksTrust = false): TlsReplacement {
+  replace(overrides: ReadonlyMap<string, string>): TlsReplacement {
     // After a restart, the stores may have been through several changes, each checked in its time.
-    const next = this.prepareReplacement(overrides, checksTrust);
+    const result = this.use(this.validate(this.read(overrides), false));
+    if (result.reason === null) this.overrides = overrides;
+    return result;
+  }
+
+  /** Returns new contexts with the dynamic configs in `overrides` applied, or why they cannot be built. */
+  private read(overrides: ReadonlyMap<string, string>): Contexts | string {
+    const { config } = this;
+    return config === null ? this.contexts : orReason(() => buildContexts(config, overrides));
+  }
+
+  /** Returns `next`, or the reason why it cannot replace the current contexts. */
+  private validate(next: Contexts | string, checksTrust: boolean): Contexts | string {
+    const { config } = this;
+    if (config === null || typeof next === "string") return next;
+    return orReason(() => {
+      for (const [name, options] of next.servers) {
+        requireSameNames(this.server(name), options, new ListenerValues(config, name), name);
+        if (checksTrust && next.clients.has(name)) requireMutualTrust(this.server(name), options, name);
+      }
+      return next;
+    });
+  }
+
+  private use(next: Contexts | string): TlsReplacement {
+    this.unusedReason = typeof next === "string" ? next : null;
     if (typeof next === "string") return { reason: next, listeners: [] };
     const { servers } = this.contexts;
     const listeners = [...next.servers.keys()].filter(
       (name) => !isDeepStrictEqual(next.servers.get(name), servers.get(name)),
     );
     this.contexts = next;
-    this.overrides = overrides;
     this.parsed = null;
     for (const [server, name] of this.running) {
       if (!listeners.includes(name)) continue;
@@ -121,26 +155,27 @@ export class TlsContexts implements TlsStores {
     }
     return { reason: null, listeners };
   }
+}
 
-  /**
-   * Returns new contexts with the dynamic configs in `overrides` applied, or the reason why they
-   * cannot replace the current contexts.
-   */
-  private prepareReplacement(overrides: ReadonlyMap<string, string>, checksTrust: boolean): Contexts | string {
-    const { config, contexts } = this;
-    if (config === null) return contexts;
-    try {
-      const next = buildContexts(config, overrides);
-      for (const [name, options] of next.servers) {
-        requireSameNames(this.server(name), options, new ListenerValues(config, name), name);
-        if (checksTrust && next.clients.has(name)) requireMutualTrust(this.server(name), options, name);
-      }
-      return next;
-    } catch (error) {
-      if (error instanceof TlsSettingError) return error.message;
-      throw error;
-    }
+function orReason(build: () => Contexts): Contexts | string {
+  try {
+    return build();
+  } catch (error) {
+    if (error instanceof TlsSettingError) return error.message;
+    throw error;
   }
+}
+
+/** Listeners that only clients use take no steps, because clients have trust stores of their own. */
+function stepTowards(current: Contexts, wanted: Contexts): Contexts {
+  const step = <T extends SecureContextOptions>(before: ReadonlyMap<string, T>, after: ReadonlyMap<string, T>) =>
+    new Map(
+      [...after].map(([name, options]) => [
+        name,
+        wanted.clients.has(name) ? nextStep(requireOptions(before, name), options) : options,
+      ]),
+    );
+  return { ...wanted, servers: step(current.servers, wanted.servers), clients: step(current.clients, wanted.clients) };
 }
 
 function buildContexts(config: NodeConfig, overrides: ReadonlyMap<string, string>): Contexts {

@@ -264,7 +264,7 @@ test("a certificate that expires soon is reported until it is replaced", () => {
   };
   const stores = contexts({ ...required, "ssl.keystore.location": issue(10) });
   const found = (afterDays: number): string[] =>
-    [...certificateFindings(1, stores.certificates(), Date.now() + afterDays * 86_400_000)].map(
+    [...certificateFindings(1, stores, Date.now() + afterDays * 86_400_000)].map(
       ({ cause, message }) => `${cause}: ${message}`,
     );
   assert.deepEqual(found(0), ["certificate-expiring: The certificate CN=broker for SSL on node 1 expires in 9 days."]);

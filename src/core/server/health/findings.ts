@@ -41,6 +41,7 @@ const RULES = {
   "job-failing": { level: "problem", alert: "JobFailing" },
   "certificate-expired": { level: "problem", alert: "CertificateExpired" },
   "certificate-expiring": { level: "warning", alert: "CertificateExpiring" },
+  "certificate-unused": { level: "warning", alert: "CertificateUnused" },
   "store-excluded": { level: "warning", alert: "StoreExcluded" },
   "uploads-behind": { level: "warning", alert: "UploadsBehind" },
   "disk-space-low": { level: "warning", alert: "DiskSpaceLow" },

@@ -98,7 +98,7 @@ export class NodeHealth {
         ? []
         : [...minIsrFindings(config, image), ...internalTopicFindings(config, image)]),
       ...(tiers === null ? [] : tierFindings(id, tiers)),
-      ...certificateFindings(id, tlsStores?.certificates() ?? [], comparableTimeMs(this.clock)),
+      ...(tlsStores === null ? [] : certificateFindings(id, tlsStores, comparableTimeMs(this.clock))),
       ...(processUsage === undefined ? [] : processFindings(id, processUsage(), serverMetrics?.connections ?? 0)),
       ...(heap?.findings(id) ?? []),
       // A developer's disk is often this full, and a temporary cluster needs little of it.

@@ -1,5 +1,5 @@
 import { formatBytes } from "../../base/text.js";
-import type { ListenerCertificate } from "../../ports/tls-stores.js";
+import type { TlsStores } from "../../ports/tls-stores.js";
 import { freeInodeShare, MIN_FREE_DISK_SHARE } from "../../storage/directories/disk-reserve.js";
 import type { LogManager } from "../../storage/log-manager.js";
 import { durationText, type Finding, finding } from "./findings.js";
@@ -51,12 +51,12 @@ export function* spaceFindings(id: number, logs: LogManager, directories: Iterab
   }
 }
 
-export function* certificateFindings(
-  id: number,
-  certificates: readonly ListenerCertificate[],
-  nowMs: number,
-): Iterable<Finding> {
-  for (const { listeners, subject, expiresMs } of certificates) {
+export function* certificateFindings(id: number, stores: TlsStores, nowMs: number): Iterable<Finding> {
+  if (stores.unusedReason !== null) {
+    const reason = stores.unusedReason.replace(/\.$/, "");
+    yield finding("certificate-unused", id, `Node ${id} does not use its new certificate or trust store: ${reason}.`);
+  }
+  for (const { listeners, subject, expiresMs } of stores.certificates()) {
     if (expiresMs - nowMs >= CERTIFICATE_NOTICE_MS) continue;
     const name = `The certificate ${subject} for ${listeners.join(", ")} on node ${id}`;
     if (expiresMs > nowMs)
