@@ -1,6 +1,7 @@
 import { accessSync, constants, statSync } from "node:fs";
 import { describeDiskError } from "../../core/base/system-error.js";
 import { groupDefinitions, topicDefinitions } from "../../core/config/catalogue.js";
+import { ConfigRules } from "../../core/config/config-rules.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { describeUnusableStores, STORED_ACCESS_REMEDY } from "../../core/config/security/stored-access.js";
 import { NO_OVERRIDES, type Overrides } from "../../core/config/settings.js";
@@ -17,6 +18,7 @@ import { salvageMetadata } from "../../core/server/recovery/metadata-salvage.js"
 import { checkAdoptable } from "../../core/storage/directories/directory-owner.js";
 import { readMetaProperties } from "../../core/storage/directories/meta-properties.js";
 import { StorageError } from "../../core/storage/storage-error.js";
+import type { Seed, SeedGroup } from "../../embedded/seed/seed-file.js";
 import { Failure } from "../../runtime/failure.js";
 import { TlsContexts } from "../../runtime/network/tls-contexts.js";
 import { TlsSettingError } from "../../runtime/network/tls-setting-error.js";
@@ -49,16 +51,16 @@ export async function checkNodeFiles(
   try {
     if (command.container !== true) return checkNode(ports, command);
     process.env.HOLDFAST_IMAGE_ROOT ??= "/";
-    await takeSeed(process.env);
+    const seed = await takeSeed(process.env);
     const { options, unused } = applyImageDefaults(command);
-    return [...checkNode(ports, options), ...judgeUnusedFiles(unused, options.config !== undefined)];
+    return [...checkNode(ports, options, seed), ...judgeUnusedFiles(unused, options.config !== undefined)];
   } catch (error) {
     if (error instanceof StartFailure) throw new Failure(error.message, "", error.exitCode);
     return [asObstacle("config", error)];
   }
 }
 
-function checkNode(ports: Ports, options: ConfigOptions): MoveFinding[] {
+function checkNode(ports: Ports, options: ConfigOptions, seed: Seed | null = null): MoveFinding[] {
   const { config, findings } = checkStaticConfigs(readConfigSources(options));
   if (config === null) return findings;
   const attempt = (what: string, check: () => MoveFinding[]): void => {
@@ -118,7 +120,16 @@ function checkNode(ports: Ports, options: ConfigOptions): MoveFinding[] {
     return [...flaws, ...checkMetadata(config, image), ...checkExpiry(ports, config, image)];
   });
   attempt("TLS", () => checkStores(config, ownOverrides));
-  return findings;
+  return seed === null ? findings : [...findings, ...checkSeed(config, seed)];
+}
+
+function checkSeed(config: NodeConfig, { topics, groups }: Seed): MoveFinding[] {
+  const rules = new ConfigRules(config);
+  const check = (kind: "topic" | "group", { name, configs }: SeedGroup): MoveFinding[] => {
+    const error = rules.validate(ConfigResource[kind], name, new Map(Object.entries(configs)));
+    return error === null ? [] : [finding("warning", "seed", `${kind} ${name}: ${error.message}`, "Correct the seed.")];
+  };
+  return [...topics.flatMap((topic) => check("topic", topic)), ...groups.flatMap((group) => check("group", group))];
 }
 
 function checkMetadata(config: NodeConfig, image: MetadataImage): MoveFinding[] {
