@@ -1,10 +1,11 @@
 // Builds the OCI image for this machine's architecture, without a container engine: docs/guide/containers.md.
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { collect, digest, root } from "../build.mjs";
+import { collect, digest } from "../build.mjs";
 import { buildForm } from "./form.mjs";
+import { WRITABLE, writeOverlay } from "./image-overlay.mjs";
 import { requireSystem, writeSystem } from "./image-system.mjs";
 import { NAMES } from "./names.mjs";
 import { DESCRIPTION, VERSION, writePayload } from "./payload.mjs";
@@ -19,17 +20,6 @@ const MEDIA_TYPES = {
   manifest: "application/vnd.docker.distribution.manifest.v2+json",
   index: "application/vnd.oci.image.index.v1+json",
 };
-/** Folders that the image's user may change. So may group 0, for platforms that choose their own user id. */
-const WRITABLE = [
-  ...["etc/confluent/docker", "etc/kafka/secrets", "var/lib/holdfast", "var/lib/kafka/data"],
-  // A new volume gets the owner of the folder that it covers.
-  ...["bitnami", "opt/bitnami/kafka/data", "tmp/kafka-logs", "tmp/kraft-combined-logs"],
-];
-/** Those that src/cli/kafka-tools implements. */
-const KAFKA_TOOLS = [
-  ...["acls", "broker-api-versions", "cluster", "configs", "console-consumer", "console-producer", "consumer-groups"],
-  ...["get-offsets", "topics", "metadata-quorum"],
-].map((name) => `kafka-${name}`);
 const SECOND_NS = 1_000_000_000;
 const READ_ONLY = ["--owner=0", "--mode=a+rX,go-w"];
 
@@ -67,10 +57,8 @@ await buildForm(async (directory, scratch) => {
   appendTo(`${product}.tar`, product, [...READ_ONLY, "opt"]);
 
   writeSystem(system, collect(product, /-gnu\.node$/));
-  cpSync(join(root, "scripts", "release", "image"), system, { recursive: true });
-  linkKafkaTools(system);
-  for (const path of [...WRITABLE, "bitnami/kafka/data", "dev", "mnt", "proc"])
-    mkdirSync(join(system, path), { recursive: true });
+  writeOverlay(system);
+  for (const path of ["dev", "mnt", "proc"]) mkdirSync(join(system, path));
   const excluded = [...WRITABLE, "tmp"].map((path) => `--exclude=${path}`);
   appendTo(`${system}.tar`, system, [...READ_ONLY, "--anchored", ...excluded, ...readdirSync(system).sort()]);
   appendTo(`${system}.tar`, system, ["--owner=0", "--mode=1777", "--no-recursion", "tmp"]);
@@ -82,19 +70,6 @@ await buildForm(async (directory, scratch) => {
   cpSync(`${layout}.tar`, output);
   return output;
 });
-
-/** Puts the scripts where the images of Apache, Confluent and Bitnami have them. */
-function linkKafkaTools(system) {
-  const link = (path, target) => {
-    mkdirSync(dirname(join(system, path)), { recursive: true });
-    symlinkSync(target, join(system, path));
-  };
-  link("usr/bin/cub", "kafka-tool");
-  for (const name of KAFKA_TOOLS) link(`usr/bin/${name}`, "kafka-tool");
-  for (const name of [...KAFKA_TOOLS, "kafka-storage", "kafka-server-start"]) link(`usr/bin/${name}.sh`, name);
-  for (const home of ["opt/kafka", "opt/bitnami/kafka"]) link(`${home}/bin`, "/usr/bin");
-  link("opt/bitnami/scripts/kafka/run.sh", "/etc/kafka/docker/run");
-}
 
 /** Adds files of `folder` to a tar archive. The same files always give the same bytes. */
 function appendTo(archive, folder, args) {

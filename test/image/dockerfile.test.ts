@@ -20,6 +20,9 @@ prefix=$(dirname "$(dirname "$1")")
 const FILL_CACHE = `
 tar --create --directory "$1" package.json package-lock.json test/tools/package.json | tar --extract
 npm ci --cache npm-cache --ignore-scripts --no-audit --no-fund`;
+/** Prints the modes and owners of our files. Its braces work only if `sh` is bash. */
+const LIST = `ls -ldn /tmp /tmp/k* /bitnami /var/lib/{holdfast,kafka/data} /opt/* /etc/{kafka,confluent}/*/ \\
+  /usr/bin/{holdfast,kafka-*,nc,cub} | awk '{ print $1, $3, $4, $9 }'`;
 
 describe("the Dockerfile", { skip: unlessPodman }, () => {
   const podman = new Podman();
@@ -35,7 +38,13 @@ describe("the Dockerfile", { skip: unlessPodman }, () => {
       "npm_config_cache=/npm-cache",
       `npm_config_registry=${run(podman.folder, "npm", "config", "get", "registry").trim()}`,
     ];
-    await podman.command("import", ...variables.map((each) => `--change=ENV ${each}`), "base.tar", "localhost/base:1");
+    await podman.command(
+      "import",
+      ...variables.map((each) => `--change=ENV ${each}`),
+      "--change=ENTRYPOINT /false",
+      "base.tar",
+      "localhost/base:1",
+    );
     await podman.command(
       ...["build", "--format=docker", "--layers=false", "--pull=never", "--network=none", `--tag=${BUILT}`],
       ...["--build-arg=BASE=localhost/base:1", `--volume=${podman.folder}/npm-cache:/npm-cache`, root],
@@ -46,19 +55,10 @@ describe("the Dockerfile", { skip: unlessPodman }, () => {
     const describeImage = async (image: string) => {
       const [{ Config, Healthcheck }] = JSON.parse(await podman.command("image", "inspect", image));
       const { Test, Interval, StartPeriod } = Healthcheck ?? Config.Healthcheck;
-      const list =
-        "ls -ldn /tmp /bitnami /var/lib/{holdfast,kafka/data} /opt/* /usr/bin/* | awk '{ print $1, $3, $4, $9 }'";
-      const files = await podman.command(
-        "run",
-        "--rm",
-        "--no-healthcheck",
-        "--network=none",
-        image,
-        "bash",
-        "-c",
-        list,
-      );
-      return { ...Config, Env: Config.Env.sort(), Labels: null, Healthcheck: [Test, Interval, StartPeriod], files };
+      const files = await podman.command("run", "--rm", "--no-healthcheck", "--network=none", image, "sh", "-c", LIST);
+      // The base has a PATH and variables of its own.
+      const Env = Config.Env.filter((each: string) => !/^(PATH|npm_)/.test(each)).sort();
+      return { ...Config, Env, Labels: null, Healthcheck: [Test, Interval, StartPeriod], files };
     };
     assert.deepEqual(await describeImage(BUILT), await describeImage(IMAGE));
   });
