@@ -27,6 +27,8 @@ const LIB_ENTRIES = {
   registry: "registry/server",
   oauth: "runtime/oauth/tokens",
   tiers: "runtime/tiers/open",
+  // The Helm chart's hook loads this one from the image, so its name must not change.
+  certificates: "cluster/security/certificates",
 };
 
 /**

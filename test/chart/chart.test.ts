@@ -1,13 +1,12 @@
 // What can be checked without Kubernetes. test/kubernetes runs the chart on real pods.
 import assert from "node:assert/strict";
 import { type SpawnSyncReturns, spawnSync } from "node:child_process";
-import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseProperties } from "../../src/core/config/properties.js";
 import { readSeedFile } from "../../src/embedded/seed/seed-file.js";
-import { CHART, folderWith, helm, type Manifests, missingCertificates, outputOf, ROOT, render } from "./helm.js";
+import { CHART, filesOf, folderWith, helm, type Manifests, outputOf, ROOT, render } from "./helm.js";
 
 const read = (...parts: string[]): string => readFileSync(join(...parts), "utf8");
 
@@ -16,7 +15,14 @@ const EVERY_OPTION = {
   config: { "log.retention.bytes": 10_000_000_000, "super.users": "User:CN=a\\,b", "auto.create.topics.enable": false },
   auth: { users: ["my-shop.eu"] },
   seed: { topics: ["orders:3"], acls: [{ user: "my-shop.eu", operation: "write", topic: "orders" }] },
-  externalAccess: { enabled: true, type: "NodePort", addresses: [0, 1, 2, 3].map((id) => `k.example:3000${id}`) },
+  externalAccess: {
+    enabled: true,
+    type: "NodePort",
+    addresses: [0, 1, 2, 3].map((id) => `k.example:3000${id}`),
+    tlsSecret: "public",
+  },
+  rack: { enabled: true },
+  networkPolicy: { enabled: true },
   schemaRegistry: { enabled: true },
   console: { enabled: true },
   podAnnotations: { "sidecar.istio.io/inject": "false" },
@@ -27,8 +33,10 @@ const EVERY_OPTION = {
 };
 const [defaults, everything] = [render({}), render(EVERY_OPTION)];
 
+const podOf = (manifests: Manifests): Manifests => manifests["StatefulSet/a-holdfast"].spec.template;
+
 function property(manifests: Manifests, name: string): string | undefined {
-  return parseProperties(manifests["ConfigMap/a-holdfast"].data["server.properties"]).get(name)?.value;
+  return parseProperties(filesOf(podOf(manifests), manifests)["server.properties"]).get(name)?.value;
 }
 
 /** Runs a pod's start script below `root`, with `format`, which checks the configuration, in place of `serve`. */
@@ -38,11 +46,11 @@ function start(manifests: Manifests, id: number, password = "pa$$;'w"): SpawnSyn
   const files: Record<string, string> = {
     "bin/holdfast": `#!/bin/bash\nenv\nexec node "${ROOT}bin/holdfast.js" format "\${@:3}"`,
   };
-  for (const [name, text] of Object.entries<string>(manifests["ConfigMap/a-holdfast"].data))
+  for (const [name, text] of Object.entries(filesOf(podOf(manifests), manifests)))
     files[`etc/holdfast/config/${name}`] = moved(text);
   for (const user of ["admin", "broker", "my-shop.eu"]) files[`etc/holdfast/auth/${user}-password`] = password;
   folderWith(files, root);
-  const [container] = manifests["StatefulSet/a-holdfast"].spec.template.spec.containers;
+  const [container] = podOf(manifests).spec.containers;
   const env: NodeJS.ProcessEnv = { PATH: `${root}/bin:${process.env.PATH}`, HOME: root };
   for (const { name, value = "from-a-secret" } of container.env) env[name] = moved(value);
   Object.assign(env, { POD_NAME: `a-holdfast-${id}`, MEMORY_LIMIT_MB: "1024" });
@@ -61,6 +69,13 @@ test("rendering again changes nothing, and renders no Secret", () => {
 
 test("brokers, hook, test, backups and console all get podAnnotations", () => {
   assert.equal(JSON.stringify(everything).match(/"sidecar.istio.io\/inject":"false"/g)?.length, 5);
+});
+
+test("the hook can leave a service mesh that the brokers are in", () => {
+  const manifests = render({ podAnnotations: { mesh: "on", team: "a" }, hookPodAnnotations: { mesh: "off" } });
+  assert.deepEqual(manifests["Job/a-holdfast-prepare"].spec.template.metadata.annotations, { mesh: "off", team: "a" });
+  assert.equal(podOf(manifests).metadata.annotations.mesh, "on");
+  assert.equal(manifests["Pod/a-holdfast-test"].metadata.annotations.mesh, "on");
 });
 
 test("a fourth broker changes neither the running pods nor their cluster id", () => {
@@ -110,7 +125,8 @@ test("the released archive works as a subchart, with one node in plaintext", () 
   outputOf(start(manifests, 0));
   assert.equal(property(manifests, "offsets.topic.replication.factor"), "1");
   assert.equal(manifests["Pod/a-holdfast-test"].spec.containers[0].image.split(":").at(-1), version);
-  assert.doesNotMatch(JSON.stringify(manifests["StatefulSet/a-holdfast"]), /secret/i);
+  assert.doesNotMatch(JSON.stringify(podOf(manifests).spec), /secret/i);
+  assert.match(manifests["Job/a-holdfast-prepare"].spec.template.spec.containers[0].env[0].value, /"isSubchart":true/);
 });
 
 test("a wrong value is refused by name", () => {
@@ -122,6 +138,13 @@ test("a wrong value is refused by name", () => {
     [{ config: { "log.dirs": "/tmp" } }, /config cannot have log.dirs/],
     [{ config: { "log.roll.ms": 2 ** 63 } }, /log.roll.ms is about .* quotes/],
     [{ externalAccess: { enabled: true } }, /addresses has 0, .* 3 brokers/],
+    [
+      { externalAccess: { type: "NodePort", loadBalancerSourceRanges: ["192.0.2.0/24"] } },
+      /needs the type LoadBalancer/,
+    ],
+    [{ externalAccess: { tlsSecret: "public" }, tls: { enabled: false } }, /tlsSecret needs tls.enabled/],
+    [{ rack: { enabled: true }, config: { "broker.rack": "a" } }, /cannot have broker.rack/],
+    [{ skipChecks: ["all"] }, /skipChecks.*availability/],
     [{ seed: { acls: [{ user: "shop" }] } }, /shop, who must be in auth.users/],
     [{ backup: { enabled: true } }, /either backup.url or backup.existingClaim/],
     [{ restore: { existingClaim: "backups" } }, /needs restore.id/],
@@ -138,16 +161,66 @@ test("the rules are those of deploy/alerts.yml, for the monitor's job", () => {
   assert.equal(everything["PodMonitor/a-holdfast"].spec.podMetricsEndpoints[0].relabelings[0].replacement, "orders");
 });
 
-test("the generated certificate stays until a name is added, and its authority always stays", () => {
-  const { hosts } = JSON.parse(everything["Job/a-holdfast-prepare"].spec.template.spec.containers[0].env[0].value);
-  const first = missingCertificates({}, hosts);
-  assert.deepEqual(missingCertificates(first, hosts), {});
-  const second = missingCertificates(first, [...hosts, "192.0.2.1"]);
-  assert.equal(second["ca.crt"], first["ca.crt"]);
-  const [authority, certificate] = [first["ca.crt"], second["tls.crt"]].map((text) => new X509Certificate(text));
-  assert.ok(authority.ca && certificate.checkIssued(authority) && certificate.verify(authority.publicKey));
-  assert.ok(certificate.checkPrivateKey(createPrivateKey(second["tls.key"])) && certificate.checkIP("192.0.2.1"));
-  for (const host of ["a-holdfast", "a-holdfast-3.a-holdfast-headless.default.svc.cluster.local", "k.example"])
-    assert.ok(certificate.checkHost(host), host);
-  assert.ok(certificate.checkHost("a-holdfast-3.default.svc.cluster.local"));
+test("a pod keeps the files of its revision when the other objects are those of the next", () => {
+  const next = render({ config: { "log.retention.hours": 1 }, auth: { users: ["new"] }, seed: { topics: ["a:1:9"] } });
+  const { "seed.json": seed, ...own } = filesOf(podOf(everything), everything);
+  assert.match(seed, /orders/);
+  assert.deepEqual(filesOf(podOf(everything), next), own);
+  assert.deepEqual(filesOf(podOf(defaults), next), filesOf(podOf(defaults), defaults));
+});
+
+test("an upgrade that reuses the values of commit 4dd88f39 renders what the defaults do", () => {
+  const absent = (...names: string[]) => Object.fromEntries(names.map((name) => [name, null]));
+  const external = { enabled: true, addresses: ["a:1", "b:1", "c:1"] };
+  const reused = {
+    ...absent("rack", "networkPolicy", "skipChecks", "hookPodAnnotations", "openshift"),
+    externalAccess: { ...external, ...absent("brokerAnnotations", "loadBalancerSourceRanges", "tlsSecret") },
+  };
+  assert.deepEqual(render(reused), render({ externalAccess: external }));
+});
+
+test("each load balancer gets the source ranges, and its own annotations over the common ones", () => {
+  const manifests = render({
+    externalAccess: {
+      enabled: true,
+      addresses: ["a:1", "b:1", "c:1"],
+      annotations: { scheme: "internal", address: "any" },
+      brokerAnnotations: [{ address: "first" }, { address: "second" }],
+      loadBalancerSourceRanges: ["203.0.113.0/24", "2001:db8::/32"],
+    },
+  });
+  for (const [id, address] of ["first", "second", "any"].entries()) {
+    const { metadata, spec } = manifests[`Service/a-holdfast-${id}-external`];
+    assert.deepEqual(metadata.annotations, { scheme: "internal", address });
+    assert.deepEqual(spec.loadBalancerSourceRanges, ["203.0.113.0/24", "2001:db8::/32"]);
+  }
+});
+
+test("the NetworkPolicy admits each kind of pod to its ports only", () => {
+  const [shop, prometheus] = ["shop", "prometheus"].map((app) => ({ podSelector: { matchLabels: { app } } }));
+  const portsOf = (manifests: Manifests, labels: Record<string, string>): number[] =>
+    manifests["NetworkPolicy/a-holdfast"].spec.ingress
+      .filter(({ from = [{ podSelector: {} }] }: Manifests) =>
+        from.some(({ podSelector: { matchLabels = {} } }: Manifests) =>
+          Object.entries(matchLabels).every(([name, value]) => labels[name] === value),
+        ),
+      )
+      .flatMap(({ ports }: Manifests) => ports.map(({ port }: Manifests) => port))
+      .sort();
+  const closed = render({ networkPolicy: { enabled: true, clients: [shop], monitoring: [prometheus] } });
+  const hook = closed["Job/a-holdfast-prepare"].spec.template;
+  const pods = [podOf(closed).metadata.labels, hook.metadata.labels, { app: "shop" }, { app: "prometheus" }, {}];
+  assert.deepEqual(
+    pods.map((labels) => portsOf(closed, labels)),
+    [[9092, 9093, 9094, 9095], [9092, 9095], [9092], [9095], []],
+  );
+  // With the schema registry and external access.
+  assert.deepEqual(portsOf(everything, {}), [9092, 9095, 9096]);
+});
+
+test("on OpenShift, no pod chooses its user or group", () => {
+  assert.match(JSON.stringify(everything), /runAsUser/);
+  const text = JSON.stringify(render({ ...EVERY_OPTION, openshift: true }));
+  assert.doesNotMatch(text, /"(runAsUser|runAsGroup|fsGroup)"/);
+  assert.equal(text.match(/"runAsNonRoot":true/g)?.length, 5);
 });

@@ -4,11 +4,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after } from "node:test";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { fileURLToPath } from "node:url";
 
 export const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 export const CHART = join(ROOT, "deploy/helm/holdfast");
-export const { missingCertificates } = await import(pathToFileURL(join(CHART, "files/certificates.mjs")).href);
 
 /** Kubernetes objects by KIND/NAME. */
 // biome-ignore lint/suspicious/noExplicitAny: Kubernetes' types would be a large dependency.
@@ -36,6 +35,20 @@ export function helm(args: readonly string[], values: object): SpawnSyncReturns<
   const home = folderWith({ "values.json": JSON.stringify(values) });
   const env = { PATH: process.env.PATH, HOME: home };
   return spawnSync("helm", [...args, "--values", join(home, "values.json")], { encoding: "utf8", env });
+}
+
+/** Returns the files that a broker's pod gets from its annotations and from the ConfigMaps among `manifests`. */
+export function filesOf(pod: Manifests, manifests: Manifests): Record<string, string> {
+  const files: Record<string, string> = {};
+  const { sources } = pod.spec.volumes.find(({ name }: Manifests) => name === "config").projected;
+  for (const { configMap, downwardAPI } of sources) {
+    const data = manifests[`ConfigMap/${configMap?.name}`]?.data ?? {};
+    for (const { key, path } of configMap?.items ?? Object.keys(data).map((key) => ({ key, path: key })))
+      if (key in data) files[path] = data[key];
+    for (const { path, fieldRef } of downwardAPI?.items ?? [])
+      files[path] = pod.metadata.annotations[fieldRef.fieldPath.split("'")[1]];
+  }
+  return files;
 }
 
 /** Returns the objects of the release `a`. A second chart converts them to JSON. */

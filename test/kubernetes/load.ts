@@ -20,10 +20,13 @@ export class Load {
     this.program = program;
   }
 
-  static async start(release: Release): Promise<Load> {
+  /** The producers trust the release's authority and `nextAuthority`. */
+  static async start(release: Release, nextAuthority: string): Promise<Load> {
     for (const topic of TOPICS) await release.holdfast("topic", "create", topic, "--partitions=3");
     const script = join(repositoryRoot(), "test", "kubernetes", "load.py");
-    const command = ["python3", script, JSON.stringify(await release.clientSettings())];
+    const settings = await release.clientSettings();
+    settings["ssl.ca.pem"] += nextAuthority;
+    const command = ["python3", script, JSON.stringify(settings)];
     return new Load(release.node.spawn(command, pythonPath(await pythonClients())));
   }
 

@@ -4,7 +4,7 @@ import { setTimeout } from "node:timers/promises";
 import { repositoryRoot } from "../support/repository.js";
 import type { KubernetesNode } from "./node.js";
 
-const CHART = join(repositoryRoot(), "deploy", "helm", "holdfast");
+export const CHART = join(repositoryRoot(), "deploy", "helm", "holdfast");
 const TIMEOUT_MS = 600_000;
 export const TIMEOUT = `--timeout=${TIMEOUT_MS}ms`;
 
@@ -30,6 +30,12 @@ export class Release {
   /** Installs or upgrades with exactly these values, and waits for the rollout. */
   async apply(command: "install" | "upgrade", values: object | string, ...args: string[]): Promise<void> {
     await this.helm(command, CHART, "--values", this.node.save("values.yaml", values), "--wait", ...args);
+  }
+
+  /** Returns the reason why the hook refuses an upgrade to these values. */
+  async refusal(values: object): Promise<string> {
+    await assert.rejects(this.apply("upgrade", values), /pre-upgrade/);
+    return this.node.run("kubectl", "logs", `job/${this.name}-prepare`);
   }
 
   helm(command: string, ...args: string[]): Promise<string> {

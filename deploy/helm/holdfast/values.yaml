@@ -35,13 +35,13 @@ auth:
 tls:
   # Without TLS, records and PLAIN passwords cross the network unencrypted.
   enabled: true
-  # A Secret with tls.crt, tls.key and ca.crt. Default: NAME-tls is generated.
+  # A Secret with tls.crt, tls.key and ca.crt. Default: NAME-tls is generated, with ca.crt also in the ConfigMap NAME-ca.
   existingSecret: ""
 
-# Kubernetes does not let these change. To enlarge a volume, edit its PersistentVolumeClaim.
 persistence:
+  # It can only grow, if the class allows that.
   size: 8Gi
-  # Default: the cluster's default class.
+  # It cannot change later. Default: the cluster's default class.
   storageClass: ""
 
 # A broker divides its memory limit among its heap and buffers: see Memory in docs/guide/operations.md.
@@ -60,7 +60,30 @@ externalAccess:
   type: LoadBalancer
   # HOST:PORT for each broker, in order. HOST must lead to its Service, which gets PORT as its port or node port.
   addresses: []
+  # For all these Services.
   annotations: {}
+  # Further annotations for each Service, in order, such as its fixed address.
+  brokerAnnotations: []
+  # The networks that may connect to the load balancers, such as 203.0.113.0/24. Default: all.
+  loadBalancerSourceRanges: []
+  # A Secret with tls.crt and tls.key for these hosts, such as from a public authority. Default: that of `tls`.
+  tlsSecret: ""
+
+# Sets broker.rack to a label of the pod's node, so that new partitions are spread over the zones. Needs a ClusterRole.
+rack:
+  enabled: false
+  topologyKey: topology.kubernetes.io/zone
+
+# Lets only brokers reach the ports of replication and the quorum. The lists have peers, as in a NetworkPolicy's `from`.
+networkPolicy:
+  enabled: false
+  # May reach the client port and the schema registry. Default: all pods of the namespace.
+  clients: []
+  # May reach metrics and events, such as your Prometheus.
+  monitoring: []
+
+# Checks of the hook to leave out, for an upgrade that repairs a cluster: availability, references.
+skipChecks: []
 
 # The schema registry, on port 8081 of the Service NAME, with the brokers' TLS and logins.
 schemaRegistry:
@@ -124,6 +147,8 @@ priorityClassName: ""
 # These two also apply to the pods of the hook, the test, backups and the console.
 podAnnotations: {}
 podLabels: {}
+# Further annotations for the hook's pod, such as `sidecar.istio.io/inject: "false"`.
+hookPodAnnotations: {}
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
@@ -135,6 +160,8 @@ serviceAccount:
 # The rest applies to all pods.
 nodeSelector: {}
 tolerations: []
+# Leaves runAsUser, runAsGroup and fsGroup to OpenShift.
+openshift: false
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1000

@@ -1,4 +1,12 @@
-import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign } from "node:crypto";
+import {
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  randomBytes,
+  sign,
+} from "node:crypto";
 import { isIP } from "node:net";
 import { wallMs } from "../../runtime/time/real-time.js";
 
@@ -24,7 +32,7 @@ const ECDSA_WITH_SHA256 = [0x2a, 0x86, 0x48, 0xce, 0x3d, 0x04, 0x03, 0x02];
 const SERVER_AUTH = [0x2b, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, 0x01];
 const CLIENT_AUTH = [0x2b, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, 0x02];
 
-/** A certificate authority for test clusters. Its private key exists only in memory. */
+/** The certificate authority of test clusters, and of the Helm chart, whose hook loads it from the image. */
 export class CertificateAuthority {
   /** The authority's own PEM certificate, which clients must trust. */
   readonly certificate: string;
@@ -32,16 +40,22 @@ export class CertificateAuthority {
   private readonly privateKey: KeyObject;
   private readonly keyId: Buffer;
 
-  constructor(name: string) {
-    const { publicKey, privateKey } = generateKeys();
+  /** With the `name` and PEM `key` of an earlier authority, each of the two vouches for the other's certificates. */
+  constructor(name: string, key?: string) {
     this.name = name;
-    this.privateKey = privateKey;
+    this.privateKey = key === undefined ? generateKeys().privateKey : createPrivateKey(key);
+    const publicKey = createPublicKey(this.privateKey);
     this.keyId = computeKeyId(publicKey);
     this.certificate = this.createCertificate(name, publicKey, VALID_DAYS, [
       extension(BASIC_CONSTRAINTS, true, sequence(encodeDer(0x01, Buffer.from([0xff])))),
       // The key may sign certificates and revocation lists.
       extension(KEY_USAGE, true, encodeDer(0x03, Buffer.from([1, 0x06]))),
     ]);
+  }
+
+  /** The private key in PEM format. */
+  get key(): string {
+    return pemOf(this.privateKey);
   }
 
   /**
@@ -57,7 +71,7 @@ export class CertificateAuthority {
     ];
     if (hosts.length > 0) extensions.push(extension(ALTERNATIVE_NAMES, false, sequence(...hosts.map(generalName))));
     const certificate = this.createCertificate(commonName, publicKey, days, extensions);
-    return { certificate, key: privateKey.export({ type: "pkcs8", format: "pem" }).toString() };
+    return { certificate, key: pemOf(privateKey) };
   }
 
   private createCertificate(
@@ -74,7 +88,7 @@ export class CertificateAuthority {
       encodeDer(0x02, Buffer.concat([Buffer.from([0x40]), randomBytes(15)])),
       algorithm,
       distinguishedName(this.name),
-      sequence(utcTime(now + Math.min(0, days - 1) * DAY_MS - CLOCK_TOLERANCE_MS), utcTime(now + days * DAY_MS)),
+      sequence(encodeTime(now + Math.min(0, days - 1) * DAY_MS - CLOCK_TOLERANCE_MS), encodeTime(now + days * DAY_MS)),
       distinguishedName(subject),
       publicKey.export({ type: "spki", format: "der" }),
       encodeDer(
@@ -97,10 +111,16 @@ function generateKeys(): { publicKey: KeyObject; privateKey: KeyObject } {
   return generateKeyPairSync("ec", { namedCurve: "P-256" });
 }
 
+function pemOf(privateKey: KeyObject): string {
+  return privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+}
+
+/** Stored authorities have this id, and OpenSSL rejects a certificate that names another, so it must not change. */
 function computeKeyId(publicKey: KeyObject): Buffer {
-  return createHash("sha1")
+  return createHash("sha256")
     .update(publicKey.export({ type: "spki", format: "der" }))
-    .digest();
+    .digest()
+    .subarray(0, 20);
 }
 
 /** Encodes a value in DER: tag, length and contents. */
@@ -124,10 +144,10 @@ function distinguishedName(commonName: string): Buffer {
   return sequence(encodeDer(0x31, sequence(objectId(COMMON_NAME), encodeDer(0x0c, Buffer.from(commonName)))));
 }
 
-function utcTime(ms: number): Buffer {
-  // The format YYMMDDHHMMSSZ is valid for dates until 2049.
-  const digits = new Date(ms).toISOString().replace(/\D/g, "").slice(2, 14);
-  return encodeDer(0x17, Buffer.from(`${digits}Z`));
+function encodeTime(ms: number): Buffer {
+  const text = `${new Date(ms).toISOString().replace(/\D/g, "").slice(0, 14)}Z`;
+  // RFC 5280 requires years of two digits until 2049, and of four digits afterwards.
+  return text < "2050" ? encodeDer(0x17, Buffer.from(text.slice(2))) : encodeDer(0x18, Buffer.from(text));
 }
 
 function extension(id: readonly number[], isCritical: boolean, value: Buffer): Buffer {

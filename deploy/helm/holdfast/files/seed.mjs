@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 
 const readJson = (name) => JSON.parse(readFileSync(`/etc/holdfast/config/${name}`, "utf8"));
-const seed = readJson("seed.json");
+const seed = existsSync("/etc/holdfast/config/seed.json") ? readJson("seed.json") : {};
 for (const user of readJson("users.json")) {
   const path = `/etc/holdfast/auth/${user}-password`;
   const password = existsSync(path) ? readFileSync(path, "utf8") : "";

@@ -20,6 +20,10 @@ if [ -n "${EXTERNAL_ADDRESSES-}" ]; then
   KAFKA_LISTENERS+=,EXTERNAL://:9096
   KAFKA_ADVERTISED_LISTENERS+=,EXTERNAL://${addresses[id]:?externalAccess.addresses has no entry for broker $id}
 fi
+if [ -e "$run/rack" ]; then
+  KAFKA_BROKER_RACK=$(< "$run/rack")
+  export KAFKA_BROKER_RACK
+fi
 # A sandboxed pod may not see its control group.
 if ((MEMORY_LIMIT_MB >= 256)) && [[ $(< "$config/server.properties") != *holdfast.memory.limit.bytes=* ]]; then
   export KAFKA_HOLDFAST_MEMORY_LIMIT_BYTES=${KAFKA_HOLDFAST_MEMORY_LIMIT_BYTES-$((MEMORY_LIMIT_MB * 1048576))}

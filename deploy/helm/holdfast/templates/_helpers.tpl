@@ -68,6 +68,10 @@ labels:
 {{ .Values.tls.existingSecret | default (printf "%s-tls" (include "holdfast.fullname" .)) }}
 {{- end }}
 
+{{- define "holdfast.externalTlsSecret" -}}
+{{ if .Values.externalAccess.enabled }}{{ .Values.externalAccess.tlsSecret | default "" }}{{ end }}
+{{- end }}
+
 {{- define "holdfast.users" -}}
 {{ .Values.auth.enabled | ternary (concat (list "admin" "broker") .Values.auth.users) list | toJson }}
 {{- end }}

@@ -2,7 +2,8 @@
 {{- define "holdfast.pod" -}}
 enableServiceLinks: false
 securityContext:
-  {{- toYaml .Values.podSecurityContext | nindent 2 }}
+  {{- $context := .Values.podSecurityContext | default dict }}
+  {{- .Values.openshift | default false | ternary (omit $context "runAsUser" "runAsGroup" "fsGroup") $context | toYaml | nindent 2 }}
 {{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" }}
 {{- with $value }}
 {{ $field }}:
@@ -17,7 +18,7 @@ securityContext:
 labels:
   {{- merge (include "holdfast.labels" . | fromYaml) $values.podLabels | toYaml | nindent 2 }}
 annotations:
-  {{- with $values.podAnnotations }}
+  {{- with mergeOverwrite dict (default dict $values.podAnnotations) (default dict (eq (last .) "prepare" | ternary $values.hookPodAnnotations nil)) }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
 {{- end }}
@@ -54,7 +55,10 @@ Their sources are optional, because the hook also runs before they exist.
 - name: config
   projected:
     sources:
-      - configMap: { name: {{ include "holdfast.fullname" . }}, optional: true }
+      - configMap:
+          name: {{ include "holdfast.fullname" . }}
+          items: [{ key: client.properties, path: client.properties }]
+          optional: true
       {{- if .Values.tls.enabled }}
       - secret:
           name: {{ include "holdfast.tlsSecret" . | quote }}

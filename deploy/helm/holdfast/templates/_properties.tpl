@@ -5,7 +5,7 @@ controller.quorum.voters={{ include "holdfast.addresses" (list . "ID@HOST:9094")
 controller.listener.names=CONTROLLER
 inter.broker.listener.name=INTERNAL
 listener.security.protocol.map=CLIENT:{{ $protocol }},INTERNAL:{{ $protocol }},CONTROLLER:{{ $protocol }},EXTERNAL:{{ $protocol }}
-http.listeners=0.0.0.0:9095
+http.listeners=:9095
 log.dirs=/var/lib/kafka/data/kafka
 holdfast.schema.registry={{ .Values.schemaRegistry.enabled }}
 config.providers=dir,env
@@ -16,6 +16,9 @@ ssl.keystore.location=/etc/holdfast/tls
 ssl.truststore.location=/etc/holdfast/tls/ca.crt
 ssl.allow.dn.changes=true
 ssl.allow.san.changes=true
+{{- end }}
+{{- if include "holdfast.externalTlsSecret" . }}
+listener.name.external.ssl.keystore.location=/etc/holdfast/external-tls
 {{- end }}
 {{- if .Values.auth.enabled }}
 {{- $module := "org.apache.kafka.common.security.plain.PlainLoginModule required" }}
@@ -31,6 +34,10 @@ listener.name.{{ . }}.plain.sasl.jaas.config={{ $module }} username="broker" pas
 listener.name.{{ . }}.plain.sasl.jaas.config={{ $module }}{{ range prepend $.Values.auth.users "admin" }} user_{{ . }}={{ printf $password . }}{{ end }};
 {{- end }}
 {{- end }}
+{{- include "holdfast.tierProperties" . }}
+{{- end }}
+
+{{- define "holdfast.tierProperties" -}}
 {{- if .Values.tieredStorage.enabled }}
 remote.log.storage.system.enable=true
 remote.log.storage.manager.class.name=io.aiven.kafka.tieredstorage.RemoteStorageManager

@@ -1,4 +1,4 @@
-{{- /* The hook that runs files/prepare.mjs. */ -}}
+{{- /* The hook that runs files/hook/prepare.mjs. */ -}}
 {{- define "holdfast.hookMetadata" -}}
 {{ include "holdfast.metadata" (list . "-prepare" "prepare") }}
 annotations:
@@ -7,25 +7,7 @@ annotations:
 {{- end }}
 
 {{- $name := include "holdfast.fullname" . }}
-{{- $release := dict "name" $name "namespace" .Release.Namespace "replicas" .Values.replicaCount }}
-{{- $_ := include "holdfast.controllers" . | int | set $release "controllers" }}
-{{- $_ = include "holdfast.mode" . | set $release "mode" }}
-{{- $_ = include "holdfast.clusterId" . | set $release "clusterId" }}
-{{- if and .Values.auth.enabled (not .Values.auth.existingSecret) }}
-  {{- $_ = include "holdfast.users" . | fromJsonArray | set $release "users" }}
-{{- end }}
-{{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
-  {{- $service := printf "%s.%s" $name .Release.Namespace }}
-  {{- $hosts := list $name $service (print $service ".svc") (print $service ".svc." .Values.clusterDomain) }}
-  {{- $hosts = append $hosts (print "*." (include "holdfast.podDomain" .)) }}
-  {{- range until (int .Values.replicaCount) }}
-    {{- $hosts = append $hosts (printf "%s-%d.%s.svc.%s" $name . $.Release.Namespace $.Values.clusterDomain) }}
-  {{- end }}
-  {{- range .Values.externalAccess.addresses }}
-    {{- $hosts = append $hosts (splitList ":" . | first) }}
-  {{- end }}
-  {{- $_ = uniq $hosts | set $release "hosts" }}
-{{- end }}
+{{- $release := include "holdfast.release" . | fromJson }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -36,11 +18,20 @@ kind: Role
 metadata:
   {{- include "holdfast.hookMetadata" . | nindent 2 }}
 rules:
-  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get] }
-  - { apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: [data-{{ $name }}-0], verbs: [get] }
+  - { apiGroups: [apps], resources: [statefulsets], verbs: [list] }
+  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get, delete] }
+  - { apiGroups: [""], resources: [pods], verbs: [list] }
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: [{{ range until (int .Values.replicaCount) }}data-{{ $name }}-{{ . }}, {{ end }}]
+    verbs: [get, patch]
+  {{- range $release.references }}
+  - { apiGroups: [""], resources: [{{ lower .kind }}s], resourceNames: [{{ quote .name }}], verbs: [get] }
+  {{- end }}
   {{- if or $release.users $release.hosts }}
   - { apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-auth, {{ $name }}-tls], verbs: [get, update] }
-  - { apiGroups: [""], resources: [secrets], verbs: [create] }
+  - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-ca], verbs: [get, update] }
+  - { apiGroups: [""], resources: [secrets, configmaps], verbs: [create] }
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -56,7 +47,8 @@ kind: ConfigMap
 metadata:
   {{- include "holdfast.hookMetadata" . | nindent 2 }}
 data:
-  {{- (.Files.Glob "files/{prepare,certificates}.mjs").AsConfig | nindent 2 }}
+  {{- (.Files.Glob "files/hook/*.mjs").AsConfig | nindent 2 }}
+  {{- (.Files.Glob "files/kubernetes.mjs").AsConfig | nindent 2 }}
   {{- $seed := .Values.seed | default dict | deepCopy }}
   {{- range .Values.auth.users }}
     {{- $seed = merge $seed (dict "users" (dict . "placeholder")) }}
@@ -68,6 +60,7 @@ data:
     process.roles=broker
     controller.listener.names=CONTROLLER
     controller.quorum.voters={{ include "holdfast.addresses" (list . "ID@HOST:9094") }}
+    {{- include "holdfast.tierProperties" . | indent 4 }}
     {{- range $name, $value := .Values.config }}
     {{- if not (or (kindIs "invalid" $value) (contains "${" (toString $value))) }}
     {{ $name }}={{ include "holdfast.configValue" (list $name $value) }}

@@ -53,12 +53,17 @@ apiVersion: v1
 kind: Service
 metadata:
   {{- include "holdfast.metadata" (list $ (printf "-%d-external" $id) "broker") | nindent 2 }}
-  {{- with $external.annotations }}
+  {{- $own := dict }}
+  {{- if lt $id (len (default list $external.brokerAnnotations)) }}{{ $own = index $external.brokerAnnotations $id }}{{ end }}
+  {{- with mergeOverwrite dict (default dict $external.annotations) $own }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
   type: {{ $external.type }}
+  {{- with $external.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
   publishNotReadyAddresses: true
   selector:
     {{- $selector | nindent 4 }}

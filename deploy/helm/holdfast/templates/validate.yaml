@@ -10,6 +10,17 @@
 {{- if and .externalAccess.enabled (lt (len .externalAccess.addresses) $brokers) }}
   {{- fail (printf "externalAccess.addresses has %d, but needs a HOST:PORT for each of the %d brokers." (len .externalAccess.addresses) $brokers) }}
 {{- end }}
+{{- with .externalAccess }}
+  {{- if and .loadBalancerSourceRanges (ne .type "LoadBalancer") }}
+    {{- fail (printf "externalAccess.loadBalancerSourceRanges needs the type LoadBalancer, not %s." .type) }}
+  {{- end }}
+  {{- if and .tlsSecret (not $.Values.tls.enabled) }}
+    {{- fail "externalAccess.tlsSecret needs tls.enabled=true." }}
+  {{- end }}
+{{- end }}
+{{- if and (.rack).enabled (get (default dict .config) "broker.rack") }}
+  {{- fail "config cannot have broker.rack, because rack.enabled sets it." }}
+{{- end }}
 {{- if or (has "admin" .auth.users) (has "broker" .auth.users) }}
   {{- fail "auth.users cannot have admin or broker, because the chart creates these users." }}
 {{- end }}
