@@ -6,6 +6,7 @@ import { after, before, describe, test } from "node:test";
 import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
 import { read } from "../house/source.js";
 import { buildImage, IMAGE } from "../image/podman.js";
+import { repositoryRoot } from "../support/repository.js";
 import { toolSkipReason } from "../support/tools.js";
 import { assertStored, type Counts, Load } from "./load.js";
 import { KubernetesNode } from "./node.js";
@@ -119,7 +120,9 @@ describe("the chart on real pods", { skip: toolSkipReason("micromamba", "--versi
   step(
     "after a wrong value in the upgrade from the released chart, a second pod that is killed comes back",
     async () => {
-      execFileSync("git", ["archive", `--output=${node.folder}/old.tgz`, `${RELEASED}:deploy/helm`], { cwd: CHART });
+      execFileSync("git", ["archive", `--output=${node.folder}/old.tgz`, `${RELEASED}:deploy/helm`], {
+        cwd: repositoryRoot(),
+      });
       await release.helm("install", "old.tgz", "--values", node.save("values.yaml", { image }), "--wait");
       await assertSurvivesWrongValue();
       await release.helm("rollback", "1", "--wait");
