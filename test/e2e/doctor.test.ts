@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { execFile } from "node:child_process";
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { promisify } from "node:util";
 import { checkNodeFiles } from "../../src/cli/doctor/node-files.js";
 import { judgeAnswers } from "../../src/cli/doctor/running-kafka.js";
 import type { MoveFinding } from "../../src/cli/doctor/verdict.js";
@@ -15,8 +17,9 @@ import { ConfigResource } from "../../src/core/metadata/image.js";
 import { ALLOW_WEAKER_ACCESS } from "../../src/core/security/recorded-protection.js";
 import { isAdoption } from "../../src/runtime/process/adoption-check.js";
 import { packFiles, readRecording, unpackRecording } from "../kafka-versions/moving-in/recording.js";
-import { startMain } from "../support/main-process.js";
+import { MAIN, startMain } from "../support/main-process.js";
 import { freePorts } from "../support/node-group.js";
+import { toolSkipReason } from "../support/tools.js";
 import { unlessAllVariants } from "../support/variants.js";
 
 /** The recorded cluster has this dynamic config. */
@@ -226,6 +229,39 @@ test("a mounted config that the image does not read is named, and guards Holdfas
   const { code, stderr } = await serveOnce([], environment);
   assert.equal(code, 1);
   assert.match(stderr, /node\.properties is a broker's config.*less protection/s);
+});
+
+test("a variable that Bitnami's image has ignored is a no-go, and stops the first start", async (context) => {
+  const { config } = stoppedKafka(context, { ...propertiesOf(9092, 9093), [ALLOW_WEAKER_ACCESS]: "false" });
+  const environment = { KAFKA_CFG_PROCESS_ROLES: "broker,controller", KAFKA_SUPER_USERS: "User:left-over" };
+  const reason = /Bitnami's image ignores KAFKA_SUPER_USERS, .* name it KAFKA_CFG_SUPER_USERS/;
+  const doctor = await startMain(["doctor", "--container", "--config", config], environment).ended;
+  assert.match(doctor.stdout, new RegExp(`^no +access: ${reason.source}`, "m"));
+  assert.match((await serveOnce(["--config", config], environment)).stderr, reason);
+});
+
+/** A command that makes root, which may otherwise write any file, obey the files' modes. */
+const OBEYING_MODES = process.getuid?.() === 0 ? ["setpriv", "--bounding-set=-dac_override", "--inh-caps=-all"] : [];
+
+test("a node starts on Apache Kafka's read-only snapshots, and any other such file is a no-go", {
+  skip: OBEYING_MODES.length > 0 && toolSkipReason("setpriv", "--version"),
+}, async (context) => {
+  const { brokers, controllers } = await freePorts(1);
+  const properties = { ...propertiesOf(brokers[0], controllers[0]), [CLIENT_AUTH]: "required" };
+  const { data, config } = stoppedKafka(context, properties);
+  const run = (...args: string[]) => {
+    const [program, ...words] = [...OBEYING_MODES, process.execPath, MAIN, ...args, "--container", "--config", config];
+    const running = promisify(execFile)(program, words);
+    if (args[0] === "serve") running.child.stdout?.once("data", () => running.child.kill("SIGTERM"));
+    return running;
+  };
+  const snapshot = join(data, "__cluster_metadata-0", "00000000000000000000-0000000000.checkpoint");
+  writeFileSync(snapshot, readFileSync(join(data, "bootstrap.checkpoint")), { mode: 0o400 });
+  const segment = join(data, "archive-0", "00000000000000000000.log");
+  chmodSync(segment, 0o400);
+  await assert.rejects(run("doctor"), { stdout: /^no +permissions: .*archive-0.0+\.log\.$/m });
+  chmodSync(segment, 0o600);
+  assert.match((await run("serve")).stdout, /Kafka Server started/);
 });
 
 /** Starts a node, and stops it if it becomes ready. */

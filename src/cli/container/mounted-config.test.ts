@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { describeIgnoredVariables } from "./ignored-variables.js";
 import { applyMountedConfig } from "./mounted-config.js";
 import { findUnusedFiles } from "./unused-files.js";
 
@@ -70,6 +71,21 @@ test("the file of kafka-server-start replaces the other files and the variables"
   assert.equal(applyMountedConfig(root, environment, own).config, own);
   assert.equal(environment.KAFKA_NUM_PARTITIONS, undefined);
   assert.throws(() => applyMountedConfig(root, { KAFKA_SUPER_USERS: "User:a" }, own), /super.users/);
+});
+
+test("a guarded variable is named if the other image has ignored it", () => {
+  const named = (environment: NodeJS.ProcessEnv, directory = "/data") =>
+    describeIgnoredVariables(environment, directory).map((text) => text.match(/KAFKA_\w+/g)?.join(" "));
+  const bitnami = { KAFKA_CFG_PROCESS_ROLES: "broker", KAFKA_CFG_SUPER_USERS: "User:a", KAFKA_CFG_LISTENERS: "A://:1" };
+  const harmless = { KAFKA_SUPER_USERS: "User:a", KAFKA_LISTENERS: "B://:2", KAFKA_MAX_CONNECTIONS: "9" };
+  assert.deepEqual(named({ ...bitnami, ...harmless }), []);
+  assert.deepEqual(named({ ...bitnami, KAFKA_SUPER_USERS: "User:b", KAFKA_SSL_CLIENT_AUTH: "none" }), [
+    "KAFKA_SSL_CLIENT_AUTH KAFKA_CFG_SSL_CLIENT_AUTH",
+    "KAFKA_SUPER_USERS KAFKA_CFG_SUPER_USERS",
+  ]);
+  const mixed = { KAFKA_PROCESS_ROLES: "broker", KAFKA_LOG_RETENTION_MS: "1", KAFKA_CFG_SUPER_USERS: "User:a" };
+  assert.deepEqual(named(mixed), ["KAFKA_CFG_SUPER_USERS KAFKA_SUPER_USERS"]);
+  assert.deepEqual(named(mixed, "/bitnami/kafka/data"), ["KAFKA_LOG_RETENTION_MS KAFKA_CFG_LOG_RETENTION_MS"]);
 });
 
 test("unused configs and scripts are found at any mounted path", (t) => {

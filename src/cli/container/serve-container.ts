@@ -14,6 +14,7 @@ import { containerProperties, isProbablyAlone, isSingleNode } from "./container-
 import { takeSeed } from "./container-seed.js";
 import { findDataDirectory } from "./data-volume.js";
 import { FirstStart } from "./first-start.js";
+import { describeIgnoredVariables } from "./ignored-variables.js";
 import { applyMountedConfig } from "./mounted-config.js";
 import { addOwnLogin, checkSingleNode } from "./single-node.js";
 import { describeUnusedFile, findUnusedFiles, type UnusedFile } from "./unused-files.js";
@@ -37,7 +38,7 @@ export async function containerOptions(command: ContainerCommand): Promise<Serve
   const removeReadyFile = (): void => void (readyFile && rmSync(readyFile, { force: true }));
   removeReadyFile();
   const seed = await takeSeed(process.env);
-  const { options, given, isSingle, unused } = applyImageDefaults(command);
+  const { options, given, isSingle, unused, ignoredVariables } = applyImageDefaults(command);
   for (const file of unused) if (NOTABLE.includes(file.kind)) note(describeUnusedFile(file));
   const hasUnusedConfig = options.config === undefined && unused.some(({ lost }) => lost.length > 0);
   const directories = directoriesOf(given);
@@ -62,7 +63,14 @@ export async function containerOptions(command: ContainerCommand): Promise<Serve
   const clusterId = options.clusterId ?? storedId ?? newClusterId(voters ?? founders);
   // A node that is not among the initial controllers joins their quorum.
   const isFounder = founders?.split(",").some((each) => Number.parseInt(each, 10) === Number(given.get("node.id")));
-  return { ...options, clusterId, initialControllers: isFounder && founders, hasUnusedConfig, onReady };
+  return {
+    ...options,
+    clusterId,
+    initialControllers: isFounder && founders,
+    hasUnusedConfig,
+    ignoredVariables,
+    onReady,
+  };
 }
 
 /** Adds the mounted files to the options, and the image's defaults to the environment. Changes no file. */
@@ -71,6 +79,7 @@ export function applyImageDefaults(command: ContainerCommand): {
   given: ReadonlyMap<string, string>;
   isSingle: boolean;
   unused: readonly UnusedFile[];
+  ignoredVariables: readonly string[];
 } {
   const root = mountRoot(command);
   const options = root === undefined ? command : withMountedConfig(command, root);
@@ -80,11 +89,13 @@ export function applyImageDefaults(command: ContainerCommand): {
     ...[...environmentProperties(process.env)].map(([name, { value }]) => [name, value] as const),
     ...Object.entries(overrides),
   ]);
+  const dataDirectory = findDataDirectory();
+  const ignoredVariables = describeIgnoredVariables(process.env, directoriesOf(given)[0] ?? dataDirectory);
   const isSingle = isSingleNode(given);
   if (isSingle) checkSingleNode(given);
   if (isSingle || isProbablyAlone(given)) addOwnLogin(given, process.env);
   const set = [...options.set];
-  for (const [name, value] of containerProperties(given, findDataDirectory())) {
+  for (const [name, value] of containerProperties(given, dataDirectory)) {
     if (name in overrides) set.push(`${name}=${value}`);
     else process.env[`KAFKA_${name.toUpperCase().replaceAll(".", "_")}`] = value;
     given.set(name, value);
@@ -92,7 +103,7 @@ export function applyImageDefaults(command: ContainerCommand): {
   // The node would warn that it ignores these variables.
   if (given.has("advertised.host.name")) for (const name of LEGACY_ADDRESS_VARIABLES) delete process.env[name];
   const unused = root === undefined ? [] : findUnusedFiles(root, options.config, given);
-  return { options: { ...options, set }, given, isSingle, unused };
+  return { options: { ...options, set }, given, isSingle, unused, ignoredVariables };
 }
 
 /** Only the image looks for mounted files, because elsewhere these paths may belong to an installed Apache Kafka. */

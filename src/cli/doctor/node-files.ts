@@ -1,4 +1,3 @@
-import { accessSync, constants, statSync } from "node:fs";
 import { describeDiskError } from "../../core/base/system-error.js";
 import { groupDefinitions, topicDefinitions } from "../../core/config/catalogue.js";
 import { ConfigRules } from "../../core/config/config-rules.js";
@@ -23,7 +22,8 @@ import { Failure } from "../../runtime/failure.js";
 import { TlsContexts } from "../../runtime/network/tls-contexts.js";
 import { TlsSettingError } from "../../runtime/network/tls-setting-error.js";
 import { checkClusterId } from "../../runtime/process/format-command.js";
-import { type ConfigOptions, readConfigSources } from "../../runtime/process/properties-file.js";
+import type { ServeOptions } from "../../runtime/process/node-process.js";
+import { readConfigSources } from "../../runtime/process/properties-file.js";
 import { StartFailure } from "../../runtime/process/start-failure.js";
 import { RELEASE } from "../../runtime/release.js";
 import { clusterIdInEnvironment } from "../commands/serve.js";
@@ -41,6 +41,7 @@ import { checkExpiry } from "./expiry.js";
 import { kafkaDefaults } from "./kafka-defaults.js";
 import { judgeUnusedFiles } from "./mounted-files.js";
 import { checkOwnAccess } from "./own-access.js";
+import { checkPermissions } from "./permissions.js";
 import { finding, located, type MoveFinding, startObstacle } from "./verdict.js";
 
 /** Checks what `holdfast serve` would find with the same options. Changes no file, and takes no lock. */
@@ -52,15 +53,18 @@ export async function checkNodeFiles(
     if (command.container !== true) return checkNode(ports, command);
     process.env.HOLDFAST_IMAGE_ROOT ??= "/";
     const seed = await takeSeed(process.env);
-    const { options, unused } = applyImageDefaults(command);
-    return [...checkNode(ports, options, seed), ...judgeUnusedFiles(unused, options.config !== undefined)];
+    const { options, unused, ignoredVariables } = applyImageDefaults(command);
+    return [
+      ...checkNode(ports, { ...options, ignoredVariables }, seed),
+      ...judgeUnusedFiles(unused, options.config !== undefined),
+    ];
   } catch (error) {
     if (error instanceof StartFailure) throw new Failure(error.message, "", error.exitCode);
     return [asObstacle("config", error)];
   }
 }
 
-function checkNode(ports: Ports, options: ConfigOptions, seed: Seed | null = null): MoveFinding[] {
+function checkNode(ports: Ports, options: ServeOptions, seed: Seed | null = null): MoveFinding[] {
   const { config, findings } = checkStaticConfigs(readConfigSources(options));
   if (config === null) return findings;
   const attempt = (what: string, check: () => MoveFinding[]): void => {
@@ -88,7 +92,7 @@ function checkNode(ports: Ports, options: ConfigOptions, seed: Seed | null = nul
           ),
         ];
       ({ clusterId } = checkAdoptable(ports, path, { clusterId, nodeId: config.nodeId, release: RELEASE }, stored));
-      return checkWritable(path);
+      return checkPermissions(path);
     });
   }
   let ownOverrides = NO_OVERRIDES;
@@ -117,7 +121,7 @@ function checkNode(ports: Ports, options: ConfigOptions, seed: Seed | null = nul
         "Let Apache Kafka recover the node and stop cleanly, then check again.",
       ),
     );
-    return [...flaws, ...checkMetadata(config, image), ...checkExpiry(ports, config, image)];
+    return [...flaws, ...checkMetadata(config, image, options.ignoredVariables), ...checkExpiry(ports, config, image)];
   });
   attempt("TLS", () => checkStores(config, ownOverrides));
   return seed === null ? findings : [...findings, ...checkSeed(config, seed)];
@@ -132,7 +136,7 @@ function checkSeed(config: NodeConfig, { topics, groups }: Seed): MoveFinding[] 
   return [...topics.flatMap((topic) => check("topic", topic)), ...groups.flatMap((group) => check("group", group))];
 }
 
-function checkMetadata(config: NodeConfig, image: MetadataImage): MoveFinding[] {
+function checkMetadata(config: NodeConfig, image: MetadataImage, otherLosses: readonly string[] = []): MoveFinding[] {
   const { features, configs, cluster } = image;
   const overrides = new ImageConfigs(config).overrides(image);
   const ofResources = [...configs.byResource.entries()].flatMap(([key, values]) => {
@@ -144,7 +148,7 @@ function checkMetadata(config: NodeConfig, image: MetadataImage): MoveFinding[] 
   });
   return [
     checkFeatures(features),
-    ...checkProtection(config, image),
+    ...checkProtection(config, image, otherLosses),
     ...checkOwnAccess(config, image),
     ...checkDynamicConfigs(overrides, config),
     ...checkDefaults(kafkaDefaults(features.metadataVersion), overrides, config, cluster.brokers.size),
@@ -152,13 +156,15 @@ function checkMetadata(config: NodeConfig, image: MetadataImage): MoveFinding[] 
   ];
 }
 
-function checkProtection(config: NodeConfig, image: MetadataImage): MoveFinding[] {
+function checkProtection(config: NodeConfig, image: MetadataImage, otherLosses: readonly string[]): MoveFinding[] {
   const { losses, doubts } = compareProtection(config, image);
   const isAllowed = config.boolean(ALLOW_WEAKER_ACCESS);
   const remedy = isAllowed ? `${ALLOW_WEAKER_ACCESS} allows this.` : WEAKER_ACCESS_REMEDY;
   const advice = "The metadata does not show whether that was so before. Compare with Apache Kafka's config.";
   return [
-    ...losses.map((detail) => finding(isAllowed ? "warning" : "obstacle", "access", detail, remedy)),
+    ...[...losses, ...otherLosses].map((detail) =>
+      finding(isAllowed ? "warning" : "obstacle", "access", detail, remedy),
+    ),
     ...doubts.map((detail) => finding("warning", "access", detail, advice)),
   ];
 }
@@ -166,24 +172,6 @@ function checkProtection(config: NodeConfig, image: MetadataImage): MoveFinding[
 function checkStores(config: NodeConfig, overrides: Overrides): MoveFinding[] {
   const { reason } = TlsContexts.of(config).replace(overrides);
   return reason === null ? [] : [finding("obstacle", "TLS", describeUnusableStores(reason), STORED_ACCESS_REMEDY)];
-}
-
-function checkWritable(path: string): MoveFinding[] {
-  try {
-    accessSync(path, constants.W_OK);
-    return [];
-  } catch (error) {
-    return [
-      (error as NodeJS.ErrnoException).code === "EROFS"
-        ? finding("warning", "permissions", `${path} is mounted read-only.`, "Mount it writable for the move.")
-        : finding(
-            "obstacle",
-            "permissions",
-            `This user cannot write to ${path}.`,
-            `Run Holdfast as its owner, user ${statSync(path).uid}.`,
-          ),
-    ];
-  }
 }
 
 /** Converts an error that would end a start, and throws any other. */

@@ -23,6 +23,21 @@ import { makeDirectories } from "./make-directories.js";
 import { TreeRemover } from "./tree-remover.js";
 import { unlinkNow } from "./unlink-now.js";
 
+/** Returns whether a file is a snapshot of the metadata, which Apache Kafka makes read-only once it is complete. */
+export function mayBeReadOnly(path: string): boolean {
+  return path.endsWith(".checkpoint");
+}
+
+function isWritable(path: string): boolean {
+  try {
+    fs.accessSync(path, fs.constants.W_OK);
+    return true;
+  } catch {
+    // Opening the file reports any reason other than its mode.
+    return false;
+  }
+}
+
 /** Implements the Disk port using the machine's file system. */
 export class NodeDisk implements Disk {
   private readonly atomicWrites = new Map<string, AtomicWrite>();
@@ -114,7 +129,8 @@ export class NodeDisk implements Disk {
   }
 
   open(path: string, create: boolean): DiskFile {
-    const flags = fs.constants.O_RDWR | (create ? fs.constants.O_CREAT : 0);
+    const { O_CREAT, O_RDONLY, O_RDWR } = fs.constants;
+    const flags = create ? O_RDWR | O_CREAT : mayBeReadOnly(path) && !isWritable(path) ? O_RDONLY : O_RDWR;
     return new NodeFile(
       path,
       withDiskErrors(path, () =>

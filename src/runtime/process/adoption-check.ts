@@ -34,12 +34,13 @@ export function isAdoption(disk: Disk, config: NodeConfig): boolean {
 
 /**
  * Throws a StartFailure if the config protects the data less than its metadata records. Call this before the node
- * starts, because its registration replaces that record.
+ * starts, because its registration replaces that record. `otherLosses` are those that the metadata cannot show.
  */
-export function requireRecordedProtection(ports: Ports, config: NodeConfig): void {
+export function requireRecordedProtection(ports: Ports, config: NodeConfig, otherLosses: readonly string[] = []): void {
   const image = readImage(ports, config);
   if (image === null) return;
-  const { losses, doubts } = compareProtection(config, image);
+  const { losses: recorded, doubts } = compareProtection(config, image);
+  const losses = [...recorded, ...otherLosses];
   if (losses.length > 0 && !config.boolean(ALLOW_WEAKER_ACCESS)) {
     const text = `This config would serve the data with less protection than it had. ${losses.join(" ")}`;
     throw new StartFailure(`${text} ${WEAKER_ACCESS_REMEDY}`, ExitCode.failure);

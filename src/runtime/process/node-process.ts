@@ -45,6 +45,8 @@ export interface ServeOptions extends ConfigOptions, InitialControllers {
   readonly clusterId?: string;
   /** Whether a config may have been left behind, so that any data is checked like Apache Kafka's. */
   readonly hasUnusedConfig?: boolean;
+  /** Descriptions of the variables that Apache Kafka has run without. They stop an adoption. */
+  readonly ignoredVariables?: readonly string[];
   /** Called when the node is ready to serve. */
   onReady?(config: NodeConfig, logger: Logger): void;
 }
@@ -113,8 +115,9 @@ export class NodeProcess {
       needsSync: () => isSynced || this.acksAfterSync,
       ...(this.permit === null ? {} : { clock: new SkippingClock(this.permit.skips) }),
     });
-    if (options.hasUnusedConfig || isAdoption(this.ports.disk, this.config))
-      requireRecordedProtection(this.ports, this.config);
+    if (isAdoption(this.ports.disk, this.config))
+      requireRecordedProtection(this.ports, this.config, options.ignoredVariables);
+    else if (options.hasUnusedConfig) requireRecordedProtection(this.ports, this.config);
     if (options.clusterId !== undefined) {
       const { disk } = this.ports;
       const hasQuorum = options.initialControllers !== undefined;

@@ -85,9 +85,12 @@ class Variables {
     const { environment } = this.files;
     const password = this.get("KAFKA_CERTIFICATE_PASSWORD");
     const variable = environment.KAFKA_CERTS_DIR ? "KAFKA_CERTS_DIR" : "KAFKA_TLS_TYPE";
+    const names = Object.keys(environment);
+    const hasStore = (folder: string): boolean => "text" in this.files.read(`${folder}/kafka.keystore.jks`);
     const isBitnami =
       password !== undefined ||
-      Object.keys(environment).some((name) => /^KAFKA_TLS_/.test(name) && isImageVariable(name));
+      names.some((name) => /^KAFKA_TLS_/.test(name) && isImageVariable(name)) ||
+      (names.some((name) => name.startsWith("KAFKA_CFG_")) && BITNAMI_FOLDERS.some(hasStore));
     if (!isBitnami) return;
     const type = this.get("KAFKA_TLS_TYPE")?.toUpperCase() ?? "JKS";
     if (type !== "JKS" && type !== "PEM") {

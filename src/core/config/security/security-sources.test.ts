@@ -103,6 +103,15 @@ test("the variables of bitnami/kafka provide users and stores, but no default pa
   assert.match(messagesWith({ KAFKA_TLS_CLIENT_AUTH: "always" }), /^KAFKA_TLS_CLIENT_AUTH=always: it must be required/);
 });
 
+test("Bitnami's stores require client certificates, even if configs name them", () => {
+  const store = "/opt/bitnami/kafka/config/certs/kafka.keystore.jks";
+  const clientAuth = (variable: string, path: string) =>
+    load("SSL", "", { [variable]: path }, { [path]: "" }).config.text("ssl.client.auth");
+  assert.equal(clientAuth("KAFKA_CFG_SSL_KEYSTORE_LOCATION", store), "required");
+  assert.equal(clientAuth("KAFKA_SSL_KEYSTORE_LOCATION", store), "none");
+  assert.equal(clientAuth("KAFKA_CFG_SSL_KEYSTORE_LOCATION", "/own.jks"), "none");
+});
+
 test("a reference that a config provider cannot resolve is an error, and resolved values stay out of messages", () => {
   const providers = ["file", "env"].map(
     (alias, index) =>

@@ -1,0 +1,32 @@
+// This image reads both KAFKA_NAME and KAFKA_CFG_NAME. Each of the other images ignores one of the two.
+import { brokerDefinitions } from "../../core/config/catalogue.js";
+import { environmentProperties } from "../../core/config/environment.js";
+import { baseConfigName } from "../../core/config/synonyms.js";
+import { GUARDED } from "./mounted-config.js";
+
+/** The guarded configs that Bitnami's image also reads without CFG_. */
+const BITNAMI_ALIASES =
+  /^((advertised\.)?listeners|inter\.broker\.listener\.name|listener\.security\.protocol\.map|log\.dirs|log\.retention\.(bytes|hours)|ssl\.endpoint\.identification\.algorithm)$/;
+
+/**
+ * Returns a sentence for each setting for access or retention that takes effect here, but had none in the image that
+ * the variables were written for. It has no values, because they may be passwords.
+ */
+export function describeIgnoredVariables(environment: Readonly<NodeJS.ProcessEnv>, dataDirectory: string): string[] {
+  const all = environmentProperties(environment);
+  const prefixed = environmentProperties(
+    Object.fromEntries(Object.entries(environment).filter(([variable]) => variable.startsWith("KAFKA_CFG_"))),
+  );
+  const isBitnami = prefixed.has("process.roles") || (prefixed.size > 0 && dataDirectory.includes("/bitnami/"));
+  return [...all].flatMap(([name, { value, variable }]) => {
+    if (!GUARDED.test(name) || !brokerDefinitions.has(baseConfigName(name) ?? name)) return [];
+    const other = prefixed.get(name);
+    const wasRead = isBitnami ? other?.value === value || BITNAMI_ALIASES.test(name) : other?.variable !== variable;
+    if (wasRead) return [];
+    const [images, prefix] = isBitnami
+      ? ["Bitnami's image ignores", "KAFKA_CFG_"]
+      : ["Only Bitnami's image reads", "KAFKA_"];
+    const renamed = variable.replace(/^KAFKA_(CFG_)?/, prefix);
+    return `${images} ${variable}, but it would apply here. Remove it, or name it ${renamed}.`;
+  });
+}
