@@ -10,12 +10,14 @@ const BOOLEAN = /^(true|false)$/i;
 const NOT_FINITE = /^(NaN|-?Infinity)$/;
 /** The usual form of an enum's symbols. */
 const SYMBOL = /^[A-Z][A-Z\d_]+$/;
-const BYTES = /^0x([\da-f]{2})*$/;
+export const BYTES = /^0x([\da-f]{2})*$/;
 const DATE_PREFIX = /^\d{4}(-\d\d(-\d\d[T ]\d\d)?)?$/;
+const HAS_BYTES = 'has bytes. Write them as "0x00ff".';
 const EXAMPLES = { date: "2026-01-31T12:00:00Z", "time of day": "09:30:00", duration: "1.5s" };
 
 /** The right side of a comparison, which is read as whatever the value on the left is. It treats != as ==. */
 export class Constant {
+  readonly isMethod: boolean;
   private readonly comparison: Comparison;
   private readonly number: number | null;
   private readonly time: Time | null;
@@ -24,6 +26,7 @@ export class Constant {
 
   constructor(comparison: Comparison) {
     const { text, operator, path } = comparison;
+    this.isMethod = isMethod(operator);
     this.comparison = comparison;
     this.number = DECIMAL.test(text) || NOT_FINITE.test(text) ? Number(text) : null;
     this.time = parseTime(text);
@@ -51,9 +54,26 @@ export class Constant {
     return isDoubt(verdict) && this.isEquality && this.time === null ? false : verdict;
   }
 
+  /** Tests a value whose schema says that it is bytes, which `hex` shows like 0x00ff. */
+  testBytes(hex: string): Verdict {
+    const { operator, value, text } = this.comparison;
+    if (value === null) return false;
+    const wanted = text.toLowerCase();
+    // A string can look like bytes, so a match of the text counts too.
+    if (!BYTES.test(wanted)) return (isMethod(operator) && hex[operator](text)) || this.doubt(HAS_BYTES);
+    if (!isMethod(operator)) return this.holds(hex === wanted ? 0 : hex < wanted ? -1 : 1);
+    const spaced = (bytes: string): string => bytes.slice(2).replace(/../g, "$& ");
+    return spaced(hex)[operator](spaced(wanted));
+  }
+
   /** Tests the text of a value whose schema says that it is a time, a decimal or a UUID. */
   testLogical(text: string): Verdict {
     return this.test(DECIMAL.test(text) ? Number(text) : text, () => text);
+  }
+
+  /** Returns the doubt about `.length` of bytes, which would count the characters of their hexadecimal form. */
+  lengthOfBytes(): Doubt {
+    return this.doubt("belongs to bytes, or to text that looks like them, so its unit is not known.");
   }
 
   private holds(order: Order): Verdict {
@@ -86,7 +106,7 @@ export class Constant {
     const { value: wanted, text } = this.comparison;
     if (value === text) return 0;
     if (typeof wanted === "boolean" && BOOLEAN.test(value)) return this.orderOfBoolean(value);
-    if (BYTES.test(value) && !text.startsWith("0x")) return this.doubt('has bytes. Write them as "0x00ff".');
+    if (BYTES.test(value) && !text.startsWith("0x")) return this.doubt(HAS_BYTES);
     const isPlainEquality = this.isEquality && typeof wanted === "string" && this.time === null;
     if (isPlainEquality) return this.inequalityOf(value);
     if ((DECIMAL.test(value) || NOT_FINITE.test(value)) && (this.number !== null || /\d/.test(text)))

@@ -1,7 +1,8 @@
 // The evaluator of conditions. A comparison holds if any value at its path fits, and != is the opposite of ==.
 
+import { isJson, quoteLongNumbers } from "../../schemas/json-text.js";
 import { type Comparison, type Condition, isMethod, isPlace, JSON_NUMBER, type Path, pathText } from "./condition.js";
-import { Constant } from "./constant.js";
+import { BYTES, Constant } from "./constant.js";
 import { member, similarName, testFields } from "./field-walk.js";
 import type { PartView, RecordTest } from "./record-view.js";
 import { DECIMAL, normalize, parseTime, unescaped } from "./scalars.js";
@@ -86,8 +87,13 @@ function isLengthOfText(part: PartView, { root, steps }: Path): boolean {
 
 function testField(constant: Constant, part: PartView, value: unknown, names: readonly string[]): Verdict {
   const digits = (): string => String(names.at(-1) === "length" ? value : names.reduce(member, part.exactJson()));
-  const verdict = constant.test(value, digits);
-  const logical = isDoubt(verdict) ? names.reduce(member, part.logicalValues()) : null;
+  const isBytes = (each: unknown): each is string => part.hasSchema && typeof each === "string" && BYTES.test(each);
+  if (names.at(-1) === "length" && isBytes(names.slice(0, -1).reduce(member, part.json)))
+    return constant.lengthOfBytes();
+  const verdict = isBytes(value) ? constant.testBytes(value) : constant.test(value, digits);
+  // A method may be meant for a date's text rather than for the number that stores it.
+  const isOpen = isDoubt(verdict) || (!verdict && constant.isMethod);
+  const logical = isOpen ? names.reduce(member, part.logicalValues()) : null;
   return typeof logical === "string" ? constant.testLogical(logical) : verdict;
 }
 
@@ -95,7 +101,12 @@ function testField(constant: Constant, part: PartView, value: unknown, names: re
 function testWhole(part: PartView, name: string, comparison: Comparison, constant: Constant): Verdict {
   const { operator, value: wanted, text, isExact } = comparison;
   if (wanted === null) return false;
-  if (operator === "includes" && unescaped(part.text).some((each) => each.includes(text))) return true;
+  if (operator === "includes" && [...unescaped(part.text), ...part.byteFields()].some((each) => each.includes(text)))
+    return true;
+  if (part.hasSchema && part.json !== undefined && !isMethod(operator)) {
+    const isJsonText = /^\s*[{[]/.test(text) && isJson(text) && operator.startsWith("=");
+    return isJsonText ? canonicalJson(text) === canonicalJson(part.text) : constant.test(part.json, String);
+  }
   if (!part.isBinary && part.doubt === null) {
     if (operator.startsWith("=") && spellsInteger(part.bytes, text))
       return { reason: `\`${name}\` is this integer, or else text. Compare it with that text.` };
@@ -106,6 +117,14 @@ function testWhole(part: PartView, name: string, comparison: Comparison, constan
   if (integer !== null && (integer === text || !part.mayBeAvroNumber)) return constant.testUntyped(integer);
   if (isMethod(operator) ? part.text[operator](text) : part.text === text) return constant.testUntyped(part.text);
   return part.doubt ?? { reason: `\`${name}\` is binary. Compare it with bytes, such as "0x00ff".` };
+}
+
+/** Returns the same text for JSON that differs only in its spacing and in the order of its fields. */
+function canonicalJson(text: string): string {
+  const byName = ([a]: [string, unknown], [b]: [string, unknown]): number => (a < b ? -1 : 1);
+  return JSON.stringify(JSON.parse(quoteLongNumbers(text)), (_, value: unknown) =>
+    value?.constructor === Object ? Object.fromEntries(Object.entries(value).sort(byName)) : value,
+  );
 }
 
 /** Returns whether bytes that read as text are also this integer of 4 or 8 bytes, which has at least nine digits. */

@@ -28,6 +28,13 @@ export function testFields(
   if (found === undefined) {
     if (typeof value === "string" && /^\s*[{[]/.test(value))
       return doubtAt(root, steps, at, "is text, which `.includes()` can search");
+    const dotted = dottedName(value, steps.slice(at));
+    if (dotted.length > 0) {
+      const meant = pathText(root, steps.toSpliced(at, dotted.length, dotted.join(".")));
+      return {
+        reason: `\`${pathText(root, steps.slice(0, at))}\` has a field with dots in its name. Write \`${meant}\`.`,
+      };
+    }
     const instead = likelySteps(value, name);
     if (instead !== null) return doubtAt(root, steps, at, `has no field ${name}`, instead);
   }
@@ -57,6 +64,14 @@ export function similarName(names: readonly string[], name: string): string | un
   const plain = (text: string): string => text.toLowerCase().replace(/(?<=.)[-_ ]/g, "");
   const wanted = plain(name);
   return names.find((each) => plain(each) === wanted);
+}
+
+/** Returns the first steps that are together the name of one field, as in `{"a.b": 1}`; none if there is no such field. */
+function dottedName(json: unknown, steps: readonly PathStep[]): PathStep[] {
+  return steps.slice(
+    0,
+    1 + steps.findIndex((_, at) => at > 0 && member(json, steps.slice(0, at + 1).join(".")) !== undefined),
+  );
 }
 
 /** Returns the steps that the user probably meant by the missing field `name`; null if there are none. */

@@ -170,3 +170,35 @@ test("the filter cannot tell whether four printable bytes are the integer that t
   assert.deepEqual(["key == 1111", "key == 825307442"].map(verdict), [true, false]);
   assert.match(JSON.stringify(verdict("key != 825307441")), /is this integer, or else text/);
 });
+
+test("bytes, dates and whole keys with a schema are compared as what they are, or the filter cannot tell", () => {
+  const record = { partition: 0, offset: 0, timestamp: 0, key: Buffer.from("k"), value: Buffer.from("v"), headers: [] };
+  const decoded = {
+    key: '{"shop":"a","id":"9007199254740993"}',
+    value: `{"payload":"0x${Buffer.from("a refund").toString("hex")}","day":20454,"box.id":1}`,
+    logicalValues: () => ({ day: "2026-01-01" }),
+  };
+  const answer = (filter: RecordFilter | string) => {
+    const verdict = new Matcher(typeof filter === "string" ? { where: [filter] } : filter, () => decoded).verdictOn(
+      record,
+    );
+    return typeof verdict === "boolean" ? verdict : verdict.reason;
+  };
+  for (const pair of [
+    [{ contains: "REFUND" }, { contains: "refunds" }],
+    ['value.includes("refund")', 'value.includes("order")'],
+    ['json.payload == "0x6120726566756E64"', 'json.payload == "0x61"'],
+    ['json.payload.includes("0x7265")', 'json.payload.includes("0x2656")'],
+    ['json.payload.endsWith("0x6E64")', 'json.payload.startsWith("0x6e")'],
+    ['json.day.startsWith("2026")', 'json.day.startsWith("2025")'],
+    [{ key: '{ "id": 9007199254740993, "shop": "a" }' }, { key: '{"id":9007199254740992,"shop":"a"}' }],
+  ])
+    assert.deepEqual(pair.map(answer), [true, false], JSON.stringify(pair));
+  for (const [condition, reason] of Object.entries({
+    '!json.payload.includes("refund")': /has bytes/,
+    "json.payload.length == 8": /belongs to bytes/,
+    'key != "a"': /is an object. .*`key.shop`/,
+    "json.box.id != 1": /Write `json\["box.id"\]`/,
+  }))
+    assert.match(String(answer(condition)), reason);
+});

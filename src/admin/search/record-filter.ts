@@ -136,7 +136,8 @@ function textTest(text: string): RecordTest {
   const has = (part: PartView | null): boolean => {
     if (part === null) return false;
     const lower = foldCase(part.text);
-    if (isIn(lower) || unescaped(part.text).some((each) => isIn(foldCase(each)))) return true;
+    if (isIn(lower) || [...unescaped(part.text), ...part.byteFields()].some((each) => isIn(foldCase(each))))
+      return true;
     if (mayBeInteger && part.integer === wanted) return true;
     return mayBeHex && (wanted.startsWith("0x") || lower.includes("\ufffd")) && part.hex?.includes(wanted) === true;
   };

@@ -111,6 +111,14 @@ export class PartView {
     return hex && String(BigInt.asIntN(8 * length, BigInt(hex)));
   }
 
+  /** Returns the fields with bytes that a schema has decoded, as UTF-8. */
+  byteFields(): string[] {
+    const fields = this.hasSchema ? (this.text.match(/(?<="0x)(?:[\da-f]{2})+(?=")/g) ?? []) : [];
+    return fields.map((hex) =>
+      UTF8.decode(Uint8Array.from(hex.match(/../g) ?? [], (byte) => Number.parseInt(byte, 16))),
+    );
+  }
+
   /** The parsed text; undefined if it is not JSON. */
   get json(): unknown {
     if (this.knownJson === UNPARSED) this.knownJson = parseJson(this.text);
