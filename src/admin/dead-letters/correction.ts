@@ -32,12 +32,16 @@ export async function corrected(
   const text = textOf(value);
   const isEncoded = named?.inHeader ? text === null : splitSchemaId("value", value, []) !== null;
   if (isRaw || isEncoded) return { ...failed, value };
+  // An unset variable of the shell looks like this.
+  if (value.length === 0) throw new Failure("The correction is empty.", "--raw sends an empty value.", ExitCode.usage);
   const subject = `${topic}-value`;
   if (failed.value === null || named === null) {
     if (await registry?.readableLatest(subject))
       throw refusal(`The record that failed names no schema, but the registry has ${subject}.`);
     if (text !== null && failed.value !== null && textOf(failed.value) === null)
       warn("The value that failed is binary, but its correction is text.");
+    else if (failed.value !== null && isJsonObject(failed.value) && !isJsonObject(value))
+      warn("The value that failed is a JSON object or array, but its correction is not.");
     return { ...failed, value };
   }
   if (!registry) throw refusal("The record has a schema, so its correction needs --schema-registry URL.");
@@ -45,6 +49,10 @@ export async function corrected(
   const body = await registry.encodeLike(named, subject, text);
   if (typeof body === "string") throw refusal(`The correction cannot be encoded with the record's schema. ${body}`);
   return { ...failed, value: concatBytes([failed.value.subarray(0, failed.value.length - named.body.length), body]) };
+}
+
+function isJsonObject(bytes: Uint8Array): boolean {
+  return new PartView(bytes).json instanceof Object;
 }
 
 /** Returns null for binary data. */

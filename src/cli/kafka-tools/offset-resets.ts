@@ -40,6 +40,8 @@ export async function resetOffsets(admin: Admin, groups: readonly string[], args
     if (found !== null && found.members.length > 0) {
       const state = `the current state is ${found.state}`;
       print(`\nError: Assignments can only be reset if the group '${group}' is inactive, but ${state}.`);
+      // As in Kafka's tool, the error goes into the exported file, where nobody would see it.
+      if (args.has("export")) note(`WARN: The export lacks the active group '${group}'.`);
     } else if (option === "from-file" || args.has("topic") || found?.committed.length) {
       const resets = await plan(admin, group);
       if (args.has("execute") && resets.length > 0) await commitOffsets(admin, group, resets);

@@ -1,0 +1,20 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { corrected } from "./correction.js";
+
+test("an empty correction needs --raw, and one that breaks a JSON value gets a warning", async () => {
+  const warnings: string[] = [];
+  const correct = (text: string, isRaw = false) =>
+    corrected(
+      { key: null, value: Buffer.from('{"id":1}') },
+      "orders",
+      { value: Buffer.from(text), hasSchemaId: false, isRaw },
+      (warning) => warnings.push(warning),
+    );
+  await assert.rejects(correct(""), /is empty/);
+  assert.equal((await correct("", true)).value?.length, 0);
+  await correct('{"id":2}');
+  assert.equal(warnings.length, 0);
+  await correct('{"id":2,');
+  assert.match(warnings.join(), /JSON object or array, but its correction is not/);
+});
