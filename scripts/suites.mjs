@@ -97,6 +97,7 @@ export const SUITES = [
     { name: "explorer", owns: ["test/sim/explorer/large."] },
     { name: "mutants", owns: ["test/sim/explorer/mutants."] },
     { name: "dockerfile", owns: ["test/image/dockerfile."] },
+    { name: "release", owns: ["test/release/"], needs: [...JAVA, "maven", "python", "go", "helm"] },
     { name: "full-windows", ...emulating("win32", [...COMMAND_LINE, ...EMBEDDED_API]) },
     { name: "full-macos", ...emulating("darwin", [...COMMAND_LINE, ...EMBEDDED_API]) },
     // Apache Kafka's brokers show whether the tests themselves are right.

@@ -1,4 +1,4 @@
-# Builds every form, and attaches them to a draft release for a tag. Nothing goes to a registry.
+# Builds every form. For a tag, it attaches them to a draft release, and publishes them where the owner has set addresses.
 name: Release
 on:
   push:
@@ -131,3 +131,51 @@ jobs:
       - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag --notes "See CHANGELOG.md." ./*
         env:
           GH_TOKEN: ${{ github.token }}
+
+  site:
+    if: github.ref_type == 'tag'
+    needs: gate
+    permissions:
+      contents: write
+    uses: ./.github/workflows/site.yml
+
+  # `.ci/full release` rehearses this job.
+  publish:
+    needs: draft
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    environment: release
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version-file: scripts/release/node-version
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - uses: azure/setup-helm@v4
+      - uses: actions/download-artifact@v4
+        with:
+          merge-multiple: true
+          path: out
+      - run: python3 -m pip install --constraint test/release/requirements.txt twine
+      - name: Publish
+        run: |
+          if [ -n "$SIGNING_KEY" ]; then gpg --batch --import <<< "$SIGNING_KEY"; fi
+          export REGISTRY_AUTH_FILE=$RUNNER_TEMP/auth.json
+          if [ -n "$OCI_AUTH" ]; then echo "$OCI_AUTH" > "$REGISTRY_AUTH_FILE"; fi
+          node scripts/release/publish.mjs out
+        env:
+          HOLDFAST_PUBLISH_NPM: ${{ vars.HOLDFAST_PUBLISH_NPM }}
+          HOLDFAST_PUBLISH_PYPI: ${{ vars.HOLDFAST_PUBLISH_PYPI }}
+          HOLDFAST_PUBLISH_MAVEN: ${{ vars.HOLDFAST_PUBLISH_MAVEN }}
+          HOLDFAST_PUBLISH_IMAGE: ${{ vars.HOLDFAST_PUBLISH_IMAGE }}
+          HOLDFAST_PUBLISH_CHART: ${{ vars.HOLDFAST_PUBLISH_CHART }}
+          HOLDFAST_PUBLISH_GO: ${{ vars.HOLDFAST_PUBLISH_GO }}
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+          TWINE_PASSWORD: ${{ secrets.TWINE_PASSWORD }}
+          MAVEN_TOKEN: ${{ secrets.MAVEN_TOKEN }}
+          SIGNING_KEY: ${{ secrets.SIGNING_KEY }}
+          OCI_AUTH: ${{ secrets.OCI_AUTH }}

@@ -1,9 +1,6 @@
-# Publishes the console with brokers of its own: docs/guide/site.md.
+# Publishes the console with brokers of its own: docs/guide/site.md. release.yml calls this after the gate.
 name: Site
-on:
-  push:
-    tags: ["v*"]
-  workflow_dispatch:
+on: workflow_call
 permissions:
   contents: write
 concurrency: site

@@ -1,3 +1,4 @@
+// @ts-check
 // Writes the files that the Dockerfile copies onto its base, with their owners. It must run as root.
 import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";
@@ -6,7 +7,7 @@ import { buildForm } from "./form.mjs";
 import { WRITABLE, writeOverlay } from "./image-overlay.mjs";
 import { writePayload } from "./payload.mjs";
 
-await buildForm(async (cwd) => {
+await buildForm(async (/** @type {string} */ cwd) => {
   await writePayload(join(cwd, "opt", "holdfast"), { native: true });
   writeOverlay(cwd);
   // The base has its own.

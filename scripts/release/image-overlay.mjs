@@ -1,3 +1,4 @@
+// @ts-check
 // The scripts and folders with which the image stands in for other images of Apache Kafka.
 import { cpSync, mkdirSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -22,8 +23,12 @@ export function writeOverlay(system) {
   for (const path of [...WRITABLE, "bitnami/kafka/data"]) mkdirSync(join(system, path), { recursive: true });
 }
 
-/** Puts the scripts where the images of Apache, Confluent and Bitnami have them. */
+/**
+ * Puts the scripts where the images of Apache, Confluent and Bitnami have them.
+ * @type {(system: string) => void}
+ */
 function linkKafkaTools(system) {
+  /** @type {(path: string, target: string) => void} */
   const link = (path, target) => {
     mkdirSync(dirname(join(system, path)), { recursive: true });
     symlinkSync(target, join(system, path));

@@ -8,8 +8,8 @@ import { root } from "../build.mjs";
 const read = (path) => readFileSync(join(root, path), "utf8");
 const quoted = (text) => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
 /** Returns the start of the file names that npm and pip give their archives. */
-const archiveOf = (name) => name.replace("@", "").replace("/", "-");
-const wheelOf = (name) => name.replace(/[-.]/g, "_").toLowerCase();
+export const archiveOf = (name) => name.replace("@", "").replace("/", "-");
+export const wheelOf = (name) => name.replace(/[-.]/g, "_").toLowerCase();
 
 export const NAMES = JSON.parse(read("scripts/release/names.json"));
 

@@ -4,7 +4,7 @@ import { chmodSync, cpSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../build.mjs";
 import { buildForm } from "./form.mjs";
-import { NAMES } from "./names.mjs";
+import { NAMES, wheelOf } from "./names.mjs";
 import { VERSION, writePayload } from "./payload.mjs";
 
 await buildForm(async (output, scratch) => {
@@ -15,7 +15,7 @@ await buildForm(async (output, scratch) => {
   await writePayload(join(scratch, "src", "holdfast", "_runtime"), { native: false });
   const pip = ["-m", "pip", "wheel", "--quiet", "--disable-pip-version-check", "--no-deps", "--wheel-dir", output];
   execFileSync(process.platform === "win32" ? "python" : "python3", [...pip, scratch], { stdio: "inherit" });
-  const wheel = join(output, `${NAMES.pypi.replace(/[-.]/g, "_").toLowerCase()}-${VERSION}-py3-none-any.whl`);
+  const wheel = join(output, `${wheelOf(NAMES.pypi)}-${VERSION}-py3-none-any.whl`);
   // pip leaves the file readable only for its owner.
   chmodSync(wheel, 0o644);
   return wheel;

@@ -47,6 +47,7 @@ test("the gate plans every file, and the long ones last, in an order that its se
   assert.deepEqual(files.filter((file) => !planned.includes(file) && ownerOf(file)?.stage !== "quick").sort(), [
     "test/image/dockerfile.test.ts",
     "test/kubernetes/pods.test.ts",
+    "test/release/rehearsal.test.ts",
     "test/sim/explorer/large.slow.test.ts",
     "test/sim/explorer/mutants.slow.test.ts",
   ]);

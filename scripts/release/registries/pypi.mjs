@@ -1,0 +1,21 @@
+// @ts-check
+import { join } from "node:path";
+import { NAMES, wheelOf } from "../names.mjs";
+import { VERSION } from "../payload.mjs";
+import { requireFile, requireVariable, run } from "./registry.mjs";
+
+const TWINE = ["-m", "twine"];
+
+/** @type {import("./registry.mjs").Registry} */
+export function pypi(directory, address) {
+  const wheel = requireFile(join(directory, `${wheelOf(NAMES.pypi)}-${VERSION}-py3-none-any.whl`), 100);
+  requireVariable("TWINE_PASSWORD");
+  run("python3", ...TWINE, "check", "--strict", wheel);
+  const options = [
+    "--non-interactive",
+    "--disable-progress-bar",
+    "--username=__token__",
+    `--repository-url=${address}`,
+  ];
+  return () => void run("python3", ...TWINE, "upload", ...options, wheel);
+}

@@ -1,0 +1,114 @@
+// A registry of each kind on loopback. All but Maven Central's portal are the real programs.
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { createServer, type Server } from "node:http";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { promisify } from "node:util";
+import { Logged } from "../image/podman.js";
+import { until } from "../support/cluster.js";
+import { freePorts } from "../support/node-group.js";
+import { repositoryRoot } from "../support/repository.js";
+import { CACHE, createOnce, npmPackage, pythonPackages } from "../support/tools.js";
+
+export const TOKEN = "rehearsal";
+const execute = promisify(execFile);
+/** The package is only unpacked, because installing it would start it on all addresses. */
+const UNPACK = "apt-get download -qq docker-registry && dpkg-deb --extract ./*.deb .";
+
+export class Registries {
+  npm = "";
+  pypi = "";
+  portal = "";
+  /** HOST:PORT of the registry for images and charts. */
+  oci = "";
+  /** The folder with twine. */
+  python = "";
+  /** The command of the OCI registry, which can also serve its folder in another network namespace. */
+  ociCommand: string[] = [];
+  readonly maven: string;
+  readonly git: string;
+  private readonly folder: string;
+  private readonly programs: Logged[] = [];
+  private server: Server | null = null;
+
+  constructor(folder: string) {
+    this.folder = folder;
+    this.maven = join(folder, "maven");
+    this.git = join(folder, "holdfast.git");
+  }
+
+  async start(): Promise<void> {
+    for (const name of ["maven", "wheels"]) mkdirSync(join(this.folder, name), { recursive: true });
+    await execute("git", ["init", "--quiet", "--bare", this.git]);
+    const { brokers, controllers } = await freePorts(2);
+    const [npm, pypi, portal, oci] = [...brokers, ...controllers].map((port) => `127.0.0.1:${port}`);
+    Object.assign(this, { npm: `http://${npm}/`, pypi: `http://${pypi}/`, portal: `http://${portal}/upload`, oci });
+    await this.startNpm(npm);
+    await this.startPypi(brokers[1]);
+    await this.startPortal(controllers[0]);
+    await this.startOci();
+  }
+
+  async stop(): Promise<void> {
+    this.server?.close();
+    for (const { child } of this.programs) child.kill("SIGKILL");
+    await Promise.all(this.programs.map(({ ended }) => ended));
+  }
+
+  private async startNpm(listen: string): Promise<void> {
+    const packages = { "**": { access: "$all", publish: "$all" } };
+    const config = {
+      storage: join(this.folder, "npm"),
+      listen,
+      packages,
+      max_body_size: "50mb",
+      web: { enable: false },
+    };
+    const program = join(await npmPackage("verdaccio@6.10.4"), "node_modules/verdaccio/bin/verdaccio");
+    await this.serve([process.execPath, program, "--config", this.save("verdaccio.yaml", config)], `${this.npm}-/ping`);
+  }
+
+  /** It redirects to the public index only for packages that it does not have. */
+  private async startPypi(port: number): Promise<void> {
+    this.python = await pythonPackages(join(repositoryRoot(), "test", "release", "requirements.txt"));
+    const options = ["--host=127.0.0.1", `--port=${port}`, "--authenticate=.", "--passwords=.", "--server=wsgiref"];
+    await this.serve(["python3", "-m", "pypiserver", "run", ...options, join(this.folder, "wheels")], this.pypi);
+  }
+
+  /** Unpacks an uploaded bundle into `maven`. */
+  private async startPortal(port: number): Promise<void> {
+    this.server = createServer(async (request, response) => {
+      if (request.headers.authorization !== `Bearer ${TOKEN}`) return void response.writeHead(401).end();
+      const headers = { "Content-Type": String(request.headers["content-type"]) };
+      const bundle = (await new Response(await buffer(request), { headers }).formData()).get("bundle") as Blob;
+      writeFileSync(join(this.folder, "bundle.zip"), Buffer.from(await bundle.arrayBuffer()));
+      await execute("jar", ["--extract", "--file", join(this.folder, "bundle.zip")], { cwd: this.maven });
+      response.writeHead(201).end();
+    });
+    await once(this.server.listen(port, "127.0.0.1"), "listening");
+  }
+
+  private async startOci(): Promise<void> {
+    const debian = await createOnce(join(CACHE, "docker-registry"), async (cwd) => {
+      await execute("sh", ["-ec", UNPACK], { cwd });
+    });
+    const storage = { filesystem: { rootdirectory: join(this.folder, "oci") } };
+    const config = this.save("registry.yaml", { version: "0.1", storage, http: { addr: this.oci } });
+    this.ociCommand = [join(debian, "usr", "bin", "docker-registry"), "serve", config];
+    await this.serve(this.ociCommand, `http://${this.oci}/v2/`);
+  }
+
+  private save(name: string, config: object): string {
+    writeFileSync(join(this.folder, name), JSON.stringify(config));
+    return join(this.folder, name);
+  }
+
+  private async serve(command: readonly string[], url: string): Promise<void> {
+    const program = new Logged(command, { ...process.env, PYTHONPATH: this.python });
+    this.programs.push(program);
+    await until(`${url} responds`, 120_000, async () => (await fetch(url).catch(() => assert.fail(program.log))).ok);
+  }
+}
