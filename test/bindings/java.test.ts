@@ -70,7 +70,9 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
   });
 
   test("the built jars can be installed without the clone", { skip: unlessAllVariants }, async () => {
-    await project.run(`rm -r ${REPOSITORY}/holdfast; mkdir other; cp -R vendor other; cd other; ${installFiles}`);
+    // As the guide says, the jar for Quarkus is installed like the extension. A later test needs it.
+    const install = installFiles + installFiles.split("\n")[0].replaceAll("holdfast-junit", "holdfast-quarkus");
+    await project.run(`rm -r ${REPOSITORY}/holdfast; mkdir other; cp -R vendor other; cd other; ${install}`);
     assert.match(await project.run(`cd first; ${runTests}`), /BUILD SUCCESS/);
   });
 
