@@ -35,6 +35,7 @@ describe("a release", { skip: unlessPodman }, () => {
   /** The files of the clone that users read, with the new names. */
   const texts: Record<string, string> = {};
   let owner: NodeJS.ProcessEnv = {};
+  let isPublished = false;
 
   /** Runs a script in a folder of `scratch`, after saving `files` there. Returns its output. */
   async function run(name: string, script: string, files: object = {}, variables: NodeJS.ProcessEnv = {}) {
@@ -58,6 +59,7 @@ describe("a release", { skip: unlessPodman }, () => {
   }
 
   function firstExample(page: string, language: string): string {
+    assert.ok(isPublished, "Publishing has failed, so an install could find another's package of the same name.");
     return new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\`$`, "m").exec(texts[page])?.[1] ?? assert.fail(page);
   }
 
@@ -109,6 +111,7 @@ describe("a release", { skip: unlessPodman }, () => {
   test("one command publishes every form, with a signature for each file of Maven", async () => {
     assert.equal((await run("clone", PUBLISH, {}, owner)).match(/: published$/gm)?.length, 6);
     rmSync(join(scratch, "clone"), { recursive: true });
+    isPublished = true;
     const files = readdirSync(registries.maven, { recursive: true }).filter((path) => /\.(jar|pom)$/.test(`${path}`));
     assert.equal(files.length, 10, files.join("\n"));
     await run("registries/maven", files.map((path) => `gpg --verify ${path}.asc ${path}`).join("\n"), {}, owner);

@@ -15,7 +15,7 @@ export function image(directory, address, scratch) {
     throw new Error(`The image would go to ${address}, but the chart and the guides name ${NAMES.image}.`);
   const archives = readdirSync(directory).filter((name) => /^holdfast-image-\w+\.tar$/.test(name));
   if (archives.length === 0) throw new Error(`${directory} has no holdfast-image-*.tar. Build that form first.`);
-  const storage = ["--storage-driver=vfs", `--root=${scratch}/images`, `--runroot=${scratch}/run`];
+  const storage = ["--storage-driver=vfs", `--root=${scratch}/images`];
   run("podman", ...storage, "manifest", "create", "all");
   for (const name of archives)
     run("podman", ...storage, "manifest", "add", "all", `docker-archive:${requireFile(join(directory, name), 10_000)}`);
