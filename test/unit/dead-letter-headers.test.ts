@@ -63,6 +63,21 @@ test("an error is found in any cause, but a full class name is not found in a me
   );
 });
 
+test("an error is found in later lines of a cause and in .NET's inner exceptions, but not in a frame", () => {
+  const found = (text: string) => {
+    const context = deadLetterContext([
+      { name: "kafka_dlt-original-topic", text: "orders" },
+      { name: "kafka_dlt-exception-stacktrace", text },
+    ]);
+    return ["not present", "a.b.SqlException", "checkout"].map((each) => mentionsError(context, each));
+  };
+  for (const trace of [
+    "a.b.PayException\n\tat Shop.checkout(S.java:1)\nCaused by: a.b.SqlException: no\n  Detail: key is not present\n",
+    "System.Exception: failed\r\n ---> a.b.SqlException: key is not present\r\n   at Shop.Checkout()",
+  ])
+    assert.deepEqual(found(trace), [true, true, false], trace);
+});
+
 test("a record that has failed in two frameworks goes back to the second", () => {
   const headers = [...recorded("spring"), ...recorded("connect")];
   assert.equal(deadLetterContext(textHeaders(headers))?.origin.topic, "connect");

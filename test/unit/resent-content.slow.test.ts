@@ -282,5 +282,14 @@ scenario("an earlier count of retries does not get a dead letter past a limit", 
     records.map((each, at) => ({ ...each, headers: headersAt(at) })),
   );
   const { sent, undecided } = await dlq.resend({ filter: { where: ["headers.retries < 3"] } });
-  assert.deepEqual([sent, undecided[0].first, undecided[0].count], [2, "0@2", 2]);
+  assert.deepEqual([sent, undecided[0].first, undecided[0].count], [2, "0@1", 3]);
+});
+
+scenario("a filter cannot tell by a header that the framework has replaced", "replaced", async (dlq) => {
+  const record = { value: "v", timestamp: 1000 };
+  await dlq.write(dlq.origin, [{ ...record, headers: { __TypeId__: "com.Refund" } }]);
+  await dlq.write(dlq.topic, [{ ...record, headers: { ...from(dlq, 0), __TypeId__: "[B" } }]);
+  const { sent, undecided } = await dlq.resend({ filter: { where: ['headers.__TypeId__ != "com.Refund"'] } });
+  assert.equal(sent, 0);
+  assert.match(undecided[0].reason, /another value in the original/);
 });

@@ -156,12 +156,21 @@ function causesIn(stackTrace: string): string[] {
   return Array.from(stackTrace.matchAll(/^(?:Caused by|The key failed too): (.+)/gm), ([, cause]) => cause);
 }
 
+/**
+ * Returns the lines of a stack trace that are not frames, each without the words that introduce a cause in Java or
+ * .NET. A message can have several lines.
+ */
+function errorLinesIn(stackTrace: string): string[] {
+  return stackTrace
+    .split(/\n| ---> /)
+    .filter((line) => !/^\s+(at |File "|\.\.\. \d+ )/.test(line))
+    .map((line) => line.replace(/^(Caused by|The key failed too): /, ""));
+}
+
 /** Returns whether any exception in the chain contains `text`. A full class name matches only that class. */
 export function mentionsError(context: DeadLetterContext | null, text: string): boolean {
   const { exception = "", cause = "", stackTrace = "" } = context ?? {};
-  const chain = [exception, cause, ...stackTrace.split("\n", 1), ...causesIn(stackTrace)].map((each) =>
-    each.toLowerCase(),
-  );
+  const chain = [exception, cause, ...errorLinesIn(stackTrace)].map((each) => each.toLowerCase());
   const wanted = text.toLowerCase();
   if (/^(\w+\.){2,}[\w$]*(exception|error)$/.test(wanted))
     return chain.some((each) => each.split(/[:\s]/, 1)[0] === wanted);

@@ -139,25 +139,31 @@ export class LetterReader {
     await decoder?.prepare(failed);
     const verdict = this.matcher.verdictOn(failed);
     if (isDoubt(verdict) || others.every((each) => this.matcher.verdictOn(each) === verdict)) return verdict;
-    return { reason: "A header is repeated, and only some of its values fit. Select these with --record." };
+    return {
+      reason:
+        "A header is repeated, or has another value in the original, and only some of its values fit. Select these with --record.",
+    };
   }
 }
 
 /**
  * Returns the dead letter's headers, plus those that only the original has. An application may add a counter's new
- * value at either end, so if it has repeated a name, readings with only the first and only the last value follow.
+ * value at either end, so if it has repeated a name, readings with only the first and only the last value follow. In
+ * the last reading, the original's values count, because a framework may also replace a header.
  */
 function headerReadings({ record, context }: DeadLetter, original: readonly Header[]): Header[][] {
   const names = record.headers.map(({ key }) => UTF8.decode(key));
   const present = new Set(names);
   const rest = original.filter(({ key }) => !present.has(UTF8.decode(key)));
   const all = [...record.headers, ...rest];
-  if (present.size === names.length) return [all];
+  const ofOriginal = new Set(original.map(({ key }) => UTF8.decode(key)));
+  const asSent = [...original, ...record.headers.filter((_, at) => !ofOriginal.has(names[at]))];
+  if (present.size === names.length) return rest.length === original.length ? [all] : [all, asSent];
   const places = names.map((name, at) => [name, at] as const);
   const readings = [new Map(places), new Map(places.toReversed())].map((chosen) =>
     record.headers.filter((_, at) => chosen.get(names[at]) === at || context?.addedHeaders.includes(names[at])),
   );
-  return [all, ...readings.map((headers) => [...headers, ...rest])];
+  return [all, ...readings.map((headers) => [...headers, ...rest]), asSent];
 }
 
 /** Copies a dead letter's bytes, which would otherwise keep their whole fetch in memory. */
