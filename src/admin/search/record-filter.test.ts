@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { gzipSync } from "node:zlib";
 import { Matcher, parseFilter, type RecordFilter } from "./record-filter.js";
 import type { SearchedRecord } from "./record-view.js";
 
@@ -201,4 +202,17 @@ test("bytes, dates and whole keys with a schema are compared as what they are, o
     "json.box.id != 1": /Write `json\["box.id"\]`/,
   }))
     assert.match(String(answer(condition)), reason);
+});
+
+test("text is found in UTF-16, Latin-1 and either form of accents, and may hide in gzip", () => {
+  const verdictOn = (value: Uint8Array, contains = "café") =>
+    new Matcher({ contains }).verdictOn({ partition: 0, offset: 0, timestamp: 0, key: null, value, headers: [] });
+  const text = "a Café";
+  for (const value of [
+    Buffer.from(`\ufeff${text}`, "utf16le"),
+    Buffer.from(text, "latin1"),
+    Buffer.from(text.normalize("NFD")),
+  ])
+    assert.deepEqual([verdictOn(value), verdictOn(value, "thé")], [true, false]);
+  assert.deepEqual(verdictOn(gzipSync(text.repeat(9))), { reason: "The application has compressed it with gzip." });
 });

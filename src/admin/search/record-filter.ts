@@ -127,22 +127,30 @@ function foldCase(text: string): string {
   return text.toLowerCase().replaceAll("ς", "σ").replaceAll("i\u0307", "i");
 }
 
+function compressionDoubt({ bytes }: PartView): Verdict | null {
+  return bytes[0] === 0x1f && bytes[1] === 0x8b ? { reason: "The application has compressed it with gzip." } : null;
+}
+
 function textTest(text: string): RecordTest {
   const wanted = foldCase(text);
   const spaced = /"\s*:/.test(wanted.slice(0, MAX_SPACED_CHARS)) ? withAnySpacing(wanted) : null;
+  const hasAccents = wanted.normalize("NFC") !== wanted.normalize("NFD");
   const mayBeHex = /^(0x)?[\da-f]+$/.test(wanted);
   const mayBeInteger = /^-?\d+$/.test(wanted);
   const isIn = (lower: string): boolean => (spaced === null ? lower.includes(wanted) : spaced.test(lower));
   const has = (part: PartView | null): boolean => {
     if (part === null) return false;
     const lower = foldCase(part.text);
-    if (isIn(lower) || [...unescaped(part.text), ...part.byteFields()].some((each) => isIn(foldCase(each))))
-      return true;
+    if (isIn(lower)) return true;
+    const readings = [...unescaped(part.text), ...part.byteFields(), ...part.otherEncodings()];
+    if (hasAccents) readings.push(part.text.normalize("NFC"), part.text.normalize("NFD"));
+    if (readings.some((each) => isIn(foldCase(each)))) return true;
     if (mayBeInteger && part.integer === wanted) return true;
     return mayBeHex && (wanted.startsWith("0x") || lower.includes("\ufffd")) && part.hex?.includes(wanted) === true;
   };
   // A large integer only seems to begin with a schema id.
-  const doubtOf = (part: PartView | null): Verdict | null => (part?.integer === null ? part.doubt : null);
+  const doubtOf = (part: PartView | null): Verdict | null =>
+    part?.integer === null ? (part.doubt ?? compressionDoubt(part)) : null;
   return (view) =>
     has(view.value) ||
     has(view.key) ||

@@ -111,6 +111,13 @@ export class PartView {
     return hex && String(BigInt.asIntN(8 * length, BigInt(hex)));
   }
 
+  /** Returns the text in the encoding that it has if it is not UTF-8: UTF-16 with a byte order mark, or Latin-1. */
+  otherEncodings(): string[] {
+    if (this.hasSchema || !this.text.includes("\ufffd")) return [];
+    const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[this.bytes.subarray(0, 2).join()] ?? "latin1";
+    return [new TextDecoder(encoding).decode(this.bytes)];
+  }
+
   /** Returns the fields with bytes that a schema has decoded, as UTF-8. */
   byteFields(): string[] {
     const fields = this.hasSchema ? (this.text.match(/(?<="0x)(?:[\da-f]{2})+(?=")/g) ?? []) : [];
