@@ -99,6 +99,13 @@ test("an invalid value does not hide the other obstacles", () => {
   assert.match(textOf(findings, "warning"), /difference\.max\.ms.*removed.*timestamp\.before/);
 });
 
+test("SCRAM on Apache Kafka 3 gets a warning about older librdkafka", () => {
+  const warnings = (mechanism: string, features = {}) =>
+    textOf(judge({ "sasl.enabled.mechanisms": mechanism }, {}, features), "warning");
+  assert.match(warnings("SCRAM-SHA-512"), /librdkafka before 2\.6\.1/);
+  assert.doesNotMatch(warnings("SCRAM-SHA-512", { "metadata.version": 25 }), /librdkafka/);
+});
+
 test("feature levels that are too low, too high or unknown are obstacles", () => {
   for (const [name, level] of [
     ["metadata.version", 4],

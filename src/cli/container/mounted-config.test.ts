@@ -92,7 +92,8 @@ test("unused configs and scripts are found at any mounted path", (t) => {
   const mounts = ["/", "/etc/resolv.conf", "/my\\040files", "/kafka_config", "/volume", "/key.jks"];
   const root = mount(t, {
     "/proc/self/mountinfo": mounts.map((path) => `1 1 0:1 / ${path} rw\n`).join(""),
-    "/docker-entrypoint-initdb.d/acls.sh": "",
+    "/docker-entrypoint-initdb.d/acls.sh": "echo authorizer.class.name=A >> server.properties\n# ssl.client.auth=none",
+    "/etc/kafka/kafka.env": "export KAFKA_SSL_CLIENT_AUTH=required",
     "/etc/resolv.conf": "",
     "/kafka_config": Buffer.from("\ufefflog.retention.ms=-1\r\nsuper.users=User:a\r\n", "utf16le"),
     "/key.jks": "",
@@ -109,7 +110,8 @@ test("unused configs and scripts are found at any mounted path", (t) => {
   assert.deepEqual(
     unused.map(({ path, kind, lost }) => [path.slice(root.length), kind, ...lost]),
     [
-      ["/docker-entrypoint-initdb.d/acls.sh", "init script"],
+      ["/docker-entrypoint-initdb.d/acls.sh", "init script", "authorizer.class.name"],
+      ["/etc/kafka/kafka.env", "script", "ssl.client.auth"],
       ["/kafka_config", "broker config", "log.retention.ms"],
       ["/my files/client.properties", "other config"],
       ["/my files/deep/logins.conf", "JAAS file"],

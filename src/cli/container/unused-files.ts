@@ -49,8 +49,11 @@ function classify(path: string, given: ReadonlyMap<string, string>): UnusedFile 
   const as = (kind: UnusedFile["kind"], lost: readonly string[] = []): UnusedFile => ({ path, kind, lost });
   const file = PROCESS_FILES.read(path);
   if ("problem" in file) return as("unchecked");
-  if (file.text.startsWith("#!") || /\.(ba)?sh$/.test(path))
-    return as(path.includes("/docker-entrypoint-initdb.d/") ? "init script" : "script");
+  if (file.text.startsWith("#!") || /\.((ba)?sh|env)$/.test(path)) {
+    const lost = accessSettingsIn(file.text).filter((name) => !given.has(name));
+    if (path.endsWith(".env") && lost.length === 0) return as("other config");
+    return as(path.includes("/docker-entrypoint-initdb.d/") ? "init script" : "script", lost);
+  }
   if (/KafkaServer\s*\{/.test(file.text)) return as("JAAS file");
   const properties = parseProperties(file.text);
   const settings = [...properties].filter(([name]) => brokerDefinitions.has(baseConfigName(name) ?? name));
@@ -62,6 +65,15 @@ function classify(path: string, given: ReadonlyMap<string, string>): UnusedFile 
     "broker config",
     lost.map(([name]) => name),
   );
+}
+
+/** Returns the restrictions that a script seems to set, as properties or as variables. */
+function accessSettingsIn(script: string): string[] {
+  const code = script
+    .replace(/^\s*#.*/gm, "")
+    .toLowerCase()
+    .replaceAll("_", ".");
+  return ["authorizer.class.name", "ssl.client.auth"].filter((name) => code.includes(`${name}=`));
 }
 
 const OUTCOMES: Readonly<Record<UnusedFile["kind"], string>> = {

@@ -178,6 +178,13 @@ export function checkDefaults(
   });
 }
 
+/** Apache Kafka 3 accepts the wrong nonce that older releases of librdkafka send. */
+export function checkScramClients(metadataVersion: number, usesScram: boolean): MoveFinding[] {
+  if (!usesScram || !metadataVersionName(metadataVersion)?.startsWith("3.")) return [];
+  const detail = "Clients on librdkafka before 2.6.1, such as many builds of kcat, could no longer log in with SCRAM.";
+  return [finding("warning", "access", detail, "Apache Kafka 4 rejects them too. Upgrade them first, or use PLAIN.")];
+}
+
 export function checkFeatures(features: FeaturesImage): MoveFinding {
   const problem = unsupportedFeatures(features);
   if (problem !== null) return startObstacle("feature levels", problem);

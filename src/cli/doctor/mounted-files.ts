@@ -14,8 +14,14 @@ const REMEDIES: Readonly<Record<UnusedFile["kind"], string>> = {
 /** If the node reads a file, then other brokers' configs are probably samples, or those of its peers. */
 export function judgeUnusedFiles(files: readonly UnusedFile[], readsFile: boolean): MoveFinding[] {
   return files.map((file) => {
-    const isObstacle = file.lost.length > 0 && !readsFile;
+    const isScript = file.kind.endsWith("script");
+    const isObstacle = file.lost.length > 0 && (isScript || !readsFile);
     const level = isObstacle ? "obstacle" : file.kind === "other config" ? "note" : "warning";
-    return finding(level, "mounted file", describeUnusedFile(file), REMEDIES[file.kind]);
+    return finding(
+      level,
+      "mounted file",
+      describeUnusedFile(file),
+      isScript && isObstacle ? "Set these as variables of the container." : REMEDIES[file.kind],
+    );
   });
 }

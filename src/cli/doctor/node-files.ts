@@ -35,6 +35,7 @@ import {
   checkDynamicConfigs,
   checkFeatures,
   checkResourceConfigs,
+  checkScramClients,
   checkStaticConfigs,
 } from "./config-checks.js";
 import { checkExpiry } from "./expiry.js";
@@ -150,6 +151,7 @@ function checkMetadata(config: NodeConfig, image: MetadataImage, otherLosses: re
     checkFeatures(features),
     ...checkProtection(config, image, otherLosses),
     ...checkOwnAccess(config, image),
+    ...checkScramClients(features.metadataVersion, image.scram.size > 0),
     ...checkDynamicConfigs(overrides, config),
     ...checkDefaults(kafkaDefaults(features.metadataVersion), overrides, config, cluster.brokers.size),
     ...ofResources,

@@ -10,6 +10,7 @@ import {
   checkDynamicConfigs,
   checkFeatures,
   checkResourceConfigs,
+  checkScramClients,
   checkStaticConfigs,
 } from "./config-checks.js";
 import { finding, located, type MoveFinding } from "./verdict.js";
@@ -39,7 +40,14 @@ export function judgeAnswers({ features, brokers, missingBrokers, topics }: Kafk
   ];
   if (findings.some(({ what }) => what === "ZooKeeper mode")) return findings;
   const { [METADATA_VERSION]: metadataVersion = 0, [KRAFT_VERSION]: kraftVersion = 0 } = features;
-  return [...findings, checkFeatures({ metadataVersion, kraftVersion, finalized: new Map(Object.entries(features)) })];
+  const usesScram = Object.values(brokers)
+    .flatMap((bySource) => Object.values(bySource).flatMap((values) => Object.entries(values)))
+    .some(([name, text]) => name.endsWith("sasl.enabled.mechanisms") && text?.includes("SCRAM"));
+  return [
+    ...findings,
+    ...checkScramClients(metadataVersion, usesScram),
+    checkFeatures({ metadataVersion, kraftVersion, finalized: new Map(Object.entries(features)) }),
+  ];
 }
 
 function judgeBroker(bySource: Record<string, Values>, brokers: number): MoveFinding[] {
