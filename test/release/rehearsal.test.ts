@@ -10,6 +10,7 @@ import { read, root } from "../house/source.js";
 import { Podman, unlessPodman } from "../image/podman.js";
 import { KubernetesNode } from "../kubernetes/node.js";
 import { TIMEOUT } from "../kubernetes/release.js";
+import { withRegistryAccess } from "../support/registry-access.js";
 import { CACHE } from "../support/tools.js";
 import { Registries, TOKEN } from "./registries.js";
 
@@ -49,7 +50,7 @@ describe("a release", { skip: unlessPodman }, () => {
     const own = Object.entries(process.env).filter(
       ([name]) => !/^(HOLDFAST_|NODE_TEST_|npm_(?!config_registry))/.test(name),
     );
-    const env = { ...Object.fromEntries(own), ...variables };
+    const env = withRegistryAccess({ ...Object.fromEntries(own), ...variables });
     const { stdout } = await promisify(execFile)("sh", ["-ec", `exec 2>&1\n${script}`], {
       cwd,
       env,
