@@ -33,7 +33,9 @@ export function presenceTest(path: Path): RecordTest {
   const { name, steps } = splitPath(path);
   return partsTest(path, (part) => {
     if (part === null || steps.length === 0 || isLengthOfText(part, path)) return part !== null;
-    return part.json === undefined ? part.whyNoJson(name) : testFields(part.json, name, steps, (each) => each !== null);
+    return part.json === undefined
+      ? part.whyNoJson(name)
+      : testFields(part.json, { root: name, hasSchema: part.hasSchema }, steps, (each) => each !== null);
   });
 }
 
@@ -54,7 +56,7 @@ function compileComparison(comparison: Comparison): RecordTest {
     if (isLengthOfText(part, path)) return testField(constant, part, [...part.text].length, ["length"]);
     // `json == null` finds the values that are not JSON.
     if (part.json === undefined) return (steps.length === 0 && wanted === null && !part.doubt) || part.whyNoJson(name);
-    return testFields(part.json, name, steps, (value, names) =>
+    return testFields(part.json, { root: name, hasSchema: part.hasSchema }, steps, (value, names) =>
       operator === "includes" && Array.isArray(value)
         ? some(value, (each, index) => testField(item, part, each, [...names, String(index)]))
         : testField(constant, part, value, names),

@@ -9,20 +9,31 @@ export type FieldTest = (value: unknown, names: readonly string[]) => Verdict;
 /** The name under which Avro shows a record or map in an ambiguous union. */
 const BRANCH_NAME = /^(map$|[A-Z])|\./;
 
-/** Returns whether any value at `steps` passes. `root` begins the path in reasons, and `names` have led to `value`. */
+const SIMPLE_BRANCH = /^(boolean|int|long|float|double|string|bytes)$/;
+const NAMED_BRANCH = /^[A-Z][a-z]|\./;
+
+/** Where a path begins. */
+export interface Start {
+  /** Its name in reasons. */
+  readonly root: string;
+  readonly hasSchema: boolean;
+}
+
+/** Returns whether any value at `steps` passes. `names` have led to `value`. */
 export function testFields(
   value: unknown,
-  root: string,
+  start: Start,
   steps: readonly PathStep[],
   test: FieldTest,
   names: readonly string[] = [],
 ): Verdict {
+  const { root } = start;
   const at = names.length;
   if (at === steps.length) return test(value, names);
   const name = steps[at];
   if (name === null) {
     if (!Array.isArray(value)) return value !== null && doubtAt(root, steps, at, "is not a list", []);
-    return some(value, (item, index) => testFields(item, root, steps, test, [...names, String(index)]));
+    return some(value, (item, index) => testFields(item, start, steps, test, [...names, String(index)]));
   }
   const found = member(value, name);
   if (found === undefined) {
@@ -37,8 +48,10 @@ export function testFields(
     }
     const instead = likelySteps(value, name);
     if (instead !== null) return doubtAt(root, steps, at, `has no field ${name}`, instead);
+    if (start.hasSchema && mayBeBareBranch(value, name))
+      return doubtAt(root, steps, at, `is shown without the name of a union's branch, which may be ${name}`, []);
   }
-  return testFields(found ?? null, root, steps, test, [...names, name]);
+  return testFields(found ?? null, start, steps, test, [...names, name]);
 }
 
 function doubtAt(
@@ -74,6 +87,15 @@ function dottedName(json: unknown, steps: readonly PathStep[]): PathStep[] {
   );
 }
 
+/** Avro shows the name of a union's branch only for a value that would fit another branch too. */
+function mayBeBareBranch(json: unknown, name: string): boolean {
+  if (json === null) return false;
+  if (typeof json !== "object") return SIMPLE_BRANCH.test(name);
+  return (
+    NAMED_BRANCH.test(name) && !Object.keys(json).some((each) => BRANCH_NAME.test(each) || SIMPLE_BRANCH.test(each))
+  );
+}
+
 /** Returns the steps that the user probably meant by the missing field `name`; null if there are none. */
 function likelySteps(json: unknown, name: string): PathStep[] | null {
   if (typeof json !== "object" || json === null) return null;
@@ -81,7 +103,7 @@ function likelySteps(json: unknown, name: string): PathStep[] | null {
   const names = Object.keys(json);
   const similar = similarName(names, name);
   if (similar !== undefined) return [similar];
-  const isInBranch =
-    names.length === 1 && BRANCH_NAME.test(names[0]) && member(member(json, names[0]), name) !== undefined;
-  return isInBranch ? [names[0], name] : null;
+  // Protobuf's Struct has its entries in `fields`.
+  const isWrapper = names.length === 1 && (BRANCH_NAME.test(names[0]) || names[0] === "fields");
+  return isWrapper && member(member(json, names[0]), name) !== undefined ? [names[0], name] : null;
 }

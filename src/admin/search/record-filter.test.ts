@@ -216,3 +216,17 @@ test("text is found in UTF-16, Latin-1 and either form of accents, and may hide 
     assert.deepEqual([verdictOn(value), verdictOn(value, "thé")], [true, false]);
   assert.deepEqual(verdictOn(gzipSync(text.repeat(9))), { reason: "The application has compressed it with gzip." });
 });
+
+test("a path that depends on how a union or a Struct is shown selects no record wrongly", () => {
+  const record = { partition: 0, offset: 0, timestamp: 0, key: null, value: Buffer.from("v"), headers: [] };
+  const answer = (condition: string, value: object) => {
+    const verdict = new Matcher({ where: [condition] }, () => ({ value: JSON.stringify(value) })).verdictOn(record);
+    return typeof verdict === "boolean" ? verdict : verdict.reason;
+  };
+  assert.match(String(answer("json.n.long > 100", { n: 5e9 })), /may be long\. Write `json.n`/);
+  for (const n of [5e9, { long: 500 }]) assert.equal(answer("json.n.long > 100 || json.n > 100", { n }), true);
+  assert.match(String(answer("json.event.Paid == null", { event: { total: 1 } })), /may be Paid/);
+  assert.equal(answer("json.event.Paid == null", { event: { Sent: { total: 1 } } }), true);
+  const meta = { fields: { src: { string_value: "web" } } };
+  assert.match(String(answer("json.meta.src == null", { meta })), /Write `json.meta.fields.src`/);
+});
