@@ -238,13 +238,17 @@ test("a mounted config that the image does not read is named, and guards Holdfas
   assert.match(stderr, /node\.properties is a broker's config.*less protection/s);
 });
 
-test("a variable that Bitnami's image has ignored is a no-go, and stops the first start", async (context) => {
-  const { config } = stoppedKafka(context, { ...propertiesOf(9092, 9093), [ALLOW_WEAKER_ACCESS]: "false" });
+test("an ignored variable, and a script that has set the authorizer, stop the first start", async (context) => {
+  const { directory, config } = stoppedKafka(context, { ...propertiesOf(9092, 9093), [ALLOW_WEAKER_ACCESS]: "false" });
   const environment = { KAFKA_CFG_PROCESS_ROLES: "broker,controller", KAFKA_SUPER_USERS: "User:left-over" };
   const reason = /Bitnami's image ignores KAFKA_SUPER_USERS, .* name it KAFKA_CFG_SUPER_USERS/;
   const doctor = await startMain(["doctor", "--container", "--config", config], environment).ended;
   assert.match(doctor.stdout, new RegExp(`^no +access: ${reason.source}`, "m"));
   assert.match((await serveOnce(["--config", config], environment)).stderr, reason);
+  mkdirSync(join(directory, "docker-entrypoint-initdb.d"));
+  writeFileSync(join(directory, "docker-entrypoint-initdb.d/acl.sh"), "kafka_server_conf_set authorizer.class.name A");
+  const refused = await serveOnce(["--config", config, "--ignore-variables"], { HOLDFAST_IMAGE_ROOT: directory });
+  assert.match(refused.stderr, /less protection .*acl\.sh is an init script.* authorizer\.class\.name/);
 });
 
 /** A command that makes root, which may otherwise write any file, obey the files' modes. */

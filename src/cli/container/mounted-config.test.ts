@@ -92,7 +92,7 @@ test("unused configs and scripts are found at any mounted path", (t) => {
   const mounts = ["/", "/etc/resolv.conf", "/my\\040files", "/kafka_config", "/volume", "/key.jks"];
   const root = mount(t, {
     "/proc/self/mountinfo": mounts.map((path) => `1 1 0:1 / ${path} rw\n`).join(""),
-    "/docker-entrypoint-initdb.d/acls.sh": "echo authorizer.class.name=A >> server.properties\n# ssl.client.auth=none",
+    "/docker-entrypoint-initdb.d/acls.sh": "kafka_server_conf_set authorizer.class.name A\n# ssl.client.auth=none",
     "/etc/kafka/kafka.env": "export KAFKA_SSL_CLIENT_AUTH=required",
     "/etc/resolv.conf": "",
     "/kafka_config": Buffer.from("\ufefflog.retention.ms=-1\r\nsuper.users=User:a\r\n", "utf16le"),

@@ -17,7 +17,7 @@ import { FirstStart } from "./first-start.js";
 import { describeIgnoredVariables } from "./ignored-variables.js";
 import { applyMountedConfig } from "./mounted-config.js";
 import { addOwnLogin, checkSingleNode } from "./single-node.js";
-import { describeUnusedFile, findUnusedFiles, type UnusedFile } from "./unused-files.js";
+import { describeUnusedFile, findUnusedFiles, isMissed, restrictsAccess, type UnusedFile } from "./unused-files.js";
 
 const FIELDS = { component: "container" };
 const LEGACY_ADDRESS_VARIABLES = ["KAFKA_", "KAFKA_CFG_"].flatMap((prefix) => [
@@ -40,7 +40,9 @@ export async function containerOptions(command: ContainerCommand): Promise<Serve
   const seed = await takeSeed(process.env);
   const { options, given, isSingle, unused, ignoredVariables } = applyImageDefaults(command);
   for (const file of unused) if (NOTABLE.includes(file.kind)) note(describeUnusedFile(file));
-  const hasUnusedConfig = options.config === undefined && unused.some(({ lost }) => lost.length > 0);
+  const missed = unused.filter((file) => isMissed(file, options.config !== undefined));
+  const hasUnusedConfig = missed.length > 0;
+  const lostSettings = [...ignoredVariables, ...missed.filter(restrictsAccess).map(describeUnusedFile)];
   const directories = directoriesOf(given);
   const storedId = directories.map((each) => propertiesIn(`${each}/meta.properties`).get("cluster.id")).find(Boolean);
   const firstStart = new FirstStart(directories[0], storedId !== undefined);
@@ -68,7 +70,7 @@ export async function containerOptions(command: ContainerCommand): Promise<Serve
     clusterId,
     initialControllers: isFounder && founders,
     hasUnusedConfig,
-    ignoredVariables,
+    lostSettings,
     onReady,
   };
 }

@@ -12,6 +12,9 @@ import { CONFIG_OR_SCRIPT, searchMounts } from "./mounts.js";
 const BROKER_ONLY =
   /^(process\.roles|(node|broker)\.id|advertised\.listeners|super\.users|num\.partitions|ssl\.client\.auth|sasl\.enabled|(log|listener|controller|authorizer|offsets|allow|auto|min|default)\.)/;
 
+/** Configs without which data is open, although Apache Kafka's metadata need not show that they were set. */
+const RESTRICTIONS = ["authorizer.class.name", "ssl.client.auth"];
+
 export interface UnusedFile {
   readonly path: string;
   readonly kind: "broker config" | "JAAS file" | "init script" | "script" | "other config" | "unchecked";
@@ -49,7 +52,7 @@ function classify(path: string, given: ReadonlyMap<string, string>): UnusedFile 
   const as = (kind: UnusedFile["kind"], lost: readonly string[] = []): UnusedFile => ({ path, kind, lost });
   const file = PROCESS_FILES.read(path);
   if ("problem" in file) return as("unchecked");
-  if (file.text.startsWith("#!") || /\.((ba)?sh|env)$/.test(path)) {
+  if (file.text.startsWith("#!") || /\.((ba)?sh|env)$|\/etc\/confluent\/docker\//.test(path)) {
     const lost = accessSettingsIn(file.text).filter((name) => !given.has(name));
     if (path.endsWith(".env") && lost.length === 0) return as("other config");
     return as(path.includes("/docker-entrypoint-initdb.d/") ? "init script" : "script", lost);
@@ -73,7 +76,7 @@ function accessSettingsIn(script: string): string[] {
     .replace(/^\s*#.*/gm, "")
     .toLowerCase()
     .replaceAll("_", ".");
-  return ["authorizer.class.name", "ssl.client.auth"].filter((name) => code.includes(`${name}=`));
+  return RESTRICTIONS.filter((name) => code.includes(name));
 }
 
 const OUTCOMES: Readonly<Record<UnusedFile["kind"], string>> = {
@@ -84,6 +87,15 @@ const OUTCOMES: Readonly<Record<UnusedFile["kind"], string>> = {
   "other config": "is not read by the node",
   unchecked: "is unreadable or too large, so it may hide a config",
 };
+
+/** Returns whether the node lacks what a file may have applied. If it reads a file, other configs are probably samples. */
+export function isMissed({ kind, lost }: UnusedFile, readsFile: boolean): boolean {
+  return lost.length > 0 && (kind.endsWith("script") || !readsFile);
+}
+
+export function restrictsAccess({ lost }: UnusedFile): boolean {
+  return lost.some((name) => RESTRICTIONS.some((each) => name.endsWith(each)));
+}
 
 /** It has no values, because they may be passwords. */
 export function describeUnusedFile({ path, kind, lost }: UnusedFile): string {

@@ -1,4 +1,4 @@
-import { describeUnusedFile, type UnusedFile } from "../container/unused-files.js";
+import { describeUnusedFile, isMissed, type UnusedFile } from "../container/unused-files.js";
 import { finding, type MoveFinding } from "./verdict.js";
 
 const REMEDIES: Readonly<Record<UnusedFile["kind"], string>> = {
@@ -11,11 +11,10 @@ const REMEDIES: Readonly<Record<UnusedFile["kind"], string>> = {
   unchecked: "Look for configs and scripts there yourself.",
 };
 
-/** If the node reads a file, then other brokers' configs are probably samples, or those of its peers. */
 export function judgeUnusedFiles(files: readonly UnusedFile[], readsFile: boolean): MoveFinding[] {
   return files.map((file) => {
     const isScript = file.kind.endsWith("script");
-    const isObstacle = file.lost.length > 0 && (isScript || !readsFile);
+    const isObstacle = isMissed(file, readsFile);
     const level = isObstacle ? "obstacle" : file.kind === "other config" ? "note" : "warning";
     return finding(
       level,

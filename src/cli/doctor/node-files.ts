@@ -56,7 +56,7 @@ export async function checkNodeFiles(
     const seed = await takeSeed(process.env);
     const { options, unused, ignoredVariables } = applyImageDefaults(command);
     return [
-      ...checkNode(ports, { ...options, ignoredVariables }, seed),
+      ...checkNode(ports, { ...options, lostSettings: ignoredVariables }, seed),
       ...judgeUnusedFiles(unused, options.config !== undefined),
     ];
   } catch (error) {
@@ -122,7 +122,7 @@ function checkNode(ports: Ports, options: ServeOptions, seed: Seed | null = null
         "Let Apache Kafka recover the node and stop cleanly, then check again.",
       ),
     );
-    return [...flaws, ...checkMetadata(config, image, options.ignoredVariables), ...checkExpiry(ports, config, image)];
+    return [...flaws, ...checkMetadata(config, image, options.lostSettings), ...checkExpiry(ports, config, image)];
   });
   attempt("TLS", () => checkStores(config, ownOverrides));
   return seed === null ? findings : [...findings, ...checkSeed(config, seed)];

@@ -45,8 +45,8 @@ export interface ServeOptions extends ConfigOptions, InitialControllers {
   readonly clusterId?: string;
   /** Whether a config may have been left behind, so that any data is checked like Apache Kafka's. */
   readonly hasUnusedConfig?: boolean;
-  /** Descriptions of the variables that Apache Kafka has run without. They stop an adoption. */
-  readonly ignoredVariables?: readonly string[];
+  /** Sentences about settings that differ from Apache Kafka's, where its metadata cannot show it. They stop an adoption. */
+  readonly lostSettings?: readonly string[];
   /** Called when the node is ready to serve. */
   onReady?(config: NodeConfig, logger: Logger): void;
 }
@@ -116,7 +116,7 @@ export class NodeProcess {
       ...(this.permit === null ? {} : { clock: new SkippingClock(this.permit.skips) }),
     });
     if (isAdoption(this.ports.disk, this.config))
-      requireRecordedProtection(this.ports, this.config, options.ignoredVariables);
+      requireRecordedProtection(this.ports, this.config, options.lostSettings);
     else if (options.hasUnusedConfig) requireRecordedProtection(this.ports, this.config);
     if (options.clusterId !== undefined) {
       const { disk } = this.ports;
