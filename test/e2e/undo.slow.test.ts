@@ -153,7 +153,9 @@ test("a producer and a consumer keep running while their recreated topic is repl
   const topic = await makeTopic(cluster, "replaced:1:3");
   const kafka = kafkaJs(cluster.bootstrapServers);
   const producer = kafka.producer({ idempotent: true });
-  const consumer = kafka.consumer({ groupId: "behind", heartbeatInterval: 200, maxWaitTimeInMs: 100 });
+  // Once it is removed, kafkajs may join twice and forget a member, whose session the group then waits for.
+  const timing = { heartbeatInterval: 200, sessionTimeout: 6000, maxWaitTimeInMs: 100 };
+  const consumer = kafka.consumer({ groupId: "behind", ...timing });
   context.after(() => Promise.all([producer.disconnect(), consumer.disconnect()]));
   const send = (...values: string[]) => producer.send({ topic, messages: values.map((value) => ({ value })) });
   const read = new Set<string>();
@@ -170,7 +172,7 @@ test("a producer and a consumer keep running while their recreated topic is repl
   await out("undo", "restore", topic, "--replace");
   await send("new");
   const expected = ["old 1", "old 2", "old 3", "new"];
-  await until("the consumer has skipped nothing", 60_000, async () => expected.every((value) => read.has(value)));
+  await until("the consumer has skipped nothing", 120_000, async () => expected.every((value) => read.has(value)));
   assert.ok(!read.has("old 0"));
 });
 
