@@ -73,7 +73,7 @@ test("the dead letters with one error are previewed and sent back with the keybo
   await reach(page.getByLabel("Correct the value"), "Space");
   await page.getByLabel("New value").fill("fixed");
   await reach(page.getByRole("button", { name: "Send 1 record" }), "Enter");
-  await expect(page.locator(":focus")).toHaveText("Sent 1 dead letter to orders.");
+  await expect(page.locator(":focus")).toHaveText(/^Sent 1 dead letter to orders\..* but its correction is not\.$/);
   assert.deepEqual(await dlq.arrived(), ['{"id":0} {"id":2} fixed', ""]);
 });
 
