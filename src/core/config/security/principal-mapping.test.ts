@@ -19,6 +19,7 @@ test("the first rule that matches the whole subject determines the user name", (
   );
   assert.equal(mapSubject(RULES, "CN=adminUser,OU=Admin,O=Unknown,L=Unknown,ST=Unknown,C=Unknown"), "adminuser@admin");
   assert.equal(mapSubject(RULES, "OU=None"), "OU=None");
+  assert.equal(mapSubject("DEFAULT", "CN=$1\n\\,é"), "CN=$1\n\\,é");
   assert.equal(mapSubject("RULE:^CN=(.*?)$/$1$2/U", "CN=alice"), "ALICE$2");
   assert.equal(mapSubject("RULE:^CN=(.*?)$/a\\/$1/", "CN=alice"), "a/alice");
   assert.equal(mapSubject("RULE:(?i)cn=(.*)/$1/", "CN=alice"), "alice");

@@ -2,16 +2,14 @@ import { fromJavaPattern } from "./java-pattern.js";
 
 /** A rule that converts the subject of a certificate to a user name (KIP-371). */
 interface MappingRule {
-  /**
-   * Pattern that a subject must match; null for the DEFAULT rule, which matches every subject and
-   * returns it unchanged.
-   */
-  readonly pattern: RegExp | null;
+  readonly pattern: RegExp;
+  /** The same pattern, anchored at both ends. */
+  readonly whole: RegExp;
   readonly replacement: string;
   readonly letterCase: "" | "L" | "U";
 }
 
-const RULE = /\s*(?:(DEFAULT)|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?))\s*(?:,[\s,]*|$)/y;
+const RULE = /\s*(?:DEFAULT|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?))\s*(?:,[\s,]*|$)/y;
 const FORM = "each rule must be DEFAULT or RULE:PATTERN/REPLACEMENT/, then L or U for lower or upper case";
 
 /** The rules in `ssl.principal.mapping.rules`. The first rule that matches a subject applies. */
@@ -28,11 +26,12 @@ export class PrincipalMapping {
     for (RULE.lastIndex = 0; RULE.lastIndex < text.length; ) {
       const match = RULE.exec(text);
       if (match === null) return FORM;
-      const [, isDefault, source = "", replacement = "", letterCase = ""] = match;
-      let pattern: RegExp | null = null;
+      // DEFAULT matches every subject and returns it unchanged.
+      const [, source = "[\\d\\D]*", replacement = "$0", letterCase = ""] = match;
+      let pattern: RegExp;
       try {
         const translated = fromJavaPattern(source);
-        if (isDefault === undefined) pattern = new RegExp(translated.source, `${translated.flags}g`);
+        pattern = new RegExp(translated.source, `${translated.flags}g`);
       } catch (error) {
         return `the pattern ${source} is not a regular expression that JavaScript supports: ${(error as Error).message}`;
       }
@@ -40,16 +39,16 @@ export class PrincipalMapping {
         ([, name]) => !source.includes(`(?<${name}>`),
       );
       if (unknown !== undefined) return `the pattern ${source} has no group ${unknown[1]}`;
-      rules.push({ pattern, replacement, letterCase: letterCase as MappingRule["letterCase"] });
+      const whole = new RegExp(`^(?:${pattern.source})$`, pattern.flags.replace("g", ""));
+      rules.push({ pattern, whole, replacement, letterCase: letterCase as MappingRule["letterCase"] });
     }
     return new PrincipalMapping(rules);
   }
 
   /** Returns the user name for the subject of a certificate, or null if no rule matches. */
   nameOf(subject: string): string | null {
-    for (const { pattern, replacement, letterCase } of this.rules) {
-      if (pattern === null) return subject;
-      if (!new RegExp(`^(?:${pattern.source})$`, pattern.flags).test(subject)) continue;
+    for (const { pattern, whole, replacement, letterCase } of this.rules) {
+      if (!whole.test(subject)) continue;
       // As in Apache Kafka, the pattern must match the whole subject, but is then replaced wherever it is found.
       let [name, end] = ["", 0];
       for (const match of subject.matchAll(pattern)) {
