@@ -61,4 +61,6 @@ test("`dlq` names each missing right, and continues a killed run without Read on
   assert.match(await resendWith("holdfast-resent-bills-dlt"), /Sent 1/);
   assert.match(await resendWith(ledgerTopic(bills.topic)), /bills:0@0 looks like a dead letter that was resent/);
   assert.deepEqual(await bills.arrived(), ["a", ""]);
+  const second = await target.run("dlq resend bills-dlt --all --ledger-prefix bills --dry-run");
+  assert.match(second.text, /may not describe the new ledger would send these dead letters again/);
 });

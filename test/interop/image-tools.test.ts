@@ -164,4 +164,5 @@ test("kafka-consumer-groups reads a spreadsheet's offsets, and names the group t
   const reset = `consumer-groups --reset-offsets --from-file ${file} --export --group`;
   assert.equal(await out(`${reset} clerks`), "sheet,0,1\n\n");
   assert.match((await call(`${reset} others`)).errors, /only for "clerks"/);
+  assert.match((await call(`${reset} clerks --topic other`)).errors, /--topic has no effect/);
 });

@@ -1,5 +1,4 @@
 import { readFile } from "node:fs/promises";
-import { buffer } from "node:stream/consumers";
 import { Command } from "commander";
 import { onGroup, onTopic } from "../../admin/access/rights.js";
 import type { Admin } from "../../admin/admin.js";
@@ -218,6 +217,7 @@ async function printOffsets(name: string, options: ResetOptions): Promise<void> 
 }
 
 async function readOffsets(path: string, group: string): Promise<SavedOffset[]> {
+  const { buffer } = await import("node:stream/consumers");
   const bytes = await (path === "-" ? buffer(process.stdin) : readFile(path)).catch((error: unknown) => {
     throw new Failure(`--from-file ${path} cannot be read: ${messageOf(error)}`, "", ExitCode.usage);
   });

@@ -133,6 +133,10 @@ test("unknown config names cause warnings, not errors", () => {
   );
 });
 
+test("the names that other images derive from their store variables cause no warning", () => {
+  assert.deepEqual(read(`${COMBINED}ssl.keystore.filename=a.jks\nssl.key.credentials=key\n`).warnings, []);
+});
+
 test("thousands of unknown config names are summarized in a few warnings", () => {
   const text = Array.from({ length: 100_000 }, (_, index) => `some.name.${index}=1\n`).join("");
   const { problems, warnings } = read(COMBINED + text);

@@ -8,7 +8,7 @@ import type { Endpoint, MetadataImage } from "../metadata/image.js";
 import { describeJvmRestrictions } from "./jvm-restrictions.js";
 
 export const ALLOW_WEAKER_ACCESS = "holdfast.allow.weaker.access";
-export const WEAKER_ACCESS_REMEDY: string = `Give the node the listeners and the authorizer that it had, or set ${ALLOW_WEAKER_ACCESS}=true.`;
+export const WEAKER_ACCESS_REMEDY: string = `Give the node the protection that it had, or set ${ALLOW_WEAKER_ACCESS}=true.`;
 
 const PROTOCOL_NAMES = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 
