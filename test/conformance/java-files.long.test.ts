@@ -201,6 +201,7 @@ const JAAS_FILES: readonly (readonly [expected: string, content: string])[] = [
     '=a"; // b',
     `/* users */ Client { org.example.Module optional a=b; }; // more\nKafkaServer { ${PLAIN} user_shop="a\\"; // b"; };`,
   ],
+  ["=AA1 08\x07\vqu0041", `KafkaServer { ${PLAIN} user_shop="\\101\\1011\\400\\8\\a\\v\\q\\u0041"; };`],
   ["invalid", `KafkaServer { ${PLAIN} user_shop="a" };`],
   ["invalid", `KafkaServer { ${PLAIN} user_shop="a"; }`],
   ["invalid", `KafkaServer { ${PLAIN} user_shop=1234; };`],

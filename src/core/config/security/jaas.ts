@@ -150,7 +150,7 @@ function tokenize(line: string): Token[] | number {
     if (match === null) return (line.slice(0, start) + BLANK.exec(line.slice(start))?.[0]).split(/\r\n?|\n/).length;
     const [, double, single, word, sign] = match;
     const quoted = double ?? single;
-    if (quoted !== undefined) tokens.push({ text: quoted.replace(/\\([\s\S])/g, unescapeCharacter), kind: "quoted" });
+    if (quoted !== undefined) tokens.push({ text: quoted.replace(ESCAPE, unescapeCharacter), kind: "quoted" });
     else if (word !== undefined) tokens.push({ text: word, kind: "word" });
     else if (sign !== undefined) tokens.push({ text: sign, kind: "sign" });
     else {
@@ -161,8 +161,10 @@ function tokenize(line: string): Token[] | number {
   }
 }
 
-const ESCAPES: Readonly<Record<string, string>> = { n: "\n", t: "\t", r: "\r", f: "\f", b: "\b" };
+/** The escapes of Java's StreamTokenizer. */
+const ESCAPE = /\\(?:([0-3][0-7]{2}|[0-7]{1,2})|([\s\S]))/g;
+const ESCAPES: Readonly<Record<string, string>> = { a: "\x07", b: "\b", f: "\f", n: "\n", r: "\r", t: "\t", v: "\v" };
 
-function unescapeCharacter(_: string, char: string): string {
-  return ESCAPES[char] ?? char;
+function unescapeCharacter(_: string, octal: string | undefined, char: string): string {
+  return octal === undefined ? (ESCAPES[char] ?? char) : String.fromCharCode(Number.parseInt(octal, 8));
 }
