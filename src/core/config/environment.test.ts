@@ -19,6 +19,10 @@ test("KAFKA_ variables set properties unless they are meant for the JVM or Kafka
   assert.equal(environmentProperties(environment).get("node.id")?.variable, "KAFKA_NODE_ID");
 });
 
+test("as in the apache/kafka image, a trailing backslash continues a value on the next line", () => {
+  assert.deepEqual(read({ KAFKA_A: 'required \\\n  user="a\\b" \\\r\n  x=y;' }), { a: 'required user="a\\b" x=y;' });
+});
+
 test("a KAFKA_CFG_ variable applies only if the KAFKA_ variable for the same property is not set", () => {
   const environment = {
     KAFKA_CFG_NODE_ID: "3",

@@ -62,7 +62,8 @@ export function environmentProperties(
         .toLowerCase()
         .replace(/___|__|_/g, (separator) => SEPARATORS.get(separator) as string)
         .replace(SASL_LISTENER, "listener.name.sasl_$1.");
-      if (!properties.has(name)) properties.set(name, { value, variable });
+      // Other images write the value into a properties file, where a trailing backslash continues a line.
+      if (!properties.has(name)) properties.set(name, { value: value.replace(/\\\r?\n[ \t]*/g, ""), variable });
     }
   }
   return properties;

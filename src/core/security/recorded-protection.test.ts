@@ -76,6 +76,18 @@ test("ACLs need an authorizer, and what the metadata cannot show is a doubt", ()
   assert.deepEqual(compareProtection(configOf("A:SASL_SSL:1", authorizer), image), { losses: [], doubts: [] });
 });
 
+test("a value that Apache Kafka may have read differently is a doubt, which does not show it", () => {
+  const doubtsOf = (value: string, environment = {}) =>
+    compareProtection(configOf("A:PLAINTEXT:1", `super.users=${value}`), imageOf("A:PLAINTEXT:1"), environment).doubts;
+  assert.match(doubtsOf("User:jörg").join(), /^super.users is not ASCII[^ö]+$/);
+  for (const value of ["User:CN=a\\,b", "User:a;\nUser:b"])
+    assert.match(
+      doubtsOf("User:a", { KAFKA_SUPER_USERS: value }).join(),
+      /^KAFKA_SUPER_USERS applies as written[^:]+$/,
+    );
+  assert.deepEqual(doubtsOf("User:a", { KAFKA_SUPER_USERS: "User:a;\\\n  User:b\n" }), []);
+});
+
 test("options of the JVM that restrict TLS are a loss, but only for a node with TLS", () => {
   const environment = {
     KAFKA_OPTS: "-Dcom.sun.net.ssl.checkRevocation=true -Djava.security.properties==/secrets/java.security",

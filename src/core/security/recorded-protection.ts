@@ -1,6 +1,7 @@
 // Compares a node's config with the protection that the cluster's metadata records.
 import { counted } from "../base/text.js";
 import type { ConfigFiles } from "../config/config-files.js";
+import { environmentProperties } from "../config/environment.js";
 import { ListenerValues } from "../config/listener-values.js";
 import type { ListenerConfig, NodeConfig, SecurityProtocol } from "../config/node-config.js";
 import { listenerMechanisms, usesSasl, usesTls } from "../config/security/login-settings.js";
@@ -38,7 +39,7 @@ export function compareProtection(
   ];
   if (image.acls.size > 0 && config.text("authorizer.class.name") === "")
     losses.push(`The cluster has ${counted(image.acls.size, "ACL")}, but this node has no authorizer.class.name.`);
-  return { losses, doubts: findDoubts(config, image) };
+  return { losses, doubts: [...findDoubts(config, image), ...findOtherReadings(config, environment)] };
 }
 
 /** Returns the listeners of a node's last registration. If it has none, those of its peers stand in. */
@@ -101,4 +102,21 @@ function findDoubts(config: NodeConfig, { acls, scram }: MetadataImage): string[
   if (acls.size > 0 && config.boolean("allow.everyone.if.no.acl.found"))
     doubts.push("allow.everyone.if.no.acl.found opens every resource that has no ACL.");
   return doubts;
+}
+
+/** Names the values that Apache Kafka may have read as another user, password or rule. They may be secret. */
+function findOtherReadings(config: NodeConfig, environment: ConfigFiles["environment"]): string[] {
+  const nonAscii = [...config.properties].filter(([, value]) => /\P{ASCII}/u.test(value));
+  const unescaped = [...environmentProperties(environment)].filter(
+    ([name, { value }]) => config.properties.has(name) && /[\\\n]/.test(value.trim()),
+  );
+  return [
+    ...nonAscii.map(
+      ([name]) => `${name} is not ASCII. Apache Kafka reads its config as Latin-1, so UTF-8 gave it another value.`,
+    ),
+    ...unescaped.map(
+      ([, { variable }]) =>
+        `${variable} applies as written. In other images, a backslash is an escape, and a line break ends the value.`,
+    ),
+  ];
 }
