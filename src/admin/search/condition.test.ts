@@ -90,6 +90,10 @@ test("numbers of any size and notation compare as BigInt does", () => {
   });
 });
 
+test("a number in brackets keeps all its digits", () => {
+  assert.ok(matches('json[9007199254740993] == "b"', '{"9007199254740992":"a","9007199254740993":"b"}'));
+});
+
 test("a mutated condition is rejected with a reason, or works on any record", () => {
   forEachSeed((random) => {
     const [condition, value] = [mutate(random, randomCondition(random)), mutate(random, randomJson(random))];

@@ -153,7 +153,7 @@ class ConditionParser {
     while (this.peek(2) !== "(") {
       const isOptional = this.accept("?.");
       if (this.accept("[")) {
-        const name = this.accept("*") ? null : String(this.literal().value);
+        const name = this.accept("*") ? null : this.literal().text;
         steps.push(this.closedBy("]", name));
       } else if (isOptional || this.accept(".")) {
         if (!NAME.test(this.peek())) throw this.unexpected("a field's name");
