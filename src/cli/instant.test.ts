@@ -12,6 +12,7 @@ test("a time without a zone is local time, and a date without a time means the s
   assert.equal(parse("2026-01-31T12:00-0530"), Date.UTC(2026, 0, 31, 17, 30));
   assert.equal(parse("2026-12-10"), new Date(2026, 11, 10).getTime());
   assert.equal(parse("2026-12-10T08:30"), new Date(2026, 11, 10, 8, 30).getTime());
+  assert.equal(parse("2026-12-10 08:30:00"), parse("2026-12-10T08:30"));
 });
 
 test("on a machine in New York, a date means local midnight and is printed in that time zone", () => {
@@ -27,5 +28,5 @@ test("on a machine in New York, a date means local midnight and is printed in th
 test("a day or hour that does not exist is rejected", () => {
   for (const wrong of ["2026-02-30", "2025-02-29", "2026-13-01", "2026-01-31T24:00", "2026-01-31T12:60"])
     assert.throws(() => parse(wrong), new RegExp(`--to-datetime ${wrong}: this day or hour does not exist`));
-  for (const wrong of ["noon", "2026-1-1", "2026-01-31 12:00", ""]) assert.throws(() => parse(wrong), /invalid time/);
+  for (const wrong of ["noon", "2026-1-1", "2026-01-31 12", ""]) assert.throws(() => parse(wrong), /invalid time/);
 });

@@ -77,7 +77,7 @@ test("`group reset` restores exported offsets, and copies another group's", asyn
   assert.equal(await run("group", "export", "copy"), "bills,1,1\n");
   const piped = ["group", "reset", "piped", "--from-file", "-", "--bootstrap-server", cluster.bootstrapServers];
   assert.match((await cli.run(piped, "\ufeffbills,1,1\r\n")).stdout, /^bills +1 +- +1$/m);
-  assert.match((await cli.run([...piped, "--topic", "bill"], "bills,1,1")).stderr, /source has no offset for bill\./);
+  assert.match((await cli.run([...piped, "--topic", "bill"], "bills,1,1")).stderr, /no saved offset for bill\./);
   const partial = ["group", "reset", "audit", "--from-group", "copy", "--bootstrap-server", cluster.bootstrapServers];
   assert.match((await cli.run(partial)).stderr, /lacks bills-0, where the group keeps its offsets/);
 });

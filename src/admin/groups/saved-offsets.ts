@@ -76,7 +76,7 @@ function within<Offset extends TopicPartition>(scope: Scope, offsets: readonly O
     (partitions ?? [null]).flatMap((partition) => {
       const found = offsets.filter((each) => each.topic === topic && (partition ?? each.partition) === each.partition);
       if (found.length > 0) return found;
-      throw new Failure(`The source has no offset for ${partition === null ? topic : nameOf({ topic, partition })}.`);
+      throw new Failure(`There is no saved offset for ${partition === null ? topic : nameOf({ topic, partition })}.`);
     }),
   );
   return [...new Set(chosen ?? offsets)];
