@@ -9,7 +9,7 @@ import { deleteRecords, planDeletion } from "../../src/admin/records/delete-reco
 import { why } from "../../src/admin/why/why.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { Holdfast } from "../../src/index.js";
-import { engine, until } from "../support/cluster.js";
+import { engine, until, untilCoordinated } from "../support/cluster.js";
 import { sendHeartbeat } from "../support/group-heartbeat.js";
 import { chooseKafkaJvm } from "../support/kafka-jvm.js";
 import { kafkaJs } from "../support/kafkajs.js";
@@ -139,6 +139,7 @@ test("`why` recognizes a record that compaction removed", async () => {
 });
 
 test("`why` recognizes open transactions, aborted records and transaction markers", async () => {
+  await untilCoordinated(admin, "bookings");
   const producer = kafkaJs(cluster.bootstrapServers).producer({
     transactionalId: "bookings",
     idempotent: true,

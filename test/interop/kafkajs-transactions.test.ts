@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { makeTopic, restartStopped, startCluster, until } from "../support/cluster.js";
+import { makeTopic, restartStopped, startCluster, until, untilCoordinated, withAdmin } from "../support/cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
 
 // Tests the transactional producer of kafkajs 2.2. It adds partitions to a transaction before it
@@ -18,6 +18,7 @@ after(() => cluster.stop());
 
 test("a kafkajs transaction commits or aborts its records and offsets together", async () => {
   const topic = await makeTopic(cluster, `transfers:${PARTITIONS}:3`);
+  await withAdmin(cluster, (admin) => untilCoordinated(admin, "transfers"));
   const kafka = kafkaJs(cluster.bootstrapServers);
   const producer = kafka.producer({ transactionalId: "transfers", maxInFlightRequests: 1, idempotent: true });
   await producer.connect();

@@ -3,7 +3,7 @@ import { after, before, test } from "node:test";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { writeBatch } from "../../src/sim/workload/records.js";
-import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
+import { makeTopic, startCluster, until, untilCoordinated, withAdmin } from "../support/cluster.js";
 import { KafkaTools } from "../support/java.js";
 import { kafkaJs } from "../support/kafkajs.js";
 
@@ -31,6 +31,7 @@ async function run(...args: string[]): Promise<string[][]> {
 
 test("`list`, `describe` and `describe-producers` show an open transaction until `forceTerminateTransaction` ends it", async () => {
   await makeTopic(cluster, "orders:2:3");
+  await withAdmin(cluster, (admin) => untilCoordinated(admin, "open"));
   const producer = kafkaJs(cluster.bootstrapServers).producer({
     transactionalId: "open",
     maxInFlightRequests: 1,

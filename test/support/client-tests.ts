@@ -3,6 +3,7 @@ import { after, afterEach, before, test } from "node:test";
 import type { Admin } from "../../src/admin/admin.js";
 import type { BrokerLink } from "../../src/admin/client/broker-link.js";
 import { alterConfigs } from "../../src/admin/configs.js";
+import { waitOnEveryBroker } from "../../src/admin/every-broker.js";
 import { listGroups } from "../../src/admin/groups/groups.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { Apis } from "../../src/core/protocol/apis.js";
@@ -102,6 +103,16 @@ export function testClients(
         // With three partitions on three brokers, each broker leads one partition of each topic.
         const leader = await leaderOf(cluster, topics[0]);
         await cluster.broker(leader).kill();
+        // sarama's reader gives up on a dead leader, which Apache Kafka names until its session has expired.
+        const unmoved = await withAdmin(cluster, (admin) =>
+          waitOnEveryBroker(
+            admin,
+            topics,
+            ({ partitions }) => partitions.every((each) => each.leaderId !== leader),
+            60_000,
+          ),
+        );
+        assert.deepEqual(unmoved, []);
         for (const [i, producer] of producers.entries()) await check(client, producer, topics[i], count);
         await cluster.restart(leader);
         for (const topic of topics) await untilInSync(cluster, topic);

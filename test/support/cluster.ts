@@ -6,6 +6,7 @@ import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
 import { createTopic, describeTopics } from "../../src/admin/topics/topics.js";
 import { DEFAULT_OPTIONS, LocalCluster, type LocalClusterOptions } from "../../src/cluster/local-cluster.js";
 import { Apis } from "../../src/core/protocol/apis.js";
+import { ErrorCode } from "../../src/core/protocol/errors.js";
 import { chooseKafkaJvm } from "./kafka-jvm.js";
 
 /**
@@ -86,6 +87,18 @@ export async function untilInSync(cluster: RunningCluster, topic: string, limitM
       return (await waitOnEveryBroker(admin, [topic], isInSync, 0)).length === 0;
     }),
   );
+}
+
+/** Waits until the coordinator of a new transactional id has loaded, for which kafkajs waits only 10 s. */
+export function untilCoordinated(admin: Admin, transactionalId: string): Promise<void> {
+  return until(`${transactionalId} has a coordinator`, 120_000, async () => {
+    const request = { keyType: 1, coordinatorKeys: [transactionalId] };
+    const [{ nodeId }] = (await (await admin.any()).call(Apis.FindCoordinator, request)).coordinators;
+    if (nodeId < 0) return false;
+    const link = await admin.broker(nodeId);
+    const { transactionStates } = await link.call(Apis.DescribeTransactions, { transactionalIds: [transactionalId] });
+    return transactionStates[0].errorCode === ErrorCode.TRANSACTIONAL_ID_NOT_FOUND;
+  });
 }
 
 export async function leaderOf(cluster: RunningCluster, topic: string, partition = 0): Promise<number> {
