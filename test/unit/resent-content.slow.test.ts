@@ -207,6 +207,28 @@ scenario(
   },
 );
 
+scenario(
+  "an original loses the headers of an earlier failure, but not its own of the same name",
+  "own",
+  async (dlq) => {
+    const own = { "x-original-topic": "upstream" };
+    const originals = [own, { ...own, "x-exception-message": "old" }];
+    await dlq.write(
+      dlq.origin,
+      originals.map((headers) => ({ value: "a", headers })),
+    );
+    await dlq.write(
+      dlq.topic,
+      originals.map((headers, at) => ({ value: "a", headers: { ...headers, ...from(dlq, at, "__connect.errors.") } })),
+    );
+    await dlq.resend();
+    assert.deepEqual(
+      (await dlq.read(dlq.origin)).slice(2).map(({ headers }) => headers),
+      [[{ key: "x-original-topic", value: "upstream" }], []],
+    );
+  },
+);
+
 scenario("inherited headers do not choose the origin", "later", async (dlq) => {
   const old = { "x-original-topic": "upstream", "x-original-partition": "1", "x-exception-message": "old" };
   await dlq.write(dlq.topic, [

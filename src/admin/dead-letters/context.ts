@@ -217,7 +217,9 @@ export function ownHeaders(headers: readonly Header[], context: DeadLetterContex
 
 /** Returns the headers of a record in the origin, without those of an earlier failure. */
 export function withoutEarlierFailure(headers: readonly Header[]): Header[] {
-  return ownHeaders(headers, deadLetterContext(textHeaders(headers)));
+  const context = deadLetterContext(textHeaders(headers));
+  // Without an error, a header such as x-original-topic is the application's own.
+  return ownHeaders(headers, context?.cause || context?.stackTrace ? context : null);
 }
 
 /** Formats the origin as TOPIC:PARTITION@OFFSET, as far as it is known. */
