@@ -74,6 +74,7 @@ test("ACLs need an authorizer, and what the metadata cannot show is a doubt", ()
   assert.deepEqual(losses, []);
   assert.match(doubts.join(), /without a certificate.*SCRAM users.*allow\.everyone/);
   assert.deepEqual(compareProtection(configOf("A:SASL_SSL:1", authorizer), image), { losses: [], doubts: [] });
+  assert.match(compareProtection(configOf("A:SSL:1", "ssl.client.auth=required"), image).doubts[0], /OpenSSL's rules/);
 });
 
 test("a value that Apache Kafka may have read differently is a doubt, which does not show it", () => {

@@ -92,8 +92,12 @@ function describe({ name, securityProtocol, port }: ListenerConfig): string {
 
 function findDoubts(config: NodeConfig, { acls, scram }: MetadataImage): string[] {
   const doubts = config.listeners
-    .filter((each) => usesTls(each.securityProtocol) && !requiresLogin(config, each))
-    .map(({ name }) => `The listener ${name} admits clients without a certificate (ssl.client.auth).`);
+    .filter(({ securityProtocol }) => usesTls(securityProtocol) && !usesSasl(securityProtocol))
+    .map((each) =>
+      requiresLogin(config, each)
+        ? `The listener ${each.name} validates certificates by OpenSSL's rules, which admit some that Java rejects.`
+        : `The listener ${each.name} admits clients without a certificate (ssl.client.auth).`,
+    );
   const acceptsScram = config.listeners
     .flatMap(({ name, securityProtocol }) => (usesSasl(securityProtocol) ? listenerMechanisms(config, name) : []))
     .some(({ mechanism }) => mechanism.passwordStore === "metadata");
