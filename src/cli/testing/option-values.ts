@@ -204,7 +204,7 @@ export const INVALID_VALUES: Readonly<Record<string, readonly string[] | string>
   "--replication-factor": [...NUMBERS, "0", "101"],
   "--to-offset": NUMBERS,
   "--shift-by": ["", "x", "1.5", "--", "9e99"],
-  "--to-datetime": ["", "noon", "2026-13-01", "2026-02-30", "2026-01-31 12:00", "1700000000"],
+  "--to-datetime": ["", "noon", "2026-13-01", "2026-02-30", "2026-01-31 12", "1700000000"],
   "--before-offset": NUMBERS,
   "--before-datetime": ["", "noon", "2026-13-01"],
   "topic reassign --log-dir": ["", "x", "/mnt/b", "1=", "a=/mnt/b"],
