@@ -188,7 +188,8 @@ function withDeadMinority(scenario: Scenario, random: SeededRandom): Scenario {
     topics: scenario.topics.map((topic) => ({ ...topic, ...replication })),
     faults: [...others, ...deaths],
     // A new controller waits a whole session for a broker that it has never heard from.
-    endMs: scenario.endMs + 9000,
+    // Only then can an allowed wait for the dead be noticed and ended.
+    endMs: scenario.endMs + 12_000,
   };
 }
 

@@ -28,6 +28,8 @@ export function planCleaning(log: Log, evenIfClean = false): CleaningPlan | null
   // A cleaning would drop tombstones by age, and must not merge a segment that is being repaired.
   if (!log.context.isClockTrusted || log.holes.needsRepair) return null;
   if (log.isMoving || log.isTruncating || !log.hasTopicConfig) return null;
+  // The last stable offset disregards the unreplicated markers below the snapshot, which may still be truncated.
+  if (log.highWatermark < log.producers.snapshotOffset) return null;
   const limits = log.context.retention.limitsOf(log);
   if (limits?.compact !== true) return null;
   const { nowMs } = limits;

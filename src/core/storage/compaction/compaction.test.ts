@@ -136,6 +136,23 @@ test("records above the high watermark and records of open transactions are not 
   assert.equal(contents(opened), "2:t=1 3:a=3 4:marker");
 });
 
+for (const commit of [true, false])
+  test(`after a restart, a transaction is not compacted until its ${commit ? "commit" : "abort"} marker is replicated`, () => {
+    const config = { ...COMPACT, minCleanableDirtyRatio: 0 };
+    const opened = openLog(config, STORAGE);
+    append(opened, "a=1");
+    append(opened, "a=2 b=1", { producerId: 5, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+    opened.log.roll();
+    endTransaction(opened, 5, commit);
+    closeCleanly(opened);
+    const again = openLog(config, STORAGE, opened.ports.afterCrash());
+    again.log.setHighWatermark(3);
+    again.ports.advance(CLEANING_MS);
+    assert.equal(contents(again), "0:a=1 1:a=2 2:b=1 3:marker");
+    clean(again);
+    assert.equal(contents(again), commit ? "1:a=2 2:b=1 3:marker" : "0:a=1 1-2: 3:marker");
+  });
+
 test("a tombstone is retained for delete.retention.ms after its first compaction", () => {
   const opened = openLog({ ...COMPACT, minCleanableDirtyRatio: 0 }, STORAGE);
   append(opened, "a=1 b=1");

@@ -120,6 +120,8 @@ export interface CompletedTransaction {
 export class ProducerState {
   /** Offset below which all batches are included in the state. */
   endOffset = 0;
+  /** Offset of the snapshot that the state began with. A snapshot omits the transactions that have ended. */
+  snapshotOffset = 0;
   /**
    * Earlier batch that the last checked batch duplicates; null if the checked batch is not a retry.
    */
@@ -389,6 +391,7 @@ export class ProducerState {
     this.guards.clear();
     this.ongoing = [];
     this.unreplicated = [];
+    this.snapshotOffset = offset;
     this.endOffset = offset;
   }
 
