@@ -48,6 +48,7 @@ import org.apache.kafka.raft.LogOffsetMetadata;
 import org.apache.kafka.raft.RaftLog;
 import org.apache.kafka.server.authorizer.AclCreateResult;
 import org.apache.kafka.server.authorizer.AclDeleteResult;
+import org.apache.kafka.server.authorizer.AclDeleteResult.AclBindingDeleteResult;
 import org.apache.kafka.server.authorizer.Authorizer;
 import org.apache.kafka.test.TestUtils;
 import org.mockito.MockMakers;
@@ -155,9 +156,11 @@ public final class StandIns {
         },
         "deleteAcls", args -> {
           try (var admin = Admin.create(node.properties.controllerClient())) {
-            admin.deleteAcls((List<AclBindingFilter>) args[1]).all().get();
+            // Tests wait until each broker has dropped the bindings that the result names.
+            var deleted = admin.deleteAcls((List<AclBindingFilter>) args[1]).all().get();
+            var results = deleted.stream().map(AclBindingDeleteResult::new).toList();
+            return completedForEach(args[1], new AclDeleteResult(results));
           }
-          return completedForEach(args[1], new AclDeleteResult(List.of()));
         }));
     return Option.apply(Plugin.wrapInstance(authorizer, null, "authorizer.class.name"));
   }
