@@ -92,6 +92,7 @@ test("numbers of any size and notation compare as BigInt does", () => {
 
 test("a number in brackets keeps all its digits", () => {
   assert.ok(matches('json[9007199254740993] == "b"', '{"9007199254740992":"a","9007199254740993":"b"}'));
+  assert.ok(matches('json[1.0] == "b"', '["a","b"]'));
 });
 
 test("a mutated condition is rejected with a reason, or works on any record", () => {

@@ -153,7 +153,7 @@ class ConditionParser {
     while (this.peek(2) !== "(") {
       const isOptional = this.accept("?.");
       if (this.accept("[")) {
-        const name = this.accept("*") ? null : this.literal().text;
+        const name = this.accept("*") ? null : stepName(this.literal());
         steps.push(this.closedBy("]", name));
       } else if (isOptional || this.accept(".")) {
         if (!NAME.test(this.peek())) throw this.unexpected("a field's name");
@@ -207,4 +207,9 @@ class ConditionParser {
 
 function doubleQuoted(quoted: string): string {
   return `"${quoted.slice(1, -1).replace(/\\.|"/g, (each) => (each === "\\'" ? "'" : each === '"' ? '\\"' : each))}"`;
+}
+
+/** Returns the field or index that a literal in brackets names. A number that JavaScript would round keeps its text. */
+function stepName({ value, text }: Pick<Comparison, "value" | "text">): string {
+  return Number.isSafeInteger(value) ? String(value) : text;
 }
