@@ -21,6 +21,7 @@ test("KAFKA_ variables set properties unless they are meant for the JVM or Kafka
 
 test("as in the apache/kafka image, a trailing backslash continues a value on the next line", () => {
   assert.deepEqual(read({ KAFKA_A: 'required \\\n  user="a\\b" \\\r\n  x=y;' }), { a: 'required user="a\\b" x=y;' });
+  assert.deepEqual(read({ KAFKA_A: "a\\\\\nb", KAFKA_B: "a\\\\\\\nb" }), { a: "a\\\\\nb", b: "a\\\\b" });
 });
 
 test("a KAFKA_CFG_ variable applies only if the KAFKA_ variable for the same property is not set", () => {

@@ -37,6 +37,9 @@ const SEPARATORS = new Map([
 const SASL_LISTENER =
   /^listener\.name\.sasl\.(ssl|plaintext)\.(?=(ssl|sasl|plain|oauthbearer|gssapi|connections|max|num)\.|scram)/;
 
+/** Other images write a value into a properties file, where an unescaped trailing backslash continues a line. */
+const CONTINUED_LINE = /(\\\\)|\\\r?\n[ \t]*/g;
+
 export interface EnvironmentProperty {
   readonly value: string;
   /** The environment variable that sets the property. */
@@ -62,8 +65,7 @@ export function environmentProperties(
         .toLowerCase()
         .replace(/___|__|_/g, (separator) => SEPARATORS.get(separator) as string)
         .replace(SASL_LISTENER, "listener.name.sasl_$1.");
-      // Other images write the value into a properties file, where a trailing backslash continues a line.
-      if (!properties.has(name)) properties.set(name, { value: value.replace(/\\\r?\n[ \t]*/g, ""), variable });
+      if (!properties.has(name)) properties.set(name, { value: value.replace(CONTINUED_LINE, "$1"), variable });
     }
   }
   return properties;
