@@ -75,6 +75,8 @@ test("ACLs need an authorizer, and what the metadata cannot show is a doubt", ()
   assert.match(doubts.join(), /without a certificate.*SCRAM users.*allow\.everyone/);
   assert.deepEqual(compareProtection(configOf("A:SASL_SSL:1", authorizer), image), { losses: [], doubts: [] });
   assert.match(compareProtection(configOf("A:SSL:1", "ssl.client.auth=required"), image).doubts[0], /OpenSSL's rules/);
+  const mutual = configOf("A:SASL_SSL:1", "listener.name.a.ssl.client.auth=required");
+  assert.match(compareProtection(mutual, image).doubts[0], /OpenSSL's rules/);
 });
 
 test("a value that Apache Kafka may have read differently is a doubt, which does not show it", () => {

@@ -91,8 +91,12 @@ function describe({ name, securityProtocol, port }: ListenerConfig): string {
 }
 
 function findDoubts(config: NodeConfig, { acls, scram }: MetadataImage): string[] {
+  // A SASL listener does not inherit ssl.client.auth.
+  const reliesOnCertificates = ({ name, securityProtocol }: ListenerConfig): boolean =>
+    !usesSasl(securityProtocol) ||
+    config.properties.get(`listener.name.${name.toLowerCase()}.ssl.client.auth`) === "required";
   const doubts = config.listeners
-    .filter(({ securityProtocol }) => usesTls(securityProtocol) && !usesSasl(securityProtocol))
+    .filter((each) => usesTls(each.securityProtocol) && reliesOnCertificates(each))
     .map((each) =>
       requiresLogin(config, each)
         ? `The listener ${each.name} validates certificates by OpenSSL's rules, which admit some that Java rejects.`
@@ -116,7 +120,7 @@ function findOtherReadings(config: NodeConfig, environment: ConfigFiles["environ
   );
   return [
     ...nonAscii.map(
-      ([name]) => `${name} is not ASCII. Apache Kafka reads its config as Latin-1, so UTF-8 gave it another value.`,
+      ([name]) => `${name} is not ASCII. If it is in UTF-8, Apache Kafka read another value, as Latin-1.`,
     ),
     ...unescaped.map(
       ([, { variable }]) =>
