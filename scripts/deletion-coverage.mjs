@@ -15,11 +15,14 @@ import { simulatorArguments } from "./seeds.mjs";
 const STORIES =
   /test.sim.(deletion.|compaction|directory-moves|full-disk|journal|metadata-repair|tiers|unclean-election)/;
 const CALLS = "announceDeletion|remove(File|Folder|FolderLater|Segments|State|Leftovers|Objects)|discardSegments";
-/** Calls that delete or truncate, and each reason that is passed to one. Declarations end with a brace. */
+/**
+ * Calls that delete or truncate, and each reason that is passed to one. Declarations end with a brace, and `workOn`
+ * only labels an error.
+ */
 const DELETING = [
   `\\b(${CALLS})\\((?!.*\\) \\{$)`,
   "(file|\\))\\.truncate\\(",
-  `(?<=, |\\? |(?<!kind): )"(${Object.keys(DELETION_RULES).join("|")})"(?=[ );,])`,
+  `(?<=(?<!workOn\\([\\w.]+), |\\? |(?<!kind): )"(${Object.keys(DELETION_RULES).join("|")})"(?=[ );,])`,
   '(?<=kind: )"(below the log start offset|\\w+ and replaced|topic deleted|deletion resumed|outdated|superseded)"',
 ];
 

@@ -4,10 +4,12 @@ import { SeededRandom } from "../../../src/core/base/random.js";
 import { Apis } from "../../../src/core/protocol/apis.js";
 import { buildBatch } from "../../../src/core/protocol/records/builder.js";
 import { offsetName } from "../../../src/core/storage/files/file-names.js";
+import { SEGMENTS_PER_TURN } from "../../../src/core/storage/segment-lifecycle.js";
 import { DiskDamage } from "../../../src/sim/disk/damage.js";
 import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
 import { SIM_CODECS } from "../../../src/sim/ports.js";
 import { DirectoryCluster, SMALL_SEGMENTS, TO } from "../directory-cluster.js";
+import { OperatedCluster } from "../operated-cluster.js";
 import { TIERED, TieredCluster } from "../tiered-cluster.js";
 import { ALL_OFFSETS, RECORDS, RetentionCluster } from "./retention-cluster.js";
 
@@ -155,6 +157,62 @@ test("bytes after the last batch of a closed segment are removed, and the next s
   cluster.until(() => cluster.partition().leader === 1, 5000, "node 1 leads");
   cluster.assertReadable();
   assert.match(cluster.transcript(500), /Removed extra bytes/);
+});
+
+test("one check of retention deletes more segments than fit into a turn", () => {
+  const cluster = filledCluster([1]);
+  const end = 25 + 10 * (SEGMENTS_PER_TURN + 5);
+  cluster.produce(end - 25);
+  cluster.deleteRecords(end - 1);
+  const segments = () => cluster.files(1, "/data/t-0").filter((name) => name.endsWith(".log"));
+  cluster.until(() => segments().length === 1, 40_000, "only the active segment is left");
+  cluster.assertReadable(end - 1);
+});
+
+test("a producer's retry is recognized after its segment was deleted and the power failed", () => {
+  const cluster = filledCluster([1]);
+  const header = { timestamp: START_WALL_MS, producerId: 5, producerEpoch: 0, baseSequence: 0 };
+  const records = buildBatch(header, [{ key: null, value: new Uint8Array(1) }], SIM_CODECS);
+  const request = { acks: -1, timeoutMs: 5000, topicData: [{ name: "t", partitionData: [{ index: 0, records }] }] };
+  const produce = () => cluster.request(1, Apis.Produce, 9, request).responses[0].partitionResponses[0].baseOffset;
+  assert.equal(produce(), 25);
+  cluster.deleteRecords(26);
+  cluster.until(() => cluster.log(1).segments.first.baseOffset === 26, 40_000, "the segment is deleted");
+  cluster.kill(1, true);
+  cluster.disconnect();
+  cluster.start(1);
+  cluster.untilReady();
+  cluster.until(() => cluster.partition().leader === 1, 20_000, "node 1 leads");
+  assert.equal(produce(), 25);
+});
+
+test("a follower whose files end below its log start offset continues at that offset", () => {
+  const cluster = filledCluster();
+  cluster.deleteRecords(23);
+  cluster.run(1000);
+  cluster.shutdown(2);
+  cluster.disk(2).requireFile(fileOf(20, ".log")).overwrite(new Uint8Array(0));
+  cluster.start(2);
+  assertNode2Serves(cluster, 23);
+});
+
+test("a start cuts a torn log although the disk has no room for a copy of the tail, and leaves no part of it", () => {
+  const cluster = new OperatedCluster({ properties: { "holdfast.disk.reserve.bytes": "0" } }).open([1, 2, 3]);
+  for (const bytes of [1000, 300_000, 300_000]) cluster.produce(bytes);
+  cluster.kill(2);
+  const disk = cluster.disk(2);
+  const names = () => disk.list("/data").map(({ name }) => name);
+  for (const name of names()) if (/inventory|recovery-point|ends/.test(name)) disk.remove(`/data/${name}`);
+  assert.notEqual(new DiskDamage(disk, new SeededRandom(1)).flip(fileOf(0, ".log"), 200), null);
+  disk.behaviour.capacityBytes = disk.usedBytes + 300_000;
+  cluster.start(2);
+  cluster.untilReady();
+  cluster.untilInSync();
+  assert.match(cluster.transcript(500), /no room for a copy/);
+  assert.deepEqual(
+    names().filter((name) => name.startsWith("t-0")),
+    ["t-0"],
+  );
 });
 
 test("a producer snapshot replaces a longer file of the same name completely", () => {
