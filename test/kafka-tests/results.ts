@@ -29,8 +29,11 @@ export type Verdict = "passed" | "skipped" | "failed as listed" | "FAILED" | "PA
 
 const REASON = /^(java|difference|wording|flaky): \S/;
 const FAILURE = /^fails: (?=\S)/;
-/** JUnit attaches the errors of a test's teardown in this way. They must not excuse the test's own error. */
-const SUPPRESSED = /^\tSuppressed: .*(\n(?!Caused by: ).*)*/gm;
+/**
+ * JUnit attaches the errors of a test's teardown in this way. They must not excuse the test's own error, which is the
+ * first suppressed one after a timeout.
+ */
+const SUPPRESSED = /(?<!timed out after \d+ \w+\n)^\tSuppressed: .*(\n(?!Caused by: ).*)*/gm;
 const TEST = /^ {2}([\w.$]+(?:#\w+(?:\[\d+\])?)?)((?: \d+)*)$/;
 
 /** Returns the reason for each test in the text of reasons.txt. Throws if a line is malformed. */

@@ -53,6 +53,15 @@ test("a listed test of Kafka must fail in the listed way, and not only in its te
   }
 });
 
+test("after a timeout, the place where a test of Kafka was interrupted counts, but its teardown does not", () => {
+  const [failed] = results({ "a.T#x": "failed" });
+  const detail = "x() timed out after 60 seconds\n\tSuppressed: Interrupted\n\t\tat T.wait(\n\tSuppressed: Teardown";
+  const judge = (text: string) =>
+    problemsOf(["a.T"], [{ ...failed, detail }], parseReasons(`java: a\nfails: ${text}\n  a.T#x\n`));
+  assert.deepEqual(judge("T.wait("), []);
+  assert.deepEqual(judge("Teardown"), ["a.T#x failed, and reasons.txt lists another failure."]);
+});
+
 test("a selection without tests fails a run of Kafka's tests", () => {
   assert.deepEqual(problems("a.T#typo", {}), ["a.T#typo has no tests."]);
 });
