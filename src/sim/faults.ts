@@ -18,6 +18,8 @@ const SHUTDOWN_MS = 15_000;
 const HEALED_SHUTDOWN_MS = 3000;
 /** Time after healing within which a damaged directory fails, in ms. */
 const LATE_FAILURE_MS = 6000;
+/** Longest freeze of a disk, and longest time for which its operations outlast the healing, in ms. */
+const DISK_HANG_MS = 6000;
 /** Maximum time that one follower stays paused while the other is elected leader, in ms. */
 const SUCCESSION_MS = 6000;
 /** Times after healing by which the survivors have had their chance to elect, in ms. */
@@ -207,11 +209,12 @@ export class FaultInjector {
         this.degradeDisk(node, fault.durationMs, () => {
           node.disk.behaviour.writeUs = world.scenario.disk.writeUs * factor;
           node.disk.behaviour.syncUs = world.scenario.disk.syncUs * factor;
+          node.disk.behaviour.slowUntilUs = (world.scenario.chaosToMs + DISK_HANG_MS) * 1000;
         });
         return true;
       }
       case "freeze-disk":
-        node.disk.behaviour.frozenUntilUs = world.simulation.nowUs + Math.min(fault.durationMs, 6000) * 1000;
+        node.disk.behaviour.frozenUntilUs = world.simulation.nowUs + Math.min(fault.durationMs, DISK_HANG_MS) * 1000;
         return true;
       case "gray-disk":
         node.disk.behaviour.gray = grayFaultOf(fault, world.simulation.nowUs);

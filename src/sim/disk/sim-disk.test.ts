@@ -151,3 +151,10 @@ test("a write interrupted by a process crash may be incomplete", () => {
   }
   assert.ok(lengths.has(8000) && lengths.has(8200) && lengths.size > 3);
 });
+
+test("a slow disk's operations complete by the time at which its slowness ends", () => {
+  const { simulation, disk } = createWorld(1);
+  disk.behaviour.slowUntilUs = simulation.nowUs + 6_000_000;
+  assert.equal(disk.delayUs(60_000_000, "sync", "/data/f"), 6_000_000);
+  assert.ok(disk.delayUs(1000, "sync", "/data/f") <= 12_000);
+});

@@ -39,6 +39,8 @@ export interface DiskBehaviour {
   failOnlySyncs?: boolean;
   /** Virtual time before which no operation completes, in µs. */
   frozenUntilUs: number;
+  /** Virtual time by which the operations that begin before it complete, however slow the disk is, in µs. */
+  slowUntilUs?: number;
   gray?: GrayFault;
 }
 
@@ -103,7 +105,8 @@ export class SimDisk extends FileTree<Inode, Directory, SimProcess> {
   delayUs(typicalUs: number, operation: DiskOperation, path: string): number {
     let delay = Math.floor(typicalUs * (0.5 + this.random.fraction()));
     if (this.random.below(64) === 0) delay *= 8;
-    const { gray } = this.behaviour;
+    const { gray, slowUntilUs = 0 } = this.behaviour;
+    if (slowUntilUs > this.simulation.nowUs) delay = Math.min(delay, slowUntilUs - this.simulation.nowUs);
     if (gray?.operations.includes(operation) && `${path}/`.startsWith(`${gray.directory}/`))
       delay += Math.max(0, Math.min(gray.extraUs, gray.untilUs - this.simulation.nowUs));
     const frozen = this.behaviour.frozenUntilUs - this.simulation.nowUs;
