@@ -96,11 +96,17 @@ export class LogRestart {
     const { log, context } = this;
     const { logs } = context.host.replicas.options;
     const { truncations } = log;
-    while (log.checkpoint.recoveryPoint < end) {
-      yield* sleep(context.ports.timers, POLL_MS);
-      if (log.failure !== null || log.truncations !== truncations) throw new TierError("the log has changed");
-      if (!log.isTruncating) logs.raiseRecoveryPoints([log]);
+    // The hold also stops the fetches from a leader that is elected meanwhile.
+    log.writer.hold();
+    try {
+      while (log.checkpoint.recoveryPoint < end) {
+        yield* sleep(context.ports.timers, POLL_MS);
+        if (log.failure !== null || log.truncations !== truncations) throw new TierError("the log has changed");
+        if (!log.isTruncating) logs.raiseRecoveryPoints([log]);
+      }
+      yield* wait((done) => log.context.onTruncated?.(log, done));
+    } finally {
+      log.writer.release();
     }
-    yield* wait((done) => log.context.onTruncated?.(log, done));
   }
 }

@@ -78,3 +78,11 @@ export function appendFetchedRecords(partition: Partition, log: Log, records: Ui
 export function hasUnwrittenData(log: Log): boolean {
   return (log.flushAfterWrite ? log.durableOffset : log.logEndOffset) < log.appendEndOffset;
 }
+
+/**
+ * Returns whether the log was emptied to continue at an offset that its files do not show yet. A fetch from there
+ * would let the replica join the ISR with an end that a power failure takes back.
+ */
+export function isRestarting({ writer, logEndOffset, segments }: Log): boolean {
+  return writer.isHeld && logEndOffset > 0 && logEndOffset === segments.first.baseOffset;
+}

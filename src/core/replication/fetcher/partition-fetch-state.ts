@@ -1,7 +1,7 @@
 import type { Log } from "../../storage/log.js";
 import type { Partition } from "../partition.js";
 import type { ThrottledPart } from "../throttles/follower-throttle.js";
-import { nextFetchOffset } from "./follower-log.js";
+import { isRestarting, nextFetchOffset } from "./follower-log.js";
 import { SessionEntry } from "./follower-session.js";
 import type { ReplicaFetcher } from "./replica-fetcher.js";
 
@@ -55,7 +55,8 @@ export class PartitionFetchState implements ThrottledPart {
   }
 
   canFetch(nowMs: number): boolean {
-    return !this.isWriting && !this.isResetting && this.pausedUntilMs <= nowMs;
+    const { log } = this.partition;
+    return !this.isWriting && !this.isResetting && this.pausedUntilMs <= nowMs && log !== null && !isRestarting(log);
   }
 
   nextOffset(log: Log): number {
