@@ -23,7 +23,7 @@ const DISK_HANG_MS = 6000;
 /** Maximum time that one follower stays paused while the other is elected leader, in ms. */
 const SUCCESSION_MS = 6000;
 /** Times after healing by which the survivors have had their chance to elect, in ms. */
-const ELECTED_MS = [3000, 6000, 9000, 12_000];
+export const ELECTED_MS: readonly number[] = [3000, 6000, 9000, 12_000];
 /** Time in which the others commit records without a stopped replica, or finish their own shutdown, in ms. */
 const STALE_MS = 1000;
 const POLL_INTERVAL_MS = 20;

@@ -1,4 +1,5 @@
 import { SeededRandom } from "../core/base/random.js";
+import { ELECTED_MS } from "./faults.js";
 import { withOperator } from "./operator/plan.js";
 import {
   DAMAGING,
@@ -189,7 +190,7 @@ function withDeadMinority(scenario: Scenario, random: SeededRandom): Scenario {
     faults: [...others, ...deaths],
     // A new controller waits a whole session for a broker that it has never heard from.
     // Only then can an allowed wait for the dead be noticed and ended.
-    endMs: scenario.endMs + 12_000,
+    endMs: scenario.endMs + Math.max(...ELECTED_MS),
   };
 }
 
