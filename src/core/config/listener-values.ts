@@ -37,3 +37,9 @@ export class ListenerValues extends DefinedValues implements NamedValues {
     return text === null ? null : parseValue(definition, text).value;
   }
 }
+
+/** Returns a listener's `ssl.client.auth`. As in Apache Kafka, a SASL listener does not inherit the broker's. */
+export function clientAuthOf(values: NamedValues, usesSasl: boolean): string {
+  const isOwn = values.nameOf("ssl.client.auth").startsWith("listener.name.");
+  return usesSasl && !isOwn ? "none" : values.text("ssl.client.auth");
+}

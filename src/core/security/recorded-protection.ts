@@ -2,7 +2,7 @@
 import { counted } from "../base/text.js";
 import type { ConfigFiles } from "../config/config-files.js";
 import { environmentProperties } from "../config/environment.js";
-import { ListenerValues } from "../config/listener-values.js";
+import { clientAuthOf, ListenerValues } from "../config/listener-values.js";
 import type { ListenerConfig, NodeConfig, SecurityProtocol } from "../config/node-config.js";
 import { listenerMechanisms, usesSasl, usesTls } from "../config/security/login-settings.js";
 import type { Endpoint, MetadataImage } from "../metadata/image.js";
@@ -81,9 +81,13 @@ function predecessorsOf(now: ListenerConfig, former: readonly ListenerConfig[]):
   return same.length > 0 ? same : former.filter(({ name, port }) => name === now.name || port === now.port);
 }
 
-function requiresLogin(config: NodeConfig, { name, securityProtocol }: ListenerConfig): boolean {
-  if (usesSasl(securityProtocol)) return true;
-  return usesTls(securityProtocol) && new ListenerValues(config, name).optionalText("ssl.client.auth") === "required";
+function requiresLogin(config: NodeConfig, listener: ListenerConfig): boolean {
+  return usesSasl(listener.securityProtocol) || requiresCertificate(config, listener);
+}
+
+function requiresCertificate(config: NodeConfig, { name, securityProtocol }: ListenerConfig): boolean {
+  const values = new ListenerValues(config, name);
+  return usesTls(securityProtocol) && clientAuthOf(values, usesSasl(securityProtocol)) === "required";
 }
 
 function describe({ name, securityProtocol, port }: ListenerConfig): string {
@@ -91,17 +95,12 @@ function describe({ name, securityProtocol, port }: ListenerConfig): string {
 }
 
 function findDoubts(config: NodeConfig, { acls, scram }: MetadataImage): string[] {
-  // A SASL listener does not inherit ssl.client.auth.
-  const reliesOnCertificates = ({ name, securityProtocol }: ListenerConfig): boolean =>
-    !usesSasl(securityProtocol) ||
-    config.properties.get(`listener.name.${name.toLowerCase()}.ssl.client.auth`) === "required";
-  const doubts = config.listeners
-    .filter((each) => usesTls(each.securityProtocol) && reliesOnCertificates(each))
-    .map((each) =>
-      requiresLogin(config, each)
-        ? `The listener ${each.name} validates certificates by OpenSSL's rules, which admit some that Java rejects.`
-        : `The listener ${each.name} admits clients without a certificate (ssl.client.auth).`,
-    );
+  const doubts = config.listeners.flatMap((each) => {
+    if (requiresCertificate(config, each))
+      return `The listener ${each.name} validates certificates by OpenSSL's rules, which admit some that Java rejects.`;
+    if (!usesTls(each.securityProtocol) || usesSasl(each.securityProtocol)) return [];
+    return `The listener ${each.name} admits clients without a certificate (ssl.client.auth).`;
+  });
   const acceptsScram = config.listeners
     .flatMap(({ name, securityProtocol }) => (usesSasl(securityProtocol) ? listenerMechanisms(config, name) : []))
     .some(({ mechanism }) => mechanism.passwordStore === "metadata");

@@ -1,6 +1,6 @@
 import type { ConnectionOptions, SecureContext, SecureContextOptions, Server, TlsOptions } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
-import { ListenerValues, type NamedValues } from "../../core/config/listener-values.js";
+import { clientAuthOf, ListenerValues, type NamedValues } from "../../core/config/listener-values.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { tlsListenersOf } from "../../core/config/security/login-settings.js";
 import { isListenerTlsStore } from "../../core/config/synonyms.js";
@@ -219,13 +219,9 @@ function serverOptions(values: NamedValues, usesSasl: boolean): TlsOptions {
     const reason = "a listener with TLS needs it, or ssl.keystore.key and ssl.keystore.certificate.chain";
     throw new TlsSettingError(values.nameOf("ssl.keystore.location"), null, reason);
   }
-  const clientAuth = "ssl.client.auth";
-  // As in Apache Kafka, a SASL listener requests client certificates only if its listener-specific
-  // settings say so.
-  const isOwn = values.nameOf(clientAuth).startsWith("listener.name.");
-  const requested = usesSasl && !isOwn ? "none" : values.text(clientAuth);
+  const requested = clientAuthOf(values, usesSasl);
   if (requested !== "none" && options.ca === undefined) {
-    const reason = `${values.nameOf(clientAuth)}=${requested} needs it, to verify the clients' certificates`;
+    const reason = `${values.nameOf("ssl.client.auth")}=${requested} needs it, to verify the clients' certificates`;
     throw new TlsSettingError(values.nameOf("ssl.truststore.location"), null, reason);
   }
   return {
