@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setBaseOffset, setPartitionLeaderEpoch } from "../../protocol/records/batch.js";
 import { DAMAGE_FILE, QUORUM_STATE } from "../files/file-names.js";
 import { DEFAULT_LOG_CONFIG, DEFAULT_STORAGE_CONFIG } from "../log-config.js";
 import { LogManager } from "../log-manager.js";
@@ -335,6 +336,45 @@ test("a gap above the recovery point is compaction in a killed Apache Kafka's lo
     assert.deepEqual([log.logEndOffset, log.damage, setAside], isKafka ? [3, null, []] : [1, null, [[2, 3]]]);
   }
 });
+
+/** Ways to lose whole batches of the segments [0 2] [4 6] [8 10] [12], and the offsets that are then missing. */
+const LOSSES: Record<string, { lose(disk: TestPorts["disk"], paths: string[]): void; missing: number[] }> = {
+  nothing: { lose: () => {}, missing: [] },
+  "its first segment's bytes": {
+    lose: (disk, [path]) => disk.writeFileAtomicallySync(path, new Uint8Array(0)),
+    missing: [0, 2],
+  },
+  "a whole segment": { lose: (disk, [, path]) => disk.remove(path), missing: [4, 6] },
+  "a segment's last batch": {
+    lose: (disk, [, path]) => disk.writeFileAtomicallySync(path, disk.readFile(path).slice(0, batchOf(["x"]).length)),
+    missing: [6],
+  },
+};
+
+for (const [loss, { lose, missing }] of Object.entries(LOSSES))
+  test(`a follower that has just copied a compacted log knows that it has lost ${loss}`, () => {
+    const offsets = [0, 2, 4, 6, 8, 10, 12];
+    for (const checkpointBefore of offsets) {
+      const opened = openLog({ compact: true });
+      for (const offset of offsets) {
+        if (offset % 4 === 0) opened.log.roll();
+        if (offset === checkpointBefore) for (let i = 0; i < 7; i++) opened.ports.advance(1000);
+        const batch = batchOf(["x"]);
+        setBaseOffset(batch, 0, offset);
+        setPartitionLeaderEpoch(batch, 0, 0);
+        assert.equal(opened.log.appendAsFollower(batch).error, 0);
+      }
+      opened.ports.settle();
+      const ports = opened.ports.afterCrash();
+      const paths = opened.log.segments.all.map(({ path }) => path);
+      lose(ports.disk, paths);
+      const { log } = openLog({ compact: true }, {}, ports);
+      const isKnown = (offset: number) => log.holes.all.some(({ from, to }) => from <= offset && offset < to);
+      const where = `checkpoint before ${checkpointBefore}`;
+      assert.deepEqual([log.logEndOffset, log.holes.all.length > 0], [13, missing.length > 0], where);
+      assert.deepEqual(missing.filter(isKnown), missing, where);
+    }
+  });
 
 test("an empty log does not inherit the records of a folder that replaces its own while it runs", () => {
   const opened = openLog({}, { flushAfterWrite: true });

@@ -168,8 +168,13 @@ function isUnelected({ plan, lastEpoch, bytes, at, first, epoch }: Candidate): b
 }
 
 /** Returns whether the offsets from `nextOffset` to `offset` may be missing without a loss. */
-export function mayHaveGap({ log, options }: LoadPlan, nextOffset: number, offset: number): boolean {
+export function mayHaveGap(
+  { log, options }: LoadPlan,
+  nextOffset: number,
+  offset: number,
+  gapsEnd: number = log.offsets.gapsEnd,
+): boolean {
   if (offset <= log.localLogStartOffset) return true;
   if (options.isMetadata === true) return false;
-  return offset <= log.offsets.gapsEnd || nextOffset < log.offsets.checkedFrom;
+  return offset <= gapsEnd || nextOffset < log.offsets.checkedFrom;
 }

@@ -392,11 +392,13 @@ export class LogLoader implements LoadPosition {
   private crossGap(segment: Segment, to: number): void {
     const { log, nextOffset: from } = this;
     const flaw: Flaw = { kind: "missing-segment", text: "a segment is missing or ends too early" };
+    // A follower puts a copied gap into the next segment, so only the log's own compaction leaves one between segments.
+    const isAllowed = mayHaveGap(this.plan, from, to, Math.min(log.offsets.gapsEnd, this.options.recoveryPoint));
     // Unlike Holdfast, Apache Kafka compacts above the recovery point that it has saved.
     const isInherited = from < log.offsets.checkedFrom && this.options.inventoryLoss !== "lost";
-    const mayBeTorn = from >= this.plan.durableEnd && !(isInherited && mayHaveGap(this.plan, from, to));
+    const mayBeTorn = from >= this.plan.durableEnd && !(isInherited && isAllowed);
     if (mayBeTorn || this.isRestInJournal()) this.endAt(segment, flaw);
-    else if (mayHaveGap(this.plan, from, to)) log.offsets.allowGapsBelow(from < log.offsets.checkedFrom ? 0 : to);
+    else if (isAllowed) log.offsets.allowGapsBelow(from < log.offsets.checkedFrom ? 0 : to);
     else if (to > this.plan.durableEnd) this.endAt(segment, flaw);
     else log.holes.add(segment, { from, to, detail: `${flaw.text}, in ${segment.path}` }, true);
   }
