@@ -99,7 +99,8 @@ export class ClusterChecker {
 
   finish(): void {
     this.sweep();
-    for (const state of this.states) if (!state.node.isDead) checkRepairs(state, this.metadata.log);
+    const { nowUs } = this.world.simulation;
+    for (const state of this.states) if (!state.node.isDead) checkRepairs(state, this.metadata.log, nowUs);
     for (const [checker, logs] of this.replicaLogs())
       if (!checker.tainted && !checker.isCompacted) this.replay.compareAborted(checker.name, logs);
   }
@@ -408,6 +409,7 @@ export class ClusterChecker {
       checker.fail(13, `node ${id} has fsynced ${shadow.flushed}, beyond the written end ${shadow.written}`);
     }
     this.retention.inspect(id, checker, log);
+    if (shadow.start !== log.localLogStartOffset) shadow.startMovedAtUs = this.world.simulation.nowUs;
     shadow.start = log.localLogStartOffset;
     if (partition.isLeader && (!tracked.wasLeader || tracked.leaderEpoch !== partition.leaderEpoch)) {
       this.onBecameLeader(state, tracked);

@@ -6,6 +6,9 @@ import type { NodeState } from "./node-state.js";
 import type { PartitionChecker } from "./partition-checker.js";
 import type { LogProbe } from "./probes.js";
 
+/** Time within which followers learn of a new log start offset, in µs. An idle fetch waits for half a second. */
+const FOLLOW_START_US = 2_000_000;
+
 /**
  * Returns whether a damaged node is whole again: it has restarted, it is a full voter and in every
  * ISR, and its files hold every batch. Tainted partitions do not count, because they may need an
@@ -32,19 +35,24 @@ export function hasRecovered(state: NodeState, image: MetadataImage, metadata: P
 }
 
 /** Checks invariants 34 and 63 for one node at the end of a run. */
-export function checkRepairs(state: NodeState, metadata: PartitionChecker): void {
+export function checkRepairs(state: NodeState, metadata: PartitionChecker, nowUs: number): void {
   const { node, damage } = state;
   if (!node.running) metadata.fail(31, `node ${node.id} is down after healing: ${node.stopReason}`);
   for (const { checker, log } of logsOf(state, metadata)) {
     checkTable(node, checker, log);
     const offset = damage.firstUnrepaired(checker, log);
     if (offset >= 0) checker.fail(34, `the batch at offset ${offset} is still damaged on node ${node.id}`, offset);
-    if (checker === metadata || checker.tainted || !damage.isHit(checker)) continue;
-    const others = [...checker.shadows.values()].filter((shadow) => shadow.node !== node.id);
-    if (others.every(({ start }) => start < log.logStartOffset)) {
-      checker.fail(34, `node ${node.id} still lacks the records below offset ${log.logStartOffset}`);
-    }
+    if (checker !== metadata && !checker.tainted && damage.isHit(checker))
+      checkStart(checker, node.id, log.logStartOffset, nowUs);
   }
+}
+
+/** Checks that a damaged replica does not start above all others, unless they cannot have followed its deletion yet. */
+export function checkStart(checker: PartitionChecker, nodeId: number, start: number, nowUs: number): void {
+  if (nowUs - checker.shadow(nodeId).startMovedAtUs < FOLLOW_START_US) return;
+  const others = [...checker.shadows.values()].filter((shadow) => shadow.node !== nodeId);
+  if (others.every((shadow) => shadow.start < start))
+    checker.fail(34, `node ${nodeId} still lacks the records below offset ${start}`);
 }
 
 function logsOf(state: NodeState, metadata: PartitionChecker): { checker: PartitionChecker; log: LogProbe }[] {

@@ -26,6 +26,8 @@ export class ShadowLog {
   batches: ShadowBatch[] = [];
   /** Log start offset. */
   start = 0;
+  /** Virtual time at which the running broker last moved `start`, in µs. */
+  startMovedAtUs = 0;
   /** End of the log in memory: the offset after the last batch, or `start` if there is none. */
   end = 0;
   /** End offset of the records that the broker reported as written. */
