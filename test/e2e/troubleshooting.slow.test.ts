@@ -127,7 +127,7 @@ test("the troubleshooting guide quotes the error for a record that is too large"
 test("the troubleshooting guide quotes the error for data written by a newer release", async () => {
   await cli.stop(cluster);
   const stamp = join(directory, "broker-1", "holdfast.version");
-  await writeFile(stamp, (await readFile(stamp, "utf8")).replace(/^format=.*$/m, "format=1000"));
+  await writeFile(stamp, (await readFile(stamp, "utf8")).replace(/^(format.*)=.*$/gm, "$1=1000"));
   await assertFailureIsQuoted("up", "--any-port", "--data-dir", directory);
   await rm(directory, { recursive: true });
 });

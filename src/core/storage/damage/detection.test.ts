@@ -310,6 +310,19 @@ test("a truncation does not index a batch whose offset is damaged", () => {
   assert.deepEqual([log.damage?.reason, log.activeSegment.offsetOfMaxTimestamp], ["holes", 5]);
 });
 
+test("no flipped bit in the version stamp makes a directory look like a later release's", () => {
+  const path = "/data/holdfast.version";
+  const { ports } = closedLog("a");
+  const stamp = ports.disk.readFile(path);
+  for (let bit = 0; bit < 8 * stamp.length; bit++) {
+    const flipped = stamp.map((byte, at) => (at === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
+    ports.disk.writeFileAtomicallySync(path, flipped);
+    const opened = openLog({}, {}, ports);
+    assert.equal(opened.log.logEndOffset, 1, `bit ${bit}`);
+    closeCleanly(opened);
+  }
+});
+
 test("a directory whose meta.properties and inventory are both ruined still opens with its records", () => {
   const { ports } = closedLog("a");
   for (const name of ["meta.properties", "holdfast.inventory"])

@@ -62,7 +62,7 @@ export interface VersionStamp {
   readonly isAdopting: boolean;
 }
 
-/** Formats `holdfast.version`: `format=<n>`, `release=<text>`, and `inventory=1` and `adopting=1` if they apply. */
+/** Formats `holdfast.version`. The copy of the format number tells a damaged number from a later release's. */
 export function formatVersionStamp(
   release: string,
   isListed: boolean,
@@ -70,7 +70,8 @@ export function formatVersionStamp(
   isAdopting = false,
 ): string {
   const flags = `${isListed ? "inventory=1\n" : ""}${isAdopting ? "adopting=1\n" : ""}`;
-  return `format=${hasJournal ? STORAGE_FORMAT : PLAIN_FORMAT}\nrelease=${release}\n${flags}`;
+  const format = hasJournal ? STORAGE_FORMAT : PLAIN_FORMAT;
+  return `format=${format}\nrelease=${release}\n${flags}format.copy=${format}\n`;
 }
 
 /**
@@ -82,7 +83,7 @@ export function readVersionStamp(disk: Disk, directory: string): VersionStamp | 
   if (values === null) return null;
   const format = Number(values.get("format")?.value ?? "NaN");
   return {
-    format,
+    format: Number(values.get("format.copy")?.value ?? format) === format ? format : Number.NaN,
     release: values.get("release")?.value ?? "unknown",
     isListed: values.has("inventory"),
     isAdopting: values.has("adopting"),

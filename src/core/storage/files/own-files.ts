@@ -21,9 +21,9 @@ const FILES = {
     place: "directory",
     shape: "constant",
     exists: "always",
-    holds: "the format, whether there has been an inventory, and whether an adoption is unchecked",
+    holds: "the format (twice), whether there has been an inventory, and whether an adoption is unchecked",
     absent: "written again",
-    damaged: "written again; a higher format number stops the start",
+    damaged: "written again; a higher format stops the start, unless its copy differs",
   },
   inventory: {
     name: "holdfast.inventory",
