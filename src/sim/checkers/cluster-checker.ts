@@ -241,7 +241,8 @@ export class ClusterChecker {
     if (why === "truncate" && offset < shadow.end) this.world.count("truncation");
     // The checker presumes that a damaged batch is the right one, but the broker may have seen through it.
     const isRepair = why === "truncate" && state.damage.lacksBatchAt(checker, log, offset);
-    checker.onTruncate(state.node.id, offset, isRepair ? "refetch" : why);
+    const leaderEpoch = state.tracked.find((each) => each.log === log)?.partition.leaderEpoch;
+    checker.onTruncate(state.node.id, offset, isRepair ? "refetch" : why, leaderEpoch);
     if (why === "restart") shadow.restartAt(offset);
   }
 

@@ -133,3 +133,13 @@ test("a follower that adopts the high watermark before it truncates breaks invar
   checker.onLeaderHighWatermark(1, 2, 1, [1, 2], false);
   assertBreaks(10, () => checker.onFollowerHighWatermark(3, 1, 2));
 });
+
+test("a replica may obey a replaced leader, unless it removes what was committed by then", () => {
+  const checker = replicatedPartition();
+  checker.onLeaderHighWatermark(1, 1, 1, [1, 2, 3], true);
+  checker.onLeaderHighWatermark(1, 2, 3, [1, 2], true);
+  assertBreaks(9, () => checker.onTruncate(3, 0, "truncate", 2));
+  assertBreaks(9, () => checker.onTruncate(3, 1, "truncate", 3));
+  checker.onTruncate(3, 1, "truncate", 2);
+  assert.equal(checker.shadow(3).end, 1);
+});

@@ -44,6 +44,8 @@ export class PartitionChecker {
   hasGivenUpRecords = false;
   private readonly seenBatches = new Map<string, SeenBatch>();
   private readonly leaderByEpoch = new Map<number, number>();
+  /** The true high watermark before the leader of each epoch first advanced it. */
+  private readonly committedBefore = new Map<number, number>();
   truncations = 0;
   /** Virtual time at which a deposed leader last acted as leader, in µs; −1 if none ever did. */
   deposedAtUs = -1;
@@ -175,20 +177,28 @@ export class PartitionChecker {
     return false;
   }
 
-  onTruncate(node: number, offset: number, why: "truncate" | "refetch" | "restart"): void {
+  /** `leaderEpoch` is the epoch in which the replica believes itself to be. */
+  onTruncate(
+    node: number,
+    offset: number,
+    why: "truncate" | "refetch" | "restart",
+    leaderEpoch: number = Number.POSITIVE_INFINITY,
+  ): void {
     const shadow = this.shadow(node);
     if (offset >= shadow.end) return;
     this.truncations++;
-    if (why === "truncate" && !this.tainted) this.checkTruncation(shadow, offset);
+    if (why === "truncate" && !this.tainted) this.checkTruncation(shadow, offset, leaderEpoch);
     shadow.truncate(offset);
   }
 
   /**
    * Checks that a truncation removes no committed record. Removing records that differ from the
-   * committed ones is allowed.
+   * committed ones is allowed. So is removing those that only a later leader has committed, because that leader
+   * cannot have counted this replica.
    */
-  private checkTruncation(shadow: ShadowLog, offset: number): void {
+  private checkTruncation(shadow: ShadowLog, offset: number, leaderEpoch: number): void {
     if (offset >= this.trueHighWatermark) return;
+    for (const [epoch, committed] of this.committedBefore) if (epoch > leaderEpoch && offset >= committed) return;
     const removed = shadow.find(Math.max(offset, this.truth.start));
     if (removed === null) return;
     const committed = this.truth.find(removed.base);
@@ -238,6 +248,7 @@ export class PartitionChecker {
       }
       if (member !== node) this.checkAgreement(leader, shadow, offset);
     }
+    if (!this.committedBefore.has(epoch)) this.committedBefore.set(epoch, this.trueHighWatermark);
     this.commit(leader, offset);
   }
 
