@@ -38,8 +38,11 @@ export class ListenerValues extends DefinedValues implements NamedValues {
   }
 }
 
-/** Returns a listener's `ssl.client.auth`. As in Apache Kafka, a SASL listener does not inherit the broker's. */
-export function clientAuthOf(values: NamedValues, usesSasl: boolean): string {
+/**
+ * Returns a listener's `ssl.client.auth`; null if it is invalid. As in Apache Kafka, a SASL listener does not inherit
+ * the broker's.
+ */
+export function clientAuthOf(values: NamedValues, usesSasl: boolean): string | null {
   const isOwn = values.nameOf("ssl.client.auth").startsWith("listener.name.");
-  return usesSasl && !isOwn ? "none" : values.text("ssl.client.auth");
+  return usesSasl && !isOwn ? "none" : values.optionalText("ssl.client.auth");
 }

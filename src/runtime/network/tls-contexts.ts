@@ -1,5 +1,6 @@
 import type { ConnectionOptions, SecureContext, SecureContextOptions, Server, TlsOptions } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
+import { assert } from "../../core/base/assert.js";
 import { clientAuthOf, ListenerValues, type NamedValues } from "../../core/config/listener-values.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { tlsListenersOf } from "../../core/config/security/login-settings.js";
@@ -220,6 +221,7 @@ function serverOptions(values: NamedValues, usesSasl: boolean): TlsOptions {
     throw new TlsSettingError(values.nameOf("ssl.keystore.location"), null, reason);
   }
   const requested = clientAuthOf(values, usesSasl);
+  assert(requested !== null, "ssl.client.auth must have been validated");
   if (requested !== "none" && options.ca === undefined) {
     const reason = `${values.nameOf("ssl.client.auth")}=${requested} needs it, to verify the clients' certificates`;
     throw new TlsSettingError(values.nameOf("ssl.truststore.location"), null, reason);
