@@ -392,7 +392,7 @@ export class LogLoader implements LoadPosition {
   private crossGap(segment: Segment, to: number): void {
     const { log, nextOffset: from } = this;
     const flaw: Flaw = { kind: "missing-segment", text: "a segment is missing or ends too early" };
-    // A follower puts a copied gap into the next segment, so only the log's own compaction leaves one between segments.
+    // A follower puts a copied gap into the next segment if it fits, and compaction stays below the recovery point.
     const isAllowed = mayHaveGap(this.plan, from, to, Math.min(log.offsets.gapsEnd, this.options.recoveryPoint));
     // Unlike Holdfast, Apache Kafka compacts above the recovery point that it has saved.
     const isInherited = from < log.offsets.checkedFrom && this.options.inventoryLoss !== "lost";
