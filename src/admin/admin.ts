@@ -181,7 +181,7 @@ export class Admin {
     const expected = addresses.filter((address) => !this.silent.has(keyOf(address))).length;
     // `findController` passes the connection of this request on to all other forwarded requests.
     const isForwarded = this.isShared && api.key === Apis.DescribeQuorum.key;
-    const reasons: string[] = [];
+    const reasons: Failure[] = [];
     const codes: string[] = [];
     let answered = 0;
     let timer: ScheduledCall | null = null;
@@ -202,7 +202,7 @@ export class Admin {
           this.silent.delete(keyOf(address));
         } catch (error) {
           if (!(error instanceof Failure)) return reject(error);
-          reasons.push(error.message);
+          reasons.push(error);
           if (link?.endCode) codes.push(link.endCode);
         }
         onSettled();

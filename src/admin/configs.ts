@@ -5,6 +5,7 @@ import { onCluster, onGroup, onTopic } from "./access/rights.js";
 import { type Admin, connectToBroker, throwIfError } from "./admin.js";
 import type { BrokerLink } from "./client/broker-link.js";
 import { UnsupportedFailure } from "./client/kafka-releases.js";
+import { topicNotFound } from "./error-failure.js";
 import type { ConfigEntry } from "./reports.js";
 
 /** Protocol codes of the resource types that have configs. */
@@ -198,8 +199,7 @@ function throwIfRejected(
   text: string | null,
 ): void {
   if (errorCode === ErrorCode.NONE) return;
-  if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-    throw new Failure(`Topic ${resource.name} does not exist.`, "`holdfast topic list` shows all topics.");
+  if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) throw topicNotFound(resource.name);
   const what = resource.name === "" ? "all brokers" : `${resource.type} ${resource.name}`;
   const { name } = resource;
   throwIfError(

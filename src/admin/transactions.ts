@@ -8,7 +8,7 @@ import { type Admin, throwIfError } from "./admin.js";
 import type { BrokerLink } from "./client/broker-link.js";
 import { clusterTimeMs } from "./cluster-time.js";
 import { configEntries } from "./configs.js";
-import { errorFailure } from "./error-failure.js";
+import { errorFailure, topicNotFound } from "./error-failure.js";
 import { coordinatorOf, findCoordinator, retry } from "./groups/groups.js";
 
 export interface TransactionListing {
@@ -202,8 +202,7 @@ async function connectToLeader(admin: Admin, { topic, partition }: TopicPartitio
     async () => {
       const { topics } = await admin.metadata([topic]);
       const [{ errorCode, partitions }] = topics;
-      if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-        throw new Failure(`Topic ${topic} does not exist.`, "`holdfast topic list` shows all topics.");
+      if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) throw topicNotFound(topic);
       if (errorCode !== ErrorCode.NONE) return { errorCode, result: null as never };
       const found = partitions.find(({ partitionIndex }) => partitionIndex === partition);
       if (found === undefined)

@@ -106,7 +106,7 @@ export async function chosenCluster(choice: ClusterChoice): Promise<ClusterRecor
         ? "This command needs a cluster from `holdfast up` or `holdfast exec`. If a test started the cluster, call its methods instead."
         : "Start one with `holdfast up`, or choose one with --bootstrap-server or KAFKA_BROKERS.",
       ExitCode.usage,
-    );
+    ).withCode("NO_CLUSTER");
   }
   const problem = matching.length === 0 ? "No running cluster matches" : "Several clusters are running";
   throw new Failure(`${problem}:\n${list}`, "Choose one with --cluster ID or --bootstrap-server.", ExitCode.usage);

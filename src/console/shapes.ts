@@ -153,6 +153,7 @@ export interface TopicDetail extends TopicReport {
 /** The reason why a part of a response is missing, and what to do about it. */
 export interface Problem {
   readonly error: string;
+  readonly code: string;
   readonly advice: string;
 }
 

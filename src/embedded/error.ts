@@ -1,4 +1,4 @@
-import { ExitCode, Failure, messageOf } from "../runtime/failure.js";
+import { CODE_BY_EXIT_CODE, ExitCode, Failure, messageOf } from "../runtime/failure.js";
 
 /**
  * Kind of failure:
@@ -36,14 +36,6 @@ export class HoldfastError extends Error {
     this.code = code;
   }
 }
-
-const CODE_BY_EXIT_CODE: Readonly<Record<ExitCode, HoldfastErrorCode>> = {
-  [ExitCode.done]: "FAILED",
-  [ExitCode.failure]: "FAILED",
-  [ExitCode.usage]: "INVALID_OPTION",
-  [ExitCode.notReady]: "NOT_READY",
-  [ExitCode.portTaken]: "PORT_TAKEN",
-};
 
 /**
  * Converts a `Failure` to a `HoldfastError`, and returns any other error unchanged. `usageCode` is

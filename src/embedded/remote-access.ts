@@ -51,7 +51,7 @@ export class RemoteAccess implements ClusterAccess {
         return new RemoteAccess(admin, state, brokers.length, clusterId ?? "", registry);
       } catch (error) {
         admin?.close();
-        const isSilent = error instanceof NoResponseFailure && / within \d+ ms/.test(error.message);
+        const isSilent = error instanceof NoResponseFailure && error.code === "TIMEOUT";
         if (!isSilent || awakeMs() > deadline) throw error;
       }
     }

@@ -139,7 +139,12 @@ test("the default of a changed config has the config's own unit, and is never th
 test("a misspelled topic is reported with the name that was probably meant", async () => {
   const simulated = await withOrders();
   const rejection = await simulated.route("/api/topics/ordrs", undefined, 409);
-  assert.deepEqual(rejection, { error: "Topic ordrs does not exist.", advice: "", similar: "orders" });
+  assert.deepEqual(rejection, {
+    error: "Topic ordrs does not exist.",
+    code: "UNKNOWN_TOPIC_OR_PARTITION",
+    advice: "",
+    similar: "orders",
+  });
 });
 
 // This test must run last, because it kills a broker.

@@ -98,7 +98,7 @@ function throwIfRejected(errorCode: number, text: string | null, what: string, n
   throw new Failure(
     failure.message,
     "Set `authorizer.class.name` on all brokers and controllers to use access control lists.",
-  );
+  ).withCode(failure.code);
 }
 
 function withCodes(acl: Acl) {

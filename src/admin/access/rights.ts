@@ -1,7 +1,7 @@
 // Turns the brokers' authorization errors, which name only a resource type, into errors that name
 // the missing right.
 
-import { ErrorCode, errorName } from "../../core/protocol/errors.js";
+import { ErrorCode, type ErrorName, errorName } from "../../core/protocol/errors.js";
 import { Failure } from "../../runtime/failure.js";
 import type { OPERATIONS } from "./acl-operations.js";
 
@@ -43,6 +43,7 @@ export class DeniedFailure extends Failure {
       `${what}: this user lacks ${rightText(right)} (${errorName(errorCode)}).`,
       `An administrator can grant it: \`${grantCommand(right)}\``,
     );
+    this.code = errorName(errorCode) as ErrorName;
     this.what = what;
     this.right = right;
     this.errorCode = errorCode;

@@ -3,7 +3,7 @@ import type { NetworkError } from "../../core/ports/index.js";
 import { type Api, Apis } from "../../core/protocol/apis.js";
 import { OWN_SOFTWARE } from "../../core/protocol/messages/18-api-versions.js";
 import type { Input, Value } from "../../core/protocol/schema.js";
-import { type Failure, NoResponseFailure } from "../../runtime/failure.js";
+import { type Failure, type FailureCode, NoResponseFailure } from "../../runtime/failure.js";
 import type { ClientRuntime, ScheduledCall } from "./client-runtime.js";
 import { unsupportedApi } from "./kafka-releases.js";
 import { THIS_PROCESS } from "./this-process.js";
@@ -155,7 +155,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     // Closing the link rejects the request below.
     const probeLater = (): ScheduledCall =>
       this.runtime.later(timeoutMs / 2, () =>
-        probe().catch(() => isRead || this.close(`no response within ${timeoutMs} ms`)),
+        probe().catch(() => isRead || this.close(`no response within ${timeoutMs} ms`, "TIMEOUT")),
       );
     let isRead = false;
     let timer = probeLater();
@@ -168,8 +168,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     }
   }
 
-  close(reason = "the connection was closed"): void {
-    this.fail(reason);
+  close(reason = "the connection was closed", code?: FailureCode): void {
+    this.fail(reason, code);
     this.session.close();
   }
 
@@ -268,16 +268,16 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
 
   private timeOut(api: Api, timeoutMs: number, reject: (error: Failure) => void): void {
     const what = this.session.isOpen ? `no response to ${api.name}` : "no connection";
-    reject(noResponseFailure(this.address, `${what} within ${timeoutMs} ms`));
+    reject(noResponseFailure(this.address, `${what} within ${timeoutMs} ms`).withCode("TIMEOUT"));
     // Responses arrive in order, so later requests on this connection would wait for this response
     // too. Closing the connection lets them use a new connection.
     const isSilent = this.silentSinceMs !== null && this.runtime.wallMs() - this.silentSinceMs >= MAX_SILENCE_MS;
     if (this.awaitedCount === 1 || isSilent) this.close();
   }
 
-  private fail(reason: string): void {
+  private fail(reason: string, code: FailureCode = "NO_RESPONSE"): void {
     if (this.closeReason !== null) return;
-    this.closeReason = noResponseFailure(this.address, reason);
+    this.closeReason = noResponseFailure(this.address, reason).withCode(code);
     for (const waiting of this.session.pending.values()) waiting.reject(this.closeReason);
     this.throttle.release();
     this.second?.close();

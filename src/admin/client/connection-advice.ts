@@ -1,4 +1,4 @@
-import { NoResponseFailure } from "../../runtime/failure.js";
+import { type Failure, NoResponseFailure } from "../../runtime/failure.js";
 
 const NOT_RUNNING =
   "Is the cluster running? `holdfast doctor` lists the clusters on this machine.\n" +
@@ -35,10 +35,14 @@ const MAYBE_SECURED =
 export class NotAcceptedFailure extends NoResponseFailure {}
 
 /** Returns the error for a cluster in which every connection failed, given the failures and their codes. */
-export function unreachableFailure(reasons: readonly string[], codes: readonly string[]): NoResponseFailure {
-  const detail = reasons.slice(0, 3).join(" ");
+export function unreachableFailure(reasons: readonly Failure[], codes: readonly string[]): NoResponseFailure {
+  const detail = reasons
+    .slice(0, 3)
+    .map(({ message }) => message)
+    .join(" ");
   const remedy = REMEDIES.find(([pattern]) => codes.some((code) => pattern.test(code)));
   if (remedy !== undefined) return new NotAcceptedFailure(`No broker accepts this client. ${detail}`, remedy[1]);
   const isClosed = codes.length === reasons.length && codes.every((code) => CLOSED.test(code));
-  return new NoResponseFailure(`No broker is responding. ${detail}`, isClosed ? MAYBE_SECURED : NOT_RUNNING);
+  const failure = new NoResponseFailure(`No broker is responding. ${detail}`, isClosed ? MAYBE_SECURED : NOT_RUNNING);
+  return reasons.some(({ code }) => code === "TIMEOUT") ? failure.withCode("TIMEOUT") : failure;
 }

@@ -23,6 +23,7 @@ export class UnsupportedFailure extends Failure {
   constructor(broker: string, feature: string, release: string | undefined) {
     const needed = release === undefined ? "" : ` This requires Apache Kafka ${release} or newer.`;
     super(`The broker at ${broker} does not support ${feature}.${needed}`);
+    this.code = "UNSUPPORTED_VERSION";
   }
 }
 

@@ -181,7 +181,10 @@ export class Ledger {
         if (name === visible[0]) denial = error;
       }
     }
-    throw new Failure(denial.message, `${denial.advice}. Or choose a name that you may use, with --ledger-prefix.`);
+    throw new Failure(
+      denial.message,
+      `${denial.advice}. Or choose a name that you may use, with --ledger-prefix.`,
+    ).withCode(denial.code);
   }
 
   private async openSender(): Promise<RecordSender> {

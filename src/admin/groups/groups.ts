@@ -5,7 +5,7 @@ import { Failure, NoResponseFailure } from "../../runtime/failure.js";
 import { DeniedFailure, onGroup, onTopic, onTransactionalId, type Right } from "../access/rights.js";
 import { type Admin, throwIfError } from "../admin.js";
 import type { BrokerLink } from "../client/broker-link.js";
-import { errorFailure } from "../error-failure.js";
+import { errorFailure, topicNotFound } from "../error-failure.js";
 import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.js";
 import { type CommittedOffset, type CommittedOffsets, fetchCommitted } from "./committed-offsets.js";
 import { alterStartOffsets, deleteStartOffsets, type PartitionErrors } from "./share-offsets.js";
@@ -375,7 +375,8 @@ export async function retry<R>(
   for (;;) {
     const { errorCode, result } = await send();
     if (errorCode === ErrorCode.NONE) return result;
-    if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) throw new Failure(`${what} does not exist.`, LIST_ADVICE);
+    if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND)
+      throw new Failure(`${what} does not exist.`, LIST_ADVICE).withCode("GROUP_ID_NOT_FOUND");
     if (!isRetriable(errorCode) || admin.runtime.wallMs() > deadline)
       throw errorFailure(errorCode, null, what, ...needs);
     await admin.runtime.pause(RETRY_PAUSE_MS);
@@ -385,7 +386,7 @@ export async function retry<R>(
 const LIST_ADVICE = "`holdfast group list` shows all groups.";
 
 export function groupNotFound(group: string): Failure {
-  return new Failure(`Group ${group} does not exist.`, LIST_ADVICE);
+  return new Failure(`Group ${group} does not exist.`, LIST_ADVICE).withCode("GROUP_ID_NOT_FOUND");
 }
 
 /** Returns the chosen partitions. Throws a `Failure` if one does not exist. */
@@ -398,8 +399,7 @@ export async function expandTopics(
     const found = described.find(({ name }) => name === topic);
     if (found?.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
       throw new DeniedFailure(`Topic ${topic}`, onTopic("describe", topic));
-    if (found === undefined || found.errorCode !== ErrorCode.NONE)
-      throw new Failure(`Topic ${topic} does not exist.`, "`holdfast topic list` shows all topics.");
+    if (found === undefined || found.errorCode !== ErrorCode.NONE) throw topicNotFound(topic);
     const existing = found.partitions.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b);
     const missing = partitions?.find((each) => !existing.includes(each));
     if (missing !== undefined)

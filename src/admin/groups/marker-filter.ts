@@ -64,7 +64,7 @@ async function findMarkers(
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     // A range whose records retention has deleted must not keep the later ranges from being examined.
-    return error.message.includes("OFFSET_OUT_OF_RANGE") ? { markers: [], end: at.offset + 1 } : null;
+    return error.code === "OFFSET_OUT_OF_RANGE" ? { markers: [], end: at.offset + 1 } : null;
   }
   const markers: number[] = [];
   let end = at.offset + 1;

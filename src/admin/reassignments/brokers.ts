@@ -161,6 +161,7 @@ export async function setCordoned(admin: Admin, id: number, isCordoned: boolean)
     if (isCordoned) await admin.runtime.pause(2 * Number(heartbeat.value));
     return true;
   } catch (error) {
+    // This is Apache Kafka's wording. Its code, INVALID_CONFIG, has other causes too.
     if (error instanceof Failure && error.message.includes("requires metadata.version")) return false;
     throw error;
   }

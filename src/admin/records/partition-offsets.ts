@@ -5,7 +5,7 @@ import { Failure } from "../../runtime/failure.js";
 import { DeniedFailure, onTopic } from "../access/rights.js";
 import type { Admin } from "../admin.js";
 import type { BrokerLink } from "../client/broker-link.js";
-import { errorFailure } from "../error-failure.js";
+import { errorFailure, topicNotFound } from "../error-failure.js";
 import { type Isolation, isolationLevel } from "./isolation.js";
 
 /** Special timestamps in ListOffsets requests. */
@@ -170,7 +170,7 @@ async function groupByLeader(
   for (const each of partitions) {
     const topic = topics.find(({ name }) => name === each.topic);
     if (topic === undefined || topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-      throw new Failure(`Topic ${each.topic} does not exist.`, "`holdfast topic list` shows all topics.");
+      throw topicNotFound(each.topic);
     if (topic.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
       throw new DeniedFailure(`Topic ${each.topic}`, onTopic("describe", each.topic));
     const found = topic.partitions.find(({ partitionIndex }) => partitionIndex === each.partition);

@@ -2,12 +2,13 @@ import { partitionForKey } from "../../core/base/partitioner.js";
 import type { CodecId } from "../../core/ports/compression.js";
 import { ErrorCode, errorMessage, isRetriable } from "../../core/protocol/errors.js";
 import { buildBatch, type RecordInput } from "../../core/protocol/records/builder.js";
-import { Failure, messageOf } from "../../runtime/failure.js";
+import { Failure, type FailureCode, messageOf } from "../../runtime/failure.js";
 import { DeniedFailure, deniedRight, onTopic, onTransactionalId } from "../access/rights.js";
 import type { Admin } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import { METADATA_REFRESH_MS } from "../client/metadata-refresh.js";
 import { ThrottledFailure } from "../client/throttle.js";
+import { failureCode } from "../error-failure.js";
 import {
   initProducerId,
   type ProduceResult,
@@ -56,7 +57,7 @@ export interface SenderOptions {
    * Called with the reason, at most once per batch, if a batch is retried for longer than
    * `REPORT_PROBLEM_AFTER_MS`.
    */
-  onProblem?(problem: string): void;
+  onProblem?(problem: string, code?: FailureCode): void;
   /**
    * Called for each batch as soon as it is acknowledged, even if another batch of the same call
    * fails.
@@ -213,8 +214,8 @@ export class RecordSender {
         this.options.onSent?.(sent);
         return sent;
       }
-      problem = result;
-      reportProblem(problem);
+      problem = result.message;
+      reportProblem(problem, result.code);
       await this.admin.runtime.pause(pauseMs);
       pauseMs = nextPauseMs(pauseMs);
       await this.findLeaders(false, partition, deadline, reportProblem);
@@ -223,7 +224,7 @@ export class RecordSender {
   }
 
   /** Returns the base offset, or the reason to retry. Throws if the error is not retriable. */
-  private async sendOnce(partition: number, batch: Uint8Array): Promise<number | string> {
+  private async sendOnce(partition: number, batch: Uint8Array): Promise<number | Failure> {
     let result: ProduceResult;
     try {
       const link = await this.admin.broker(this.leaders[partition]);
@@ -235,21 +236,22 @@ export class RecordSender {
       }
       result = await produceBatch(link, place, batch, acks, transaction?.transactionalId);
     } catch (error) {
-      if (error instanceof Failure && !(error instanceof ThrottledFailure)) return error.message;
+      if (error instanceof Failure && !(error instanceof ThrottledFailure)) return error;
       throw error;
     }
     if (result.errorCode === ErrorCode.NONE) return result.baseOffset;
     const reason = rejectionReason(result);
-    if (isRetriable(result.errorCode)) return reason;
+    const code = failureCode(result.errorCode);
+    if (isRetriable(result.errorCode)) return new Failure(reason).withCode(code);
     const missing = deniedRight(result.errorCode, [
       onTopic("write", this.topic),
       onTransactionalId("write", this.options.transaction?.transactionalId ?? ""),
     ]);
     if (missing !== undefined) throw new DeniedFailure(`${this.topic}-${partition}`, missing);
     if (result.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
-      throw new OutOfOrderFailure(`${this.topic}-${partition}: ${reason}`);
+      throw new OutOfOrderFailure(`${this.topic}-${partition}: ${reason}`).withCode(code);
     const FailureType = TOO_LARGE.has(result.errorCode) ? TooLargeFailure : Failure;
-    throw new FailureType(`${this.topic}-${partition}: ${reason}`);
+    throw new FailureType(`${this.topic}-${partition}: ${reason}`).withCode(code);
   }
 
   /**
@@ -277,13 +279,13 @@ export class RecordSender {
    * Returns a function that reports a problem with `place` to `onProblem`, but only after
    * `REPORT_PROBLEM_AFTER_MS`.
    */
-  private problemReporter(place: string): (problem: string) => void {
+  private problemReporter(place: string): (problem: string, code: FailureCode) => void {
     const began = this.admin.runtime.wallMs();
     let isReported = false;
-    return (problem) => {
+    return (problem, code) => {
       if (isReported || this.admin.runtime.wallMs() - began < REPORT_PROBLEM_AFTER_MS) return;
       isReported = true;
-      this.options.onProblem?.(`${place}: ${problem}`);
+      this.options.onProblem?.(`${place}: ${problem}`, code);
     };
   }
 
@@ -295,9 +297,10 @@ export class RecordSender {
     create: boolean,
     needed: number | null,
     deadline: number,
-    reportProblem: (problem: string) => void,
+    reportProblem: (problem: string, code: FailureCode) => void,
   ): Promise<void> {
     let problem = "";
+    let code: FailureCode;
     let pauseMs = RETRY_PAUSE_MS;
     do {
       try {
@@ -313,17 +316,19 @@ export class RecordSender {
           return;
         }
         problem = topic.errorCode === ErrorCode.NONE ? "a partition has no leader" : errorMessage(topic.errorCode);
+        code = failureCode(topic.errorCode || ErrorCode.LEADER_NOT_AVAILABLE);
         if (topic.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) throw await this.deniedFailure(create);
         if (topic.errorCode !== ErrorCode.NONE && !isRetriable(topic.errorCode)) break;
       } catch (error) {
         if (error instanceof DeniedFailure) throw error;
         problem = messageOf(error);
+        code = error instanceof Failure ? error.code : "FAILED";
       }
-      reportProblem(problem);
+      reportProblem(problem, code);
       await this.admin.runtime.pause(pauseMs);
       pauseMs = nextPauseMs(pauseMs);
     } while (this.admin.runtime.wallMs() < deadline);
-    throw new Failure(`Topic ${this.topic}: ${problem}`);
+    throw new Failure(`Topic ${this.topic}: ${problem}`).withCode(code);
   }
 
   /** Returns the error for denied metadata. The same error code also denies creating a topic. */

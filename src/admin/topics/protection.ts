@@ -10,6 +10,7 @@ export async function setProtection(admin: Admin, name: string, isProtected: boo
   try {
     await alterConfigs(admin, resource, [{ name: PROTECTED, value: String(isProtected) }]);
   } catch (error) {
+    // This is Apache Kafka's wording. Its code, INVALID_CONFIG, has other causes too.
     if (!(error instanceof Failure && error.message.includes(`Unknown topic config name: ${PROTECTED}`))) throw error;
     throw new Failure(
       "This cluster cannot protect topics: its controller runs Apache Kafka or an earlier release of Holdfast.",

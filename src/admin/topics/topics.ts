@@ -4,6 +4,7 @@ import { Failure } from "../../runtime/failure.js";
 import { onTopic } from "../access/rights.js";
 import { type Admin, throwIfError } from "../admin.js";
 import type { BrokerLink } from "../client/broker-link.js";
+import { topicNotFound } from "../error-failure.js";
 import { isDeleted, waitOnEveryBroker } from "../every-broker.js";
 import type { TopicReport } from "../reports.js";
 import { internalContents } from "./internal-contents.js";
@@ -29,7 +30,7 @@ export function reportTopics(topics: ResponseOf<typeof Apis.Metadata>["topics"])
   return topics
     .map((topic) => {
       if (topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-        throw new Failure(`Topic ${topic.name} does not exist.`, "`holdfast topic list` shows all topics.");
+        throw topicNotFound(topic.name ?? "");
       }
       throwIfError(topic.errorCode, null, `Topic ${topic.name}`, onTopic("describe", topic.name));
       return {

@@ -106,8 +106,8 @@ async function connect(options: RecoverOptions): Promise<Admin> {
     return await connectToChosen(options);
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    if (!(error instanceof NoResponseFailure) && !error.message.includes("no running cluster")) throw error;
-    throw new Failure(error.message, `${error.advice}\n${OFFLINE_ADVICE}`, error.exitCode);
+    if (!(error instanceof NoResponseFailure) && error.code !== "NO_CLUSTER") throw error;
+    throw new Failure(error.message, `${error.advice}\n${OFFLINE_ADVICE}`, error.exitCode).withCode(error.code);
   }
 }
 

@@ -15,8 +15,9 @@ type Question<T> = (admin: Admin) => Promise<T>;
 export class OutdatedFailure extends NoResponseFailure {
   readonly lastKnown: Dated<unknown>;
 
-  constructor({ message, advice }: NoResponseFailure, lastKnown: Dated<unknown>) {
+  constructor({ message, advice, code }: NoResponseFailure, lastKnown: Dated<unknown>) {
     super(message, advice);
+    this.code = code;
     this.lastKnown = lastKnown;
   }
 }

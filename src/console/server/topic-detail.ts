@@ -42,6 +42,6 @@ export async function fetchTopicDetail(admin: Admin, name: string): Promise<Topi
   };
 }
 
-function toProblem({ message, advice }: Failure): Problem {
-  return { error: message, advice };
+function toProblem({ message, code, advice }: Failure): Problem {
+  return { error: message, code, advice };
 }

@@ -324,7 +324,7 @@ const RETRIABLE: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.SHARE_SESSION_LIMIT_REACHED,
 ]);
 
-type ErrorName = keyof typeof ErrorCode;
+export type ErrorName = keyof typeof ErrorCode;
 
 const NAMES: ReadonlyMap<ErrorCode, ErrorName> = new Map(
   Object.entries(ErrorCode).map(([name, code]) => [code, name as ErrorName]),

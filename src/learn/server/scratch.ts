@@ -91,7 +91,7 @@ export class Scratch {
     const { running } = this;
     if (running === null) {
       const error = "No scratch cluster is running.";
-      return Response.json({ error, advice: "Start one on the Breakdown page." }, { status: 409 });
+      return Response.json({ error, code: "NO_CLUSTER", advice: "Start one on the Breakdown page." }, { status: 409 });
     }
     return (await running).app.fetch(request);
   }

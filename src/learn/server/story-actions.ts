@@ -266,7 +266,7 @@ async function readAndCommit(
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       problem = error.message;
-      if (error instanceof RecordGone || problem.includes("OFFSET_OUT_OF_RANGE")) break;
+      if (error instanceof RecordGone || error.code === "OFFSET_OUT_OF_RANGE") break;
       if (error instanceof RecordInOpenTransaction && target.runtime.wallMs() > began + OPEN_TRANSACTION_TIMEOUT_MS)
         break;
     }

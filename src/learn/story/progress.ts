@@ -113,10 +113,10 @@ export class Progress {
   updateTracker(step: number): void {
     const { story } = this;
     const tracked = story.tracker[step];
-    const message = story.messageState;
+    const [message, messageLight] = story.messageStatus;
     const brokers = story.brokerStatus;
-    const isBad = /Unavailable|Damaged|Lost/.test(message) || story.rows[step].light === "red";
-    const isDegraded = /one replica|not replicated/.test(message) && step > 0;
+    const isBad = messageLight === "red" || story.rows[step].light === "red";
+    const isDegraded = messageLight === "amber" && step > 0;
     const light: Light = isBad ? "red" : isDegraded ? "amber" : "lit";
     const { length } = story.downBrokers;
     const isBroken = length > TRACKER_STEPS[step][3] || (length > 0 && length === story.lanes.size);

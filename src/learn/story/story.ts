@@ -146,20 +146,25 @@ export class Story {
   }
 
   get messageState(): string {
+    return this.messageStatus[0];
+  }
+
+  get messageStatus(): readonly [text: string, light: Light] {
     const { run } = this;
-    if (run === null) return "";
-    if (this.rows[1].light === "red") return "Not acknowledged";
-    if (run.offset === null) return "Created";
-    if (this.isDeleted) return "Deleted with its topic";
-    if (this.loss !== null) return "Lost";
-    if (this.hw <= run.offset) return "Created, not replicated yet";
+    if (run === null) return ["", "lit"];
+    if (this.rows[1].light === "red") return ["Not acknowledged", "lit"];
+    if (run.offset === null) return ["Created", "lit"];
+    if (this.isDeleted) return ["Deleted with its topic", "lit"];
+    if (this.loss !== null) return ["Lost", "red"];
+    if (this.hw <= run.offset) return ["Created, not replicated yet", "amber"];
     const live = this.holders.filter((lane) => this.isUp(lane));
-    if (live.length === 0) return "Unavailable: no running broker has it";
-    if (this.readTracker.isDamaged) return "Damaged: different bytes than were sent";
-    if (this.rows[4].light === "lit" && this.rows[3].light !== "dark") return "Delivered";
-    if (this.rows[3].light !== "dark" && this.rows[3].light !== "red") return "Available";
-    if (this.downBrokers.length > 0) return `Partially stored (on ${formatIds(live)})`;
-    return this.holders.length < 2 ? "On one replica only" : "Replicated";
+    if (live.length === 0) return ["Unavailable: no running broker has it", "red"];
+    if (this.readTracker.isDamaged) return ["Damaged: different bytes than were sent", "red"];
+    if (this.rows[4].light === "lit" && this.rows[3].light !== "dark") return ["Delivered", "lit"];
+    if (this.rows[3].light !== "dark" && this.rows[3].light !== "red") return ["Available", "lit"];
+    if (this.downBrokers.length > 0) return [`Partially stored (on ${formatIds(live)})`, "lit"];
+    if (this.holders.length < 2) return ["On one replica only", "amber"];
+    return ["Replicated", "lit"];
   }
 
   apply(event: ConsoleEvent): void {

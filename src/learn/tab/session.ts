@@ -105,7 +105,7 @@ export class TabSession {
     if (message.type === "open") return this.open(message);
     if (message.type === "way" || message.type === "death") return this.playSeparately(message);
     if (world === null) {
-      const sentence = { error: "No cluster is open yet.", advice: "" };
+      const sentence = { error: "No cluster is open yet.", code: "NO_CLUSTER", advice: "" };
       if ("id" in message && message.type !== "watch" && message.type !== "leave")
         this.context.post({ type: "answer", id: message.id, status: 409, body: sentence });
       else this.context.post({ type: "failed", ...sentence });
@@ -188,7 +188,8 @@ export class TabSession {
     const { path, body } = command;
     if (READ_ONLY_POSTS.has(path.split("?")[0])) return this.answer(id, await this.ask(world, "POST", path, body));
     const problem = validateRun(world.seed, [...world.script, { at: world.us, path, body }], world.us);
-    if (problem !== null) return this.answer(id, { status: 409, body: { error: problem, advice: "Start a new run." } });
+    if (problem !== null)
+      return this.answer(id, { status: 409, body: { error: problem, code: "FAILED", advice: "Start a new run." } });
     const { opened } = this;
     const { answer } = await world.do(command);
     void answer.then((result) => {
@@ -261,7 +262,10 @@ export class TabSession {
 }
 
 function toErrorResponse(error: unknown): RouteResponse {
-  return { status: 500, body: { error: `Error in the simulated cluster: ${messageOf(error)}`, advice: "" } };
+  return {
+    status: 500,
+    body: { error: `Error in the simulated cluster: ${messageOf(error)}`, code: "INTERNAL_ERROR", advice: "" },
+  };
 }
 
 /** Returns the reason why the run cannot be played, or null if it can. */

@@ -50,7 +50,9 @@ export function addGroupRoutes(app: Hono, { target, feed, recorder }: ServedClus
       return { ...found, trends, rebalance: await rebalances.lastOf(found) };
     };
     const listNames = async (): Promise<string[]> => (await target.ask(listGroups)).map((each) => each.group);
-    return context.json(await suggestingNames(group, () => known.ask(`group ${group}`, describe), listNames));
+    return context.json(
+      await suggestingNames(group, "GROUP_ID_NOT_FOUND", () => known.ask(`group ${group}`, describe), listNames),
+    );
   });
   const deliveries = new Map<string, ShareDeliveries>();
   app.get("/api/groups/:group/deliveries", async (context) => {

@@ -8,7 +8,7 @@ import type { PartReaders } from "../../../admin/search/part-readers.js";
 import { nameOf } from "../../../core/base/topic-partition.js";
 import type { CodecId } from "../../../core/ports/compression.js";
 import type { RecordInput } from "../../../core/protocol/records/builder.js";
-import { Failure } from "../../../runtime/failure.js";
+import { Failure, type FailureCode } from "../../../runtime/failure.js";
 import { keepMatches } from "../../record-search.js";
 import { MAX_SEARCH_RECORDS, type MergedFrom, type MergedRequest, type Slice } from "../../shapes.js";
 import { fetchMergedSlice, fetchSearchRange } from "../records/merged-slice.js";
@@ -192,12 +192,13 @@ async function send(
 }
 
 /** Stops a send that cannot succeed until a broker returns, because a person is waiting for it. */
-function throwIfOutage(problem: string): void {
-  if (!/\(NOT_ENOUGH_REPLICAS\)|has no leader/.test(problem)) return;
-  const advice = problem.includes("has no leader")
-    ? "Start a broker that has a replica."
-    : "Fewer replicas are in sync than min.insync.replicas. Start the missing brokers.";
-  throw new Failure(`Not acknowledged. ${problem.replace(/\.?$/, ".")}`, advice);
+function throwIfOutage(problem: string, code?: FailureCode): void {
+  if (code !== "NOT_ENOUGH_REPLICAS" && code !== "LEADER_NOT_AVAILABLE") return;
+  const advice =
+    code === "LEADER_NOT_AVAILABLE"
+      ? "Start a broker that has a replica."
+      : "Fewer replicas are in sync than min.insync.replicas. Start the missing brokers.";
+  throw new Failure(`Not acknowledged. ${problem.replace(/\.?$/, ".")}`, advice).withCode(code);
 }
 
 async function recordAt(

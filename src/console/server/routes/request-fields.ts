@@ -7,6 +7,7 @@ export class FieldFailure extends Failure {
 
   constructor(field: string, message: string, advice = "") {
     super(message, advice);
+    this.code = "INVALID_OPTION";
     this.field = field;
   }
 }

@@ -26,7 +26,7 @@ const READ_ONLY_ADVICE =
   "To make changes, start the console without --read-only, and without read.only in its clusters file.";
 
 /**
- * Adds the console's API. All responses are JSON. Errors have the form `{error, advice, field}`,
+ * Adds the console's API. All responses are JSON. Errors have the form `{error, code, advice, field}`,
  * where `field` is present only if the error concerns a single request field. An error about
  * an unknown topic or group also has `similar`: the name that the user probably meant, or null.
  * If brokers do not respond, `lastKnown` has the route's previous response and its time.
@@ -38,15 +38,22 @@ export function addRoutes(app: Hono, cluster: ServedCluster, addMore: MoreRoutes
       const field = error instanceof FieldFailure ? error.field : undefined;
       const similar = error instanceof UnknownNameFailure ? error.similar : undefined;
       const lastKnown = error instanceof OutdatedFailure ? error.lastKnown : undefined;
-      return context.json({ error: error.message, advice: error.advice, field, similar, lastKnown }, 409);
+      return context.json(
+        { error: error.message, code: error.code, advice: error.advice, field, similar, lastKnown },
+        409,
+      );
     }
-    if (error instanceof SyntaxError) return context.json({ error: "The request is not valid JSON.", advice: "" }, 400);
-    return context.json({ error: `Internal error in the console: ${messageOf(error)}`, advice: "" }, 500);
+    if (error instanceof SyntaxError)
+      return context.json({ error: "The request is not valid JSON.", code: "INVALID_REQUEST", advice: "" }, 400);
+    return context.json(
+      { error: `Internal error in the console: ${messageOf(error)}`, code: "INTERNAL_ERROR", advice: "" },
+      500,
+    );
   });
   app.post("*", async (context, next) => {
     const { path } = context.req;
     if (target.readOnly && !READ_ONLY_POSTS.has(path) && path !== READ_EACH_PATH)
-      return context.json({ error: "This console is read-only.", advice: READ_ONLY_ADVICE }, 403);
+      return context.json({ error: "This console is read-only.", code: "READ_ONLY", advice: READ_ONLY_ADVICE }, 403);
     await next();
     return undefined;
   });
@@ -61,5 +68,7 @@ export function addRoutes(app: Hono, cluster: ServedCluster, addMore: MoreRoutes
   addWhyRoute(app, cluster);
   addMessageRoutes(app, cluster, (action) => audit(feed, action));
   addMore(app, cluster);
-  app.all("/api/*", (context) => context.json({ error: `Unknown route: ${context.req.path}`, advice: "" }, 404));
+  app.all("/api/*", (context) =>
+    context.json({ error: `Unknown route: ${context.req.path}`, code: "UNKNOWN_ROUTE", advice: "" }, 404),
+  );
 }

@@ -29,6 +29,7 @@ export function addTopicRoutes(app: Hono, { target, feed, recorder }: ServedClus
     return context.json(
       await suggestingNames(
         name,
+        "UNKNOWN_TOPIC_OR_PARTITION",
         () => known.ask(`topic ${name}`, (admin) => fetchTopicDetail(admin, name)),
         listNames,
       ),

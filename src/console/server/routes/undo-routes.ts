@@ -61,7 +61,7 @@ export function addUndoRoutes(app: Hono, { target, feed }: ServedCluster): void 
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
         // The original advice names the command's options.
-        throw new Failure(error.message, "The kept data is unchanged, so you can try again.");
+        throw new Failure(error.message, "The kept data is unchanged, so you can try again.").withCode(error.code);
       } finally {
         running.delete(entry.id);
       }

@@ -1,5 +1,5 @@
 import { findSimilarName } from "../../../core/config/similar-name.js";
-import { Failure } from "../../../runtime/failure.js";
+import { Failure, type FailureCode } from "../../../runtime/failure.js";
 
 /** Thrown if a page requests a topic or group that does not exist. */
 export class UnknownNameFailure extends Failure {
@@ -12,16 +12,17 @@ export class UnknownNameFailure extends Failure {
   }
 }
 
-/** Runs `work`. If it fails because `name` does not exist, throws an `UnknownNameFailure` instead. */
+/** Runs `work`. If it fails with `code` because `name` does not exist, throws an `UnknownNameFailure` instead. */
 export async function suggestingNames<R>(
   name: string,
+  code: FailureCode,
   work: () => Promise<R>,
   listNames: () => Promise<readonly string[]>,
 ): Promise<R> {
   try {
     return await work();
   } catch (error) {
-    if (!(error instanceof Failure) || !error.message.endsWith(`${name} does not exist.`)) throw error;
-    throw new UnknownNameFailure(error.message, findSimilarName(name, await listNames()));
+    if (!(error instanceof Failure) || error.code !== code) throw error;
+    throw new UnknownNameFailure(error.message, findSimilarName(name, await listNames())).withCode(code);
   }
 }

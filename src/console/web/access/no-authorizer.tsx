@@ -1,8 +1,9 @@
+import { ApiError } from "../ui/api";
 import { Empty } from "../ui/parts";
 
 /** Returns whether a request for ACLs failed because the cluster has no authorizer. */
 export function hasNoAuthorizer(error: Error | null): boolean {
-  return error?.message.includes("(SECURITY_DISABLED)") ?? false;
+  return error instanceof ApiError && error.code === "SECURITY_DISABLED";
 }
 
 export function NoAuthorizer() {

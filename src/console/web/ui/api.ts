@@ -3,6 +3,8 @@ import { backend } from "./backend";
 
 export interface ErrorBody {
   readonly error: string;
+  /** Kind of error, such as a `FailureCode`. Pages decide by this code, never by the message. */
+  readonly code?: string;
   readonly advice: string;
   /**
    * Name of the invalid field, next to which the page shows the error; omitted if the error does
@@ -17,6 +19,7 @@ export interface ErrorBody {
 
 /** An error returned by the server, with the server's advice. */
 export class ApiError extends Error {
+  readonly code: string;
   readonly advice: string;
   readonly field: string | null;
   readonly similar: ErrorBody["similar"];
@@ -24,8 +27,9 @@ export class ApiError extends Error {
   /** Time of the data that the page shows in spite of this error, in ms since 1970; null if it shows none. */
   shownFrom: number | null = null;
 
-  constructor({ error, advice, field, similar, lastKnown }: ErrorBody) {
+  constructor({ error, code = "FAILED", advice, field, similar, lastKnown }: ErrorBody) {
     super(error);
+    this.code = code;
     this.advice = advice;
     this.field = field ?? null;
     this.similar = similar;

@@ -15,7 +15,7 @@ export function ErrorNote({ error }: { error: unknown }) {
   if (error === null || error === undefined) return null;
   const advice = error instanceof ApiError ? error.advice : "";
   // A missing right is not a fault of the cluster.
-  const isDenied = error instanceof ApiError && error.message.includes("_AUTHORIZATION_FAILED");
+  const isDenied = error instanceof ApiError && error.code.endsWith("_AUTHORIZATION_FAILED");
   return (
     <div className={isDenied ? "note is-amber" : "note is-red"} role="alert">
       <strong>{withCode(error instanceof Error ? error.message : String(error))}</strong>
