@@ -1,33 +1,67 @@
-// Builds everything that is outdated. Writes to standard error only if there is something to build.
+// Builds the products that are wanted and outdated. Writes to standard error only if there is something to build.
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { bundle, isBundleStale } from "./bundle.mjs";
+import { bundle } from "./bundle.mjs";
+import { bundleLibraries } from "./bundle-libraries.mjs";
 import { compress } from "./compress.mjs";
 import { endChild, isInterrupted, onInterruption } from "./interruption.mjs";
 import { completePageNotices } from "./notices.mjs";
+import { buildTabWorker } from "./tab-worker.mjs";
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-const BUILD_STAMP = join(root, "dist", ".holdfast-build");
-const WEB_STAMP = join(root, "dist", ".holdfast-pages");
-const WEB_CHECK_STAMP = join(root, "dist", ".holdfast-pages-checked");
 /** The files in which `tsc -b` records what it has written. */
 const BUILD_INFOS = ["core", "node"].map((name) => join(root, "dist", `${name}.tsbuildinfo`));
 const COMPILED = ["src", "test", "bench", "proof"];
 const WEB = join(root, "src", "console", "web");
 const IN_WEB_FOLDER = /^src[\\/](console|learn)[\\/]web[\\/]/;
+const TEST = /\.test\.ts$/;
+/** The compiler is a Go program, which by default spends a quarter of its time on collecting garbage. */
+const COMPILER_ENVIRONMENT = { GOGC: "400", GOMEMLIMIT: "2GiB" };
 
 /**
- * Builds the server and the console's pages if their sources have changed since the last successful
- * build. The scope "product" leaves out the tests, the type checks and the declarations.
+ * The products of the build. Each is current if its `outputs` exist in dist, and the files that it `reads` have not
+ * changed. `make` may return more files that it has read.
+ */
+const PRODUCTS = {
+  modules: { outputs: ["src/cli/main.js", "src/index.js"], reads: isCompiled, make: compile },
+  bundles: {
+    outputs: ["program/main.cjs", "program/serve-node.cjs", "lib/cli.js", "lib/index.js", "cjs/index.cjs"],
+    folders: ["program", "lib", "cjs", "types"],
+    reads: isBundled,
+    make: (scope) => bundle(root, { withTypes: scope === "all" }),
+  },
+  tab: { outputs: ["tab/releases"], folders: ["tab"], reads: isBundled, make: buildTab },
+  pages: { outputs: ["web/index.html"], folders: ["web"], reads: (path) => IN_WEB_FOLDER.test(path), make: buildPages },
+  // Pages may import types from anywhere in `src`.
+  "page-types": { reads: isProductSource, make: () => tsc("Checking the console's pages", ["-b", WEB]) },
+};
+export const ALL_PRODUCTS = Object.keys(PRODUCTS);
+
+/**
+ * Brings the modules and the `wanted` products up to date. Deletes the other products if they are outdated, so that
+ * nothing can run them. The scope "product" leaves out the tests, the type checks and the declarations.
  *
+ * @param {readonly string[]} wanted
  * @param {"product" | "all"} scope
  */
-export async function build(scope = "all") {
-  await Promise.all([buildServer(scope), buildWeb(), scope === "all" && checkWeb()]);
+export async function build(wanted = ALL_PRODUCTS, scope = "all") {
+  const states = fileStates();
+  const update = (name) => updateProduct(name, name === "modules" || wanted.includes(name), scope, states);
+  // tsc does not notice if its output files were deleted, so in that case everything is compiled again.
+  if (!exist([...PRODUCTS.modules.outputs, ...(scope === "all" ? COMPILED : [])]))
+    for (const path of [stampOf("modules"), ...BUILD_INFOS]) rmSync(path, { force: true });
+  const updateServer = async () => {
+    await update("modules");
+    await bundleLibraries(root);
+    await update("bundles");
+    markProgramAsCurrent();
+    await update("tab");
+  };
+  await Promise.all([updateServer(), update("pages"), scope === "all" && update("page-types")]);
 }
 
 /**
@@ -38,52 +72,73 @@ export function scopeOfStart() {
   return BUILD_INFOS.some((path) => existsSync(path)) ? "all" : "product";
 }
 
-/** Returns a digest that changes with each new build. */
-export function buildDigest() {
-  return digest([BUILD_STAMP, WEB_STAMP].map((path) => readFileSync(path)));
-}
-
-async function buildServer(scope) {
-  const withTypes = scope === "all";
-  const wanted = digest([scope, ...sources()]);
-  const outputs = ["src/cli/main.js", "src/index.js", ...(withTypes ? COMPILED : [])];
-  // tsc does not notice if its output files were deleted, so in that case everything is compiled
-  // again.
-  if (!outputs.every((path) => existsSync(join(root, "dist", path))))
-    for (const path of [BUILD_STAMP, ...BUILD_INFOS]) rmSync(path, { force: true });
-  if (readStamp(BUILD_STAMP) === wanted) {
-    if (isBundleStale(root)) await bundle(root, { withTypes });
-    return;
-  }
-  rmSync(BUILD_STAMP, { force: true });
-  await tsc("Building", withTypes ? ["-b"] : ["-p", "tsconfig.product.json"]);
-  deleteOrphans(join(root, "dist"));
-  await bundle(root, { withTypes });
-  writeFileSync(BUILD_STAMP, wanted);
-}
-
-/** Checks the types of the console's pages, which may import types from anywhere in `src`. */
-async function checkWeb() {
-  const wanted = digest([lockFile(), ...fileStates(collect(join(root, "src"), /\.(ts|tsx|json)$/)).values()]);
-  if (readStamp(WEB_CHECK_STAMP) === wanted) return;
-  await tsc("Checking the console's pages", ["-b", WEB]);
-  writeFileSync(WEB_CHECK_STAMP, wanted);
-}
-
-/**
- * Builds the console's pages if a file in their folders has changed, or a module that the last
- * build bundled. The stamp lists these modules after its digest.
- */
-async function buildWeb() {
-  const folder = join(root, "dist", "web");
-  const states = fileStates(["src", "docs"].flatMap((name) => collect(join(root, name), /^[^.]/)));
-  const stampFor = (modules) => {
-    const used = [...states.keys()].filter((path) => modules.has(path) || IN_WEB_FOLDER.test(path));
-    return [digest([lockFile(), ...used.map((path) => states.get(path))]), ...used].join("\n");
+/** A product's stamp has the digest of its inputs, followed by the files that `make` returned. */
+async function updateProduct(name, isWanted, scope, states) {
+  const { outputs = [], folders = [], reads, make } = PRODUCTS[name];
+  const stampFor = (listed = []) => {
+    const more = new Set(listed.filter((path) => states.has(path)));
+    const inputs = [...states].filter(([path]) => dirname(path) === "." || reads(path) || more.has(path));
+    const variant = name === "modules" || name === "bundles" ? scope : "";
+    return [digest([variant, ...inputs.map(([, state]) => state)]), ...more].join("\n");
   };
-  const stamp = readStamp(WEB_STAMP);
-  if (existsSync(join(folder, "index.html")) && stamp === stampFor(new Set(stamp.split("\n")))) return;
-  rmSync(WEB_STAMP, { force: true });
+  const stamp = readStamp(stampOf(name));
+  if (exist(outputs) && stamp === stampFor(stamp.split("\n"))) return;
+  rmSync(stampOf(name), { force: true });
+  for (const folder of folders) rmSync(join(root, "dist", folder), { recursive: true, force: true });
+  if (isWanted) writeFileSync(stampOf(name), stampFor(await make(scope)));
+}
+
+function stampOf(name) {
+  return join(root, "dist", `.holdfast-${name}`);
+}
+
+function exist(outputs) {
+  return outputs.every((path) => existsSync(join(root, "dist", path)));
+}
+
+function isCompiled(path) {
+  return /\.tsx?$/.test(path) && !IN_WEB_FOLDER.test(path);
+}
+
+function isProductSource(path) {
+  return path.startsWith("src") && !TEST.test(path);
+}
+
+function isBundled(path) {
+  return (isCompiled(path) && isProductSource(path)) || /^scripts[\\/][\w-]+\.mjs$/.test(path);
+}
+
+async function compile(scope) {
+  // Each thread has its own type checker, which pays off only if much has to be checked.
+  const threads = BUILD_INFOS.every((path) => existsSync(path)) ? ["--singleThreaded"] : [];
+  await tsc("Building", scope === "all" ? ["-b", ...threads] : ["-p", "tsconfig.product.json"]);
+  deleteOrphans(join(root, "dist"));
+}
+
+/** `brokerProgram` ignores a bundle that is older than tsc's last run, even if that run compiled only tests. */
+function markProgramAsCurrent() {
+  const program = join(root, "dist", "program", "main.cjs");
+  if (existsSync(program) && BUILD_INFOS.some((path) => changedMs(path) > changedMs(program)))
+    utimesSync(program, new Date(), new Date());
+}
+
+/** Returns when a file was last changed, in ms since 1970; 0 if it does not exist. */
+export function changedMs(path) {
+  return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+}
+
+/** Builds the simulated brokers of the console's page at /tab/. */
+async function buildTab() {
+  const folder = join(root, "dist", "tab");
+  const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+  process.stderr.write("Building the simulated brokers for the page …\n");
+  await buildTabWorker(root, join(folder, "releases", version));
+  compress(folder);
+}
+
+/** Builds the console's pages, and returns the modules in them. */
+async function buildPages() {
+  const folder = join(root, "dist", "web");
   process.stderr.write("Building the console's pages …\n");
   const modules = new Set();
   const listModules = {
@@ -96,16 +151,16 @@ async function buildWeb() {
   await vite.build({ configFile: join(WEB, "vite.config.ts"), logLevel: "warn", plugins: [listModules] });
   completePageNotices(folder);
   compress(join(folder, "assets"));
-  writeFileSync(WEB_STAMP, stampFor(modules));
+  return [...modules];
 }
 
 function tsc(title, args) {
-  return step(title, process.execPath, [join(root, "node_modules", "typescript", "bin", "tsc"), ...args]);
-}
-
-/** Digests cover the lock file's contents, because npm rewrites the file even if nothing has changed. */
-function lockFile() {
-  return readFileSync(join(root, "package-lock.json"));
+  return step(
+    title,
+    process.execPath,
+    [join(root, "node_modules", "typescript", "bin", "tsc"), ...args],
+    COMPILER_ENVIRONMENT,
+  );
 }
 
 /** Returns the text of a stamp; "" if there is none. */
@@ -113,20 +168,14 @@ export function readStamp(path) {
   return existsSync(path) ? readFileSync(path, "utf8") : "";
 }
 
-function sources() {
-  const found = [];
-  for (const name of readdirSync(root)) {
-    if (/^tsconfig.*\.json$|^package\.json$/.test(name)) found.push(join(root, name));
-  }
-  for (const folder of COMPILED) collect(join(root, folder), /\.(ts|tsx)$/, found);
-  return fileStates(found.filter((path) => !IN_WEB_FOLDER.test(relative(root, path)))).values();
-}
-
-/** Maps each file's path in the repository to a line that changes whenever the file does. */
-function fileStates(paths) {
-  const states = new Map();
+/** Maps the path of each possible input to a text that changes whenever the file does. */
+function fileStates() {
+  // Manifests count by their contents, because npm rewrites them even if nothing has changed.
+  const manifests = readdirSync(root).filter((name) => /^(tsconfig|package).*\.json$/.test(name));
+  const states = new Map(manifests.map((name) => [name, readFileSync(join(root, name), "utf8")]));
+  const paths = [...COMPILED, "docs", "scripts"].flatMap((folder) => collect(join(root, folder), /^[^.]/));
   for (const path of paths.sort()) {
-    const name = relative(root, path);
+    const name = path.slice(root.length + 1);
     const { mtimeMs, size } = statSync(path);
     states.set(name, `${name} ${mtimeMs} ${size}\n`);
   }
@@ -167,11 +216,12 @@ export function digest(parts) {
  * Runs a build step. Its output goes to standard error, because standard output belongs to the
  * program that starts afterwards. (`up --json` prints one line there.)
  */
-export function step(title, command, args) {
+export function step(title, command, args, environment = {}) {
   process.stderr.write(`${title} …\n`);
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
       cwd: root,
+      env: { ...environment, ...process.env },
       stdio: ["ignore", 2, 2],
       shell: process.platform === "win32" && command === "npm",
     });

@@ -1,7 +1,6 @@
 // Bundles the modules that tsc wrote; see docs/decisions/0007-bundle-the-broker-into-one-file.md.
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { bundleLibraries } from "./bundle-libraries.mjs";
 import { chunkGroups } from "./chunks.mjs";
 import { writeCommonJs } from "./commonjs.mjs";
 import { withConstants } from "./constants.mjs";
@@ -43,7 +42,7 @@ const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "aws4fetch", "jo
  */
 export async function bundle(root, { withTypes }) {
   const compiled = (name) => join(root, "dist", "src", `${name}.js`);
-  await bundleLibraries(root);
+  process.stderr.write("Bundling …\n");
   // The entry point only loads the program. The program is a single CommonJS file, because Node 20
   // can cache the compiled code of scripts but not of modules. The entry point is CommonJS too, so
   // that a broker does not start Node's ES module loader.
@@ -153,18 +152,4 @@ function withStaticImports(path) {
   });
   // Put the imports on the first line, so that the source map stays valid.
   return { ...loaded, code: imports.join("") + code };
-}
-
-/** Returns whether a bundle is missing or tsc has written files since the bundles were built. */
-export function isBundleStale(root) {
-  const last = join(root, "dist", "cjs", "index.cjs");
-  const others = ["program/main.cjs", "program/serve-node.cjs", "lib/cli.js", "lib/index.js", "libraries"].map((path) =>
-    join(root, "dist", path),
-  );
-  if (![last, ...others].every((path) => existsSync(path))) return true;
-  const { mtimeMs } = statSync(last);
-  return ["core", "node"].some((each) => {
-    const info = statSync(join(root, "dist", `${each}.tsbuildinfo`), { throwIfNoEntry: false });
-    return info !== undefined && info.mtimeMs > mtimeMs;
-  });
 }

@@ -5,6 +5,6 @@ import { build, root } from "./build.mjs";
 import { install } from "./install.mjs";
 
 await install();
-await build();
+await build([]);
 const { configurationDocument } = await import("../dist/src/core/config/documentation.js");
 writeFileSync(join(root, "docs", "configuration.md"), configurationDocument());

@@ -32,6 +32,6 @@ export async function decisionDocuments() {
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   await install();
-  await build();
+  await build([]);
   for (const [path, text] of await decisionDocuments()) writeFileSync(path, text);
 }

@@ -267,6 +267,6 @@ function signature(code) {
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   await install();
-  await build();
+  await build([]);
   writeFileSync(PAGE, embeddedApiDocument());
 }

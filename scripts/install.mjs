@@ -8,12 +8,11 @@ import {
   readFileSync,
   realpathSync,
   rmSync,
-  statSync,
   writeFileSync,
 } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { digest, readStamp, root, step } from "./build.mjs";
+import { changedMs, digest, readStamp, root, step } from "./build.mjs";
 import { onInterruption } from "./interruption.mjs";
 
 const STAMP = join(root, "node_modules", ".holdfast-install");
@@ -121,9 +120,4 @@ function hasTools() {
 
 function isInstalled(name) {
   return existsSync(join(root, "node_modules", name, "package.json"));
-}
-
-/** Returns when a file was last changed, in ms since 1970; 0 if it does not exist. */
-function changedMs(path) {
-  return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }

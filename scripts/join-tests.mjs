@@ -32,5 +32,5 @@ export function joinTestFiles(files) {
     group.paths.add(path);
     groups.set(name, group);
   }
-  return [...groups.values()];
+  return [...groups.values()].map((group) => (group.members.length === 1 ? { ...group, paths: group.members } : group));
 }

@@ -18,6 +18,6 @@ export async function storageDocument() {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  await build();
+  await build([]);
   writeFileSync(PAGE, await storageDocument());
 }

@@ -6,8 +6,12 @@ import { inspect } from "node:util";
 
 const REPORT = new URL(import.meta.url).searchParams.get("report");
 
+/** The test file whose results are being reported, if several files share this process. */
+let file;
+
 export default async function* report(source) {
   for await (const { type, data } of source) {
+    if (type === "test:start" && data.nesting === 1 && data.name.endsWith(".test.js")) file = data.name;
     // An error that is thrown after its test has ended arrives only as a diagnostic.
     if (type === "test:diagnostic" && data.message.includes("asynchronous activity"))
       write("fail", "after its test", data.message);
@@ -15,10 +19,10 @@ export default async function* report(source) {
     const { name, skip, todo, details } = data;
     const isSuite = details?.type === "suite";
     if (type === "test:fail" && !(isSuite && details.error?.failureType === "subtestsFailed"))
-      write("fail", name, describe(details.error));
+      write("fail", name, describe(details.error), { file });
     else if (skip !== undefined && skip !== false) write("skip", name, skip === true ? "no reason given" : skip);
     else if (todo !== undefined && todo !== false) write("fail", name, "marked as todo");
-    else if (!isSuite) write("pass", name, "", details.duration_ms);
+    else if (!isSuite) write("pass", name, "", { ms: details.duration_ms });
   }
   write("end", "", "");
   // Node requires a reporter to be a generator, even if it prints nothing.
@@ -31,6 +35,6 @@ function describe(error) {
   return typeof thrown === "string" ? thrown : inspect(thrown, { depth: 4 });
 }
 
-function write(kind, name, detail, ms) {
-  appendFileSync(REPORT, `${JSON.stringify({ kind, name, detail, ms })}\n`);
+function write(kind, name, detail, more) {
+  appendFileSync(REPORT, `${JSON.stringify({ kind, name, detail, ...more })}\n`);
 }

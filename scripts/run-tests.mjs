@@ -4,11 +4,10 @@ import { parseArgs } from "node:util";
 import { collect, root } from "./build.mjs";
 import { joinTestFiles } from "./join-tests.mjs";
 import { DRAWN_SEED } from "./seeds.mjs";
-import { emulationEnvironment, SUITES } from "./suites.mjs";
+import { emulationEnvironment, productsOf, SUITES } from "./suites.mjs";
 import { withoutRunning } from "./test-job.mjs";
 import { changedPaths, filesOf, hasVariants, isNamed, suitesCovering } from "./test-plan.mjs";
 import { longestFirst, runQueue, saveTimes, shortestFirst } from "./test-queue.mjs";
-import { printFailures, printJob, printOrder, printSummary } from "./test-summary.mjs";
 import { missingTool } from "./test-tools.mjs";
 
 const FLAGS = ["all", "changed", "variants", "strict", "list", "verbose", "save-times"];
@@ -27,8 +26,8 @@ const CONDITIONS = {
 };
 const CHANGED_MINUTES = 10;
 
-/** Runs the suites, stages and paths that `args` name. Returns the exit code. */
-export async function runTests(args) {
+/** Runs the suites, stages and paths that `args` name, after `prepare` has built their products. Returns the exit code. */
+export async function runTests(args, prepare) {
   const options = parse(args);
   const ordered = plan(options);
   if (ordered.length === 0) fail(`No test matches ${args.join(" ")}.`);
@@ -36,6 +35,9 @@ export async function runTests(args) {
     console.log(ordered.map(({ repeat }) => repeat).join("\n"));
     return 0;
   }
+  await prepare(ordered.flatMap(({ products = [] }) => products));
+  // The summary imports a module that exists only after the build.
+  const { printFailures, printJob, printOrder, printSummary } = await import("./test-summary.mjs");
   const isCi = process.env.CI === "true";
   const canRun = ({ needs, optionalNeeds }) => (optionalNeeds && !isCi) || missingTool(needs) === null;
   const [jobs, unable] = [ordered.filter(canRun), ordered.filter((job) => !canRun(job))];
@@ -87,8 +89,8 @@ function plan({ names, paths, ...options }) {
 /** Returns the sources of the tests that begin with one of `paths`, or of all tests, relative to the root. */
 function testFiles(paths) {
   const files = ["src", "test"]
-    .flatMap((folder) => collect(join(root, "dist", folder), /\.test\.js$/))
-    .map((path) => relative(join(root, "dist"), path).split(sep).join("/").replace(/\.js$/, ".ts"));
+    .flatMap((folder) => collect(join(root, folder), /\.test\.ts$/))
+    .map((path) => relative(root, path).split(sep).join("/"));
   for (const path of paths.filter((each) => !files.some((file) => file.startsWith(each))))
     fail(`No test file begins with ${path}. Paths are relative to the repository's root.`);
   return files.filter((file) => paths.length === 0 || paths.some((path) => file.startsWith(path))).sort();
@@ -102,10 +104,14 @@ function jobsOf(suite, files, commands, options) {
   const command = `${suite.isSearch ? `HOLDFAST_TEST_SEED=${DRAWN_SEED} ` : ""}npm test --`;
   const isQuick = suite.stage === "quick";
   const groups = isQuick ? joinTestFiles(files) : files.map((file) => ({ name: file, members: [file], paths: [file] }));
+  const repeatOnly = (paths) => [command, suite.name, ...paths, ...flags].join(" ");
   const fileJobs = groups.map(({ name, members, paths }) => ({
     name,
     files: members.map((file) => join(root, "dist", file.replace(/\.ts$/, ".js"))),
-    repeat: [command, suite.name, ...paths, ...flags].join(" "),
+    sources: members,
+    products: members.flatMap(productsOf),
+    repeat: repeatOnly(paths),
+    repeatOnly,
   }));
   return [...fileJobs, ...commands].map((job) => ({ ...suite, suite: suite.name, environment, isQuick, ...job }));
 }

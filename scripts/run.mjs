@@ -3,7 +3,7 @@
 // dependencies, so that it works before anything is installed.
 //
 //   start [up's arguments]   install and build only the product, then run the cluster in this process
-//   build                    install and build everything, with type checks and declarations
+//   build [product…]         install and build these products or all, with type checks and declarations
 //   prepare                  called by npm and pnpm before packing and when installing from git
 //   test [suite…] [path…]    the quick suites, or the given ones; docs/development/testing.md lists the options
 //   check                    format, lint, types, house rules, quick tests
@@ -17,7 +17,7 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { build, root, scopeOfStart } from "./build.mjs";
+import { ALL_PRODUCTS, build, root, scopeOfStart } from "./build.mjs";
 import { install, isBuildNeeded } from "./install.mjs";
 import { onInterruption } from "./interruption.mjs";
 import { simulatorArguments } from "./seeds.mjs";
@@ -32,22 +32,19 @@ if (major < 20 || (major === 20 && minor < 19)) {
 
 switch (verb) {
   case "start":
-    await prepare(scopeOfStart());
-    await prepareTab();
+    await prepare(ALL_PRODUCTS, scopeOfStart());
     await runInThisProcess("dist/lib/cli.js", ["up", ...words]);
     break;
   case "build":
-    await prepare();
+    for (const word of words)
+      if (!ALL_PRODUCTS.includes(word)) fail(`Unknown product: ${word}. Available: ${ALL_PRODUCTS.join(", ")}.`);
+    await prepare(words.length > 0 ? words : ALL_PRODUCTS);
     break;
   case "prepare":
     if (!isBuildNeeded()) break;
     await prepare();
-    await prepareTab();
     break;
   case "test":
-    await prepare();
-    // Several tests run `npm start` or `npm pack`, which would otherwise build it at the same time.
-    await prepareTab();
     await test(words);
     break;
   case "check":
@@ -67,15 +64,15 @@ switch (verb) {
     await runInThisProcess("dist/bench/main.js", words);
     break;
   case "proof":
-    await prepare();
+    await prepare(["bundles"]);
     await runInThisProcess("dist/proof/main.js", words);
     break;
   case "kafka-tests":
-    await prepare();
+    await prepare(["bundles"]);
     await runInThisProcess("dist/test/kafka-tests/main.js", words);
     break;
   case "sim":
-    await prepare();
+    await prepare([]);
     process.exitCode = await node(simulatorArguments(words));
     break;
   case "site":
@@ -90,32 +87,21 @@ switch (verb) {
 }
 
 async function test(args) {
-  // The summary imports a module that exists only after the build.
   const { runTests } = await import("./run-tests.mjs");
-  process.exitCode = await runTests(args);
+  process.exitCode = await runTests(args, prepare);
 }
 
-async function prepare(scope = "all") {
+async function prepare(products = ALL_PRODUCTS, scope = "all") {
   // Listen for signals even while no child process is running, because npm would otherwise continue
   // with the next step after an interruption.
   const forget = onInterruption(() => undefined);
   try {
     await install(scope);
-    await build(scope);
+    await build(products, scope);
   } catch (error) {
     fail(error.message);
   } finally {
     forget();
-  }
-}
-
-/** Builds the simulated brokers for the console's page at /tab/. */
-async function prepareTab() {
-  const { buildTab } = await import("./site.mjs");
-  try {
-    await buildTab();
-  } catch (error) {
-    fail(error.message);
   }
 }
 

@@ -3,8 +3,7 @@ import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { gzipSync } from "node:zlib";
-import { buildDigest, digest, root, step } from "./build.mjs";
-import { compress } from "./compress.mjs";
+import { digest, root, step } from "./build.mjs";
 import { completePageNotices } from "./notices.mjs";
 import { repositoryAddress } from "./repository-address.mjs";
 import { buildTabWorker } from "./tab-worker.mjs";
@@ -50,24 +49,6 @@ export async function writeSite(words) {
   process.stdout.write(
     `${site}: Holdfast ${version}, ${files} files, ${Math.round(bytes / 1000)} kB compressed, and its docs. Any static host can serve this folder.\n`,
   );
-}
-
-/**
- * Builds the simulated brokers of the console's `/tab/` page into dist/tab if their sources have
- * changed.
- */
-export async function buildTab() {
-  const folder = join(root, "dist", "tab");
-  const stamp = join(folder, ".holdfast-build");
-  const wanted = buildDigest();
-  if (existsSync(stamp) && readFileSync(stamp, "utf8") === wanted) return;
-  rmSync(folder, { recursive: true, force: true });
-  const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-  const release = join(folder, "releases", version);
-  process.stderr.write("Building the simulated brokers for the page …\n");
-  await buildTabWorker(root, release);
-  compress(folder);
-  writeFileSync(stamp, wanted);
 }
 
 function findSource() {

@@ -4,7 +4,7 @@
 //   x.slow.test.ts   in every gate
 //   x.long.test.ts   at the end of every gate, in a random order
 import { join } from "node:path";
-import { root } from "./build.mjs";
+import { ALL_PRODUCTS, root } from "./build.mjs";
 import { DRAWN_SEED, seedBatch } from "./seeds.mjs";
 
 /** Returns the environment variables that make Linux emulate another operating system. */
@@ -36,6 +36,7 @@ const KAFKA_TESTS_SAMPLE = {
   name: "a sample of Apache Kafka's own tests",
   args: [join("dist", "test", "kafka-tests", "main.js"), "--sample", "1"],
   repeat: "npm run kafka-tests -- --sample 1",
+  products: ["bundles"],
 };
 
 /**
@@ -125,9 +126,31 @@ export const COVERAGE = [
   [/^src\/(cli\/)?chaos\//, ["chaos", "chaos-frameworks"]],
   [/^src\/cli\//, ["e2e-slow", "platform", "package", "image"]],
   [/^src\/embedded\/|^bindings\//, ["embedded-slow", "bindings"]],
+  [/^src\/runtime\/(metrics|http)\//, ["e2e-slow", "chart"]],
+  [/^src\/runtime\//, ["e2e-slow", "embedded-slow", "platform", "interop"]],
+  [/^src\/admin\//, ["sim", "e2e-slow", "embedded-slow", "kafka-versions"]],
+  [/^src\/cluster\//, ["e2e-slow", "embedded-slow", "platform", "stalls"]],
+  [/^src\/backup\//, ["sim", "e2e-slow"]],
+  [/^src\/(registry|schemas)\//, ["sim", "conformance", "e2e-slow", "interop"]],
   [/^src\//, ["gate"]],
   [/^(deploy|proof)\//, ["e2e-slow", "chart"]],
 ];
+
+/** The products of the build that test files use, besides the modules. The first pattern that matches counts. */
+const USES = [
+  [
+    /^src\/console\/server\/built-files|^test\/e2e\/(command-line|console|examples|installation|terminal)/,
+    ALL_PRODUCTS,
+  ],
+  [/^src\/runtime\/disk\/descriptors/, ["bundles"]],
+  [/^src\/|^test\/(conformance|house|sim|unit)\//, []],
+  [/^test\/(chaos|chart|e2e|embedded|interop|kafka-versions|mixed|stalls)\//, ["bundles"]],
+];
+
+/** @type {(file: string) => string[]} */
+export function productsOf(file) {
+  return USES.find(([pattern]) => pattern.test(file))?.[1] ?? ALL_PRODUCTS;
+}
 
 /** `limitMinutes` applies to each file or command, and only ends one that hangs. */
 function inStage(stage, limitMinutes, suites) {

@@ -6,7 +6,7 @@ import { build, root } from "./build.mjs";
 import { install } from "./install.mjs";
 
 await install();
-await build();
+await build([]);
 const { protocolDocument, withSupportedApis } = await import("../dist/src/core/server/handlers/documentation.js");
 const readme = join(root, "README.md");
 writeFileSync(readme, withSupportedApis(readFileSync(readme, "utf8")));

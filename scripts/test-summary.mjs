@@ -66,7 +66,8 @@ export function printFailures(outcome) {
     if (excess > 1) lines.splice(OUTPUT_LINES, excess, `… ${excess} more lines …`);
     print(`Its output:\n${indent(mapStackTrace(lines.join("\n")))}`);
   }
-  print(`Repeat with: ${job.repeat}`);
+  const files = new Set(failures.map(({ file }) => job.sources?.[job.files.indexOf(file)]));
+  print(`Repeat with: ${files.has(undefined) ? job.repeat : job.repeatOnly(files)}`);
 }
 
 function indent(text) {

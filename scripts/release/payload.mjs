@@ -3,7 +3,6 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync } from "
 import { dirname, join } from "node:path";
 import { build, root } from "../build.mjs";
 import { install } from "../install.mjs";
-import { buildTab } from "../site.mjs";
 
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 
@@ -11,8 +10,8 @@ const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 export const VERSION = manifest.version;
 export const DESCRIPTION = manifest.description;
 
-/** Source maps, types, cached code and build stamps. */
-const UNUSED_FILE = /\.(map|[cm]?ts|code|holdfast-build)$/;
+/** Source maps, types and cached code. */
+const UNUSED_FILE = /\.(map|[cm]?ts|code)$/;
 /** Folders of a dependency that it never loads. Nested packages have their own entries in the lock file. */
 const UNUSED_FOLDER = /^(node_modules|tests?|examples|flash|dist\/(iife|umd))\//;
 
@@ -32,7 +31,6 @@ export async function writePayload(directory, { native = false } = {}) {
 export async function payloadFiles({ native }) {
   await install();
   await build();
-  await buildTab();
   const files = ["package.json", "LICENSE", "NOTICE"];
   const folders = manifest.files.filter((name) => !name.startsWith("!") && !files.includes(name));
   for (const folder of folders) files.push(...filesBelow(join(root, folder)).map((name) => `${folder}/${name}`));

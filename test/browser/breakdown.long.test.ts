@@ -9,7 +9,6 @@ import { serveConsole } from "../../src/console/server/serve.js";
 import type { SavedRun } from "../../src/learn/story/run-file.js";
 import { leaderOf, untilInSync, withAdmin } from "../support/cluster.js";
 import { kafkaTool } from "../support/java.js";
-import { buildTabPages } from "../support/tab-pages.js";
 import { sample, unlessAllVariants } from "../support/variants.js";
 import { axe, lanes, openLab, openTab, predictRead, row, Stage, station } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
@@ -152,7 +151,6 @@ test("a run saved from real brokers can be replayed on either a real or a simula
   const path = join(tmpdir(), "run.json");
   for (const address of sample(["", "tab/"])) {
     if (address === "tab/") {
-      await buildTabPages();
       await other.goto(`${stage.server.url}${address}`);
       await openLab(other);
     }

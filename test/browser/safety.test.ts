@@ -4,7 +4,6 @@ import { after, before, test } from "node:test";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { type ConsoleServer, serveConsole, serveConsoleForCluster } from "../../src/console/server/serve.js";
 import { startCluster } from "../support/cluster.js";
-import { buildTabPages } from "../support/tab-pages.js";
 
 // Tests that the console blocks cross-site requests, DNS rebinding and, in read-only mode,
 // commands. The tests send requests without a browser, because a browser would block some of them
@@ -92,7 +91,6 @@ test("the filter's worker may use eval but has no network access", async () => {
 });
 
 test("/tab/ serves the simulated cluster, whose worker has no network access", async () => {
-  await buildTabPages();
   assert.equal((await send(server.url, "/tab")).headers.location, "/tab/");
   const page = await send(server.url, "/tab/");
   assert.match(page.body, /^<!doctype html>\n<html data-cluster="\.\.\/"/);

@@ -19,7 +19,7 @@ function runner(jobs: readonly object[], deadline = Infinity): string[] {
     import { runQueue } from ${url("test-queue.mjs")};
     import { printJob, printSummary } from ${url("test-summary.mjs")};
     const lane = { atOnce: 1 };
-    const common = { suite: "x", timeoutMs: 60_000, repeat: "the command" };
+    const common = { suite: "x", timeoutMs: 60_000, repeat: "the command", repeatOnly: (all) => [...all].join() };
     const jobs = ${JSON.stringify(jobs)}.map((job) => ({ ...common, ...job, lane: job.lane && lane }));
     printSummary(await runQueue(jobs, printJob, performance.now() + ${deadline}));`;
   return ["--input-type=module", "-e", program];
@@ -69,6 +69,17 @@ test("each way in which a test file can fail is counted, and explained after the
   assert.match(failures, /^FAILED: exits\n +the process exited without finishing its tests$/m);
   assert.match(failures, /^FAILED: broken\n +the process exited with 1\n.*Error: cannot load/ms);
   assert.match(failures, /\n3 passed, 5 failed, 1 skipped\n$/);
+});
+
+test("a failure names its own file among those that share a process", (context) => {
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-failures-"));
+  context.after(() => rmSync(folder, { recursive: true, force: true }));
+  const sources = ["first", "failing", "last"];
+  const files = sources.map((name) => join(folder, `${name}.test.js`));
+  for (const [at, file] of files.entries())
+    writeFileSync(file, `require("node:test").test("a", () => require("node:assert").ok(${at !== 1}));`);
+  const output = execFileSync(process.execPath, runner([{ name: "all", files, sources }]), { encoding: "utf8" });
+  assert.match(output, /^Repeat with: failing$/m);
 });
 
 test("a failure shows the beginning and the end of a long output", () => {

@@ -8,7 +8,7 @@ import { pathToFileURL } from "node:url";
 import { filesBelow, read, root } from "./source.js";
 
 const script = (name: string) => pathToFileURL(join(root, "scripts", name)).href;
-const { SUITES, isLong, ownerOf } = await import(script("suites.mjs"));
+const { SUITES, isLong, ownerOf, productsOf } = await import(script("suites.mjs"));
 const { changedPaths, hasVariants, isNamed, suitesCovering } = await import(script("test-plan.mjs"));
 const { PARTS, testingDocument } = await import(script("parts.mjs"));
 const parts: { name: string; minutes: number; command: string }[] = PARTS;
@@ -102,6 +102,25 @@ test("--changed runs the suites that cover a path: changed files first, and then
     (name) => ({ name }),
   );
   assert.deepEqual(shortestFirst([long, short, changed], [changed.name]), [changed, short, long]);
+});
+
+test("--changed selects some suites for each folder of the product, and not the whole gate", () => {
+  const names = new Set(
+    filesBelow("src", /\.ts$/)
+      .filter((path) => path !== "src/index.ts")
+      .flatMap(suitesCovering),
+  );
+  assert.ok(!names.has("gate"));
+  for (const name of names)
+    assert.ok(
+      SUITES.some((suite: object) => isNamed(suite, [name])),
+      `${name} is no suite`,
+    );
+});
+
+test("a simulator test needs no bundle, and a test of real brokers no pages", () => {
+  assert.deepEqual(["test/sim/a.test.ts", "test/e2e/serve.test.ts"].map(productsOf), [[], ["bundles"]]);
+  assert.ok(productsOf("test/browser/a.test.ts").includes("pages"));
 });
 
 test("every path in a suite selects a test file", () => {
