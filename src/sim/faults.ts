@@ -1,6 +1,7 @@
 import { SeededRandom } from "../core/base/random.js";
 import { BROKER_PORT, type BrokerProgram, CONTROLLER_PORT, REPLICATION_PORT } from "./broker-program.js";
 import { DamageInjector } from "./damage-faults.js";
+import { planCopy } from "./disk/interrupted-copy.js";
 import { ErrorInjector } from "./injected-errors.js";
 import type { SimProcess } from "./kernel/process.js";
 import { START_WALL_MS } from "./kernel/simulation.js";
@@ -247,6 +248,8 @@ export class FaultInjector {
         return true;
       case "wipe":
         return this.wipe(node, fault.durationMs);
+      case "interrupted-copy":
+        return this.interruptCopy(fault, random);
       case "old-disk-returns":
         return this.replaceDiskForAWhile(fault, node, random);
       case "death":
@@ -536,6 +539,20 @@ export class FaultInjector {
     this.damage.mark(node);
     world.wipeNode(node, "lost its directory");
     this.restartAfter(node, downMs);
+    return true;
+  }
+
+  /** Wipes a follower of a compacted partition, and stops the leader when a random part of the log is copied. */
+  private interruptCopy({ durationMs }: Fault, random: SeededRandom): boolean {
+    const copy = planCopy(this.world, random);
+    if (copy === null || !this.wipe(copy.node, POWER_OFF_MS)) return false;
+    const stopLeader = (): void => {
+      if (this.isHealed) return;
+      const leader = copy.leaderAtSeam();
+      if (leader === null) this.world.later(1000, stopLeader);
+      else this.crash(leader, durationMs, "crashed during a copy");
+    };
+    stopLeader();
     return true;
   }
 

@@ -39,6 +39,13 @@ function drawPaces(random: SeededRandom, nodeCount: number): CompactionPlan["pac
   return paces.with(random.below(nodeCount), "eager");
 }
 
+/** Returns whether tombstones expire within the run, while the cleaners are far apart. */
+export function forgetsUnevenly({ compaction, topics }: Scenario): boolean {
+  if (compaction?.paces === undefined || compaction.deleteRetentionMs + compaction.minLagMs >= LONG_LAG_MS)
+    return false;
+  return topics.some(({ name }) => compaction.topics.includes(name));
+}
+
 export function isCompacted({ compaction }: Scenario, topic: string): boolean {
   return compaction !== undefined && (compaction.topics.includes(topic) || INTERNAL_TOPICS.includes(topic));
 }

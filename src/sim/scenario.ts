@@ -224,6 +224,7 @@ export type FaultKind =
   | "full-disk"
   | "disk-errors"
   | "wipe"
+  | "interrupted-copy"
   | "old-disk-returns"
   | "death"
   | "rot"
@@ -580,6 +581,7 @@ function drawLeaderSuccessions(seed: number, fromMs: number, toMs: number): Faul
 /** The faults that can destroy data. */
 export const DAMAGING: ReadonlySet<FaultKind> = new Set([
   "wipe",
+  "interrupted-copy",
   "rot",
   "damage-running",
   "damage-stopped",

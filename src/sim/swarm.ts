@@ -13,7 +13,7 @@ import {
   withMoves,
   withSharedPauses,
 } from "./scenario.js";
-import { withCompaction } from "./scenario-compaction.js";
+import { forgetsUnevenly, withCompaction } from "./scenario-compaction.js";
 import { withGrayDisks } from "./scenario-gray-disks.js";
 import { withJournalFaults } from "./scenario-journal.js";
 import { withRetention } from "./scenario-retention.js";
@@ -81,6 +81,7 @@ const FEATURES: readonly Feature[] = [
   { share: 0.4, add: withFaults("late-requests", 6), fits: ({ nodeCount }) => nodeCount > 1 },
   { share: 0.12, add: withLongOutage },
   { share: 0.25, add: withFaults("moved-address", 4), fits: ({ nodeCount }) => nodeCount > 1 },
+  { share: 0.5, add: withInterruptedCopy, fits: (scenario) => canLoseANode(scenario) && forgetsUnevenly(scenario) },
 ];
 
 /** Returns the scenario of a seed, which has its own subset of all features and faults. */
@@ -206,6 +207,18 @@ function withLongOutage(scenario: Scenario, random: SeededRandom): Scenario {
     chaosToMs: scenario.chaosToMs + durationMs,
     endMs: scenario.endMs + durationMs,
   };
+}
+
+/**
+ * The copy begins late, when there is something to forget, and small fetches let it stop at any offset. Other faults
+ * spare the disks and end before it, because they would prevent the copy or replace its result.
+ */
+function withInterruptedCopy(scenario: Scenario, random: SeededRandom): Scenario {
+  const copy = { ...drawFault("interrupted-copy", scenario, random), atMs: scenario.chaosToMs - 6000 };
+  const others = scenario.faults.filter(
+    ({ kind, atMs, durationMs }) => !DAMAGING.has(kind) && atMs + durationMs < copy.atMs,
+  );
+  return { ...scenario, fetchBytes: 200, faults: [...others, copy] };
 }
 
 function withReturningDisk(scenario: Scenario, random: SeededRandom): Scenario {

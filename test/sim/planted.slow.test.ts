@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Partition } from "../../src/core/replication/partition.js";
 import { PLANTED_BUGS, productionParts, runScenario, scenarioFor, scenarioFromSeed } from "../../src/sim/index.js";
+import { REPLICAS_FORGET_ALONE } from "../../src/sim/planted/compaction.js";
 import { replaceMethod } from "../../src/sim/planted/plant.js";
+import { unlessAllVariants } from "../support/variants.js";
 
 /** Number of seeds that should be enough to find each bug. planted-stories.slow.test.ts has the rare bugs. */
 const SEEDS = 20;
@@ -44,6 +46,18 @@ for (const bug of PLANTED_BUGS.filter(({ isRare }) => !isRare)) {
     }
   });
 }
+
+test("seeds without a focus find replicas that forget alone", { skip: unlessAllVariants }, (t) => {
+  const run = (seed: number) => runScenario(scenarioFromSeed(seed), productionParts(), { verbose: false }).violation;
+  const remove = REPLICAS_FORGET_ALONE.plant();
+  t.after(remove);
+  const seed = Array.from({ length: 1500 }, (_, index) => index + 1)
+    .filter((each) => scenarioFromSeed(each).faults.some(({ kind }) => kind === "interrupted-copy"))
+    .find((each) => REPLICAS_FORGET_ALONE.invariants.includes(run(each)?.invariant ?? -1));
+  assert.ok(seed !== undefined);
+  remove();
+  assert.equal(run(seed), null);
+});
 
 test("an exception in a request handler is reported as a violation, even though the broker itself would only close the connection", () => {
   const remove = replaceMethod(Partition, "onFollowerFetch", () => {
