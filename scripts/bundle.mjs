@@ -1,7 +1,7 @@
 // Bundles the modules that tsc wrote; see docs/decisions/0007-bundle-the-broker-into-one-file.md.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { chunkGroups } from "./chunks.mjs";
+import { chunkGroups, programGroups } from "./chunks.mjs";
 import { writeCommonJs } from "./commonjs.mjs";
 import { withConstants } from "./constants.mjs";
 import { completeNotices } from "./notices.mjs";
@@ -23,9 +23,6 @@ const LIB_ENTRIES = {
   ...ENTRIES,
   cli: "cli/main",
   "kafka-tools": "cli/kafka-tools/main",
-  registry: "registry/server",
-  oauth: "runtime/oauth/tokens",
-  tiers: "runtime/tiers/open",
   // The Helm chart's hook loads this one from the image, so its name must not change.
   certificates: "cluster/security/certificates",
 };
@@ -43,13 +40,13 @@ const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "aws4fetch", "jo
 export async function bundle(root, { withTypes }) {
   const compiled = (name) => join(root, "dist", "src", `${name}.js`);
   process.stderr.write("Bundling …\n");
-  // The entry point only loads the program. The program is a single CommonJS file, because Node 20
+  // The entry point only loads the program. The program is a CommonJS file, because Node 20
   // can cache the compiled code of scripts but not of modules. The entry point is CommonJS too, so
   // that a broker does not start Node's ES module loader.
   const entry = { main: compiled("runtime/process/main") };
   await writeBundle(root, "program", entry, { format: "cjs", external: [/\/serve-node\.js$/] });
   const program = { "serve-node": compiled("runtime/process/serve-node") };
-  await writeBundle(root, "program", program, { replaces: false, format: "cjs", load: withStaticImports });
+  await writeBundle(root, "program", program, { replaces: false, format: "cjs", groups: programGroups(root) });
   // The worker has its own bundle, because code that it shares with the broker's program would
   // otherwise end up in a third file.
   await writeBundle(
@@ -59,20 +56,19 @@ export async function bundle(root, { withTypes }) {
     { replaces: false },
   );
   const modules = Object.entries(LIB_ENTRIES);
-  await writeBundle(root, "lib", Object.fromEntries(modules.map(([name, module]) => [name, compiled(module)])));
+  await writeBundle(root, "lib", Object.fromEntries(modules.map(([name, module]) => [name, compiled(module)])), {
+    groups: chunkGroups(root, Object.values(LIB_ENTRIES)),
+  });
   completeNotices(join(root, "dist", "lib", "licenses.md"));
   if (withTypes) writeTypes(root, Object.values(ENTRIES));
   const { index, vitest, testcontainers, protocol, sim } = ENTRIES;
   await writeCommonJs(root, { index, vitest, testcontainers, protocol, sim }, { withTypes });
 }
 
-async function writeBundle(
-  root,
-  folder,
-  input,
-  { replaces = true, format = "es", external = [], load = withSourceMap } = {},
-) {
+async function writeBundle(root, folder, input, { replaces = true, format = "es", external = [], groups = [] } = {}) {
   const { build } = await import("vite");
+  const extension = format === "es" ? "js" : "cjs";
+  const isProgram = "serve-node" in input;
   await build({
     root,
     configFile: false,
@@ -81,7 +77,7 @@ async function writeBundle(
     plugins: [
       {
         name: "source-maps-of-tsc",
-        load,
+        load: withSourceMap,
         renderChunk(code) {
           return withConstants(code, this.parse(code));
         },
@@ -104,12 +100,16 @@ async function writeBundle(
         experimental: { attachDebugInfo: "none" },
         input,
         external,
+        // The optional parts take the core from the program's file, which therefore exports more than its module.
+        ...(isProgram && { preserveEntrySignatures: "allow-extension" }),
         output: {
           format,
-          codeSplitting:
-            format === "es" && (folder === "lib" ? { groups: chunkGroups(root, Object.values(LIB_ENTRIES)) } : true),
-          entryFileNames: format === "es" ? "[name].js" : "[name].cjs",
-          chunkFileNames: "chunks/[name]-[hash].js",
+          strict: format === "cjs",
+          codeSplitting: { groups },
+          entryFileNames: `[name].${extension}`,
+          chunkFileNames: `chunks/[name]-[hash].${extension}`,
+          // `import()` fails in code that V8 has loaded from a cache.
+          dynamicImportInCjs: !isProgram,
           comments: { legal: true, annotation: false, jsdoc: false },
           // Removing comments and indentation halves the size. Functions and classes keep their names,
           // for stack traces and profiles. A single character outside Latin-1 would make V8 use two
@@ -133,23 +133,4 @@ function withSourceMap(path) {
   const map = `${path}.map`;
   if (!existsSync(map)) return null;
   return { code: readFileSync(path, "utf8"), map: JSON.parse(readFileSync(map, "utf8")) };
-}
-
-/**
- * Turns dynamic imports of our own modules into static ones. Otherwise, the bundler would wrap the
- * dynamically imported modules in functions, and their variables would become reassignable. V8
- * could then no longer treat these variables as constants, which costs a fifth of the CPU time
- * spent on reads.
- */
-function withStaticImports(path) {
-  const loaded = withSourceMap(path);
-  if (loaded === null) return null;
-  const imports = [];
-  const code = loaded.code.replaceAll(/\bimport\(("\.[^"]+")\)/g, (_, module) => {
-    const name = `imported${imports.length}`;
-    imports.push(`import * as ${name} from ${module};`);
-    return `Promise.resolve(${name})`;
-  });
-  // Put the imports on the first line, so that the source map stays valid.
-  return { ...loaded, code: imports.join("") + code };
 }

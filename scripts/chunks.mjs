@@ -53,6 +53,16 @@ export function chunkGroups(root, entries) {
 }
 
 /**
+ * Returns the groups for the broker's program. Its file has the modules that most brokers run, because only its compiled
+ * code is cached. Other dynamic imports become files that take the core from that file.
+ */
+export function programGroups(root) {
+  const roots = ["process/serve-node", "http/http-server", "metrics/metrics"];
+  const modules = closures()(roots.map((module) => join(root, "dist", "src", "runtime", `${module}.js`)));
+  return [{ name: "serve-node", test: (id) => modules.has(id) }];
+}
+
+/**
  * Returns the name and priority of the file for a module that the given use cases need. A group also
  * takes the dependencies of its modules, so more widely used modules must have a higher priority.
  */

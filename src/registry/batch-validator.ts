@@ -118,12 +118,7 @@ export class BatchValidator {
   /** Returns a cursor whose records stay valid across turns, or null if the batch cannot be decompressed. */
   private open(batch: Uint8Array): RecordCursor | null {
     const cursor = new RecordCursor(this.scope.ports.compression, MAX_DECOMPRESSED_BYTES);
-    try {
-      cursor.reset(batch, 0);
-    } catch {
-      // The cursor does not recognize the errors of a broker's program, which has its own classes.
-      return null;
-    }
+    cursor.reset(batch, 0);
     if (codecOf(batch, 0) !== 0) cursor.bytes = new Uint8Array(cursor.bytes);
     return cursor.flaw === null ? cursor : null;
   }

@@ -78,14 +78,5 @@ replaceMethod(
     },
 );
 
-const unused = (): Promise<never> => Promise.reject(new Error("this node has only tiered storage"));
-await serveNode(
-  { config: process.argv.at(-1), set: [] },
-  {
-    saveCode() {},
-    loadZstd: unused,
-    loadRegistry: unused,
-    loadOAuth: unused,
-    loadTiers: () => import("../../src/runtime/tiers/open.js"),
-  },
-);
+const loadZstd = (): Promise<never> => Promise.reject(new Error("this node has no zstd"));
+await serveNode({ config: process.argv.at(-1), set: [] }, { saveCode() {}, loadZstd });

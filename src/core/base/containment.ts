@@ -5,7 +5,7 @@ import type { Task } from "./tasks.js";
 // catches its errors, calls `contain`, and drops its own state. Code that changes shared state throws `fatal` errors,
 // which no job can contain (decision 74).
 
-/** The mark is a field and not a class, because tiered storage is bundled with its own copy of each class. */
+/** The mark is a field and not a class, so that the error keeps its class and its stack trace. */
 type MarkedError = Error & { fatalWork?: Work };
 
 /** Marks an error that has interrupted a change of shared state, so that it stops the node. The first mark counts. */

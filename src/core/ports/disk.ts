@@ -144,9 +144,4 @@ export class DiskError extends Error {
     this.code = code;
     this.path = path;
   }
-
-  /** Compares names, because tiered storage is bundled apart, with its own copy of this class. */
-  static override [Symbol.hasInstance](value: unknown): boolean {
-    return value instanceof Error && value.name === "DiskError";
-  }
 }

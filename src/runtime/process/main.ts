@@ -1,7 +1,6 @@
 import { existsSync, readFileSync, realpathSync } from "node:fs";
-import { createRequire } from "node:module";
+import { createRequire, Module } from "node:module";
 import { fileURLToPath } from "node:url";
-import { DISTRIBUTION } from "../distribution.js";
 import { nodeVersionProblem } from "../node-version.js";
 import { CachedScript } from "./code-cache.js";
 import type { ServeOptions } from "./node-process.js";
@@ -26,14 +25,7 @@ export async function serve(options: ServeOptions): Promise<void> {
     const problem = nodeVersionProblem();
     if (problem !== null) throw new StartFailure(problem, ExitCode.failure);
     const { program, saveCode } = await load();
-    await program.serveNode(options, {
-      saveCode,
-      loadZstd: () => import("@hpcc-js/wasm-zstd"),
-      // The program shares the library's copy of the registry, which most brokers never load.
-      loadRegistry: () => import(new URL("lib/registry.js", DISTRIBUTION).href),
-      loadOAuth: () => import(new URL("lib/oauth.js", DISTRIBUTION).href),
-      loadTiers: () => import(new URL("lib/tiers.js", DISTRIBUTION).href),
-    });
+    await program.serveNode(options, { saveCode, loadZstd: () => import("@hpcc-js/wasm-zstd") });
   });
 }
 
@@ -43,8 +35,12 @@ async function load(): Promise<{ program: Program; saveCode: () => void }> {
   if (!existsSync(path)) return { program: await import("./serve-node.js"), saveCode: () => undefined };
   const head = Buffer.from('(function (exports, require, module, __filename) { "use strict";\n');
   const script = new CachedScript(path, Buffer.concat([head, readFileSync(path), Buffer.from("\n})")]));
-  const module = { exports: {} };
-  (script.run() as (...scope: unknown[]) => void)(module.exports, createRequire(path), module, path);
+  const module = new Module(path);
+  const require = createRequire(path);
+  (script.run() as (...scope: unknown[]) => void)(module.exports, require, module, path);
+  // The optional parts require the program, and must get this copy.
+  module.loaded = true;
+  require.cache[path] = module;
   return { program: module.exports as Program, saveCode: () => script.save() };
 }
 

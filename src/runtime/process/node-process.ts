@@ -51,12 +51,10 @@ export interface ServeOptions extends ConfigOptions, InitialControllers {
   onReady?(config: NodeConfig, logger: Logger): void;
 }
 
-/** Functions that load the parts of the program that most nodes never use. */
-export interface Loaders {
-  loadRegistry: RegistryOptions["load"];
-  loadOAuth: NodeOAuthOptions["load"];
-  loadTiers(): Promise<TieredStorage>;
-}
+// Most nodes never use these parts of the program.
+const loadRegistry: RegistryOptions["load"] = () => import("../../registry/server.js");
+const loadOAuth: NodeOAuthOptions["load"] = () => import("../oauth/tokens.js");
+const loadTiers = (): Promise<TieredStorage> => import("../tiers/open.js");
 
 /** Timeout for a controlled shutdown, in ms. */
 const STOP_LIMIT_MS = 10_000;
@@ -87,11 +85,7 @@ export class NodeProcess {
    * Creates the node from its configuration. Throws a StartFailure if the configuration is invalid.
    * Calls `onReady` when the node is ready to serve.
    */
-  constructor(
-    options: ServeOptions,
-    onReady: (config: NodeConfig) => void,
-    { loadRegistry, loadOAuth, loadTiers }: Loaders,
-  ) {
+  constructor(options: ServeOptions, onReady: (config: NodeConfig) => void) {
     this.onReady = () => {
       onReady(this.config);
       options.onReady?.(this.config, this.ports.logger);

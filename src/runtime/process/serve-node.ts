@@ -2,7 +2,7 @@ import type { MemoryBudget } from "../../core/config/memory/budget.js";
 import { webAssemblyZstd } from "../codecs/zstd.js";
 import { setTimeout } from "../time/real-time.js";
 import { limitGarbage } from "./garbage-limit.js";
-import { type Loaders, NodeProcess, type ServeOptions } from "./node-process.js";
+import { NodeProcess, type ServeOptions } from "./node-process.js";
 import { reportFailures } from "./report-failures.js";
 
 /**
@@ -12,20 +12,18 @@ import { reportFailures } from "./report-failures.js";
 const FINISH_START_DELAY_MS = 1000;
 
 /** The functions that the entry point provides to the program. */
-export interface EntryPoint extends Loaders {
+export interface EntryPoint {
   /** Saves the program's compiled code for the next start. */
   saveCode(): void;
   loadZstd: typeof webAssemblyZstd.load;
 }
 
 /** Runs one node until it is stopped. */
-export async function serveNode(options: ServeOptions, { saveCode, loadZstd, ...loaders }: EntryPoint): Promise<void> {
+export async function serveNode(options: ServeOptions, { saveCode, loadZstd }: EntryPoint): Promise<void> {
   webAssemblyZstd.load = loadZstd;
   await reportFailures(async () =>
-    new NodeProcess(
-      options,
-      ({ memory }) => setTimeout(finishStartup, FINISH_START_DELAY_MS, saveCode, memory),
-      loaders,
+    new NodeProcess(options, ({ memory }) =>
+      setTimeout(finishStartup, FINISH_START_DELAY_MS, saveCode, memory),
     ).start(),
   );
 }
