@@ -14,7 +14,7 @@ import { buildTabWorker } from "./tab-worker.mjs";
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
 /** The files in which `tsc -b` records what it has written. */
-const BUILD_INFOS = ["core", "node"].map((name) => join(root, "dist", `${name}.tsbuildinfo`));
+const BUILD_INFOS = ["core", "node", "tests"].map((name) => join(root, "dist", `${name}.tsbuildinfo`));
 const COMPILED = ["src", "test", "bench", "proof"];
 const WEB = join(root, "src", "console", "web");
 const IN_WEB_FOLDER = /^src[\\/](console|learn)[\\/]web[\\/]/;
@@ -115,7 +115,7 @@ async function compile(scope) {
   deleteOrphans(join(root, "dist"));
 }
 
-/** `brokerProgram` ignores a bundle that is older than tsc's last run, even if that run compiled only tests. */
+/** `brokerProgram` ignores a bundle that is older than tsc's last run, even if that run changed nothing. */
 function markProgramAsCurrent() {
   const program = join(root, "dist", "program", "main.cjs");
   if (existsSync(program) && BUILD_INFOS.some((path) => changedMs(path) > changedMs(program)))
