@@ -51,43 +51,7 @@ const DESCRIBE = { keys: null, includeSynonyms: true, includeDocumentation: fals
  * Configs that are missing from Apache Kafka's definitions. Apache Kafka also supports
  * `allow.everyone.if.no.acl.found` and `super.users`, but only its authorizer reads them.
  */
-const HOLDFAST_ONLY = [
-  "allow.everyone.if.no.acl.found",
-  ...["key", "value"].flatMap((part) => [
-    `confluent.${part}.schema.validation`,
-    `confluent.${part}.subject.name.strategy`,
-    `holdfast.${part}.payload.validation`,
-  ]),
-  "holdfast.ack.after",
-  "holdfast.allow.weaker.access",
-  "holdfast.audit.log",
-  "holdfast.buffered.responses.max.bytes",
-  "holdfast.decompressed.batch.max.bytes",
-  "holdfast.disk.reserve.bytes",
-  "holdfast.disk.slow.ms",
-  "holdfast.force.configs",
-  "holdfast.health.event.ms",
-  "holdfast.journal.bytes",
-  "holdfast.log.level",
-  "holdfast.memory.limit.bytes",
-  "holdfast.protected",
-  "holdfast.remote.store.takeover",
-  "holdfast.retention.hold",
-  "holdfast.schema.registry",
-  "holdfast.scrub.bytes.per.second",
-  "holdfast.scrub.interval.ms",
-  "holdfast.set.aside.retention.bytes",
-  "holdfast.set.aside.retention.ms",
-  "holdfast.silence.timeout.ms",
-  "holdfast.skip.records",
-  "holdfast.strict",
-  "holdfast.telemetry.max.series",
-  "holdfast.sync",
-  "holdfast.undo.window.ms",
-  "holdfast.unread.answers.max.bytes",
-  "http.listeners",
-  "super.users",
-];
+const HOLDFAST_ONLY = /^(holdfast|confluent)\.|^(allow\.everyone\.if\.no\.acl\.found|http\.listeners|super\.users)$/;
 /**
  * Configs whose Holdfast default depends on the number of brokers (decision 7); see
  * src/core/config/defaults.ts.
@@ -121,7 +85,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
     test(`${scope}: names, types, defaults, importance and synonyms match Apache Kafka's`, async () => {
       const theirs = await definitionsOf(scope);
       assert.deepEqual(
-        [...ours.keys()].filter((name) => !HOLDFAST_ONLY.includes(name)).sort(),
+        [...ours.keys()].filter((name) => !HOLDFAST_ONLY.test(name)).sort(),
         theirs.map((definition) => definition.name).sort(),
       );
       for (const definition of theirs) {
@@ -133,7 +97,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
     test(`${scope}: the allowed values match Apache Kafka's`, async () => {
       const differing: string[] = [];
       for (const [name, definition] of ours) {
-        if (HOLDFAST_ONLY.includes(name) || CLASSES.test(definition.type)) continue;
+        if (HOLDFAST_ONLY.test(name) || CLASSES.test(definition.type)) continue;
         // Kafka reads "," as an empty list of throttled replicas.
         const values = candidates(definition).filter(
           (value) => definition.exclusiveItem === undefined || value !== ",",
@@ -164,7 +128,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
       "listener.name.x.plain.sasl.jaas.config",
     ];
     for (const name of names) {
-      if (HOLDFAST_ONLY.includes(name)) continue;
+      if (HOLDFAST_ONLY.test(name)) continue;
       assert.deepEqual(brokerSynonyms(name), JSON.parse((await kafka.request("synonyms", name))[0]));
     }
   });
@@ -292,7 +256,7 @@ function configsOfType(type: number, own: Readonly<Record<string, string>>): Rec
 function comparable(configs: readonly Omit<DescribedConfig, "documentation">[]) {
   const found: Record<string, unknown> = {};
   for (const { name, value, readOnly, configSource, isSensitive, configType, synonyms } of configs) {
-    if (HOLDFAST_ONLY.includes(name) || OTHER_DEFAULT.includes(name)) continue;
+    if (HOLDFAST_ONLY.test(name) || OTHER_DEFAULT.includes(name)) continue;
     found[name] = { value, readOnly, configSource, isSensitive, configType, synonyms };
   }
   return Object.fromEntries(

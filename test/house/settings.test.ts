@@ -53,10 +53,8 @@ test("every config either has an effect or is marked as accepted only for compat
   );
 });
 
-test("every documented config without effect has a reason in ignored-reasons.ts", () => {
-  const ignored = configSections
-    .flatMap(({ definitions }) => definitions)
-    .filter((each) => each.isIgnored && !each.isInternal);
+test("every config without effect has a reason in ignored-reasons.ts", () => {
+  const ignored = configSections.flatMap(({ definitions }) => definitions).filter((each) => each.isIgnored);
   assert.deepEqual(
     ignored.map(({ name }) => name).filter((name) => findIgnoredReason(name) === null),
     [],

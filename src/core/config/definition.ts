@@ -42,9 +42,7 @@ export interface ConfigDefinition<Name extends string = string, Type extends Con
   readonly updateMode: UpdateMode;
   /** Whether the value is secret, like a password. */
   readonly isSensitive: boolean;
-  /**
-   * Whether the config is undocumented. Such a config is described to clients only if it is set.
-   */
+  /** Whether the config is described to clients only if it is set. */
   readonly isInternal: boolean;
   /**
    * Whether the config exists only for compatibility. Such a config is validated and described, but

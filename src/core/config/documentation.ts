@@ -13,7 +13,8 @@ The SASL mechanism GSSAPI is not supported. Files may contain its configs, but e
 describes TLS, SASL and access control, and [tiered storage](guide/tiered-storage.md) has a guide too.
 
 Configs marked *no effect* exist for compatibility: they are validated and shown to clients, but change nothing. At startup, a node logs one line that
-names those that are set. [The last section](#why-configs-have-no-effect) gives the reason for each.
+names those that are set. [The last section](#why-configs-have-no-effect) gives the reason for each. Tools that describe configs show
+those marked *unlisted* only if they are set.
 
 \`node scripts/configuration.mjs\` generates this page from \`src/core/config/definitions/\`, after a build.
 `;
@@ -55,9 +56,7 @@ export function configurationDocument(): string {
 }
 
 function renderReasons(): string {
-  const ignored = configSections
-    .flatMap(({ definitions }) => definitions)
-    .filter((each) => each.isIgnored && !each.isInternal);
+  const ignored = configSections.flatMap(({ definitions }) => definitions).filter((each) => each.isIgnored);
   const rows = IGNORED_REASONS.flatMap(([, reason]) => {
     const names = ignored.filter(({ name }) => findIgnoredReason(name) === reason).map(({ name }) => `\`${name}\``);
     return names.length === 0 ? [] : `| ${names.join(", ")} | ${reason} |`;
@@ -66,14 +65,14 @@ function renderReasons(): string {
 }
 
 function renderTable(section: ConfigSection): string {
-  const rows = section.definitions.filter((definition) => !definition.isInternal).map(renderRow);
+  const rows = section.definitions.map(renderRow);
   return `${["| name | type, default, values | description |", "|---|---|---|", ...rows].join("\n")}\n`;
 }
 
 function renderRow(definition: ConfigDefinition): string {
-  const { name, updateMode, documentation, isIgnored } = definition;
+  const { name, updateMode, documentation, isIgnored, isInternal } = definition;
   const scope = updateMode === "read-only" ? "" : ` *${updateMode === "per-broker" ? "broker" : "cluster"}*`;
-  const mark = `${scope}${isIgnored ? " *no effect*" : ""}`;
+  const mark = `${scope}${isIgnored ? " *no effect*" : ""}${isInternal ? " *unlisted*" : ""}`;
   return `| \`${name}\`${mark} | ${describeValues(definition)} | ${documentation.replaceAll("|", "\\|").replaceAll("*", "\\*")} |`;
 }
 

@@ -63,6 +63,11 @@ export const IGNORED_REASONS: readonly (readonly [names: RegExp, reason: string]
     /^sasl\.oauthbearer\.scope\.claim\.name$/,
     "Only an authorizer written in Java could read a token's scope. ACLs apply to its subject.",
   ],
+  [/^unstable\.|^internal\.metadata\./, "These exist for the development and the tests of Apache Kafka."],
+  [
+    /^controller\.performance\.|^server\.max\.startup\.|^group\.share\.initialize\.retry\./,
+    "These set internal timers of Apache Kafka, which does not document them.",
+  ],
   [/^alter\.log\.dirs/, "Moves between log directories are paced evenly, without time windows."],
   [
     /^remote\.|local\.retention\.|\.tiered\./,

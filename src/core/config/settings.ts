@@ -11,6 +11,7 @@ import { defaultText } from "./defaults.js";
 import type { ConfigDefinition } from "./definition.js";
 import type { ConfigValues, NodeConfig } from "./node-config.js";
 import { brokerSynonyms, unitFactor } from "./synonyms.js";
+import { type LogConfig, logConfigOf } from "./topic-log.js";
 import { type ConfigValue, DefinedValues, parseValue } from "./values.js";
 
 /** Dynamic configs of one resource by name, from the metadata image. */
@@ -28,39 +29,12 @@ export interface BrokerOverrides {
 export const NO_OVERRIDES: Overrides = new Map();
 export const NO_BROKER_OVERRIDES: BrokerOverrides = { cluster: NO_OVERRIDES, broker: NO_OVERRIDES };
 
-/** Effective configs of a topic's logs, with the same fields as the storage code's `LogConfig`. */
-export interface LogSettings {
-  readonly segmentBytes: number;
-  readonly segmentMs: number;
-  readonly segmentJitterMs: number;
-  readonly segmentIndexBytes: number;
-  readonly indexIntervalBytes: number;
-  readonly retentionMs: number;
-  readonly retentionBytes: number;
-  readonly fileDeleteDelayMs: number;
-  readonly flushMessages: number;
-  readonly flushMs: number;
-  readonly maxMessageBytes: number;
-  readonly maxRecordBytes: number;
-  readonly compact: boolean;
-  readonly delete: boolean;
-  readonly compressionType: "producer" | "uncompressed" | "gzip" | "snappy" | "lz4" | "zstd";
-  readonly compressionLevel: number | null;
-  readonly deleteRetentionMs: number;
-  readonly minCleanableDirtyRatio: number;
-  readonly minCompactionLagMs: number;
-  readonly maxCompactionLagMs: number;
-  readonly messageTimestampType: "CreateTime" | "LogAppendTime";
-  readonly messageTimestampBeforeMaxMs: number;
-  readonly messageTimestampAfterMaxMs: number;
-}
-
 /**
  * Effective configs of one topic on one node. Each value comes from the topic itself if it is set
  * there, then from the synonymous broker config, then from the default.
  */
 export interface TopicSettings extends ConfigValues<TopicNames> {
-  readonly log: LogSettings;
+  readonly log: LogConfig;
   /**
    * Value of `min.insync.replicas`. It may exceed the topic's number of replicas, so callers must
    * use the smaller of the two.
@@ -90,7 +64,7 @@ export function topicSettings(topic: Overrides, broker: BrokerOverrides, node: N
 }
 
 /** Returns the log configs that a node's file alone gives a topic. */
-export function fileTopicDefaults(node: NodeConfig): LogSettings {
+export function fileTopicDefaults(node: NodeConfig): LogConfig {
   return new EffectiveTopic(NO_OVERRIDES, new EffectiveBroker(NO_BROKER_OVERRIDES, node)).log;
 }
 
@@ -255,62 +229,14 @@ export function findInvalidTopicDefault(
 }
 
 class EffectiveTopic extends EffectiveResource<TopicNames> implements TopicSettings {
-  readonly log: LogSettings;
+  readonly log: LogConfig;
   readonly minInsyncReplicas: number;
   readonly uncleanLeaderElection: boolean;
 
   constructor(overrides: Overrides, broker: EffectiveBroker) {
     super(topicDefinitions, overrides, broker);
-    this.log = logSettings(this);
+    this.log = logConfigOf(this);
     this.minInsyncReplicas = this.number("min.insync.replicas");
     this.uncleanLeaderElection = this.boolean("unclean.leader.election.enable");
   }
-}
-
-function logSettings(values: ConfigValues<TopicNames>): LogSettings {
-  const policy = values.list("cleanup.policy");
-  const compressionType = values.text("compression.type") as LogSettings["compressionType"];
-  return {
-    segmentBytes: values.optionalNumber("internal.segment.bytes") ?? values.number("segment.bytes"),
-    segmentMs: values.number("segment.ms"),
-    segmentJitterMs: values.number("segment.jitter.ms"),
-    segmentIndexBytes: values.number("segment.index.bytes"),
-    indexIntervalBytes: values.number("index.interval.bytes"),
-    retentionMs: values.number("retention.ms"),
-    retentionBytes: values.number("retention.bytes"),
-    fileDeleteDelayMs: values.number("file.delete.delay.ms"),
-    flushMessages: values.number("flush.messages"),
-    flushMs: values.number("flush.ms"),
-    maxMessageBytes: values.number("max.message.bytes"),
-    maxRecordBytes: values.number("max.decompressed.message.bytes"),
-    compact: policy.includes("compact"),
-    delete: policy.includes("delete"),
-    compressionType,
-    compressionLevel: compressionLevel(values, compressionType),
-    deleteRetentionMs: values.number("delete.retention.ms"),
-    minCleanableDirtyRatio: values.number("min.cleanable.dirty.ratio"),
-    minCompactionLagMs: values.number("min.compaction.lag.ms"),
-    maxCompactionLagMs: values.number("max.compaction.lag.ms"),
-    messageTimestampType: values.text("message.timestamp.type") as LogSettings["messageTimestampType"],
-    messageTimestampBeforeMaxMs: values.number("message.timestamp.before.max.ms"),
-    messageTimestampAfterMaxMs: values.number("message.timestamp.after.max.ms"),
-  };
-}
-
-const LZ4_FAST = 9;
-
-/**
- * Returns the compression level, or null for a codec that has no levels or uses its own default.
- */
-function compressionLevel(values: ConfigValues<TopicNames>, type: LogSettings["compressionType"]): number | null {
-  if (type === "zstd") return values.number("compression.zstd.level");
-  if (type === "lz4") {
-    // As in Apache Kafka, the default of 9 selects LZ4's fast mode, not level 9 of its
-    // high-compression mode.
-    const level = values.number("compression.lz4.level");
-    return level === LZ4_FAST ? null : level;
-  }
-  if (type !== "gzip") return null;
-  const level = values.number("compression.gzip.level");
-  return level === -1 ? null : level;
 }

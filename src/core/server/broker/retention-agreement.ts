@@ -1,7 +1,8 @@
 import { majorityView } from "../../base/majority.js";
 import { agreedValue, GUARDED_CONFIGS, type Guard } from "../../config/guarded-configs.js";
 import type { NodeConfig } from "../../config/node-config.js";
-import { fileTopicDefaults, type LogSettings, type Overrides } from "../../config/settings.js";
+import { fileTopicDefaults, type Overrides } from "../../config/settings.js";
+import type { LogConfig } from "../../config/topic-log.js";
 import { CLOCK_TOLERANCE_MS } from "../../metadata/controller/broker-clocks.js";
 import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
@@ -233,7 +234,7 @@ export class RetentionAgreement implements RetentionSource {
     return this.defaultsFrom(this.configs.topicDefaults(this.source.image).log);
   }
 
-  private defaultsFrom(log: LogSettings): RetentionDefaults {
+  private defaultsFrom(log: LogConfig): RetentionDefaults {
     const { config } = this;
     const bounded = (value: number): number => Math.min(value, Number.MAX_SAFE_INTEGER);
     return {
