@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { sleep, type Task } from "../core/base/tasks.js";
 import type { TopicImage } from "../core/metadata/image.js";
 import type { Ports } from "../core/ports/index.js";
-import { batchBytes, isControl, LOG_OVERHEAD_BYTES, lastOffset, recordCount } from "../core/protocol/records/batch.js";
+import { batchPositions, isControl, lastOffset, recordCount } from "../core/protocol/records/batch.js";
 import { buildBatch } from "../core/protocol/records/builder.js";
 import { RecordCursor } from "../core/protocol/records/cursor.js";
 import { SCHEMAS_TOPIC } from "../core/replication/conditional-append.js";
@@ -190,15 +190,4 @@ export class SchemaLog {
       throw new RegistryError(Code.store, `A batch of ${SCHEMAS_TOPIC} is damaged: ${cursor.flaw}`);
     return records;
   }
-}
-
-/** Returns where the complete batches in `bytes` begin. */
-function batchPositions(bytes: Uint8Array): number[] {
-  const positions: number[] = [];
-  let at = 0;
-  while (at + LOG_OVERHEAD_BYTES <= bytes.length && at + batchBytes(bytes, at) <= bytes.length) {
-    positions.push(at);
-    at += batchBytes(bytes, at);
-  }
-  return positions;
 }

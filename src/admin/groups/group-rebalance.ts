@@ -1,7 +1,7 @@
 import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
 import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import { ProtocolError } from "../../core/protocol/protocol-error.js";
-import { baseOffset, batchBytes, lastOffset, maxTimestamp, recordCount } from "../../core/protocol/records/batch.js";
+import { baseOffset, batchesIn, lastOffset, maxTimestamp, recordCount } from "../../core/protocol/records/batch.js";
 import { Failure } from "../../runtime/failure.js";
 import { onTopic } from "../access/rights.js";
 import { type Admin, throwIfError } from "../admin.js";
@@ -22,8 +22,6 @@ const FETCH_BYTES = 256 * 1024;
  * further range.
  */
 const FIRST_RANGE = 512;
-/** Size of a batch's offset and length fields, in bytes. */
-const BATCH_PREFIX_BYTES = 12;
 
 /**
  * Searches the end of the coordinator's log for a group's last rebalance. Kafka's protocol has no
@@ -87,7 +85,7 @@ async function readRange(
   let size = 0;
   for (let offset = from; offset < to; ) {
     const { records } = await fetchPartition(admin, log.leader, { ...log, offset }, { bytes: FETCH_BYTES, waitMs: 0 });
-    const fetched = completeBatches(records ?? new Uint8Array(0));
+    const fetched = batchesIn(records ?? new Uint8Array(0));
     if (fetched.length === 0) throw new Failure(`Broker ${log.leader} returned nothing for ${nameOf(log)}@${offset}.`);
     for (const batch of fetched) {
       if (baseOffset(batch, 0) >= to) return batches;
@@ -96,18 +94,6 @@ async function readRange(
       batches.push(batch);
       offset = lastOffset(batch, 0) + 1;
     }
-  }
-  return batches;
-}
-
-/** Splits fetched bytes into batches. Omits the last batch if the broker truncated it. */
-function completeBatches(bytes: Uint8Array): Uint8Array[] {
-  const batches: Uint8Array[] = [];
-  for (let at = 0; at + BATCH_PREFIX_BYTES <= bytes.length; ) {
-    const end = at + batchBytes(bytes, at);
-    if (end > bytes.length) break;
-    batches.push(bytes.subarray(at, end));
-    at = end;
   }
   return batches;
 }

@@ -4,14 +4,7 @@ import { counted } from "../../core/base/text.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import { AbortedBatches } from "../../core/client/aborted-batches.js";
 import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.js";
-import {
-  baseOffset,
-  batchBytes,
-  hasBatch,
-  isControl,
-  lastOffset,
-  recordCount,
-} from "../../core/protocol/records/batch.js";
+import { baseOffset, batchPositions, isControl, lastOffset, recordCount } from "../../core/protocol/records/batch.js";
 import { RecordCursor } from "../../core/protocol/records/cursor.js";
 import { Failure, NoResponseFailure } from "../../runtime/failure.js";
 import { onTopic, rightText } from "../access/rights.js";
@@ -236,13 +229,4 @@ export class LogInquiry {
       throw new LeaderFailure(`Broker ${this.leader} does not serve ${name} (${errorName(errorCode)}).`);
     throwIfError(errorCode, null, name, onTopic("describe", this.question.topic));
   }
-}
-
-/** Returns the positions of the complete batches in fetched bytes. */
-function batchPositions(records: Uint8Array): number[] {
-  const positions: number[] = [];
-  for (let at = 0; hasBatch(records, at); at += batchBytes(records, at)) {
-    positions.push(at);
-  }
-  return positions;
 }

@@ -5,7 +5,6 @@ import {
   attributes,
   BATCH_HEADER_BYTES,
   baseOffset,
-  batchBytes,
   CODEC_MASK,
   CRC_AT,
   computeCrc,
@@ -16,12 +15,6 @@ import {
 import { buildBatch } from "../protocol/records/builder.js";
 import type { RecordCursor } from "../protocol/records/cursor.js";
 import { UndoError } from "./errors.js";
-
-/** Yields the batches in `records`, which must be whole. */
-export function* batchesIn(records: Uint8Array): Generator<Uint8Array> {
-  for (let at = 0; at < records.length; at += batchBytes(records, at))
-    yield records.subarray(at, at + batchBytes(records, at));
-}
 
 /** Returns a batch without records, such as compaction leaves, which makes a log end after `offset`. */
 export function emptyBatch(ports: Ports, offset: number, timestamp: number): Uint8Array {

@@ -4,6 +4,7 @@ import { outcomeSubject, type RestorePlan, readNote } from "../metadata/undo-not
 import { ErrorCode } from "../protocol/errors.js";
 import {
   baseOffset,
+  batchesIn,
   isControl,
   lastOffset,
   producerId,
@@ -15,7 +16,7 @@ import type { Partition } from "../replication/partition.js";
 import type { KeptRecords } from "../replication/tiers/tier-manager.js";
 import type { Log } from "../storage/log.js";
 import type { ProducerEntry } from "../storage/producers/producer-state.js";
-import { batchesIn, cutBatch, emptyBatch } from "./batches.js";
+import { cutBatch, emptyBatch } from "./batches.js";
 import type { Source } from "./catalogue.js";
 import type { UndoContext } from "./context.js";
 import { UndoError } from "./errors.js";

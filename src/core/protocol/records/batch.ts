@@ -49,6 +49,18 @@ export function hasBatch(b: Uint8Array, at: number): boolean {
   return at + LOG_OVERHEAD_BYTES <= b.length && at + batchBytes(b, at) <= b.length;
 }
 
+/** Returns the positions of the whole batches in `bytes`. */
+export function batchPositions(bytes: Uint8Array): number[] {
+  const positions: number[] = [];
+  for (let at = 0; hasBatch(bytes, at); at += batchBytes(bytes, at)) positions.push(at);
+  return positions;
+}
+
+/** Returns a view of each whole batch in `bytes`. */
+export function batchesIn(bytes: Uint8Array): Uint8Array[] {
+  return batchPositions(bytes).map((at) => bytes.subarray(at, at + batchBytes(bytes, at)));
+}
+
 /** Returns the position of the last batch in `b`, which must consist of whole batches. */
 export function lastBatchAt(b: Uint8Array): number {
   let at = 0;
