@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { test } from "node:test";
@@ -15,10 +16,19 @@ test("a broker's optional parts are in files of their own, which repeat no modul
   const program = new Set(sourcesOf("serve-node.cjs.map"));
   const maps = readdirSync(join(folder, "chunks")).filter((name) => name.endsWith(".map"));
   const optional = maps.flatMap((name) => sourcesOf(join("chunks", name)));
-  for (const part of ["registry/server.ts", "runtime/oauth/tokens.ts", "runtime/tiers/open.ts"])
+  for (const part of ["registry/server.ts", "runtime/oauth/token-checks.ts", "runtime/tiers/open.ts"])
     assert.ok(optional.includes(join(repositoryRoot(), "src", part)), part);
   assert.deepEqual(
     optional.filter((source) => program.has(source)),
     [],
   );
+});
+
+test("an optional part gets the program that is running, and does not compile it again", () => {
+  const script = `require("./main.cjs").serve({ config: "missing", set: [] }).then(() => {
+    require.extensions[".js"] = () => console.log("compiled again");
+    console.log(typeof require("./serve-node.cjs").serveNode);
+  })`;
+  const { stdout, stderr } = spawnSync(process.execPath, ["-e", script], { cwd: folder, encoding: "utf8" });
+  assert.equal(stdout, "function\n", stderr);
 });

@@ -1,4 +1,4 @@
-import { DEFAULT_LOG_CONFIG, type LogConfig } from "../config/topic-log.js";
+import { DEFAULT_LOG_CONFIG, type LogConfig } from "../config/settings.js";
 import { MAX_DECOMPRESSED_BYTES } from "../protocol/records/compression.js";
 
 export { DEFAULT_LOG_CONFIG, type LogConfig };

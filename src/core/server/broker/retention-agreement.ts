@@ -1,8 +1,8 @@
 import { majorityView } from "../../base/majority.js";
 import { agreedValue, GUARDED_CONFIGS, type Guard } from "../../config/guarded-configs.js";
 import type { NodeConfig } from "../../config/node-config.js";
+import type { LogConfig } from "../../config/settings.js";
 import { fileTopicDefaults, type Overrides } from "../../config/settings.js";
-import type { LogConfig } from "../../config/topic-log.js";
 import { CLOCK_TOLERANCE_MS } from "../../metadata/controller/broker-clocks.js";
 import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
