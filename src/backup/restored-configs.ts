@@ -3,6 +3,7 @@ import { isPortableProperty } from "../cluster/snapshots/portable.js";
 import { ConfigResource, type MetadataImage } from "../core/metadata/image.js";
 import type { MetadataRecord } from "../core/protocol/metadata-records.js";
 import { THROTTLE_CONFIGS } from "../core/replication/throttles/replication-throttles.js";
+import { SEEDED_ACCESS } from "../core/security/configured-access.js";
 
 type Config = Extract<MetadataRecord, { kind: "ConfigRecord" }>["value"];
 
@@ -47,7 +48,8 @@ export class RestoredConfigs {
     const { resourceName, name, value } = config;
     // Unlike a list of paths, this cordon fits any installation.
     const isCordon = name === "cordoned.log.dirs" && value?.trim() === "*";
-    if (!isPortableProperty(name) && !isCordon) return null;
+    // Unlike a snapshot, a backup has the users, so a seed must not bring back the deleted ones.
+    if (!isPortableProperty(name) && !isCordon && name !== SEEDED_ACCESS) return null;
     if (resourceName === "") return config;
     const id = this.newId(Number(resourceName));
     const isRate = name === LEADER.rate || name === FOLLOWER.rate;

@@ -121,7 +121,7 @@ export class Logins {
 
   private *ownerOfToken(token: string, address: string): Task<KafkaPrincipal> {
     const verdict = yield* wait<TokenVerdict>((resume) => this.tokens?.validate(token, resume));
-    if ("user" in verdict) return userPrincipal(verdict.user);
+    if ("user" in verdict) return userPrincipal(verdict.user, verdict.groups);
     const failure = `the token is rejected, because ${verdict.problem}`;
     this.scope.services.audit?.login({
       principal: null,

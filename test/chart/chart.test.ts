@@ -215,7 +215,10 @@ test("the NetworkPolicy admits each kind of pod to its ports only", () => {
     [[9092, 9093, 9094, 9095], [9092, 9095], [9092], [9095], []],
   );
   // With the schema registry and external access.
-  assert.deepEqual(portsOf(everything, {}), [9092, 9095, 9096]);
+  assert.deepEqual(portsOf(everything, {}), [9092, 9096, 9097]);
+  const { targetPort } = everything["Service/a-holdfast"].spec.ports.find(({ port }: Manifests) => port === 8081);
+  const target = podOf(everything).spec.containers[0].ports.find(({ name }: Manifests) => name === targetPort);
+  assert.equal(property(everything, "holdfast.schema.registry.listener"), `http://:${target.containerPort}`);
 });
 
 test("on OpenShift, no pod chooses its user or group", () => {

@@ -210,3 +210,12 @@ test("a larger size enlarges the smaller claims, and makes room for a new Statef
   );
   assert.ok(!("statefulsets/a-holdfast" in stored));
 });
+
+test("a StatefulSet that Argo CD has relabelled is still guarded, but that of another release is not", async (context) => {
+  const stored = installed(structuredClone(defaults));
+  const { metadata, spec } = stored["statefulsets/a-holdfast"];
+  metadata.labels["app.kubernetes.io/instance"] = "production";
+  await assertRefused(context, { fullnameOverride: "kafka" }, stored, /would replace the cluster/);
+  spec.selector.matchLabels["app.kubernetes.io/instance"] = "production";
+  await runHook(context, render({ fullnameOverride: "kafka" }), stored);
+});

@@ -70,6 +70,12 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     decision: 71,
   },
   {
+    message: "DefaultPrincipalData",
+    fields: [".groups"],
+    purpose: "the groups of the client whose request is forwarded",
+    decision: 100,
+  },
+  {
     message: "DescribeCluster",
     fields: ["Request.backup", "Response.backup"],
     purpose: "the metadata and the ends of the logs",
@@ -79,6 +85,12 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     message: "DescribeCluster",
     fields: ["Request.includeClients", "Request.metricsOf", "Response.clients"],
     purpose: "the settings that connected clients have revealed, and the metrics that they have pushed",
+  },
+  {
+    message: "DescribeCluster",
+    fields: ["Request.includeAccess", "Response.access"],
+    purpose: "the users and rights that a broker's file grants",
+    decision: 101,
   },
   {
     message: "DescribeCluster",

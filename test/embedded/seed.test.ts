@@ -3,10 +3,16 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { deleteAcls, describeAcls, EVERY_ACL } from "../../src/admin/access/acls.js";
+import { ineffectiveAclNotes } from "../../src/admin/access/configured-access.js";
+import { deleteUser, describeUsers } from "../../src/admin/access/users.js";
+import { Admin } from "../../src/admin/admin.js";
+import { securedRuntime } from "../../src/admin/client/client-security.js";
 import { awakeRuntime } from "../../src/cluster/awake-runtime.js";
 import { RemoteAccess } from "../../src/embedded/remote-access.js";
 import { applySeed } from "../../src/embedded/seed/apply-seed.js";
 import { readSeedFile } from "../../src/embedded/seed/seed-file.js";
+import { withoutDeleted } from "../../src/embedded/seed/seeded-access.js";
 import { type ClusterOptions, Holdfast } from "../../src/index.js";
 import { kafkaJsWith, topicsOf } from "../support/embedded-logins.js";
 import { askRegistry, registerSchema } from "../support/registry-requests.js";
@@ -82,6 +88,42 @@ test("a seeded user logs in and has only the seeded rights", async () => {
   await withCluster({ seedFile, secure: true }, async (cluster) =>
     assert.deepEqual(await topicsOf(kafkaJsWith(await cluster.login({ user: "shop" }))), ["orders"]),
   );
+});
+
+test("a restart seeds new access, brings back none that was deleted, and names what differs from the seed", async () => {
+  const start = (topics: string[], work: (admin: Admin, seedFile: string) => Promise<unknown>): Promise<void> => {
+    const acls = topics.map((topic) => ({ user: "shop", operation: "read", topic }));
+    const seedFile = fileWith({ users: { shop: "secret", former: "secret" }, acls });
+    return withCluster({ dataDir: join(folder, "access"), seedFile, secure: true }, async (cluster) => {
+      const runtime = securedRuntime(new Map(Object.entries({ ...cluster.clientSettings?.java })), "test");
+      const admin = await Admin.connect(cluster.bootstrapServers, undefined, undefined, runtime, () => true);
+      await work(admin, seedFile).finally(() => admin.close());
+    });
+  };
+  await start(["deleted", "dropped"], async (admin) => {
+    await deleteUser(admin, "former");
+    await deleteAcls(admin, { ...EVERY_ACL, resourceName: "deleted" });
+    assert.match(
+      String(await ineffectiveAclNotes(admin, ["User:shop", "Group:a"])),
+      /^ACLs for Group:a allow and deny nothing/,
+    );
+  });
+  await start(["deleted", "new"], async (admin, seedFile) => {
+    assert.deepEqual(
+      (await describeUsers(admin)).map(({ user }) => user),
+      ["admin", "shop"],
+    );
+    assert.deepEqual((await describeAcls(admin, EVERY_ACL)).map((each) => each.resourceName).sort(), [
+      "dropped",
+      "new",
+    ]);
+    const warnings: string[] = [];
+    await withoutDeleted(admin, await readSeedFile("Seed file", seedFile), (text) => warnings.push(text));
+    assert.match(
+      warnings.join("\n"),
+      /^User former was deleted.*\n.*deleted" was deleted.*\n.*dropped" is no longer in the seed.*$/,
+    );
+  });
 });
 
 test("a seed that does not fit the cluster fails the start", async () => {

@@ -25,7 +25,7 @@ auth:
   # Without logins, everyone who can connect may do everything.
   enabled: true
   # Names of the applications' users, who log in with SCRAM or PLAIN, and may do what ACLs allow.
-  # To remove one, also run `holdfast user delete`.
+  # To remove one, take it out of this list, upgrade, and run `holdfast user delete`.
   users: []
   # A Secret with the keys admin-password, broker-password and USER-password. Default: NAME-auth is generated.
   # Passwords consist of printable ASCII characters, without spaces, double quotes and backslashes.

@@ -33,6 +33,20 @@ export interface Acl {
   readonly permission: string;
 }
 
+export const EVERY_ACL: Acl = {
+  resourceType: "any",
+  resourceName: null,
+  patternType: "any",
+  principal: null,
+  host: null,
+  operation: "any",
+  permission: "any",
+};
+
+export function formatAcl({ permission, principal, operation, resourceType, resourceName }: Acl): string {
+  return `${permission} ${principal} ${operation} on ${resourceType} ${resourceName}`;
+}
+
 export async function describeAcls(admin: Pick<Admin, "any">, filter: Acl): Promise<Acl[]> {
   const { resourceType, resourceName, patternType, principal, host, operation, permission } = withCodes(filter);
   const link = await admin.any();

@@ -11,6 +11,7 @@ import type { Input } from "../../core/protocol/schema.js";
 import { Failure } from "../../runtime/failure.js";
 import { type Admin, throwIfError } from "../admin.js";
 import type { BrokerLink } from "../client/broker-link.js";
+import { plainConfigsOf } from "./configured-access.js";
 import { needing, onCluster } from "./rights.js";
 
 const SALT_BYTES = 24;
@@ -61,13 +62,21 @@ export async function setPassword(
   await alter(link, user, { deletions: [], upsertions: [upsertion] }, "set");
 }
 
-/** Deletes all SCRAM credentials of a user. Throws a `Failure` if the user has none. */
+/** Deletes all SCRAM credentials of a user. Throws a `Failure` if the user has none, or can still log in with PLAIN. */
 export async function deleteUser(admin: Admin, user: string): Promise<void> {
   const found = (await needing([onCluster("alter")], () => describeUsers(admin))).find((each) => each.user === user);
+  const configs = await plainConfigsOf(admin, user);
+  if (found !== undefined) {
+    const link = await admin.anyWithController();
+    // A request may change each user only once, so each mechanism needs its own request.
+    for (const { mechanism } of found.mechanisms) await deletePassword(link, user, mechanism);
+  }
+  if (configs.length > 0)
+    throw new Failure(
+      `User ${user} can still log in with PLAIN${found === undefined ? "" : "; only the SCRAM passwords were deleted"}.`,
+      `Remove user_${user} from ${configs.join(" and ")}, or from the JAAS file or KAFKA_CLIENT_USERS, and restart the brokers. In the Helm chart, remove ${user} from auth.users and seed.acls, and upgrade.`,
+    );
   if (found === undefined) throw new Failure(`User ${user} does not exist.`, "`holdfast user list` shows all users.");
-  const link = await admin.anyWithController();
-  // A request may change each user only once, so each mechanism needs its own request.
-  for (const { mechanism } of found.mechanisms) await deletePassword(link, user, mechanism);
 }
 
 export function deletePassword(link: BrokerLink, user: string, mechanismName: string): Promise<void> {

@@ -2,6 +2,7 @@ import { Command } from "commander";
 import { OPERATIONS } from "../../admin/access/acl-operations.js";
 import { type Grant, presetGrants } from "../../admin/access/acl-presets.js";
 import type { Acl } from "../../admin/access/acls.js";
+import type { Admin } from "../../admin/admin.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { nonEmpty } from "../options.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
@@ -43,7 +44,7 @@ function addResourceOptions(command: Command): Command {
     .option("--transactional-id <id>", "entries for this transactional id", nonEmpty("--transactional-id"))
     .option("--on-cluster", "entries for the cluster itself")
     .option("--prefixed", "the name is a prefix: match all names that start with it")
-    .option("--principal <principal>", "the user, such as User:billing", parsePrincipal)
+    .option("--principal <principal>", "the user or group, such as User:billing", parsePrincipal)
     .option("--host <address>", "the client address that the entry applies to", nonEmpty("--host"))
     .option("--operation <operation>", "all, read, write, create, delete, alter, describe, …", parseOperation)
     .option("--deny", "deny instead of allow");
@@ -91,6 +92,7 @@ async function create(options: AclOptions): Promise<void> {
     const { createAcl } = await import("../../admin/access/acls.js");
     for (const acl of acls) await createAcl(admin, acl);
     await show(acls, options);
+    await noteIneffective(admin, [options.principal ?? null]);
   });
 }
 
@@ -132,8 +134,21 @@ async function remove(options: AclOptions): Promise<void> {
     throw new Failure("This would delete every ACL.", "Specify a resource or a --principal.", ExitCode.usage);
   await withAdmin(options, async (admin) => {
     const { deleteAcls } = await import("../../admin/access/acls.js");
-    await show(await deleteAcls(admin, filter), options);
+    const deleted = await deleteAcls(admin, filter);
+    await show(deleted, options);
+    await noteIneffective(
+      admin,
+      [filter, ...deleted].map(({ principal }) => principal),
+    );
   });
+}
+
+async function noteIneffective(admin: Admin, principals: readonly (string | null)[]): Promise<void> {
+  const [{ ineffectiveAclNotes }, { note }] = await Promise.all([
+    import("../../admin/access/configured-access.js"),
+    import("../output/output.js"),
+  ]);
+  for (const text of await ineffectiveAclNotes(admin, principals)) note(text);
 }
 
 async function show(acls: readonly Acl[], options: AclOptions): Promise<void> {

@@ -53,6 +53,7 @@ export class FileNodeConfig extends PropertyValues implements NodeConfig {
   readonly metadataLogDir: string;
   readonly rack: string | null;
   readonly http: HostPort | null;
+  readonly registryListener: HostPort | null;
   readonly ackAfter: "write" | "fsync";
   readonly memory: MemoryBudget;
 
@@ -73,6 +74,7 @@ export class FileNodeConfig extends PropertyValues implements NodeConfig {
     this.metadataLogDir = parts.metadataLogDir;
     this.rack = this.optionalText("broker.rack");
     this.http = parts.http;
+    this.registryListener = parts.registryListener;
     this.ackAfter = this.text("holdfast.ack.after") as "write" | "fsync";
   }
 }

@@ -158,7 +158,10 @@ function createConfig(values: PropertyValues, sources: ConfigSources, problems: 
       problems.error("controller.listener.names", `${mapName} has no security protocol for ${name}`);
   }
   const interBrokerListenerName = findInterBrokerListener(values, protocols, problems);
-  const http = parseHttpListener(values, problems);
+  const http = parseHttpListener("http.listeners", values, problems);
+  const registryListener = parseHttpListener(REGISTRY_LISTENER, values, problems);
+  if (registryListener !== null && !values.boolean("holdfast.schema.registry"))
+    problems.error(REGISTRY_LISTENER, "it needs holdfast.schema.registry=true");
   if (problems.errors.length > 0) return null;
   const directory = (path: string) => toAbsolutePath(path, sources.workingDirectory);
   const logDirs = values.list(values.properties.has("log.dirs") ? "log.dirs" : "log.dir").map(directory);
@@ -178,6 +181,7 @@ function createConfig(values: PropertyValues, sources: ConfigSources, problems: 
     logDirs,
     metadataLogDir: directory(values.optionalText("metadata.log.dir") ?? logDirs[0]),
     http,
+    registryListener,
     memory: memoryBudget(values.number("holdfast.memory.limit.bytes"), values.properties, sources.limits),
   });
 }
@@ -240,8 +244,13 @@ function findInterBrokerListener(values: PropertyValues, protocols: ProtocolMap,
   return listener;
 }
 
-function parseHttpListener(values: PropertyValues, problems: Problems): HostPort | null {
-  const name = "http.listeners";
+const REGISTRY_LISTENER = "holdfast.schema.registry.listener";
+
+function parseHttpListener(
+  name: "http.listeners" | typeof REGISTRY_LISTENER,
+  values: PropertyValues,
+  problems: Problems,
+): HostPort | null {
   const text = values.optionalText(name) ?? "";
   if (text === "") return null;
   const parsed = text.startsWith("https:") ? null : parseHostPort(text);

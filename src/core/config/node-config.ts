@@ -71,6 +71,8 @@ export interface NodeConfig extends ConfigValues {
   readonly rack: string | null;
   /** Address of the HTTP server (`http.listeners`); null if there is none. */
   readonly http: HostPort | null;
+  /** Address that serves only the schema registry; null if there is none. */
+  readonly registryListener: HostPort | null;
   /**
    * Value of `holdfast.ack.after`: whether data is acknowledged once it is written or only once it
    * is synced to disk.

@@ -16,7 +16,9 @@ export interface TokenValidator {
 }
 
 /** The owner of a valid token, or the reason why a token is rejected. The reason quotes no part of the token. */
-export type TokenVerdict = { readonly user: string; readonly expiresInMs: number } | { readonly problem: string };
+export type TokenVerdict =
+  | { readonly user: string; readonly groups?: readonly string[]; readonly expiresInMs: number }
+  | { readonly problem: string };
 
 export interface TokenRetriever {
   /** Passes a current token to `done`, or the reason why there is none. */
@@ -50,12 +52,15 @@ export interface SignedTokenRules {
   /** Accepted audiences. If there are none, a token must not name any. */
   readonly audiences: readonly string[];
   readonly userClaim: string;
+  /** Claim that lists the user's groups, if they count. */
+  readonly groupsClaim?: string | null;
   readonly clockSkewMs: number;
 }
 
 export interface UnsignedTokenRules {
   readonly kind: "unsigned";
   readonly userClaim: string;
+  readonly groupsClaim?: string | null;
   readonly scopeClaim: string;
   readonly requiredScopes: readonly string[];
   readonly clockSkewMs: number;

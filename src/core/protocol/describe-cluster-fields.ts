@@ -15,6 +15,7 @@ export const OWN_REQUEST_FIELDS = {
   /** Id of the clients whose pushed metrics are wanted. Of other clients, only their number is returned. */
   metricsOf: string("2+", { nullable: "2+", default: null, tag: 10_002 }),
   includeRetention: bool("2+", { tag: 10_003 }),
+  includeAccess: bool("2+", { tag: 10_040 }),
   /** Whether the node times a write, a sync and a read in each of its directories. */
   probeDisks: bool("2+", { tag: 10_010 }),
 };
@@ -53,6 +54,13 @@ export const OWN_RESPONSE_FIELDS = {
       forgottenBelow: int64("2+", { tag: 3 }),
       refills: int32("2+", { tag: 4 }),
     }),
+  }),
+  /** The access that this broker's file grants, and that no request can remove. */
+  access: struct("2+", { nullable: "2+", default: null, tag: 10_040 }).of({
+    /** The users of PLAIN, by the config that lists them. */
+    logins: array("2+").of({ config: string("2+"), users: array("2+").of("string") }),
+    superUsers: array("2+").of("string"),
+    hasGroupsClaim: bool("2+"),
   }),
   /** What would expire now by this broker's clock and configs, without a hold. */
   retention: struct("2+", { nullable: "2+", default: null, tag: 10_003 }).of({

@@ -211,6 +211,7 @@ export const API_RULES = {
     backup: inHandler("ClusterAction Cluster", "backups"),
     disks: inHandler("ClusterAction Cluster", "nodes that compare their disks"),
     clients: inHandler("Describe Cluster", "connected clients"),
+    access: inHandler("Describe Cluster", "the users in a broker's file"),
     retention: inHandler("Describe Cluster", "what retention would delete"),
     undoable: perResource("Describe Topic", "to see it in `holdfast undo`"),
     restoreFrom: inHandler("Read Topic", "the source of an undo"),

@@ -7,7 +7,7 @@ import { supportsHostRanges } from "../metadata/feature-levels.js";
 import type { MetadataImage } from "../metadata/image.js";
 import type { MetadataPublisher } from "../metadata/loader.js";
 import { type AclEntry, AclIndex, EVERY_OPERATION } from "./authorizer-index.js";
-import { type KafkaPrincipal, principalText } from "./principal.js";
+import { type KafkaPrincipal, principalTexts } from "./principal.js";
 
 const EVERY_USER = "User:*";
 /**
@@ -63,12 +63,11 @@ type Decisions = Map<string, number>[];
  */
 export class StandardAuthorizer implements MetadataPublisher {
   private readonly options: AuthorizerOptions;
-  private readonly superUsers: ReadonlySet<string>;
   private isLoaded = false;
   /** Ranges count only from their metadata version on, so that an upgrade of the program grants nothing. */
   private hasHostRanges = false;
   private readonly index = new AclIndex();
-  /** Cached decisions by principal and host. */
+  /** Cached decisions by `cacheKey`. */
   private decisions = new Map<string, Decisions>();
   /** The maps in `decisions`, keyed by client object for faster lookup. */
   private decisionsByClient = new WeakMap<AuthorizedClient, Decisions>();
@@ -78,7 +77,6 @@ export class StandardAuthorizer implements MetadataPublisher {
 
   constructor(options: AuthorizerOptions) {
     this.options = options;
-    this.superUsers = new Set(options.superUsers);
   }
 
   onMetadata(delta: MetadataDelta, image: MetadataImage): void {
@@ -136,7 +134,7 @@ export class StandardAuthorizer implements MetadataPublisher {
   allowsOnAny(client: AuthorizedClient, operation: number, resourceType: number): boolean {
     if (this.allows(client, operation, resourceType, PROBED_NAME)) return true;
     if (!this.isLoaded) return false;
-    const key = `${operation} ${resourceType} ${client.host} ${principalText(client.principal)}`;
+    const key = `${operation} ${resourceType} ${cacheKey(client)}`;
     let isAllowed = this.decisionsByResourceType.get(key);
     if (isAllowed === undefined) {
       isAllowed = this.decideByResourceType(client, operation, resourceType);
@@ -148,12 +146,12 @@ export class StandardAuthorizer implements MetadataPublisher {
 
   private decideByResourceType(client: AuthorizedClient, operation: number, resourceType: number): boolean {
     const bit = 1 << operation;
-    const principal = principalText(client.principal);
+    const names = new Set(principalTexts(client.principal));
     // Ignore `implied`, because only ACLs for exactly this operation count here.
     const hasEntry = (isAllow: boolean, entries: readonly AclEntry[] = []): boolean =>
       entries.some(
         (entry) =>
-          entry.isAllow === isAllow && (entry.operations & bit) !== 0 && this.appliesTo(entry, principal, client.host),
+          entry.isAllow === isAllow && (entry.operations & bit) !== 0 && this.appliesTo(entry, names, client.host),
       );
     const literal = this.index.literal(resourceType);
     const prefixed = this.index.prefixed(resourceType);
@@ -172,8 +170,8 @@ export class StandardAuthorizer implements MetadataPublisher {
   }
 
   private decide({ principal, host }: AuthorizedClient, resourceType: number, name: string): number {
-    const text = principalText(principal);
-    if (this.superUsers.has(text)) return EVERY_OPERATION;
+    const names = new Set(principalTexts(principal));
+    if (this.options.superUsers.some((each) => names.has(each))) return EVERY_OPERATION;
     if (!this.isLoaded) return 0;
     const matching = this.index.matching(resourceType, name);
     if (matching.length === 0) return this.options.allowEveryoneIfNoAclFound ? EVERY_OPERATION : 0;
@@ -181,7 +179,7 @@ export class StandardAuthorizer implements MetadataPublisher {
     let denied = 0;
     for (const entries of matching) {
       for (const entry of entries) {
-        if (!this.appliesTo(entry, text, host)) continue;
+        if (!this.appliesTo(entry, names, host)) continue;
         if (entry.isAllow) allowed |= entry.operations | entry.implied;
         else denied |= entry.operations;
       }
@@ -189,8 +187,8 @@ export class StandardAuthorizer implements MetadataPublisher {
     return allowed & ~denied;
   }
 
-  private appliesTo(entry: AclEntry, principal: string, host: string): boolean {
-    if (entry.principal !== principal && entry.principal !== EVERY_USER) return false;
+  private appliesTo(entry: AclEntry, names: ReadonlySet<string>, host: string): boolean {
+    if (!names.has(entry.principal) && entry.principal !== EVERY_USER) return false;
     if (entry.host === ACL_WILDCARD || entry.host === host) return true;
     const range = this.hasHostRanges ? parseAddressRange(entry.host) : null;
     return range !== null && isInRange(host, range);
@@ -199,7 +197,7 @@ export class StandardAuthorizer implements MetadataPublisher {
   private decisionsFor(client: AuthorizedClient): Decisions {
     const known = this.decisionsByClient.get(client);
     if (known !== undefined) return known;
-    const key = `${client.host} ${principalText(client.principal)}`;
+    const key = cacheKey(client);
     let decisions = this.decisions.get(key);
     if (decisions === undefined) {
       decisions = [];
@@ -220,4 +218,8 @@ export class StandardAuthorizer implements MetadataPublisher {
     this.decisionsByResourceType = new Map();
     this.cacheBytes = 0;
   }
+}
+
+function cacheKey({ host, principal }: AuthorizedClient): string {
+  return JSON.stringify([host, ...principalTexts(principal)]);
 }

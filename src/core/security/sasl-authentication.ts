@@ -118,7 +118,7 @@ export class SaslAuthentication implements Authentication {
       }
       const lifetimeMs = Math.min(mechanism.sessionMs || Number.POSITIVE_INFINITY, Math.floor(expiresInMs));
       if (Number.isFinite(lifetimeMs)) sessionMs = lifetimeMs;
-      const principal = userPrincipal(exchange.user);
+      const principal = userPrincipal(exchange.user, exchange.groups);
       this.principal = exchange.usesToken === true ? { ...principal, isTokenAuthenticated: true } : principal;
       this.isComplete = true;
       this.exchange = null;

@@ -10,6 +10,7 @@ import type { AccessControl } from "../access-control.js";
 import { type ClusterAccess, ClusterClient } from "../cluster-client.js";
 import type { Seed, SeedTopic } from "./seed-file.js";
 import { registerSchemas } from "./seed-schemas.js";
+import { recordSeeded, withoutDeleted } from "./seeded-access.js";
 
 /**
  * The producer id of all seeded records, far beyond those that controllers hand out. If several
@@ -29,11 +30,16 @@ export interface SeedTarget {
 
 /**
  * Creates missing schemas, topics and ACLs, sets the users' passwords and the groups' configs, and writes the
- * records of topics that never had any. Applying a seed again adds nothing.
+ * records of topics that never had any. Applying a seed again adds nothing, not even a deleted user or ACL.
  */
-export async function applySeed({ topics, users, acls, schemas, groups }: Seed, target: SeedTarget): Promise<void> {
-  const { access, accessControl, timeoutMs } = target;
+export async function applySeed(seed: Seed, target: SeedTarget): Promise<void> {
+  const { topics, schemas, groups } = seed;
+  const { access, accessControl, timeoutMs, warn } = target;
   const client = new ClusterClient(access);
+  const hasAccess = seed.users.size + seed.acls.length > 0;
+  const { users, acls } = hasAccess
+    ? await client.retry((admin) => withoutDeleted(admin, seed, warn), timeoutMs)
+    : seed;
   for (const [name, password] of users) await client.retry(() => accessControl.createUser(name, password), timeoutMs);
   if (schemas.length > 0) await registerSchemas(schemas, requireRegistry(access));
   for (const topic of topics) {
@@ -48,6 +54,7 @@ export async function applySeed({ topics, users, acls, schemas, groups }: Seed, 
   }
   // ACLs come last, because they may take rights away from this client.
   for (const acl of acls) await client.retry(() => accessControl.createAcl(acl), timeoutMs);
+  if (hasAccess) await client.retry((admin) => recordSeeded(admin, seed, warn), timeoutMs);
 }
 
 async function writeRecords(admin: Admin, topic: SeedTopic, { access, now, warn }: SeedTarget): Promise<void> {

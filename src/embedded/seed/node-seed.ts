@@ -92,7 +92,7 @@ function brokerNetwork(config: NodeConfig): Network {
 }
 
 function registryUrlOf(config: NodeConfig): string {
-  const { http } = config;
+  const http = config.registryListener ?? config.http;
   return http && config.boolean("holdfast.schema.registry")
     ? `http://${bracketIpv6(reachableHost(http.host))}:${http.port}`
     : "";

@@ -1,5 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { isLoopback } from "../../core/base/network-address.js";
 import type { ListenerConfig, NodeConfig } from "../../core/config/node-config.js";
 import { usesTls } from "../../core/config/security/login-settings.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
@@ -7,6 +8,8 @@ import type { BrokerScope } from "../../core/server/front/scope.js";
 import type { HoldfastNode } from "../../core/server/node.js";
 import type { RegistryHost, RegistryServer } from "../../registry/server.js";
 import type { TlsContexts } from "../network/tls-contexts.js";
+import { LOOPBACK_ADVICE, namesLoopback } from "./host-header.js";
+import { nodeHttp } from "./node-http.js";
 
 const PATHS = /^\/+(schemas|subjects|compatibility|config|mode|contexts|associations|v1|\?|$)/;
 const TLS_HANDSHAKE = 0x16;
@@ -50,6 +53,16 @@ export class LazyRegistry {
       (server) => server.handle(request, response),
       (message) => response.writeHead(500).end(JSON.stringify({ error_code: 500, message })),
     );
+  }
+
+  /** Starts a server that has only the registry's routes. */
+  listen(host: string, port: number): Server {
+    const server = nodeHttp().createServer((request, response) => {
+      if (isLoopback(host) && !namesLoopback(request)) response.writeHead(403).end(LOOPBACK_ADVICE);
+      else this.handle(request, response);
+    });
+    this.secure(server);
+    return server.listen({ host: host || undefined, port, exclusive: true });
   }
 
   /** If the registry requires TLS, makes `server` accept it next to the plain HTTP of health checks. */

@@ -1,11 +1,13 @@
 import { errors, type JWTPayload, type JWTVerifyOptions, jwtVerify, UnsecuredJWT } from "jose";
-import type { SignedTokenRules, TokenVerdict, UnsignedTokenRules } from "../../core/ports/index.js";
+import type { SignedTokenRules, TokenRules, TokenVerdict, UnsignedTokenRules } from "../../core/ports/index.js";
 import { wallMs } from "../time/real-time.js";
 import type { KeySet } from "./key-set.js";
 
 // Tokens are checked against the machine's clock, even if a test has skipped time, because clients
 // decide by that clock when to renew them.
 
+const MAX_GROUPS = 1000;
+const MAX_GROUP_CHARS = 1000;
 const EXPIRED = "it has expired";
 /** Reasons by jose's error code. Its own messages may quote parts of a token. */
 const REASONS: Readonly<Record<string, string>> = {
@@ -24,7 +26,7 @@ const FAILED_CLAIMS: Readonly<Record<string, string>> = {
 
 /** Verifies a token's signature and claims. Never rejects. */
 export async function checkSigned(token: string, rules: SignedTokenRules, keys: KeySet): Promise<TokenVerdict> {
-  const { issuer, audiences, userClaim, clockSkewMs } = rules;
+  const { issuer, audiences, clockSkewMs } = rules;
   try {
     const claims = await verify(token, keys, {
       issuer,
@@ -34,7 +36,7 @@ export async function checkSigned(token: string, rules: SignedTokenRules, keys: 
       currentDate: new Date(wallMs()),
     });
     if (audiences.length === 0 && claims.aud !== undefined) return { problem: FAILED_CLAIMS.aud };
-    return ownerOf(claims, userClaim);
+    return ownerOf(claims, rules);
   } catch (error) {
     return { problem: reasonOf(error) };
   }
@@ -50,7 +52,7 @@ export function checkUnsigned(token: string, rules: UnsignedTokenRules): TokenVe
     const scope = payload[rules.scopeClaim];
     const scopes: unknown[] = Array.isArray(scope) ? scope : typeof scope === "string" ? scope.split(" ") : [];
     if (!rules.requiredScopes.every((each) => scopes.includes(each))) return { problem: "it lacks a required scope" };
-    return ownerOf(payload, rules.userClaim);
+    return ownerOf(payload, rules);
   } catch (error) {
     return { problem: reasonOf(error) };
   }
@@ -73,13 +75,28 @@ async function verify(token: string, keys: KeySet, options: JWTVerifyOptions): P
   }
 }
 
-function ownerOf(claims: JWTPayload, userClaim: string): TokenVerdict {
+function ownerOf(claims: JWTPayload, { userClaim, groupsClaim }: TokenRules): TokenVerdict {
   const { exp = 0, iat = exp, [userClaim]: user } = claims;
   if (typeof user !== "string" || user.trim() === "") return { problem: `its claim ${userClaim} is not a name` };
   if (exp < iat) return { problem: "it expires before it was issued" };
   // The clock skew does not apply, because the session would end before its first request.
   const expiresInMs = Math.min(exp * 1000 - wallMs(), Number.MAX_SAFE_INTEGER);
-  return expiresInMs >= 1 ? { user: user.trim(), expiresInMs } : { problem: EXPIRED };
+  if (!(expiresInMs >= 1)) return { problem: EXPIRED };
+  if (!groupsClaim) return { user: user.trim(), expiresInMs };
+  // Taking unknown groups for none would lift their denials.
+  const groups = groupsIn(claims, groupsClaim);
+  if (groups === null) return { problem: `its claim ${groupsClaim} is not a list of at most ${MAX_GROUPS} names` };
+  return { user: user.trim(), groups, expiresInMs };
+}
+
+/** Returns the groups in a claim, or null if they cannot be determined. */
+function groupsIn(claims: JWTPayload, name: string): string[] | null {
+  const member = (value: unknown, key: string): unknown => Object.getOwnPropertyDescriptor(value ?? {}, key)?.value;
+  // An issuer may replace a long list with a reference to another service.
+  if (member(claims._claim_names, name) !== undefined) return null;
+  const groups: unknown[] = [member(claims, name) ?? name.split(".").reduce(member, claims) ?? []].flat();
+  const isName = (each: unknown): each is string => typeof each === "string" && each.length <= MAX_GROUP_CHARS;
+  return groups.length <= MAX_GROUPS && groups.every(isName) ? groups : null;
 }
 
 function reasonOf(error: unknown): string {

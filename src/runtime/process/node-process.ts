@@ -188,6 +188,12 @@ export class NodeProcess {
     }
     this.registry = LazyRegistry.attach(this.node, this.registryOptions);
     if (this.config.http !== null) this.serveHttp(this.config.http.host, this.config.http.port);
+    if (this.config.registryListener !== null) {
+      const { host, port } = this.config.registryListener;
+      this.registry
+        ?.listen(host, port)
+        .once("error", (error) => this.onListenError("holdfast.schema.registry.listener", host, port, error));
+    }
   }
 
   /**
@@ -199,6 +205,11 @@ export class NodeProcess {
     return node?.acksAfterSync ?? this.config.ackAfter === "fsync";
   }
 
+  private onListenError(name: string, host: string, port: number, error: NodeJS.ErrnoException): void {
+    if (error.code === "EADDRINUSE") this.fail(`Port ${port} of ${name} is already in use.`, ExitCode.portTaken);
+    else this.fail(`${name} cannot listen on ${host}:${port}: ${error.message}`, ExitCode.failure);
+  }
+
   private serveHttp(host: string, port: number): void {
     import("../http/http-server.js").then(
       ({ HttpServer }) => {
@@ -208,11 +219,7 @@ export class NodeProcess {
         const { faults, volatileDisk, permit } = this;
         if (faults !== null && volatileDisk !== null && permit !== null)
           this.http.allowFaults({ faults, disk: volatileDisk, token: permit.token });
-        this.http.listen(port, (error) => {
-          if (error.code === "EADDRINUSE")
-            this.fail(`Port ${port} of http.listeners is already in use.`, ExitCode.portTaken);
-          else this.fail(`http.listeners cannot listen on ${host}:${port}: ${error.message}`, ExitCode.failure);
-        });
+        this.http.listen(port, (error) => this.onListenError("http.listeners", host, port, error));
       },
       (error: unknown) => this.crash(error),
     );

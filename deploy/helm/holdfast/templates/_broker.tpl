@@ -123,6 +123,9 @@ spec:
         - { name: internal, containerPort: 9093 }
         - { name: controller, containerPort: 9094 }
         - { name: http, containerPort: 9095 }
+        {{- if .Values.schemaRegistry.enabled }}
+        - { name: registry, containerPort: 9097 }
+        {{- end }}
         {{- if .Values.externalAccess.enabled }}
         - { name: external, containerPort: 9096 }
         {{- end }}

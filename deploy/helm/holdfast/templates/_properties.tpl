@@ -8,6 +8,9 @@ listener.security.protocol.map=CLIENT:{{ $protocol }},INTERNAL:{{ $protocol }},C
 http.listeners=:9095
 log.dirs=/var/lib/kafka/data/kafka
 holdfast.schema.registry={{ .Values.schemaRegistry.enabled }}
+{{- if .Values.schemaRegistry.enabled }}
+holdfast.schema.registry.listener=http://:9097
+{{- end }}
 config.providers=dir,env
 config.providers.dir.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider
 config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider

@@ -13,10 +13,10 @@ spec:
   ingress:
     - ports: [{ port: 9093 }, { port: 9094 }]
       from: [{ podSelector: { matchLabels: {{ toJson $brokers }} } }]
-    - ports: [{ port: 9092 }]
+    - ports: [{ port: 9092 }{{ if .Values.schemaRegistry.enabled }}, { port: 9097 }{{ end }}]
       from: {{ prepend $clients $own | toJson }}
     - ports: [{ port: 9095 }]
-      from: {{ concat (list $own) (default list .Values.networkPolicy.monitoring) (.Values.schemaRegistry.enabled | ternary $clients list) | toJson }}
+      from: {{ concat (list $own) (default list .Values.networkPolicy.monitoring) | toJson }}
     {{- if .Values.externalAccess.enabled }}
     # A load balancer may hide the client's address, so only it can restrict that.
     - ports: [{ port: 9096 }]

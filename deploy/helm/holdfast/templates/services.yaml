@@ -9,7 +9,7 @@ spec:
   ports:
     - { name: tcp-client, port: 9092, targetPort: client }
     {{- if .Values.schemaRegistry.enabled }}
-    - { name: registry, port: 8081, targetPort: http }
+    - { name: registry, port: 8081, targetPort: registry }
     {{- end }}
 ---
 apiVersion: v1
@@ -43,6 +43,8 @@ spec:
     statefulset.kubernetes.io/pod-name: {{ include "holdfast.fullname" $ }}-{{ $id }}
   ports:
     - { name: tcp-client, port: 9092, targetPort: client }
+    # The console reads events at each broker's advertised host.
+    - { name: tcp-http, port: 9095, targetPort: http }
 {{- end }}
 {{- $external := .Values.externalAccess }}
 {{- if $external.enabled }}

@@ -1,5 +1,6 @@
 import type { Hono } from "hono";
-import { type Acl, createAcl, deleteAcls, describeAcls } from "../../../admin/access/acls.js";
+import { type Acl, createAcl, deleteAcls, describeAcls, EVERY_ACL, formatAcl } from "../../../admin/access/acls.js";
+import { ineffectiveAclNotes } from "../../../admin/access/configured-access.js";
 import { alterQuotas, describeQuotas } from "../../../admin/access/quotas.js";
 import { deleteUser, describeUsers, setPassword } from "../../../admin/access/users.js";
 import type { QuotaChange, QuotaClient } from "../../../admin/reports.js";
@@ -8,39 +9,30 @@ import { describeAccess } from "../../access.js";
 import { audit, type ServedCluster } from "../served-cluster.js";
 import { FieldFailure, requireTypedName } from "./request-fields.js";
 
-const EVERY_ENTRY: Acl = {
-  resourceType: "any",
-  resourceName: null,
-  patternType: "any",
-  principal: null,
-  host: null,
-  operation: "any",
-  permission: "any",
-};
-
 const QUOTA_CLIENTS: readonly unknown[] = ["user", "client-id", "ip"];
 
 /** Adds the routes for users, access control lists and quotas. */
 export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): void {
-  app.get("/api/acls", async (context) => context.json(await target.ask((admin) => describeAcls(admin, EVERY_ENTRY))));
+  app.get("/api/acls", async (context) => context.json(await target.ask((admin) => describeAcls(admin, EVERY_ACL))));
   for (const resourceType of ["topic", "group"]) {
     app.get(`/api/${resourceType}s/:name/access`, async (context) => {
       const resourceName = context.req.param("name");
       // The pattern type "match" also finds entries for prefixes and the wildcard.
-      const filter = { ...EVERY_ENTRY, resourceType, resourceName, patternType: "match" };
+      const filter = { ...EVERY_ACL, resourceType, resourceName, patternType: "match" };
       return context.json(describeAccess(await target.ask((admin) => describeAcls(admin, filter))));
     });
   }
   app.post("/api/acls", async (context) => {
     const acl = parseAcl(await context.req.json());
     await target.ask((admin) => createAcl(admin, acl));
-    audit(feed, `created an ACL: ${describeAcl(acl)}`);
-    return context.json(acl);
+    audit(feed, `created an ACL: ${formatAcl(acl)}`);
+    const [note] = await target.ask((admin) => ineffectiveAclNotes(admin, [acl.principal]));
+    return context.json({ ...acl, note });
   });
   app.post("/api/acls/delete", async (context) => {
     const acl = parseAcl(await context.req.json());
     const deleted = await target.ask((admin) => deleteAcls(admin, acl));
-    audit(feed, `deleted an ACL: ${describeAcl(acl)}`);
+    audit(feed, `deleted an ACL: ${formatAcl(acl)}`);
     return context.json(deleted);
   });
   app.get("/api/users", async (context) => context.json(await target.ask(describeUsers)));
@@ -106,7 +98,7 @@ function parseQuotaClients(given: unknown): QuotaClient[] {
  */
 function parseAcl(given: Partial<Record<keyof Acl, unknown>>): Acl {
   const acl: Partial<Record<keyof Acl, string>> = {};
-  for (const name of Object.keys(EVERY_ENTRY) as (keyof Acl)[]) {
+  for (const name of Object.keys(EVERY_ACL) as (keyof Acl)[]) {
     const value = given[name];
     if (typeof value !== "string" || value === "" || value === "any")
       throw new Failure(`The ACL has no ${name}.`, "Specify every part.");
@@ -115,8 +107,4 @@ function parseAcl(given: Partial<Record<keyof Acl, unknown>>): Acl {
   if (!/^[^:]+:.+$/.test(acl.principal ?? ""))
     throw new FieldFailure("principal", "Invalid principal. Use TYPE:NAME, such as User:billing.");
   return acl as unknown as Acl;
-}
-
-function describeAcl({ permission, principal, operation, resourceType, resourceName }: Acl): string {
-  return `${permission} ${principal} ${operation} on ${resourceType} ${resourceName}`;
 }

@@ -319,6 +319,25 @@ export const brokerNode = [
     "Whether the broker serves the schema registry on `http.listeners`.",
   ),
   text(
+    "holdfast.schema.registry.listener",
+    null,
+    "medium",
+    "HOST:PORT of a further HTTP server that serves only the schema registry, without metrics and events. Default: none.",
+  ),
+  text(
+    "holdfast.oauth.groups.claim.name",
+    null,
+    "medium",
+    "Name of the claim that lists the groups of a token's owner, to whom ACLs for `Group:NAME` then apply. Dots lead into nested claims. Default: none.",
+  ),
+  text(
+    "holdfast.seeded.access",
+    null,
+    "low",
+    "Digests of the users and ACLs that seed files have created, so that none returns after its deletion. Seeds maintain this value.",
+    { updateMode: "cluster-wide" },
+  ),
+  text(
     "holdfast.audit.log",
     null,
     "medium",

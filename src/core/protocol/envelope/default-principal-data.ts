@@ -2,11 +2,13 @@
  * The principal within an Envelope request, preceded by its int16 version (Kafka:
  * DefaultKafkaPrincipalBuilder).
  */
-import { bool, message, string, type Value } from "../schema.js";
+import { array, bool, message, string, type Value } from "../schema.js";
 
 export const DefaultPrincipalData = message("DefaultPrincipalData", "0", "0+", {
   type: string("0+"),
   name: string("0+"),
   tokenAuthenticated: bool("0+"),
+  /** Holdfast's own field. */
+  groups: array("0+", { tag: 10_000 }).of("string"),
 });
 export type DefaultPrincipalData = Value<typeof DefaultPrincipalData>;

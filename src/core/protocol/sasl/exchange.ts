@@ -2,6 +2,8 @@
 export interface SaslServer {
   /** Name of the authenticated user; null until the exchange is complete. */
   readonly user: string | null;
+  /** Groups of `user`, if the credential names any. */
+  readonly groups?: readonly string[];
   /** Name that the client has given; empty until it has. */
   readonly claimedUser: string;
   /** Time from the end of the exchange until the credential expires, in ms; absent if it never expires. */

@@ -43,6 +43,7 @@ function parseInitialResponse(message: string): InitialResponse | null {
 export class OAuthBearerServer implements SaslServer {
   user: string | null = null;
   claimedUser = "";
+  groups: readonly string[] = [];
   expiresInMs = 0;
   rejection: string | null = null;
   private readonly validator: TokenValidator;
@@ -80,6 +81,7 @@ export class OAuthBearerServer implements SaslServer {
       );
     }
     this.user = this.claimedUser = verdict.user;
+    this.groups = verdict.groups ?? [];
     this.expiresInMs = verdict.expiresInMs;
     return EMPTY;
   }

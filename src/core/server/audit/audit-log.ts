@@ -1,12 +1,21 @@
+import type { MetadataImage } from "../../metadata/image.js";
 import type { AuditSink, Clock } from "../../ports/index.js";
-import type { Api } from "../../protocol/apis.js";
+import type { Api, ApiName } from "../../protocol/apis.js";
 import { errorName } from "../../protocol/errors.js";
 import { type KafkaPrincipal, principalText } from "../../security/principal.js";
+import type { Request } from "../front/request.js";
 import type { RequestContext } from "../front/request-context.js";
 import { type Change, changesIn } from "./changes.js";
+import { DIRECT_CHANGES } from "./direct-changes.js";
 
 /** Length to which text from clients is cut. */
 const MAX_TEXT_CHARS = 1000;
+/** A consumer that assigns its own partitions commits as an administrator does, and may do so for each record. */
+const MAX_COMMITS_PER_MINUTE = 10;
+const MAX_COUNTED_GROUPS = 2000;
+const MEMBER_APIS: ReadonlySet<string> = new Set<ApiName>(["JoinGroup", "Heartbeat"]);
+
+type Describer = (body: unknown, response: unknown, image: MetadataImage) => Change[];
 
 /** A client's attempt to log in. */
 export interface Login {
@@ -30,6 +39,11 @@ export class AuditLog {
   private readonly sink: AuditSink;
   private readonly clock: Clock;
   private readonly nodeId: number;
+  /** The connections on which a group's member has joined or sent a heartbeat. */
+  private readonly members = new WeakSet<object>();
+  /** The commits of the current minute, by connection and group. */
+  private readonly commits = new Map<string, number>();
+  private minute = 0;
 
   constructor(sink: AuditSink, clock: Clock, nodeId: number) {
     this.sink = sink;
@@ -49,6 +63,32 @@ export class AuditLog {
   /** Records each change that a request asked for, with its result. Ignores APIs that change nothing. */
   changes(request: AuditedRequest & { readonly api: Api }, body: unknown, response: unknown): void {
     for (const change of changesIn(request.api, body, response)) this.change(request, change);
+  }
+
+  /** Records the result of a client's request, if it is an administrative change that this node makes itself. */
+  watch(request: Request, image: MetadataImage): void {
+    const { api, body, connection } = request;
+    const { memberEpoch = -1 } = body as { memberEpoch?: number };
+    const describe = DIRECT_CHANGES[api.name as ApiName] as Describer | undefined;
+    if (memberEpoch >= 0 || MEMBER_APIS.has(api.name)) this.members.add(connection);
+    else if (describe !== undefined && !this.isRoutine(request))
+      request.onResponse = (response) => {
+        for (const change of describe(body, response, image)) this.change(request, change);
+      };
+  }
+
+  /** Returns whether a request is a consumer's own commit or departure. */
+  private isRoutine({ api, body, connection }: Request): boolean {
+    const { groupId, memberId, generationIdOrMemberEpoch } = body as Record<string, unknown>;
+    if (api.name !== "OffsetCommit") return memberId !== undefined && this.members.has(connection);
+    if (Number(generationIdOrMemberEpoch) >= 0) return true;
+    const minute = Math.floor(this.clock.monotonicMs() / 60_000);
+    if (minute !== this.minute || this.commits.size >= MAX_COUNTED_GROUPS) this.commits.clear();
+    this.minute = minute;
+    const key = `${connection.id} ${groupId}`;
+    const count = (this.commits.get(key) ?? 0) + 1;
+    if (key.length <= MAX_TEXT_CHARS) this.commits.set(key, count);
+    return count > MAX_COMMITS_PER_MINUTE;
   }
 
   change({ api, caller }: AuditedRequest, { type, resource, detail, errorCode }: Change): void {

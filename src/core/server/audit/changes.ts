@@ -11,10 +11,11 @@ export interface Change {
   readonly errorCode: number;
 }
 
-type Describers = {
+export type Describers<Context extends unknown[] = []> = {
   readonly [N in ApiName]?: (
     body: Value<(typeof Apis)[N]["request"]>,
     response: ResponseOf<(typeof Apis)[N]>,
+    ...context: Context
   ) => Change[];
 };
 
@@ -61,6 +62,23 @@ const DESCRIBERS: Describers = {
       change("user", user, updated.has(user) ? "set password" : "delete", errorCode),
     );
   },
+  ElectLeaders: ({ electionType }, { replicaElectionResults = [] }) =>
+    replicaElectionResults.flatMap(({ topic, partitionResult }) =>
+      partitionResult.map(({ partitionId, errorCode }) =>
+        change(
+          "partition",
+          `${topic}-${partitionId}`,
+          `${electionType === 0 ? "preferred" : "unclean"} election`,
+          errorCode,
+        ),
+      ),
+    ),
+  UpdateFeatures: ({ featureUpdates }, { errorCode }) =>
+    featureUpdates.map((each) => change("feature", each.feature, `set to ${each.maxVersionLevel}`, errorCode)),
+  UnregisterBroker: ({ brokerId }, { errorCode }) => [change("broker", String(brokerId), "unregister", errorCode)],
+  UnregisterController: ({ controllerId }, { errorCode }) => [
+    change("controller", String(controllerId), "unregister", errorCode),
+  ],
   CreateAcls: ({ creations }, { results }) =>
     creations.map(({ resourcePatternType: patternType, ...acl }, index) =>
       change("acl", aclText({ ...acl, patternType }), "create", results[index].errorCode),
@@ -98,6 +116,6 @@ function entityText(entity: readonly { readonly entityType: string; readonly ent
 }
 
 /** Responses omit an error code of 0. */
-function change(type: string, resource: string, detail: string, errorCode = 0): Change {
+export function change(type: string, resource: string, detail: string, errorCode = 0): Change {
   return { type, resource, detail, errorCode };
 }

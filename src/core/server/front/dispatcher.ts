@@ -78,6 +78,9 @@ export class Dispatcher {
   private callHandler(handler: Handler, request: Request): void {
     try {
       if (this.scope.authorizer !== null && !this.authorizeOrReject(handler, request)) return;
+      const { audit } = this.scope.services;
+      if (audit !== null && !isPassedOn(handler, request) && !isNodesMarker(request, this.scope))
+        audit.watch(request, this.scope.image);
       if (request.connection.listener.kind === "broker") this.callOnBroker(handler, request);
       else this.callOnController(handler, request);
     } catch (error) {
@@ -111,7 +114,7 @@ export class Dispatcher {
 
   /** Returns whether the client may send this request at all. If not, responds with an error. */
   private authorizeOrReject(handler: Handler, request: Request): boolean {
-    if (handler.isForwarded === true && request.connection.listener.kind === "broker") return true;
+    if (isPassedOn(handler, request)) return true;
     const rule = unmetRule(request, this.scope);
     if (rule === null) return true;
     // Only the active controller is guaranteed to know all ACLs, so the client must send the
@@ -148,6 +151,17 @@ export class Dispatcher {
     contain(this.scope.ports, error, { job, detail });
     this.metrics.handlerFailures++;
   }
+}
+
+/** Returns whether this broker only forwards the request to the controller. */
+function isPassedOn({ isForwarded }: Handler, { connection }: Request): boolean {
+  return isForwarded === true && connection.listener.kind === "broker";
+}
+
+/** Returns whether a coordinator ends a transaction, and not an administrator. */
+function isNodesMarker(request: Request, scope: ServerScope): boolean {
+  if (request.api.key !== Apis.WriteTxnMarkers.key) return false;
+  return NODE_CLIENT.test(request.clientId ?? "") && isAuthorized(request, scope, API_RULES.Fetch.follower, "");
 }
 
 /** First version of AddPartitionsToTxn that brokers send. */

@@ -8,8 +8,13 @@ import type { KafkaPrincipal } from "../../security/principal.js";
  * Encodes a principal for an envelope, as an int16 version followed by DefaultPrincipalData (Kafka:
  * DefaultKafkaPrincipalBuilder).
  */
-export function encodePrincipal({ type, name, isTokenAuthenticated = false }: KafkaPrincipal): Uint8Array {
-  const body = encode(DefaultPrincipalData, 0, { type, name, tokenAuthenticated: isTokenAuthenticated });
+export function encodePrincipal({ type, name, isTokenAuthenticated = false, groups = [] }: KafkaPrincipal): Uint8Array {
+  const body = encode(DefaultPrincipalData, 0, {
+    type,
+    name,
+    tokenAuthenticated: isTokenAuthenticated,
+    groups: [...groups],
+  });
   const bytes = new Uint8Array(2 + body.length);
   writeInt16(bytes, 0, 0);
   bytes.set(body, 2);
@@ -21,6 +26,11 @@ export function decodePrincipal(bytes: Uint8Array): KafkaPrincipal {
   if (bytes.length < 2) throw new ProtocolError("the principal has fewer than 2 bytes");
   const version = readInt16(bytes, 0);
   if (version !== 0) throw new ProtocolError(`unsupported principal version ${version}`);
-  const { type, name, tokenAuthenticated } = decodeExact(DefaultPrincipalData, version, bytes, 2);
-  return tokenAuthenticated ? { type, name, isTokenAuthenticated: true } : { type, name };
+  const { type, name, tokenAuthenticated, groups } = decodeExact(DefaultPrincipalData, version, bytes, 2);
+  return {
+    type,
+    name,
+    ...(tokenAuthenticated && { isTokenAuthenticated: true }),
+    ...(groups.length > 0 && { groups }),
+  };
 }

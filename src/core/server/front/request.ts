@@ -124,6 +124,8 @@ export class Request<A extends Api = Api> implements RequestOrigin {
   /** Buffers that the response uses. They are released once the response has been sent. */
   loans: readonly Loan[] = NO_LOANS;
   isDone = false;
+  /** Observer of the response, for the audit log. */
+  onResponse: ((response: unknown) => void) | null = null;
   /** Whether the request's memory is no longer in use. */
   isReleased = false;
   /** Tracker that counts the request's memory; null if the request is not counted. */
@@ -208,6 +210,7 @@ export class Request<A extends Api = Api> implements RequestOrigin {
 
   respond(response: Input<A["response"]>): void {
     if (this.isDone) return;
+    this.onResponse?.(response);
     this.isDone = true;
     const { throttleMs } = this;
     this.responder.respond(

@@ -77,6 +77,8 @@ function changeConfigs(
   const outcomes = localOutcomes(request, isController, scope);
   const rest = (resources as Resource[]).filter((_resource, i) => outcomes[i] === null);
   const untyped = request as unknown as Request;
+  const responses = (resources as Resource[]).filter((_resource, i) => outcomes[i] === SUCCESS);
+  scope.services.audit?.changes(untyped, request.body, { responses });
   const merger = new ResultMerger(untyped, resources, outcomes);
   if (rest.length === 0) merger.onForwarded({ throttleTimeMs: 0, responses: [] });
   else passToController(untyped, { resources: rest, validateOnly }, merger);

@@ -190,6 +190,7 @@ const CASES: { readonly [A in ApiName]?: { readonly [R in keyof (typeof API_RULE
     disks: { body: { probeDisks: true } },
     clients: { body: { includeClients: true } },
     retention: { body: { includeRetention: true } },
+    access: { body: { includeAccess: true } },
     restoreFrom: replaceOrders,
     restoreAs: replaceOrders,
     purge: replaceOrders,

@@ -1,5 +1,5 @@
 import { parseSuperUsers } from "../../config/security/super-users.js";
-import { principalText } from "../../security/principal.js";
+import { principalTexts } from "../../security/principal.js";
 import { encodePortableMetadata } from "../../tiers/saved/portable-metadata.js";
 import type { TransactionShard } from "../../transactions/transaction-shard.js";
 import type { BrokerCall } from "../front/private-call.js";
@@ -53,5 +53,5 @@ function mayBeCommitting(shard: TransactionShard | null): boolean {
 /** Returns whether an operator has chosen this client. A right that everyone has by default is not enough. */
 function maySeeCredentials({ request: { caller }, scope: { authorizer, config } }: BrokerCall<"backup">): boolean {
   if (authorizer !== null && !config.boolean("allow.everyone.if.no.acl.found")) return true;
-  return parseSuperUsers(config.text("super.users")).includes(principalText(caller.principal));
+  return parseSuperUsers(config.text("super.users")).some((each) => principalTexts(caller.principal).includes(each));
 }

@@ -145,6 +145,8 @@ function creationError(request: CreateRequest, scope: ServerScope): number | nul
   const owner = ownerOf(request.body, principal);
   const rule = API_RULES.CreateDelegationToken.user;
   const isOwn = principalText(owner) === principalText(principal);
+  // A delegation token has no groups, so it would escape their denials.
+  if (isOwn && principal.groups !== undefined) return ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
   if (!isOwn && !authorize(request, scope, rule, principalText(owner))) return rule.errorCode;
   const parties = [owner, ...request.body.renewers.map(fromWire)];
   // A token logs in as the user with its owner's name, so an owner of another type would get that user's rights.

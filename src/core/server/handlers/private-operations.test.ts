@@ -27,6 +27,7 @@ const NOTED = /"noted":\{/;
 const CASES: Readonly<Record<string, Case>> = {
   includeClients: { order: true, rights: [["describe"]], answer: /"connections"/ },
   includeRetention: { order: true, rights: [["describe"]], answer: /"isHeld"/ },
+  includeAccess: { order: true, rights: [["describe"]], answer: /"superUsers"/ },
   backup: { rights: NODE, answer: /"isCommitting"/ },
   "undo list": { rights: [], answer: /"entries"/ },
   "undo restore": {

@@ -4,6 +4,7 @@ import type { Task } from "../../base/tasks.js";
 import { CLUSTER_NAME } from "../../metadata/acls.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { API_RULES, type Rule } from "../../security/authorizer-rules.js";
+import { configuredAccess } from "../../security/configured-access.js";
 import { UndoError } from "../../undo/errors.js";
 import type { Change } from "../audit/changes.js";
 import { beginRestore, finishRestore, noteOutcome, purgeKept } from "../controller/undo-decisions.js";
@@ -66,6 +67,11 @@ export const PRIVATE_OPERATIONS: {
   broker: [
     { field: "includeClients", needs: RULES.clients, handle: respondWithClients },
     { field: "includeRetention", needs: RULES.retention, handle: respondWithRetention },
+    {
+      field: "includeAccess",
+      needs: RULES.access,
+      handle: ({ request, scope }) => request.respond({ access: configuredAccess(scope.config) }),
+    },
     { field: "backup", needs: RULES.backup, handle: respondToBackup },
     // The list omits the topics that the client may not describe.
     { field: "undo", action: "list", needs: () => [], handle: asTask(list) },

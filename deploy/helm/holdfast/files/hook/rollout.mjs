@@ -6,6 +6,7 @@ import { list, release } from "./release.mjs";
 
 const { name, namespace, replicas, mode, clusterId, selector } = release;
 const NAME_LABEL = "app.kubernetes.io/name";
+const INSTANCE_LABEL = "app.kubernetes.io/instance";
 const REINSTALL = "Uninstall the release, which keeps its data, and install it again.";
 
 /**
@@ -13,10 +14,14 @@ const REINSTALL = "Uninstall the release, which keeps its data, and install it a
  * @type {() => Promise<KubernetesObject | null>}
  */
 export async function findStatefulSet() {
-  const { [NAME_LABEL]: chart, ...labels } = selector;
-  const sets = (await list("StatefulSet", labels)).filter(({ metadata }) => metadata.annotations?.["holdfast/mode"]);
+  const { [NAME_LABEL]: chart, [INSTANCE_LABEL]: instance, ...labels } = selector;
+  // Argo CD may overwrite the set's own label for the instance, but nobody can change its selector.
+  const sets = (await list("StatefulSet", labels)).filter(
+    ({ metadata, spec }) =>
+      metadata.annotations?.["holdfast/mode"] && spec.selector.matchLabels[INSTANCE_LABEL] === instance,
+  );
   // A parent chart can have several clusters, under different aliases.
-  const renamed = sets.find(({ metadata }) => !release.isSubchart || metadata.labels[NAME_LABEL] === chart);
+  const renamed = sets.find(({ spec }) => !release.isSubchart || spec.selector.matchLabels[NAME_LABEL] === chart);
   return sets.find(({ metadata }) => metadata.name === name) ?? renamed ?? null;
 }
 

@@ -5,6 +5,8 @@ import { isExtension } from "../../../protocol/sasl/oauth-bearer.js";
 import type { SettingProblem } from "../../problems.js";
 import type { SaslSettings } from "./mechanism.js";
 
+export const GROUPS_CLAIM = "holdfast.oauth.groups.claim.name";
+
 const PACKAGE = "org.apache.kafka.common.security.oauthbearer.";
 const UNSIGNED_VALIDATOR = `${PACKAGE}internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler`;
 const KEYS_URL = "sasl.oauthbearer.jwks.endpoint.url";
@@ -28,6 +30,7 @@ export function tokenRules(settings: SaslSettings): TokenRules | SettingProblem 
     return {
       kind: "unsigned",
       userClaim: options.get("unsecuredValidatorPrincipalClaimName") || "sub",
+      groupsClaim: values.optionalText(GROUPS_CLAIM),
       scopeClaim: options.get("unsecuredValidatorScopeClaimName") || "scope",
       requiredScopes: options.get("unsecuredValidatorRequiredScope")?.split(" ").filter(Boolean) ?? [],
       clockSkewMs,
@@ -55,6 +58,7 @@ export function tokenRules(settings: SaslSettings): TokenRules | SettingProblem 
     issuer,
     audiences: values.list("sasl.oauthbearer.expected.audience"),
     userClaim: values.text("sasl.oauthbearer.sub.claim.name"),
+    groupsClaim: values.optionalText(GROUPS_CLAIM),
     clockSkewMs: Math.max(0, values.number("sasl.oauthbearer.clock.skew.seconds")) * 1000,
   };
 }

@@ -1,0 +1,28 @@
+import type { NodeConfig } from "../config/node-config.js";
+import { jaasPropertyName } from "../config/security/jaas.js";
+import { listenerMechanisms, usesSasl } from "../config/security/login-settings.js";
+import { GROUPS_CLAIM } from "../config/security/mechanisms/oauth-settings.js";
+import { plainUsers } from "../config/security/mechanisms/passwords.js";
+import { parseSuperUsers } from "../config/security/super-users.js";
+import type { Apis, ResponseOf } from "../protocol/apis.js";
+
+/** The config that lists what seed files have granted. A new node or an empty disk knows nothing of earlier starts. */
+export const SEEDED_ACCESS = "holdfast.seeded.access";
+
+export type ConfiguredAccess = NonNullable<ResponseOf<typeof Apis.DescribeCluster>["access"]>;
+
+/** Returns the access that a node's file grants, without the passwords. */
+export function configuredAccess(config: NodeConfig): ConfiguredAccess {
+  const enabled = config.listeners
+    .filter(({ securityProtocol }) => usesSasl(securityProtocol))
+    .flatMap(({ name }) => listenerMechanisms(config, name).map((settings) => ({ ...settings, listener: name })));
+  return {
+    logins: enabled
+      .filter(({ mechanism }) => mechanism.passwordStore === "jaas")
+      .map((each) => ({ config: jaasPropertyName(each.listener, "PLAIN"), users: [...plainUsers(each).keys()] })),
+    superUsers: [...parseSuperUsers(config.text("super.users"))],
+    hasGroupsClaim: enabled.some(
+      ({ mechanism, values }) => mechanism.module === "oauthbearer" && values.optionalText(GROUPS_CLAIM),
+    ),
+  };
+}

@@ -1,0 +1,93 @@
+import { createHash } from "node:crypto";
+import { type Acl, describeAcls, EVERY_ACL, formatAcl } from "../../admin/access/acls.js";
+import { DeniedFailure } from "../../admin/access/rights.js";
+import { describeUsers } from "../../admin/access/users.js";
+import type { Admin } from "../../admin/admin.js";
+import { alterConfigs, configEntries } from "../../admin/configs.js";
+import { SEEDED_ACCESS } from "../../core/security/configured-access.js";
+import { Failure, NoResponseFailure } from "../../runtime/failure.js";
+import type { Seed } from "./seed-file.js";
+
+type Access = Pick<Seed, "users" | "acls">;
+type Warn = (text: string) => void;
+
+const ALL_BROKERS = { type: "broker", name: "" } as const;
+const DIGEST_CHARS = 8;
+
+/** Returns a seed's users and ACLs, without those that a seed has created before and somebody has deleted since. */
+export async function withoutDeleted(admin: Admin, seed: Access, warn: Warn): Promise<Access> {
+  const seeded = await readDigests(admin);
+  if (seeded.size === 0) return seed;
+  const users = (await describeUsers(admin)).map(({ user }) => user);
+  const acls = await describeAcls(admin, EVERY_ACL).catch((error: unknown) => {
+    // A cluster with users need not have an authorizer.
+    if (!(error instanceof Failure) || error.code !== "SECURITY_DISABLED") throw error;
+    return [];
+  });
+  const [existing, wanted] = [byDigest([...users, ...acls]), byDigest(entriesOf(seed))];
+  for (const digest of seeded) {
+    const entry = existing.get(digest) ?? wanted.get(digest);
+    if (entry === undefined || existing.has(digest) === wanted.has(digest)) continue;
+    const [name, noun] =
+      typeof entry === "string" ? [`User ${entry}`, "user"] : [`The ACL "${formatAcl(entry)}"`, "acl"];
+    warn(
+      wanted.has(digest)
+        ? `${name} was deleted, and is not seeded again. Remove it from the seed, or run \`holdfast ${noun} create\`.`
+        : `${name} is no longer in the seed, but still exists. To remove it, run \`holdfast ${noun} delete\`.`,
+    );
+  }
+  const isNew = (entry: string | Acl): boolean => !seeded.has(digestOf(entry));
+  return {
+    users: new Map([...seed.users].filter(([user]) => isNew(user) || users.includes(user))),
+    acls: seed.acls.filter(isNew),
+  };
+}
+
+/** Records in the cluster that these users and ACLs have been created. */
+export async function recordSeeded(admin: Admin, seed: Access, warn: Warn): Promise<void> {
+  const before = await readDigests(admin);
+  const after = new Set([...before, ...entriesOf(seed).map(digestOf)]);
+  if (after.size === before.size) return;
+  try {
+    await alterConfigs(admin, ALL_BROKERS, [{ name: SEEDED_ACCESS, value: [...after].join() }]);
+  } catch (error) {
+    if (!(error instanceof Failure) || error instanceof NoResponseFailure) throw error;
+    warn(
+      `Deleted users and ACLs will return unless they are removed from the seed, because ${SEEDED_ACCESS} cannot be set. ${error.message}`,
+    );
+  }
+}
+
+async function readDigests(admin: Admin): Promise<Set<string>> {
+  const entries = await configEntries(admin, ALL_BROKERS, [SEEDED_ACCESS]).catch((error: unknown) => {
+    // `recordSeeded` is denied too, and warns.
+    if (error instanceof DeniedFailure) return [];
+    throw error;
+  });
+  return new Set(entries.find(({ name }) => name === SEEDED_ACCESS)?.value?.split(","));
+}
+
+function entriesOf({ users, acls }: Access): (string | Acl)[] {
+  return [...users.keys(), ...acls];
+}
+
+function byDigest(entries: readonly (string | Acl)[]): Map<string, string | Acl> {
+  return new Map(entries.map((entry) => [digestOf(entry), entry]));
+}
+
+/** Clusters store these digests, so their derivation must never change. */
+function digestOf(entry: string | Acl): string {
+  const parts =
+    typeof entry === "string"
+      ? [entry]
+      : [
+          entry.permission,
+          entry.principal,
+          entry.host ?? "*",
+          entry.operation,
+          entry.resourceType,
+          entry.patternType,
+          entry.resourceName,
+        ];
+  return createHash("sha256").update(JSON.stringify(parts)).digest("base64url").slice(0, DIGEST_CHARS);
+}
