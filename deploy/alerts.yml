@@ -263,6 +263,13 @@ groups:
         annotations:
           summary: "Retention is held, so nothing expires."
           runbook: docs/guide/three-machines.md#retentionheld
+      - alert: BackupOld
+        expr: max by (cause) (holdfast_health{job="holdfast", cause="backup-old"}) > 0
+        for: 2m
+        labels: { severity: critical, wake: "no" }
+        annotations:
+          summary: "The last complete backup is overdue."
+          runbook: docs/guide/three-machines.md#backupold
       - alert: StoreFailing
         expr: holdfast_health{job="holdfast", cause="store-failing"} > 0
         for: 2m

@@ -93,10 +93,11 @@ export function summarizeDamage(reports: HealthReports, listsCutTails = false): 
 
 export function summarizeDisks(
   reports: HealthReports,
-): Pick<ClusterStatus, "fullDisks" | "kept" | "wrongClocks" | "isRetentionHeld" | "ackAfter"> {
+): Pick<ClusterStatus, "fullDisks" | "kept" | "wrongClocks" | "isRetentionHeld" | "ackAfter" | "backupAgeMs"> {
   const states = [...reports].flatMap(([broker, health]) =>
     typeof health === "number" || health.state === null ? [] : [{ broker, ...health.state }],
   );
+  const backupAges = states.map(({ backupAgeMs }) => backupAgeMs).filter((ms) => ms >= 0);
   const ackAfter = states.every(({ acksAfterSync }) => acksAfterSync) ? "fsync" : "write";
   return {
     fullDisks: states.flatMap(({ broker, fullDirectories }) => fullDirectories.map((path) => ({ broker, path }))),
@@ -107,6 +108,7 @@ export function summarizeDisks(
       typeof health === "number" || health.isClockTrusted ? [] : id,
     ),
     isRetentionHeld: states.some(({ isRetentionHeld }) => isRetentionHeld),
+    backupAgeMs: backupAges.length === 0 ? null : Math.min(...backupAges),
     ackAfter: states.length === 0 ? null : ackAfter,
   };
 }

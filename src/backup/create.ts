@@ -1,8 +1,8 @@
 import type { Admin } from "../admin/admin.js";
-import { type Cut, takeCut } from "../admin/backup/cut.js";
+import { type Cut, type CutLog, type CutSource, Cutter } from "../admin/backup/cut.js";
 import { CHUNK_BYTES, type CopyContext, type EarlierLog, LogCopy } from "../admin/backup/log-copy.js";
 import { LogReader } from "../admin/backup/log-reader.js";
-import { keyOf, type Manifest, type SavedLog } from "../admin/backup/manifest.js";
+import { keyOf, type LogName, type Manifest, type SavedLog } from "../admin/backup/manifest.js";
 import { newUuid } from "../cluster/engines/meta-properties.js";
 import { nameOf } from "../core/base/topic-partition.js";
 import { ConfigResource } from "../core/metadata/image.js";
@@ -10,7 +10,9 @@ import { hasClusterHold } from "../core/metadata/retention-hold.js";
 import { loadDigest } from "../runtime/codecs/digest.js";
 import { Failure, NoResponseFailure } from "../runtime/failure.js";
 import { RELEASE } from "../runtime/release.js";
+import { isCompacted } from "./early-deletions.js";
 import { History } from "./history.js";
+import { inParallel } from "./parallel.js";
 import { type Removal, RepositoryWriter } from "./repository-writer.js";
 import { requireRestorable } from "./restored-records.js";
 import type { BackupStore } from "./store.js";
@@ -26,6 +28,8 @@ export interface CreateOptions {
   readonly localOnly?: boolean;
   /** Number of backups to keep, including the new one. Default: all. */
   readonly keep?: number;
+  /** Default: the cuts of a Holdfast cluster. */
+  readonly source?: CutSource;
   /** Called with the size of each piece that was copied. */
   onProgress?(bytes: number): void;
 }
@@ -40,7 +44,8 @@ export interface CreatedBackup {
 
 /**
  * Adds a backup of a running cluster to a store. If it fails, the earlier backups are unchanged. Remote records that
- * cannot be read do not fail it, but are listed in the manifest's `missing`.
+ * cannot be read do not fail it, but are listed in the manifest's `missing`. A partition without a leader keeps its
+ * previous copy.
  */
 export async function createBackup(
   admin: Admin,
@@ -49,20 +54,24 @@ export async function createBackup(
 ): Promise<CreatedBackup> {
   const unlock = await store.lock();
   try {
-    const cut = await takeCut(admin);
+    const source = options.source ?? new Cutter(admin);
+    const cut = await source.take();
+    const unused = { kind: "unused", nowMs: cut.earliestMs } as const;
     // A backup that is refused must not claim the store for its cluster.
     requireRestorable(cut.image);
     return await RepositoryWriter.use(store, cut.clusterId, async (writer) => {
       const history = await History.read(writer.repository);
       await history.requireSameCluster(cut);
       // A killed backup may have left objects behind, whose space this one needs.
-      const before = await writer.remove({ kind: "unused" });
-      const created = await addBackup(admin, writer, history, cut, options).catch(async (error: unknown) => {
-        await writer.remove({ kind: "unused" });
-        throw error;
-      });
+      const before = await writer.remove(unused);
+      const created = await addBackup(admin, writer, history, cut, { ...options, source }).catch(
+        async (error: unknown) => {
+          await writer.remove(unused);
+          throw error;
+        },
+      );
       const { keep } = options;
-      const after = await writer.remove(keep === undefined ? { kind: "unused" } : { kind: "rotation", keep });
+      const after = await writer.remove(keep === undefined ? unused : { ...unused, kind: "rotation", keep });
       return { ...created, removals: [before, after] };
     });
   } finally {
@@ -75,13 +84,12 @@ async function addBackup(
   writer: RepositoryWriter,
   history: History,
   firstCut: Cut,
-  options: CreateOptions,
+  options: CreateOptions & { readonly source: CutSource },
 ): Promise<Omit<CreatedBackup, "removals">> {
   let copiedBytes = 0;
   const context: CopyContext = {
     admin,
     reader: new LogReader(admin, loadDigest()),
-    buffer: new Uint8Array(CHUNK_BYTES),
     isLocalOnly: options.localOnly === true,
     write(bytes) {
       copiedBytes += bytes.length;
@@ -89,7 +97,9 @@ async function addBackup(
       return writer.write(bytes);
     },
   };
-  const { cut, copies } = await copyLogs(context, firstCut, await history.logs(options.full !== true));
+  const earlier = await history.logs(options.full !== true);
+  const { lanes = 1 } = writer.repository.store;
+  const { cut, copies } = await copyLogs(context, { source: options.source, lanes }, firstCut, earlier);
   await history.requireSameCluster(cut);
   const lost = new Map<number, string[]>();
   const addLost = (id: number, what: string): void => void lost.set(id, [...(lost.get(id) ?? []), what]);
@@ -103,6 +113,7 @@ async function addBackup(
       for (const id of copies[at].moreCompleteBackups()) addLost(id, `records that ${nameOf(log)} has given up`);
     return { topic, topicId, partition, start: copies[at].start, end, chunks: copies[at].chunks, ...retention };
   });
+  for (const name of cut.offline) logs.push(carriedForward(name, earlier.get(keyOf(name))?.[0]));
   const manifest = {
     id: history.nextId,
     release: RELEASE,
@@ -117,9 +128,15 @@ async function addBackup(
     missing: copies.flatMap(({ missing }) => missing ?? []),
     losses: await history.losses({ ...cut, logs }, lost),
     deletions: await history.deletions(cut, logs),
+    ...(cut.flaw !== null && { flaw: cut.flaw }),
   };
   await writer.commit(manifest);
   return { manifest, copiedBytes };
+}
+
+function carriedForward(name: LogName, earlier: EarlierLog | undefined): SavedLog {
+  const { start = 0, present: chunks = [], retention } = earlier ?? {};
+  return { ...name, start, end: chunks.at(-1)?.end ?? start, chunks, ...(retention && { retention }) };
 }
 
 /**
@@ -128,36 +145,48 @@ async function addBackup(
  */
 async function copyLogs(
   context: CopyContext,
+  { source, lanes }: { readonly source: CutSource; readonly lanes: number },
   firstCut: Cut,
   earlier: ReadonlyMap<string, readonly EarlierLog[]>,
 ): Promise<{ cut: Cut; copies: LogCopy[] }> {
   const started = new Map<string, LogCopy>();
-  for (let cut = firstCut, pass = 1; ; pass++) {
-    const copies: LogCopy[] = [];
+  const buffers = Array.from({ length: lanes }, () => new Uint8Array(CHUNK_BYTES));
+  const copyOf = (log: CutLog): LogCopy => {
+    const copy = started.get(keyOf(log)) ?? new LogCopy(context, earlier.get(keyOf(log)) ?? []);
+    started.set(keyOf(log), copy);
+    return copy;
+  };
+  const advance = async (logs: readonly CutLog[]): Promise<string | null> => {
     let problem: string | null = null;
     const silent = new Set<number>();
-    for (const log of cut.logs) {
-      if (silent.has(log.leader)) continue;
-      const copy = started.get(keyOf(log)) ?? new LogCopy(context, earlier.get(keyOf(log)) ?? []);
-      started.set(keyOf(log), copy);
-      copies.push(copy);
+    await inParallel(logs, lanes, async (log, lane) => {
+      if (silent.has(log.leader)) return;
       try {
-        problem = (await copy.advance(log)) ?? problem;
+        problem = (await copyOf(log).advance(log, buffers[lane])) ?? problem;
       } catch (error) {
         if (!(error instanceof NoResponseFailure)) throw error;
         // Do not wait for the same broker again for each of its partitions.
         silent.add(log.leader);
         problem = error.message;
       }
-    }
-    if (problem === null) return { cut, copies };
+    });
+    return problem;
+  };
+  for (let cut = firstCut, pass = 1; ; pass++) {
+    const { logs, image } = cut;
+    const isCleaned = (log: CutLog): boolean => log.cleanedOffset > 0 || isCompacted(image, log.topic);
+    // Compacted logs need a pass that is shorter than the time between two cleanings, so the others wait for that.
+    const problem = (await advance(logs.filter(isCleaned))) ?? (await advance(logs.filter((log) => !isCleaned(log))));
+    if (problem === null) return { cut, copies: logs.map(copyOf) };
     if (pass === MAX_PASSES)
       throw new Failure(
         `The backup failed after ${pass} attempts. ${problem}`,
         "Check `holdfast status`, and try again.",
       );
     await context.admin.runtime.pause((pass - 1) * PASS_PAUSE_MS);
-    cut = await takeCut(context.admin);
+    cut = await source.take();
+    // The source may have its own connections, and this client must know the leaders too.
+    await context.admin.metadata([]);
     if (cut.clusterId !== firstCut.clusterId) throw new Failure("The cluster was replaced during the backup.");
     requireRestorable(cut.image);
   }

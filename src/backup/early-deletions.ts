@@ -19,7 +19,7 @@ export interface EarlyDeletion {
 /**
  * Returns the records of a backup that the cluster has deleted since, although the limits at the time of that backup
  * would have kept them. A switch to compaction counts at once, because the cleaner may run only after the next backup.
- * `logs` are those of the new backup, in the order of the cut's.
+ * `logs` are those of the new backup, in the order of the cut's, and then the offline ones.
  */
 export async function findEarlyDeletions(
   repository: Repository,
@@ -27,7 +27,9 @@ export async function findEarlyDeletions(
   cut: Cut,
   logs: readonly SavedLog[],
 ): Promise<EarlyDeletion[]> {
-  const current = new Map(logs.map((log, at) => [keyOf(log), { ...log, first: cut.logs[at].logStartOffset }]));
+  const current = new Map(
+    logs.map((log, at) => [keyOf(log), { ...log, first: cut.logs.at(at)?.logStartOffset ?? log.start }]),
+  );
   const found: EarlyDeletion[] = [];
   for (const log of older.logs) {
     const now = current.get(keyOf(log));
@@ -59,7 +61,7 @@ export async function findEarlyDeletions(
 }
 
 /** A default in the brokers' files is not known here. */
-function isCompacted({ configs }: MetadataImage, topic: string): boolean {
+export function isCompacted({ configs }: MetadataImage, topic: string): boolean {
   const policy =
     configs.of(ConfigResource.topic, topic).get("cleanup.policy") ??
     configs.of(ConfigResource.broker, "").get("log.cleanup.policy");

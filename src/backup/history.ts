@@ -72,9 +72,10 @@ export class History {
     const found = new Map<string, EarlierLog[]>();
     for (const { id: backupId, logs } of new Set(bases.filter((each) => each !== undefined))) {
       for (const log of logs) {
-        const absent = isReusable ? log.chunks.findIndex((chunk) => !isPresent(chunk)) : 0;
-        const reusable = absent < 0 ? log.chunks : log.chunks.slice(0, absent);
-        found.set(keyOf(log), [...(found.get(keyOf(log)) ?? []), { ...log, backupId, reusable }]);
+        const absent = log.chunks.findIndex((chunk) => !isPresent(chunk));
+        const present = absent < 0 ? log.chunks : log.chunks.slice(0, absent);
+        const reusable = isReusable ? present : [];
+        found.set(keyOf(log), [...(found.get(keyOf(log)) ?? []), { ...log, backupId, present, reusable }]);
       }
     }
     return found;

@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { encodeManifest, type Manifest, objectsOf, type StoredObject, sha256Of } from "../admin/backup/manifest.js";
 import { assert } from "../core/base/assert.js";
 import { Failure } from "../runtime/failure.js";
+import { inParallel } from "./parallel.js";
 import { manifestName, objectName, Repository, stampOf } from "./repository.js";
 import { type Candidate, type Kept, planRotation } from "./rotation.js";
 import { type BackupStore, OBJECTS, STAMP } from "./store.js";
@@ -10,14 +11,18 @@ import { type BackupStore, OBJECTS, STAMP } from "./store.js";
 const WRITER = ".latest-writer";
 /** Number of objects that are removed after each check that no other writer has started. */
 const OBJECTS_PER_CHECK = 100;
+/** The folder with the lists of objects whose backups were rotated out. Each list is named after its time. */
+const RETIRED = "retired";
+/** Time for which those objects stay, because a restore may still be reading them, in ms. */
+export const GRACE_MS = 86_400_000;
 
 export type RemovalReason =
   /** `--keep` allows it. */
-  | { readonly kind: "rotation"; readonly keep: number }
-  /** The user has named the backup. */
+  | { readonly kind: "rotation"; readonly keep: number; readonly nowMs: number }
+  /** The user has named the backup, and gets all unused space back immediately. */
   | { readonly kind: "request"; readonly id: number }
   /** No backup needs the objects. */
-  | { readonly kind: "unused" };
+  | { readonly kind: "unused"; readonly nowMs: number };
 
 export interface Removal {
   readonly reason: RemovalReason["kind"];
@@ -35,6 +40,7 @@ export class RepositoryWriter {
   readonly repository: Repository;
   private readonly store: BackupStore;
   private readonly name = randomUUID();
+  private readonly writes = new Map<string, Promise<void>>();
 
   private constructor(repository: Repository) {
     this.repository = repository;
@@ -66,7 +72,11 @@ export class RepositoryWriter {
   /** Stores an object. An existing copy is replaced, because it may be damaged. */
   async write(bytes: Uint8Array): Promise<StoredObject> {
     const object = { sha256: sha256Of(bytes), bytes: bytes.length };
-    await this.store.put(objectName(object), bytes);
+    const name = objectName(object);
+    // Two partitions can have the same bytes, and a directory cannot write one name twice at a time.
+    const write = this.writes.get(name) ?? this.store.put(name, bytes).finally(() => this.writes.delete(name));
+    this.writes.set(name, write);
+    await write;
     return object;
   }
 
@@ -96,26 +106,65 @@ export class RepositoryWriter {
         ? await this.checkedRotation(ids, sizes, reason.keep)
         : { backups: reason.kind === "request" ? [reason.id] : [], kept: [] };
     const remaining = ids.filter((id) => !backups.includes(id));
-    if (backups.length > 0) {
-      assert(reason.kind === "request" || remaining.length > 0, "only a request may remove the last backup");
-      await this.requireLatest();
-      await this.record(remaining);
-      await store.remove(backups.map(manifestName));
-    }
     const unused = new Map(sizes);
-    for (const id of remaining.reverse()) {
+    for (const id of remaining.toReversed()) {
       if (unused.size === 0) break;
       const manifest = await repository.manifest(id);
       if (manifest === null) unused.clear();
       else for (const object of objectsOf(manifest)) unused.delete(objectName(object));
     }
-    const names = [...unused.keys()];
-    for (let at = 0; at < names.length; at += OBJECTS_PER_CHECK) {
+    const { spared, expired } = await this.retired(reason.kind === "request" ? Number.POSITIVE_INFINITY : reason.nowMs);
+    if (backups.length > 0) {
+      assert(reason.kind === "request" || remaining.length > 0, "only a request may remove the last backup");
       await this.requireLatest();
-      await store.remove(names.slice(at, at + OBJECTS_PER_CHECK));
+      if (reason.kind !== "request")
+        for (const name of await this.retire(backups, unused, reason.nowMs)) spared.add(name);
+      await this.record(remaining);
+      await store.remove(backups.map(manifestName));
     }
+    for (const name of spared) unused.delete(name);
+    await this.removeObjects([...unused.keys()]);
+    await this.removeObjects(expired);
     const bytes = [...unused.values()].reduce((sum, size) => sum + size, 0);
-    return { reason: reason.kind, backups, objects: names.length, bytes, kept };
+    return { reason: reason.kind, backups, objects: unused.size, bytes, kept };
+  }
+
+  private async removeObjects(names: readonly string[]): Promise<void> {
+    const { store } = this;
+    const groups = Array.from({ length: Math.ceil(names.length / OBJECTS_PER_CHECK) }, (_, at) =>
+      names.slice(at * OBJECTS_PER_CHECK, (at + 1) * OBJECTS_PER_CHECK),
+    );
+    await inParallel(groups, store.lanes ?? 1, async (group) => {
+      await this.requireLatest();
+      await store.remove(group);
+    });
+  }
+
+  /** Lists the objects that only these backups need, and returns their names. */
+  private async retire(
+    ids: readonly number[],
+    unused: ReadonlyMap<string, number>,
+    nowMs: number,
+  ): Promise<Set<string>> {
+    const names = new Set<string>();
+    for (const id of ids)
+      for (const name of objectsOf(await this.repository.choose(id)).map(objectName))
+        if (unused.has(name)) names.add(name);
+    if (names.size > 0)
+      await this.store.put(`${RETIRED}/${Math.round(nowMs)}-${ids[0]}.txt`, Buffer.from([...names].join("\n")));
+    return names;
+  }
+
+  /** Returns the retired objects that must stay, and the lists whose time is over. */
+  private async retired(nowMs: number): Promise<{ spared: Set<string>; expired: string[] }> {
+    const { store } = this;
+    const [spared, expired] = [new Set<string>(), [] as string[]];
+    await inParallel([...(await store.list(RETIRED)).keys()], store.lanes ?? 1, async (list) => {
+      if (Number(/\/(\d+)-\d+\.txt$/.exec(list)?.[1]) + GRACE_MS <= nowMs) expired.push(list);
+      else
+        for (const name of new TextDecoder().decode((await store.get(list)) ?? undefined).split("\n")) spared.add(name);
+    });
+    return { spared, expired };
   }
 
   /** Plans a rotation, and reads back the objects by which the remaining backups differ from the removed ones. */

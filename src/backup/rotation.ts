@@ -1,6 +1,7 @@
-import { type Deletion, type Loss, lacks, type Manifest } from "../admin/backup/manifest.js";
+import { type Deletion, flawOf, type Loss, lacks, type Manifest } from "../admin/backup/manifest.js";
 
-const NOT_REPLACED = "Older backups are kept, because later ones lack remote records, SCRAM users or files.";
+const NOT_REPLACED =
+  "Older backups are kept, because later ones are incomplete, or lack remote records, SCRAM users or files.";
 
 /** A manifest without its list of chunks, which can be large. */
 export interface Candidate extends Omit<Manifest, "logs"> {
@@ -35,7 +36,7 @@ export function planRotation(
     const detail = `Backup ${id} and those before it are kept, because later backups lack ${what}.`;
     return { id, reason: "loss", detail };
   });
-  const complete = all.filter((each) => !lacks(each, "unreadable") && each.hasAllObjects);
+  const complete = all.filter((each) => flawOf(each) === null && each.hasAllObjects);
   const backups: number[] = [];
   for (const old of all.slice(0, -keep)) {
     const { id } = old;

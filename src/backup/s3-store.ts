@@ -9,6 +9,8 @@ import { LEASE_MS, LEASE_PREFIX, STAMP } from "./store.js";
 
 /** Keeps backups under a prefix of an S3 bucket, in the same layout as in a directory. */
 export class S3Store extends ObjectBackups<S3Objects> {
+  readonly lanes = 8;
+
   constructor(place: S3Settings) {
     super(new S3Objects(place));
   }

@@ -5,10 +5,12 @@ import { GROUP_COORDINATOR, SHARE_COORDINATOR } from "../core/metadata/coordinat
 import type { MetadataImage } from "../core/metadata/image.js";
 import { isControl, isTransactional, producerEpoch, producerId } from "../core/protocol/records/batch.js";
 import { buildEndTransactionMarker } from "../core/protocol/records/control.js";
+import { SCHEMAS_TOPIC } from "../core/replication/conditional-append.js";
 import type { EpochEntry } from "../core/storage/leader-epochs.js";
 import { decodeProducerSnapshot } from "../core/storage/producers/producer-snapshot.js";
 import { batchesOf } from "../core/tiers/saved/format.js";
 import { Positions } from "../core/tiers/saved/positions.js";
+import { SchemaIds } from "./schema-ids.js";
 import { SavedShareGroups } from "./share-groups.js";
 
 export type Contents = Pick<Manifest, "restoredClusterId" | "takenAt" | "logs">;
@@ -73,9 +75,11 @@ export abstract class SavedCluster<C extends Contents = Contents> {
     }
     const remote = this.remotePartOf(log);
     const openEpochs = remote === null ? new Map<number, number>() : openTransactions(remote.producers, ports);
+    const schemas = log.topic === SCHEMAS_TOPIC && log.partition === 0 ? new SchemaIds(ports) : null;
     const track = (batch: Uint8Array): void => {
       if (isControl(batch, 0)) openEpochs.delete(producerId(batch, 0));
       else if (isTransactional(batch, 0)) openEpochs.set(producerId(batch, 0), producerEpoch(batch, 0));
+      schemas?.replay(batch);
       visit(batch);
     };
     await this.readSaved(log, track, true);
@@ -84,6 +88,7 @@ export abstract class SavedCluster<C extends Contents = Contents> {
       const marker = { producerId: id, producerEpoch: epoch, coordinatorEpoch: 0, commit: false };
       visit(buildEndTransactionMarker({ ...added, ...marker, baseOffset: offset++ }, ports));
     }
+    for (const batch of batchesOf(schemas?.toRecords() ?? [], { ...added, baseOffset: offset }, ports)) visit(batch);
   }
 
   private async readShareGroups(): Promise<SavedShareGroups> {

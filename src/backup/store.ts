@@ -7,6 +7,8 @@ export interface BackupStore {
   readonly location: string;
   /** Whether the place compares each object with its checksum as it stores it. */
   readonly verifiesWrites?: boolean;
+  /** Number of objects that are best read or written at a time. Default: 1. */
+  readonly lanes?: number;
   /** Returns the sizes of the objects directly in `folder`, by their full names. */
   list(folder: string): Promise<Map<string, number>>;
   /** Returns an object, or null if it does not exist. */

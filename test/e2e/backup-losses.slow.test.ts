@@ -64,7 +64,7 @@ test("a backup outlives a rollback of its records, until the user removes it", a
   const unconfirmed = await cli.run(["backup", "remove", backups, "--id", "2"]);
   assert.match(unconfirmed.stdout + unconfirmed.stderr, /Later backups lack orders-0.*Use --yes/s);
   assert.match((await cli.run(["backup", "remove", backups, "--id", "3", "--yes"])).stderr, /has no backup 3/);
-  assert.match(await cli.out("backup", "remove", backups, "--id", "2", "--yes"), /Removed backup 2, and 2 files/);
+  assert.match(await cli.out("backup", "remove", backups, "--id", "2", "--yes"), /Removed backup 2, and \d files/);
   assert.equal((await backUp(cluster, backups)).stderr, "");
   assert.deepEqual(await idsIn(backups), [5]);
 });

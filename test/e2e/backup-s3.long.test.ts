@@ -83,7 +83,7 @@ describe("backups on an S3 server", { skip: toolSkipReason("micromamba", "--vers
     assert.deepEqual(removed, [1]);
     const keys = await keysIn("team/kafka/");
     assert.deepEqual(
-      keys.filter((key) => !key.startsWith("objects/")),
+      keys.filter((key) => !/^(objects|retired)\//.test(key)),
       ["backups/000002.json", "holdfast-backup.json"],
     );
     assert.deepEqual((await json(["verify", place])).problems, []);

@@ -262,16 +262,18 @@ test("a full disk fails the backup, and leaves the previous one intact", async (
   assert.match(await cli.out("backup", "verify", disk.path), /^Verified backup 1 /);
 });
 
-test("a restored cluster decodes its records, and continues the ids of its schemas", async (context) => {
+test("a restored cluster decodes its records, and skips the schema ids that the lost one may have issued", async (context) => {
   const { cluster, create } = await start(context, {});
   await registerSchema(cluster.registryUrl, "orders-value", { schema: ORDER_SCHEMA });
+  await registerSchema(cluster.registryUrl, ":.team:a", { schema: ORDER_SCHEMA });
   await cluster.produce("orders", [{ value: { id: 7 } }], { schema: "orders-value" });
   const [directory, dataDir] = [newDirectory(), newDirectory()];
   await cli.out(...create(directory));
   await cli.out("backup", "restore", directory, "--data-dir", dataDir);
   const { cluster: restored } = await start(context, { dataDir });
   assert.deepEqual((await restored.records("orders"))[0].json(), { id: 7 });
-  assert.equal(await registerSchema(restored.registryUrl, "orders-key", { schema: '"int"' }), 2);
+  assert.equal(await registerSchema(restored.registryUrl, "orders-key", { schema: '"int"' }), 100_002);
+  assert.equal(await registerSchema(restored.registryUrl, ":.team:b", { schema: '"int"' }), 100_002);
 });
 
 test("a restore spreads the leaders, keeps cordons, and ends moves with their throttles", async (context) => {

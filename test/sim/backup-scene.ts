@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import type { Admin } from "../../src/admin/admin.js";
+import type { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
+import { RecordSender } from "../../src/admin/records/record-sender.js";
 import { createTopic } from "../../src/admin/topics/topics.js";
 import { Backup } from "../../src/backup/backup.js";
 import { type CreateOptions, createBackup } from "../../src/backup/create.js";
@@ -21,7 +24,7 @@ export class Scene {
     this.remote = remote;
   }
 
-  static async start(): Promise<Scene> {
+  static async start(more: Record<string, string> = {}): Promise<Scene> {
     const remotes: SimStore[] = [];
     const simulated = await SimulatedConsole.start(({ simulation }, properties) => {
       remotes[0] ??= new SimStore(simulation, new SeededRandom(1));
@@ -31,7 +34,7 @@ export class Scene {
         "rsm.config.dir": "/remote",
         "rlmm.config.remote.log.metadata.topic.num.partitions": "1",
       };
-      return { tieredStorage: remotes[0].port, properties: { ...properties, ...tiers } };
+      return { tieredStorage: remotes[0].port, properties: { ...properties, ...tiers, ...more } };
     });
     const scene = new Scene(simulated, remotes[0]);
     await scene.create("orders");
@@ -39,9 +42,13 @@ export class Scene {
     return scene;
   }
 
-  async create(name: string, configs: Record<string, string> = { "min.insync.replicas": "1" }): Promise<void> {
+  async create(
+    name: string,
+    configs: Record<string, string> = { "min.insync.replicas": "1" },
+    replicas = [1],
+  ): Promise<void> {
     const spec = { name, partitions: null, replicationFactor: null };
-    await this.simulated.admin((admin) => createTopic(admin, spec, configs, false, [[1]]));
+    await this.simulated.admin((admin) => createTopic(admin, spec, configs, false, [replicas]));
   }
 
   async send(topic: string, count: number): Promise<void> {
@@ -49,6 +56,18 @@ export class Scene {
       await this.simulated.route("/api/messages/send", { topic, partition: 0, value: "x".repeat(900) });
     // Closed segments of a tiered topic leave the disk in this time.
     await this.simulated.pass(topic === "archive" ? 10_000 : 0);
+  }
+
+  async write(
+    admin: Admin,
+    topic: string,
+    key: string,
+    value: string | null,
+    transaction?: ProducerTransaction,
+  ): Promise<void> {
+    const sender = new RecordSender(admin, topic, await admin.runtime.recordPorts(), 0, { transaction });
+    await sender.open();
+    await sender.send([{ key: Buffer.from(key), value: value === null ? null : Buffer.from(value) }]);
   }
 
   async backUp(options: CreateOptions = { keep: 1 }) {

@@ -143,7 +143,7 @@ test("a backup continues from the new leader if a leader hangs during the copy",
   assert.deepEqual(await restoredValues(store), ["first"]);
 });
 
-test("an offline partition fails a backup, and after an unclean election the next one follows the new log", async () => {
+test("a lost quorum fails a backup, and after an unclean election the next one follows the new log", async () => {
   const configs = { "min.insync.replicas": "1", "unclean.leader.election.enable": "true" };
   const simulated = await startWith("orders:1:2", configs, [[1, 2]]);
   const [first, second] = simulated.cluster.brokers;

@@ -4,7 +4,7 @@ import type { BackupStore } from "../../src/backup/store.js";
 export class MemoryStore implements BackupStore {
   readonly location = "memory";
   readonly objects = new Map<string, Uint8Array>();
-  beforePut: (name: string) => Promise<void> | void = () => undefined;
+  beforePut: (name: string, bytes: Uint8Array) => Promise<void> | void = () => undefined;
 
   /** Runs `action` once, when the next backup has taken its cut and stores its first records. */
   interject(action: () => Promise<void> | void): void {
@@ -25,7 +25,7 @@ export class MemoryStore implements BackupStore {
   }
 
   async put(name: string, bytes: Uint8Array): Promise<void> {
-    await this.beforePut(name);
+    await this.beforePut(name, bytes);
     this.objects.set(name, new Uint8Array(bytes));
   }
 

@@ -1,3 +1,4 @@
+import { nameOf } from "../../core/base/topic-partition.js";
 import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
 import {
   GROUP_COORDINATOR,
@@ -11,15 +12,17 @@ import { Apis } from "../../core/protocol/apis.js";
 import type { DescribeClusterResponse } from "../../core/protocol/messages/60-describe-cluster.js";
 import { SCHEMAS_TOPIC } from "../../core/replication/conditional-append.js";
 import { decodeBootstrap } from "../../core/server/bootstrap-file.js";
+import { abbreviate } from "../../core/server/health/findings.js";
 import { MAX_HOLD_MS } from "../../core/transactions/commit-gate.js";
 import { NodeCompression } from "../../runtime/codecs/compression.js";
 import { Failure, NoResponseFailure } from "../../runtime/failure.js";
 import { onCluster } from "../access/rights.js";
 import { type Admin, throwIfError } from "../admin.js";
 import type { BrokerLink } from "../client/broker-link.js";
-import { keyOf } from "./manifest.js";
+import { keyOf, type LogName } from "./manifest.js";
 
 type BrokerState = NonNullable<DescribeClusterResponse["backup"]> & { readonly clusterId: string };
+type Order = Partial<Record<"holdCommits" | "includeMetadata" | "onlyInternal", boolean>>;
 type LeaderState = BrokerState["partitions"][number];
 
 /** A partition as its leader reported it for a cut. */
@@ -39,6 +42,10 @@ export interface Cut extends Pick<BrokerState, "clusterId" | "metadata" | "lacks
   readonly earliestMs: number;
   readonly image: MetadataImage;
   readonly logs: readonly CutLog[];
+  /** The partitions that have no leader, and are therefore not in `logs`. */
+  readonly offline: readonly LogName[];
+  /** Why the cut may lack records or split transactions, as a clause; null if it is complete. */
+  readonly flaw: string | null;
 }
 
 const POSITION_TOPICS: ReadonlySet<string> = new Set([GROUP_COORDINATOR.topic, SHARE_COORDINATOR.topic]);
@@ -46,80 +53,147 @@ const RESPONSE_TIMEOUT_MS = 5_000;
 const RETRY_LIMIT_MS = 60_000;
 const RETRY_PAUSE_MS = 200;
 const MARKER_POLL_MS = 2;
+/** Largest share of the time for which commits are delayed, and the delay that can be saved up, in ms. */
+const HOLD_SHARE = 0.05;
+const SAVED_HOLD_MS = 2 * MAX_HOLD_MS;
 
-/** Takes a cut of a running cluster. Waits while leaders change, and throws a `Failure` after a minute. */
-export async function takeCut(admin: Admin): Promise<Cut> {
-  const { runtime } = admin;
-  for (const deadline = runtime.wallMs() + RETRY_LIMIT_MS; ; ) {
-    const startMs = runtime.wallMs();
-    const result = await attempt(admin).catch((error: unknown) => {
-      if (error instanceof NoResponseFailure) return error.message;
-      throw error;
-    });
-    if (typeof result !== "string") return result;
-    if (runtime.wallMs() > deadline)
-      throw new Failure(`The cluster cannot be backed up now. ${result}`, "`holdfast status` shows what it lacks.");
-    // Leave the producers at least as much time as the attempt may have taken from them.
-    const heldMs = Math.min(runtime.wallMs() - startMs, MAX_HOLD_MS);
-    await runtime.pause(heldMs + RETRY_PAUSE_MS + runtime.below(RETRY_PAUSE_MS));
+export interface CutSource {
+  /** Takes a cut. Throws a `Failure` if the cluster gives not even an incomplete one. */
+  take(): Promise<Cut>;
+}
+
+/** The brokers' states at the steps of one attempt. */
+interface Survey extends Record<"first" | "positions" | "records" | "after", readonly BrokerState[]> {
+  readonly takenAt: number;
+  readonly flaw: string | null;
+}
+
+/** Takes cuts of a running Holdfast cluster, one at a time. */
+export class Cutter implements CutSource {
+  private readonly admin: Admin;
+  private readonly patienceMs: number;
+  private queue: Promise<unknown> = Promise.resolve();
+  private wasIncomplete = false;
+  /** Time at which the delays so far are down to their share, on the monotonic clock in ms. */
+  private paidOffMs = Number.NEGATIVE_INFINITY;
+
+  /** `patienceMs` is how long to try for a complete cut, unless the previous one was incomplete too. */
+  constructor(admin: Admin, patienceMs = RETRY_LIMIT_MS) {
+    this.admin = admin;
+    this.patienceMs = patienceMs;
+  }
+
+  take(): Promise<Cut> {
+    const next = (): Promise<Cut> => this.retry();
+    const cut = this.queue.then(next, next);
+    this.queue = cut;
+    return cut;
+  }
+
+  private nowMs(): number {
+    return this.admin.runtime.monotonicNs() / 1e6;
+  }
+
+  private async retry(): Promise<Cut> {
+    const { runtime } = this.admin;
+    for (const deadline = this.nowMs() + this.patienceMs; ; ) {
+      const result = await this.attempt().catch((error: unknown) => {
+        if (error instanceof NoResponseFailure) return error.message;
+        throw error;
+      });
+      const isLate = this.nowMs() > deadline;
+      if (typeof result !== "string" && (result.flaw === null || this.wasIncomplete || isLate)) {
+        this.wasIncomplete = result.flaw !== null;
+        return result;
+      }
+      if (isLate)
+        throw new Failure(`The cluster cannot be backed up now. ${result}`, "`holdfast status` shows what it lacks.");
+      await runtime.pause(RETRY_PAUSE_MS + runtime.below(RETRY_PAUSE_MS));
+    }
+  }
+
+  /** Returns a cut, or the reason to try again. */
+  private async attempt(): Promise<Cut | string> {
+    const { admin } = this;
+    const ids = (await admin.metadata([])).brokers.map(({ nodeId }) => nodeId);
+    if (ids.length === 0) return "No broker is ready.";
+    const links = await Promise.all(ids.map((id) => admin.broker(id)));
+    const survey = await this.survey(links);
+    const { after, takenAt } = survey;
+    // A replaced leader may not know it yet, but its successor does, and so has newer metadata.
+    const offsets = after.map(({ metadataOffset }) => metadataOffset);
+    const newest = links[offsets.indexOf(Math.max(...offsets))];
+    const { clusterId, metadata, lacksUsers } = await queryState(newest, { includeMetadata: true, onlyInternal: true });
+    const image = imageFromSnapshot(decodeBootstrap(metadata, { compression: new NodeCompression() }), 0, 0);
+    for (const { id, fenced } of image.cluster.brokers.values()) {
+      if (!fenced && !ids.includes(id)) return `Broker ${id} is not reachable through this listener.`;
+    }
+    const { logs, offline } = logsIn(image, survey);
+    const earliestMs = Math.min(takenAt, ...after.flatMap(({ timeMs }) => (timeMs < 0 ? [] : timeMs)));
+    const flaw = offlineFlaw(offline) ?? survey.flaw;
+    return { clusterId, metadata, lacksUsers, takenAt, earliestMs, image, logs, offline, flaw };
+  }
+
+  private async survey(links: readonly BrokerLink[]): Promise<Survey> {
+    const { runtime } = this.admin;
+    const ask = (order: Order): Promise<BrokerState[]> => Promise.all(links.map((link) => queryState(link, order)));
+    const hasCommit = (states: readonly BrokerState[]): boolean => states.some(({ isCommitting }) => isCommitting);
+    // Delay no commit unless all brokers respond.
+    const first = await ask({});
+    const [takenAt, startMs] = [Math.round(runtime.wallMs()), this.nowMs()];
+    // Without the delay, an attempt succeeds only if no transaction happens to commit.
+    const holdCommits = (this.paidOffMs - startMs) * HOLD_SHARE < SAVED_HOLD_MS;
+    const brief = { holdCommits, onlyInternal: true };
+    let before: BrokerState[];
+    let positions: BrokerState[];
+    let records: BrokerState[];
+    let after: BrokerState[];
+    try {
+      before = await ask(brief);
+      while (holdCommits && hasCommit(before) && this.nowMs() < startMs + MAX_HOLD_MS) {
+        await runtime.pause(Math.max(MARKER_POLL_MS, (this.nowMs() - startMs) / 10));
+        before = await ask(brief);
+      }
+      // Positions come first, so that the cut has what a consumer read and wrote before it committed.
+      positions = await ask(brief);
+      records = await ask({ holdCommits });
+    } finally {
+      if (holdCommits)
+        this.paidOffMs = Math.max(this.paidOffMs, startMs) + Math.min(this.nowMs() - startMs, MAX_HOLD_MS) / HOLD_SHARE;
+      after = await ask({});
+    }
+    const isTorn = hasCommit([...before, ...after]) || after.some(({ commits }, at) => commits !== before[at].commits);
+    return { takenAt, first, positions, records, after, flaw: isTorn ? "a transaction was being committed" : null };
   }
 }
 
-/** Returns a cut, or the reason to try again. */
-async function attempt(admin: Admin): Promise<Cut | string> {
-  const { runtime } = admin;
-  const ids = (await admin.metadata([])).brokers.map(({ nodeId }) => nodeId);
-  if (ids.length === 0) return "No broker is ready.";
-  const links = await Promise.all(ids.map((id) => admin.broker(id)));
-  const round = (holdCommits: boolean): Promise<BrokerState[]> =>
-    Promise.all(links.map((link) => queryState(link, holdCommits, false)));
-  // Delay no commit unless all brokers respond.
-  await round(false);
-  let before: BrokerState[];
-  let positions: BrokerState[];
-  let records: BrokerState[];
-  let after: BrokerState[];
-  const takenAt = Math.round(runtime.wallMs());
-  try {
-    for (before = await round(true); before.some(({ isCommitting }) => isCommitting); before = await round(true)) {
-      if (runtime.wallMs() > takenAt + MAX_HOLD_MS) return "A committed transaction cannot write all its markers.";
-      await runtime.pause(MARKER_POLL_MS);
-    }
-    // Positions come first, so that the cut has what a consumer read and wrote before it committed.
-    positions = await round(true);
-    records = await round(true);
-  } finally {
-    after = await round(false);
-  }
-  if (after.some(({ commits, isCommitting }, at) => isCommitting || commits !== before[at].commits))
-    return "The brokers respond too slowly to find a moment without a commit.";
+export function offlineFlaw(offline: readonly LogName[]): string | null {
+  return offline.length === 0 ? null : `${abbreviate(offline.map(nameOf))} had no leader`;
+}
 
-  // A replaced leader may not know it yet, but its successor does, and so has newer metadata.
-  const offsets = after.map(({ metadataOffset }) => metadataOffset);
-  const newest = links[offsets.indexOf(Math.max(...offsets))];
-  const { clusterId, metadata, lacksUsers } = await queryState(newest, false, true);
-  const image = imageFromSnapshot(decodeBootstrap(metadata, { compression: new NodeCompression() }), 0, 0);
-  for (const { id, fenced } of image.cluster.brokers.values()) {
-    if (!fenced && !ids.includes(id)) return `Broker ${id} is not reachable through this listener.`;
-  }
-  const rounds = [before, positions, records, after].map(byLeaderEpoch);
+/** A partition counts only if it had the leader epoch of the newest metadata throughout. */
+function logsIn(image: MetadataImage, survey: Survey): Pick<Cut, "logs" | "offline"> {
+  const [first, positions, records, after] = [survey.first, survey.positions, survey.records, survey.after].map(
+    byLeaderEpoch,
+  );
   const logs: CutLog[] = [];
+  const offline: LogName[] = [];
   for (const { name: topic, id: topicId, partitions } of image.topics.byId.values()) {
     // A backup has the remote records themselves, so it needs no list of the store's segments.
     if (topic === REMOTE_METADATA_TOPIC) continue;
     const isTiered = isTieredTopic(image, topic);
+    // Schemas come last, so that the cut has the schema of each of its records.
+    const reports = POSITION_TOPICS.has(topic) ? positions : topic === SCHEMAS_TOPIC ? after : records;
+    // A restore ends all transactions, so their coordinators start without state.
+    const empty = topic === TRANSACTION_COORDINATOR.topic ? { logStartOffset: 0, highWatermark: 0 } : {};
     for (const { index: partition, leader, leaderEpoch } of partitions) {
-      const reports = rounds.flatMap((each) => each.get(`${keyOf({ topicId, partition })}:${leaderEpoch}`) ?? []);
-      if (reports.length < rounds.length) return `${topic}-${partition} has no leader that is ready.`;
-      // Schemas come last, so that the cut has the schema of each of its records.
-      const report = reports[POSITION_TOPICS.has(topic) ? 1 : topic === SCHEMAS_TOPIC ? 3 : 2];
-      // A restore ends all transactions, so their coordinators start without state.
-      const empty = topic === TRANSACTION_COORDINATOR.topic ? { logStartOffset: 0, highWatermark: 0 } : {};
-      logs.push({ ...report, ...empty, topic, leader, isTiered });
+      const key = `${keyOf({ topicId, partition })}:${leaderEpoch}`;
+      const report = reports.get(key);
+      if (report === undefined || !first.has(key) || !after.has(key)) offline.push({ topic, topicId, partition });
+      else logs.push({ ...report, ...empty, topic, leader, isTiered });
     }
   }
-  const earliestMs = Math.min(takenAt, ...after.flatMap(({ timeMs }) => (timeMs < 0 ? [] : timeMs)));
-  return { clusterId, metadata, lacksUsers, takenAt, earliestMs, image, logs };
+  return { logs, offline };
 }
 
 function byLeaderEpoch(states: readonly BrokerState[]): Map<string, LeaderState> {
@@ -127,12 +201,11 @@ function byLeaderEpoch(states: readonly BrokerState[]): Map<string, LeaderState>
   return new Map(all.map((each) => [`${keyOf(each)}:${each.leaderEpoch}`, each]));
 }
 
-async function queryState(link: BrokerLink, holdCommits: boolean, includeMetadata: boolean): Promise<BrokerState> {
+async function queryState(link: BrokerLink, order: Order): Promise<BrokerState> {
   if ((link.versionOf(Apis.DescribeCluster) ?? 0) >= 2) {
-    const request = { backup: { holdCommits, includeMetadata } };
     const { errorCode, errorMessage, clusterId, backup } = await link.call(
       Apis.DescribeCluster,
-      request,
+      { backup: order },
       RESPONSE_TIMEOUT_MS,
     );
     throwIfError(errorCode, errorMessage, "The cluster was not backed up", onCluster("cluster-action"));

@@ -17,14 +17,14 @@ import { type Chunk, type MissingRecords, type SavedLog, type StoredObject, size
 export const CHUNK_BYTES = 4 * 1024 * 1024;
 /** A last chunk below this size is copied again with the new records, so that small files do not pile up. */
 const SMALL_CHUNK_BYTES = 64 * 1024;
+/** So are this many last chunks if they fit into one. */
+const MERGED_CHUNKS = 8;
 const FETCH_BYTES = 512 * 1024;
 
-/** The resources that the copies of all logs share. Only one copy runs at a time. */
+/** The resources that the copies of all logs share. */
 export interface CopyContext {
   readonly admin: Admin;
   readonly reader: LogReader;
-  /** Memory of `CHUNK_BYTES` in which a chunk is assembled. */
-  readonly buffer: Uint8Array;
   /** Whether to leave out the records that are only in remote storage. */
   readonly isLocalOnly: boolean;
   write(bytes: Uint8Array): Promise<StoredObject>;
@@ -33,7 +33,9 @@ export interface CopyContext {
 /** A partition in an earlier backup. */
 export interface EarlierLog extends SavedLog {
   readonly backupId: number;
-  /** The first of `chunks`, as far as the new backup may share them. */
+  /** The first of `chunks`, as far as the store has them. */
+  readonly present: readonly Chunk[];
+  /** The same, or none if everything must be copied again. */
   readonly reusable: readonly Chunk[];
 }
 
@@ -66,14 +68,17 @@ export class LogCopy {
     this.omission = context.isLocalOnly ? "local-only" : null;
   }
 
-  /** Extends the copy to a cut. Returns null if it then matches that cut, or else why a later cut is needed. */
-  async advance(log: CutLog): Promise<string | null> {
+  /**
+   * Extends the copy to a cut, and assembles its chunks in `buffer`. Returns null if it then matches that cut, or else
+   * why a later cut is needed.
+   */
+  async advance(log: CutLog, buffer: Uint8Array): Promise<string | null> {
     try {
       this.localStart = await this.context.reader.localStartOf(log);
       this.moveStart(log);
       await this.dropOutdated(log);
       if (this.chunks.length === 0) this.origin = { log, atMs: this.context.admin.runtime.wallMs() };
-      await this.copy(log);
+      await this.copy(log, buffer);
       // A removed record may have been replaced by one beyond this cut, but not beyond the next.
       return this.hasGaps ? `${nameOf(log)} was compacted while it was copied.` : null;
     } catch (error) {
@@ -83,7 +88,7 @@ export class LogCopy {
       // A gap could hide a transaction's marker, so the copy gives up the readable remote records too.
       this.omission = "unreadable";
       this.start = Number.POSITIVE_INFINITY;
-      return this.advance(log);
+      return this.advance(log, buffer);
     }
   }
 
@@ -116,15 +121,25 @@ export class LogCopy {
     if (this.matchedEpoch < 0) {
       // Without this, the copy of a compacted log would grow forever. A tiered log reports only its local size.
       if (!log.isTiered && sizeOf(this.chunks) > 2 * log.sizeBytes + CHUNK_BYTES) this.chunks = [];
-      const last = this.chunks.at(-1);
-      const isLocal = (this.chunks.at(-2)?.end ?? this.start) > this.localStart || this.start === this.localStart;
-      if (last !== undefined && last.bytes < SMALL_CHUNK_BYTES && last.end < log.highWatermark && isLocal)
-        this.chunks.pop();
+      this.dropSmallChunks(log);
     }
     // After an unclean election, the same offsets can hold other records.
     while (this.chunks.length > 0 && (await this.compare(this.chunks[this.chunks.length - 1], log)) !== "same")
       this.chunks.pop();
     this.matchedEpoch = log.leaderEpoch;
+  }
+
+  private dropSmallChunks({ highWatermark, cleanedOffset }: CutLog): void {
+    const { chunks } = this;
+    if ((chunks.at(-1)?.end ?? highWatermark) >= highWatermark) return;
+    const startOf = (count: number): number => chunks.at(-count - 1)?.end ?? this.start;
+    const fit = (count: number, bytes: number): boolean =>
+      chunks.length >= count &&
+      sizeOf(chunks.slice(-count)) < bytes &&
+      (startOf(count) > this.localStart || this.start === this.localStart);
+    // Meeting a gap would start the whole copy again.
+    if (fit(MERGED_CHUNKS, CHUNK_BYTES) && startOf(MERGED_CHUNKS) >= cleanedOffset) chunks.length -= MERGED_CHUNKS;
+    else if (fit(1, SMALL_CHUNK_BYTES)) chunks.pop();
   }
 
   private async findContradictions(log: CutLog): Promise<void> {
@@ -165,8 +180,7 @@ export class LogCopy {
     return isRewritten ? "compacted" : "replaced";
   }
 
-  private async copy(log: CutLog): Promise<void> {
-    const { buffer } = this.context;
+  private async copy(log: CutLog, buffer: Uint8Array): Promise<void> {
     let end = this.chunks.at(-1)?.end ?? this.start;
     let [length, lastEpoch, lastCrc, gaps] = [0, -1, 0, 0];
     const store = async (bytes: Uint8Array): Promise<void> => {

@@ -19,10 +19,13 @@ export interface Chunk extends StoredObject {
   readonly gaps?: number;
 }
 
-export interface SavedLog {
+export interface LogName {
   readonly topic: string;
   readonly topicId: Uuid;
   readonly partition: number;
+}
+
+export interface SavedLog extends LogName {
   readonly start: number;
   readonly end: number;
   readonly chunks: readonly Chunk[];
@@ -76,6 +79,8 @@ export interface Manifest {
   readonly losses?: readonly Loss[];
   /** The same for deletions, as long as their records would not have expired. */
   readonly deletions?: readonly Deletion[];
+  /** Why the backup may lack records or split transactions, as a clause; absent if its cut was complete. */
+  readonly flaw?: string;
 }
 
 export function sha256Of(data: Uint8Array | string): string {
@@ -94,6 +99,11 @@ export function objectsOf({ metadata, logs }: Manifest): StoredObject[] {
 /** Returns whether a backup lacks records for the given reason. */
 export function lacks({ missing = [] }: Pick<Manifest, "missing">, reason: MissingRecords["reason"]): boolean {
   return missing.some((each) => each.reason === reason);
+}
+
+/** Returns why a backup is incomplete, as a clause; null if it is complete. */
+export function flawOf(manifest: Pick<Manifest, "missing" | "flaw">): string | null {
+  return manifest.flaw ?? (lacks(manifest, "unreadable") ? "remote records could not be read" : null);
 }
 
 export function sizeOf(objects: readonly StoredObject[]): number {

@@ -1,6 +1,7 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { lacks, type Manifest } from "../../admin/backup/manifest.js";
+import { reportBackup } from "../../admin/backup/backup-report.js";
+import { flawOf, lacks, type Manifest } from "../../admin/backup/manifest.js";
 import type { Backup } from "../../backup/backup.js";
 import { DAMAGE_ADVICE, Repository } from "../../backup/repository.js";
 import { removeBackup } from "../../backup/repository-writer.js";
@@ -49,9 +50,12 @@ export async function create(directory: string, options: CreateOptions): Promise
     report(bytes);
     collectGarbage?.({ type: "minor" });
   };
-  const { manifest, copiedBytes, removals } = await withAdmin(options, (admin) =>
-    createBackup(admin, store, { ...options, onProgress }),
-  );
+  const { manifest, copiedBytes, removals } = await withAdmin(options, async (admin) => {
+    const created = await createBackup(admin, store, { ...options, onProgress });
+    const warning = flawOf(created.manifest) === null ? await reportBackup(admin, created.manifest.takenAt) : null;
+    if (warning !== null) note(warning);
+    return created;
+  });
   const removed = removals.flatMap(({ backups }) => backups);
   const freedBytes = removals.reduce((sum, { bytes }) => sum + bytes, 0);
   const kept = removals.flatMap((each) => each.kept);
@@ -62,11 +66,13 @@ export async function create(directory: string, options: CreateOptions): Promise
   }
   warnOfGaps(manifest);
   for (const detail of new Set(kept.map((each) => each.detail))) note(detail);
-  if (kept.length > 0 && !lacks(manifest, "unreadable"))
+  if (kept.length > 0 && flawOf(manifest) === null)
     note(`If you do not need such a backup, run \`holdfast backup remove ${directory} --id ID\`.`);
-  if (lacks(manifest, "unreadable")) {
-    const advice = "It replaces no other backup. The brokers' logs say why the remote store cannot be read.";
-    throw new Failure(incompleteText(manifest), advice);
+  if (flawOf(manifest) !== null) {
+    const advice = lacks(manifest, "unreadable")
+      ? "The brokers' logs say why the remote store cannot be read."
+      : "It may lack records and split transactions.";
+    throw new Failure(incompleteText(manifest), `It replaces no other backup. ${advice}`);
   }
 }
 
@@ -85,7 +91,7 @@ export async function list(directory: string, options: ReadOptions): Promise<voi
   if (options.json) printJson({ backups, damaged, losses });
   else print(rows.length === 0 ? "No backups." : table(["ID", "TAKEN", "TOPICS", "SIZE"], rows));
   for (const id of damaged) note(`The manifest of backup ${id} is damaged or missing.`);
-  for (const manifest of manifests) if (lacks(manifest, "unreadable")) note(incompleteText(manifest));
+  for (const manifest of manifests) if (flawOf(manifest) !== null) note(incompleteText(manifest));
   for (const { id, what } of losses) note(`The backups after ${id} lack ${what}.`);
 }
 
@@ -98,8 +104,7 @@ export async function verify(directory: string, options: ReadOptions): Promise<v
   warnOfGaps(manifest);
   if (problems.length > 0)
     throw new Failure(`Backup ${manifest.id} is damaged in ${counted(problems.length, "partition")}.`, DAMAGE_ADVICE);
-  if (lacks(manifest, "unreadable"))
-    throw new Failure(incompleteText(manifest), "Make a new one when the remote store can be read.");
+  if (flawOf(manifest) !== null) throw new Failure(incompleteText(manifest), "Make a new one when that has changed.");
 }
 
 export async function remove(directory: string, options: RemoveOptions): Promise<void> {
@@ -127,7 +132,7 @@ export async function restore(directory: string, options: RestoreOptions): Promi
   const target = await chooseTarget(options, "restore");
   const backup = await open(directory, options, "Restored");
   const { manifest, image, tieredTopics } = backup;
-  if (options.id === undefined && lacks(manifest, "unreadable")) {
+  if (options.id === undefined && flawOf(manifest) !== null) {
     const advice = `Restore it with --id ${manifest.id}, or choose an earlier one from \`holdfast backup list\`.`;
     throw new Failure(incompleteText(manifest), advice);
   }

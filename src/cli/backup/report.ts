@@ -1,4 +1,4 @@
-import { type Manifest, type MissingRecords, objectsOf, sizeOf } from "../../admin/backup/manifest.js";
+import { flawOf, type Manifest, type MissingRecords, objectsOf, sizeOf } from "../../admin/backup/manifest.js";
 import type { Removal } from "../../backup/repository-writer.js";
 import { formatBytes } from "../../console/units.js";
 import { countOffsets, offsetsText } from "../../core/base/offset-ranges.js";
@@ -11,13 +11,24 @@ const MAX_NAMED_PARTITIONS = 10;
 interface Summary extends Pick<Manifest, "id" | "takenAt" | "clusterId" | "lacksUsers"> {
   readonly topics: number;
   readonly bytes: number;
+  /** Why the backup is incomplete; null if it is complete. */
+  readonly incomplete: string | null;
   readonly missing: readonly MissingRecords[];
 }
 
 export function summaryOf(manifest: Manifest): Summary {
   const { id, takenAt, clusterId, lacksUsers, logs, missing = [] } = manifest;
   const topics = logs.filter(({ topic, partition }) => partition === 0 && !isInternalTopic(topic)).length;
-  return { id, takenAt, clusterId, topics, bytes: sizeOf(objectsOf(manifest)), lacksUsers, missing };
+  return {
+    id,
+    takenAt,
+    clusterId,
+    topics,
+    bytes: sizeOf(objectsOf(manifest)),
+    lacksUsers,
+    missing,
+    incomplete: flawOf(manifest),
+  };
 }
 
 export function describe(manifest: Manifest): string {
@@ -29,8 +40,8 @@ export function timeText(ms: number): string {
   return new Date(ms).toISOString().replace(/\.\d+/, "");
 }
 
-export function incompleteText({ id }: Manifest): string {
-  return `Backup ${id} is incomplete, because remote records could not be read.`;
+export function incompleteText(manifest: Manifest): string {
+  return `Backup ${manifest.id} is incomplete, because ${flawOf(manifest)}.`;
 }
 
 /** Prints what the cluster had and a backup lacks. */
@@ -55,5 +66,6 @@ export function removalText({ reason, backups, objects, bytes }: Removal): strin
     reason === "rotation"
       ? `${counted(backups.length, "older backup")} (${backups.join(", ")})`
       : `backup ${backups[0]}`;
+  if (reason !== "request" && objects === 0) return `Removed ${what}. Files that no other backup needs go in a day.`;
   return `Removed ${what}, and ${files} that no other backup needed.`;
 }

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import type { Admin } from "../../admin/admin.js";
 import type { ProcessReport } from "../../cluster/faults/faults.js";
 import { formatBytes } from "../../core/base/text.js";
-import { CAUSE_NAMES, ruleOf, unstartableNodes } from "../../core/server/health/findings.js";
+import { CAUSE_NAMES, durationText, ruleOf, unstartableNodes } from "../../core/server/health/findings.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { withCommandPrefix } from "../invocation.js";
 import { type ClusterChoice, clusterOptions, jsonOption, wholeNumber } from "../options.js";
@@ -108,6 +108,7 @@ export function define(): Command {
           ].sort(([a], [b]) => Number(a) - Number(b)),
         ),
       );
+      if (status.backupAgeMs !== null) output.print(`\nLast complete backup: ${durationText(status.backupAgeMs)} ago`);
       const kept = status.kept.map(({ broker, bytes }) => `${formatBytes(bytes)} on broker ${broker}`);
       if (kept.length > 0) output.print(withCommandPrefix(`\nKept for \`holdfast undo\`: ${kept.join(", ")}`));
       for (const section of damageSections(status)) output.print(`\n${section}`);

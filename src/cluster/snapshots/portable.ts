@@ -1,3 +1,4 @@
+import { isBackupReport } from "../../core/metadata/backup-time.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 
 /**
@@ -12,7 +13,7 @@ const BROKER_RESOURCE = 4;
 
 /** Returns whether a broker property is allowed in a snapshot file. */
 export function isPortableProperty(name: string): boolean {
-  return !LOCAL_PROPERTIES.test(name);
+  return !LOCAL_PROPERTIES.test(name) && !isBackupReport(name);
 }
 
 /**

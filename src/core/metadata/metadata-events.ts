@@ -1,5 +1,6 @@
 import type { EventFeed } from "../base/events.js";
 import type { Uuid } from "../base/uuid.js";
+import { isBackupReport } from "./backup-time.js";
 import type { MetadataDelta } from "./delta.js";
 import { ConfigResource, type MetadataImage, type PartitionImage, parseConfigKey } from "./image.js";
 import type { MetadataPublisher } from "./loader.js";
@@ -72,6 +73,7 @@ export class MetadataEvents implements MetadataPublisher {
     const isTopic = type === ConfigResource.topic;
     const changes: string[] = [];
     for (const [each, value] of after) {
+      if (isBackupReport(each)) continue;
       // Show values only for topic configs, which contain no secrets.
       if (before.get(each) !== value) changes.push(isTopic ? `${each} was set to ${value}` : `${each} was set`);
     }

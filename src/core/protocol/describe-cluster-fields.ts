@@ -10,6 +10,8 @@ export const OWN_REQUEST_FIELDS = {
     /** Whether the broker delays the commits of transactions until the next request, or a timeout. */
     holdCommits: bool("2+"),
     includeMetadata: bool("2+"),
+    /** Whether only the coordinators' partitions are wanted, which shortens the delay. */
+    onlyInternal: bool("2+", { tag: 0 }),
   }),
   includeClients: bool("2+", { tag: 10_001 }),
   /** Id of the clients whose pushed metrics are wanted. Of other clients, only their number is returned. */

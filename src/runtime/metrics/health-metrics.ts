@@ -21,6 +21,12 @@ export function exposeHealth({ health, parts }: HoldfastNode, into: Exposition):
     "1 while holdfast.retention.hold keeps everything from expiring.",
     Number(isHeld),
   );
+  const backupAgeMs = health.backupAgeMs();
+  into.gauge(
+    "holdfast_backup_age_seconds",
+    "Age of the last complete backup, or -1 if none has been reported.",
+    backupAgeMs === null ? -1 : backupAgeMs / 1000,
+  );
   const heap = parts?.heap ?? null;
   if (heap === null) return;
   const { used, limit } = heap.update();

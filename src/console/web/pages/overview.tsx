@@ -1,6 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import { groupByTopic } from "../../partition-ranges";
 import type { Status } from "../../shapes";
+import { formatDuration } from "../../units";
 import { Damage } from "../overview/damage";
 import { Findings } from "../overview/findings";
 import { LargestLags, useClusterLag } from "../overview/lag";
@@ -79,6 +80,9 @@ export function Page() {
             />
             <Figure label="offline" value={countPartitions(found, found.offline)} bad={found.offline.length > 0} />
           </dl>
+          {found.backupAgeMs === null ? null : (
+            <p className="muted">Last complete backup: {formatDuration(found.backupAgeMs)} ago.</p>
+          )}
           <Findings findings={found.findings.filter(({ level }) => level !== "problem")} />
           <PartitionProblems found={found} />
           <PlannedWork found={found} />

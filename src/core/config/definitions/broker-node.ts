@@ -198,6 +198,27 @@ export const brokerNode = [
     { updateMode: "cluster-wide" },
   ),
   long(
+    "holdfast.backup.max.age.ms",
+    -1,
+    "medium",
+    "Age of the last complete backup at which nodes report `backup-old`. -1 means 26 hours, or after `holdfast backup run` three of its intervals and at least five minutes. A positive value also reports that there is no backup yet. 0 turns this off.",
+    { min: -1, updateMode: "cluster-wide" },
+  ),
+  long(
+    "holdfast.backup.time.ms",
+    0,
+    "low",
+    "Time of the last complete backup, in ms since 1970. `holdfast backup` sets it, and a restore drops it.",
+    { min: 0, updateMode: "cluster-wide" },
+  ),
+  long(
+    "holdfast.backup.interval.ms",
+    0,
+    "low",
+    "Interval of `holdfast backup run`, which sets it. Delete it if you return to nightly backups.",
+    { min: 0, updateMode: "cluster-wide" },
+  ),
+  long(
     "holdfast.undo.window.ms",
     0,
     "medium",

@@ -117,6 +117,8 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
       /** Whether there are topics that the client may not describe. */
       hidesTopics: bool("2+", { tag: 0 }),
       isRetentionHeld: bool("2+", { tag: 1 }),
+      /** Age of the last complete backup; −1 if none has been reported. */
+      backupAgeMs: int64("2+", { tag: 20, default: -1 }),
     }),
     /** Why the broker may not change the remote store. */
     storeExclusion: struct("2+", { nullable: "2+", default: null, tag: 10 }).of({

@@ -310,7 +310,7 @@ export class FrontBench {
       tlsStores: null,
       diskWatch: { measure: (done: (latencyMs: number) => void) => done(NO_LATENCY) },
       links: { onReport: () => {}, ownReport: () => ({ nodeId: 1 }), broken: [] },
-      health: { findings: () => [] },
+      health: { findings: () => [], backupAgeMs: () => null },
       // The quorum is stubbed, because it has its own tests.
       raft: {
         gate: { runWhenOpen: (task: (isLeading: boolean) => void) => task(true) },

@@ -44,7 +44,7 @@ export interface ServerScope {
   /** Key and trust stores of the TLS listeners; null if they cannot change. */
   readonly tlsStores: TlsStores | null;
   readonly raft: RaftNode;
-  readonly health: { findings(): readonly Finding[] };
+  readonly health: { findings(): readonly Finding[]; backupAgeMs(): number | null };
   readonly diskWatch: Pick<DiskWatch, "measure">;
   readonly links: Pick<LinkWatch, "onReport" | "ownReport" | "broken">;
   /** Channel for this broker's requests to the active controller. */

@@ -1,16 +1,18 @@
 import { parseSuperUsers } from "../../config/security/super-users.js";
+import { isInternalTopic } from "../../metadata/coordinator-types.js";
 import { principalTexts } from "../../security/principal.js";
 import { encodePortableMetadata } from "../../tiers/saved/portable-metadata.js";
 import type { TransactionShard } from "../../transactions/transaction-shard.js";
 import type { BrokerCall } from "../front/private-call.js";
 
-/** Responds to a DescribeCluster request of `holdfast backup create`. */
+/** Responds to a DescribeCluster request of `holdfast backup`. */
 export function respondToBackup(call: BrokerCall<"backup">): void {
   const { request, scope } = call;
-  const { holdCommits, includeMetadata } = call.order;
+  const { holdCommits, includeMetadata, onlyInternal } = call.order;
   const { coordinator } = scope.transactions;
   const showsUsers = maySeeCredentials(call);
   const partitions = scope.replicas.partitions().flatMap((each) => {
+    if (onlyInternal && !isInternalTopic(each.topic)) return [];
     const { log, topicId, index: partition, leaderEpoch } = each;
     // A new leader's high watermark may be below records that its predecessor acknowledged.
     if (!each.isLeader || log === null || log.failure !== null || each.epochStartOffset > log.highWatermark) return [];

@@ -55,6 +55,7 @@ export function brokerHealth(
       isTemporary: !config.boolean("holdfast.sync"),
       fullDirectories: logs.fullDirectories(),
       hidesTopics,
+      backupAgeMs: Math.round(health.backupAgeMs() ?? -1),
       isRetentionHeld: logs.context.retention.isHeld,
     },
   };

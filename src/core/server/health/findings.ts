@@ -57,6 +57,7 @@ const RULES = {
   "few-internal-replicas": { level: "warning", alert: "FewInternalReplicas" },
   "not-durable": { level: "warning", alert: "NotDurable" },
   "restore-unfinished": { level: "warning", alert: "RestoreUnfinished" },
+  "backup-old": { level: "warning", alert: "BackupOld" },
   "job-failed": { level: "warning", alert: "JobFailed" },
   "compaction-stuck": { level: "warning", alert: "CompactionStuck" },
   "config-forced": { level: "warning", alert: "ConfigForced" },

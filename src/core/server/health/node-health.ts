@@ -12,6 +12,7 @@ import type { BrokerService } from "../broker/broker-service.js";
 import type { DiskTrouble } from "../disks/disk-watch.js";
 import type { LinkWatch } from "../links/link-watch.js";
 import type { WrongAddresses } from "../links/wrong-addresses.js";
+import { backupAgeMs, backupFindings } from "./backup-findings.js";
 import {
   agreementFindings,
   cleanerFindings,
@@ -111,10 +112,17 @@ export class NodeHealth {
       ...cleanerFindings(id, logs.cleaner),
       ...this.node.failedJobs.findings(id, config.number("holdfast.health.event.ms")),
       ...(image === null ? [] : emergencyFindings(config, image, logs)),
+      ...(image === null ? [] : backupFindings(config, image, comparableTimeMs(this.clock))),
       ...this.timeoutFindings(),
       ...this.eventFindings(),
       ...this.clientFindings(),
     ];
+  }
+
+  /** Returns the age of the last complete backup, in ms; null if none is known. */
+  backupAgeMs(): number | null {
+    const { config, image } = this.node;
+    return image && backupAgeMs(config, image, comparableTimeMs(this.clock));
   }
 
   /** Returns the findings that keep this node from being ready. It touches no disk, which may hang. */

@@ -1,14 +1,16 @@
 import { isSecret } from "../../config/problems.js";
+import { isBackupReport } from "../../metadata/backup-time.js";
 import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
 import { snapshotRecords } from "../../metadata/snapshot.js";
 import { encodeMetadataRecord } from "../../protocol/metadata-records.js";
 import { buildBatch } from "../../protocol/records/builder.js";
 import type { RecordCodecs } from "./format.js";
 
-/** Encodes the metadata as one batch, without delegation tokens and the brokers' own passwords and keys. */
+/** Encodes the metadata as one batch, without delegation tokens, the brokers' secrets and the last backup's time. */
 export function encodePortableMetadata(image: MetadataImage, codecs: RecordCodecs, showsUsers: boolean): Uint8Array {
   const records = [...snapshotRecords(image)].filter(({ kind, value }) => {
-    if (kind === "ConfigRecord") return value.resourceType !== ConfigResource.broker || !isSecret(value.name);
+    if (kind === "ConfigRecord")
+      return value.resourceType !== ConfigResource.broker || !(isSecret(value.name) || isBackupReport(value.name));
     return kind === "UserScramCredentialRecord" ? showsUsers : kind !== "DelegationTokenRecord";
   });
   const values = records.map((record) => ({ key: null, value: encodeMetadataRecord(record) }));

@@ -1,0 +1,116 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { reportBackup } from "../../src/admin/backup/backup-report.js";
+import { Cutter } from "../../src/admin/backup/cut.js";
+import { alterConfigs, parseResource } from "../../src/admin/configs.js";
+import { clusterStatus } from "../../src/admin/status.js";
+import { Backup } from "../../src/backup/backup.js";
+import { createBackup } from "../../src/backup/create.js";
+import { GRACE_MS, RepositoryWriter } from "../../src/backup/repository-writer.js";
+import { restoredRecords } from "../../src/backup/restored-records.js";
+import { Scene } from "./backup-scene.js";
+
+test("status shows the age of the last backup and reports an overdue one, and a restore drops the time", async () => {
+  const scene = await Scene.start();
+  const { simulated } = scene;
+  const look = async (): Promise<[number | null, number]> => {
+    await simulated.pass(500);
+    const { backupAgeMs: ms, findings } = await simulated.admin(clusterStatus);
+    return [ms && Math.round(ms / 60_000), findings.filter(({ cause }) => cause === "backup-old").length];
+  };
+  const report = (minutes: number, intervalMs?: number) =>
+    simulated.admin((admin) => reportBackup(admin, Math.round(admin.runtime.wallMs()) - minutes * 60_000, intervalMs));
+  const limit = (value: string | null) =>
+    simulated.admin((admin) =>
+      alterConfigs(admin, parseResource("broker"), [{ name: "holdfast.backup.max.age.ms", value }]),
+    );
+  assert.deepEqual(await look(), [null, 0]);
+  assert.deepEqual(await limit("60000").then(look), [null, 1]);
+  await limit(null);
+  assert.deepEqual(await report(1500).then(look), [1500, 0]);
+  assert.deepEqual(await report(1600).then(look), [1600, 1]);
+  assert.deepEqual(await report(4, 5000).then(look), [4, 0]);
+  assert.deepEqual(await report(6, 5000).then(look), [6, 1]);
+  assert.deepEqual(await limit("0").then(look), [6, 0]);
+  await scene.backUp();
+  assert.doesNotMatch(JSON.stringify([...restoredRecords((await Backup.open(scene.store)).image)]), /backup\.time/);
+});
+
+test("a partition without a leader keeps its last copy, in an incomplete backup that replaces no other", async () => {
+  const scene = await Scene.start();
+  await scene.create("healthy", undefined, [2]);
+  await scene.backUp();
+  await scene.send("healthy", 2);
+  scene.simulated.cluster.broker(1).kill();
+  const { manifest, kept } = await scene.backUp({ keep: 1, full: true });
+  assert.deepEqual(
+    manifest.logs.map(({ topic, end }) => `${topic} ${end}`),
+    ["healthy 2", "orders 3"],
+  );
+  assert.deepEqual([manifest.flaw, kept], ["orders-0 had no leader", ["1 not-replaced"]]);
+  assert.deepEqual(await scene.intact(), [1, 2]);
+});
+
+test("a log that is compacted every second does not starve a backup of many slow ones", async () => {
+  const scene = await Scene.start({ "log.cleaner.backoff.ms": "100" });
+  const slow = ["a", "b", "c", "d", "e", "f"];
+  for (const name of slow) await scene.create(name);
+  await scene.create("state", { "cleanup.policy": "compact", "segment.ms": "100", "min.insync.replicas": "1" });
+  await scene.simulated.admin(async (admin) => {
+    const writeAll = async (): Promise<void> => {
+      for (const topic of [...slow, "state"]) await scene.write(admin, topic, "key", topic.repeat(3));
+    };
+    await writeAll();
+    scene.store.beforePut = async (_, bytes) => {
+      if (!slow.some((topic) => Buffer.from(bytes).includes(topic.repeat(3)))) return;
+      await admin.runtime.pause(300);
+      await writeAll();
+    };
+    await createBackup(admin, scene.store);
+  });
+  assert.deepEqual(await scene.intact(), [1]);
+});
+
+test("cuts that keep failing delay commits for a twentieth of the time", async (context) => {
+  const { simulated } = await Scene.start();
+  let heldMs = 0;
+  await simulated.admin(async (admin) => {
+    const link = await admin.broker(1);
+    const call = link.call.bind(link) as (...args: unknown[]) => Promise<{ backup?: object }>;
+    let since: number | null = null;
+    context.mock.method(link, "call", async (api: unknown, request: { backup?: { holdCommits?: boolean } }) => {
+      const nowMs = admin.runtime.wallMs();
+      if (request.backup?.holdCommits) since ??= nowMs;
+      else [heldMs, since] = [heldMs + Math.min(2000, nowMs - (since ?? nowMs)), null];
+      const response = await call(api, request);
+      return { ...response, backup: { ...response.backup, isCommitting: true } };
+    });
+    assert.equal((await new Cutter(admin, 100_000).take()).flaw, "a transaction was being committed");
+  });
+  // The first three delays are free.
+  assert.ok(heldMs >= 6000 && heldMs <= 6000 + 5000, `${heldMs}`);
+});
+
+test("a backup that is rotated out while it is read keeps its objects for a day", async () => {
+  const scene = await Scene.start();
+  const { store } = scene;
+  await scene.backUp();
+  const reading = await Backup.open(store);
+  await scene.send("orders", 1);
+  const { clusterId, takenAt } = (await scene.backUp()).manifest;
+  const cleanAt = (nowMs: number) =>
+    RepositoryWriter.use(store, clusterId, (writer) => writer.remove({ kind: "unused", nowMs }));
+  await cleanAt(takenAt + GRACE_MS - 60_000);
+  assert.deepEqual(await reading.verify(), []);
+  assert.equal((await cleanAt(takenAt + GRACE_MS + 60_000)).objects, 1);
+  assert.deepEqual([await scene.intact(), (await store.list("retired")).size], [[2], 0]);
+});
+
+test("frequent backups merge their small chunks", async () => {
+  const scene = await Scene.start();
+  for (let count = 0; count < 12; count++) {
+    await scene.simulated.admin((admin) => scene.write(admin, "orders", "key", "x".repeat(70_000)));
+    assert.ok((await scene.backUp()).manifest.logs[0].chunks.length <= 8);
+  }
+  assert.deepEqual(await scene.intact(), [12]);
+});
