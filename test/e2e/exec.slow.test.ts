@@ -125,5 +125,9 @@ for (const flags of [[], ["--in-process"]]) {
     assert.equal(code, 0, stderr);
     assert.match(stdout, new RegExp(`^0@${first},101@${second}\\n.*retention.ms +123456.*\\n200,200\\n$`, "s"));
     assert.match(stderr, /Not started: init, db\./);
+    assert.match(
+      stderr,
+      new RegExp(`Brokers: a \\(id 0\\) on port ${first}; b .*\\nTopics: orders \\(3 partitions\\)`),
+    );
   });
 }

@@ -40,16 +40,16 @@ for topic in orders "invoices"; do\r
 done
 kafka-topics --create --topic $OTHER`;
   const cluster = clusterIn(CONFLUENT, { ".env": "PORT=19092\r\n", "init.sh": script });
-  assert.deepEqual([cluster.brokerIds, cluster.brokerPorts, cluster.registryPort], [[1001], [19092], 8085]);
+  assert.deepEqual([cluster.brokerIds, cluster.brokerPorts, cluster.registry?.port], [[1001], [19092], 8085]);
   assert.equal(cluster.properties["log.retention.bytes"], "9223372036854775807");
   assert.deepEqual(
-    cluster.topics.map(({ name, partitions, configs }) => `${name} ${partitions} ${Object.entries(configs)}`),
+    cluster.setup.topics.map(({ name, partitions, configs }) => `${name} ${partitions} ${Object.entries(configs)}`),
     ["prices 2 cleanup.policy,compact", "orders 3 retention.ms,5", "invoices 3 retention.ms,5"],
   );
   assert.deepEqual(cluster.notes, [
     "kafka listens on port 19092, but not on 9092.",
     "Not started: zookeeper, init.",
-    "init: cannot tell what `kafka-topics --create --topic $OTHER` creates. Add it with --topic.",
+    "init: not run: `kafka-topics --create --topic $OTHER`, because only a shell can tell what $OTHER is.",
   ]);
 });
 
@@ -75,12 +75,44 @@ services:
 });
 
 test("Redpanda's options give the ports", () => {
-  const { brokerIds, brokerPorts, registryPort } = clusterIn(`services:
+  const { brokerIds, brokerPorts, registry } = clusterIn(`services:
   panda:
     image: redpandadata/redpanda:v24.1.2
     command: [redpanda, start, "--advertise-kafka-addr in://panda:9092,out://localhost:19092", "--schema-registry-addr 0.0.0.0:18081"]
     ports: ["18081:18081", "19092:19092"]`);
-  assert.deepEqual([brokerIds, brokerPorts, registryPort], [[0], [19092], 18081]);
+  assert.deepEqual([brokerIds, brokerPorts, registry?.port], [[0], [19092], 18081]);
+});
+
+test("settings and files without an effect are named", () => {
+  const { notes, properties } = clusterIn(
+    `services:
+  kafka:
+    image: apache/kafka
+    environment: { KAFKA_NUM_PARTITION: 3, KAFKA_LOG_RETENTION_MS: 5, KAFKA_HEAP_OPTS: -Xmx1g, RACK_COMMAND: hostname }
+    volumes: [".:/mnt/shared/config", "./server.properties:/etc/other.properties"]`,
+    { "server.properties": "log.retention.ms=6\nmessage.max.bytes=7\nconfluent.balancer.enable=true" },
+  );
+  assert.deepEqual([properties["log.retention.ms"], properties["message.max.bytes"]], ["5", "7"]);
+  assert.deepEqual(notes, [
+    "kafka: these settings have no effect: KAFKA_NUM_PARTITION, confluent.balancer.enable, RACK_COMMAND.",
+    "kafka: these files are not read: /etc/other.properties.",
+  ]);
+});
+
+test("Redpanda's settings are translated or named", () => {
+  const command = "redpanda start --smp 1 --set redpanda.default_topic_partitions=4 --set redpanda.enable_wasm=true";
+  const { notes, properties } = clusterIn(`services: { panda: { image: redpandadata/redpanda, command: ${command} } }`);
+  assert.equal(properties["num.partitions"], "4");
+  assert.deepEqual(notes, ["panda: these settings have no effect: redpanda.enable_wasm."]);
+});
+
+test("a Dockerfile gives the image, its variables and its scripts", () => {
+  const { notes, setup } = clusterIn("services: { kafka: { image: apache/kafka }, init: { build: . } }", {
+    Dockerfile:
+      'ARG TAG=4\nFROM apache/kafka:$TAG\nENV NAME=orders\nWORKDIR /app\nCOPY init .\nRUN make\nCMD ["./init"]',
+    init: "#!/bin/sh\nkafka-topics.sh --create --topic $NAME",
+  });
+  assert.deepEqual([setup.topics[0].name, notes], ["orders", ["Not started: init.", "init: not run: `RUN make`."]]);
 });
 
 test("a file that cannot be used is refused with the reason", () => {

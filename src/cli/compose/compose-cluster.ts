@@ -1,17 +1,17 @@
 // Finds the cluster that a compose file describes.
+import { posix } from "node:path";
 import { MAX_LOCAL_BROKERS } from "../../cluster/local-cluster-options.js";
-import type { SeedTopic } from "../../embedded/seed/seed-file.js";
-import { KafkaConfig, type Listener } from "../../embedded/switching/kafka-config.js";
+import type { Listener } from "../../embedded/switching/kafka-config.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
-import { listedTopics } from "../container/container-seed.js";
+import { brokersAmong, type KafkaService, withConfig } from "./brokers.js";
 import type { Variables } from "./interpolation.js";
-import { scriptTopics } from "./script-topics.js";
-import { readServices, type Service } from "./services.js";
+import { type Project, readProject } from "./project.js";
+import { redpandaOptions } from "./redpanda-service.js";
+import { type Service, servicesOf } from "./services.js";
+import { readSetup, Setup } from "./setup.js";
 
-const KAFKA_IMAGE =
-  /(^|\/)(kafka|kafka-native|cp-kafka|cp-enterprise-kafka|cp-server|confluent-local|holdfast|redpanda)(:|@|$)/;
 const REGISTRY_IMAGE = /schema-registry(:|@|$)/;
-const BROKER_CONFIGS = ["advertised.listeners", "listeners", "advertised.host.name", "process.roles"];
+const CONFIG_FILE = /\.(properties|conf|config|ya?ml|sh|jar)$/;
 const LOCAL_HOST = /^(localhost|127\..*|0\.0\.0\.0|)$/;
 /** The first id that ZooKeeper mode gives to a broker without one. */
 const FIRST_GENERATED_ID = 1001;
@@ -23,30 +23,30 @@ export interface ComposeCluster {
   readonly advertisedHost: "localhost" | undefined;
   /** Null if a broker has no fixed port. */
   readonly brokerPorts: readonly number[] | null;
-  readonly registryPort: number | undefined;
+  /** The brokers' services. */
+  readonly names: readonly string[];
+  readonly registry:
+    | { readonly name: string; readonly port: number | undefined; readonly variables: Service["environment"] }
+    | undefined;
   readonly properties: Readonly<Record<string, string>>;
-  readonly topics: readonly SeedTopic[];
+  readonly setup: Setup;
   /** What does not carry over, for the user. */
   readonly notes: readonly string[];
-}
-
-interface KafkaService extends Service {
-  readonly config: KafkaConfig;
 }
 
 /** Reads the cluster of `--compose`. Throws a usage `Failure` that names the file. */
 export function readComposeCluster(path: string, environment: Variables, isSecure: boolean): ComposeCluster {
   const label = `--compose ${path}`;
   try {
-    return { label, ...clusterOf(readServices(path, environment), isSecure) };
+    return { label, ...clusterOf(readProject(path, environment), isSecure) };
   } catch (error) {
     throw error instanceof Failure ? new Failure(`${label}: ${error.message}`, error.advice, ExitCode.usage) : error;
   }
 }
 
-function clusterOf(all: readonly Service[], isSecure: boolean): Omit<ComposeCluster, "label"> {
-  const services = all.filter(({ isActive }) => isActive).map(withConfig);
-  const brokers = services.filter(isBroker);
+function clusterOf(project: Project, isSecure: boolean): Omit<ComposeCluster, "label"> {
+  const services = servicesOf(project).map(withConfig);
+  const brokers = brokersAmong(services);
   if (brokers.length === 0 || brokers.length > MAX_LOCAL_BROKERS) {
     throw new Failure(
       `The file has ${brokers.length} brokers, but must have 1 to ${MAX_LOCAL_BROKERS}.`,
@@ -55,57 +55,49 @@ function clusterOf(all: readonly Service[], isSecure: boolean): Omit<ComposeClus
   }
   const notes: string[] = [];
   const ports = brokers.flatMap((broker) => clientPort(broker, isSecure, notes) ?? []);
-  const registry = services.find(({ image }) => REGISTRY_IMAGE.test(image)) ?? brokers.find(isRedpanda);
-  const others = all.filter(({ name }) => ![...brokers, registry].some((each) => each?.name === name));
-  if (others.length > 0) notes.push(`Not started: ${others.map(({ name }) => name).join(", ")}.`);
+  const registry = services.find(({ image }) => REGISTRY_IMAGE.test(image)) ?? brokers.find((each) => each.isRedpanda);
+  const others = project.names.filter((name) => ![...brokers, registry].some((each) => each?.name === name));
+  if (others.length > 0) notes.push(`Not started: ${others.join(", ")}.`);
+  const setup = new Setup(brokers.length);
+  notes.push(
+    ...brokers.flatMap(describeIgnored),
+    ...services.flatMap((each) => readSetup(each, brokers.includes(each), () => setup)),
+  );
   return {
     brokerIds: distinct("id", brokers.map(idOf)),
     advertisedHost: brokers[0].config.listeners().some(({ host }) => host === "127.0.0.1") ? undefined : "localhost",
     brokerPorts: ports.length === brokers.length ? distinct("port", ports) : null,
-    registryPort: registry && registryPort(registry),
+    names: brokers.map(({ name }) => name),
+    registry: registry && { name: registry.name, port: registryPort(registry), variables: registry.environment },
     properties: sharedProperties(brokers, notes),
-    topics: topicsOf(services, notes),
+    setup,
     notes,
   };
 }
 
-/** Adds the configs of the variables, of `--override`, and of Redpanda's options. */
-function withConfig(service: Service): KafkaService {
-  const given = { ...service.environment };
-  for (const [, name, value] of service.script.matchAll(/--override\s+([\w.]+)=([^\s"'$]+)/g)) given[name] = value;
-  if (isRedpanda(service)) {
-    given["node.id"] = optionOf(service, "node-id") ?? "";
-    given["advertised.listeners"] =
-      optionOf(service, "advertise-kafka-addr")?.replace(/^(?!.*\/\/)/, "PLAINTEXT://") ?? "";
-  }
-  return { ...service, config: new KafkaConfig(given) };
-}
-
-function isBroker({ image, script, config }: KafkaService): boolean {
-  if (config.get("process.roles") === "controller") return false;
-  // Services that only run Kafka's tools have its image too.
-  const runsServer = script.trim() === "" || /server-start|redpanda\s+start|\/run\b/.test(script);
-  return (
-    BROKER_CONFIGS.some((name) => config.get(name) !== undefined) ||
-    (KAFKA_IMAGE.test(image) && runsServer && !script.includes("zookeeper-server"))
+/** Returns sentences about a broker's settings and mounted files that have no effect. */
+function describeIgnored({ name, config, dropped, files }: KafkaService): string[] {
+  const used = [...files.used].map((path) => posix.basename(path));
+  const unread = files.mounts
+    .map(({ target }) => target)
+    .filter((path) => CONFIG_FILE.test(path) && !used.includes(posix.basename(path)));
+  const lists = {
+    "these settings have no effect": [...config.ignored(), ...dropped],
+    "these files are not read": unread,
+  };
+  return Object.entries(lists).flatMap(([text, list]) =>
+    list.length === 0 ? [] : `${name}: ${text}: ${list.join(", ")}.`,
   );
 }
 
-function isRedpanda({ image }: Service): boolean {
-  return /\/redpanda(:|@|$)/.test(image);
-}
-
-function optionOf({ script }: Service, name: string): string | undefined {
-  return new RegExp(`--${name}[=\\s]+["']?([^\\s"']+)`).exec(script)?.[1];
-}
-
 function idOf(broker: KafkaService, index: number): number {
-  const first = isRedpanda(broker) ? 0 : broker.config.get("zookeeper.connect") ? FIRST_GENERATED_ID : 1;
+  const first = broker.isRedpanda ? 0 : broker.config.get("zookeeper.connect") ? FIRST_GENERATED_ID : 1;
   return broker.config.id() ?? first + index;
 }
 
 /** Returns the port that clients on the host use, or null if it is not fixed. */
-function clientPort({ name, config, ports }: KafkaService, isSecure: boolean, notes: string[]): number | null {
+function clientPort({ name, config, ports: all }: KafkaService, isSecure: boolean, notes: string[]): number | null {
+  const ports = all.filter(({ published }) => published > 0);
   const isLocal = ({ host }: Listener): boolean => LOCAL_HOST.test(host);
   const published = config.listeners().flatMap((listener) => {
     const found =
@@ -130,9 +122,10 @@ function clientPort({ name, config, ports }: KafkaService, isSecure: boolean, no
 }
 
 function registryPort(service: Service): number | undefined {
-  const listeners = service.environment.SCHEMA_REGISTRY_LISTENERS ?? optionOf(service, "schema-registry-addr");
+  const listeners =
+    service.environment.SCHEMA_REGISTRY_LISTENERS ?? redpandaOptions(service)["schema-registry-addr"]?.join();
   const own = (listeners?.match(/(?<=:)\d+/g) ?? [8081]).map(Number);
-  return service.ports.find(({ target }) => own.includes(target))?.published;
+  return service.ports.find(({ published, target }) => published > 0 && own.includes(target))?.published;
 }
 
 function sharedProperties(brokers: readonly KafkaService[], notes: string[]): Record<string, string> {
@@ -142,15 +135,6 @@ function sharedProperties(brokers: readonly KafkaService[], notes: string[]): Re
   if (differing.length > 0)
     notes.push(`All brokers get the configs of ${brokers[0].name}, although they differ in ${differing.join(", ")}.`);
   return all[0];
-}
-
-function topicsOf(services: readonly Service[], notes: string[]): SeedTopic[] {
-  const all = services.flatMap(({ name, script, environment }) => {
-    const { topics, unread } = scriptTopics(script, environment);
-    for (const command of unread) notes.push(`${name}: cannot tell what \`${command}\` creates. Add it with --topic.`);
-    return [...listedTopics(environment), ...topics];
-  });
-  return all.filter((topic) => all.find(({ name }) => name === topic.name) === topic);
 }
 
 function distinct(what: string, values: number[]): number[] {

@@ -1,124 +1,129 @@
-// Reads the services of a compose file.
-import { existsSync, readFileSync, statSync } from "node:fs";
-import { dirname, resolve } from "node:path";
-import { parseEnv } from "node:util";
-import { parse } from "yaml";
-import { decodeTextFile } from "../../core/config/file-text.js";
-import { isPlainObject } from "../../embedded/options.js";
-import { Failure, messageOf } from "../../runtime/failure.js";
-import { interpolate, type Variables } from "./interpolation.js";
+// What a service's container would have: its variables, ports, files and commands.
+import { existsSync, readdirSync } from "node:fs";
+import { ContainerFiles, isFile, type Mount } from "../../embedded/switching/container-files.js";
+import { Failure } from "../../runtime/failure.js";
+import { readBuild } from "./dockerfile.js";
+import { type Fields, fieldsOf, listOf } from "./fields.js";
+import type { Project } from "./project.js";
+import { ScriptSteps, type Step } from "./script-steps.js";
+import { splitWords } from "./shell-words.js";
+import { showCommand } from "./step-effects.js";
+
+/** Bitnami's image runs the scripts in this folder. */
+const INIT_FOLDER = "/docker-entrypoint-initdb.d";
+const REDPANDA_IMAGE = /(^|\/)redpanda(-nightly|-unstable)?(:|@|$)/;
 
 export interface Service {
   readonly name: string;
+  /** The names by which other containers reach it, in lower case. */
+  readonly hosts: readonly string[];
   readonly image: string;
+  readonly isRedpanda: boolean;
   readonly environment: Readonly<Record<string, string>>;
-  /** The ports that have a fixed number on the host. */
+  /** The variables that its scripts set. */
+  readonly assigned: Readonly<Record<string, string>>;
+  /** `published` is 0 if the host's port is not fixed. */
   readonly ports: readonly { readonly published: number; readonly target: number }[];
-  /** The entry point, the command and the hooks, followed by the mounted scripts that they name. */
-  readonly script: string;
-  /** Whether the service has no profile, or one that COMPOSE_PROFILES names. */
-  readonly isActive: boolean;
+  readonly isOnHostNetwork: boolean;
+  readonly dependencies: readonly string[];
+  readonly files: ContainerFiles;
+  /** Whether it replaces the command of its image. */
+  readonly hasCommand: boolean;
+  /** The steps of the command and the hooks, and those of the health check that create something. */
+  readonly steps: readonly Step[];
+  /** What could not be read, for the user. */
+  readonly unread: readonly string[];
 }
 
-type Fields = Record<string, unknown>;
-
-/** Returns the services. `environment` overrides the file `.env`. Throws a `Failure` if a file is invalid. */
-export function readServices(path: string, environment: Variables): Service[] {
-  const folder = dirname(path);
-  const variables = { ...readVariables({ path: ".env", required: false }, folder), ...environment };
-  const file = readYaml(path, variables);
-  const services = Object.entries(fieldsOf(file.services ?? file));
-  if ("include" in file || services.some(([, service]) => "extends" in fieldsOf(service)))
-    throw new Failure("`include` and `extends` are not supported.", "Use the output of `docker compose config`.");
-  const profiles = variables.COMPOSE_PROFILES?.split(",") ?? [];
-  return services.map(([name, value]) => {
-    const service = fieldsOf(value);
-    const own = listOf(service.profiles).map(String);
-    return {
-      name,
-      image: String(service.image ?? ""),
-      environment: environmentOf(service, folder, variables),
-      ports: listOf(service.ports).flatMap(portsOf),
-      script: scriptOf(service, folder),
-      isActive: own.length === 0 || [...own, "*"].some((each) => profiles.includes(each)),
-    };
-  });
+export function servicesOf(project: Project): Service[] {
+  const started = Object.entries(project.services).filter(([, fields]) => replicasOf(fields) > 0);
+  return started.map(([name, fields]) => serviceOf(name, fields, project));
 }
 
-function readYaml(path: string, variables: Variables): Fields {
-  const text = readText(path);
-  const resolved = (value: unknown): unknown => {
-    if (Array.isArray(value)) return value.map(resolved);
-    if (isPlainObject(value))
-      return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, resolved(each)]));
-    return typeof value === "string" ? interpolate(value, variables) : value;
+function serviceOf(name: string, fields: Fields, project: Project): Service {
+  const built = readBuild({ context: fieldsOf(fields.build).folder, ...fieldsOf(fields.build) });
+  const image =
+    [built.base, String(fields.image ?? "")].find((each) => /kafka|confluent/.test(each)) ??
+    (built.base || String(fields.image ?? ""));
+  const isRedpanda = REDPANDA_IMAGE.test(image);
+  const environment = { ...built.environment, ...(fields.environment as Record<string, string>) };
+  const files = new ContainerFiles([...built.mounts, ...mountsOf(fields, project)]);
+  const script = new ScriptSteps(environment, files, String(fields.working_dir ?? built.folder));
+  const command = [fields.entrypoint ?? built.entrypoint, fields.command ?? (fields.entrypoint ? [] : built.command)]
+    .flat()
+    .map(String);
+  const hooks = listOf(fields.post_start).map((hook) => fieldsOf(hook).command);
+  const unread = built.unread.map((line) => `not run: ${showCommand([line])}`);
+  if (replicasOf(fields) > 1) unread.push(`only one of its ${replicasOf(fields)} replicas counts`);
+  let ownSteps = Number.POSITIVE_INFINITY;
+  try {
+    // The entry point of Redpanda's image splits the words again, and passes them to rpk.
+    const isForRpk =
+      isRedpanda && !fields.entrypoint && /^(redpanda|start|topic|cluster|acl|security)\b/.test(command[0] ?? "");
+    script.add(isForRpk ? ["rpk", ...splitWords(command.join(" ").replace(/^start/, "redpanda start"))] : command);
+    for (const hook of hooks) script.add(typeof hook === "string" ? splitWords(hook) : listOf(hook).map(String));
+    for (const path of initScripts(files)) script.add([path]);
+    ownSteps = script.steps.length;
+    const [kind = "", ...check] = listOf(fieldsOf(fields.healthcheck).test).map(String);
+    script.add(kind === "CMD" ? check : ["sh", "-c", check[0] ?? kind]);
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    unread.push(error.message);
+  }
+  const aliases = Object.values(fieldsOf(fields.networks)).flatMap((network) => [
+    ...listOf(fieldsOf(network).aliases),
+    fieldsOf(network).ipv4_address,
+  ]);
+  return {
+    name,
+    hosts: [name, fields.hostname, fields.container_name, ...aliases].flatMap((host) =>
+      host ? String(host).toLowerCase() : [],
+    ),
+    image,
+    isRedpanda,
+    environment,
+    assigned: Object.fromEntries(Object.entries(script.variables).filter(([key, value]) => environment[key] !== value)),
+    ports: listOf(fields.ports) as Service["ports"],
+    isOnHostNetwork: fields.network_mode === "host",
+    dependencies: Object.keys(fieldsOf(fields.depends_on)),
+    files,
+    hasCommand: command.length > 0,
+    steps: script.steps.filter(
+      ({ words }, at) => at < ownSteps || words.some((word) => /^(--)?(create|alter|add)$/.test(word)),
+    ),
+    unread,
   };
-  try {
-    return fieldsOf(resolved(parse(text, { merge: true, intAsBigInt: true, uniqueKeys: false, logLevel: "error" })));
-  } catch (error) {
-    throw error instanceof Failure ? error : new Failure(`Invalid YAML: ${messageOf(error).trim()}`);
-  }
 }
 
-function environmentOf(
-  { environment, env_file }: Fields,
-  folder: string,
-  variables: Variables,
-): Record<string, string> {
-  const entries = Array.isArray(environment)
-    ? environment.map((line) => String(line).split(/=(.*)/s, 2))
-    : Object.entries(fieldsOf(environment));
-  const own = entries.map(([name, value]) => [name, String(value ?? variables[name] ?? "")]);
-  const files = listOf(env_file).map((file) => readVariables(isPlainObject(file) ? file : { path: file }, folder));
-  return Object.assign({}, ...files, Object.fromEntries(own));
+function replicasOf({ scale, deploy }: Fields): number {
+  return Number(scale ?? fieldsOf(deploy).replicas ?? 1);
 }
 
-function readVariables({ path, required }: Fields, folder: string): Variables {
-  const file = resolve(folder, String(path));
-  return required === false && !isFile(file) ? {} : (parseEnv(readText(file)) as Variables);
-}
-
-function portsOf(port: unknown): Service["ports"] {
-  const text = isPlainObject(port) ? `${port.published}:${port.target}` : String(port);
-  const [, published, first, last = first] = /(?:^|:)([1-9]\d*)(?:-\d+)?:(\d+)(?:-(\d+))?(?:\/tcp)?$/.exec(text) ?? [];
-  if (published === undefined) return [];
-  if (Math.max(Number(published), Number(last)) > 65_535)
-    throw new Failure(`Invalid port: ${text}.`, "Use 1 to 65535.");
-  return Array.from({ length: Number(last) - Number(first) + 1 }, (_, index) => ({
-    published: Number(published) + index,
-    target: Number(first) + index,
-  }));
-}
-
-function scriptOf(service: Fields, folder: string): string {
-  const hooks = listOf(service.post_start).map((hook) => listOf(fieldsOf(hook).command).join(" "));
-  const command = [[...listOf(service.entrypoint), ...listOf(service.command)].join(" "), ...hooks].join("\n");
-  const files = listOf(service.volumes).flatMap((volume) => {
-    const [source, target] = (isPlainObject(volume) ? `${volume.source}:${volume.target}` : String(volume)).split(":");
-    const named = (command.match(/[\w./-]+\.sh\b/g) ?? []).map((word) => word.replace(/^\.?\/?/, "/"));
-    return named
-      .filter((word) => word.startsWith(target))
-      .map((word) => resolve(folder, `${source}/${word.slice(target.length)}`));
+function mountsOf(service: Fields, project: Project): Mount[] {
+  const bound = listOf(service.volumes)
+    .map(fieldsOf)
+    .filter(({ type }) => type === "bind");
+  const granted = (["configs", "secrets"] as const).flatMap((kind) =>
+    listOf(service[kind])
+      .map(fieldsOf)
+      .flatMap(({ source, target }) => {
+        const { file, content } = fieldsOf(project[kind][String(source)]);
+        return (file ?? content) === undefined ? [] : { source: file ?? Buffer.from(String(content)), target };
+      }),
+  );
+  // Bitnami's image copies its mounted configs to the folder at which they are named.
+  return [...bound, ...granted].flatMap(({ source, target }) => {
+    const targets = new Set([String(target), String(target).replace(/^(?=\/bitnami\/kafka\/config)/, "/opt")]);
+    return [...targets].map((each) => ({ source: source as Mount["source"], target: each }));
   });
-  return [command, ...[...new Set(files)].filter(isFile).map(readText)].join("\n");
 }
 
-function readText(path: string): string {
-  try {
-    return decodeTextFile(readFileSync(path)).replaceAll("\r\n", "\n");
-  } catch (error) {
-    throw new Failure(`A file cannot be read: ${messageOf(error)}.`);
-  }
-}
-
-function isFile(path: string): boolean {
-  return existsSync(path) && statSync(path).isFile();
-}
-
-function fieldsOf(value: unknown): Fields {
-  return isPlainObject(value) ? value : {};
-}
-
-function listOf(value: unknown): unknown[] {
-  return [value ?? []].flat();
+function initScripts({ mounts }: ContainerFiles): string[] {
+  const paths = mounts
+    .filter(({ target }) => target.startsWith(INIT_FOLDER))
+    .flatMap(({ source, target }) => {
+      const isFolder = typeof source === "string" && existsSync(source) && !isFile(source);
+      return isFolder ? readdirSync(source).map((name) => `${target}/${name}`) : target;
+    });
+  return paths.filter((path) => path.endsWith(".sh")).sort();
 }

@@ -60,8 +60,8 @@ export function applyMountedConfig(root: string, environment: NodeJS.ProcessEnv,
   return { config, set: [...moved, ...overridesIn(flags)] };
 }
 
-/** Returns the files that exist, in order of precedence. */
-function mountedFiles(root: string, bitnamiFolder: string): MountedFile[] {
+/** Returns the files that the images look for, in order of precedence. */
+export function configFiles(root: string, bitnamiFolder: string = `${root}/bitnami/kafka/config`): MountedFile[] {
   const folders: readonly (readonly [string, MountedFile["variables"]])[] = [
     [`${root}/mnt/shared/config`, "override the file"],
     [bitnamiFolder, "are ignored"],
@@ -70,9 +70,12 @@ function mountedFiles(root: string, bitnamiFolder: string): MountedFile[] {
     [`${root}/opt/kafka/config`, "override the file"],
     [`${root}/etc/kafka/docker`, "replace the file"],
   ];
-  const files = folders.map(([folder, variables]) => ({ path: `${folder}/server.properties`, variables }));
+  return folders.map(([folder, variables]) => ({ path: `${folder}/server.properties`, variables }));
+}
+
+function mountedFiles(root: string, bitnamiFolder: string): MountedFile[] {
   // A file in a folder that this user may not enter must not count as absent.
-  return files.filter(({ path }) => existsSync(path) || isDenied(path));
+  return configFiles(root, bitnamiFolder).filter(({ path }) => existsSync(path) || isDenied(path));
 }
 
 function isDenied(path: string): boolean {

@@ -18,6 +18,7 @@ import { checkAdoptable } from "../../core/storage/directories/directory-owner.j
 import { readMetaProperties } from "../../core/storage/directories/meta-properties.js";
 import { StorageError } from "../../core/storage/storage-error.js";
 import type { Seed, SeedGroup } from "../../embedded/seed/seed-file.js";
+import { kafkaDefaults } from "../../embedded/switching/kafka-defaults.js";
 import { Failure } from "../../runtime/failure.js";
 import { TlsContexts } from "../../runtime/network/tls-contexts.js";
 import { TlsSettingError } from "../../runtime/network/tls-setting-error.js";
@@ -39,7 +40,6 @@ import {
   checkStaticConfigs,
 } from "./config-checks.js";
 import { checkExpiry } from "./expiry.js";
-import { kafkaDefaults } from "./kafka-defaults.js";
 import { judgeUnusedFiles } from "./mounted-files.js";
 import { checkOwnAccess } from "./own-access.js";
 import { checkPermissions } from "./permissions.js";

@@ -6,10 +6,10 @@ import type { InProcessCluster } from "../../cluster/in-process/in-process-clust
 import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.js";
 import { bootstrapServersOf, type ClusterPlan } from "../../cluster/plan.js";
 import { clientPropertiesPath } from "../../cluster/security/cluster-security.js";
-import type { ClusterSeed } from "../../embedded/seed/cluster-seed.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import type { ExecOptions } from "../commands/exec.js";
 import type { IsExplicit } from "../commands/up.js";
+import type { ComposeCluster } from "../compose/compose-cluster.js";
 import { note } from "../output/output.js";
 import { clusterOptionsFrom, type LaunchOptions } from "./cluster-options.js";
 import {
@@ -28,7 +28,7 @@ import { describeEnd } from "./up-ends.js";
 type Cluster = LocalCluster | InProcessCluster;
 
 interface Shape extends LaunchOptions {
-  readonly composeSeed?: ClusterSeed;
+  readonly compose?: ComposeCluster;
   readonly registryPort?: number | undefined;
 }
 
@@ -46,13 +46,17 @@ export async function runExec(words: readonly string[], options: ExecOptions, is
     const guardian = cluster instanceof LocalCluster ? cluster.guardian : new Guardian();
     cleanUp.push(() => cluster.stopNow().then(() => guardian.close()));
     const registryUrls = await serveRegistry(cluster, cleanUp, options.registryPort ?? shape.registryPort);
-    for (const seed of [shape.seed, shape.composeSeed]) await seed?.applyTo(cluster, registryUrls.join(), note);
+    await shape.seed?.applyTo(cluster, registryUrls.join(), note);
     const consoleUrl = await startConsole(cluster, cleanUp, options, registryUrls, consolePort);
     if (consoleUrl !== null) note(`Console: ${consoleUrl}`);
     if (consoleUrl !== null && options.open) await openInBrowser(consoleUrl);
     cleanUp.push(
       await registerCluster(cluster, guardian, { console: consoleUrl, registryUrls, isForCommand: true }, stop),
     );
+    if (shape.compose !== undefined) {
+      const { applyCluster } = await import("../compose/apply-cluster.js");
+      await applyCluster(shape.compose, cluster, registryUrls.join(), shape.topics);
+    }
     if (options.portsFile !== undefined) {
       const line = readyLine(cluster, consoleUrl, registryUrls, Math.round(performance.now() - startMs));
       cleanUp.push(await reportPorts(cluster.plan, guardian, resolve(options.portsFile), line));
@@ -72,21 +76,17 @@ export async function runExec(words: readonly string[], options: ExecOptions, is
 
 async function shapeOf(options: ExecOptions, isExplicit: IsExplicit): Promise<Shape> {
   if (options.compose === undefined) return clusterOptionsFrom(options, null, isExplicit);
-  const [{ readComposeCluster }, { ClusterSeed }] = await Promise.all([
-    import("../compose/compose-cluster.js"),
-    import("../../embedded/seed/cluster-seed.js"),
-  ]);
+  const { readComposeCluster } = await import("../compose/compose-cluster.js");
   const base = readComposeCluster(options.compose, process.env, options.secure === true);
   const shape = await clusterOptionsFrom({ ...options, brokers: base.brokerIds.length, base }, null, isExplicit);
   for (const text of base.notes) note(text);
-  const topics = base.topics.filter((topic) => !shape.topics.some(({ name }) => name === topic.name));
   return {
     ...shape,
     advertisedHost: base.advertisedHost,
     brokerIds: base.brokerIds,
     brokerPorts: shape.anyPort || shape.isPortExplicit ? null : base.brokerPorts,
-    registryPort: shape.anyPort ? undefined : base.registryPort,
-    composeSeed: ClusterSeed.ofTopics(base.label, topics),
+    registryPort: shape.anyPort ? undefined : base.registry?.port,
+    compose: base,
   };
 }
 

@@ -1,29 +1,43 @@
 import { brokerDefinitions } from "../../core/config/catalogue.js";
 import { environmentProperties } from "../../core/config/environment.js";
+import { isImageVariable } from "../../core/config/security/image-variables.js";
 import { STANDARD_AUTHORIZER } from "../../core/config/unsupported.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
+import { imageDefaults } from "./kafka-defaults.js";
+import { fromRedpanda } from "./redpanda-settings.js";
 
 /** Configs that describe a broker's surroundings, which a local cluster replaces with its own. */
 const SURROUNDINGS =
-  /listener|^(node\.id|broker\.id.*|process\.roles|(metadata\.)?log\.dirs?|metric\.reporters|inter\.broker\..*|security\.inter\..*)$|^(controller\.quorum|ssl|sasl)\./;
+  /^(?!listener\.name\.).*listener|^(node\.id|broker\.id(\.generation.*)?|process\.roles|(metadata\.)?log\.dirs?|(advertised\.)?(host\.name|port))$|^(controller\.quorum|zookeeper|inter\.broker|security\.inter|sasl\.mechanism)\./;
+/** Configs that carry over together with a listener. */
+export const LISTENER_CONFIG: RegExp = /^(listener\.name|ssl|sasl|config\.providers)\b/;
 const AUTHORIZER = "authorizer.class.name";
-/** Kafka's defaults, where those of a local cluster differ in a way that a test could assert. */
-const KAFKA_DEFAULTS = { "default.replication.factor": "1", "min.insync.replicas": "1" };
 
 export interface Listener {
+  readonly name: string;
+  /** The address that the broker gives to clients. */
   readonly host: string;
   readonly port: number;
+  /** The port that the broker listens on. */
+  readonly boundPort: number;
   readonly protocol: string;
 }
 
 /** The configuration of a broker that a local cluster replaces. */
 export class KafkaConfig {
+  readonly given: Readonly<Record<string, string>>;
+  readonly image: string;
   private readonly configs: ReadonlyMap<string, string>;
 
   /** `given` has configs such as `num.partitions`, or a container's variables such as `KAFKA_NUM_PARTITIONS`. */
-  constructor(given: Readonly<Record<string, string>>) {
-    const variables = [...environmentProperties(given)].map(([name, { value }]) => [name, value] as const);
-    this.configs = new Map([...variables, ...Object.entries(given)].map(([name, value]) => [name, value.trim()]));
+  constructor(given: Readonly<Record<string, string>>, image = "") {
+    this.given = given;
+    this.image = image;
+    const variables = [...environmentProperties(given)]
+      .filter(([, { variable }]) => !isImageVariable(variable) && !variable.startsWith("KAFKA_CREATE_TOPICS"))
+      .map(([name, { value }]) => [name, value]);
+    const named = Object.entries(given).filter(([name]) => /^[a-z]+(\.|$)/.test(name));
+    this.configs = fromRedpanda(new Map([...variables, ...named].map(([name, value]) => [name, value.trim()])));
   }
 
   get(name: string): string | undefined {
@@ -38,32 +52,83 @@ export class KafkaConfig {
     throw new Failure(`The broker's id is "${text}", but must be a whole number from 0.`, "", ExitCode.usage);
   }
 
-  /** Returns the addresses that the broker gives to clients. */
+  /** Returns the listeners other than the controller's. */
   listeners(): Listener[] {
     const list = (name: string): string[] =>
       this.get(name)
         ?.toUpperCase()
-        .split(/\s*,\s*/) ?? [];
+        .match(/[^\s,"']+/g) ?? [];
     const controllers = ["CONTROLLER", ...list("controller.listener.names")];
-    const address = `${this.get("advertised.host.name") ?? ""}:${this.get("advertised.port") ?? this.get("port") ?? 9092}`;
-    const text = this.get("advertised.listeners") ?? this.get("listeners") ?? `PLAINTEXT://${address}`;
-    return [...text.toUpperCase().matchAll(/([\w-]+):\/\/([^,]*):(\d+)/g)]
-      .filter(([, name]) => !controllers.includes(name))
-      .map(([, name, host, port]) => {
-        const mapped = list("listener.security.protocol.map").find((entry) => entry.startsWith(`${name}:`));
-        const protocol = /^(SASL_\w+|SSL)$/.exec(mapped?.split(":")[1].trim() ?? name)?.[0] ?? "PLAINTEXT";
-        return { host: host.toLowerCase(), port: Number(port), protocol };
+    const [advertised, bound] = ["advertised.listeners", "listeners"].map((name) => addressesIn(this.get(name)));
+    const all = [...advertised, ...bound.filter(({ name }) => !advertised.some((each) => each.name === name))];
+    const port = Number(this.get("advertised.port") ?? this.get("port") ?? 9092);
+    if (all.length === 0) all.push({ name: "PLAINTEXT", host: this.get("advertised.host.name") ?? "", port });
+    const protocols = this.get("listener.security.protocol.map")
+      ?.toUpperCase()
+      .replace(/[\s"']/g, "")
+      .split(",");
+    return all
+      .filter(({ name }) => !controllers.includes(name))
+      .map(({ name, host, port }) => {
+        const mapped = protocols?.find((entry) => entry.startsWith(`${name}:`))?.split(":")[1];
+        const protocol = /^(SASL_SSL|SASL_PLAINTEXT|SSL)$/.exec(mapped ?? name)?.[0] ?? mapped ?? "PLAINTEXT";
+        return { name, host, port, protocol, boundPort: bound.find((each) => each.name === name)?.port ?? port };
       });
   }
 
-  /** Returns the configs that carry over. As in Kafka, unknown ones have no effect. */
+  /** Returns the configs that carry over whatever the listeners are. */
   properties(): Record<string, string> {
-    const kept = [...this.configs].filter(
-      ([name, value]) => value !== "" && brokerDefinitions.get(name)?.isIgnored === false && !SURROUNDINGS.test(name),
-    );
-    const properties: Record<string, string> = { ...KAFKA_DEFAULTS, ...Object.fromEntries(kept) };
+    const kept = this.entries().filter(([name]) => hasEffect(name) && !LISTENER_CONFIG.test(name));
+    const properties = Object.fromEntries([
+      ...imageDefaults(this.image, this.configs.has("zookeeper.connect")),
+      ...kept,
+    ]);
     // The authorizers of ZooKeeper mode are in this package.
     if (properties[AUTHORIZER]?.startsWith("kafka.security.")) properties[AUTHORIZER] = STANDARD_AUTHORIZER;
     return properties;
   }
+
+  /** Returns the configs for TLS and logins that apply to a listener. */
+  listenerProperties(listener: string): [string, string][] {
+    return this.entries().filter(([name]) => LISTENER_CONFIG.test(name) && (listenerOf(name) ?? listener) === listener);
+  }
+
+  /** Returns the names of the settings that do not carry over, other than the broker's surroundings. */
+  ignored(): string[] {
+    const listeners = ["CONTROLLER", ...this.listeners().map(({ name }) => name)];
+    const variables = environmentProperties(this.given);
+    return this.entries()
+      .filter(
+        ([name]) =>
+          !hasEffect(name) && !listeners.includes(listenerOf(name) ?? "") && !name.startsWith("config.providers"),
+      )
+      .map(([name]) => variables.get(name)?.variable ?? name);
+  }
+
+  /** Returns the names of the variables that set configs. */
+  variables(): string[] {
+    return [...environmentProperties(this.given)].flatMap(([name, { variable }]) =>
+      this.configs.has(name) ? variable : [],
+    );
+  }
+
+  private entries(): [string, string][] {
+    return [...this.configs].filter(([name, value]) => value !== "" && !SURROUNDINGS.test(name));
+  }
+}
+
+function hasEffect(name: string): boolean {
+  return brokerDefinitions.get(name)?.isIgnored === false && name !== "metric.reporters";
+}
+
+function listenerOf(config: string): string | undefined {
+  return /^listener\.name\.([^.]+)\./.exec(config)?.[1].toUpperCase();
+}
+
+function addressesIn(list = ""): Pick<Listener, "name" | "host" | "port">[] {
+  return [...list.matchAll(/([\w-]+):\/\/([^,]*):(\d+)/g)].map(([, name, host, port]) => ({
+    name: name.toUpperCase(),
+    host: host.toLowerCase(),
+    port: Number(port),
+  }));
 }

@@ -9,3 +9,11 @@ const OF_KAFKA_3 = { "log.message.timestamp.after.max.ms": "9223372036854775807"
 export function kafkaDefaults(metadataVersion: number): Overrides {
   return new Map(Object.entries(metadataVersion < KAFKA_4 ? { ...OF_ALL, ...OF_KAFKA_3 } : OF_ALL));
 }
+
+/** Returns the defaults of the release that an image contains. An image without a version counts as a current one. */
+export function imageDefaults(image: string, hasZooKeeper: boolean): Overrides {
+  const [, name = "", major] = /([^/:@]+):(?:[\w.]+-kafka-)?v?(\d+)[^/]*$/.exec(image.split("@")[0]) ?? [];
+  const firstWithKafka4 = /^(cp-|confluent)/.test(name) ? 8 : name.includes("kafka") ? 4 : 0;
+  const isOlder = major === undefined ? hasZooKeeper : Number(major) < firstWithKafka4;
+  return kafkaDefaults(isOlder || image.includes("redpanda") ? KAFKA_4 - 1 : KAFKA_4);
+}

@@ -1,0 +1,69 @@
+// What the services' scripts set up in a cluster.
+import type { SeedTopic } from "../../embedded/seed/seed-file.js";
+import { listedTopics } from "../container/container-seed.js";
+import { hasKafkaImage } from "./brokers.js";
+import type { Service } from "./services.js";
+import { type Effect, effectOf, showCommand, splitAddresses } from "./step-effects.js";
+
+const FOR_KAFKA = /\b(kafka-(topics|configs|acls|[\w-]*producer)|rpk|k(afka)?cat)\b|\/subjects\/|topic/i;
+
+export class Setup {
+  readonly topics: SeedTopic[] = [];
+  readonly users: Map<string, string> = new Map();
+  /** Commands of Kafka's tools, to run after the topics exist. */
+  readonly tools: { readonly service: string; readonly words: readonly string[] }[] = [];
+  private readonly brokers: number;
+
+  constructor(brokers: number) {
+    this.brokers = brokers;
+  }
+
+  /** Returns sentences about the parts of the effect that are left out. */
+  add(service: string, { topics = [], users = [], tool }: Effect): string[] {
+    for (const user of users) this.users.set(...user);
+    // Scripts delete topics to start from an empty cluster, which this one is.
+    if (tool?.[0] === "kafka-topics" && tool.includes("--delete")) {
+      const at = this.topics.findIndex(({ name }) => tool.includes(name) || tool.includes(`--topic=${name}`));
+      if (at >= 0) this.topics.splice(at, 1);
+    } else if (tool !== undefined) this.tools.push({ service, words: tool });
+    return topics.flatMap((topic) => {
+      if ((topic.replicationFactor ?? 1) > this.brokers)
+        return `the topic ${topic.name} is not created, because it needs ${topic.replicationFactor} brokers`;
+      if (!this.topics.some(({ name }) => name === topic.name)) this.topics.push(topic);
+      return [];
+    });
+  }
+}
+
+/**
+ * Adds the effects of a service to the setup that `setupAt` returns for their addresses. Returns sentences about all
+ * that is left out, unless the service has nothing to do with Kafka.
+ */
+export function readSetup(
+  service: Service,
+  isBroker: boolean,
+  setupAt: (addresses: string) => Setup | undefined,
+): string[] {
+  const { name, steps, environment } = service;
+  const isKafka = isBroker || hasKafkaImage(service);
+  const notes = isKafka ? [...service.unread] : [];
+  const topics = listedTopics(environment);
+  if (topics.length > 0) {
+    const setup = setupAt(isBroker ? "" : (environment.KAFKA_ZOOKEEPER_CONNECT ?? ""));
+    notes.push(
+      ...(setup?.add(name, { topics }) ?? ["KAFKA_CREATE_TOPICS is not applied, because its cluster is not clear"]),
+    );
+  }
+  const [, user, password] = /^([^:]+):([^:]+)/.exec(environment.RP_BOOTSTRAP_USER ?? "") ?? [];
+  if (user !== undefined) setupAt("")?.add(name, { users: [[user, password]] });
+  for (const step of isKafka || steps.some(({ words }) => FOR_KAFKA.test(words.join(" "))) ? steps : []) {
+    const [effect, command] = [effectOf(step), showCommand(step.words)];
+    if (typeof effect === "string") notes.push(`not run: ${command}${effect && `, because ${effect}`}`);
+    else if (Object.keys(effect).length > 0) {
+      const setup = setupAt(splitAddresses(step).addresses);
+      notes.push(...(setup?.add(name, effect) ?? [`not run: ${command}, because its cluster is not clear`]));
+      if (setup && step.isConditional) notes.push(`applied without checking whether the script gets there: ${command}`);
+    }
+  }
+  return [...new Set(notes)].map((text) => `${name}: ${text}.`);
+}
