@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { completeNotices } from "./notices.mjs";
 
-const LIBRARIES = ["aws-credentials", "proxy-agents"];
+const LIBRARIES = ["aws-credentials", "openid", "proxy-agents"];
 
 /** Writes dist/libraries, unless it is current. It changes only with the packages, so most builds skip it. */
 export async function bundleLibraries(root) {

@@ -54,6 +54,11 @@ export const CONSOLE: Rows = {
     },
     measure: async (engine) => (await import("../search.js")).searchFigures(engine),
   },
+  "console-team": {
+    isOnDemand: true,
+    figures: { "console: 20 people and 300 topics, peak memory": { unit: "MB", better: "lower", bound: "≤ 300" } },
+    measure: async (engine) => (await import("../console-team.js")).teamFigures(engine),
+  },
   "console-scale": {
     isOnDemand: true,
     figures: {

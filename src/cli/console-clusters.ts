@@ -17,6 +17,7 @@ const EXAMPLE = "production.bootstrap.servers=kafka-1:9092";
 const SETTINGS = [
   "bootstrap.servers",
   "connect.url",
+  "forward.login",
   "http.listeners",
   "read.only",
   "schema.registry.url",
@@ -78,9 +79,11 @@ async function parseCluster(
   parseBootstrapServers(bootstrapServers, `${path}: ${name}.bootstrap.servers`);
   const http = properties.get("http.listeners");
   if (http !== undefined) parseBootstrapServers(http, `${path}: ${name}.http.listeners`);
-  const readOnly = properties.get("read.only") ?? "false";
-  if (!/^(true|false)$/i.test(readOnly))
-    throw invalidFile(path, `${name}.read.only must be true or false, not "${readOnly}"`);
+  const isSet = (property: string): boolean => {
+    const value = properties.get(property) ?? "false";
+    if (/^(true|false)$/i.test(value)) return value.toLowerCase() === "true";
+    throw invalidFile(path, `${name}.${property} must be true or false, not "${value}"`);
+  };
   const parseUrl = <T>(property: string, parse: (text: string) => T | null): T | undefined => {
     const value = properties.get(property);
     if (value === undefined) return undefined;
@@ -94,8 +97,11 @@ async function parseCluster(
   return {
     name,
     bootstrapServers,
-    readOnly: readOnly.toLowerCase() === "true",
-    schemaRegistry: registryUrls && registryAccess(registryUrls, properties, source),
+    readOnly: isSet("read.only"),
+    schemaRegistry: registryUrls && {
+      ...registryAccess(registryUrls, properties, source),
+      takesClusterLogin: isSet("forward.login"),
+    },
     connect: parseUrl("connect.url", httpUrl),
     http: http === undefined ? [] : await brokerListeners({ http }),
     runtime,

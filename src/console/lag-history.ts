@@ -33,14 +33,22 @@ export class LagHistory {
   /** Histories by group. The group that a page has shown last comes last. */
   private readonly groups = new Map<string, GroupHistory>();
   private readonly maxPartitions: number;
+  private readonly shared: LagHistory | null;
   private size = 0;
 
-  constructor(maxPartitions = MAX_PARTITIONS) {
+  /** `shared` is used instead for each group of which it has exactly the partitions that the caller sees. */
+  constructor(maxPartitions = MAX_PARTITIONS, shared: LagHistory | null = null) {
+    this.shared = shared;
     this.maxPartitions = maxPartitions;
   }
 
   /** Adds the offsets that were read at time `at`, in ms, unless there is no room for a new group. */
   add(group: string, at: number, partitions: readonly Offsets[]): void {
+    if (this.shared?.hasExactly(group, partitions)) {
+      this.remove(group);
+      this.shared.add(group, at, partitions);
+      return;
+    }
     const before = this.groups.get(group);
     if (before !== undefined && at >= before.at && at - before.at < MIN_GAP_MS) return;
     if (this.size - sizeOf(before) + partitions.length + 1 > this.maxPartitions && before === undefined) return;
@@ -50,6 +58,7 @@ export class LagHistory {
 
   /** Like `add`, for a group that a page shows. Drops other groups if that is needed to make room. */
   observe(group: string, at: number, partitions: readonly Offsets[]): GroupTrends {
+    if (this.shared?.hasExactly(group, partitions)) return this.shared.observe(group, at, partitions);
     const before = this.groups.get(group);
     const history = extend(before, at, partitions);
     const isTooSoon = before !== undefined && at >= before.at && at - before.at < MIN_GAP_MS;
@@ -68,6 +77,7 @@ export class LagHistory {
    * commit only every 30 or 60 s, so the pause must be clearly longer than the one before.
    */
   ratesIfOverdue(group: string, partition: Offsets): Rates | null {
+    if (this.shared !== null && !this.groups.has(group)) return this.shared.ratesIfOverdue(group, partition);
     const { samples = [], pauseMs = 0 } = this.groups.get(group)?.partitions.get(partitionName(partition)) ?? {};
     const rates = measureRates(samples);
     return rates !== null && rates.stuckMs > Math.min(1.5 * pauseMs, MAX_COMMIT_PAUSE_MS) ? rates : null;
@@ -76,6 +86,11 @@ export class LagHistory {
   /** Drops the groups that have had no sample since time `at`, in ms. */
   expire(at: number): void {
     for (const [group, history] of this.groups) if (history.at < at) this.remove(group);
+  }
+
+  private hasExactly(group: string, partitions: readonly Offsets[]): boolean {
+    const known = this.groups.get(group)?.partitions;
+    return known?.size === partitions.length && partitions.every((each) => known.has(partitionName(each)));
   }
 
   private store(group: string, history: GroupHistory): void {

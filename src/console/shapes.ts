@@ -396,6 +396,12 @@ export const MAX_SEARCH_RECORDS = 5_000;
 /** Maximum number of partitions that are merged in one response. */
 export const MAX_MERGED_PARTITIONS = 200;
 
+/** The operations that a person may perform, as bit masks. `topic` is null if the topic is not known. */
+export interface PersonalRights {
+  readonly cluster: number;
+  readonly topic: number | null;
+}
+
 /**
  * POST routes that only read. They change nothing in the cluster and add nothing to the event feed.
  */

@@ -12,6 +12,8 @@ export type FailureCode =
   | "NOT_READY"
   | "PORT_TAKEN"
   | "NO_CLUSTER"
+  | "SIGNED_OUT"
+  | "REGISTRY_AUTHORIZATION_FAILED"
   | "NO_RESPONSE"
   | "TIMEOUT";
 

@@ -1,9 +1,11 @@
 // What can be checked without Kubernetes. test/kubernetes runs the chart on real pods.
+
 import assert from "node:assert/strict";
 import { type SpawnSyncReturns, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { parse } from "yaml";
 import { parseProperties } from "../../src/core/config/properties.js";
 import { readSeedFile } from "../../src/embedded/seed/seed-file.js";
 import { CHART, filesOf, folderWith, helm, type Manifests, outputOf, ROOT, render } from "./helm.js";
@@ -144,6 +146,9 @@ test("a wrong value is refused by name", () => {
     ],
     [{ externalAccess: { tlsSecret: "public" }, tls: { enabled: false } }, /tlsSecret needs tls.enabled/],
     [{ rack: { enabled: true }, config: { "broker.rack": "a" } }, /cannot have broker.rack/],
+    [{ console: { signIn: "sso" } }, /needs console.publicUrl, console.oidc.issuer/],
+    [{ console: { signIn: "password" }, auth: { enabled: false } }, /signIn needs auth.enabled/],
+    [{ console: { ingress: { enabled: true } } }, /ingress needs a console.publicUrl/],
     [{ skipChecks: ["all"] }, /skipChecks.*availability/],
     [{ seed: { acls: [{ user: "shop" }] } }, /shop, who must be in auth.users/],
     [{ backup: { enabled: true } }, /either backup.url or backup.existingClaim/],
@@ -226,4 +231,17 @@ test("on OpenShift, no pod chooses its user or group", () => {
   const text = JSON.stringify(render({ ...EVERY_OPTION, openshift: true }));
   assert.doesNotMatch(text, /"(runAsUser|runAsGroup|fsGroup)"/);
   assert.equal(text.match(/"runAsNonRoot":true/g)?.length, 5);
+});
+
+test("the values in the team's guide give a valid broker, and an Ingress to a console with single sign-on", () => {
+  const values = parse(/```yaml\n(.*?)```/s.exec(read(ROOT, "docs/guide/team.md"))?.[1] ?? "");
+  const manifests = render(values);
+  outputOf(start(manifests, 0));
+  const [{ args, env }] = manifests["Deployment/a-holdfast-console"].spec.template.spec.containers;
+  assert.match(args.join(" "), /--oidc-client-id=holdfast-console --oidc-issuer=\S+ --public-url=\S+ --sign-in=sso$/);
+  assert.equal(env.at(-1).valueFrom.secretKeyRef.name, values.console.oidc.existingSecret);
+  const [{ host, http }] = manifests["Ingress/a-holdfast-console"].spec.rules;
+  assert.deepEqual([host, http.paths[0].backend.service.name], ["kafka.example.com", "a-holdfast-console"]);
+  const own = render({ console: { enabled: true, tlsSecret: "web", oidc: null, ingress: null, extraArgs: null } });
+  assert.match(JSON.stringify(own["Deployment/a-holdfast-console"]), /--tls-cert=.*"secretName":"web"/);
 });

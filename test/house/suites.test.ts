@@ -56,6 +56,7 @@ test("the gate plans every file, and the long ones last, in an order that its se
   const plan = (seed?: string): string[] => listed(["gate"], seed).stdout.match(/\S+\.test\.ts/g) ?? [];
   const planned = plan();
   assert.deepEqual(files.filter((file) => !planned.includes(file) && ownerOf(file)?.stage !== "quick").sort(), [
+    "test/browser/sign-in/keycloak.test.ts",
     "test/image/dockerfile.test.ts",
     "test/kubernetes/pods.test.ts",
     "test/release/rehearsal.test.ts",

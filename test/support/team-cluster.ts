@@ -115,3 +115,16 @@ export class TeamCluster {
     return lines.map((line) => JSON.parse(line)).filter((entry) => entry.event === event);
   }
 }
+
+/** Sends the form for a password. The response has the session's cookie, if any. */
+export function postSignIn(url: string, username: string, password = PASSWORD, query = ""): Promise<Response> {
+  const body = new URLSearchParams({ username, password });
+  return fetch(`${url}sign-in${query}`, { method: "POST", body, redirect: "manual" });
+}
+
+/** Returns the headers of a new session's requests. */
+export async function signIn(url: string, username: string): Promise<Record<string, string>> {
+  const response = await postSignIn(url, username);
+  assert.equal(response.status, 303, /role="alert">([^<]*)/.exec(await response.text())?.[1]);
+  return { Cookie: response.headers.getSetCookie()[0].split(";")[0], "Content-Type": "application/json" };
+}

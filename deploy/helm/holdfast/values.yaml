@@ -89,10 +89,32 @@ skipChecks: []
 schemaRegistry:
   enabled: false
 
-# The console acts as admin. Its log has the URL with its token.
+# See docs/guide/team.md.
 console:
   enabled: false
   readOnly: false
+  # `password`, `sso` or `both`. Without it, everybody acts as admin, with the token in the console's log.
+  signIn: ""
+  # The address that browsers use, such as https://kafka.example.com.
+  publicUrl: ""
+  oidc:
+    issuer: ""
+    clientId: ""
+    # A Secret with the key client-secret.
+    existingSecret: ""
+    # A ConfigMap with ca.crt, if the issuer's authority is private.
+    caConfigMap: ""
+  # An Ingress for the host of publicUrl.
+  ingress:
+    enabled: false
+    className: ""
+    annotations: {}
+    # Default: the certificate of the Ingress controller.
+    tlsSecret: ""
+  # A Secret with tls.crt and tls.key, with which the console itself serves HTTPS.
+  tlsSecret: ""
+  # Further options of `holdfast console`, such as --session-minutes=60.
+  extraArgs: []
 
 # For tiered storage, backups and restores (docs/guide/s3.md).
 s3:

@@ -79,7 +79,7 @@ export function rightText({ operation, type, name }: Right): string {
   return name === "*" ? `${verb} on all ${noun}s` : `${verb} on ${noun} ${name}`;
 }
 
-function grantCommand({ operation, type, name }: Right): string {
+export function grantCommand({ operation, type, name }: Right): string {
   const word = name ?? "NAME";
   const quoted = /^[\w.-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
   const resource = type === "cluster" ? "--on-cluster" : `--${type} ${quoted}`;

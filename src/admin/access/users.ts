@@ -90,6 +90,8 @@ async function alter(link: BrokerLink, user: string, changes: Changes, action: s
   const { results } = await link.call(Apis.AlterUserScramCredentials, changes);
   const what = `The password for user ${user} could not be ${action}`;
   if (results.length === 0)
-    throw new Failure(`${what}, probably because this user lacks Alter on the cluster (the response has no result).`);
+    throw new Failure(
+      `${what}, probably because this user lacks Alter on the cluster (the response has no result).`,
+    ).withCode("CLUSTER_AUTHORIZATION_FAILED");
   throwIfError(results[0].errorCode, results[0].errorMessage, what, onCluster("alter"));
 }

@@ -129,7 +129,11 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     const version = Math.min(this.requireVersion(api), maxVersion);
     if (this.isOpen && this.throttle.api !== api && this.throttle.remainingMs() > MAX_SHARED_THROTTLE_MS)
       return this.secondLink().then((link) => link.call(api, request, timeoutMs, maxVersion));
-    return this.send(api, version, request, timeoutMs);
+    const { denials } = this.runtime;
+    if (denials === undefined) return this.send(api, version, request, timeoutMs);
+    return denials.call(api, request, (sent, body) =>
+      this.send(sent, sent.key === api.key ? version : this.requireVersion(sent), body, timeoutMs),
+    );
   }
 
   /** Sends a request that gets no response, such as a Produce with acks=0. */

@@ -1,4 +1,5 @@
 import type { Compression, Digest, Network } from "../../core/ports/index.js";
+import type { DenialMemory } from "./denial-memory.js";
 
 export interface RecordPorts {
   readonly digest: Digest;
@@ -22,6 +23,10 @@ export interface ClientRuntime {
    * the issuer provides none.
    */
   readonly currentToken?: () => Promise<string>;
+  /** The SASL mechanism, and a way to reach the same listeners as somebody else; absent without SASL. */
+  readonly sasl?: { readonly mechanism: string; withLogin(login: PersonalLogin): ClientRuntime };
+  /** Keeps connections from repeating denied requests; absent for clients that do not poll. */
+  readonly denials?: DenialMemory;
   recordPorts(): Promise<RecordPorts>;
   /** Returns the time in ms since 1970. */
   wallMs(): number;
@@ -38,6 +43,11 @@ export interface ClientRuntime {
   /** Called when a request has to wait because the client exceeds a quota. */
   onThrottle?(throttling: Throttling): void;
 }
+
+/** A password, or a source of OAuth tokens that throws a `Failure` if it has none. */
+export type PersonalLogin =
+  | { readonly mechanism: string; readonly username: string; readonly password: string }
+  | { readonly mechanism: "OAUTHBEARER"; currentToken(): Promise<string> };
 
 export interface Throttling {
   /** Address of the broker. */

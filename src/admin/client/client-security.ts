@@ -4,13 +4,14 @@ import { PropertyValues } from "../../core/config/file-config.js";
 import { decodeTextFile } from "../../core/config/file-text.js";
 import type { NamedValues } from "../../core/config/listener-values.js";
 import { parseJaas } from "../../core/config/security/jaas.js";
-import type { SaslSettings } from "../../core/config/security/mechanisms/mechanism.js";
+import type { SaslMechanism, SaslSettings } from "../../core/config/security/mechanisms/mechanism.js";
 import { OAUTHBEARER } from "../../core/config/security/mechanisms/oauth-bearer.js";
-import { tokenSource } from "../../core/config/security/mechanisms/oauth-settings.js";
+import { extensionsOf, tokenSource } from "../../core/config/security/mechanisms/oauth-settings.js";
 import { findMechanism, MECHANISM_NAMES } from "../../core/config/security/mechanisms/registry.js";
 import { parseValue } from "../../core/config/values.js";
 import type { RetrievedToken, TokenRetriever, TokenSource } from "../../core/ports/index.js";
-import { LoginNetwork } from "../../core/security/login/login-network.js";
+import { OAuthBearerClient } from "../../core/protocol/sasl/oauth-bearer.js";
+import { LoginNetwork, type PeerSecurity } from "../../core/security/login/login-network.js";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
 import { NodeNetwork } from "../../runtime/network/network.js";
 import { TlsContexts } from "../../runtime/network/tls-contexts.js";
@@ -23,7 +24,7 @@ import { NodeClock } from "../../runtime/time/clock.js";
 import { NodeLoop } from "../../runtime/time/loop.js";
 import { NodeTimers } from "../../runtime/time/timers.js";
 import { inJavaForm, parseClientProperties } from "./client-properties.js";
-import type { ClientRuntime } from "./client-runtime.js";
+import type { ClientRuntime, PersonalLogin } from "./client-runtime.js";
 import { NotAcceptedFailure } from "./connection-advice.js";
 import { THIS_PROCESS } from "./this-process.js";
 
@@ -79,18 +80,45 @@ export function securedRuntime(given: ReadonlyMap<string, string>, source: strin
   const inner = new NodeNetwork(new NodeLoop(clock), new NodeTimers(clock), settings);
   const oauth = new NodeOAuth({ load: () => import("../../runtime/oauth/tokens.js") });
   const ports = { clock, secrets: new NodeSecrets(), random: new NodeRandom(), oauth };
-  const network = new LoginNetwork(inner, ports, { tls: usesTls ? "client" : null, login, clientId });
+  const security = { tls: usesTls ? "client" : null, login, clientId };
+  const network = new LoginNetwork(inner, ports, security);
   const userInfo = login?.mechanism.loginOptions.map((name) => login.options.get(name)).join(":") || undefined;
   const tokens = login?.mechanism === OAUTHBEARER ? oauth.retriever(tokenSource(login) as TokenSource) : null;
   const httpLogin = { userInfo, tls: tls?.client("client") };
+  const withLogin = (own: SaslSettings, person: PersonalLogin): ClientRuntime => ({
+    ...THIS_PROCESS,
+    network: new LoginNetwork(inner, ports, { ...security, ...personalSecurity(own, person) }),
+    httpLogin: { ...httpLogin, userInfo: "password" in person ? `${person.username}:${person.password}` : undefined },
+    ...("currentToken" in person && { currentToken: person.currentToken }),
+    hasCredentials: true,
+  });
   // Copying the methods is safe, because the methods of `THIS_PROCESS` do not use `this`.
   return {
     ...THIS_PROCESS,
     network,
     httpLogin,
+    ...(login && { sasl: { mechanism: login.mechanism.name, withLogin: (person) => withLogin(login, person) } }),
     ...(tokens === null ? {} : { currentToken: () => currentToken(tokens, source) }),
     hasCredentials: login !== null || tls?.client("client").key !== undefined,
   };
+}
+
+/** A password is never parsed as a property, where it could refer to a config provider. */
+function personalSecurity(own: SaslSettings, person: PersonalLogin): Pick<PeerSecurity, "login" | "newClient"> {
+  const login = { ...own, mechanism: findMechanism(person.mechanism) as SaslMechanism, options: new Map() };
+  if ("password" in person) {
+    login.options.set("username", person.username).set("password", person.password);
+    return { login };
+  }
+  const retriever: TokenRetriever = {
+    retrieve: (done) =>
+      void person.currentToken().then(
+        (token) => done({ token }),
+        (error: unknown) => done({ problem: messageOf(error) }),
+      ),
+    onRejected: () => undefined,
+  };
+  return { login, newClient: () => new OAuthBearerClient(retriever, extensionsOf(own)) };
 }
 
 async function currentToken(tokens: TokenRetriever, source: string): Promise<string> {

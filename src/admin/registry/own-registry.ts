@@ -31,6 +31,7 @@ export function ownRegistry(
   return {
     urls,
     tls,
+    takesClusterLogin: true,
     ...(isSafe && runtime?.currentToken ? { currentToken: runtime.currentToken } : {}),
     // A connection that is kept could lead to a broker that a test has killed or paused since.
     headers: { Connection: "close", ...(logsIn ? { Authorization: basicAuthorization(userInfo) } : {}) },

@@ -20,6 +20,10 @@ export interface RegistryAccess {
   readonly readTimeoutMs?: number;
   /** Time for which a schema is remembered, in ms. Default: no limit. */
   readonly cacheMs?: number;
+  /** Whether the registry knows the cluster's users, so that it may get their passwords and tokens. */
+  readonly takesClusterLogin?: boolean;
+  /** Runs before each request, and throws a `Failure` if the caller may not use these credentials. */
+  readonly permit?: () => Promise<void>;
 }
 
 /** A client that gets its bearer tokens from an OAuth server (grant type `client_credentials`). */

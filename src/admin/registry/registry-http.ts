@@ -38,6 +38,7 @@ export class RegistryFailure extends Failure {
     super(message, advice);
     this.status = status;
     this.isUnknown = isUnknown;
+    if (status === 403) this.code = "REGISTRY_AUTHORIZATION_FAILED";
   }
 }
 
@@ -45,6 +46,7 @@ export class RegistryFailure extends Failure {
 export function isUnavailable(failure: Failure): boolean {
   if (failure instanceof RegistryFailure)
     return failure.status >= 500 || failure.status === 408 || failure.status === 429;
+  if (failure.code === "CLUSTER_AUTHORIZATION_FAILED") return false;
   // Without a status, either the registry or the issuer of its tokens has not served the request.
   return true;
 }
@@ -91,6 +93,7 @@ export class RegistryHttp {
    * the requested item (`what`).
    */
   async request<T>(what: string, path: string, method = "GET", body?: object): Promise<T> {
+    await this.access.permit?.();
     const [{ shownUrl }, outcome] = await this.sendToAny(path, method, body);
     const where = `The schema registry at ${shownUrl}`;
     if ("reason" in outcome) throw new Failure(`${where} is not responding: ${outcome.reason}.`);

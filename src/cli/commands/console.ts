@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import { Command, Option } from "commander";
 import { consoleRegistry } from "../../admin/registry/own-registry.js";
 import type { NamedCluster } from "../../console/server/serve.js";
+import { type AccessOptions, accessOptions, consoleAccess } from "../launch/console-access.js";
 import {
   addresses,
   type ClusterChoice,
@@ -12,8 +13,7 @@ import {
   wholeNumber,
 } from "../options.js";
 
-interface ConsoleCommandOptions extends ClusterChoice {
-  readonly host: string;
+interface ConsoleCommandOptions extends ClusterChoice, AccessOptions {
   readonly port: number;
   readonly readOnly?: boolean;
   readonly schemaRegistry?: readonly URL[];
@@ -26,14 +26,22 @@ interface ConsoleCommandOptions extends ClusterChoice {
  * Options for a single cluster. They cannot be combined with --clusters, whose file contains these
  * settings.
  */
-const SINGLE_CLUSTER_OPTIONS = ["bootstrapServer", "cluster", "commandConfig", "schemaRegistry", "connect", "http"];
+const SINGLE_CLUSTER_OPTIONS = [
+  "bootstrapServer",
+  "cluster",
+  "commandConfig",
+  "schemaRegistry",
+  "connect",
+  "http",
+  "forwardLogin",
+];
 
 export function define(): Command {
   const command = new Command("console")
     .description("start a console for a running Holdfast or Apache Kafka cluster; Ctrl-C stops it")
     .option(
       "--host <host>",
-      "the address to listen on; addresses other than loopback need a token",
+      "the address to listen on; addresses other than loopback need a token or --sign-in",
       nonEmpty("--host"),
       "127.0.0.1",
     )
@@ -62,19 +70,21 @@ Examples:
   holdfast console --bootstrap-server kafka-1:9092 --read-only
   holdfast console --bootstrap-server a:9092,b:9092 --http a:8080,b:8080    shows the brokers' events
   holdfast console --schema-registry http://localhost:8081    decodes Avro, Protobuf and JSON Schema
+  holdfast console --sign-in password                         each person has their own rights
   holdfast console --clusters clusters.properties             several clusters, each with its own login`,
     );
-  for (const option of clusterOptions()) command.addOption(option);
+  for (const option of [...accessOptions(), ...clusterOptions()]) command.addOption(option);
   return command.action(async (options: ConsoleCommandOptions) => {
     const [{ serveConsoleForClusters }, output] = await Promise.all([
       import("../../console/server/serve.js"),
       import("../output/output.js"),
     ]);
+    const access = consoleAccess(options, output);
     const clusters =
       options.clusters === undefined ? [await singleCluster(options)] : await loadClusters(options.clusters);
     const { host, port, readOnly = false } = options;
     const served = clusters.map((each) => (readOnly ? { ...each, readOnly } : each));
-    const server = await serveConsoleForClusters(served, host, port);
+    const server = await serveConsoleForClusters(served, host, port, access);
     output.print(`Console ${server.url}`);
     await new Promise<void>((stop) => {
       for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => stop());
@@ -94,7 +104,8 @@ async function singleCluster(options: ConsoleCommandOptions): Promise<NamedClust
   const { bootstrapServers, runtime } = await chosenAccess(options);
   (await Admin.connect(bootstrapServers, undefined, undefined, runtime)).close();
   const { connect, commandConfig: file } = options;
-  const schemaRegistry = await chosenRegistry(options, consoleRegistry);
+  const registry = await chosenRegistry(options, consoleRegistry);
+  const schemaRegistry = registry && options.forwardLogin ? { ...registry, takesClusterLogin: true } : registry;
   const commandConfig = file && resolve(file);
   const http = options.http === undefined ? [] : await brokerListeners({ http: options.http });
   return { name: "", bootstrapServers, schemaRegistry, connect, http, runtime, commandConfig, opensOverview: true };

@@ -4,8 +4,16 @@ import { extname, join, normalize } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
 import type { Context, Hono } from "hono";
+import { html } from "hono/html";
 import { DISTRIBUTION } from "../../runtime/distribution.js";
 import { contentSecurityPolicy } from "./guard.js";
+
+declare module "hono" {
+  interface ContextVariableMap {
+    /** Name of the person who has signed in. */
+    user?: string;
+  }
+}
 
 const WEB = fileURLToPath(new URL("web/", DISTRIBUTION));
 const TAB = fileURLToPath(new URL("tab/", DISTRIBUTION));
@@ -53,12 +61,24 @@ export function addPages(app: Hono, tab = TAB): void {
     if (response.ok) response.headers.set("Cache-Control", "public, max-age=31536000, immutable");
     return response;
   });
-  app.get("*", async (context) => {
-    const page = await loadPage(context.req.path, context.req.header("cookie") ?? "");
-    if (page === null) return context.text("The console's pages have not been built. Run `npm run build`.\n", 503);
-    context.header("Content-Security-Policy", contentSecurityPolicy(page));
-    return context.html(page);
+  app.get("*", (context) => {
+    const user = context.get("user");
+    return sendPage(context, (page) =>
+      user === undefined ? page : page.replace("<html", () => String(html`<html data-user="${user}"`)),
+    );
   });
+}
+
+/** Sends the page for the request's path, as `edit` changes it. */
+export async function sendPage(
+  context: Context,
+  edit: (page: string) => string,
+  policyOf = contentSecurityPolicy,
+): Promise<Response> {
+  const page = await loadPage(context.req.path, context.req.header("cookie") ?? "");
+  if (page === null) return context.text("The console's pages have not been built. Run `npm run build`.\n", 503);
+  context.header("Content-Security-Policy", policyOf(page));
+  return context.html(edit(page));
 }
 
 /**

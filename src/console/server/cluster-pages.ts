@@ -13,11 +13,8 @@ import { ConsoleFeed } from "./feed/feed.js";
 import { ProcessHistory } from "./feed/process-history.js";
 import { type GuardOptions, guard } from "./guard.js";
 import { HistoryRecorder } from "./history-recorder.js";
-import { addAccessRoutes } from "./routes/access-routes.js";
-import { addClientRoutes } from "./routes/client-routes.js";
-import { addConnectRoutes } from "./routes/connect-routes.js";
-import { addRegistryRoutes } from "./routes/registry-routes.js";
 import { addRoutes } from "./routes/routes.js";
+import { addServiceRoutes } from "./routes/service-routes.js";
 import type { Target } from "./target.js";
 
 /** Options for one of the console's clusters and its associated services. */
@@ -34,6 +31,11 @@ export interface ClusterOptions {
   readonly http?: readonly HttpAddress[];
   /** Runtime used to connect to the brokers of a remote cluster if they require a login. */
   readonly runtime?: ClientRuntime | undefined;
+}
+
+export interface ClusterTarget extends ClusterOptions {
+  readonly name: string;
+  readonly target: Target;
 }
 
 /** Serves the pages and routes of one cluster. */
@@ -85,10 +87,7 @@ export class ClusterPages {
     if (options.opensOverview ?? Boolean(options.name))
       app.get("/", async (context, next) => (context.req.url.includes("?") ? next() : context.redirect(overview)));
     addRoutes(app, cluster, () => {
-      addRegistryRoutes(app, cluster);
-      addConnectRoutes(app, cluster);
-      addAccessRoutes(app, cluster);
-      addClientRoutes(app, cluster);
+      addServiceRoutes(app, cluster);
       scratch.addStoreRoute(app);
       courseRoutes(scratch)(app, cluster);
     });

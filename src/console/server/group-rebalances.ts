@@ -1,7 +1,7 @@
 import { findRebalance } from "../../admin/groups/group-rebalance.js";
 import type { RebalanceReport } from "../../admin/groups/group-rebalance-report.js";
 import { dropOldest } from "./feed/committed-changes.js";
-import type { ConsoleFeed } from "./feed/feed.js";
+import type { RouteFeed } from "./served-cluster.js";
 import type { Target } from "./target.js";
 
 /** The parts of a group's description that show whether it has rebalanced. */
@@ -27,10 +27,10 @@ const REPORT_AGE_MAX_MS = 30_000;
  */
 export class GroupRebalances {
   private readonly target: Target;
-  private readonly feed: ConsoleFeed;
+  private readonly feed: RouteFeed;
   private readonly searched = new Map<string, { summary: string; atMs: number; report: RebalanceReport }>();
 
-  constructor(target: Target, feed: ConsoleFeed) {
+  constructor(target: Target, feed: RouteFeed) {
     this.target = target;
     this.feed = feed;
   }

@@ -1,6 +1,8 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { MiddlewareHandler } from "hono";
 
+export const SIGN_IN_PATH = "/sign-in";
+
 const CANONICAL_LOOPBACK_HOSTS = new Set(["localhost", "127.0.0.1", "[::1]"]);
 
 /**
@@ -41,9 +43,13 @@ export interface GuardOptions {
   readonly host: string;
   /**
    * Token that each request must contain. Null if none is required, which is allowed only on
-   * loopback and without credentials.
+   * loopback and without credentials, or if people sign in.
    */
   readonly token: string | null;
+  /** Address at which browsers reach the console, if it is not the one that it listens on. */
+  readonly publicUrl?: URL | undefined;
+  /** Whether browsers use HTTPS. */
+  readonly isSecure?: boolean;
 }
 
 /**
@@ -56,17 +62,27 @@ export function isCanonicalLoopbackHost(host: string): boolean {
 
 /**
  * Returns middleware that rejects unauthorized requests. On loopback addresses, the Host header
- * must be a loopback name, which prevents DNS rebinding. If there is a token, it is required.
+ * must be a loopback name or the public one, which prevents DNS rebinding. If there is a token, it is required.
  * Requests from other sites are always rejected (Origin, Sec-Fetch-Site).
  */
-export function guard({ host, token }: GuardOptions): MiddlewareHandler {
+export function guard({ host, token, publicUrl, isSecure }: GuardOptions): MiddlewareHandler {
   return async (context, next) => {
     const authority = context.req.header("host") ?? "";
-    if (isCanonicalLoopbackHost(host) && !CANONICAL_LOOPBACK_HOSTS.has(authority.replace(/:\d+$/, "")))
-      return context.text("The console accepts only requests to localhost, 127.0.0.1 or [::1].\n", 403);
+    if (
+      isCanonicalLoopbackHost(host) &&
+      authority !== publicUrl?.host &&
+      !CANONICAL_LOOPBACK_HOSTS.has(authority.replace(/:\d+$/, ""))
+    )
+      return context.text(
+        "The console accepts only requests to localhost, 127.0.0.1 or [::1]. Behind a proxy, start it with --public-url.\n",
+        403,
+      );
     const origin = context.req.header("origin");
-    if (origin !== undefined && origin !== `http://${authority}` && origin !== `https://${authority}`)
-      return context.text("Requests from other sites are rejected.\n", 403);
+    if (origin !== undefined && ![`http://${authority}`, `https://${authority}`, publicUrl?.origin].includes(origin))
+      return context.text(
+        "Requests from other sites are rejected. Behind a proxy, start the console with --public-url.\n",
+        403,
+      );
     const site = context.req.header("sec-fetch-site");
     const isNavigation = context.req.header("sec-fetch-mode") === "navigate" && context.req.method === "GET";
     if ((site === "cross-site" || site === "same-site") && !isNavigation)
@@ -75,14 +91,15 @@ export function guard({ host, token }: GuardOptions): MiddlewareHandler {
       if (context.req.path === "/login" && matchesToken(context.req.query("token"), token)) {
         // Cookies ignore the port, so each console of a host needs its own name.
         const name = `holdfast_token_${/:(\d+)$/.exec(authority)?.[1] ?? ""}`;
-        context.header("Set-Cookie", `${name}=${token}; HttpOnly; SameSite=Strict; Path=/`);
+        context.header("Set-Cookie", `${name}=${token}; HttpOnly; SameSite=Lax; Path=/${isSecure ? "; Secure" : ""}`);
         return context.redirect("/", 303);
       }
       const offered = offeredTokens(context.req.header("authorization"), context.req.header("cookie"));
       if (!offered.some((each) => matchesToken(each, token)))
         return context.text("A token is required: open the address that the console printed at startup.\n", 401);
     }
-    if (context.req.method === "POST" && !(context.req.header("content-type") ?? "").startsWith("application/json"))
+    const needsJson = context.req.method === "POST" && context.req.path !== SIGN_IN_PATH;
+    if (needsJson && !(context.req.header("content-type") ?? "").startsWith("application/json"))
       return context.text("The request's Content-Type must be application/json.\n", 415);
     context.header("Content-Security-Policy", THREAD_FILE.test(context.req.path) ? THREAD_POLICY : POLICY);
     context.header("X-Content-Type-Options", "nosniff");

@@ -42,12 +42,12 @@ export class HistoryRecorder {
   }
 
   /** Returns the throughput up to now. Throws a `Failure` if no broker responds. */
-  async throughput(): Promise<Throughput> {
+  async throughput(isShown = (_topic: string): boolean => true): Promise<Throughput> {
     const { defect } = this;
     this.defect = null;
     if (defect !== null) throw defect;
     await this.target.ask((admin) => this.sampleEnds(admin));
-    return this.rates.report;
+    return this.rates.reportOf(isShown);
   }
 
   private schedule(pauseMs: number): void {

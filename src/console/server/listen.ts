@@ -1,6 +1,7 @@
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Failure, ListenFailure } from "../../runtime/failure.js";
+import { createTlsServer, type TlsFiles } from "./tls-server.js";
 
 export interface HttpListener {
   readonly port: number;
@@ -12,13 +13,15 @@ export function listen(
   fetch: (request: Request) => Response | Promise<Response>,
   host: string,
   port: number,
+  tls?: TlsFiles,
 ): Promise<HttpListener> {
   // The adapter loads Node's fetch implementation, which would slow down the start of a cluster.
   let adapter: Promise<RequestListener> | undefined;
-  const server = createServer(async (request, response) => {
+  const listener: RequestListener = async (request, response) => {
     adapter ??= import("@hono/node-server").then((module) => module.getRequestListener(fetch, { hostname: host }));
     (await adapter)(request, response);
-  });
+  };
+  const server = tls === undefined ? createServer(listener) : createTlsServer(tls, listener);
   const close = (): Promise<void> =>
     new Promise((done) => {
       server.close(() => done());

@@ -2,10 +2,12 @@ import { randomBytes } from "node:crypto";
 import type { RegistryAccess } from "../../admin/registry/registry-access.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import { CLUSTERS_PATH } from "../shapes.js";
-import { type ClusterOptions, ClusterPages } from "./cluster-pages.js";
-import { isCanonicalLoopbackHost } from "./guard.js";
+import { type ClusterOptions, ClusterPages, type ClusterTarget } from "./cluster-pages.js";
+import { type GuardOptions, isCanonicalLoopbackHost } from "./guard.js";
 import { listen } from "./listen.js";
 import { brokerAddresses, Target } from "./target.js";
+import type { SignInOptions } from "./team/team-console.js";
+import type { TlsFiles } from "./tls-server.js";
 
 export interface ConsoleServer {
   readonly url: string;
@@ -15,6 +17,14 @@ export interface ConsoleServer {
 export interface ConsoleOptions extends ClusterOptions {
   readonly host: string;
   readonly port: number;
+}
+
+/** How people reach a console. */
+export interface ConsoleAccess {
+  readonly publicUrl?: URL | undefined;
+  readonly tls?: TlsFiles | undefined;
+  /** Makes each person sign in, instead of sharing the console's login through a token. */
+  readonly signIn?: SignInOptions | undefined;
 }
 
 /** A cluster in a console that shows several clusters. */
@@ -55,17 +65,13 @@ export function serveConsoleForClusters(
   clusters: readonly NamedCluster[],
   host: string,
   port: number,
+  access: ConsoleAccess = {},
 ): Promise<ConsoleServer> {
   const served = clusters.map((cluster) => {
     const { bootstrapServers, readOnly = false, http, runtime, commandConfig } = cluster;
     return { ...cluster, target: new Target(bootstrapServers, null, readOnly, http, runtime, commandConfig) };
   });
-  return serveTargets(served, host, port);
-}
-
-interface ClusterTarget extends ClusterOptions {
-  readonly name: string;
-  readonly target: Target;
+  return serveTargets(served, host, port, access);
 }
 
 /** Returns whether the console logs in to the cluster or to one of its services. */
@@ -77,23 +83,45 @@ function holdsCredentials({ runtime, schemaRegistry, connect }: ClusterOptions):
   return runtime?.hasCredentials === true || hasUser || secrets.some((each) => each !== undefined);
 }
 
-async function serveTargets(served: readonly ClusterTarget[], host: string, port: number): Promise<ConsoleServer> {
+async function serveTargets(
+  served: readonly ClusterTarget[],
+  host: string,
+  port: number,
+  { publicUrl, tls, signIn }: ConsoleAccess = {},
+): Promise<ConsoleServer> {
   // Every user of this machine can reach a loopback address, and must not borrow the console's login.
-  const isOpen = isCanonicalLoopbackHost(host) && !served.some(holdsCredentials);
-  const token = isOpen ? null : randomBytes(18).toString("base64url");
+  const isOpen = isCanonicalLoopbackHost(host) && publicUrl === undefined && !served.some(holdsCredentials);
+  const token = isOpen || signIn !== undefined ? null : randomBytes(18).toString("base64url");
+  const scheme = publicUrl?.protocol ?? (tls === undefined ? "http:" : "https:");
+  const guard = { host, token, publicUrl, isSecure: scheme === "https:" };
+  const pages =
+    signIn === undefined
+      ? sharedPages(served, guard)
+      : new (await import("./team/team-console.js")).TeamConsole(served, guard, signIn);
+  try {
+    const server = await listen(pages.app.fetch, host, port, tls);
+    return {
+      url: `${publicUrl?.origin ?? `${scheme}//${host}:${server.port}`}/${token === null ? "" : `login?token=${token}`}`,
+      close: async () => void (await Promise.all([pages.close(), server.close()])),
+    };
+  } catch (error) {
+    await pages.close();
+    throw error;
+  }
+}
+
+/** Returns pages on which everybody acts with the console's own login. */
+function sharedPages(served: readonly ClusterTarget[], guard: GuardOptions): Pick<ClusterPages, "app" | "close"> {
   const clusters = served.map(({ name }) => name).filter((name) => name !== "");
-  const common = { clusters, guard: { host, token } };
+  const common = { clusters, guard };
   const others = served.slice(1).map((each) => new ClusterPages(each.target, { ...each, ...common }));
   // The first cluster is also available at the paths without a cluster name.
   const first = new ClusterPages(served[0].target, { ...served[0], ...common }, (app) => {
     for (const [at, name] of clusters.entries())
       app.mount(`${CLUSTERS_PATH}/${name}`, (request) => (at === 0 ? app : others[at - 1].app).fetch(request));
   });
-  const server = await listen(first.app.fetch, host, port);
   return {
-    url: `http://${host}:${server.port}/${token === null ? "" : `login?token=${token}`}`,
-    close: async () => {
-      await Promise.all([first, ...others, server].map((each) => each.close()));
-    },
+    app: first.app,
+    close: async () => void (await Promise.all([first, ...others].map((each) => each.close()))),
   };
 }

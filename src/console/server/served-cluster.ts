@@ -13,23 +13,26 @@ const HOLDFAST_FAULTS: ReadonlySet<string> = new Set(["partition", "slow-disk"])
 // `process` may be undefined, because these routes also run in the browser.
 const usesNpx = globalThis.process?.env.npm_command !== undefined;
 
-/** The cluster that a set of routes serves, with the services that belong to it. */
-export interface ServedCluster {
+/** The part of the feed that routes may use, although all people share it. */
+export type RouteFeed = Pick<ConsoleFeed, "source" | "add" | "rebalanceOf">;
+
+/** The cluster that a set of routes serves, with the services that belong to it. In a team, each session has its own. */
+export interface ServedCluster<Feed extends RouteFeed = RouteFeed> {
   readonly target: Target;
-  readonly feed: ConsoleFeed;
+  readonly feed: Feed;
   readonly history: ProcessHistory;
   /** Schema registry that decodes records; null if none is configured. */
   readonly registry: SchemaRegistry | null;
   /** Kafka Connect client; null if none is configured. */
   readonly connect: ConnectClient | null;
   /** History of throughput and lag. Brokers in a browser tab have none, so their page keeps it. */
-  readonly recorder?: HistoryRecorder;
+  readonly recorder?: Pick<HistoryRecorder, "lags" | "lastKnown" | "throughput">;
   /** Names of the console's clusters, if it has a clusters file. */
   readonly clusters?: readonly string[];
 }
 
 /** Adds an event for a change that the user made through the console. */
-export function audit(feed: ConsoleFeed, action: string): void {
+export function audit(feed: RouteFeed, action: string): void {
   feed.add({ broker: -1, kind: "action", cause: action });
 }
 

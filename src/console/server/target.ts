@@ -103,6 +103,19 @@ export class Target {
     }
   }
 
+  /** Makes later requests use new connections. The old ones are closed later, so that pending requests can complete. */
+  disconnect(): void {
+    const previous = this.shared;
+    if (previous === null) return;
+    this.shared = null;
+    const close = (): void => {
+      this.onClose.delete(close);
+      closeWhenOpen(previous);
+    };
+    this.onClose.add(close);
+    this.runtime.later(REQUEST_TIMEOUT_MS, close, false);
+  }
+
   close(): void {
     for (const end of this.onClose) end();
     this.isClosed = true;
@@ -118,9 +131,7 @@ export class Target {
     if (this.isClosed) throw new Failure("The console is closed.");
     const reachable = this.reachable();
     if (this.shared !== null && this.sharedAddresses === reachable) return this.shared;
-    const previous = this.shared;
-    // Close the old connections later, so that pending requests can complete.
-    if (previous !== null) this.runtime.later(REQUEST_TIMEOUT_MS, () => closeWhenOpen(previous), false);
+    this.disconnect();
     const opening = Admin.connect(reachable, undefined, PAGE_RETRY_LIMIT_MS, this.runtime).then((admin) => {
       admin.isShared = true;
       return admin;

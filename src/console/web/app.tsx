@@ -14,6 +14,7 @@ import { Breakdown } from "../../learn/web/breakdown/breakdown";
 import { NotFound, redirectGuessedPath } from "./not-found";
 import { Shell } from "./shell";
 import { QueryClientContext } from "./ui/query-client";
+import { SIGNED_IN_USER } from "./ui/signed-in";
 import { type Tools, ToolsContext } from "./ui/tools";
 
 const root = createRootRoute({ component: Shell });
@@ -63,6 +64,22 @@ const pageSearch = (search: Record<string, unknown>): PageSearch => {
 /** Options that all pages have in common. */
 const page = { getParentRoute: () => root, validateSearch: pageSearch };
 
+/** The course must not write to a team's cluster, so it uses brokers in the tab. */
+const coursePage = {
+  ...page,
+  beforeLoad: ({
+    location: { href },
+    preload,
+  }: {
+    location: { href: string };
+    preload: boolean;
+  }): Promise<never> | undefined => {
+    if (SIGNED_IN_USER === undefined || preload) return undefined;
+    location.replace(`/tab/#${href}`);
+    return new Promise(() => {});
+  },
+};
+
 /** Returns a page that polls its cluster. The page's code is loaded on demand. */
 const pollingPage = (load: () => Promise<{ readonly Page: ComponentType }>) =>
   lazyRouteComponent(async () => {
@@ -79,8 +96,8 @@ function FirstPage() {
 }
 
 const routes = root.addChildren([
-  createRoute({ ...page, path: "/", component: FirstPage }),
-  createRoute({ ...page, path: "/learn", component: pollingPage(() => import("../../learn/web/lessons/page")) }),
+  createRoute({ ...coursePage, path: "/", component: FirstPage }),
+  createRoute({ ...coursePage, path: "/learn", component: pollingPage(() => import("../../learn/web/lessons/page")) }),
   createRoute({ ...page, path: "/overview", component: pollingPage(() => import("./pages/overview")) }),
   createRoute({ ...page, path: "/topics", component: pollingPage(() => import("./pages/topics")) }),
   createRoute({

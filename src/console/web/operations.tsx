@@ -2,7 +2,8 @@ import { QueryCache, QueryClient, QueryClientProvider } from "@tanstack/react-qu
 import { Link } from "@tanstack/react-router";
 import { type ComponentType, Fragment, useContext } from "react";
 import { isOutage } from "../outage";
-import { ApiError } from "./ui/api";
+import { SignOut } from "./access/sign-out";
+import { ApiError, isDenial } from "./ui/api";
 import { backend } from "./ui/backend";
 import { CHOSEN_CLUSTER, openCluster } from "./ui/chosen-cluster";
 import { QueryClientContext } from "./ui/query-client";
@@ -23,7 +24,21 @@ function createQueryClient(): QueryClient {
       if (query.state.data !== undefined) error.shownFrom = query.state.dataUpdatedAt;
     },
   });
-  return new QueryClient({ queryCache, defaultOptions: { queries: { retry: false, refetchOnWindowFocus: false } } });
+  const client = new QueryClient({
+    queryCache,
+    defaultOptions: { queries: { retry: false, refetchOnWindowFocus: false } },
+  });
+  // No page polls what was denied, because each denial is a line in the audit log.
+  const withDefaults = client.defaultQueryOptions.bind(client);
+  client.defaultQueryOptions = (given) => {
+    const options = withDefaults(given);
+    const { refetchInterval: interval } = options;
+    if (options === given || !interval) return options;
+    options.refetchInterval = (query) =>
+      !isDenial(query.state.error) && (typeof interval === "function" ? interval(query) : interval);
+    return options;
+  };
+  return client;
 }
 
 /** Gives a component access to the pages' query client. */
@@ -77,6 +92,7 @@ export const HeaderEnd = withQueryClient(() => {
       <button type="button" className="quiet" onClick={() => saveTheme(theme === "dark" ? "light" : "dark")}>
         {theme === "dark" ? "Light" : "Dark"}
       </button>
+      <SignOut />
     </>
   );
 });

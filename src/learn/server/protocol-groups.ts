@@ -31,7 +31,7 @@ const LIFETIME_MS = 600_000;
  * Adds the routes for the lesson on group protocols. Call this before adding the routes that begin
  * a chapter or end a lesson.
  */
-export function addProtocolRoutes(app: Hono, { target, feed }: ServedCluster): void {
+export function addProtocolRoutes(app: Hono, { target, feed }: ServedCluster<ConsoleFeed>): void {
   const groups = new ProtocolGroups(target, feed);
   target.onClose.add(() => groups.end());
   app.on("POST", ["/api/chapter", "/api/lesson/end"], (_context, next) => {

@@ -3,6 +3,7 @@ import { describeTopics } from "../../admin/topics/topics.js";
 import { type ControlRequest, executeCommand, FAULTS, type FaultVerb } from "../../cluster/faults/faults.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import type { StoryBase } from "../../console/event.js";
+import type { ConsoleFeed } from "../../console/server/feed/feed.js";
 import { fetchPartitionView } from "../../console/server/partition-view.js";
 import { wholeNumberParam } from "../../console/server/routes/request-fields.js";
 import type { MoreRoutes } from "../../console/server/routes/routes.js";
@@ -43,7 +44,7 @@ import { GroupMembers, type GroupStepRequest } from "./team.js";
 /** Delay added to each write to a slow disk, in ms. */
 const SLOW_DISK_MS = 250;
 
-interface CourseCluster extends ServedCluster {
+interface CourseCluster extends ServedCluster<ConsoleFeed> {
   /** Second cluster for destructive experiments; null if these routes serve that cluster. */
   readonly scratch: Scratch | null;
 }
@@ -51,7 +52,7 @@ interface CourseCluster extends ServedCluster {
 /**
  * Returns a function that extends the console with the routes for the first page and the lessons.
  */
-export function courseRoutes(scratch: Scratch | null): MoreRoutes {
+export function courseRoutes(scratch: Scratch | null): MoreRoutes<ConsoleFeed> {
   return (app, subject) => {
     const team = new GroupMembers(subject.target, subject.feed);
     addProtocolRoutes(app, subject);

@@ -4,6 +4,7 @@ import { DISTRIBUTION } from "../distribution.js";
 /** The libraries that few programs need. `scripts/bundle-libraries.mjs` bundles each into a file of its own. */
 interface Libraries {
   "aws-credentials": typeof import("./aws-credentials.js");
+  openid: typeof import("./openid.js");
   "proxy-agents": typeof import("./proxy-agents.js");
 }
 

@@ -59,6 +59,9 @@
 {{- if and $usesS3 (eq $values.s3.credentials "environment") $values.s3.existingSecret }}
 - { value: s3.existingSecret, kind: Secret, name: {{ quote $values.s3.existingSecret }}, keys: [AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY] }
 {{- end }}
+{{- with and $values.console.enabled ($values.console.oidc).existingSecret }}
+- { value: console.oidc.existingSecret, kind: Secret, name: {{ quote . }}, keys: [client-secret] }
+{{- end }}
 {{- with $values.restore.existingClaim }}
 - { value: restore.existingClaim, kind: PersistentVolumeClaim, name: {{ quote . }}, keys: [] }
 {{- end }}

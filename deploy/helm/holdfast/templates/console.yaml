@@ -1,10 +1,13 @@
 {{- if and .Values.console.enabled (not .Values.restore.id) }}
 {{- $selector := include "holdfast.selector" (list . "console") }}
+{{- $console := .Values.console }}
+{{- $oidc := $console.oidc | default dict }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   {{- include "holdfast.metadata" (list . "-console" "console") | nindent 2 }}
 spec:
+  # There is one pod, because it keeps the sessions in its memory.
   selector:
     matchLabels:
       {{- $selector | nindent 6 }}
@@ -23,9 +26,36 @@ spec:
             # The console would exit if no broker responded yet.
             - |
               until holdfast topic list > /dev/null; do sleep 5; done
-              exec holdfast console --host 0.0.0.0 --port 9081 {{- if .Values.console.readOnly }} --read-only{{ end }}
+              exec holdfast console "$@"
+            - console
+          args:
+            - --host=0.0.0.0
+            - --port=9081
+            {{- if $console.readOnly }}
+            - --read-only
+            {{- end }}
+            {{- range $option, $value := dict "sign-in" $console.signIn "public-url" $console.publicUrl "oidc-issuer" $oidc.issuer "oidc-client-id" $oidc.clientId }}
+            {{- with $value }}
+            - {{ printf "--%s=%s" $option . | quote }}
+            {{- end }}
+            {{- end }}
+            {{- if $console.tlsSecret }}
+            - --tls-cert=/etc/holdfast/tls/tls.crt
+            - --tls-key=/etc/holdfast/tls/tls.key
+            {{- end }}
+            {{- range $console.extraArgs }}
+            - {{ quote . }}
+            {{- end }}
           env:
             {{- include "holdfast.clientEnv" . | nindent 12 }}
+            {{- with $oidc.existingSecret }}
+            - name: HOLDFAST_OIDC_CLIENT_SECRET
+              valueFrom:
+                secretKeyRef: { name: {{ quote . }}, key: client-secret }
+            {{- end }}
+            {{- if $oidc.caConfigMap }}
+            - { name: NODE_EXTRA_CA_CERTS, value: /etc/holdfast/issuer/ca.crt }
+            {{- end }}
           ports:
             - { name: http, containerPort: 9081 }
           readinessProbe:
@@ -34,7 +64,19 @@ spec:
             {{- toYaml .Values.toolResources | nindent 12 }}
           volumeMounts:
             - { name: config, mountPath: /etc/holdfast/config }
+            {{- if $console.tlsSecret }}
+            - { name: tls, mountPath: /etc/holdfast/tls }
+            {{- end }}
+            {{- if $oidc.caConfigMap }}
+            - { name: issuer, mountPath: /etc/holdfast/issuer }
+            {{- end }}
       volumes:
+        {{- with $console.tlsSecret }}
+        - { name: tls, secret: { secretName: {{ quote . }} } }
+        {{- end }}
+        {{- with $oidc.caConfigMap }}
+        - { name: issuer, configMap: { name: {{ quote . }} } }
+        {{- end }}
         {{- include "holdfast.configVolume" . | nindent 8 }}
 ---
 apiVersion: v1
@@ -46,4 +88,30 @@ spec:
     {{- $selector | nindent 4 }}
   ports:
     - { name: http, port: 9081 }
+{{- if ($console.ingress).enabled }}
+{{- $host := (urlParse $console.publicUrl).hostname | lower }}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  {{- include "holdfast.metadata" (list . "-console" "console") | nindent 2 }}
+  annotations: {{ $console.ingress.annotations | default dict | toJson }}
+spec:
+  {{- with $console.ingress.className }}
+  ingressClassName: {{ quote . }}
+  {{- end }}
+  tls:
+    - hosts: [{{ quote $host }}]
+      {{- with $console.ingress.tlsSecret }}
+      secretName: {{ quote . }}
+      {{- end }}
+  rules:
+    - host: {{ quote $host }}
+      http:
+        paths:
+          - path: /
+            pathType: Prefix
+            backend:
+              service: { name: {{ include "holdfast.fullname" . }}-console, port: { name: http } }
+{{- end }}
 {{- end }}

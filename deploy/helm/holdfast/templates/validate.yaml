@@ -24,6 +24,24 @@
 {{- if or (has "admin" .auth.users) (has "broker" .auth.users) }}
   {{- fail "auth.users cannot have admin or broker, because the chart creates these users." }}
 {{- end }}
+{{- with .console }}
+  {{- if and .signIn (not $.Values.auth.enabled) }}
+    {{- fail "console.signIn needs auth.enabled=true." }}
+  {{- end }}
+  {{- if and (.ingress).enabled (not (hasPrefix "https://" (default "" .publicUrl))) }}
+    {{- fail "console.ingress needs a console.publicUrl that begins with https://." }}
+  {{- end }}
+  {{- if has .signIn (list "sso" "both") }}
+    {{- if not (and .publicUrl (.oidc).issuer (.oidc).clientId) }}
+      {{- fail (printf "console.signIn=%s needs console.publicUrl, console.oidc.issuer and console.oidc.clientId." .signIn) }}
+    {{- end }}
+    {{- if not (contains "OAUTHBEARER" (toJson (list $.Values.config $.Values.extraEnv))) }}
+      {{- fail "Single sign-on needs OAUTHBEARER in sasl.enabled.mechanisms of config: see docs/guide/team.md." }}
+    {{- end }}
+  {{- else if or (.oidc).issuer (.oidc).clientId }}
+    {{- fail "console.oidc needs console.signIn=sso or both." }}
+  {{- end }}
+{{- end }}
 {{- if .seed.users }}
   {{- fail "seed.users would put passwords into a ConfigMap. List the names in auth.users." }}
 {{- end }}

@@ -47,10 +47,12 @@ export class ConnectClient {
   /** Options that curl needs to log in, with placeholders for the credentials. */
   readonly curlLogin: readonly string[];
   private readonly headers: Readonly<Record<string, string>>;
+  private readonly permit: () => Promise<void>;
   private readonly passwordsByPlugin = new Map<string, ReadonlySet<string>>();
 
-  /** Creates a client for `url`, which may include a user name and password. */
-  constructor(url: URL) {
+  /** Creates a client for `url`, which may include a user name and password. `permit` can refuse each request. */
+  constructor(url: URL, permit = async (): Promise<void> => {}) {
+    this.permit = permit;
     const { shownUrl, authorization } = serviceAddress(url);
     this.shownUrl = shownUrl;
     this.curlLogin = authorization === null ? [] : CURL_PASSWORD_LOGIN;
@@ -202,6 +204,7 @@ export class ConnectClient {
     path: string,
     { method = "GET", body, mustExist = false }: RequestOptions = {},
   ): Promise<HttpResponse> {
+    await this.permit();
     const request = {
       method,
       headers: { ...this.headers, ...(body === undefined ? {} : { "Content-Type": "application/json" }) },

@@ -9,12 +9,14 @@ import type { ConsoleFeed } from "./feed.js";
 const MAX_QUEUED_CHUNKS = 20_000;
 const PING_MS = 10_000;
 
+export type StreamedFeed = Pick<ConsoleFeed, "run" | "newest" | "hello" | "watch">;
+
 /**
  * Returns the event stream for a browser tab. `topic` in the query names the topic whose record
  * events the tab needs, `partition` is the partition to poll if the brokers publish no events, and
- * `since` is the event after which the stream starts.
+ * `since` is the event after which the stream starts. While it is open, `closers` has a function that ends it.
  */
-export function eventStream(context: Context, feed: ConsoleFeed): Response {
+export function eventStream(context: Context, feed: StreamedFeed, closers?: Set<() => void>): Response {
   const topic = context.req.query("topic") ?? null;
   const partition = Number(context.req.query("partition") ?? 0);
   const since = resumeAfterSeq(context, feed);
@@ -35,13 +37,18 @@ export function eventStream(context: Context, feed: ConsoleFeed): Response {
           if (!isOpen) return;
           isOpen = false;
           clearInterval(ping);
+          closers?.delete(close);
           end();
         };
+        closers?.add(close);
 
         function send(text: string): void {
           if (isOpen === false) return;
           controller.enqueue(encoder.encode(text));
-          if ((controller.desiredSize ?? 0) > -MAX_QUEUED_CHUNKS) return;
+          if ((controller.desiredSize ?? 0) <= -MAX_QUEUED_CHUNKS) close();
+        }
+
+        function close(): void {
           leave();
           controller.close();
         }
@@ -57,7 +64,7 @@ export function eventStream(context: Context, feed: ConsoleFeed): Response {
  * Returns the number of the event after which the stream starts. If the number is negative, the
  * stream starts with a `gap` event, followed by all stored events.
  */
-function resumeAfterSeq(context: Context, feed: ConsoleFeed): number {
+function resumeAfterSeq(context: Context, feed: StreamedFeed): number {
   const last = context.req.header("last-event-id");
   if (last !== undefined) {
     const [seq, run] = last.split(".");

@@ -2,7 +2,7 @@ import type { Hono } from "hono";
 import { Failure, messageOf } from "../../../runtime/failure.js";
 import { READ_ONLY_POSTS } from "../../shapes.js";
 import { LastKnown, OutdatedFailure } from "../last-known.js";
-import { audit, type ServedCluster } from "../served-cluster.js";
+import { audit, type RouteFeed, type ServedCluster } from "../served-cluster.js";
 import { addBrokerRoutes } from "./broker-routes.js";
 import { addDeadLetterRoutes } from "./dead-letter-routes.js";
 import { addGroupRoutes } from "./group-routes.js";
@@ -16,7 +16,7 @@ import { UnknownNameFailure } from "./unknown-name.js";
 import { addWhyRoute } from "./why-route.js";
 
 /** A function that adds more routes for the same cluster, such as the lessons' routes. */
-export type MoreRoutes = (app: Hono, cluster: ServedCluster) => void;
+export type MoreRoutes<Feed extends RouteFeed> = (app: Hono, cluster: ServedCluster<Feed>) => void;
 
 /**
  * Path of a POST route that does not change the cluster, but whose reads appear in the event feed.
@@ -31,7 +31,11 @@ const READ_ONLY_ADVICE =
  * an unknown topic or group also has `similar`: the name that the user probably meant, or null.
  * If brokers do not respond, `lastKnown` has the route's previous response and its time.
  */
-export function addRoutes(app: Hono, cluster: ServedCluster, addMore: MoreRoutes = () => {}): void {
+export function addRoutes<Feed extends RouteFeed>(
+  app: Hono,
+  cluster: ServedCluster<Feed>,
+  addMore: MoreRoutes<Feed> = () => {},
+): void {
   const { target, feed } = cluster;
   app.onError((error, context) => {
     if (error instanceof Failure) {

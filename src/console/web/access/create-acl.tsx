@@ -4,7 +4,7 @@ import { type AclPreset, presetGrants } from "../../../admin/access/acl-presets"
 import type { Acl } from "../../shapes";
 import { command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { DialogForm, FieldError, findFieldError } from "../ui/parts";
+import { Dialog, DialogForm, FieldError, findFieldError } from "../ui/parts";
 import { aclOptions, presetOptions, RESOURCE_TYPES } from "./acl-options";
 
 const OPERATIONS = [
@@ -48,15 +48,23 @@ export function CreateAclDialog({ initial = {}, onClose }: CreateAclDialogProps)
   const grants = preset === null ? [] : presetGrants(preset, names);
   const work = useMutation({
     mutationFn: async () => {
-      if (preset === null) await command("/api/acls", acl);
-      for (const grant of grants) await command("/api/acls", { ...acl, ...grant, permission: "allow" });
+      let created: { readonly note?: string } = {};
+      for (const each of preset === null ? [acl] : grants.map((grant) => ({ ...acl, ...grant, permission: "allow" })))
+        created = await command("/api/acls", each);
+      return created;
     },
-    onSuccess: async () => {
+    onSuccess: async ({ note }) => {
       await client.invalidateQueries({ queryKey: ["acls"] });
       await client.invalidateQueries({ queryKey: ["resource-access"] });
-      onClose();
+      if (note === undefined) onClose();
     },
   });
+  if (work.data?.note !== undefined)
+    return (
+      <Dialog title="Created, but without effect" onClose={onClose}>
+        <p className="note is-amber">{work.data.note}</p>
+      </Dialog>
+    );
   const select = (label: string, value: string, values: readonly string[], onChange: (value: string) => void) => (
     <label className="field">
       <span>{label}</span>

@@ -1,9 +1,11 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { useState } from "react";
+import { onCluster } from "../../../admin/access/rights";
 import { ask } from "../ui/api";
 import { ErrorNote } from "../ui/parts";
 import { useStatus } from "../ui/status";
+import { ActionButton } from "./action-button";
 import { CreateAclDialog } from "./create-acl";
 import { hasNoAuthorizer, NoAuthorizer } from "./no-authorizer";
 import { refetchInterval } from "./refetch-interval";
@@ -45,9 +47,14 @@ export function ResourceAccess({ type, name }: ResourceAccessProps) {
       <header>
         <h2>Access</h2>
         {OPERATIONS[type].map(([operation, label]) => (
-          <button key={operation} type="button" disabled={readOnly} onClick={() => setGranting(operation)}>
+          <ActionButton
+            needs={onCluster("alter")}
+            key={operation}
+            disabled={readOnly}
+            onClick={() => setGranting(operation)}
+          >
             {label}
-          </button>
+          </ActionButton>
         ))}
         <Link to="/access" search={{ q: name }}>
           change

@@ -1,9 +1,11 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useState } from "react";
+import { onCluster } from "../../../admin/access/rights";
 import type { Acl, User } from "../../shapes";
 import { hasWords } from "../../sort";
 import { aclOptions, RESOURCE_TYPES } from "../access/acl-options";
+import { ActionButton } from "../access/action-button";
 import { CreateAclDialog } from "../access/create-acl";
 import { hasNoAuthorizer, NoAuthorizer } from "../access/no-authorizer";
 import { Quotas } from "../access/quotas";
@@ -39,9 +41,9 @@ export function Page() {
     {
       title: "Action",
       cell: (acl) => (
-        <button type="button" className="quiet" disabled={readOnly} onClick={() => setOpen(acl)}>
+        <ActionButton needs={onCluster("alter")} className="quiet" disabled={readOnly} onClick={() => setOpen(acl)}>
           Delete …
-        </button>
+        </ActionButton>
       ),
     },
   ];
@@ -50,9 +52,9 @@ export function Page() {
     {
       title: "Action",
       cell: (user) => (
-        <button type="button" className="quiet" disabled={readOnly} onClick={() => setOpen(user)}>
+        <ActionButton needs={onCluster("alter")} className="quiet" disabled={readOnly} onClick={() => setOpen(user)}>
           Delete<span className="visually-hidden"> {user.user}</span> …
-        </button>
+        </ActionButton>
       ),
     },
   ];
@@ -73,9 +75,13 @@ export function Page() {
       <section className="card" aria-label="Access control lists">
         <header>
           <h2>Access control lists</h2>
-          <button type="button" disabled={readOnly || acls.data === undefined} onClick={() => setOpen("acl")}>
+          <ActionButton
+            needs={onCluster("alter")}
+            disabled={readOnly || acls.data === undefined}
+            onClick={() => setOpen("acl")}
+          >
             Create an entry
-          </button>
+          </ActionButton>
         </header>
         {acls.isPending ? <Loading what="access control lists" /> : null}
         {hasNoAuthorizer(acls.error) ? <NoAuthorizer /> : <ErrorNote error={acls.error} />}
@@ -88,9 +94,13 @@ export function Page() {
       <section className="card" aria-label="Users">
         <header>
           <h2>Users</h2>
-          <button type="button" disabled={readOnly || users.data === undefined} onClick={() => setOpen("user")}>
+          <ActionButton
+            needs={onCluster("alter")}
+            disabled={readOnly || users.data === undefined}
+            onClick={() => setOpen("user")}
+          >
             Create a user
-          </button>
+          </ActionButton>
         </header>
         <ErrorNote error={users.error} />
         {users.data === undefined ? null : users.data.length === 0 ? (

@@ -1,8 +1,10 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useState } from "react";
+import { onCluster } from "../../../admin/access/rights";
 import { type Config, diffConfigs, formatConfig, parseConfig } from "../../config-text";
 import type { ConfigProblem, Connector, ConnectorDetail, ConnectorPlugin } from "../../shapes";
+import { ActionButton } from "../access/action-button";
 import { ConnectorTable, stateClass, stateText } from "../connect/connector-table";
 import { ask, command } from "../ui/api";
 import { EquivalentRequest } from "../ui/equivalent";
@@ -45,9 +47,14 @@ function List({ readOnly }: { readOnly: boolean }) {
           <h1>{connectors.data === undefined ? "Kafka Connect" : counted(connectors.data.length, "connector")}</h1>
         </div>
         <div className="page-do">
-          <button type="button" className="primary" disabled={readOnly} onClick={() => setCreating(true)}>
+          <ActionButton
+            needs={onCluster("alter")}
+            className="primary"
+            disabled={readOnly}
+            onClick={() => setCreating(true)}
+          >
             Create a connector
-          </button>
+          </ActionButton>
         </div>
       </header>
       {connectors.isPending ? <Loading what="connectors" /> : null}

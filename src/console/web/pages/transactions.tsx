@@ -1,8 +1,10 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
+import { onCluster } from "../../../admin/access/rights";
 import { formatTimestamp, zoneName } from "../../moment";
 import type { TransactionReport, TransactionsReport } from "../../shapes";
+import { ActionButton } from "../access/action-button";
 import { ask, command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
 import { BrokerTag, count, counted, DialogForm, ErrorNote, Loading } from "../ui/parts";
@@ -92,9 +94,14 @@ function Transaction({ report, readOnly, onAbort }: TransactionProps) {
         <h2>{name}</h2>
         <span className={isHanging ? "tag bad" : "tag"}>{isHanging ? "✕ hanging" : state}</span>
         {isHanging ? (
-          <button type="button" className="danger" disabled={readOnly} onClick={() => onAbort(partitions[0])}>
+          <ActionButton
+            needs={onCluster("alter")}
+            className="danger"
+            disabled={readOnly}
+            onClick={() => onAbort(partitions[0])}
+          >
             Abort …
-          </button>
+          </ActionButton>
         ) : null}
       </header>
       <dl className="card-facts">

@@ -1,7 +1,9 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
+import { onCluster } from "../../../admin/access/rights";
 import type { Reassignment, TopicDetail, TopicThrottle } from "../../shapes";
 import { formatBytes } from "../../units";
+import { ActionButton } from "../access/action-button";
 import { ask, command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
 import { BrokerTag, count, DialogForm, ErrorNote } from "../ui/parts";
@@ -138,9 +140,9 @@ export function MoveProgress({ topic, readOnly }: { topic: string; readOnly: boo
   const rate = throttle.data?.rate ?? null;
   const [isThrottling, setIsThrottling] = useState(false);
   const throttleButton = (
-    <button type="button" disabled={readOnly} onClick={() => setIsThrottling(true)}>
+    <ActionButton needs={onCluster("alter")} disabled={readOnly} onClick={() => setIsThrottling(true)}>
       {moving.length === 0 ? "Remove" : rate === null ? "Set" : "Change"} the throttle …
-    </button>
+    </ActionButton>
   );
   return (
     <>
@@ -150,9 +152,9 @@ export function MoveProgress({ topic, readOnly }: { topic: string; readOnly: boo
           {rate === null ? "" : `, throttled to ${formatBytes(rate)}/s`}.
           <div className="buttons">
             {throttleButton}
-            <button type="button" disabled={readOnly} onClick={() => setIsAsking(true)}>
+            <ActionButton needs={onCluster("alter")} disabled={readOnly} onClick={() => setIsAsking(true)}>
               Cancel the move …
-            </button>
+            </ActionButton>
           </div>
         </div>
       )}

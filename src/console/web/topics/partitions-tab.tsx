@@ -1,7 +1,9 @@
 import { Link } from "@tanstack/react-router";
 import { useMemo, useState } from "react";
+import { onCluster, onTopic } from "../../../admin/access/rights";
 import { describeMove } from "../../event-text";
 import type { ElectionKind, TopicDetail } from "../../shapes";
+import { ActionButton } from "../access/action-button";
 import { TopicConnectors } from "../connect/topic-connectors";
 import { BrokerTag, count, formatBytes } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
@@ -87,12 +89,16 @@ export function PartitionsTab({ topic, readOnly }: { topic: TopicDetail; readOnl
             {availableElections(partitions).map((kind) => (
               <ElectButton key={kind} kind={kind} disabled={readOnly} onPress={() => setOpen(kind)} />
             ))}
-            <button type="button" disabled={readOnly || isInternal} onClick={() => setOpen("partitions")}>
+            <ActionButton
+              needs={onTopic("alter", name)}
+              disabled={readOnly || isInternal}
+              onClick={() => setOpen("partitions")}
+            >
               Add partitions …
-            </button>
-            <button type="button" disabled={readOnly} onClick={() => setOpen("move")}>
+            </ActionButton>
+            <ActionButton needs={onCluster("alter")} disabled={readOnly} onClick={() => setOpen("move")}>
               Move replicas …
-            </button>
+            </ActionButton>
           </span>
         </header>
         <MoveProgress topic={name} readOnly={readOnly} />

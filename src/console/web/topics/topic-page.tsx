@@ -1,8 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useState } from "react";
+import { onTopic } from "../../../admin/access/rights";
 import { outageHeadline, topicOf } from "../../outage";
 import type { TopicDetail } from "../../shapes";
+import { ActionButton } from "../access/action-button";
 import { ResourceAccess } from "../access/resource-access";
 import { DeadLettersTab } from "../dead-letters/letters-tab";
 import { MessagesTab } from "../messages/messages-tab";
@@ -74,18 +76,27 @@ export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean 
         </ItemName>
         {topic === undefined ? null : (
           <div className="page-do">
-            <button type="button" className="primary" disabled={readOnly} onClick={produce}>
+            <ActionButton needs={onTopic("write", name)} className="primary" disabled={readOnly} onClick={produce}>
               Produce …
-            </button>
-            <button type="button" disabled={readOnly} onClick={() => setOpen(isProtected ? "unprotect" : "protect")}>
+            </ActionButton>
+            <ActionButton
+              needs={onTopic("alter-configs", name)}
+              disabled={readOnly}
+              onClick={() => setOpen(isProtected ? "unprotect" : "protect")}
+            >
               {isProtected ? "Unprotect" : "Protect"} …
-            </button>
-            <button type="button" disabled={isFixed} onClick={() => setOpen("records")}>
+            </ActionButton>
+            <ActionButton needs={onTopic("delete", name)} disabled={isFixed} onClick={() => setOpen("records")}>
               Delete records …
-            </button>
-            <button type="button" className="danger" disabled={isFixed} onClick={() => setOpen("delete")}>
+            </ActionButton>
+            <ActionButton
+              needs={onTopic("delete", name)}
+              className="danger"
+              disabled={isFixed}
+              onClick={() => setOpen("delete")}
+            >
               Delete …
-            </button>
+            </ActionButton>
           </div>
         )}
       </header>

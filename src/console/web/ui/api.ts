@@ -1,5 +1,6 @@
 import type { Dated } from "../../shapes";
 import { backend } from "./backend";
+import { signInAgain } from "./signed-in";
 
 export interface ErrorBody {
   readonly error: string;
@@ -37,6 +38,10 @@ export class ApiError extends Error {
   }
 }
 
+export function isDenial(error: unknown): boolean {
+  return error instanceof ApiError && error.code.endsWith("_AUTHORIZATION_FAILED");
+}
+
 /** Returns a message that says what went wrong and what to do about it. */
 export function describeError(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error);
@@ -58,7 +63,7 @@ async function parseResponse<T>(pending: Promise<Response>): Promise<T> {
   } catch {
     throw new ApiError({
       error: "The console's server is not responding.",
-      advice: "Check that `holdfast up` is still running.",
+      advice: "Check that `holdfast up` or `holdfast console` is still running.",
     });
   }
   const text = await response.text();
@@ -68,6 +73,7 @@ async function parseResponse<T>(pending: Promise<Response>): Promise<T> {
   } catch {
     throw new ApiError({ error: text.trim() || `HTTP ${response.status}`, advice: "" });
   }
+  if (response.status === 401) signInAgain();
   if (!response.ok) throw new ApiError(body as ErrorBody);
   return body as T;
 }

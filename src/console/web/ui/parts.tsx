@@ -1,6 +1,6 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { formatDuration } from "../../units";
-import { ApiError } from "./api";
+import { ApiError, isDenial } from "./api";
 import { brokerColour } from "./theme";
 
 export { count, counted, formatBytes } from "../../units";
@@ -15,7 +15,7 @@ export function ErrorNote({ error }: { error: unknown }) {
   if (error === null || error === undefined) return null;
   const advice = error instanceof ApiError ? error.advice : "";
   // A missing right is not a fault of the cluster.
-  const isDenied = error instanceof ApiError && error.code.endsWith("_AUTHORIZATION_FAILED");
+  const isDenied = isDenial(error);
   return (
     <div className={isDenied ? "note is-amber" : "note is-red"} role="alert">
       <strong>{withCode(error instanceof Error ? error.message : String(error))}</strong>

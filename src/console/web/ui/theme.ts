@@ -37,7 +37,7 @@ function watchTheme(listener: () => void): () => void {
  */
 export function saveTheme(theme: Theme): void {
   // biome-ignore lint/suspicious/noDocumentCookie: not every browser has the Cookie Store API
-  document.cookie = `holdfast_theme=${theme}; Path=/; Max-Age=31536000; SameSite=Strict`;
+  document.cookie = `holdfast_theme=${theme}; Path=/; Max-Age=31536000; SameSite=Lax`;
   document.documentElement.dataset.theme = theme;
 }
 

@@ -9,6 +9,8 @@ export interface PeerSecurity {
   readonly tls: string | null;
   /** Credentials for SASL; null if the listener does not use SASL. */
   readonly login: SaslSettings | null;
+  /** Starts the exchange of `login`, if its settings do not contain the credentials. */
+  readonly newClient?: (() => SaslClient) | undefined;
   /** Client id of the requests that log in. Default: none. */
   readonly clientId?: string | undefined;
 }
@@ -27,7 +29,7 @@ export class LoginNetwork implements Network {
     this.inner = inner;
     this.ports = ports;
     this.security = security;
-    this.newClient = security.login?.mechanism.clientFactory(security.login, ports) ?? null;
+    this.newClient = security.newClient ?? security.login?.mechanism.clientFactory(security.login, ports) ?? null;
   }
 
   listen(host: string, port: number, handler: ListenHandler, tls?: string): NetworkListener {

@@ -1,0 +1,52 @@
+import { type Api, Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.js";
+import { errorName } from "../../core/protocol/errors.js";
+import { wallMs } from "../../runtime/time/real-time.js";
+
+const KEPT_MS = 600_000;
+const MAX_ENTRIES = 200;
+const MAX_REQUEST_CHARS = 20_000;
+const READS = /Describe|^List|^(Fetch|OffsetFetch|FindCoordinator|Metadata)$/;
+
+type Send = <A extends Api>(api: A, request: RequestOf<A>) => Promise<ResponseOf<A>>;
+
+/** Repeats the brokers' denials of reading requests for a while, so that pages that poll do not fill the audit log. */
+export class DenialMemory {
+  private readonly responses = new Map<string, object>();
+  private sinceMs = wallMs();
+
+  clear(): void {
+    this.responses.clear();
+    this.sinceMs = wallMs();
+  }
+
+  async call<A extends Api>(api: A, request: RequestOf<A>, send: Send): Promise<ResponseOf<A>> {
+    if (!READS.test(api.name)) return send(api, request);
+    if (wallMs() - this.sinceMs > KEPT_MS) this.clear();
+    const key = api.name + JSON.stringify(request, (name, value) => (name === "fetchOffset" ? undefined : value));
+    const known = this.responses.get(key);
+    if (known !== undefined) return (await repeat(api, known, send)) as ResponseOf<A>;
+    const response = await send(api, request);
+    if (this.responses.size < MAX_ENTRIES && key.length <= MAX_REQUEST_CHARS && isDenied(response))
+      this.responses.set(key, response);
+    return response;
+  }
+}
+
+/** Two denials also say something about the cluster, which a request that needs no right confirms. */
+async function repeat(api: Api, denial: object, send: Send): Promise<object> {
+  if (api === Apis.Metadata) {
+    const current = await send(Apis.Metadata, { topics: [], allowAutoTopicCreation: false });
+    return { ...current, topics: (denial as typeof current).topics };
+  }
+  // Only a controller responds to these two.
+  if (api === Apis.DescribeQuorum) await send(Apis.CreateTopics, { topics: [], validateOnly: true });
+  return denial;
+}
+
+/** Returns whether a response is denied as a whole, or in every item of one of its lists. */
+function isDenied(part: unknown): boolean {
+  if (typeof part !== "object" || part === null) return false;
+  const { errorCode } = part as { errorCode?: number };
+  if (errorCode) return errorName(errorCode).endsWith("_AUTHORIZATION_FAILED");
+  return Object.values(part).some((list) => Array.isArray(list) && list.length > 0 && list.every(isDenied));
+}

@@ -1,0 +1,16 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { LoginThrottle } from "./login-throttle.js";
+
+test("parallel guesses are limited for one name from many addresses, and for many names from one address", () => {
+  const throttle = new LoginThrottle();
+  const admitted = (user: string | null, address: string | null, nowMs: number): number =>
+    Array.from({ length: 50 }, (_, at) =>
+      throttle.admit({ user: user ?? `${at}`, address: address ?? `${at}` }, nowMs),
+    ).filter((waitMs) => waitMs === 0).length;
+  assert.deepEqual(
+    [0, 999, 1000, 2999, 3000, 1_000_000].map((ms) => admitted("ann", null, ms)),
+    [3, 0, 1, 0, 1, 3],
+  );
+  assert.equal(admitted(null, "office", 1_000_000), 20);
+});

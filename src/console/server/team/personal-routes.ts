@@ -1,0 +1,140 @@
+import { Hono } from "hono";
+import { bodyLimit } from "hono/body-limit";
+import { onCluster, onTopic, type Right } from "../../../admin/access/rights.js";
+import { DenialMemory } from "../../../admin/client/denial-memory.js";
+import { consoleRegistry } from "../../../admin/registry/own-registry.js";
+import type { RegistryAccess } from "../../../admin/registry/registry-access.js";
+import { SchemaRegistry } from "../../../admin/registry/schema-registry.js";
+import { Failure } from "../../../runtime/failure.js";
+import { COMMAND_CONFIG_PLACEHOLDER } from "../../command-line.js";
+import { LagHistory } from "../../lag-history.js";
+import { HISTORY_MS, type PersonalRights, READ_ONLY_POSTS, type Throughput } from "../../shapes.js";
+import type { ClusterTarget } from "../cluster-pages.js";
+import { ConnectClient } from "../connect/connect-client.js";
+import { eventStream } from "../feed/event-response.js";
+import type { ConsoleFeed } from "../feed/feed.js";
+import { ProcessHistory } from "../feed/process-history.js";
+import type { HistoryRecorder } from "../history-recorder.js";
+import { LastKnown } from "../last-known.js";
+import { addRoutes } from "../routes/routes.js";
+import { addServiceRoutes } from "../routes/service-routes.js";
+import { Target } from "../target.js";
+import { KnownRights } from "./known-rights.js";
+import type { Login } from "./logins.js";
+import { pathWithinCluster } from "./paths.js";
+import { PersonalFeed } from "./personal-feed.js";
+
+/** Limit of the lag history of the groups that a person sees only in part. */
+const MAX_OWN_PARTITIONS = 300;
+const MAX_REQUEST_MIB = 16;
+const MAX_STREAMS = 10;
+const LENT_SCHEMA_CACHE_MS = 60_000;
+const TOPICS = onTopic("describe", null);
+const GROUPS: Right = { operation: "describe", type: "group", name: null };
+
+const limitBody = bodyLimit({
+  maxSize: MAX_REQUEST_MIB * 1024 * 1024,
+  onError: (context) =>
+    context.json(
+      { error: `A request may have at most ${MAX_REQUEST_MIB} MiB.`, code: "INVALID_REQUEST", advice: "" },
+      413,
+    ),
+});
+
+/** A cluster, with what the console records under its own login. */
+export interface RecordedCluster extends ClusterTarget {
+  readonly feed: ConsoleFeed;
+  readonly recorder: HistoryRecorder;
+  readonly clusters: readonly string[];
+}
+
+/** The console's routes for one session. Their connections and caches are not shared with any other. */
+export class PersonalRoutes {
+  readonly app = new Hono({ getPath: pathWithinCluster });
+  readonly denials = new DenialMemory();
+  /** A function that ends each open event stream. */
+  readonly streams = new Set<() => void>();
+  private readonly target: Target;
+  private readonly rights: KnownRights;
+  private readonly lastKnown: LastKnown;
+  private readonly lags: LagHistory;
+
+  constructor(shared: RecordedCluster, login: Login, onAction: (action: string) => void) {
+    const { app, denials, streams } = this;
+    const { bootstrapServers, readOnly } = shared.target;
+    this.target = new Target(
+      bootstrapServers,
+      null,
+      readOnly,
+      [],
+      { ...login.runtime, denials },
+      COMMAND_CONFIG_PLACEHOLDER,
+    );
+    this.rights = new KnownRights(this.target);
+    this.lastKnown = new LastKnown(this.target);
+    this.lags = new LagHistory(MAX_OWN_PARTITIONS, shared.recorder.lags);
+    const { target, rights, lastKnown, lags } = this;
+    const feed = new PersonalFeed(shared.feed, login, rights, onAction);
+    const throughput = async (): Promise<Throughput> => {
+      await rights.confirm([TOPICS]);
+      return shared.recorder.throughput((topic) => rights.topics.has(topic));
+    };
+    const { schemaRegistry, connect, clusters } = shared;
+    const cluster = {
+      ...{ target, feed, clusters, history: new ProcessHistory(target), recorder: { lags, lastKnown, throughput } },
+      registry: schemaRegistry === undefined ? null : new SchemaRegistry(this.registryAccess(schemaRegistry)),
+      connect: connect === undefined ? null : new ConnectClient(connect, this.permitFor("Kafka Connect")),
+    };
+    app.post("*", limitBody, (context, next) => {
+      // A change must not fail because of a denial that an administrator has lifted since.
+      if (!READ_ONLY_POSTS.has(context.req.path)) denials.clear();
+      return next();
+    });
+    app.get("/api/events", (context) => {
+      if (streams.size >= MAX_STREAMS) throw new Failure(`A session can follow events in at most ${MAX_STREAMS} tabs.`);
+      return eventStream(context, feed, streams);
+    });
+    app.get("/api/rights", async (context) => {
+      const topic = context.req.query("topic") ?? "";
+      await rights.confirm(topic === "" ? [] : [TOPICS]);
+      return context.json({
+        cluster: rights.cluster,
+        topic: rights.topics.get(topic) ?? null,
+      } satisfies PersonalRights);
+    });
+    addRoutes(app, cluster, addServiceRoutes);
+  }
+
+  /** Reads what the pages need during an outage. Throws a `Failure` if no broker responds. */
+  async refresh(): Promise<void> {
+    this.lags.expire(this.target.runtime.wallMs() - HISTORY_MS);
+    await this.rights.confirm([TOPICS, GROUPS]);
+    await this.lastKnown.refresh();
+  }
+
+  /** Makes the next request log in again, and confirm the person's rights. */
+  suspend(): void {
+    this.target.disconnect();
+    this.rights.forget();
+  }
+
+  close(): void {
+    for (const end of this.streams) end();
+    this.target.close();
+  }
+
+  private registryAccess(given: URL | RegistryAccess): RegistryAccess {
+    const access: RegistryAccess = given instanceof URL ? { urls: [given] } : given;
+    if (!access.takesClusterLogin)
+      return { ...access, cacheMs: LENT_SCHEMA_CACHE_MS, permit: this.permitFor("The schema registry") };
+    // An address may contain the console's password.
+    const addresses = access.urls.map(({ origin, pathname }) => origin + pathname);
+    const own = consoleRegistry(addresses, this.target.runtime) as RegistryAccess;
+    return { ...own, tls: access.tls ?? own.tls };
+  }
+
+  /** Returns the check for a service that does not know the person. */
+  private permitFor(service: string): () => Promise<void> {
+    return () => this.rights.require(onCluster("alter"), `${service} is only for administrators`);
+  }
+}

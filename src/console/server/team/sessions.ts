@@ -1,0 +1,139 @@
+import { randomBytes } from "node:crypto";
+import type { ScheduledCall } from "../../../admin/client/client-runtime.js";
+import { Failure } from "../../../runtime/failure.js";
+import type { Login } from "./logins.js";
+import { PersonalRoutes, type RecordedCluster } from "./personal-routes.js";
+
+export const CHECK_MS = 60_000;
+const IDLE_MS = 3_600_000;
+const MAX_PER_PERSON = 5;
+
+export interface SessionOptions {
+  readonly sessionMs: number;
+  readonly maxSessions: number;
+  /** Receives each sign-in, sign-out and change. */
+  log(entry: Readonly<Record<string, string>>): void;
+}
+
+export interface Session {
+  /** The secret in the browser's cookie. */
+  readonly key: string;
+  readonly login: Login;
+  readonly routes: PersonalRoutes;
+  readonly startMs: number;
+  usedMs: number;
+  timer?: ScheduledCall;
+}
+
+/** The people who are signed in to one cluster. */
+export class Sessions {
+  readonly cluster: RecordedCluster;
+  private readonly options: SessionOptions;
+  private readonly byKey = new Map<string, Session>();
+
+  constructor(cluster: RecordedCluster, options: SessionOptions) {
+    this.cluster = cluster;
+    this.options = options;
+  }
+
+  get nowMs(): number {
+    return this.cluster.target.runtime.wallMs();
+  }
+
+  /** Starts a session. Throws a `Failure` if there are too many. */
+  open(login: Login, address: string): Session {
+    const { maxSessions } = this.options;
+    const own = this.sessionsOf(login).sort((a, b) => a.usedMs - b.usedMs);
+    if (own.length >= (this.byKey.size >= maxSessions ? 1 : MAX_PER_PERSON)) this.end(own[0], "replaced");
+    if (this.byKey.size >= maxSessions)
+      throw new Failure(
+        `The console has reached its limit of ${maxSessions} sessions.`,
+        "Try again later, or raise --max-sessions.",
+      );
+    const routes = new PersonalRoutes(this.cluster, login, (detail) => this.log("change", login, { detail }));
+    const session = {
+      key: randomBytes(32).toString("base64url"),
+      login,
+      routes,
+      startMs: this.nowMs,
+      usedMs: this.nowMs,
+    };
+    this.byKey.set(session.key, session);
+    this.log("sign-in", login, { address });
+    void this.attempt(session, () => routes.refresh());
+    this.scheduleCheck(session);
+    return session;
+  }
+
+  /** Returns the session for a request, or null if it has ended. */
+  async use(key = ""): Promise<Session | null> {
+    const session = this.byKey.get(key);
+    if (session === undefined || this.endIfExpired(session)) return null;
+    // A session without requests has not been checked.
+    if (this.nowMs - session.usedMs > CHECK_MS) await this.attempt(session, () => session.login.verify());
+    else await this.attempt(session, async () => session.login.runtime.currentToken?.());
+    session.usedMs = this.nowMs;
+    return this.byKey.get(key) ?? null;
+  }
+
+  /** Ends all sessions of a person, so that signing out also covers a lost laptop. */
+  signOut(login: Login): void {
+    for (const session of this.sessionsOf(login)) this.end(session, "signed out");
+  }
+
+  log(event: string, { name: user, id }: Pick<Login, "name" | "id">, fields: Readonly<Record<string, string>>): void {
+    const { name: cluster } = this.cluster;
+    this.options.log({
+      time: new Date(this.nowMs).toISOString(),
+      event,
+      ...(cluster && { cluster }),
+      user,
+      id,
+      ...fields,
+    });
+  }
+
+  close(): void {
+    for (const session of this.byKey.values()) this.end(session, "the console stops");
+  }
+
+  private sessionsOf({ id }: Login): Session[] {
+    return [...this.byKey.values()].filter(({ login }) => login.id === id);
+  }
+
+  private scheduleCheck(session: Session): void {
+    session.timer = this.cluster.target.runtime.later(CHECK_MS, () => this.check(session), false);
+  }
+
+  /** Brokers keep serving the open connections of a deleted user, so the login is tried again. */
+  private async check(session: Session): Promise<void> {
+    if (this.endIfExpired(session)) return;
+    this.scheduleCheck(session);
+    const { login, routes, usedMs } = session;
+    if (this.nowMs - usedMs > CHECK_MS && routes.streams.size === 0) routes.suspend();
+    else await this.attempt(session, () => login.verify().then(() => routes.refresh()));
+  }
+
+  /** Ends the session if its login is rejected. It outlasts any other failure, which its pages report themselves. */
+  private async attempt(session: Session, work: () => Promise<unknown>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      if (!(error instanceof Failure)) this.end(session, `internal error: ${(error as Error).stack}`);
+      else if (error.code === "SIGNED_OUT") this.end(session, "the login is no longer valid");
+    }
+  }
+
+  private endIfExpired(session: Session): boolean {
+    const isExpired = this.nowMs >= Math.min(session.startMs + this.options.sessionMs, session.usedMs + IDLE_MS);
+    if (isExpired) this.end(session, "expired");
+    return isExpired;
+  }
+
+  private end({ key, timer, routes, login }: Session, reason: string): void {
+    if (!this.byKey.delete(key)) return;
+    timer?.cancel();
+    routes.close();
+    this.log("sign-out", login, { reason });
+  }
+}

@@ -1,0 +1,16 @@
+export {
+  AuthorizationResponseError,
+  allowInsecureRequests,
+  authorizationCodeGrant,
+  buildAuthorizationUrl,
+  buildEndSessionUrl,
+  ClientSecretBasic,
+  ClientSecretPost,
+  calculatePKCECodeChallenge,
+  customFetch,
+  discovery,
+  None,
+  ResponseBodyError,
+  refreshTokenGrant,
+  tokenRevocation,
+} from "openid-client";

@@ -1,0 +1,374 @@
+import assert from "node:assert/strict";
+import { after, before, type TestContext, test } from "node:test";
+import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
+import { consoleRegistry } from "../../src/admin/registry/own-registry.js";
+import { ConsoleFeed } from "../../src/console/server/feed/feed.js";
+import { HistoryRecorder } from "../../src/console/server/history-recorder.js";
+import { type MockService, mockService, ok } from "../../src/console/server/mock-service.test.support.js";
+import { type NamedCluster, serveConsoleForClusters } from "../../src/console/server/serve.js";
+import { Target } from "../../src/console/server/target.js";
+import { PersonalRoutes } from "../../src/console/server/team/personal-routes.js";
+import { CHECK_MS } from "../../src/console/server/team/sessions.js";
+import { READ_ONLY_POSTS, type Throughput } from "../../src/console/shapes.js";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { until } from "../support/cluster.js";
+import { PASSWORD, postSignIn, signIn, TeamCluster } from "../support/team-cluster.js";
+
+type Headers = Record<string, string>;
+const HOUR_MS = 3_600_000;
+const SCHEMA = { type: "AVRO", schema: '{"type":"fixed","name":"secret","size":1}' };
+/** Requests name only "vault". Everything else that a stranger must not learn contains "secret". */
+const QUERY = `?topic=vault&group=vault&partition=0&offset=0&kind=preferred&selection={"topic":"vault"}`;
+const BODY = {
+  ...{ name: "vault", topic: "vault", typed: "vault", partition: 0, dryRun: false, key: "retention.ms", value: "1" },
+  ...{ from: "oldest", to: "earliest", count: 2, target: { kind: "all" }, isProtected: true, kind: "preferred" },
+  ...{ resourceType: "topic", resourceName: "*", patternType: "literal", principal: "User:eve", host: "*" },
+  ...{ operation: "all", permission: "allow", password: "mine", mechanism: "SCRAM-SHA-512", level: "NONE", ms: 1 },
+  ...{
+    groups: [{ group: "vault", coordinator: 1, state: "Empty" }],
+    brokers: [1],
+    replicationFactor: 1,
+    throttle: "1MB",
+  },
+  ...{
+    config: { "connector.class": "A" },
+    changes: {},
+    action: "pause",
+    type: "AVRO",
+    schema: '"int"',
+    startOffset: 0,
+  },
+  ...{ broker: 1, path: "/vault-0", partitions: [0], cursors: [{ partition: 0, first: 0, low: 0, next: 0, end: 1 }] },
+};
+const RESEND = { from: { topic: "vault", partition: 0, offset: 0 }, to: { topic: "vault" } };
+const BODIES: Readonly<Record<string, object>> = {
+  "/api/topics": { name: "mine", partitions: 1, replicas: 1 },
+  "/api/quotas": { clients: [{ type: "user", name: "ann" }], name: "producer_byte_rate", value: 1 },
+  "/api/messages/resend": RESEND,
+  "/api/messages/again": RESEND,
+  "/api/dead-letters/resend": { topic: "vault", dryRun: false },
+};
+/** The routes that answer a user without rights, with lists that lack what is forbidden. Any other must deny. */
+const FILTERED = [
+  "events",
+  "rights",
+  "status",
+  "brokers",
+  "brokers/:id/versions",
+  "topics",
+  "topic-figures",
+  "ends",
+  "throughput",
+  "topics/:name/throttle",
+  "groups",
+  "group-lags",
+  "cluster-lag",
+  "transactions",
+  "undo",
+  "undo/restore",
+  "undo/purge",
+  "messages/formats",
+  "subjects",
+];
+
+let cluster: TeamCluster;
+let service: MockService;
+let serviceCalls = 0;
+
+before(async () => {
+  service = await mockService(({ line }) => {
+    serviceCalls++;
+    return ok(line.includes("/subjects") ? ["secret-value"] : {});
+  });
+  cluster = await TeamCluster.start();
+  for (const name of ["ann", "eve", "leaver", "secret-user"])
+    await cluster.run(`user create ${name} --password ${PASSWORD}`);
+  for (const name of ["orders", "vault", "secret-topic"])
+    await cluster.run(`topic create ${name} --partitions 1`, `produce ${name} ${name === "orders" ? "tea" : "secret"}`);
+  await cluster.run(
+    ...["vault", "secret-group"].map(
+      (group) => `consume secret-topic --group ${group} --from-beginning --max-messages 1`,
+    ),
+    "consume orders --group vault --from-beginning --max-messages 1",
+    ...["topic create secret-gone", "topic delete secret-gone"],
+    "acl create --principal User:ann --operation read --topic orders --prefixed",
+    "acl create --principal User:ann --operation describe --group vault",
+    "acl create --principal User:ann --operation describe --group orders",
+  );
+});
+after(async () => {
+  service.close();
+  await cluster.nodes.end();
+});
+
+/** Starts a console whose clock and checks of sessions the test can advance. */
+async function openConsole(context: TestContext, variants: Partial<NamedCluster>[] = [{}], maxSessions = 20) {
+  let skippedMs = 0;
+  const checks = new Set<() => void>();
+  const runtime: ClientRuntime = {
+    ...cluster.runtime,
+    wallMs: () => Date.now() + skippedMs,
+    later(ms, body, keepsAlive) {
+      if (ms !== CHECK_MS) return cluster.runtime.later(ms, body, keepsAlive);
+      checks.add(body);
+      return { cancel: () => checks.delete(body) };
+    },
+  };
+  const common = {
+    ...{ name: "", bootstrapServers: cluster.nodes.bootstrapServers, runtime, connect: service.url },
+    http: [{ broker: 1, host: "127.0.0.1", port: cluster.httpPort }],
+    schemaRegistry: consoleRegistry([cluster.registryUrl], runtime),
+  };
+  const log: Record<string, string>[] = [];
+  const options = {
+    takesPasswords: true,
+    sessionMs: 2 * HOUR_MS,
+    maxSessions,
+    log: (entry: Headers) => log.push(entry),
+  };
+  const { url, close } = await serveConsoleForClusters(
+    variants.map((each) => ({ ...common, ...each })),
+    "127.0.0.1",
+    0,
+    { signIn: options },
+  );
+  context.after(close);
+  const ask = (headers: Headers, path: string, body?: object): Promise<Response> =>
+    fetch(new URL(path, url), {
+      headers,
+      redirect: "manual",
+      ...(body && { method: "POST", body: JSON.stringify(body) }),
+    });
+  return {
+    ...{ url, log, ask },
+    text: async (...request: Parameters<typeof ask>) => (await ask(...request)).text(),
+    statuses: (...sessions: Headers[]) =>
+      Promise.all(sessions.map(async (each) => (await ask(each, "/api/topics")).status)),
+    async skip(ms: number): Promise<void> {
+      skippedMs += ms;
+      for (const check of [...checks]) if (checks.delete(check)) await check();
+    },
+  };
+}
+
+function listRoutes(): { method: string; path: string }[] {
+  const target = new Target(cluster.nodes.bootstrapServers, null, false);
+  const shared = {
+    name: "",
+    target,
+    clusters: [],
+    feed: new ConsoleFeed(target),
+    recorder: new HistoryRecorder(target),
+  };
+  const login = { name: "", id: "", runtime: cluster.runtime, verify: async () => {} };
+  return new PersonalRoutes(shared, login, () => {}).app.routes.filter(({ path }) => !path.includes("*"));
+}
+
+async function readUntil(response: Response, end: string): Promise<string> {
+  let text = "";
+  for await (const chunk of response.body ?? []) {
+    text += Buffer.from(chunk);
+    if (text.includes(end)) break;
+  }
+  return text;
+}
+
+test("every route needs a session and the same origin, and gives a stranger nothing that an administrator has loaded", async (context) => {
+  const { url, ask, text, log } = await openConsole(context);
+  const [admin, eve] = [await signIn(url, "admin"), await signIn(url, "eve")];
+  for (const subject of ["vault", "secret-value"])
+    assert.match(await text(admin, `/api/subjects/${subject}/versions`, SCHEMA), /"id"/);
+  const [{ id }] = JSON.parse(await text(admin, "/api/undo")).entries;
+  let secrets = 0;
+  const answered: string[] = [];
+  for (const { method, path: pattern } of listRoutes()) {
+    const route = `${method} ${pattern}`;
+    const path = pattern.replace(":id", "1").replace(/:\w+/, "vault") + QUERY;
+    const body = method === "POST" ? (BODIES[pattern] ?? { ...BODY, id }) : undefined;
+    assert.equal((await ask({ "Content-Type": "application/json" }, path, body)).status, 401, route);
+    assert.equal((await ask({ ...admin, Origin: "https://example.com" }, path, body)).status, 403, route);
+    assert.equal((await ask({ ...admin, "Sec-Fetch-Site": "same-site" }, path, body)).status, 403, route);
+    const isRead = method === "GET" || READ_ONLY_POSTS.has(pattern);
+    // A stream has no end, so the broker's first event stands for one. The next test goes on from there.
+    const read = async (headers: Headers): Promise<string> =>
+      pattern === "/api/events"
+        ? readUntil(await ask(headers, `${path}&since=0`), '"unfenced"')
+        : text(headers, path, body);
+    if (isRead && (await read(admin)).includes("secret")) secrets++;
+    const calls = serviceCalls;
+    const response = await read(eve);
+    assert.doesNotMatch(response, /secret|INTERNAL_ERROR/, route);
+    assert.equal(serviceCalls, calls, route);
+    if (!/^{"error".*"code":"\w+_AUTHORIZATION_FAILED"/.test(response)) answered.push(pattern.slice("/api/".length));
+  }
+  assert.deepEqual(answered, FILTERED);
+  assert.ok(secrets >= 15, `Only ${secrets} routes showed the administrator a secret.`);
+  assert.deepEqual(
+    [...cluster.audited("change"), ...log].filter(
+      (each) => each.event === "change" && /eve/.test(each.principal ?? each.user),
+    ),
+    [],
+  );
+});
+
+test("events and history have only what the person may describe", async (context) => {
+  const { url, ask, text } = await openConsole(context);
+  const [admin, ann] = [await signIn(url, "admin"), await signIn(url, "ann")];
+  const peakOf = async (headers: Headers): Promise<number> =>
+    Math.max(0, ...(JSON.parse(await text(headers, "/api/throughput")) as Throughput).points.map(([, rate]) => rate));
+  await peakOf(admin);
+  await ask(admin, "/api/messages/send", { topic: "secret-topic", key: null, value: "secret" });
+  await until("the record counts", 30_000, async () => (await peakOf(admin)) > 0);
+  assert.equal(await peakOf(ann), 0);
+  const lagsOf = async (headers: Headers): Promise<number[]> =>
+    JSON.parse(await text(headers, "/api/groups/vault")).trends.totals.map(([, lag]: number[]) => lag);
+  assert.deepEqual([(await lagsOf(admin)).at(-1), await lagsOf(ann)], [1, [0]]);
+  const streams = await Promise.all([admin, ann].map((each) => ask(each, "/api/events?since=0&topic=secret-topic")));
+  await ask(admin, "/api/topics/orders/config", { key: "retention.ms", value: "987654321" });
+  await cluster.as(cluster.runtime, async (client) => {
+    const link = await client.any();
+    const member = {
+      groupId: "orders",
+      groupInstanceId: "one",
+      sessionTimeoutMs: 600_000,
+      rebalanceTimeoutMs: 600_000,
+    };
+    await link.call(Apis.JoinGroup, {
+      ...member,
+      protocolType: "other",
+      protocols: [{ name: "any" }],
+      reason: "secret-reason",
+    });
+  });
+  await cluster.run("topic create orders-last");
+  const [all, own] = await Promise.all(streams.map((each) => readUntil(each, "orders-last")));
+  for (const hidden of [/secret-topic/, /secret-group/, /secret-gone/, /retention.ms/, /"action"/]) {
+    assert.match(all, hidden);
+    assert.doesNotMatch(own, hidden);
+  }
+  assert.match(own, /^(?!.*secret).*"group":"orders"/s);
+  assert.match(await text(ann, "/api/groups/orders"), /^(?!.*secret).*joins/);
+});
+
+test("polling repeats no denied request, and a new right applies when the page is loaded", async (context) => {
+  const { url, ask, text } = await openConsole(context);
+  const ann = await signIn(url, "ann");
+  const denialsAfterPolls = async (mark: string): Promise<string[]> => {
+    for (const path of [
+      "status",
+      "brokers",
+      "topic-figures",
+      "topics/orders",
+      "topics/orders/groups?problems=1",
+      "topics/vault",
+      "groups/vault",
+      "cluster-lag",
+      "transactions",
+      "clients",
+      "undo",
+      "acls",
+      `topics/${mark}`,
+    ])
+      await text(ann, `/api/${path}`);
+    await until("the audit log is written", 30_000, async () =>
+      cluster.audited("denied").some(({ resource }) => resource === mark),
+    );
+    return cluster
+      .audited("denied")
+      .filter(({ resource }) => !resource.startsWith("mark"))
+      .map(({ api }) => api);
+  };
+  const first = await denialsAfterPolls("mark-1");
+  assert.deepEqual((await denialsAfterPolls("mark-2")).slice(first.length), []);
+  assert.match(await text(ann, "/api/status"), /"hasController":true/);
+  await cluster.run("acl create --principal User:ann --operation describe-configs --topic orders");
+  await ask(ann, "/topics");
+  assert.match(await text(ann, "/api/topics/orders"), /"configsProblem":null/);
+});
+
+test("only administrators borrow the console's login to a registry, and each cluster needs its own sign-in", async (context) => {
+  const { url, ask, text, log } = await openConsole(context, [
+    { name: "a" },
+    { name: "b", schemaRegistry: service.url },
+  ]);
+  const [admin, ann] = [await signIn(`${url}clusters/b/`, "admin"), await signIn(`${url}clusters/b/`, "ann")];
+  assert.match(await text(admin, "/clusters/b/api/subjects?names=1"), /secret-value/);
+  assert.match(await text(ann, "/clusters/b/api/subjects?names=1"), /lacks Alter on the cluster/);
+  await ask(admin, "/clusters/b/api/connectors/mail/act", { action: "pause" });
+  assert.match(JSON.stringify(log.at(-1)), /"cluster":"b","user":"admin".*paused connector mail/);
+  assert.equal((await ask({ Cookie: admin.Cookie.replace("_b=", "_a=") }, "/clusters/a/api/topics")).status, 401);
+  assert.equal((await ask(admin, "/clusters/c/api/topics")).status, 404);
+});
+
+test("a sign-in leads to no other site, shows names as text, and slows down after failures", async (context) => {
+  const { url, skip } = await openConsole(context);
+  for (const next of ["//example.com", "/\\example.com", "/\t/example.com", "https://example.com", "/a\r\nb"])
+    assert.equal(
+      (await postSignIn(url, "ann", PASSWORD, `?next=${encodeURIComponent(next)}`)).headers.get("location"),
+      "/overview",
+    );
+  for (const name of ['"><script>$`', "", "a\0b", "ann,r=x"])
+    assert.match(await (await postSignIn(url, name)).text(), /^(?!.*<script).*name or password is wrong/s);
+  assert.equal((await postSignIn(url, "a".repeat(10_000))).status, 413);
+  for (let count = 0; count < 9; count++) {
+    await skip(60_000);
+    assert.equal((await postSignIn(url, "ann", "wrong")).status, 403);
+  }
+  assert.equal((await postSignIn(url, "ann")).status, 429);
+  await signIn(url, "eve");
+  await skip(60_000);
+  await signIn(url, "ann");
+});
+
+test("sessions are limited, and end by signing out, by time, and with their user", async (context) => {
+  const { url, ask, skip, statuses } = await openConsole(context, [{}], 6);
+  const anns: Headers[] = [];
+  for (let count = 0; count < 6; count++) anns.push(await signIn(url, "ann"));
+  const leaver = await signIn(url, "leaver");
+  assert.deepEqual(await statuses(anns[0], anns[1], leaver), [401, 200, 200]);
+  await assert.rejects(signIn(url, "eve"), /limit of 6 sessions/);
+  const stream = await ask(leaver, "/api/events");
+  await ask(anns[1], "/api/sign-out", {});
+  await cluster.run("user delete leaver");
+  await skip(0);
+  await stream.text();
+  assert.deepEqual(await statuses(anns[1], anns[2], leaver), [401, 401, 401]);
+  const [busy, idle] = [await signIn(url, "ann"), await signIn(url, "eve")];
+  await skip(0.7 * HOUR_MS);
+  await statuses(busy);
+  await skip(0.7 * HOUR_MS);
+  assert.deepEqual(await statuses(busy, idle), [200, 401]);
+  await skip(0.7 * HOUR_MS);
+  assert.deepEqual(await statuses(busy), [401]);
+});
+
+test("contradictory options are refused by name", async () => {
+  const cases: Record<string, RegExp> = {
+    "--sign-in sso": /needs --oidc-issuer/,
+    "--oidc-client-id a": /need --sign-in sso/,
+    "--max-sessions 3": /need --sign-in/,
+    "--oidc-issuer http://example.com": /only on loopback/,
+    "--public-url https://example.com/kafka": /without a path/,
+    "--sign-in password --tls-cert none.pem --tls-key none.pem": /none.pem cannot be used/,
+  };
+  for (const [options, message] of Object.entries(cases)) {
+    const { code, stderr } = await cluster.attempt(`console ${options}`);
+    assert.match(stderr, message);
+    assert.equal(code, 2);
+  }
+});
+
+test("a session outlasts an outage, with its own last known state and events", async (context) => {
+  const { url, ask, text, skip, statuses } = await openConsole(context);
+  const [admin, ann] = [await signIn(url, "admin"), await signIn(url, "ann")];
+  await skip(0);
+  await readUntil(await ask(admin, "/api/events?since=0"), "secret-gone");
+  await cluster.nodes.node(1).kill();
+  await skip(0);
+  assert.match(await text(admin, "/api/topics"), /lastKnown.*secret-topic/);
+  assert.match(await text(ann, "/api/topics"), /^(?!.*secret).*lastKnown.*orders/);
+  assert.doesNotMatch(await readUntil(await ask(ann, "/api/events?since=0"), '"group":"vault"'), /secret/);
+  assert.equal((await postSignIn(url, "eve")).status, 503);
+  await cluster.startNode();
+  assert.deepEqual(await statuses(admin, ann), [200, 200]);
+});
