@@ -1,32 +1,61 @@
 import { checkedBatches } from "../admin/backup/batches.js";
-import type { Manifest, SavedLog } from "../admin/backup/manifest.js";
+import { derivedUuid, type Manifest } from "../admin/backup/manifest.js";
 import type { RecordPorts } from "../admin/client/client-runtime.js";
 import { recordPorts } from "../admin/client/record-ports.js";
 import { nameOf } from "../core/base/topic-partition.js";
 import { REMOTE_METADATA_TOPIC } from "../core/config/tiered-storage.js";
+import { isInternalTopic } from "../core/metadata/coordinator-types.js";
 import { ConfigResource, type MetadataImage } from "../core/metadata/image.js";
 import { imageFromSnapshot, snapshotRecords } from "../core/metadata/snapshot.js";
 import { isTieredTopic } from "../core/metadata/tiered-topics.js";
+import type { Digest } from "../core/ports/index.js";
 import { baseOffset, lastOffset } from "../core/protocol/records/batch.js";
-import { Failure } from "../runtime/failure.js";
+import { SCHEMAS_TOPIC } from "../core/replication/conditional-append.js";
+import { ExitCode, Failure } from "../runtime/failure.js";
+import { inParallel } from "./parallel.js";
 import { DAMAGE_ADVICE, Repository } from "./repository.js";
 import { requireRestorable } from "./restored-records.js";
-import { SavedCluster } from "./saved-cluster.js";
+import { type LogTarget, SavedCluster } from "./saved-cluster.js";
 import type { BackupStore } from "./store.js";
 
 /** One backup, opened for reading. */
 export class Backup extends SavedCluster<Manifest> {
-  /** Called with the size of each piece that was read. */
-  onProgress: ((bytes: number) => void) | null = null;
+  /** Called with the size of each piece that was read, and its time if it is from a round. */
+  onProgress: ((bytes: number, timeMs?: number) => void) | null = null;
   /** The topics that were tiered. A restore writes all their records to the disks, and makes them ordinary topics. */
   readonly tieredTopics: readonly string[];
   private readonly repository: Repository;
 
-  private constructor(repository: Repository, manifest: Manifest, image: MetadataImage, ports: RecordPorts) {
-    const logs = manifest.logs.filter(({ topic }) => topic !== REMOTE_METADATA_TOPIC);
-    super({ ...manifest, logs }, withoutTiers(image), ports);
+  /** With any `topics`, all others are left out, except for those of the coordinators and the schemas. */
+  protected constructor(
+    repository: Repository,
+    manifest: Manifest,
+    image: MetadataImage,
+    ports: RecordPorts,
+    topics: readonly string[],
+  ) {
+    const unknown = topics.find((topic) => !image.topics.byName.has(topic));
+    if (unknown !== undefined) {
+      const text = `The topic ${unknown} did not exist at ${new Date(manifest.takenAt).toISOString()}.`;
+      throw new Failure(text, "Choose another time with --at.", ExitCode.usage);
+    }
+    const isKept = (topic: string): boolean =>
+      topic !== REMOTE_METADATA_TOPIC &&
+      (topics.length === 0 || topics.includes(topic) || isInternalTopic(topic) || topic === SCHEMAS_TOPIC);
+    // Nodes with other topics must reject each other.
+    const restoredClusterId =
+      topics.length === 0
+        ? manifest.restoredClusterId
+        : derivedUuid([manifest.restoredClusterId, ...topics.toSorted()].join());
+    const logs = manifest.logs.filter(({ topic }) => isKept(topic));
+    const nextProducerId = Math.max(image.producerIds.nextProducerId, (manifest.highestProducerId ?? -1) + 1);
+    super(
+      { ...manifest, restoredClusterId, logs },
+      reduced({ ...image, producerIds: { nextProducerId } }, isKept),
+      ports,
+    );
     this.repository = repository;
-    this.tieredTopics = [...image.topics.byName.keys()].filter((topic) => isTieredTopic(image, topic)).sort();
+    this.tieredTopics = [...this.image.topics.byName.keys()].filter((topic) => isTieredTopic(image, topic)).sort();
     for (const { name: topic, id: topicId, partitions } of this.image.topics.byId.values()) {
       for (const { index: partition } of partitions) {
         if (this.logs.get(nameOf({ topic, partition }))?.topicId !== topicId)
@@ -36,12 +65,12 @@ export class Backup extends SavedCluster<Manifest> {
   }
 
   /** Opens a backup, by default the newest. */
-  static async open(store: BackupStore, id?: number): Promise<Backup> {
+  static async open(store: BackupStore, id?: number, topics: readonly string[] = []): Promise<Backup> {
     const repository = await Repository.open(store);
     const manifest = await repository.choose(id);
     const image = await repository.image(manifest);
     requireRestorable(image);
-    return new Backup(repository, manifest, image, await recordPorts());
+    return new Backup(repository, manifest, image, await recordPorts(), topics);
   }
 
   /** Reads everything that a restore would read. Returns the first problem of each damaged log. */
@@ -58,34 +87,66 @@ export class Backup extends SavedCluster<Manifest> {
     return [...new Set(problems)];
   }
 
-  protected override async readSaved(
-    log: SavedLog,
-    visit: (batch: Uint8Array) => void,
-    isRestoring: boolean,
-  ): Promise<void> {
-    const name = nameOf(log);
-    let end = 0;
-    for (const chunk of log.chunks) {
-      for (const batch of checkedBatches(await this.repository.read(chunk, name), this.ports.digest, name)) {
-        if (baseOffset(batch, 0) < end)
-          throw new Failure(`${name}: the offsets fall back after ${end}.`, DAMAGE_ADVICE);
-        end = lastOffset(batch, 0) + 1;
-        if (end > log.start) visit(batch);
+  override async readMany(targets: readonly LogTarget[]): Promise<void> {
+    const { repository } = this;
+    const feeds = targets.map((target) => new LogFeed(target, this.ports.digest));
+    await inParallel(feeds, repository.store.lanes ?? 1, async (feed) => {
+      const { log } = feed.target;
+      for (const chunk of log.chunks.slice(log.chunks.findLastIndex(({ end }) => end <= feed.end) + 1)) {
+        await feed.take(await repository.read(chunk, nameOf(log)));
+        this.onProgress?.(chunk.bytes);
       }
-      if (isRestoring) this.onProgress?.(chunk.bytes);
+    });
+    await this.readRounds(feeds);
+    for (const {
+      isDone,
+      end,
+      target: { log },
+    } of feeds)
+      if (!isDone)
+        throw new Failure(`${nameOf(log)}: the records end at offset ${end} instead of ${log.end}.`, DAMAGE_ADVICE);
+  }
+
+  /** Reads the batches that follow the chunks. */
+  protected async readRounds(_feeds: readonly LogFeed[]): Promise<void> {}
+}
+
+/** Checks batches, and passes on those that a target lacks. */
+export class LogFeed {
+  readonly target: LogTarget;
+  end: number;
+  private readonly digest: Digest;
+
+  constructor(target: LogTarget, digest: Digest) {
+    this.target = target;
+    this.end = Math.max(target.from, target.log.start);
+    this.digest = digest;
+  }
+
+  get isDone(): boolean {
+    return this.end === this.target.log.end;
+  }
+
+  async take(bytes: Uint8Array): Promise<void> {
+    const { log } = this.target;
+    let [from, to] = [0, 0];
+    for (const batch of checkedBatches(bytes, this.digest, nameOf(log))) {
+      if (from === to && lastOffset(batch, 0) < this.end) from += batch.length;
+      else if (baseOffset(batch, 0) >= this.end || this.end === log.start) this.end = lastOffset(batch, 0) + 1;
+      else throw new Failure(`${nameOf(log)}: the offsets fall back after ${this.end}.`, DAMAGE_ADVICE);
+      to += batch.length;
     }
-    if (Math.max(end, log.start) !== log.end)
-      throw new Failure(`${name}: the records end at offset ${end} instead of ${log.end}.`, DAMAGE_ADVICE);
+    if (from < to) await this.target.append(bytes.subarray(from, to));
   }
 }
 
-/** Returns the metadata without anything that ties the cluster to the original's remote store. */
-function withoutTiers(image: MetadataImage): MetadataImage {
-  const indexId = image.topics.byName.get(REMOTE_METADATA_TOPIC)?.id;
+/** Returns the metadata with only some topics, and without anything that ties them to the original's remote store. */
+function reduced(image: MetadataImage, isKept: (topic: string) => boolean): MetadataImage {
   const records = [...snapshotRecords(image)].filter(({ kind, value }) => {
-    if (kind === "TopicRecord" || kind === "PartitionRecord") return value.topicId !== indexId;
+    if (kind === "TopicRecord" || kind === "PartitionRecord")
+      return isKept(image.topics.byId.get(value.topicId)?.name ?? "");
     if (kind !== "ConfigRecord" || value.resourceType !== ConfigResource.topic) return true;
-    return value.resourceName !== REMOTE_METADATA_TOPIC && value.name !== "remote.storage.enable";
+    return isKept(value.resourceName) && value.name !== "remote.storage.enable";
   });
   return imageFromSnapshot(records, 0, 0);
 }

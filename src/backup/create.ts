@@ -28,6 +28,8 @@ export interface CreateOptions {
   readonly localOnly?: boolean;
   /** Number of backups to keep, including the new one. Default: all. */
   readonly keep?: number;
+  /** Whether rounds will build on the backup. Its caller then removes what is unused. */
+  readonly isBase?: boolean;
   /** Default: the cuts of a Holdfast cluster. */
   readonly source?: CutSource;
   /** Called with the size of each piece that was copied. */
@@ -36,6 +38,7 @@ export interface CreateOptions {
 
 export interface CreatedBackup {
   readonly manifest: Manifest;
+  readonly cut: Cut;
   /** Size of the records that were copied. */
   readonly copiedBytes: number;
   /** The removals before and after the backup. */
@@ -62,14 +65,14 @@ export async function createBackup(
     return await RepositoryWriter.use(store, cut.clusterId, async (writer) => {
       const history = await History.read(writer.repository);
       await history.requireSameCluster(cut);
+      const add = (): ReturnType<typeof addBackup> => addBackup(admin, writer, history, cut, { ...options, source });
+      if (options.isBase) return { ...(await add()), removals: [] };
       // A killed backup may have left objects behind, whose space this one needs.
       const before = await writer.remove(unused);
-      const created = await addBackup(admin, writer, history, cut, { ...options, source }).catch(
-        async (error: unknown) => {
-          await writer.remove(unused);
-          throw error;
-        },
-      );
+      const created = await add().catch(async (error: unknown) => {
+        await writer.remove(unused);
+        throw error;
+      });
       const { keep } = options;
       const after = await writer.remove(keep === undefined ? unused : { ...unused, kind: "rotation", keep });
       return { ...created, removals: [before, after] };
@@ -128,10 +131,12 @@ async function addBackup(
     missing: copies.flatMap(({ missing }) => missing ?? []),
     losses: await history.losses({ ...cut, logs }, lost),
     deletions: await history.deletions(cut, logs),
+    highestProducerId: Math.max(history.highestProducerId, context.reader.highestProducerId),
+    ...(options.isBase && { isBase: options.isBase }),
     ...(cut.flaw !== null && { flaw: cut.flaw }),
   };
   await writer.commit(manifest);
-  return { manifest, copiedBytes };
+  return { manifest, cut, copiedBytes };
 }
 
 function carriedForward(name: LogName, earlier: EarlierLog | undefined): SavedLog {
@@ -173,6 +178,8 @@ async function copyLogs(
     return problem;
   };
   for (let cut = firstCut, pass = 1; ; pass++) {
+    // The source may have its own connections, and this client must know the leaders too.
+    await context.admin.metadata([]);
     const { logs, image } = cut;
     const isCleaned = (log: CutLog): boolean => log.cleanedOffset > 0 || isCompacted(image, log.topic);
     // Compacted logs need a pass that is shorter than the time between two cleanings, so the others wait for that.
@@ -185,8 +192,6 @@ async function copyLogs(
       );
     await context.admin.runtime.pause((pass - 1) * PASS_PAUSE_MS);
     cut = await source.take();
-    // The source may have its own connections, and this client must know the leaders too.
-    await context.admin.metadata([]);
     if (cut.clusterId !== firstCut.clusterId) throw new Failure("The cluster was replaced during the backup.");
     requireRestorable(cut.image);
   }

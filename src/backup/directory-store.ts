@@ -17,8 +17,6 @@ const NETWORK_NAMESPACE = "/proc/self/ns/net";
 
 /** Keeps backups in a directory. Only the owner can read them, because they hold records and credentials. */
 export class DirectoryStore extends ObjectBackups<DirectoryObjects> {
-  readonly lanes = 2;
-
   constructor(path: string) {
     // Instead of each write, a rotation verifies the objects that replace those which it removes.
     super(new DirectoryObjects(resolve(path), { verifiesWrites: false, mayBeShared: false }));

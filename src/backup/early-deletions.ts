@@ -69,7 +69,7 @@ export function isCompacted({ configs }: MetadataImage, topic: string): boolean 
 }
 
 /** Kafka Streams and the share coordinator delete the records that they have processed. */
-function isPurgedRoutinely(topic: string): boolean {
+export function isPurgedRoutinely(topic: string): boolean {
   return topic.endsWith("-repartition") || topic === SHARE_COORDINATOR.topic;
 }
 

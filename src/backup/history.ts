@@ -11,7 +11,7 @@ import type { Repository } from "./repository.js";
 
 const MAX_NAMED = 5;
 /** The last time that a `Date` can hold, in ms since 1970. */
-const MAX_TIME_MS = 8.64e15;
+export const MAX_TIME_MS = 8.64e15;
 
 /** A cluster as one backup saw it. */
 interface State {
@@ -48,6 +48,10 @@ export class History {
     return new History(repository, ids, manifests);
   }
 
+  get highestProducerId(): number {
+    return this.manifests.at(-1)?.highestProducerId ?? -1;
+  }
+
   get nextId(): number {
     return (this.ids.at(-1) ?? 0) + 1;
   }
@@ -56,9 +60,7 @@ export class History {
   async requireSameCluster({ image, clusterId }: Cut): Promise<void> {
     const newest = this.manifests.at(-1);
     const saved = newest && (await this.stateOf(newest)).image;
-    if (!saved || hasRunSince(saved, image)) return;
-    const [before, now] = [identitiesIn(saved), new Set(identitiesIn(image))];
-    if (before.length === 0 || before.some((id) => now.has(id))) return;
+    if (!saved || isSameCluster(saved, image)) return;
     throw new Failure(
       `${this.repository.store.location} holds backups of another cluster with the id ${clusterId}, or of this one before it lost its data: it has none of the topics and disks of backup ${newest.id}.`,
       "No backup was added or removed. Get the data back with `holdfast backup restore`, or choose another directory or prefix.",
@@ -166,10 +168,17 @@ function lostBetween(older: State, newer: State): string[] {
  * Returns whether a broker has run from one image to the other. Only then is the metadata known to be neither an older
  * copy nor rebuilt, so that whatever it lacks was deleted on request.
  */
-function hasRunSince(before: MetadataImage, after: MetadataImage): boolean {
+export function hasRunSince(before: MetadataImage, after: MetadataImage): boolean {
   return [...after.cluster.brokers.values()].some(
     ({ id, fenced, incarnationId }) => !fenced && before.cluster.brokers.get(id)?.incarnationId === incarnationId,
   );
+}
+
+/** Returns whether two images with one cluster id have anything else in common. */
+export function isSameCluster(saved: MetadataImage, image: MetadataImage): boolean {
+  if (hasRunSince(saved, image)) return true;
+  const [before, now] = [identitiesIn(saved), new Set(identitiesIn(image))];
+  return before.length === 0 || before.some((id) => now.has(id));
 }
 
 /** Returns the random ids that a cluster keeps across restarts. */

@@ -31,6 +31,10 @@ export abstract class ObjectBackups<Objects extends ObjectStore> implements Back
     return this.at(name, () => this.objects.put(name, bytes));
   }
 
+  putNew(name: string, bytes: Uint8Array): Promise<boolean> {
+    return this.at(name, () => this.objects.create(name, bytes));
+  }
+
   remove(names: readonly string[]): Promise<void> {
     return this.at("", () => this.objects.remove(names));
   }

@@ -4,7 +4,10 @@ import { assert } from "../core/base/assert.js";
 import { Failure } from "../runtime/failure.js";
 import { inParallel } from "./parallel.js";
 import { manifestName, objectName, Repository, stampOf } from "./repository.js";
-import { type Candidate, type Kept, planRotation } from "./rotation.js";
+import { type Candidate, type Kept, planRotation, type RotationScope, SINGLE_BACKUPS } from "./rotation.js";
+import { expiryScope, unusedRounds } from "./rounds/expiry.js";
+import { chainName } from "./rounds/round.js";
+import { Timeline } from "./rounds/timeline.js";
 import { type BackupStore, OBJECTS, STAMP } from "./store.js";
 
 /** The object that names the latest writer. A writer that was paused beyond its lease finds another name there. */
@@ -19,6 +22,8 @@ export const GRACE_MS = 86_400_000;
 export type RemovalReason =
   /** `--keep` allows it. */
   | { readonly kind: "rotation"; readonly keep: number; readonly nowMs: number }
+  /** `--keep-for` allows it. */
+  | { readonly kind: "expiry"; readonly keepMs: number; readonly nowMs: number }
   /** The user has named the backup, and gets all unused space back immediately. */
   | { readonly kind: "request"; readonly id: number }
   /** No backup needs the objects. */
@@ -35,12 +40,11 @@ export interface Removal {
   readonly kept: readonly Kept[];
 }
 
-/** Makes all changes to a repository. */
+/** Makes all changes to a repository, except for adding rounds. */
 export class RepositoryWriter {
   readonly repository: Repository;
   private readonly store: BackupStore;
   private readonly name = randomUUID();
-  private readonly writes = new Map<string, Promise<void>>();
 
   private constructor(repository: Repository) {
     this.repository = repository;
@@ -55,12 +59,7 @@ export class RepositoryWriter {
   ): Promise<R> {
     if ((await store.get(STAMP)) === null) await store.put(STAMP, Buffer.from(`${stampOf(clusterId)}\n`));
     const writer = new RepositoryWriter(await Repository.open(store));
-    if (writer.repository.clusterId !== clusterId) {
-      throw new Failure(
-        `${store.location} holds backups of cluster ${writer.repository.clusterId}, not of ${clusterId}.`,
-        "Choose another directory or prefix. A restored cluster has a new id, so it needs its own too.",
-      );
-    }
+    requireOwner(writer.repository, clusterId);
     await store.put(WRITER, Buffer.from(writer.name));
     try {
       return await work(writer);
@@ -69,14 +68,20 @@ export class RepositoryWriter {
     }
   }
 
+  /** Like `use`, but takes the lock. */
+  static async locked<R>(
+    store: BackupStore,
+    clusterId: string,
+    work: (writer: RepositoryWriter) => Promise<R>,
+  ): Promise<R> {
+    const unlock = await store.lock();
+    return RepositoryWriter.use(store, clusterId, work).finally(unlock);
+  }
+
   /** Stores an object. An existing copy is replaced, because it may be damaged. */
   async write(bytes: Uint8Array): Promise<StoredObject> {
     const object = { sha256: sha256Of(bytes), bytes: bytes.length };
-    const name = objectName(object);
-    // Two partitions can have the same bytes, and a directory cannot write one name twice at a time.
-    const write = this.writes.get(name) ?? this.store.put(name, bytes).finally(() => this.writes.delete(name));
-    this.writes.set(name, write);
-    await write;
+    await this.store.put(objectName(object), bytes);
     return object;
   }
 
@@ -86,7 +91,7 @@ export class RepositoryWriter {
     if (!objectsOf(manifest).every(await repository.presence()) || ids.includes(manifest.id)) throw this.raceFailure();
     await this.requireLatest();
     const [name, bytes] = [manifestName(manifest.id), encodeManifest(manifest)];
-    await (this.store.putNew ?? this.store.put).call(this.store, name, bytes);
+    await this.store.putNew(name, bytes);
     // If the request was delayed beyond the lease, another backup may have taken the number.
     if (Buffer.compare((await this.store.get(name)) ?? new Uint8Array(0), bytes) !== 0) throw this.raceFailure();
     await this.record([...ids, manifest.id]);
@@ -101,10 +106,18 @@ export class RepositoryWriter {
     // The objects are listed first, so that the manifests of all that are in use can be read afterwards.
     const sizes = await store.list(OBJECTS);
     const ids = await repository.ids();
-    const { backups, kept } =
-      reason.kind === "rotation"
-        ? await this.checkedRotation(ids, sizes, reason.keep)
-        : { backups: reason.kind === "request" ? [reason.id] : [], kept: [] };
+    const timeline = await Timeline.read(repository);
+    const newestBase = timeline.head.round?.chain.base ?? 0;
+    let plan: Pick<Removal, "backups" | "kept"> = { backups: reason.kind === "request" ? [reason.id] : [], kept: [] };
+    if (reason.kind === "rotation") plan = await this.checkedRotation(ids, sizes, reason.keep, SINGLE_BACKUPS);
+    if (reason.kind === "expiry")
+      plan = await this.checkedRotation(ids, sizes, 1, expiryScope(timeline, reason.keepMs, reason.nowMs));
+    const { backups, kept } = plan;
+    if (backups.includes(newestBase))
+      throw new Failure(
+        `Backup ${newestBase} is the base of the newest moments.`,
+        "It can be removed once `holdfast backup run` has made the next base.",
+      );
     const remaining = ids.filter((id) => !backups.includes(id));
     const unused = new Map(sizes);
     for (const id of remaining.toReversed()) {
@@ -123,8 +136,13 @@ export class RepositoryWriter {
       await store.remove(backups.map(manifestName));
     }
     for (const name of spared) unused.delete(name);
+    // A damaged summary may need any round.
+    const chains = (timeline.damaged.length > 0 ? [] : timeline.chains).filter(
+      ({ base }) => base < newestBase && !remaining.includes(base) && !spared.has(chainName(base)),
+    );
+    for (const [name, size] of await unusedRounds(timeline, chains)) unused.set(name, size);
     await this.removeObjects([...unused.keys()]);
-    await this.removeObjects(expired);
+    await this.removeObjects([...chains.map(({ base }) => chainName(base)), ...expired]);
     const bytes = [...unused.values()].reduce((sum, size) => sum + size, 0);
     return { reason: reason.kind, backups, objects: unused.size, bytes, kept };
   }
@@ -147,9 +165,12 @@ export class RepositoryWriter {
     nowMs: number,
   ): Promise<Set<string>> {
     const names = new Set<string>();
-    for (const id of ids)
-      for (const name of objectsOf(await this.repository.choose(id)).map(objectName))
-        if (unused.has(name)) names.add(name);
+    for (const id of ids) {
+      const manifest = await this.repository.choose(id);
+      for (const name of objectsOf(manifest).map(objectName)) if (unused.has(name)) names.add(name);
+      // The summary stands for its rounds.
+      if (manifest.isBase) names.add(chainName(id));
+    }
     if (names.size > 0)
       await this.store.put(`${RETIRED}/${Math.round(nowMs)}-${ids[0]}.txt`, Buffer.from([...names].join("\n")));
     return names;
@@ -172,13 +193,16 @@ export class RepositoryWriter {
     ids: readonly number[],
     sizes: ReadonlyMap<string, number>,
     keep: number,
+    scope: RotationScope,
   ): Promise<{ backups: number[]; kept: Kept[] }> {
     const { repository, store } = this;
-    const plan = planRotation(await this.candidates(ids, sizes), keep);
+    const candidates = await this.candidates(ids, sizes);
+    const plan = planRotation(candidates, keep, scope);
     const oldest = plan.backups.at(0);
     if (oldest === undefined || store.verifiesWrites === true) return plan;
     const seen = new Set(objectsOf(await repository.choose(oldest)).map(objectName));
     for (const id of ids.filter((each) => each > oldest && !plan.backups.includes(each))) {
+      if (!scope.mayReplace(candidates.get(id) as Candidate)) continue;
       for (const object of objectsOf(await repository.choose(id))) {
         const name = objectName(object);
         // The plan has already taken missing and truncated objects into account.
@@ -225,7 +249,14 @@ export class RepositoryWriter {
 }
 
 /** Removes one backup, even a damaged one or one that a rotation would keep. */
-export async function removeBackup({ store, clusterId }: Repository, id: number): Promise<Removal> {
-  const unlock = await store.lock();
-  return RepositoryWriter.use(store, clusterId, (writer) => writer.remove({ kind: "request", id })).finally(unlock);
+export function removeBackup({ store, clusterId }: Repository, id: number): Promise<Removal> {
+  return RepositoryWriter.locked(store, clusterId, (writer) => writer.remove({ kind: "request", id }));
+}
+
+export function requireOwner({ store, clusterId: owner }: Repository, clusterId: string): void {
+  if (owner === clusterId) return;
+  throw new Failure(
+    `${store.location} holds backups of cluster ${owner}, not of ${clusterId}.`,
+    "Choose another directory or prefix. A restored cluster has a new id, so it needs its own too.",
+  );
 }

@@ -11,6 +11,18 @@ const FORMAT = "holdfast-backup";
 const VERSION = 1;
 export const DAMAGE_ADVICE = "Choose another backup with --id, or make a new one with `holdfast backup create --full`.";
 
+/** Thrown if an object cannot be used. `what` names what needs it. */
+export class Damage extends Failure {
+  readonly object: string;
+  readonly state: "missing" | "damaged" | "damaged or missing" | "foreign";
+
+  constructor(object: string, state: Damage["state"], what = "") {
+    super(`${what && `${what}: `}${object} is ${state === "foreign" ? "from another backup" : state}.`, DAMAGE_ADVICE);
+    this.object = object;
+    this.state = state;
+  }
+}
+
 /** The backups of one cluster. A backup exists once its manifest is stored, which happens last. */
 export class Repository {
   readonly store: BackupStore;
@@ -24,7 +36,7 @@ export class Repository {
   static async open(store: BackupStore): Promise<Repository> {
     const bytes = await store.get(STAMP);
     if (bytes === null) {
-      const advice = "Use the directory or URL that you passed to `holdfast backup create`.";
+      const advice = "Use the directory or URL that you passed to `holdfast backup create` or `run`.";
       throw new Failure(`${store.location} contains no backups: ${STAMP} is missing.`, advice);
     }
     const { format, version, clusterId } = parseStamp(bytes);
@@ -80,30 +92,33 @@ export class Repository {
     return manifest;
   }
 
-  /** Returns an object's bytes, which are valid until the next read. `what` names the object in errors. */
-  async read(object: StoredObject, what: string): Promise<Uint8Array> {
-    const bytes = await this.store.get(objectName(object));
+  /** Returns an object's bytes. Throws a `Damage`. */
+  async read(object: StoredObject, what: string, name = objectName(object)): Promise<Uint8Array> {
+    const bytes = await this.store.get(name);
     if (bytes !== null && sha256Of(bytes) === object.sha256) return bytes;
-    throw new Failure(`${what}: ${objectName(object)} is ${bytes === null ? "missing" : "damaged"}.`, DAMAGE_ADVICE);
+    throw new Damage(name, bytes === null ? "missing" : "damaged", what);
   }
 
   /** Returns the metadata of a backup. */
   async image(manifest: Manifest): Promise<MetadataImage> {
-    // The image keeps views of these bytes.
-    const bytes = new Uint8Array(await this.read(manifest.metadata, "The metadata"));
-    try {
-      return imageFromSnapshot(decodeBootstrap(bytes, { compression: new NodeCompression() }), 0, 0);
-    } catch (error) {
-      if (!(error instanceof ProtocolError)) throw error;
-      const advice = `Use Holdfast ${manifest.release}, which wrote it, or a newer release.`;
-      throw new Failure(`The metadata of backup ${manifest.id} cannot be read: ${error.message}.`, advice);
-    }
+    return decodeImage(await this.read(manifest.metadata, "The metadata"), manifest);
   }
 
   /** Returns a test for whether an object now exists with its full size. */
   async presence(): Promise<(object: StoredObject) => boolean> {
     const sizes = await this.store.list(OBJECTS);
     return (object) => sizes.get(objectName(object)) === object.bytes;
+  }
+}
+
+export function decodeImage(bytes: Uint8Array, { id, release }: Manifest): MetadataImage {
+  try {
+    // The image keeps views of its bytes.
+    return imageFromSnapshot(decodeBootstrap(new Uint8Array(bytes), { compression: new NodeCompression() }), 0, 0);
+  } catch (error) {
+    if (!(error instanceof ProtocolError)) throw error;
+    const advice = `Use Holdfast ${release}, which wrote it, or a newer release.`;
+    throw new Failure(`The metadata of backup ${id} cannot be read: ${error.message}.`, advice);
   }
 }
 

@@ -16,6 +16,21 @@ export interface Kept {
   readonly detail: string;
 }
 
+/** The backups that a rotation is about. */
+export interface RotationScope {
+  mayGo(backup: Candidate): boolean;
+  mayReplace(backup: Candidate): boolean;
+  /** Returns a further reason to keep a backup; null if there is none. */
+  held(id: number): Kept | null;
+}
+
+/** `create --keep` leaves the bases of `run` alone, and the reverse. */
+export const SINGLE_BACKUPS: RotationScope = {
+  mayGo: ({ isBase }) => isBase !== true,
+  mayReplace: ({ isBase }) => isBase !== true,
+  held: () => null,
+};
+
 /**
  * Returns the ids of the backups that `keep` newer ones replace, and why others stay. `manifests` has the oldest
  * backup first, and null for a damaged manifest. Only ids order the backups, so no clock matters.
@@ -23,6 +38,7 @@ export interface Kept {
 export function planRotation(
   manifests: ReadonlyMap<number, Candidate | null>,
   keep: number,
+  scope = SINGLE_BACKUPS,
 ): { backups: number[]; kept: Kept[] } {
   const damaged = [...manifests.keys()].filter((id) => manifests.get(id) === null);
   if (damaged.length > 0) {
@@ -36,14 +52,16 @@ export function planRotation(
     const detail = `Backup ${id} and those before it are kept, because later backups lack ${what}.`;
     return { id, reason: "loss", detail };
   });
-  const complete = all.filter((each) => flawOf(each) === null && each.hasAllObjects);
+  const complete = all.filter((each) => flawOf(each) === null && each.hasAllObjects && scope.mayReplace(each));
   const backups: number[] = [];
-  for (const old of all.slice(0, -keep)) {
+  const firstKept = all.filter(scope.mayReplace).at(-keep)?.id ?? 0;
+  for (const old of all.filter((each) => each.id < firstKept && scope.mayGo(each))) {
     const { id } = old;
     if (losses.some((loss) => loss.id >= id)) continue;
     const deletion = all.at(-1)?.deletions?.find((each) => each.id === id);
-    if (deletion !== undefined) {
-      kept.push({ id, reason: "deleted", detail: deletionText(deletion) });
+    const held: Kept | null = deletion ? { id, reason: "deleted", detail: deletionText(deletion) } : scope.held(id);
+    if (held !== null) {
+      kept.push(held);
       continue;
     }
     const replacing = complete.filter((each) => each.id > id && isReplacement(each, old));
@@ -53,7 +71,7 @@ export function planRotation(
   return { backups, kept };
 }
 
-function deletionText({ id, what, until }: Deletion): string {
+export function deletionText({ id, what, until }: Deletion): string {
   const expiry = until === null ? "" : ` until ${new Date(until).toISOString().replace(/\.\d+/, "")}`;
   return `Backup ${id} is kept${expiry}, because it is the last one with deleted records that had not expired: ${what}.`;
 }

@@ -15,10 +15,6 @@ export class S3Store extends ObjectBackups<S3Objects> {
     super(new S3Objects(place));
   }
 
-  putNew(name: string, bytes: Uint8Array): Promise<void> {
-    return this.at(name, () => this.objects.create(name, bytes));
-  }
-
   /** Each writer stores its lease before it looks for others, so at most one of two finds none. */
   async lock(): Promise<() => Promise<void>> {
     await this.requireOwnPrefix();

@@ -3,7 +3,14 @@ import type { RecordPorts } from "../admin/client/client-runtime.js";
 import { nameOf } from "../core/base/topic-partition.js";
 import { GROUP_COORDINATOR, SHARE_COORDINATOR } from "../core/metadata/coordinator-types.js";
 import type { MetadataImage } from "../core/metadata/image.js";
-import { isControl, isTransactional, producerEpoch, producerId } from "../core/protocol/records/batch.js";
+import {
+  batchBytes,
+  isControl,
+  isTransactional,
+  lastOffset,
+  producerEpoch,
+  producerId,
+} from "../core/protocol/records/batch.js";
 import { buildEndTransactionMarker } from "../core/protocol/records/control.js";
 import { SCHEMAS_TOPIC } from "../core/replication/conditional-append.js";
 import type { EpochEntry } from "../core/storage/leader-epochs.js";
@@ -21,6 +28,26 @@ export interface RemotePart {
   /** The producer snapshot at the log's end. */
   readonly producers: Uint8Array;
 }
+
+/** The epoch of each producer with an open transaction, and the offset after its last batch, by producer id. */
+export type OpenTransactions = Record<number, { readonly epoch: number; readonly end: number }>;
+
+export function trackTransaction(open: OpenTransactions, bytes: Uint8Array, at: number): void {
+  if (isControl(bytes, at)) delete open[producerId(bytes, at)];
+  else if (isTransactional(bytes, at))
+    open[producerId(bytes, at)] = { epoch: producerEpoch(bytes, at), end: lastOffset(bytes, at) + 1 };
+}
+
+/** A copy of a log that has the offsets below `from`, and all that the rounds up to `afterRound` have. */
+export interface LogTarget {
+  readonly log: SavedLog;
+  readonly from: number;
+  readonly afterRound: number;
+  /** Takes the next whole batches, which are valid only during the call. */
+  append(batches: Uint8Array): Promise<void> | void;
+}
+
+type ReadLog = (log: SavedLog, visit: (batch: Uint8Array) => void) => Promise<void>;
 
 /** The state of a cluster, from which the files of a new one are written. */
 export abstract class SavedCluster<C extends Contents = Contents> {
@@ -42,8 +69,18 @@ export abstract class SavedCluster<C extends Contents = Contents> {
         this.leaderEpochs.set(keyOf({ topicId, partition }), leaderEpoch);
   }
 
-  /** Calls `visit` with each saved batch of a log. `isRestoring` is false if the log is only read for another one. */
-  protected abstract readSaved(log: SavedLog, visit: (batch: Uint8Array) => void, isRestoring: boolean): Promise<void>;
+  /** Gives each target the saved batches that it lacks. */
+  abstract readMany(targets: readonly LogTarget[]): Promise<void>;
+
+  /** Number of the round; 0 unless this is a moment of a continuous backup. */
+  get round(): number {
+    return 0;
+  }
+
+  /** Returns a value that two saved states share only if their logs have the same batches at the same offsets. */
+  copyOf(_log: SavedLog): string {
+    return this.manifest.restoredClusterId;
+  }
 
   /** Returns null unless the log's records stay in remote storage. */
   remotePartOf(_log: SavedLog): RemotePart | null {
@@ -53,48 +90,65 @@ export abstract class SavedCluster<C extends Contents = Contents> {
   /** Called when all files are written, and before any broker can use them. */
   async commit(): Promise<void> {}
 
-  /**
-   * Calls `visit` with each batch of a restored log. The batches depend only on the saved state, so all
-   * replicas get the same ones. A batch is valid only during the call.
-   */
+  /** Calls `visit` with each batch of a restored log. A batch is valid only during the call. */
   async readRestored(log: SavedLog, visit: (batch: Uint8Array) => void): Promise<void> {
+    const read: ReadLog = (each, take) => {
+      const append = (bytes: Uint8Array): void => {
+        for (let at = 0; at < bytes.length; at += batchBytes(bytes, at))
+          take(bytes.subarray(at, at + batchBytes(bytes, at)));
+      };
+      return this.readMany([{ log: each, from: 0, afterRound: 0, append }]);
+    };
+    const open: OpenTransactions = {};
+    if (log.topic !== GROUP_COORDINATOR.topic) {
+      await read(log, (batch) => {
+        trackTransaction(open, batch, 0);
+        visit(batch);
+      });
+    }
+    for (const batch of await this.addedBatches(log, open, read)) visit(batch);
+  }
+
+  /**
+   * Returns the batches that follow the saved ones, or that replace them in `__consumer_offsets`. They depend only on
+   * the saved state, so all replicas get the same ones.
+   */
+  async addedBatches(log: SavedLog, open: OpenTransactions, read: ReadLog): Promise<Uint8Array[]> {
     const { ports } = this;
     const added = { timestamp: this.manifest.takenAt, leaderEpoch: (this.leaderEpochs.get(keyOf(log)) ?? 0) + 1 };
     if (log.topic === GROUP_COORDINATOR.topic) {
       const positions = new Positions(ports);
-      await this.readSaved(log, (batch) => positions.replay(batch), true);
+      await read(log, (batch) => positions.replay(batch));
       const count = this.image.topics.byName.get(log.topic)?.partitions.length ?? 1;
-      this.shareGroups ??= await this.readShareGroups();
+      this.shareGroups ??= await this.readShareGroups(read);
       const shares = this.shareGroups.toRecords(
         this.image.topics,
         (group) => GROUP_COORDINATOR.partitionOf(group, count) === log.partition && !positions.hasGroup(group),
       );
       const records = [...shares, ...positions.toRecords((name) => this.logs.get(nameOf(name)), added.timestamp)];
-      for (const batch of batchesOf(records, { ...added, baseOffset: log.start }, ports)) visit(batch);
-      return;
+      return batchesOf(records, { ...added, baseOffset: log.start }, ports);
     }
     const remote = this.remotePartOf(log);
-    const openEpochs = remote === null ? new Map<number, number>() : openTransactions(remote.producers, ports);
-    const schemas = log.topic === SCHEMAS_TOPIC && log.partition === 0 ? new SchemaIds(ports) : null;
-    const track = (batch: Uint8Array): void => {
-      if (isControl(batch, 0)) openEpochs.delete(producerId(batch, 0));
-      else if (isTransactional(batch, 0)) openEpochs.set(producerId(batch, 0), producerEpoch(batch, 0));
-      schemas?.replay(batch);
-      visit(batch);
-    };
-    await this.readSaved(log, track, true);
-    let offset = log.end;
-    for (const [id, epoch] of openEpochs) {
-      const marker = { producerId: id, producerEpoch: epoch, coordinatorEpoch: 0, commit: false };
-      visit(buildEndTransactionMarker({ ...added, ...marker, baseOffset: offset++ }, ports));
-    }
-    for (const batch of batchesOf(schemas?.toRecords() ?? [], { ...added, baseOffset: offset }, ports)) visit(batch);
+    const epochs =
+      remote === null
+        ? Object.entries(open).map(([id, { epoch }]) => [Number(id), epoch])
+        : [...openTransactions(remote.producers, ports)];
+    const markers = epochs
+      .sort(([a], [b]) => a - b)
+      .map(([id, epoch], at) => {
+        const marker = { producerId: id, producerEpoch: epoch, coordinatorEpoch: 0, commit: false };
+        return buildEndTransactionMarker({ ...added, ...marker, baseOffset: log.end + at }, ports);
+      });
+    if (log.topic !== SCHEMAS_TOPIC || log.partition !== 0) return markers;
+    const schemas = new SchemaIds(ports);
+    await read(log, (batch) => schemas.replay(batch));
+    return [...markers, ...batchesOf(schemas.toRecords(), { ...added, baseOffset: log.end + markers.length }, ports)];
   }
 
-  private async readShareGroups(): Promise<SavedShareGroups> {
+  private async readShareGroups(read: ReadLog): Promise<SavedShareGroups> {
     const groups = new SavedShareGroups(this.ports);
     for (const log of this.manifest.logs)
-      if (log.topic === SHARE_COORDINATOR.topic) await this.readSaved(log, (batch) => groups.replay(batch), false);
+      if (log.topic === SHARE_COORDINATOR.topic) await read(log, (batch) => groups.replay(batch));
     return groups;
   }
 }

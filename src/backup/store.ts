@@ -15,8 +15,8 @@ export interface BackupStore {
   get(name: string): Promise<Uint8Array | null>;
   /** Stores an object atomically and durably. */
   put(name: string, bytes: Uint8Array): Promise<void>;
-  /** Like `put`, but leaves an existing object unchanged. It is for stores in which a write can arrive late. */
-  putNew?(name: string, bytes: Uint8Array): Promise<void>;
+  /** Like `put`, but leaves an existing object unchanged. Returns false if there is one, perhaps from a retry. */
+  putNew(name: string, bytes: Uint8Array): Promise<boolean>;
   remove(names: readonly string[]): Promise<void>;
   /** Prepares the place for writing, and excludes other writers until the returned function is called. */
   lock(): Promise<() => Promise<void>>;

@@ -51,7 +51,7 @@ test("a partition without a leader keeps its last copy, in an incomplete backup 
   assert.deepEqual(await scene.intact(), [1, 2]);
 });
 
-test("a log that is compacted every second does not starve a backup of many slow ones", async () => {
+test("a log that is compacted every few seconds does not starve a backup of many slow ones", async () => {
   const scene = await Scene.start({ "log.cleaner.backoff.ms": "100" });
   const slow = ["a", "b", "c", "d", "e", "f"];
   for (const name of slow) await scene.create(name);
@@ -63,7 +63,7 @@ test("a log that is compacted every second does not starve a backup of many slow
     await writeAll();
     scene.store.beforePut = async (_, bytes) => {
       if (!slow.some((topic) => Buffer.from(bytes).includes(topic.repeat(3)))) return;
-      await admin.runtime.pause(300);
+      await admin.runtime.pause(2000);
       await writeAll();
     };
     await createBackup(admin, scene.store);

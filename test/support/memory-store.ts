@@ -29,6 +29,13 @@ export class MemoryStore implements BackupStore {
     this.objects.set(name, new Uint8Array(bytes));
   }
 
+  async putNew(name: string, bytes: Uint8Array): Promise<boolean> {
+    await this.beforePut(name, bytes);
+    if (this.objects.has(name)) return false;
+    this.objects.set(name, new Uint8Array(bytes));
+    return true;
+  }
+
   async remove(names: readonly string[]): Promise<void> {
     for (const name of names) this.objects.delete(name);
   }

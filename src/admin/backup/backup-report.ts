@@ -1,4 +1,4 @@
-import { BACKUP_INTERVAL, BACKUP_TIME } from "../../core/metadata/backup-time.js";
+import { BACKUP_INTERVAL, BACKUP_TIME } from "../../core/base/backup-time.js";
 import { Failure } from "../../runtime/failure.js";
 import type { Admin } from "../admin.js";
 import { alterConfigs } from "../configs.js";

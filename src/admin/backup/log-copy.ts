@@ -1,15 +1,8 @@
 import { nameOf } from "../../core/base/topic-partition.js";
-import {
-  attributes,
-  baseOffset,
-  crc,
-  DELETE_HORIZON_FLAG,
-  lastOffset,
-  partitionLeaderEpoch,
-  recordCount,
-} from "../../core/protocol/records/batch.js";
+import { baseOffset, crc, lastOffset, partitionLeaderEpoch, recordCount } from "../../core/protocol/records/batch.js";
 import { hasOvertaken } from "../../core/storage/compaction/tombstone-rules.js";
 import type { Admin } from "../admin.js";
+import { type Comparison, compareLastBatch, hasDeleteHorizon } from "./batches.js";
 import type { CutLog } from "./cut.js";
 import { type LogReader, OutdatedCut, RemoteUnreadable } from "./log-reader.js";
 import { type Chunk, type MissingRecords, type SavedLog, type StoredObject, sizeOf } from "./manifest.js";
@@ -39,6 +32,22 @@ export interface EarlierLog extends SavedLog {
   readonly reusable: readonly Chunk[];
 }
 
+/** A log and the time when its copy began. */
+export interface Origin {
+  readonly log: CutLog;
+  readonly atMs: number;
+}
+
+/**
+ * Returns whether a gap may have held the tombstone or the marker for a record in a copy. Apache Kafka and earlier
+ * releases do not report what they have removed, but wait `delete.retention.ms` after the cleaning that removed the record.
+ */
+export function mayLackTombstones(origin: Origin | null, log: CutLog, nowMs: number): boolean {
+  if (origin?.log.leaderEpoch !== log.leaderEpoch || origin.log.refills !== log.refills) return true;
+  if (hasOvertaken(log, origin.log.cleanBelow)) return true;
+  return log.cleanedOffset !== origin.log.cleanedOffset && nowMs - origin.atMs >= log.deleteRetentionMs / 2;
+}
+
 /** The copy of one partition. It begins with the chunks of an earlier backup, and grows from cut to cut. */
 export class LogCopy {
   chunks: Chunk[] = [];
@@ -54,8 +63,8 @@ export class LogCopy {
   private omission: MissingRecords["reason"] | null;
   /** First offset on the leader's disk, as of the current pass. */
   private localStart = 0;
-  /** The log and the time when the first chunk was read; null if an earlier backup read it. */
-  private origin: { readonly log: CutLog; readonly atMs: number } | null = null;
+  /** Null if an earlier backup has read the first chunk. */
+  private origin: Origin | null = null;
   /** Leader epoch in which the chunks are known to match the log; −1 before the first cut. */
   private matchedEpoch = -1;
   /** Whether compaction had removed any of the records that the last pass read. */
@@ -113,7 +122,7 @@ export class LogCopy {
   }
 
   private async dropOutdated(log: CutLog): Promise<void> {
-    if (this.hasGaps && this.mayLackTombstones(log)) this.chunks = [];
+    if (this.hasGaps && mayLackTombstones(this.origin, log, this.context.admin.runtime.wallMs())) this.chunks = [];
     this.hasGaps = false;
     this.chunks = this.chunks.filter(({ end }) => end > this.start && end <= log.highWatermark);
     if (this.matchedEpoch === log.leaderEpoch) return;
@@ -156,37 +165,19 @@ export class LogCopy {
     }
   }
 
-  /**
-   * Returns whether a gap may have held the tombstone or the marker for a record in the copy. Earlier releases do not
-   * report what they have removed, but wait `delete.retention.ms` after the cleaning that removed the record.
-   */
-  private mayLackTombstones(log: CutLog): boolean {
-    if (this.origin?.log.leaderEpoch !== log.leaderEpoch || this.origin.log.refills !== log.refills) return true;
-    if (hasOvertaken(log, this.origin.log.cleanBelow)) return true;
-    const elapsedMs = this.context.admin.runtime.wallMs() - this.origin.atMs;
-    return log.cleanedOffset !== this.origin.log.cleanedOffset && elapsedMs >= log.deleteRetentionMs / 2;
-  }
-
-  /** Compares a chunk's last batch with the log. */
-  private async compare({ end, lastEpoch, lastCrc }: Chunk, log: CutLog): Promise<"same" | "compacted" | "replaced"> {
-    const [batch] = await this.fetch(log, end - 1, 1);
-    if (batch === undefined) return "compacted";
-    const [first, next, epoch] = [baseOffset(batch, 0), lastOffset(batch, 0) + 1, partitionLeaderEpoch(batch, 0)];
-    if (first >= end) return epoch < lastEpoch ? "replaced" : "compacted";
-    // Compaction keeps a batch's offsets and leader epoch.
-    if (next !== end || epoch !== lastEpoch) return "replaced";
-    if (crc(batch, 0) === lastCrc) return "same";
-    const isRewritten = recordCount(batch, 0) < next - first || (attributes(batch, 0) & DELETE_HORIZON_FLAG) !== 0;
-    return isRewritten ? "compacted" : "replaced";
+  private async compare(chunk: Chunk, log: CutLog): Promise<Comparison> {
+    const [batch] = await this.fetch(log, chunk.end - 1, 1);
+    return compareLastBatch(chunk, batch);
   }
 
   private async copy(log: CutLog, buffer: Uint8Array): Promise<void> {
     let end = this.chunks.at(-1)?.end ?? this.start;
-    let [length, lastEpoch, lastCrc, gaps] = [0, -1, 0, 0];
+    let [length, lastEpoch, lastCrc, gaps, hasHorizon] = [0, -1, 0, 0, false];
     const store = async (bytes: Uint8Array): Promise<void> => {
       if (bytes.length === 0) return;
-      this.chunks.push({ ...(await this.context.write(bytes)), end, lastEpoch, lastCrc, ...(gaps > 0 && { gaps }) });
-      [length, gaps] = [0, 0];
+      const cleaning = { ...(gaps > 0 && { gaps }), ...(hasHorizon && { hasHorizon }) };
+      this.chunks.push({ ...(await this.context.write(bytes)), end, lastEpoch, lastCrc, ...cleaning });
+      [length, gaps, hasHorizon] = [0, 0, false];
     };
     for (let isDone = end >= log.highWatermark; !isDone; ) {
       const from = end;
@@ -203,6 +194,7 @@ export class LogCopy {
         }
         if (length + batch.length > buffer.length) await store(buffer.subarray(0, length));
         gaps += next - Math.min(first, end) - recordCount(batch, 0);
+        hasHorizon ||= hasDeleteHorizon(batch);
         end = next;
         lastEpoch = partitionLeaderEpoch(batch, 0);
         lastCrc = crc(batch, 0);

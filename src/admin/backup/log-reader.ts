@@ -1,20 +1,31 @@
+import { groupBy } from "../../core/base/group-by.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import type { Digest } from "../../core/ports/index.js";
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.js";
+import { producerId } from "../../core/protocol/records/batch.js";
 import { onTopic } from "../access/rights.js";
 import { type Admin, throwIfError } from "../admin.js";
+import type { BrokerLink } from "../client/broker-link.js";
 import { callFetch } from "../records/fetch-records.js";
 import { EARLIEST_LOCAL, listOffsets } from "../records/partition-offsets.js";
 import { checkedBatches } from "./batches.js";
 import type { CutLog } from "./cut.js";
+import { keyOf } from "./manifest.js";
 
 const FETCH_TIMEOUT_MS = 15_000;
+const SHARED_FETCH_BYTES = 4 * 1024 * 1024;
+const PARTITION_BYTES = 1024 * 1024;
 const RETRY_PAUSE_MS = 20;
 /** Limits of one read of remote records: its duration in ms, and the number of errors. */
 const PATIENT = { ms: 60_000, errors: 5 } as const;
 /** The limits after a failed read, so that a store that is down does not delay the backup for each partition. */
 const IMPATIENT = { ms: 2_000, errors: 1 } as const;
+
+interface Position {
+  readonly log: CutLog;
+  readonly offset: number;
+}
 
 /** Thrown if a log has changed since the cut, for example by an election or by retention. */
 export class OutdatedCut extends Error {}
@@ -24,6 +35,8 @@ export class RemoteUnreadable extends Error {}
 
 /** Reads logs from the leaders of a cut, and only in the cut's leader epochs. */
 export class LogReader {
+  /** The highest producer id in the batches that were read; −1 if there is none. */
+  highestProducerId = -1;
   private readonly admin: Admin;
   private readonly digest: Digest;
   private limits: { ms: number; errors: number } = { ...PATIENT };
@@ -48,7 +61,9 @@ export class LogReader {
     const what = `${nameOf(log)} cannot be read at offset ${offset}`;
     const deadlineNs = runtime.monotonicNs() + this.limits.ms * 1e6;
     for (let errors = 0; ; await runtime.pause(RETRY_PAUSE_MS)) {
-      const { errorCode, records } = await this.request(log, offset, maxBytes);
+      const { errorCode, records } = (await request(await this.admin.broker(log.leader), [{ log, offset }], maxBytes))(
+        log,
+      );
       if (isRemote && errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
         if (++errors < this.limits.errors) continue;
         this.limits.errors = IMPATIENT.errors;
@@ -58,7 +73,7 @@ export class LogReader {
       // A leader responds without records while it loads them from the store.
       if (records.length > 0 || !log.isTiered) {
         if (isRemote) this.limits = { ...PATIENT };
-        return checkedBatches(records, this.digest, what);
+        return this.batchesIn(records, what);
       }
       if (!isRemote) throw new OutdatedCut(`${what}, because the records have just left the leader's disk.`);
       if (runtime.monotonicNs() < deadlineNs) continue;
@@ -67,18 +82,65 @@ export class LogReader {
     }
   }
 
-  private async request(
-    { topicId, partition, leader, leaderEpoch: currentLeaderEpoch }: CutLog,
-    fetchOffset: number,
-    maxBytes: number,
-  ): Promise<{ errorCode: number; records: Uint8Array }> {
-    const partitions = [{ partition, currentLeaderEpoch, fetchOffset, partitionMaxBytes: maxBytes }];
-    // With a minimum of 0, the leader would not wait for remote records.
-    const request = { replicaId: -1, minBytes: 1, maxBytes, sessionEpoch: -1, topics: [{ topicId, partitions }] };
-    const response = await callFetch(await this.admin.broker(leader), request, FETCH_TIMEOUT_MS, Apis.Fetch.maxVersion);
-    const fetched = response.responses.at(0)?.partitions.at(0);
-    return { errorCode: fetched?.errorCode ?? response.errorCode, records: fetched?.records ?? new Uint8Array(0) };
+  /**
+   * Returns a function that fetches many logs from their leader at once. Its result returns a log's batches, which are
+   * none if the response was full, or throws that log's error. It keeps to one connection, and so to one run of the broker.
+   */
+  fetcherFrom(leader: number): (positions: readonly Position[]) => Promise<(log: CutLog) => Iterable<Uint8Array>> {
+    let link: BrokerLink | null = null;
+    return async (positions) => {
+      try {
+        link ??= await this.admin.broker(leader);
+        const responseOf = await request(link, positions, SHARED_FETCH_BYTES);
+        return (log) => {
+          const { errorCode, records } = responseOf(log);
+          const what = `${nameOf(log)} could not be read`;
+          requireNoError(errorCode, what);
+          return this.batchesIn(records, what);
+        };
+      } catch (error) {
+        return () => {
+          throw error;
+        };
+      }
+    };
   }
+
+  private *batchesIn(records: Uint8Array, what: string): Iterable<Uint8Array> {
+    for (const batch of checkedBatches(records, this.digest, what)) {
+      this.highestProducerId = Math.max(this.highestProducerId, producerId(batch, 0));
+      yield batch;
+    }
+  }
+}
+
+async function request(
+  link: BrokerLink,
+  positions: readonly Position[],
+  maxBytes: number,
+): Promise<(log: CutLog) => { errorCode: number; records: Uint8Array }> {
+  const partitionMaxBytes = Math.min(maxBytes, PARTITION_BYTES);
+  const topics = [...groupBy(positions, ({ log }) => log.topicId)].map(([topicId, own]) => ({
+    topicId,
+    partitions: own.map(({ log, offset: fetchOffset }) => ({
+      partition: log.partition,
+      currentLeaderEpoch: log.leaderEpoch,
+      fetchOffset,
+      partitionMaxBytes,
+    })),
+  }));
+  // With a minimum of 0, the leader would not wait for remote records.
+  const body = { replicaId: -1, minBytes: 1, maxBytes, sessionEpoch: -1, topics };
+  const { responses, errorCode } = await callFetch(link, body, FETCH_TIMEOUT_MS, Apis.Fetch.maxVersion);
+  const byKey = new Map(
+    responses.flatMap(({ topicId, partitions }) =>
+      partitions.map((each) => [keyOf({ topicId, partition: each.partitionIndex }), each]),
+    ),
+  );
+  return (log) => {
+    const fetched = byKey.get(keyOf(log));
+    return { errorCode: fetched?.errorCode ?? errorCode, records: fetched?.records ?? new Uint8Array(0) };
+  };
 }
 
 function requireNoError(errorCode: number, what: string): void {

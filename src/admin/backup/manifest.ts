@@ -17,6 +17,8 @@ export interface Chunk extends StoredObject {
   readonly lastCrc: number;
   /** Number of offsets since the previous chunk that have no record; absent if there are none. */
   readonly gaps?: number;
+  /** Present if compaction has marked a batch with the time at which its tombstones may go. */
+  readonly hasHorizon?: true;
 }
 
 export interface LogName {
@@ -81,10 +83,19 @@ export interface Manifest {
   readonly deletions?: readonly Deletion[];
   /** Why the backup may lack records or split transactions, as a clause; absent if its cut was complete. */
   readonly flaw?: string;
+  /** Present if `holdfast backup run` has made the backup, so that rounds may build on it. */
+  readonly isBase?: true;
+  /** The highest producer id in any batch that was copied. */
+  readonly highestProducerId?: number;
 }
 
 export function sha256Of(data: Uint8Array | string): string {
   return createHash("sha256").update(data).digest("hex");
+}
+
+/** Returns an id that depends only on `text`. Like Kafka's ids, it does not begin with a dash. */
+export function derivedUuid(text: string): Uuid {
+  return Buffer.from(`4${sha256Of(text).slice(0, 31)}`, "hex").toString("base64url");
 }
 
 /** Returns a key for a partition. A recreated topic has other keys. */
@@ -123,7 +134,7 @@ export function parseManifest(bytes: Uint8Array): Manifest | null {
       sha256 === sha256Of(JSON.stringify(backup)) &&
       areCounts(backup.id, backup.takenAt) &&
       isUuid(backup.restoredClusterId) &&
-      objectsOf(backup).every((each) => /^[0-9a-f]{64}$/.test(each.sha256) && areCounts(each.bytes)) &&
+      objectsOf(backup).every(isValidObject) &&
       backup.logs.every(isValidLog) &&
       (backup.missing ?? []).every(({ from, to }) => areCounts(from, to)) &&
       [...(backup.losses ?? []), ...(backup.deletions ?? [])].every(({ id }) => areCounts(id));
@@ -134,11 +145,15 @@ export function parseManifest(bytes: Uint8Array): Manifest | null {
   }
 }
 
-function isValidLog({ topic, topicId, partition, start, end }: SavedLog): boolean {
+export function isValidObject({ sha256, bytes }: StoredObject): boolean {
+  return /^[0-9a-f]{64}$/.test(sha256) && areCounts(bytes);
+}
+
+export function isValidLog({ topic, topicId, partition, start, end }: Omit<SavedLog, "chunks">): boolean {
   const isNamed = typeof topic === "string" && topicNameError(topic) === null && isUuid(topicId);
   return isNamed && areCounts(partition, start, end, end - start);
 }
 
-function areCounts(...values: readonly number[]): boolean {
+export function areCounts(...values: readonly number[]): boolean {
   return values.every((value) => Number.isSafeInteger(value) && value >= 0);
 }

@@ -11,7 +11,7 @@ import { SAVED_TOPICS } from "../../core/tiers/saved/internal-log.js";
 import { SharePositions } from "../../core/tiers/saved/share-positions.js";
 import { eventsOf, metadataPartitionOf } from "../../core/tiers/segment-events.js";
 import { requireRestorable } from "../restored-records.js";
-import { type RemotePart, SavedCluster } from "../saved-cluster.js";
+import { type LogTarget, type RemotePart, SavedCluster } from "../saved-cluster.js";
 import { type Plan, plannedState } from "./plan.js";
 import { imageIn, partitionsOf } from "./planner.js";
 import { segmentsIn } from "./remote-log.js";
@@ -46,7 +46,11 @@ export class Recovery extends SavedCluster {
     return { epochs: this.stateOf(log)?.epochs ?? [], producers: Buffer.from(producers, "base64") };
   }
 
-  protected override async readSaved(log: SavedLog, visit: (batch: Uint8Array) => void): Promise<void> {
+  override async readMany(targets: readonly LogTarget[]): Promise<void> {
+    for (const { log, append } of targets) await append(Buffer.concat(this.savedBatches(log)));
+  }
+
+  private savedBatches(log: SavedLog): Uint8Array[] {
     const { ports } = this;
     const first = { baseOffset: 0, leaderEpoch: 0, timestamp: this.plan.plannedAt };
     const state = SAVED_TOPICS.includes(log.topic) ? this.stateOf(log) : null;
@@ -58,7 +62,7 @@ export class Recovery extends SavedCluster {
       const records = positions.toRecords((key) => this.ends.get(keyOf(key)));
       batches = batchesOf(records, first, ports);
     }
-    for (const batch of batches) visit(batch);
+    return batches;
   }
 
   /** Returns the records of a partition of `__remote_log_metadata`. */

@@ -1,24 +1,24 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { reportBackup } from "../../admin/backup/backup-report.js";
 import { flawOf, lacks, type Manifest } from "../../admin/backup/manifest.js";
 import type { Backup } from "../../backup/backup.js";
-import { DAMAGE_ADVICE, Repository } from "../../backup/repository.js";
+import { DAMAGE_ADVICE, Damage, Repository } from "../../backup/repository.js";
 import { removeBackup } from "../../backup/repository-writer.js";
 import { lossesIn } from "../../backup/rotation.js";
+import { type Choice, incompleteMoment, openChosen } from "../../backup/rounds/choice.js";
+import { momentText, type Span } from "../../backup/rounds/round.js";
+import { Timeline, withSpan } from "../../backup/rounds/timeline.js";
+import { verifyTimeline } from "../../backup/rounds/verification.js";
 import { formatBytes } from "../../console/units.js";
 import { Failure } from "../../runtime/failure.js";
-import { wallMs } from "../../runtime/time/real-time.js";
 import { confirmPlan } from "../confirm.js";
 import { withCommandPrefix } from "../invocation.js";
 import { counted, note, print, printJson, table } from "../output/output.js";
 import { HOLD_SET } from "../retention/notices.js";
 import { type CommonOptions, withAdmin } from "../with-admin.js";
 import { openStore } from "./open-store.js";
+import { progress } from "./progress.js";
 import { describe, incompleteText, removalText, summaryOf, timeText, warnOfGaps } from "./report.js";
 import { chooseTarget, type TargetOptions } from "./target.js";
-
-const PROGRESS_INTERVAL_MS = 5_000;
 
 export interface CreateOptions extends CommonOptions {
   readonly keep?: number;
@@ -26,8 +26,7 @@ export interface CreateOptions extends CommonOptions {
   readonly localOnly?: boolean;
 }
 
-export interface ReadOptions {
-  readonly id?: number;
+export interface ReadOptions extends Choice {
   readonly json?: boolean;
 }
 
@@ -42,14 +41,7 @@ export interface RestoreOptions extends ReadOptions, TargetOptions {}
 export async function create(directory: string, options: CreateOptions): Promise<void> {
   const { createBackup } = await import("../../backup/create.js");
   const store = await openStore(directory);
-  const report = progress("Copied");
-  // On its own, V8 lets tens of megabytes of used receive buffers pile up before it collects them.
-  setFlagsFromString("--expose-gc");
-  const collectGarbage = runInNewContext("globalThis.gc") as ((options: { type: "minor" }) => void) | undefined;
-  const onProgress = (bytes: number): void => {
-    report(bytes);
-    collectGarbage?.({ type: "minor" });
-  };
+  const onProgress = progress("Copied");
   const { manifest, copiedBytes, removals } = await withAdmin(options, async (admin) => {
     const created = await createBackup(admin, store, { ...options, onProgress });
     const warning = flawOf(created.manifest) === null ? await reportBackup(admin, created.manifest.takenAt) : null;
@@ -88,23 +80,57 @@ export async function list(directory: string, options: ReadOptions): Promise<voi
   const backups = manifests.map(summaryOf);
   const losses = lossesIn(manifests);
   const rows = backups.map(({ id, takenAt, topics, bytes }) => [id, timeText(takenAt), topics, formatBytes(bytes)]);
-  if (options.json) printJson({ backups, damaged, losses });
+  const { spans, head, live } = await Timeline.read(repository);
+  const moments = spans
+    .reduce((joined: Span[], span) => withSpan(joined, span, head.round?.intervalMs ?? 0), [])
+    .map(({ from, to, isComplete }) => ({ from, to, isComplete }));
+  const promoted = head.mark && { takenAt: head.mark.takenAt, restoredClusterId: head.mark.restoredClusterId };
+  if (options.json) printJson({ backups, damaged, losses, moments, promoted });
   else print(rows.length === 0 ? "No backups." : table(["ID", "TAKEN", "TOPICS", "SIZE"], rows));
+  if (moments.length > 0 && !options.json) {
+    const times = moments.map(({ from, to, isComplete }) => [
+      momentText(from),
+      momentText(to),
+      isComplete ? "yes" : "no",
+    ]);
+    print(`\n${table(["MOMENTS FROM", "TO", "COMPLETE"], times)}`);
+  }
+  if (head.round?.flaw) note(`The newest moment is incomplete, because ${head.round.flaw}.`);
+  if (head.damage !== null) note(head.damage.message);
+  if (promoted !== null)
+    note(`The moment ${momentText(promoted.takenAt)} was promoted to the cluster ${promoted.restoredClusterId}.`);
+  for (const { base, hold } of live)
+    if (hold !== null) note(`The moments after backup ${base} are the last with ${hold.what}.`);
   for (const id of damaged) note(`The manifest of backup ${id} is damaged or missing.`);
   for (const manifest of manifests) if (flawOf(manifest) !== null) note(incompleteText(manifest));
   for (const { id, what } of losses) note(`The backups after ${id} lack ${what}.`);
 }
 
 export async function verify(directory: string, options: ReadOptions): Promise<void> {
-  const backup = await open(directory, options, "Checked");
-  const { manifest } = backup;
-  const problems = await backup.verify();
-  if (options.json) printJson({ ...summaryOf(manifest), problems });
-  else print(problems.length === 0 ? `Verified ${describe(manifest)}.` : problems.join("\n"));
+  const timeline = await timelineOf(directory);
+  const checksAll = options.id === undefined && options.at === undefined && timeline.head.number > 0;
+  const damage = checksAll ? await verifyTimeline(timeline, progress("Checked")) : [];
+  if (damage.length > 0) {
+    if (options.json) printJson({ problems: damage });
+    else print(damage.join("\n"));
+    const advice =
+      "The moments of the next base do not need an earlier round. To replace damaged objects, run `holdfast backup create --full`.";
+    throw new Failure("Some moments cannot be restored.", advice);
+  }
+  const [{ manifest, round }, problems] = await withChosen(
+    timeline,
+    options,
+    "Checked",
+    async (backup) => [backup, await backup.verify()] as const,
+  );
+  const others = checksAll ? ", and the files of all earlier moments" : "";
+  if (options.json) printJson({ ...summaryOf(manifest), round, problems });
+  else print(problems.length === 0 ? `Verified ${describe(manifest, round)}${others}.` : problems.join("\n"));
   warnOfGaps(manifest);
   if (problems.length > 0)
     throw new Failure(`Backup ${manifest.id} is damaged in ${counted(problems.length, "partition")}.`, DAMAGE_ADVICE);
-  if (flawOf(manifest) !== null) throw new Failure(incompleteText(manifest), "Make a new one when that has changed.");
+  if (flawOf(manifest) !== null)
+    throw new Failure(incompleteText(manifest, round), "Make a new one when that has changed.");
 }
 
 export async function remove(directory: string, options: RemoveOptions): Promise<void> {
@@ -113,6 +139,7 @@ export async function remove(directory: string, options: RemoveOptions): Promise
   const ids = await repository.requireId(id);
   const manifest = await repository.manifest(id);
   const lines = [`This removes ${manifest === null ? `backup ${id}, whose manifest is damaged` : describe(manifest)}.`];
+  if (manifest?.isBase) lines.push("The moments from then until the next base go with it.");
   if (ids.length === 1) lines.push("It is the only backup.");
   const newest = await repository.manifest(ids[ids.length - 1]);
   const loss = newest?.losses?.find((each) => each.id === id);
@@ -130,21 +157,26 @@ export async function remove(directory: string, options: RemoveOptions): Promise
 export async function restore(directory: string, options: RestoreOptions): Promise<void> {
   const { dataDir } = options;
   const target = await chooseTarget(options, "restore");
-  const backup = await open(directory, options, "Restored");
-  const { manifest, image, tieredTopics } = backup;
-  if (options.id === undefined && flawOf(manifest) !== null) {
-    const advice = `Restore it with --id ${manifest.id}, or choose an earlier one from \`holdfast backup list\`.`;
-    throw new Failure(incompleteText(manifest), advice);
-  }
-  const restored = await target.write(backup);
+  const timeline = await timelineOf(directory);
+  const [{ manifest, image, tieredTopics, round }, restored] = await withChosen(
+    timeline,
+    options,
+    "Restored",
+    async (backup) => {
+      if (options.id === undefined && !options.allowIncomplete) requireComplete(timeline, backup);
+      if (backup.round > 0 || options.at !== undefined) note(`Restoring ${describe(backup.manifest, backup.round)}.`);
+      return [backup, await target.write(backup)] as const;
+    },
+  );
   const { id, restoredClusterId } = manifest;
-  if (options.json) printJson({ ...summaryOf(manifest), restoredClusterId, ...restored, tieredTopics });
+  if (options.json) printJson({ ...summaryOf(manifest), round, restoredClusterId, ...restored, tieredTopics });
   else {
+    const same = round > 0 ? `--at ${momentText(manifest.takenAt)}` : `--id ${id}`;
     const secure = image.acls.size + image.scram.size > 0 ? " --secure" : "";
-    print(`Restored ${describe(manifest)} into ${restored.directories.join(", ")}.`);
+    print(`Restored ${describe(manifest, round)} into ${restored.directories.join(", ")}.`);
     print(
       dataDir === undefined
-        ? `The new cluster's id is ${restoredClusterId}. Restore its other nodes with --id ${id}, and start them all.`
+        ? `The new cluster's id is ${restoredClusterId}. Restore its other nodes with ${same}, and start them all.`
         : `Start the cluster with \`holdfast up --data-dir ${dataDir}${secure}\`.`,
     );
     if (tieredTopics.length > 0) {
@@ -153,23 +185,40 @@ export async function restore(directory: string, options: RestoreOptions): Promi
     }
   }
   warnOfGaps(manifest);
+  if (manifest.flaw !== undefined)
+    note(`${incompleteText(manifest, round)} It may lack records and split transactions.`);
   for (const loss of manifest.losses ?? []) note(`This backup lacks ${loss.what}, which backup ${loss.id} had.`);
   note(HOLD_SET);
 }
 
-async function open(directory: string, { id }: ReadOptions, verb: string): Promise<Backup> {
-  const backup = await (await import("../../backup/backup.js")).Backup.open(await openStore(directory), id);
-  backup.onProgress = progress(verb);
-  return backup;
+function requireComplete(timeline: Timeline, { manifest, round }: Backup): void {
+  const flaw = flawOf(manifest);
+  if (flaw === null) return;
+  if (round > 0) throw incompleteMoment(timeline, manifest.takenAt, flaw);
+  const advice = `Restore it with --id ${manifest.id}, or choose an earlier one from \`holdfast backup list\`.`;
+  throw new Failure(incompleteText(manifest), advice);
 }
 
-function progress(verb: string): (bytes: number) => void {
-  let total = 0;
-  let reportedMs = wallMs();
-  return (bytes) => {
-    total += bytes;
-    if (wallMs() < reportedMs + PROGRESS_INTERVAL_MS) return;
-    reportedMs = wallMs();
-    note(`${verb} ${formatBytes(total)} so far.`);
-  };
+/** Opens the chosen backup or moment for `read`, and explains what is missing or damaged. */
+async function withChosen<R>(
+  timeline: Timeline,
+  choice: Choice,
+  verb: string,
+  read: (backup: Backup) => Promise<R>,
+): Promise<R> {
+  let id: number | null = null;
+  try {
+    const backup = await openChosen(timeline, choice);
+    backup.onProgress = progress(verb);
+    id = backup.manifest.id;
+    return await read(backup);
+  } catch (error) {
+    if (error instanceof Damage && id !== null && !(await timeline.rounds.repository.ids()).includes(id))
+      throw new Failure(`Backup ${id} was removed while it was read.`, "Choose a newer one.");
+    throw await timeline.explain(error);
+  }
+}
+
+async function timelineOf(directory: string): Promise<Timeline> {
+  return Timeline.read(await Repository.open(await openStore(directory)));
 }

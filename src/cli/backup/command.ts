@@ -1,7 +1,20 @@
 import { Command, Option } from "commander";
-import { jsonOption, nonEmpty, nonEmptyName, wholeNumber } from "../options.js";
+import { ExitCode, Failure } from "../../runtime/failure.js";
+import { parseDuration } from "../commands/time.js";
+import { timeParser } from "../instant.js";
+import {
+  addresses,
+  assignment,
+  each,
+  jsonOption,
+  nonEmpty,
+  nonEmptyName,
+  topicNameIn,
+  wholeNumber,
+} from "../options.js";
 import { addCommonOptions } from "../with-admin.js";
 import type { CreateOptions, ReadOptions, RemoveOptions, RestoreOptions } from "./actions.js";
+import type { FollowOptions, PromoteOptions, RunOptions } from "./continuous.js";
 import { addFormatOptions } from "./node-options.js";
 
 const MAX_ID = 2147483647;
@@ -12,6 +25,7 @@ export function define(): Command {
     "back up a running cluster into a directory or an S3 bucket, and restore it",
   );
   const actions = () => import("./actions.js");
+  const continuous = () => import("./continuous.js");
   const subcommand = (name: string, description: string, help: string): Command =>
     backup
       .command(name)
@@ -19,7 +33,15 @@ export function define(): Command {
       .argument("<directory>", "the directory of the backups, or s3://BUCKET/PREFIX", nonEmptyName("directory"))
       .addHelpText("after", `\n${help}`);
   const idOption = (): Option =>
-    new Option("--id <number>", "the backup to read (default: the newest)").argParser(wholeNumber("--id", 1, MAX_ID));
+    new Option("--id <number>", "the backup to read (default: the newest)")
+      .argParser(wholeNumber("--id", 1, MAX_ID))
+      .conflicts("at");
+  const atOption = (): Option =>
+    new Option("--at <time>", "the last complete moment up to this time, such as 2026-01-31T12:00:00Z").argParser(
+      timeParser("--at"),
+    );
+  const incompleteOption = (): Option =>
+    new Option("--allow-incomplete", "accept a moment that may lack records and split transactions");
 
   addCommonOptions(
     subcommand(
@@ -30,6 +52,7 @@ export function define(): Command {
   holdfast backup create s3://my-bucket/kafka
 
 The user needs ClusterAction on the cluster, and Read on all topics.
+With AlterConfigs on the cluster, \`status\` and the alerts know of the backup.
 For S3, set AWS_REGION or AWS_ENDPOINT_URL, and the credentials: AWS_ACCESS_KEY_ID
 and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
     )
@@ -42,12 +65,37 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
       .option("--local-only", "leave out the records of tiered topics that are only in the remote store"),
   ).action(async (directory: string, options: CreateOptions) => (await actions()).create(directory, options));
 
-  subcommand("list", "list the backups in a directory or bucket", "Example:\n  holdfast backup list ./backups")
+  addCommonOptions(
+    subcommand(
+      "run",
+      "back up continuously, until it is stopped",
+      "Example:\n  holdfast backup run s3://my-bucket/kafka --every 5s --keep-for 2d\n\nIt needs the same rights and variables as `create`. SIGTERM or Ctrl+C writes a last moment.",
+    )
+      .addOption(durationOption("--every", "time between two moments", "1d").default(5000, "5s"))
+      .addOption(durationOption("--keep-for", "remove the moments that are older (default: none)", "36500d"))
+      .addOption(
+        durationOption("--base-every", "time between the backups on which the moments build", "7d").default(
+          3_600_000,
+          "1h",
+        ),
+      ),
+  ).action(async (directory: string, options: RunOptions) => (await continuous()).run(directory, options));
+
+  subcommand(
+    "list",
+    "list the backups, and the times that can be restored",
+    "Example:\n  holdfast backup list ./backups",
+  )
     .addOption(jsonOption())
     .action(async (directory: string, options: ReadOptions) => (await actions()).list(directory, options));
 
-  subcommand("verify", "read a whole backup and check it", "Example:\n  holdfast backup verify ./backups")
+  subcommand(
+    "verify",
+    "read a whole backup, or all moments, and check them",
+    "Example:\n  holdfast backup verify ./backups",
+  )
     .addOption(idOption())
+    .addOption(atOption())
     .addOption(jsonOption())
     .action(async (directory: string, options: ReadOptions) => (await actions()).verify(directory, options));
 
@@ -69,6 +117,13 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
   holdfast backup restore ./backups --config server.properties   on each node of \`holdfast serve\`, instead of \`format\``,
   )
     .addOption(idOption())
+    .addOption(atOption())
+    .addOption(incompleteOption())
+    .option(
+      "--topic <name>",
+      "restore only this topic, with its groups' positions; repeatable",
+      each(topicNameIn("--topic")),
+    )
     .addOption(
       new Option("--data-dir <dir>", "restore all brokers into this directory, for `holdfast up`")
         .argParser(nonEmpty("--data-dir"))
@@ -78,5 +133,41 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
   addFormatOptions(restore)
     .addOption(jsonOption())
     .action(async (directory: string, options: RestoreOptions) => (await actions()).restore(directory, options));
+
+  subcommand(
+    "follow",
+    "keep a stopped node up to date with a continuous backup",
+    "Example:\n  holdfast backup follow s3://my-bucket/kafka --config server.properties",
+  )
+    .option("--config <file>", "the server.properties of the standby node", nonEmpty("--config"))
+    .option("--set <name=value>", "set one property, overriding the file; repeatable", each(assignment("--set")), [])
+    .option("--http <host:port>", "serve the standby's age at /metrics", addresses("--http"))
+    .addOption(jsonOption())
+    .action(async (directory: string, options: FollowOptions) => (await continuous()).follow(directory, options));
+
+  const promote = subcommand(
+    "promote",
+    "end a continuous backup, and turn a standby into a node of a new cluster",
+    "Example:\n  holdfast backup promote s3://my-bucket/kafka --config server.properties\n\nRun it on each standby node, and then `holdfast serve`. The first one chooses the moment for all.\nIt cannot be undone, so rehearse with `restore`.",
+  )
+    .option("--config <file>", "the server.properties of the standby node", nonEmpty("--config"))
+    .addOption(atOption())
+    .addOption(incompleteOption())
+    .option("--force", "promote even if the old cluster is still being backed up");
+  addFormatOptions(promote)
+    .addOption(jsonOption())
+    .action(async (directory: string, options: PromoteOptions) => (await continuous()).promote(directory, options));
   return backup;
+}
+
+function durationOption(name: string, description: string, max: string): Option {
+  return new Option(`${name} <duration>`, description).argParser((text) => {
+    const ms = /^(\d{1,5}[dhms])+$/.test(text) ? parseDuration(text) : 0;
+    if (ms > 0 && ms <= parseDuration(max)) return ms;
+    throw new Failure(
+      `Invalid ${name}: "${text}".`,
+      `Use a number followed by d, h, m or s, from 1s to ${max}.`,
+      ExitCode.usage,
+    );
+  });
 }

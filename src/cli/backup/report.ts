@@ -1,5 +1,6 @@
 import { flawOf, type Manifest, type MissingRecords, objectsOf, sizeOf } from "../../admin/backup/manifest.js";
 import type { Removal } from "../../backup/repository-writer.js";
+import { momentText } from "../../backup/rounds/round.js";
 import { formatBytes } from "../../console/units.js";
 import { countOffsets, offsetsText } from "../../core/base/offset-ranges.js";
 import { nameOf } from "../../core/base/topic-partition.js";
@@ -31,8 +32,10 @@ export function summaryOf(manifest: Manifest): Summary {
   };
 }
 
-export function describe(manifest: Manifest): string {
+/** `round` is 0 unless the manifest describes a moment of a continuous backup. */
+export function describe(manifest: Manifest, round = 0): string {
   const { id, takenAt, topics, bytes } = summaryOf(manifest);
+  if (round > 0) return `the moment ${momentText(takenAt)} (${counted(topics, "topic")})`;
   return `backup ${id} of ${timeText(takenAt)} (${counted(topics, "topic")}, ${formatBytes(bytes)})`;
 }
 
@@ -40,12 +43,13 @@ export function timeText(ms: number): string {
   return new Date(ms).toISOString().replace(/\.\d+/, "");
 }
 
-export function incompleteText(manifest: Manifest): string {
-  return `Backup ${manifest.id} is incomplete, because ${flawOf(manifest)}.`;
+export function incompleteText(manifest: Manifest, round = 0): string {
+  const subject = round > 0 ? `The moment ${momentText(manifest.takenAt)}` : `Backup ${manifest.id}`;
+  return `${subject} is incomplete, because ${flawOf(manifest)}.`;
 }
 
 /** Prints what the cluster had and a backup lacks. */
-export function warnOfGaps({ lacksUsers, missing = [] }: Manifest): void {
+export function warnOfGaps({ lacksUsers, missing = [] }: Pick<Manifest, "lacksUsers" | "missing">): void {
   if (lacksUsers) {
     note(
       "The backup lacks the SCRAM users. A cluster that allows everyone by default gives them only to its super.users.",

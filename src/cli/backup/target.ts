@@ -21,11 +21,8 @@ export interface Target {
 
 /** Returns the target that `options` name. `action` is "restore" or "recovery". */
 export async function chooseTarget(options: TargetOptions, action: string): Promise<Target> {
-  const { dataDir, config, set } = options;
-  const hasRoles =
-    Object.keys(process.env).some((name) => /^KAFKA_(CFG_)?PROCESS_ROLES$/.test(name)) ||
-    set.some((pair) => /^\s*process\.roles\s*=/.test(pair));
-  if (dataDir === undefined && config === undefined && !hasRoles) {
+  const { dataDir } = options;
+  if (dataDir === undefined && !namesNode(options)) {
     const advice = "Use --data-dir DIR for `holdfast up`, or --config FILE for a node of `holdfast serve`.";
     throw new Failure(`The ${action} has no target.`, advice, ExitCode.usage);
   }
@@ -36,11 +33,25 @@ export async function chooseTarget(options: TargetOptions, action: string): Prom
   ]);
   if (dataDir !== undefined)
     return { node: null, check: () => requireEmpty([dataDir]), write: (saved) => restoreCluster(saved, dataDir) };
+  const node = asUsage(() => loadConfig(options).config);
+  const voters = asUsage(() => resolveInitialVoters(node, options));
+  const check = (): Promise<void> => requireEmpty([...node.logDirs, node.metadataLogDir]);
+  return { node, check, write: (saved) => restoreNode(saved, node, voters) };
+}
+
+/** Returns whether a file, the options or the environment configure a node. */
+export function namesNode({ config, set }: TargetOptions): boolean {
+  return (
+    config !== undefined ||
+    Object.keys(process.env).some((name) => /^KAFKA_(CFG_)?PROCESS_ROLES$/.test(name)) ||
+    set.some((pair) => /^\s*process\.roles\s*=/.test(pair))
+  );
+}
+
+/** Reports an invalid configuration as a wrong use of the command. */
+export function asUsage<R>(read: () => R): R {
   try {
-    const node = loadConfig(options).config;
-    const voters = resolveInitialVoters(node, options);
-    const check = (): Promise<void> => requireEmpty([...node.logDirs, node.metadataLogDir]);
-    return { node, check, write: (saved) => restoreNode(saved, node, voters) };
+    return read();
   } catch (error) {
     throw error instanceof StartFailure ? new Failure(error.message, "", ExitCode.usage) : error;
   }

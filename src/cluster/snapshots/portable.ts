@@ -1,4 +1,4 @@
-import { isBackupReport } from "../../core/metadata/backup-time.js";
+import { isBackupReport } from "../../core/base/backup-time.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 
 /**

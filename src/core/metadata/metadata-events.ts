@@ -1,6 +1,6 @@
+import { isBackupReport } from "../base/backup-time.js";
 import type { EventFeed } from "../base/events.js";
 import type { Uuid } from "../base/uuid.js";
-import { isBackupReport } from "./backup-time.js";
 import type { MetadataDelta } from "./delta.js";
 import { ConfigResource, type MetadataImage, type PartitionImage, parseConfigKey } from "./image.js";
 import type { MetadataPublisher } from "./loader.js";

@@ -48,20 +48,21 @@ export class DirectoryObjects implements ObjectStore {
     if (this.verifiesWrites) await verifyFile(path, md5Of(bytes));
   }
 
-  async create(name: string, bytes: Uint8Array): Promise<void> {
+  async create(name: string, bytes: Uint8Array): Promise<boolean> {
     const path = await this.prepare(name);
     const temporary = `${path}.${randomUUID()}`;
     try {
       await replaceFileDurably(temporary, bytes, (await this.modes()).file);
       if (this.verifiesWrites) await verifyFile(temporary, md5Of(bytes));
       // A link appears with its whole contents, but not every file system has links.
-      await unless(["EEXIST"], link(temporary, path)).catch(() =>
+      const created = await unless(["EEXIST"], link(temporary, path)).catch(() =>
         unless(["EEXIST"], copyFile(temporary, path, constants.COPYFILE_EXCL)),
       );
+      return created !== null;
     } finally {
       await rm(temporary, { force: true });
+      await syncEntries(dirname(path));
     }
-    await syncEntries(dirname(path));
   }
 
   async remove(names: readonly string[]): Promise<void> {

@@ -10,8 +10,8 @@ export interface ObjectStore {
   get(name: string): Promise<Uint8Array | null>;
   /** Stores an object atomically and durably. */
   put(name: string, bytes: Uint8Array): Promise<void>;
-  /** Like `put`, but leaves an existing object unchanged. */
-  create(name: string, bytes: Uint8Array): Promise<void>;
+  /** Like `put`, but leaves an existing object unchanged. Returns false if there is one, perhaps from a retry. */
+  create(name: string, bytes: Uint8Array): Promise<boolean>;
   /** Removes those of the objects that exist, durably. */
   remove(names: readonly string[]): Promise<void>;
 }

@@ -88,14 +88,16 @@ export class S3Client {
     return this.store(key, bytes, {});
   }
 
-  /** Like `put`, but leaves an existing object unchanged, unless the server lacks conditional writes. */
-  async create(key: string, bytes: Uint8Array): Promise<void> {
+  /** Like `put`, but returns false if the object exists, unless the server lacks conditional writes. */
+  async create(key: string, bytes: Uint8Array): Promise<boolean> {
     try {
       await this.store(key, bytes, { "if-none-match": "*" });
     } catch (error) {
       if (!(error instanceof S3Error) || ![412, 501].includes(error.status)) throw error;
-      if (error.status === 501) await this.put(key, bytes);
+      if (error.status === 412) return false;
+      await this.put(key, bytes);
     }
+    return true;
   }
 
   private store(key: string, body: Uint8Array, firstConditions: Record<string, string>): Promise<void> {

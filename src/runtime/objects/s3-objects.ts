@@ -29,7 +29,7 @@ export class S3Objects implements ObjectStore {
     return this.client.put(this.prefix + name, bytes);
   }
 
-  create(name: string, bytes: Uint8Array): Promise<void> {
+  create(name: string, bytes: Uint8Array): Promise<boolean> {
     return this.client.create(this.prefix + name, bytes);
   }
 

@@ -26,7 +26,7 @@ export function remoteObjects(
     list: (folder, done) => run(done, async () => [...(await store.list(folder)).keys()]),
     get: (name, done) => run(done, () => store.get(name)),
     put: (name, bytes, done) => run(done, () => store.put(name, bytes)),
-    create: (name, bytes, done) => run(done, () => store.create(name, bytes)),
+    create: (name, bytes, done) => run(done, async () => void (await store.create(name, bytes))),
     remove: (name, done) => run(done, () => store.remove([name])),
   };
 }

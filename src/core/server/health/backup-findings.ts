@@ -1,5 +1,5 @@
+import { BACKUP_INTERVAL, BACKUP_TIME } from "../../base/backup-time.js";
 import type { NodeConfig } from "../../config/node-config.js";
-import { BACKUP_INTERVAL, BACKUP_TIME } from "../../metadata/backup-time.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
 import { durationText, type Finding, finding } from "./findings.js";

@@ -1,5 +1,5 @@
+import { isBackupReport } from "../../base/backup-time.js";
 import { isSecret } from "../../config/problems.js";
-import { isBackupReport } from "../../metadata/backup-time.js";
 import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
 import { snapshotRecords } from "../../metadata/snapshot.js";
 import { encodeMetadataRecord } from "../../protocol/metadata-records.js";

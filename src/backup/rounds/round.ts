@@ -1,0 +1,176 @@
+// The objects of a continuous backup. docs/development/storage.md describes them.
+import { gunzipSync, gzipSync } from "node:zlib";
+import {
+  areCounts,
+  isValidLog,
+  isValidObject,
+  type LogName,
+  type StoredObject,
+  sha256Of,
+} from "../../admin/backup/manifest.js";
+import { isUuid, type Uuid } from "../../core/base/uuid.js";
+
+export const CHAINS = "chains";
+/** The newest round is found by listing a few folders, however many rounds there are. */
+export const ROUNDS_PER_FOLDER = 100;
+const HASH_BYTES = 64;
+const HEADER_AT = HASH_BYTES + 4;
+const MAX_HEADER_BYTES = 256 * 1024 * 1024;
+
+/** A log at a round's moment: the first `chunks` of the base, and then its pieces in the rounds from `since` on. */
+export interface RoundLog extends LogName {
+  readonly start: number;
+  readonly end: number;
+  readonly chunks: number;
+  readonly since: number;
+  /** Two moments with the same value have the same batches at the offsets that both have. */
+  readonly copy: string;
+  /** Leader epoch in which the copy matched the cluster's log; −1 if it has not been compared. */
+  readonly leaderEpoch: number;
+  /** As in a `Chunk`. */
+  readonly lastEpoch: number;
+  readonly lastCrc: number;
+  /** The last round that read batches which compaction had changed; 0 if none has since the base. */
+  readonly cleanedIn: number;
+  /** The leader's limit; negative if nothing expires. */
+  readonly retentionMs: number;
+}
+
+/** Consecutive rounds without an outage between them. `from` and `to` are the times of the first and the last. */
+export interface Span {
+  readonly first: number;
+  readonly last: number;
+  readonly from: number;
+  readonly to: number;
+  readonly isComplete: boolean;
+}
+
+/** Something that only a chain's rounds have. `until` is in ms since 1970; null for ever. */
+export interface Hold {
+  readonly what: string;
+  readonly until: number | null;
+}
+
+/** The summary of the rounds that build on one base. */
+export interface Chain {
+  readonly base: number;
+  /** The `restoredClusterId` of the base, which tells it from another backup with that number. */
+  readonly baseToken: Uuid;
+  /** The rounds that its moments need. The first ones were written while the base was copied. */
+  readonly first: number;
+  readonly last: number;
+  readonly spans: readonly Span[];
+  readonly hold: Hold | null;
+}
+
+/** Consecutive batches of `logs[log]` in `parts[part]`, or in the round's own body if there is no such part. */
+export type Piece = readonly [log: number, part: number, position: number, bytes: number];
+
+export interface Round {
+  readonly kind: "round";
+  readonly number: number;
+  readonly clusterId: string;
+  /** Hash of the previous round; empty if the writer could not read one. */
+  readonly previous: string;
+  readonly takenAt: number;
+  readonly restoredClusterId: Uuid;
+  readonly flaw: string | null;
+  readonly lacksUsers: boolean;
+  readonly highestProducerId: number;
+  readonly intervalMs: number;
+  /** Time after which a living writer takes its next round at the latest, in ms; null if it has stopped. */
+  readonly nextMs: number | null;
+  readonly chain: Chain;
+  /** Only the round in which the metadata changed has `base64`. */
+  readonly metadata: { readonly round: number; readonly sha256: string; readonly base64?: string };
+  readonly logs: readonly RoundLog[];
+  readonly parts: readonly StoredObject[];
+  readonly pieces: readonly Piece[];
+}
+
+/** Takes the place of the next round, so that no writer can continue, and names the moment that all nodes promote. */
+export interface EndMark extends Pick<Round, "number" | "clusterId" | "takenAt" | "restoredClusterId"> {
+  readonly kind: "end";
+  readonly round: number;
+}
+
+export type Stored<Header> = Header & { readonly hash: string; readonly body: Uint8Array };
+
+export function roundFolder(number: number): string {
+  return `rounds/${String(Math.floor(number / ROUNDS_PER_FOLDER)).padStart(8, "0")}`;
+}
+
+export function roundName(number: number): string {
+  return `${roundFolder(number)}/${String(number).padStart(10, "0")}`;
+}
+
+export function partName(number: number, { sha256 }: StoredObject): string {
+  return `${roundName(number)}.${sha256}`;
+}
+
+/** Returns the number of the round to which an object belongs; NaN if it is not ours. */
+export function roundNumberOf(name: string): number {
+  return Number(/\/(\d{10})(\.[\w.-]+)?$/.exec(name)?.[1]);
+}
+
+export function chainName(base: number): string {
+  return `${CHAINS}/${String(base).padStart(6, "0")}`;
+}
+
+/** Returns the SHA-256 of the rest in hexadecimal, the header's length, the header as gzipped JSON, and the body. */
+export function seal(header: object, body: Uint8Array = new Uint8Array(0)): Uint8Array {
+  const packed = gzipSync(JSON.stringify(header), { level: 1 });
+  const bytes = Buffer.concat([Buffer.alloc(HEADER_AT), packed, body]);
+  bytes.writeUInt32BE(packed.length, HASH_BYTES);
+  bytes.write(sha256Of(bytes.subarray(HASH_BYTES)), "latin1");
+  return bytes;
+}
+
+export function hashOf(sealed: Uint8Array): string {
+  return Buffer.from(sealed.subarray(0, HASH_BYTES)).toString("latin1");
+}
+
+/** Reverses `seal`. Returns null if the bytes are damaged, or if `isValid` rejects the header or throws. */
+export function unseal<Header>(bytes: Uint8Array, isValid: (header: Stored<Header>) => boolean): Stored<Header> | null {
+  const hash = hashOf(bytes);
+  if (hash !== sha256Of(bytes.subarray(HASH_BYTES))) return null;
+  try {
+    const end = HEADER_AT + Buffer.from(bytes.subarray(HASH_BYTES, HEADER_AT)).readUInt32BE();
+    const text = gunzipSync(bytes.subarray(HEADER_AT, end), { maxOutputLength: MAX_HEADER_BYTES }).toString();
+    const stored = { ...JSON.parse(text), hash, body: bytes.subarray(end) };
+    return isValid(stored) ? stored : null;
+  } catch {
+    // The header is not gzipped JSON, or lacks a field.
+    return null;
+  }
+}
+
+/** Hashes and topic names become paths, so a correct checksum is not enough. */
+export function parseRound(bytes: Uint8Array): Stored<Round | EndMark> | null {
+  return unseal<Round | EndMark>(bytes, (header) => {
+    if (!areCounts(header.number, header.takenAt) || !isUuid(header.restoredClusterId)) return false;
+    if (header.kind === "end") return areCounts(header.round);
+    const { kind, logs, parts, pieces, body, chain, metadata } = header;
+    const isInside = ([log, part, position, size]: Piece): boolean =>
+      areCounts(log, part, position, size) &&
+      log < logs.length &&
+      position + size <= (parts[part]?.bytes ?? body.length);
+    return (
+      kind === "round" &&
+      areCounts(metadata.round) &&
+      isValidChain(chain) &&
+      logs.every((log) => isValidLog(log) && areCounts(log.chunks, log.since)) &&
+      parts.every(isValidObject) &&
+      pieces.every(isInside)
+    );
+  });
+}
+
+export function isValidChain({ base, first, last, spans }: Chain): boolean {
+  return areCounts(base, first, last) && spans.every((span) => areCounts(span.first, span.last, span.from, span.to));
+}
+
+/** Formats the time of a moment, so that `--at` selects exactly that one. */
+export function momentText(ms: number): string {
+  return new Date(ms).toISOString();
+}

@@ -1,0 +1,192 @@
+import type { Admin } from "../../admin/admin.js";
+import { reportBackup } from "../../admin/backup/backup-report.js";
+import type { CutSource } from "../../admin/backup/cut.js";
+import { lacks } from "../../admin/backup/manifest.js";
+import { counted, formatBytes } from "../../core/base/text.js";
+import { Failure } from "../../runtime/failure.js";
+import { createBackup } from "../create.js";
+import { Repository } from "../repository.js";
+import { RepositoryWriter, requireOwner } from "../repository-writer.js";
+import { requireRestorable } from "../restored-records.js";
+import type { Service } from "../service.js";
+import { type BackupStore, STAMP } from "../store.js";
+import type { NewBase } from "./rebase.js";
+import { momentText, type Round } from "./round.js";
+import { RoundWriter } from "./round-writer.js";
+import { Timeline } from "./timeline.js";
+
+const RETRY_MS = 1000;
+const REPORT_MS = 60_000;
+const FIRST_BASE_RETRY_MS = 5000;
+/** Time for which a round waits for a partition's new leader before it is written as incomplete, in ms. */
+export const ROUND_PATIENCE_MS = 10_000;
+
+export interface RunOptions {
+  /** The client of the rounds, which `source` uses too. */
+  readonly admin: Admin;
+  /** The client of the bases. It is another one, so that no cut waits behind their fetches. */
+  readonly baseAdmin: Admin;
+  readonly source: CutSource;
+  readonly store: BackupStore;
+  readonly service: Service;
+  readonly intervalMs: number;
+  readonly baseIntervalMs: number;
+  /** Infinite to remove nothing. */
+  readonly keepMs: number;
+  onRound?(round: Round): void;
+  /** Called with the size of each piece of a base, and each part of a round. */
+  onProgress?(bytes: number): void;
+}
+
+/** Backs up until the service is stopped, and returns the last round. Once it has started, it outlasts any outage. */
+export async function runBackup(options: RunOptions): Promise<Round> {
+  const { store, source, service } = options;
+  const { clusterId, image } = await source.take();
+  requireRestorable(image);
+  if ((await store.get(STAMP)) === null) await RepositoryWriter.locked(store, clusterId, async () => undefined);
+  const repository = await Repository.open(store);
+  requireOwner(repository, clusterId);
+  const persist = async <R>(operation: () => Promise<R>): Promise<R> => {
+    for (; ; await service.pause(RETRY_MS)) {
+      try {
+        return await operation();
+      } catch (error) {
+        if (!(error instanceof Failure) || service.isStopping) throw error;
+        service.warn("round", error);
+      }
+    }
+  };
+  const writer = await RoundWriter.resume({ ...options, persist, warn: service.say }, await Timeline.read(repository));
+  return new Run(options, writer).run();
+}
+
+class Run {
+  private readonly options: RunOptions;
+  private readonly writer: RoundWriter;
+  /** The base or removal, and the report, that are running next to the rounds. */
+  private readonly jobs = new Map<"base" | "report", Promise<void>>();
+  private readonly bugs: unknown[] = [];
+  private fresh: NewBase | null = null;
+  private baseDueMs: number;
+  private baseRetryMs = FIRST_BASE_RETRY_MS;
+  private reportDueMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: RunOptions, writer: RoundWriter) {
+    const { service, baseIntervalMs } = options;
+    this.options = options;
+    this.writer = writer;
+    const ageMs = writer.base === null ? baseIntervalMs : Math.max(0, service.time.wallMs() - writer.base.takenAt);
+    this.baseDueMs = service.monotonicMs() + baseIntervalMs - ageMs;
+  }
+
+  async run(): Promise<Round> {
+    try {
+      await this.makeFirstBase();
+      return await this.writeRounds();
+    } finally {
+      this.options.service.stop();
+      await Promise.all(this.jobs.values());
+    }
+  }
+
+  private async makeFirstBase(): Promise<void> {
+    const { service } = this.options;
+    while (this.writer.base === null) {
+      await service.pause(this.baseDueMs - service.monotonicMs());
+      if (service.isStopping) throw new Failure("The backup was stopped before its base was complete.");
+      await this.start("base", () => this.makeBase());
+      if (this.bugs.length > 0) throw this.bugs[0];
+      await this.adopt(this.fresh);
+    }
+  }
+
+  private async writeRounds(): Promise<Round> {
+    const { writer } = this;
+    const { service, intervalMs } = this.options;
+    for (let isRemovalDue = true; ; ) {
+      // A base is adopted only after a round that began later, and so has all its offsets.
+      const [startMs, isLast, fresh] = [service.monotonicMs(), service.isStopping, this.fresh];
+      const round = await writer.write(isLast);
+      if (round !== null) this.onRound(round);
+      if (this.bugs.length > 0) throw this.bugs[0];
+      if (round !== null && isLast) return round;
+      if (!this.jobs.has("base") && this.fresh === null) {
+        if (isRemovalDue) void this.start("base", () => this.removeExpired());
+        else if (writer.hasDiverged || service.monotonicMs() >= this.baseDueMs)
+          void this.start("base", () => this.makeBase());
+        isRemovalDue = false;
+      }
+      await this.adopt(fresh);
+      isRemovalDue ||= fresh !== null;
+      await service.pause(startMs + intervalMs - service.monotonicMs());
+    }
+  }
+
+  private async adopt(fresh: NewBase | null): Promise<void> {
+    if (fresh === null) return;
+    await this.writer.adopt(fresh);
+    this.fresh = null;
+  }
+
+  private onRound(round: Round): void {
+    const { service, baseAdmin, intervalMs, onRound } = this.options;
+    onRound?.(round);
+    if (round.flaw !== null) {
+      service.warn("round", `The new moments are incomplete, because ${round.flaw}.`);
+      return;
+    }
+    service.resolve("round", `The moments are complete from ${momentText(round.takenAt)} on.`);
+    if (service.monotonicMs() < this.reportDueMs || this.jobs.has("report")) return;
+    this.reportDueMs = service.monotonicMs() + REPORT_MS;
+    void this.start("report", async () => {
+      const warning = await reportBackup(baseAdmin, round.takenAt, intervalMs);
+      if (warning !== null) service.warn("report", warning);
+    });
+  }
+
+  private start(kind: "base" | "report", work: () => Promise<void>): Promise<void> {
+    const { service } = this.options;
+    const job = work()
+      .catch((error: unknown) => {
+        if (!(error instanceof Failure)) this.bugs.push(error);
+        else if (!service.isStopping) service.warn(kind, error);
+      })
+      .finally(() => this.jobs.delete(kind));
+    this.jobs.set(kind, job);
+    return job;
+  }
+
+  private async makeBase(): Promise<void> {
+    const { service, baseAdmin, store, source, baseIntervalMs } = this.options;
+    const fromRound = this.writer.next;
+    if (this.writer.hasDiverged)
+      service.say("The cluster has lost or replaced records. The moments that have them are kept.");
+    this.writer.hasDiverged = false;
+    const onProgress = (bytes: number): void => {
+      if (service.isStopping) throw new Failure("The base was stopped.");
+      this.options.onProgress?.(bytes);
+    };
+    let pauseMs = Math.min(this.baseRetryMs, baseIntervalMs);
+    try {
+      this.baseRetryMs = 2 * pauseMs;
+      const { manifest, cut, copiedBytes } = await createBackup(baseAdmin, store, { source, isBase: true, onProgress });
+      if (lacks(manifest, "unreadable"))
+        throw new Failure(`Backup ${manifest.id} cannot be a base, because remote records could not be read.`);
+      service.say(`Created backup ${manifest.id} as a new base. Copied ${formatBytes(copiedBytes)} of records.`);
+      [this.fresh, this.baseRetryMs, pauseMs] = [{ manifest, cut, fromRound }, FIRST_BASE_RETRY_MS, baseIntervalMs];
+    } finally {
+      this.baseDueMs = service.monotonicMs() + pauseMs;
+    }
+  }
+
+  private async removeExpired(): Promise<void> {
+    const { store, keepMs, service } = this.options;
+    const { cut } = this.writer;
+    if (cut === null) return;
+    const reason = { kind: "expiry", keepMs, nowMs: cut.earliestMs } as const;
+    const { backups, kept } = await RepositoryWriter.locked(store, cut.clusterId, (writer) => writer.remove(reason));
+    if (backups.length > 0)
+      service.say(`Removed the moments of ${counted(backups.length, "base")} (${backups.join(", ")}).`);
+    if (kept.length > 0) service.warn("kept", [...new Set(kept.map(({ detail }) => detail))].join(" "));
+  }
+}

@@ -1,0 +1,105 @@
+import { ExitCode, Failure } from "../../runtime/failure.js";
+import { Damage } from "../repository.js";
+import { type EndMark, momentText, type Round, type Stored } from "../rounds/round.js";
+import type { Head } from "../rounds/round-store.js";
+import { Timeline } from "../rounds/timeline.js";
+import type { Service } from "../service.js";
+import { stagingOf } from "../staging/staged-node.js";
+import { type Site, Standby, savedStateOf } from "./standby.js";
+
+const POLL_MS = 1000;
+/** Time between two listings, which show the rounds beyond a missing one, in ms. */
+const SURVEY_MS = 30_000;
+/** Time for which a standby stays at a complete moment, in ms. Going back to it would mean copying logs again. */
+const LINGER_MS = 300_000;
+
+/** Returns the file with which `promote` asks a running `follow` for the directories. */
+export function handoverFileOf({ layout }: Site): string {
+  return `${stagingOf(layout.logDirs[0])}/handover`;
+}
+
+/** A promoted cluster has moved on, so a second copy of its first state must never join it. */
+export function notStandbyFailure({ rounds }: Site, { restoredClusterId }: EndMark): Failure {
+  return new Failure(
+    `The backup in ${rounds.repository.store.location} has been promoted, and this node has not followed it.`,
+    `Run \`holdfast format --cluster-id ${restoredClusterId}\`, and the node copies its records from the others. If no node has them, use \`holdfast backup restore\` on all.`,
+  );
+}
+
+/** Keeps a stopped node at the newest moment. Returns why it has ended. The caller locks the directories. */
+export async function followBackup(
+  site: Site,
+  service: Service,
+  onReached: (round: NonNullable<Standby["reached"]>) => void,
+): Promise<"stopped" | "promoted" | "handed-over"> {
+  const { rounds } = site;
+  const { disk } = site.ports;
+  let { head } = await Timeline.read(rounds.repository);
+  if (head.mark !== null && savedStateOf(site) === null) throw notStandbyFailure(site, head.mark);
+  const standby = await Standby.open(site);
+  disk.remove(handoverFileOf(site));
+  if (standby.reached !== null) onReached(standby.reached);
+  const mustEnd = (): boolean => service.isStopping || disk.exists(handoverFileOf(site));
+  const { onWritten } = standby.node;
+  standby.node.onWritten = () => {
+    if (service.isStopping) throw new Failure("The standby was stopped.");
+    return onWritten();
+  };
+  /** The base whose moments cannot be reached until the next survey; 0 if there is none. */
+  let brokenBase = 0;
+  for (let surveyedMs = service.monotonicMs(); head.mark === null && !mustEnd(); ) {
+    const { number } = head;
+    try {
+      if (head.round === null)
+        service.warn("round", head.damage?.message ?? "Waiting for the first round of `holdfast backup run`.");
+      else if (head.round.chain.base !== brokenBase && (await approach(standby, head.round, service)))
+        onReached(head.round);
+      await standby.saveIfDue();
+      if (service.monotonicMs() < surveyedMs + SURVEY_MS) head = await nextHead(site, head);
+      else [head, surveyedMs, brokenBase] = [(await Timeline.read(rounds.repository)).head, service.monotonicMs(), 0];
+      if (head.damage !== null) service.warn("round", stuckText(standby, head.damage));
+    } catch (error) {
+      if (!(error instanceof Failure) || error.exitCode === ExitCode.usage) throw error;
+      if (!service.isStopping) service.warn("round", error instanceof Damage ? stuckText(standby, error) : error);
+      brokenBase = head.round?.number === standby.reached?.number ? 0 : (head.round?.chain.base ?? 0);
+    }
+    if (head.number === number) await service.pause(POLL_MS);
+  }
+  await standby.save();
+  return head.mark !== null ? "promoted" : service.isStopping ? "stopped" : "handed-over";
+}
+
+/** Advances to a round if that is right. Returns whether it has. */
+async function approach(standby: Standby, round: Stored<Round>, service: Service): Promise<boolean> {
+  const { reached } = standby;
+  if (reached !== null && reached.number > round.number)
+    service.warn(
+      "round",
+      `The backup ends before this standby's moment ${momentText(reached.takenAt)}: it has lost rounds.`,
+    );
+  if (reached !== null && reached.number >= round.number) return false;
+  if (round.flaw !== null) {
+    service.warn("round", `The new moments are incomplete, because ${round.flaw}.`);
+    if (reached?.flaw === null && round.takenAt < reached.takenAt + LINGER_MS) return false;
+  }
+  if (reached !== null && reached.number + 1 < round.chain.first)
+    service.warn(
+      "base",
+      `The rounds after ${momentText(reached.takenAt)} were missed. Continuing with backup ${round.chain.base}.`,
+    );
+  await standby.advance(round);
+  if (round.flaw === null) service.resolve("round", `Following from ${momentText(round.takenAt)} on.`);
+  return true;
+}
+
+async function nextHead({ rounds }: Site, head: Head): Promise<Head> {
+  const number = head.number + 1;
+  const found = await rounds.find(number);
+  if (found instanceof Damage)
+    return found.state === "missing" ? head : { ...head, number, damage: head.damage ?? found };
+  return found.kind === "end" ? { ...head, number, mark: found } : { number, round: found, mark: null, damage: null };
+}
+
+function stuckText({ reached }: Standby, { message }: Damage): string {
+  return `${message} The standby ${reached === null ? "waits" : `stays at ${momentText(reached.takenAt)}`} until the next base.`;
+}

@@ -1,0 +1,131 @@
+import type { Disk, Ports } from "../../core/ports/index.js";
+import type { InitialVoters } from "../../core/server/format.js";
+import { ExitCode, Failure } from "../../runtime/failure.js";
+import { requireSavedRole, standbyFileOf } from "../restore.js";
+import { restoredRecords } from "../restored-records.js";
+import { type Foundation, foundationOf, Moment } from "../rounds/moment.js";
+import { type EndMark, type Round, type Stored, seal, unseal } from "../rounds/round.js";
+import type { RoundStore } from "../rounds/round-store.js";
+import type { Restrict } from "../staging/disk-steps.js";
+import type { LogState } from "../staging/staged-log.js";
+import { directoriesOf, type NodeLayout, publish, StagedNode, stagingOf } from "../staging/staged-node.js";
+
+/** Time between two syncs, in ms. After a crash, the rounds of this time are read again. */
+const SAVE_MS = 20_000;
+
+/** A stopped node, and the backup that it follows. */
+export interface Site {
+  readonly ports: Ports;
+  readonly layout: NodeLayout;
+  readonly isBroker: boolean;
+  readonly rounds: RoundStore;
+  readonly restrict: Restrict;
+  onProgress?(bytes: number, timeMs?: number): void;
+}
+
+interface SavedState {
+  readonly version: 1;
+  readonly clusterId: string;
+  readonly nodeId: number;
+  readonly directories: readonly string[];
+  /** The last round that all logs have reached; null before the first. */
+  readonly reached: Pick<Round, "number" | "takenAt" | "flaw"> | null;
+  /** Whether the files are those of a promoted node, and only have to be moved. */
+  readonly isFinished: boolean;
+  readonly logs: readonly LogState[];
+}
+
+/** Returns what a node has saved; null if it has never followed. Throws a `Failure` if it has followed something else. */
+export function savedStateOf({ ports: { disk }, layout, rounds: { repository } }: Site): SavedState | null {
+  const path = standbyFileOf(layout.logDirs[0]);
+  if (!disk.exists(path)) return null;
+  const state = unseal<SavedState>(disk.readFile(path), ({ version }) => version === 1);
+  const advice = "To start over, empty the node's directories.";
+  if (state === null) throw new Failure(`${path} is damaged, or from a newer release.`, advice);
+  const describe = (nodeId: number, clusterId: string, directories: readonly string[]): string =>
+    `node ${nodeId} of the cluster ${clusterId} in ${directories.join(", ")}`;
+  const [was, is] = [
+    describe(state.nodeId, state.clusterId, state.directories),
+    describe(layout.nodeId, repository.clusterId, directoriesOf(layout)),
+  ];
+  if (was !== is) throw new Failure(`This is the standby for ${was}, not for ${is}.`, advice, ExitCode.usage);
+  return state;
+}
+
+/** A restore that can be continued, to later moments and after a crash. The caller locks the directories. */
+export class Standby {
+  readonly node: StagedNode;
+  reached: SavedState["reached"];
+  private readonly site: Site;
+  private readonly disk: Disk;
+  private known: Foundation | undefined;
+  private saveDueMs = 0;
+  private isSaved = false;
+
+  private constructor(site: Site, node: StagedNode, reached: SavedState["reached"]) {
+    this.site = site;
+    this.disk = site.ports.disk;
+    this.node = node;
+    this.reached = reached;
+    node.onWritten = () => {
+      this.isSaved = false;
+      return this.saveIfDue();
+    };
+  }
+
+  static async open(site: Site): Promise<Standby> {
+    const state = savedStateOf(site);
+    if (state?.isFinished)
+      throw new Failure("The promotion of this node was interrupted.", "Repeat `holdfast backup promote`.");
+    const standby = new Standby(
+      site,
+      await StagedNode.open(site.ports, site.layout, state?.logs),
+      state?.reached ?? null,
+    );
+    for (const directory of directoriesOf(site.layout)) site.restrict(stagingOf(directory), true);
+    standby.saveDueMs = site.ports.clock.monotonicMs() + SAVE_MS;
+    if (state === null) await standby.save();
+    return standby;
+  }
+
+  /** Brings the logs to a round, which may also be an earlier one. */
+  async advance(round: Stored<Round>): Promise<Moment> {
+    const { rounds, layout, isBroker, onProgress = null } = this.site;
+    this.known = await foundationOf(rounds, round, this.known);
+    const moment = await Moment.of(rounds, this.known);
+    requireSavedRole(moment, layout.nodeId, isBroker, "after the promotion");
+    moment.onProgress = onProgress;
+    await this.node.advance(moment);
+    this.reached = { number: round.number, takenAt: round.takenAt, flaw: round.flaw };
+    this.isSaved = false;
+    return moment;
+  }
+
+  async saveIfDue(): Promise<void> {
+    if (!this.isSaved && this.site.ports.clock.monotonicMs() >= this.saveDueMs) await this.save();
+  }
+
+  async save(isFinished = false): Promise<LogState[]> {
+    const { layout, rounds, ports } = this.site;
+    const owner = { clusterId: rounds.repository.clusterId, nodeId: layout.nodeId, directories: directoriesOf(layout) };
+    const state = { version: 1, ...owner, reached: this.reached, isFinished } as const;
+    // Other logs are written meanwhile, and must not start a second save.
+    [this.saveDueMs, this.isSaved] = [Number.POSITIVE_INFINITY, true];
+    const saved = await this.node.sync((logs) =>
+      this.disk.writeFileAtomicallySync(
+        standbyFileOf(layout.logDirs[0]),
+        seal({ ...state, logs } satisfies SavedState),
+      ),
+    );
+    this.saveDueMs = ports.clock.monotonicMs() + SAVE_MS;
+    return saved;
+  }
+
+  /** Turns the logs into a node of the cluster that an end mark names. */
+  async promote({ round, restoredClusterId }: EndMark, initialVoters: InitialVoters | null): Promise<void> {
+    const { rounds, layout, restrict } = this.site;
+    const moment = await this.advance({ ...(await rounds.read(round)), restoredClusterId });
+    await this.node.finish(moment, [...restoredRecords(moment.image)], initialVoters);
+    await publish(this.disk, layout, await this.save(true), restrict);
+  }
+}

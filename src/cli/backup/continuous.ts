@@ -1,0 +1,168 @@
+import { once } from "node:events";
+import { createServer, type Server } from "node:http";
+import { Cutter } from "../../admin/backup/cut.js";
+import { parseBootstrapServers } from "../../admin/client/addresses.js";
+import { THIS_PROCESS } from "../../admin/client/this-process.js";
+import { Repository } from "../../backup/repository.js";
+import { asDiskFailure, filePorts, layoutOf, restrict, withEmptyDirectories } from "../../backup/restore.js";
+import { momentText, type Round } from "../../backup/rounds/round.js";
+import { RoundStore } from "../../backup/rounds/round-store.js";
+import { ROUND_PATIENCE_MS, runBackup } from "../../backup/rounds/run.js";
+import { Service } from "../../backup/service.js";
+import { directoriesOf } from "../../backup/staging/staged-node.js";
+import { followBackup } from "../../backup/standby/follow.js";
+import { promoteStandby } from "../../backup/standby/promote.js";
+import type { Site } from "../../backup/standby/standby.js";
+import { formatDuration } from "../../console/units.js";
+import type { NodeConfig } from "../../core/config/node-config.js";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
+import { resolveInitialVoters } from "../../runtime/process/initial-voters.js";
+import { loadConfig } from "../../runtime/process/properties-file.js";
+import { wallMs } from "../../runtime/time/real-time.js";
+import { note, print, printJson } from "../output/output.js";
+import { HOLD_SET } from "../retention/notices.js";
+import { type CommonOptions, withAdmin } from "../with-admin.js";
+import { openStore } from "./open-store.js";
+import { progress } from "./progress.js";
+import { warnOfGaps } from "./report.js";
+import { asUsage, namesNode, type TargetOptions } from "./target.js";
+
+export interface RunOptions extends CommonOptions {
+  readonly every: number;
+  readonly baseEvery: number;
+  readonly keepFor?: number;
+}
+
+export interface FollowOptions extends TargetOptions {
+  readonly http?: string;
+  readonly json?: boolean;
+}
+
+export interface PromoteOptions extends TargetOptions {
+  readonly at?: number;
+  readonly allowIncomplete?: boolean;
+  readonly force?: boolean;
+  readonly json?: boolean;
+}
+
+export async function run(place: string, options: RunOptions): Promise<void> {
+  const store = await openStore(place);
+  const service = untilSignal();
+  let isFirst = true;
+  const copied = progress("Copied", () => isFirst);
+  const onRound = (round: Round): void => {
+    if (options.json) printJson(roundSummary(round));
+    else if (isFirst) print(`Backing up into ${store.location}, from ${momentText(round.takenAt)} on.`);
+    if (isFirst) warnOfGaps(round);
+    isFirst = false;
+  };
+  const times = {
+    intervalMs: options.every,
+    baseIntervalMs: options.baseEvery,
+    keepMs: options.keepFor ?? Number.POSITIVE_INFINITY,
+  };
+  const { takenAt, flaw } = await withAdmin(options, (admin) =>
+    withAdmin(options, async (baseAdmin) => {
+      const source = new Cutter(admin, ROUND_PATIENCE_MS);
+      return runBackup({ admin, baseAdmin, source, store, service, ...times, onRound, onProgress: copied });
+    }),
+  );
+  if (flaw !== null)
+    throw new Failure(`Stopped. The last moment, ${momentText(takenAt)}, is incomplete, because ${flaw}.`);
+  if (!options.json) print(`Stopped. The last moment, ${momentText(takenAt)}, is complete.`);
+}
+
+export async function follow(place: string, options: FollowOptions): Promise<void> {
+  let reachedMs = 0;
+  let completeMs = 0;
+  let isFirst = true;
+  const site = await siteOf(
+    place,
+    nodeOf(options),
+    progress("Copied", () => isFirst),
+  );
+  const server = options.http === undefined ? null : await serveAge(options.http, () => completeMs);
+  const ending = await withEmptyDirectories(directoriesOf(site.layout), () =>
+    followBackup(site, untilSignal(), (round) => {
+      if (options.json) printJson(roundSummary(round));
+      else if (isFirst) print(`Node ${site.layout.nodeId} is at ${momentText(round.takenAt)}, and follows ${place}.`);
+      [reachedMs, isFirst] = [round.takenAt, false];
+      if (round.flaw === null) completeMs = round.takenAt;
+    }),
+  ).finally(() => server?.close().closeAllConnections());
+  const reasons = {
+    stopped: "",
+    "handed-over": " `holdfast backup promote` has taken over.",
+    promoted: " The backup has been promoted. Run `holdfast backup promote` on this node too.",
+  };
+  note(`Stopped${isFirst ? "" : ` at ${momentText(reachedMs)}`}.${reasons[ending]}`);
+}
+
+export async function promote(place: string, options: PromoteOptions): Promise<void> {
+  const node = nodeOf(options);
+  const initialVoters = asUsage(() => resolveInitialVoters(node, options));
+  const site = await siteOf(place, node, progress("Copied"));
+  const directories = directoriesOf(site.layout);
+  const mark = await promoteStandby(site, new Service(THIS_PROCESS, note), { ...options, initialVoters }).catch(
+    (error: unknown) => Promise.reject(asDiskFailure(error, directories[0])),
+  );
+  const round = await site.rounds.read(mark.round);
+  const { restoredClusterId, takenAt } = mark;
+  const isPlanned = round.nextMs === null && mark.number === round.number + 1;
+  if (options.json)
+    printJson({ ...roundSummary(round), isPlanned, restoredClusterId, nodes: [node.nodeId], directories });
+  else {
+    print(
+      `Promoted node ${node.nodeId} to the moment ${momentText(takenAt)} (${formatDuration(wallMs() - takenAt)} ago).`,
+    );
+    print(
+      isPlanned && round.flaw === null
+        ? "The backup was stopped at that moment. Nothing is lost if the clients had stopped before it."
+        : "Everything that the old cluster accepted after that moment is lost, and the transactions that were open are aborted.",
+    );
+    print(
+      `The new cluster's id is ${restoredClusterId}. Promote its other nodes, start them all, and restart the clients.`,
+    );
+  }
+  if (round.flaw !== null) note(`The moment may lack records and split transactions, because ${round.flaw}.`);
+  warnOfGaps(round);
+  note(HOLD_SET);
+}
+
+function roundSummary({ number, takenAt, flaw }: Pick<Round, "number" | "takenAt" | "flaw">): object {
+  return { round: number, takenAt, incomplete: flaw };
+}
+
+/** A second signal ends the process immediately. */
+function untilSignal(): Service {
+  const service = new Service(THIS_PROCESS, note);
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => service.stop());
+  return service;
+}
+
+function nodeOf(options: TargetOptions): NodeConfig {
+  if (namesNode(options)) return asUsage(() => loadConfig(options).config);
+  throw new Failure("--config is required.", "Name the server.properties of the standby node.", ExitCode.usage);
+}
+
+async function siteOf(place: string, node: NodeConfig, onProgress: NonNullable<Site["onProgress"]>): Promise<Site> {
+  const rounds = new RoundStore(await Repository.open(await openStore(place)));
+  return { ports: filePorts(), layout: layoutOf(node), isBroker: node.isBroker, rounds, restrict, onProgress };
+}
+
+/** Serves the age of the last complete moment to Prometheus. Before the first, the age counts from 1970. */
+async function serveAge(address: string, completeMs: () => number): Promise<Server> {
+  const name = "holdfast_standby_age_seconds";
+  const server = createServer(({ url }, response) => {
+    const help = `# HELP ${name} Age of the last complete moment that this standby has reached.\n# TYPE ${name} gauge\n`;
+    if (url !== "/metrics") response.writeHead(404).end();
+    else
+      response
+        .writeHead(200, { "content-type": "text/plain; version=0.0.4" })
+        .end(`${help}${name} ${(wallMs() - completeMs()) / 1000}\n`);
+  });
+  await once(server.listen(parseBootstrapServers(address)[0]), "listening").catch((error: unknown) => {
+    throw new Failure(`--http ${address} cannot be used: ${messageOf(error)}.`);
+  });
+  return server;
+}
