@@ -270,6 +270,13 @@ groups:
         annotations:
           summary: "The last complete backup is overdue."
           runbook: docs/guide/three-machines.md#backupold
+      - alert: StandbyBehind
+        expr: holdfast_standby_age_seconds > 300 or up{job=~"holdfast-standby.*"} == 0
+        for: 2m
+        labels: { severity: critical, wake: "no" }
+        annotations:
+          summary: "The standby {{ $labels.instance }} is down or behind."
+          runbook: docs/guide/three-machines.md#standbybehind
       - alert: StoreFailing
         expr: holdfast_health{job="holdfast", cause="store-failing"} > 0
         for: 2m

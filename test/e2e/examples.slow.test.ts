@@ -124,6 +124,8 @@ function runsElsewhere({ page, language, code }: Example): boolean {
   if (page === "docs/guide/kubernetes.md") return true;
   // test/kafka-versions/moving-in.test.ts follows this page.
   if (page === "docs/guide/from-apache-kafka.md") return true;
+  // test/e2e/backup-drill.long.test.ts runs the drill.
+  if (page === "docs/guide/backup.md" && /^holdfast /m.test(code)) return true;
   const [first] = code.split("\n");
   // test/bindings/ runs the guides of the other languages.
   if (/\/(pytest|junit|go)\.md$/.test(page)) return true;

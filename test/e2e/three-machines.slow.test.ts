@@ -86,11 +86,13 @@ test("the unit restarts a node after every failure, however often", () => {
   assert.deepEqual(settings, ["StartLimitIntervalSec=0", "Restart=on-failure", "RestartSec=5"]);
 });
 
-test("systemd accepts the unit", { skip: unlessInstalled("systemd-analyze") }, () => {
-  const path = join(scratch, "holdfast.service");
-  // The program must exist.
-  writeFileSync(path, read("deploy/holdfast.service").replace("/usr/local/bin/holdfast", process.execPath));
-  assert.doesNotMatch(outputOf("systemd-analyze", "verify", path), /holdfast\.service/);
+test("systemd accepts the units", { skip: unlessInstalled("systemd-analyze") }, () => {
+  for (const name of ["holdfast.service", "holdfast-backup.service", "holdfast-standby.service"]) {
+    const path = join(scratch, name);
+    // The program must exist.
+    writeFileSync(path, read(`deploy/${name}`).replace("/usr/local/bin/holdfast", process.execPath));
+    assert.doesNotMatch(outputOf("systemd-analyze", "verify", path), /holdfast[\w-]*\.service/);
+  }
 });
 
 const skip = unless(canCreateMachines(), "it needs root on Linux, and the programs unshare and ip");
@@ -118,8 +120,11 @@ test("the guide works on three machines", { skip }, async (context) => {
     const targets = captures(read("deploy/prometheus.yml"), /(kafka-\d:\d+)/g);
     const scraped = await run(targets.map((target) => `curl -fsS http://${target}/metrics`).join("\n"));
     const exported = new Set(captures(scraped, /^(\w+)[ {]/gm));
-    // This cluster has no tiered storage, and node_id is a label.
-    const used = captures([alerts, ...queries].join("\n"), /\b(?!holdfast_remote_|node_id)([a-z]+_\w+)/g);
+    // This cluster has no tiered storage or standby, and node_id is a label.
+    const used = captures(
+      [alerts, ...queries].join("\n"),
+      /\b(?!holdfast_remote_|holdfast_standby_|node_id)([a-z]+_\w+)/g,
+    );
     assert.ok(used.length > queries.length);
     assert.deepEqual(
       used.filter((name) => !exported.has(name)),
