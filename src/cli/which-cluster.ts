@@ -43,9 +43,16 @@ const runtimes = new WeakMap<ClusterChoice, ClientRuntime>();
  * For a secured cluster started by `up` on this machine, these settings are found automatically.
  */
 export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess> {
-  const bootstrapServers = await chosenBootstrapServers(choice);
-  const known = (await runningClusters()).find((each) => ownsAddresses(each, bootstrapServers));
-  const file = choice.commandConfig ?? known?.clientProperties;
+  const chosen = await chosenBootstrapServers(choice);
+  const known = (await runningClusters()).find((each) => ownsAddresses(each, chosen));
+  // The cluster's own login works only on its own ports, which stand in for a compose file's listener with a login.
+  const isClientPort = known !== undefined && !ownsAddresses({ brokers: known.brokers }, chosen);
+  const isPlain = known?.clientListeners?.some(
+    ({ port, protocol }) => protocol === "PLAINTEXT" && chosen.endsWith(`:${port}`),
+  );
+  const staysClient = isClientPort && (isPlain || (choice.commandConfig ?? choice.bootstrapServer) !== undefined);
+  const bootstrapServers = isClientPort && !staysClient ? known.bootstrapServers : chosen;
+  const file = choice.commandConfig ?? (staysClient ? undefined : known?.clientProperties);
   if (file === undefined) return { bootstrapServers, runtime: undefined, known };
   const { runtimeFromFile } = await import("../admin/client/client-security.js");
   const runtime = runtimes.get(choice) ?? runtimeFromFile(file);
@@ -53,7 +60,7 @@ export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess
   return { bootstrapServers, runtime, known };
 }
 
-type Brokers = Pick<ClusterRecord, "brokers">;
+type Brokers = Pick<ClusterRecord, "brokers" | "clientListeners">;
 
 /** Returns whether every address belongs to one of the cluster's brokers. */
 export function ownsAddresses(cluster: Brokers, bootstrapServers: string): boolean {
@@ -69,8 +76,8 @@ export function sharesBroker(cluster: Brokers, bootstrapServers: string): boolea
  * The port alone does not identify a broker, because clusters on other machines may use the same
  * port.
  */
-function ownsAddress({ brokers }: Brokers, { host, port }: Address): boolean {
-  return isLoopback(host) && brokers.some((each) => each.port === port);
+function ownsAddress({ brokers, clientListeners = [] }: Brokers, { host, port }: Address): boolean {
+  return isLoopback(host) && [...brokers, ...clientListeners].some((each) => each.port === port);
 }
 
 /** Connects to the chosen cluster. */

@@ -3,6 +3,7 @@ import type { BrokerEnd } from "./broker-end.js";
 import type { BrokerProcess } from "./broker-process.js";
 import type { EngineName } from "./engine.js";
 import type { ClusterPlan, ExtraListener } from "./plan.js";
+import type { ReplacedBroker } from "./replacement.js";
 import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
 
 export const MAX_LOCAL_BROKERS = 9;
@@ -32,6 +33,8 @@ export interface LocalClusterOptions {
   /** Ids of the brokers of a temporary cluster. By default, they count from 1. */
   readonly brokerIds?: readonly number[] | undefined;
   readonly advertisedHost?: ClusterPlan["advertisedHost"];
+  /** The listeners and own configs of the brokers that this cluster replaces. */
+  readonly replaced?: readonly ReplacedBroker[] | undefined;
   readonly anyPort: boolean;
   /** Whether ports are chosen although the data directory has some, because its first start lost one. */
   readonly ignoresSavedPorts?: boolean;

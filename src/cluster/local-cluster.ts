@@ -24,7 +24,7 @@ import { makePlan, releaseResources, writeConfiguration } from "./make-plan.js";
 import { bootstrapServersOf, type ClusterPlan } from "./plan.js";
 import { retryOnOtherPorts } from "./port-race.js";
 import { type RunningCluster, requireBroker } from "./running-cluster.js";
-import { createClusterUser } from "./security/cluster-login.js";
+import { createClusterUser, ownRuntime } from "./security/cluster-login.js";
 import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
 import { stopCleanly } from "./stop-in-order.js";
 import { asFailure } from "./system-failure.js";
@@ -193,7 +193,8 @@ export class LocalCluster implements RunningCluster {
     // This module imports the protocol definitions, which is slow, so load it while the brokers
     // start.
     const { waitForBrokers, waitForTopics } = await import("../admin/readiness.js");
-    const { security = null } = this.plan;
+    const { security = null, ownLogin } = this.plan;
+    if (ownLogin) this.runtime ??= await ownRuntime(ownLogin);
     if (security !== null) this.runtime = await createClusterUser(security, addresses, watch);
     const securedWatch = { ...watch, runtime: this.runtime };
     const missing = await waitForBrokers(addresses, securedWatch);

@@ -27,6 +27,7 @@ import {
   releasePorts,
   requirePorts,
 } from "./port-plan.js";
+import { withReplacedBrokers } from "./replacement.js";
 import { openSecurity, requireAuthorizedBrokers, wasSecured } from "./security/cluster-security.js";
 
 const HOST = "127.0.0.1";
@@ -79,7 +80,7 @@ export async function makePlan(
     const hosts = ["localhost", HOST, IPV6_LOOPBACK, ...options.advertise.map(({ host }) => host)];
     const isSecure = Boolean(options.secure) || wasSecured(directory);
     const securityOptions = { isDurable: !ephemeral, onWarning: (text: string) => observer.onWarning?.(text) };
-    const clusterPlan: ClusterPlan = {
+    const layout: ClusterPlan = {
       clusterId,
       directory,
       ephemeral,
@@ -95,6 +96,8 @@ export async function makePlan(
       advertise: options.advertise,
       security: isSecure ? await openSecurity(directory, hosts, securityOptions) : null,
     };
+    const clusterPlan = options.replaced ? await withReplacedBrokers(layout, options.replaced) : layout;
+    chosen = clusterPlan.ports;
     if (conflictingPort !== null) observer.onPortsShifted?.(conflictingPort, clusterPlan);
     if (consoleMovedFrom !== null) {
       observer.onWarning?.(`Port ${consoleMovedFrom} is taken, so the console is using ${ports.console} instead.`);
@@ -206,7 +209,12 @@ export async function writeConfiguration(plan: ClusterPlan, engine: Engine): Pro
   ]);
   await Promise.all(
     plan.brokers.map((broker) => {
-      const properties = { ...brokerProperties(plan, broker), ...engine.properties(plan, broker), ...plan.properties };
+      const properties = {
+        ...brokerProperties(plan, broker),
+        ...engine.properties(plan, broker),
+        ...plan.properties,
+        ...broker.properties,
+      };
       const text = formatProperties(properties);
       // The properties may contain passwords.
       const mode = 0o600;

@@ -30,6 +30,8 @@ export interface ClusterPlan {
   readonly security?: ClusterSecurity | null;
   /** The running token issuer; absent if clients do not log in with OAuth. */
   readonly issuer?: TokenIssuer;
+  /** Client properties for `BrokerPlan.port`, if clients have a replaced broker's logins or ACLs on other ports. */
+  readonly ownLogin?: Readonly<Record<string, string>>;
 }
 
 /** An additional client listener on each broker. */
@@ -52,6 +54,21 @@ export interface BrokerPlan {
   readonly dataDir: string;
   readonly configFile: string;
   readonly logFile: string;
+  /** The listeners of the broker that this one replaces. */
+  readonly clientListeners?: readonly { readonly name: string; readonly protocol: string; readonly port: number }[];
+  /** Properties of this broker alone, which override all others. */
+  readonly properties?: Readonly<Record<string, string>>;
+}
+
+/** Returns the port that the user's clients are given. */
+export function clientPortOf({ port, clientListeners }: BrokerPlan): number {
+  return clientListeners?.[0].port ?? port;
+}
+
+export function clientAddressesOf(plan: ClusterPlan): string {
+  // A suite's own certificate names the host that its broker advertised.
+  const host = (plan.ownLogin && plan.advertisedHost) ?? plan.host;
+  return plan.brokers.map((broker) => `${host}:${clientPortOf(broker)}`).join(",");
 }
 
 export function bootstrapServersOf(plan: ClusterPlan): string {

@@ -174,6 +174,20 @@ export async function portsForBrokers(brokers: readonly number[], host: string):
   return { ...others, brokers };
 }
 
+/** Reserves further ports for each broker. Null stands for any free port. */
+export async function reserveFurtherPorts(
+  host: string,
+  wanted: readonly (readonly (number | null)[])[],
+): Promise<number[][]> {
+  const fixed = wanted.flat().filter((port) => port !== null);
+  const none = { controllers: [], http: [], advertised: [], console: null };
+  await requirePorts(host, { ...none, brokers: fixed }, null, "Stop the program that is using it.");
+  const free = await takePorts(wanted.flat().length - fixed.length, (port) => isFree(host, port));
+  if (free !== null) return wanted.map((ports) => ports.map((port) => port ?? (free.pop() as number)));
+  freePorts(fixed);
+  throw new Failure(`Could not find free ports from ${BLOCK_PORTS.from} to ${BLOCK_PORTS.to}.`);
+}
+
 function portTakenFailure(port: number, advice: string): Failure {
   return new Failure(`Port ${port} is taken.`, advice, ExitCode.portTaken);
 }

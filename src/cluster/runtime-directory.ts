@@ -19,6 +19,8 @@ export interface ClusterRecord {
    * Addresses and directories of the brokers. `httpPort` is null if the engine does not serve HTTP.
    */
   readonly brokers: readonly { id: number; host: string; port: number; httpPort: number | null; dataDir: string }[];
+  /** The listeners that the brokers took over from a compose file. */
+  readonly clientListeners?: readonly { readonly protocol: string; readonly port: number }[];
   readonly console: string | null;
   /** Addresses of the built-in schema registry; empty or absent if there is none. */
   readonly registryUrls?: readonly string[];

@@ -6,7 +6,7 @@ import { securedRuntime } from "../admin/client/client-security.js";
 import { pause, waitForBrokers } from "../admin/readiness.js";
 import { awakeRuntime } from "../cluster/awake-runtime.js";
 import type { ClusterPlan } from "../cluster/plan.js";
-import { CLIENT_MECHANISM, type ClusterSecurity, javaSettings } from "../cluster/security/cluster-security.js";
+import { CLIENT_MECHANISM, javaSettings } from "../cluster/security/cluster-security.js";
 import { Failure } from "../runtime/failure.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
 import { formatValue, HoldfastError } from "./error.js";
@@ -39,7 +39,10 @@ export class AccessControl {
     const link = await this.admin.anyWithController();
     // Brokers apply changes in order, so a login with the last mechanism proves that both work.
     for (const mechanism of ["SCRAM-SHA-256", CLIENT_MECHANISM]) await setPassword(link, username, password, mechanism);
-    const settings = javaSettings({ ...(security as ClusterSecurity), username, password });
+    const settings = {
+      ...javaSettings({ authority: "", directory: null, ...security, username, password }),
+      ...(security ? {} : { "security.protocol": "SASL_PLAINTEXT" }),
+    };
     const runtime = awakeRuntime(securedRuntime(new Map(Object.entries(settings)), `The settings of ${username}`));
     const addresses = brokers.map(({ port }) => ({ host, port }));
     // Each call makes one attempt, because its own deadline would include stalls.

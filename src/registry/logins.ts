@@ -5,6 +5,7 @@ import { listenerMechanisms, usesSasl } from "../core/config/security/login-sett
 import { tokenRules } from "../core/config/security/mechanisms/oauth-settings.js";
 import { plainUsers } from "../core/config/security/mechanisms/passwords.js";
 import { PrincipalMapping } from "../core/config/security/principal-mapping.js";
+import { REGISTRY_PROTOCOL } from "../core/config/security/registry-listener.js";
 import { AclOperation, AclResource, CLUSTER_NAME } from "../core/metadata/acls.js";
 import type { TokenRules, TokenValidator, TokenVerdict } from "../core/ports/index.js";
 import { constantTimeEquals } from "../core/protocol/sasl/constant-time.js";
@@ -97,7 +98,7 @@ export class Logins {
 
   rightsOf(caller: AuthorizedClient): Rights {
     const { authorizer, services } = this.scope;
-    if (authorizer === null) return ALL_RIGHTS;
+    if (authorizer === null || this.scope.config.optionalText(REGISTRY_PROTOCOL) !== null) return ALL_RIGHTS;
     const allows: Rights["allows"] = (operation, topic) =>
       authorizer.allows(
         caller,

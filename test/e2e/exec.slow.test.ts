@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { CommandLine } from "../support/command-line.js";
@@ -95,6 +96,7 @@ for (const flags of [[], ["--in-process"]]) {
       ports: [`${port}:9092`],
       environment: {
         KAFKA_NODE_ID: id,
+        KAFKA_BROKER_RACK: `rack-${id}`,
         KAFKA_ADVERTISED_LISTENERS: `HOST://localhost:${port}`,
         KAFKA_LOG_RETENTION_MS: 123456,
       },
@@ -109,7 +111,7 @@ for (const flags of [[], ["--in-process"]]) {
     writeFileSync(file, JSON.stringify({ services }));
     const program = `const ready = require(process.argv[1]);
       console.log(ready.brokers.map(({ id, port }) => id + "@" + port).join());
-      child_process.execSync("holdfast config describe topic/orders --all", { stdio: "inherit" });
+      child_process.execSync("holdfast config describe topic/orders --all && holdfast config describe broker/101 --all", { stdio: "inherit" });
       Promise.all([fetch("http://127.0.0.1:${registry}/subjects"), fetch(ready.console)])
         .then((responses) => console.log(responses.map(({ status }) => status).join()));`;
     const options = ["--compose", file, "--console", "--ports-file", portsFile, ...flags];
@@ -123,7 +125,10 @@ for (const flags of [[], ["--in-process"]]) {
       portsFile,
     ]).ended;
     assert.equal(code, 0, stderr);
-    assert.match(stdout, new RegExp(`^0@${first},101@${second}\\n.*retention.ms +123456.*\\n200,200\\n$`, "s"));
+    assert.match(
+      stdout,
+      new RegExp(`^0@${first},101@${second}\\n.*retention.ms +123456.*rack-101.*\\n200,200\\n$`, "s"),
+    );
     assert.match(stderr, /Not started: init, db\./);
     assert.match(
       stderr,
@@ -131,3 +136,36 @@ for (const flags of [[], ["--in-process"]]) {
     );
   });
 }
+
+test("`exec --compose` keeps clusters apart, and applies logins and ACLs", async () => {
+  const file = join(cli.scratch, "mirror.yaml");
+  const broker = (environment: object) => ({ image: "bitnami/kafka:3.5", ports: ["9092"], environment });
+  const guarded = {
+    KAFKA_ZOOKEEPER_CONNECT: "zk:2181",
+    KAFKA_AUTHORIZER_CLASS_NAME: "kafka.security.authorizer.AclAuthorizer",
+  };
+  const script = `kafka-topics --bootstrap-server a:9092 --create --topic orders --replication-factor 2
+    kafka-topics --bootstrap-server a:9092 --create --topic salaries
+    kafka-acls --bootstrap-server b:9092 --add --allow-principal User:ANONYMOUS --producer --topic orders`;
+  const services = {
+    login: broker({ KAFKA_CFG_LISTENERS: "SASL_PLAINTEXT://:9092", KAFKA_CREATE_TOPICS: "copies" }),
+    a: broker(guarded),
+    b: broker(guarded),
+    init: { command: ["sh", "-c", script] },
+  };
+  writeFileSync(file, JSON.stringify({ services }));
+  const program = `const { Kafka } = require(process.argv[1]);
+    const topics = (address, password) => {
+      const sasl = password && { mechanism: "scram-sha-256", username: "user", password };
+      const admin = new Kafka({ brokers: [address], sasl, logLevel: 0, connectionTimeout: 30000, retry: { retries: 0 } }).admin();
+      return admin.connect().then(() => admin.listTopics()).catch(({ message }) => /authentication/i.test(message) ? "denied" : message).finally(() => admin.disconnect());
+    };
+    const { KAFKA_BROKERS, HOLDFAST_SERVICE_B } = process.env;
+    child_process.execSync("holdfast topic list && holdfast produce orders tea --bootstrap-server " + HOLDFAST_SERVICE_B, { stdio: "inherit" });
+    Promise.all([topics(KAFKA_BROKERS, "bitnami"), topics(KAFKA_BROKERS, "wrong"), topics(HOLDFAST_SERVICE_B)])
+      .then((results) => console.log(results.join(" ")));`;
+  const command = [process.execPath, "-e", program, createRequire(import.meta.url).resolve("kafkajs")];
+  const { code, stdout, stderr } = await cli.start(["exec", "--compose", file, "--", ...command]).ended;
+  assert.equal(code, 0, stderr);
+  assert.match(stdout, /^copies .*\ncopies denied orders\n$/ms);
+});

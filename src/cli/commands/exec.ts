@@ -1,9 +1,9 @@
 import { Command, Option } from "commander";
-import { nonEmpty, wholeNumber } from "../options.js";
+import { each, nonEmpty, wholeNumber } from "../options.js";
 import { addClusterShapeOptions, explicitOptionChecker, type UpOptions } from "./up.js";
 
 export interface ExecOptions extends UpOptions {
-  readonly compose?: string;
+  readonly compose?: readonly string[];
 }
 
 export function define(): Command {
@@ -22,9 +22,9 @@ export function define(): Command {
     .addOption(
       new Option(
         "--compose <file>",
-        "take the brokers' ports, ids, configs and topics and the registry's port from this compose file",
+        "take the brokers' ports, ids, configs, logins and topics and the registry's port from this compose file; repeatable",
       )
-        .argParser(nonEmpty("--compose"))
+        .argParser(each(nonEmpty("--compose")))
         .conflicts(["brokers", "from", "dataDir", "advertise", "listen", "docker"]),
     )
     .option("--console", "also start a console, on any free port")

@@ -20,14 +20,23 @@ export async function applyCluster(
 ): Promise<void> {
   const { plan } = cluster;
   const topics = setup.topics.filter((topic) => !overridden.some(({ name }) => name === topic.name));
-  await ClusterSeed.ofTopics(label, topics).applyTo(cluster, registryUrl, note);
-  const brokers = plan.brokers.map(({ id, port }, at) => `${names[at]} (id ${id}) on port ${port}`);
+  const hasLogins = Boolean(plan.ownLogin);
+  await ClusterSeed.of(label, topics, hasLogins ? setup.users : new Map()).applyTo(cluster, registryUrl, note);
+  const brokers = plan.brokers.map(({ id, clientListeners = [] }, at) => {
+    const ports = clientListeners.map(({ port, protocol }) =>
+      protocol === "PLAINTEXT" ? port : `${port} (${protocol})`,
+    );
+    return `${names[at]} (id ${id}) on port ${ports.join(" and ")}`;
+  });
   note(`Brokers: ${brokers.join("; ")}.`);
   const made = topics.map(({ name, partitions }) =>
     (partitions ?? 1) > 1 ? `${name} (${partitions} partitions)` : name,
   );
   note(`Topics: ${[...overridden.map(({ name }) => name), ...made].join(", ") || "none"}.`);
-  if (setup.users.size > 0) note(`Users that are not created: ${[...setup.users.keys()].join(", ")}.`);
+  if (setup.users.size > 0)
+    note(
+      `Users${hasLogins ? "" : " that no listener needs, and that are left out"}: ${[...setup.users.keys()].join(", ")}.`,
+    );
   if (registry !== undefined && registryUrl !== "") {
     const warning = await applyRegistryVariables(registryUrl, registry.variables);
     note(`Registry: ${registry.name} at ${registryUrl}. ${warning ?? ""}`.trim());

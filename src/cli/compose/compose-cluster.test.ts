@@ -4,15 +4,21 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Failure } from "../../runtime/failure.js";
-import { type ComposeCluster, readComposeCluster } from "./compose-cluster.js";
+import { type ComposeCluster, type ComposeClusters, readComposeClusters } from "./compose-cluster.js";
 import { interpolate } from "./interpolation.js";
 
-function clusterIn(compose: string | Buffer, others: Record<string, string> = {}): ComposeCluster {
+function clusterIn(...files: Parameters<typeof clustersIn>): ComposeCluster & Pick<ComposeClusters, "notes"> {
+  const { clusters, notes } = clustersIn(...files);
+  assert.equal(clusters.length, 1);
+  return { ...clusters[0], notes };
+}
+
+function clustersIn(compose: string | Buffer, others: Record<string, string> = {}): ComposeClusters {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-compose-"));
   try {
     for (const [name, text] of Object.entries({ ...others, "compose.yaml": compose }))
       writeFileSync(join(folder, name), text);
-    return readComposeCluster(join(folder, "compose.yaml"), {}, false);
+    return readComposeClusters([join(folder, "compose.yaml")], {}, false);
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -47,7 +53,6 @@ kafka-topics --create --topic $OTHER`;
     ["prices 2 cleanup.policy,compact", "orders 3 retention.ms,5", "invoices 3 retention.ms,5"],
   );
   assert.deepEqual(cluster.notes, [
-    "kafka listens on port 19092, but not on 9092.",
     "Not started: zookeeper, init.",
     "init: not run: `kafka-topics --create --topic $OTHER`, because only a shell can tell what $OTHER is.",
   ]);
@@ -67,11 +72,15 @@ services:
   b: { <<: *kafka, ports: ["9292-9293:9092-9093"], environment: [KAFKA_CFG_NODE_ID=5, KAFKA_CFG_BROKER_RACK=b] }
   c: { <<: *kafka, environment: [KAFKA_CFG_PROCESS_ROLES=controller] }
   d: { <<: *kafka, profiles: [large] }`;
-  const { brokerIds, brokerPorts, properties, notes } = clusterIn(compose, {
+  const { brokerIds, brokerPorts, brokers, properties, notes } = clusterIn(compose, {
     "kafka.env": "KAFKA_CFG_NUM_PARTITIONS=6",
   });
   assert.equal(`${brokerIds} ${brokerPorts} ${properties["num.partitions"]}`, "0,5 9192,9292 6");
-  assert.match(notes.join(" "), /Not started: c, d\. .* differ in broker.rack/);
+  assert.deepEqual(notes, ["Not started: c, d."]);
+  assert.deepEqual(
+    brokers.map((each) => each.properties["broker.rack"]),
+    [undefined, "b"],
+  );
 });
 
 test("Redpanda's options give the ports", () => {
@@ -115,14 +124,62 @@ test("a Dockerfile gives the image, its variables and its scripts", () => {
   assert.deepEqual([setup.topics[0].name, notes], ["orders", ["Not started: init.", "init: not run: `RUN make`."]]);
 });
 
+test("brokers form a cluster if they share a controller, a seed or a path in ZooKeeper", () => {
+  const voters = (list: string) => ({ image: "apache/kafka", environment: { KAFKA_CONTROLLER_QUORUM_VOTERS: list } });
+  const zooKeeper = (path: string) => ({
+    image: "bitnami/kafka",
+    environment: { KAFKA_CFG_ZOOKEEPER_CONNECT: `zk:2181${path}` },
+  });
+  const panda = (options: string) => ({ image: "redpandadata/redpanda", command: `redpanda start ${options}` });
+  for (const brokers of [
+    [voters("1@localhost:9093"), voters("1@localhost:9093"), voters("1@host-a:9093")],
+    [zooKeeper(""), zooKeeper("/other"), zooKeeper("/")],
+    [panda(""), panda(""), panda("--seeds a:33145")],
+  ]) {
+    const named = [..."abc"].map((name, at) => [
+      name,
+      { ...brokers[at], hostname: `host-${name}`, ports: [`${9001 + at}:9092`] },
+    ]);
+    const create = (host: string) => `kafka-topics --bootstrap-server ${host}:9092 --create --topic on-${host}`;
+    const init = { command: ["sh", "-c", [..."bcd"].map(create).join(";")] };
+    const { clusters, notes } = clustersIn(JSON.stringify({ services: { ...Object.fromEntries(named), init } }));
+    assert.deepEqual(
+      clusters.map(({ names, setup }) => `${names} ${setup.topics.map(({ name }) => name)}`),
+      ["a,c on-c", "b on-b"],
+    );
+    assert.match(notes.join(), /on-d`, because its cluster is not clear/);
+  }
+});
+
+test("services that only share a broker's variables are not brokers", () => {
+  const compose = `services:
+  kafka: { image: wurstmeister/kafka, env_file: .env, ports: ["9092:9092"] }
+  init: { image: wurstmeister/kafka, env_file: .env, command: sleep 5 }
+  db: { image: postgres, env_file: .env, ports: ["5432:5432"] }`;
+  assert.deepEqual(clusterIn(compose, { ".env": "KAFKA_LISTENERS=PLAINTEXT://:9092" }).names, ["kafka"]);
+});
+
+test("a further listener whose key store is missing stays closed, with a note", () => {
+  const environment = { KAFKA_LISTENERS: "SSL://:9093,PLAINTEXT://:9092", KAFKA_SSL_KEYSTORE_FILENAME: "a.jks" };
+  const { brokers, notes } = clusterIn(JSON.stringify({ services: { kafka: { image: "apache/kafka", environment } } }));
+  assert.deepEqual(brokers[0].listeners, [{ name: "PLAINTEXT", protocol: "PLAINTEXT", port: 9092 }]);
+  assert.match(notes.join(), /SSL on port 9093 does not carry over: .*secrets\/a.jks, but no mount/);
+});
+
 test("a file that cannot be used is refused with the reason", () => {
   for (const [text, reason] of [
     ["", /compose.yaml: The file has 0 brokers/],
     ["services: [", /Invalid YAML/],
-    ["services: { a: { extends: b } }", /`extends` are not supported/],
+    ["services: { a: { extends: b } }", /names the service b, which .* does not have/],
+    ["services: { a: { extends: a } }", /extends itself/],
+    ["include: [compose.yaml]", /includes or extends itself/],
+    ["services: &a { a: *a }", /100 levels/],
     ["services: { a: { image: kafka }, b: { image: kafka } }", /Two brokers have the port 9092/],
     ["services: { a: { image: kafka, environment: [KAFKA_NODE_ID=one] } }", /id is "one"/],
-    ["services: { a: { environment: ['KAFKA_LISTENERS=SASL_SSL://:9092'] } }", /a accepts clients with SASL_SSL/],
+    [
+      "services: { a: { environment: ['KAFKA_LISTENERS=SASL_SSL://:9092'] } }",
+      /a: the listener with SASL_SSL on port 9092 does not carry over/,
+    ],
   ] as const)
     assert.throws(() => clusterIn(text), reason);
 });

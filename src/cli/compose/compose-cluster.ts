@@ -1,10 +1,18 @@
-// Finds the cluster that a compose file describes.
+// Finds the clusters that compose files describe.
 import { posix } from "node:path";
 import { MAX_LOCAL_BROKERS } from "../../cluster/local-cluster-options.js";
-import type { Listener } from "../../embedded/switching/kafka-config.js";
+import { type OriginalBroker, type Replacement, replaceBrokers } from "../../embedded/switching/replaced-brokers.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
-import { brokersAmong, type KafkaService, withConfig } from "./brokers.js";
+import {
+  brokersAmong,
+  hasBrokerConfigs,
+  hasKafkaImage,
+  isController,
+  type KafkaService,
+  withConfig,
+} from "./brokers.js";
 import type { Variables } from "./interpolation.js";
+import { clusterAt, clustersOf, LOCAL_HOST, type Members } from "./membership.js";
 import { type Project, readProject } from "./project.js";
 import { redpandaOptions } from "./redpanda-service.js";
 import { type Service, servicesOf } from "./services.js";
@@ -12,39 +20,48 @@ import { readSetup, Setup } from "./setup.js";
 
 const REGISTRY_IMAGE = /schema-registry(:|@|$)/;
 const CONFIG_FILE = /\.(properties|conf|config|ya?ml|sh|jar)$/;
-const LOCAL_HOST = /^(localhost|127\..*|0\.0\.0\.0|)$/;
 /** The first id that ZooKeeper mode gives to a broker without one. */
 const FIRST_GENERATED_ID = 1001;
 
-export interface ComposeCluster {
-  /** The option and its path, for messages. */
+export interface ComposeCluster extends Pick<Replacement, "properties" | "brokers"> {
+  /** The option and its paths, for messages. */
   readonly label: string;
-  readonly brokerIds: readonly number[];
-  readonly advertisedHost: "localhost" | undefined;
-  /** Null if a broker has no fixed port. */
-  readonly brokerPorts: readonly number[] | null;
   /** The brokers' services. */
   readonly names: readonly string[];
+  readonly brokerIds: readonly number[];
+  readonly advertisedHost: "localhost" | undefined;
+  /** The ports of the first listeners; null if a broker has no fixed port. */
+  readonly brokerPorts: readonly number[] | null;
   readonly registry:
     | { readonly name: string; readonly port: number | undefined; readonly variables: Service["environment"] }
     | undefined;
-  readonly properties: Readonly<Record<string, string>>;
   readonly setup: Setup;
+}
+
+export interface ComposeClusters {
+  readonly clusters: readonly ComposeCluster[];
   /** What does not carry over, for the user. */
   readonly notes: readonly string[];
 }
 
-/** Reads the cluster of `--compose`. Throws a usage `Failure` that names the file. */
-export function readComposeCluster(path: string, environment: Variables, isSecure: boolean): ComposeCluster {
-  const label = `--compose ${path}`;
+/** Reads the clusters of `--compose`. Throws a usage `Failure` that names the files. */
+export function readComposeClusters(
+  paths: readonly string[],
+  environment: Variables,
+  isSecure: boolean,
+): ComposeClusters {
+  const label = `--compose ${paths.join(", ")}`;
+  const notes: string[] = [];
   try {
-    return { label, ...clusterOf(readProject(path, environment), isSecure) };
+    const clusters = clustersIn(readProject(paths, environment, notes), isSecure, notes);
+    return { clusters: clusters.map((each) => ({ label, ...each })), notes };
   } catch (error) {
-    throw error instanceof Failure ? new Failure(`${label}: ${error.message}`, error.advice, ExitCode.usage) : error;
+    if (!(error instanceof Failure)) throw error;
+    throw new Failure(`${label}: ${error.message}`, [error.advice, ...notes].join("\n").trim(), ExitCode.usage);
   }
 }
 
-function clusterOf(project: Project, isSecure: boolean): Omit<ComposeCluster, "label"> {
+function clustersIn(project: Project, isSecure: boolean, notes: string[]): Omit<ComposeCluster, "label">[] {
   const services = servicesOf(project).map(withConfig);
   const brokers = brokersAmong(services);
   if (brokers.length === 0 || brokers.length > MAX_LOCAL_BROKERS) {
@@ -53,26 +70,67 @@ function clusterOf(project: Project, isSecure: boolean): Omit<ComposeCluster, "l
       "A broker has an image of Kafka or KAFKA_ADVERTISED_LISTENERS. COMPOSE_PROFILES selects profiles.",
     );
   }
-  const notes: string[] = [];
-  const ports = brokers.flatMap((broker) => clientPort(broker, isSecure, notes) ?? []);
-  const registry = services.find(({ image }) => REGISTRY_IMAGE.test(image)) ?? brokers.find((each) => each.isRedpanda);
-  const others = project.names.filter((name) => ![...brokers, registry].some((each) => each?.name === name));
-  if (others.length > 0) notes.push(`Not started: ${others.join(", ")}.`);
-  const setup = new Setup(brokers.length);
-  notes.push(
-    ...brokers.flatMap(describeIgnored),
-    ...services.flatMap((each) => readSetup(each, brokers.includes(each), () => setup)),
+  const groups = clustersOf(brokers, services);
+  const indexAt = (addresses: string, from: Service): number => clusterAt(addresses, from, groups, services);
+  const clusters = groups.map((members, index) => {
+    const registry =
+      services.find((each) => REGISTRY_IMAGE.test(each.image) && indexAt(storeOf(each), each) === index) ??
+      members.find(({ isRedpanda }) => isRedpanda);
+    return {
+      ...clusterOf(members, isSecure, notes),
+      registry: registry && { name: registry.name, port: registryPort(registry), variables: registry.environment },
+    };
+  });
+  distinct(
+    "port",
+    clusters.flatMap((each) => each.brokers).flatMap(({ listeners }) => listeners.flatMap(({ port }) => port ?? [])),
   );
+  const started = clusters.flatMap(({ names, registry }) => [...names, registry?.name]);
+  const others = project.names.filter((name) => !started.includes(name));
+  if (others.length > 0) notes.push(`Not started: ${others.join(", ")}.`);
+  for (const service of services) {
+    const isBroker = brokers.includes(service);
+    if (isBroker) notes.push(...describeIgnored(service));
+    else if (isController(service)) notes.push(...describeController(service, brokers));
+    else if (hasBrokerConfigs(service) && !hasKafkaImage(service))
+      notes.push(
+        `${service.name}: has a broker's variables, but neither its image nor its port, so it is not a broker.`,
+      );
+    notes.push(...readSetup(service, isBroker, (addresses) => clusters[indexAt(addresses, service)]?.setup));
+  }
+  return clusters;
+}
+
+function clusterOf(members: Members, isSecure: boolean, notes: string[]): Omit<ComposeCluster, "label" | "registry"> {
+  const originals = members.map((each) => ({ ...each, listeners: reachableListeners(each) }));
+  const { properties, brokers, users, notes: closed } = replaceBrokers(originals, isSecure);
+  const main = originals.map(({ listeners }) => listeners[0]);
+  const ports = main.flatMap(({ hostPort }) => hostPort ?? []);
+  const unfixed = members.find((_, at) => main[at].hostPort === null);
+  notes.push(...closed);
+  if (unfixed) notes.push(`${unfixed.name} has no fixed port, so the brokers of its cluster use free ports.`);
+  const setup = new Setup(members.length);
+  setup.add(members[0].name, { users: [...users] });
   return {
-    brokerIds: distinct("id", brokers.map(idOf)),
-    advertisedHost: brokers[0].config.listeners().some(({ host }) => host === "127.0.0.1") ? undefined : "localhost",
-    brokerPorts: ports.length === brokers.length ? distinct("port", ports) : null,
-    names: brokers.map(({ name }) => name),
-    registry: registry && { name: registry.name, port: registryPort(registry), variables: registry.environment },
-    properties: sharedProperties(brokers, notes),
+    names: members.map(({ name }) => name),
+    brokerIds: distinct("id", members.map(idOf)),
+    advertisedHost: main[0].host === "127.0.0.1" ? undefined : "localhost",
+    brokerPorts: unfixed ? null : ports,
+    properties,
+    brokers,
     setup,
-    notes,
   };
+}
+
+/** Every broker is a controller here, so the settings that only a separate controller has are lost. */
+function describeController({ name, config }: KafkaService, brokers: Members): string[] {
+  const lost = Object.entries(config.properties())
+    .filter(
+      ([key, value]) =>
+        config.get(key) !== undefined && !brokers.some((each) => each.config.properties()[key] === value),
+    )
+    .map(([key]) => key);
+  return lost.length === 0 ? [] : [`${name}: these settings have no effect: ${lost.join(", ")}.`];
 }
 
 /** Returns sentences about a broker's settings and mounted files that have no effect. */
@@ -95,50 +153,48 @@ function idOf(broker: KafkaService, index: number): number {
   return broker.config.id() ?? first + index;
 }
 
-/** Returns the port that clients on the host use, or null if it is not fixed. */
-function clientPort({ name, config, ports: all }: KafkaService, isSecure: boolean, notes: string[]): number | null {
-  const ports = all.filter(({ published }) => published > 0);
-  const isLocal = ({ host }: Listener): boolean => LOCAL_HOST.test(host);
-  const published = config.listeners().flatMap((listener) => {
-    const found =
-      ports.find((each) => each.published === listener.port) ?? ports.find((each) => each.target === listener.port);
-    return found === undefined ? [] : [{ ...listener, port: found.published }];
+/** Returns the listeners that the host can reach: those for `localhost` first, and among them those without a login. */
+function reachableListeners({ name, config, ports, isOnHostNetwork }: KafkaService): OriginalBroker["listeners"] {
+  const rank = ({ host, protocol }: { host: string; protocol: string }): number =>
+    2 * Number(!LOCAL_HOST.test(host)) + Number(protocol !== "PLAINTEXT");
+  const all = config.listeners().sort((a, b) => rank(a) - rank(b));
+  if (all.length === 0) throw new Failure(`${name} has no listener for clients.`);
+  const published = all.flatMap((listener) => {
+    const mapped = ports.filter(({ target }) => target === listener.boundPort);
+    const isAdvertised = (each: (typeof ports)[number]): boolean => each.published === listener.port;
+    const found = mapped.find(isAdvertised) ?? mapped.at(0) ?? ports.find(isAdvertised);
+    return found === undefined ? [] : [{ ...listener, hostPort: found.published || null }];
   });
   // A service on the host's network publishes nothing.
-  const reachable = published.length > 0 ? published : config.listeners().filter(isLocal);
-  const usable = reachable.filter(({ protocol }) => isSecure || protocol === "PLAINTEXT");
-  if (usable.length === 0 && reachable.length > 0) {
-    throw new Failure(
-      `${name} accepts clients with ${reachable[0].protocol}, but its certificates and logins do not carry over.`,
-      "Add --secure for generated ones, or use Holdfast's image in this file.",
-    );
-  }
-  const port = (usable.find(isLocal) ?? usable.at(0))?.port ?? ports.at(0)?.published ?? null;
-  const closed = reachable.map((each) => each.port).filter((each) => each !== port);
-  if (port === null)
-    notes.push(`${name} has no fixed port, so the brokers use free ports, which are in KAFKA_BROKERS.`);
-  else if (closed.length > 0) notes.push(`${name} listens on port ${port}, but not on ${closed.join(", ")}.`);
-  return port;
+  const local = all
+    .filter(({ host }) => isOnHostNetwork || LOCAL_HOST.test(host))
+    .map((each) => ({ ...each, hostPort: each.port }));
+  const reachable = published.length > 0 ? published : local;
+  if (reachable.length === 0) return [{ ...all[0], hostPort: ports.at(0)?.published || null }];
+  return reachable.filter(
+    (each, at) => each.hostPort === null || reachable.findIndex(({ hostPort }) => hostPort === each.hostPort) === at,
+  );
+}
+
+/** Returns the addresses at which a registry keeps its schemas. */
+function storeOf({ environment }: Service): string {
+  return (
+    environment.SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS ??
+    environment.SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL ??
+    ""
+  );
 }
 
 function registryPort(service: Service): number | undefined {
   const listeners =
     service.environment.SCHEMA_REGISTRY_LISTENERS ?? redpandaOptions(service)["schema-registry-addr"]?.join();
   const own = (listeners?.match(/(?<=:)\d+/g) ?? [8081]).map(Number);
+  if (service.isOnHostNetwork) return own[0];
   return service.ports.find(({ published, target }) => published > 0 && own.includes(target))?.published;
-}
-
-function sharedProperties(brokers: readonly KafkaService[], notes: string[]): Record<string, string> {
-  const all = brokers.map(({ config }) => config.properties());
-  const names = [...new Set(all.flatMap(Object.keys))];
-  const differing = names.filter((name) => all.some((each) => each[name] !== all[0][name]));
-  if (differing.length > 0)
-    notes.push(`All brokers get the configs of ${brokers[0].name}, although they differ in ${differing.join(", ")}.`);
-  return all[0];
 }
 
 function distinct(what: string, values: number[]): number[] {
   const repeated = values.find((value, index) => values.indexOf(value) < index);
   if (repeated === undefined) return values;
-  throw new Failure(`Two brokers have the ${what} ${repeated}.`, "Use a file that describes one cluster.");
+  throw new Failure(`Two brokers have the ${what} ${repeated}.`, `Give each its own ${what}.`);
 }

@@ -2,8 +2,8 @@ import { Failure } from "../../runtime/failure.js";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Replaces `$NAME`, `${NAME}`, `$$` and forms such as `${NAME:-default}` by the rules of Compose. */
-export function interpolate(text: string, variables: Variables): string {
+/** Replaces `$NAME`, `${NAME}`, `$$` and forms such as `${NAME:-default}` by the rules of Compose. Adds missing names to `unset`. */
+export function interpolate(text: string, variables: Variables, unset?: Set<string>): string {
   const start = /\$(?:\$|([A-Za-z_]\w*)|\{(\w+)(:?[-+?])?)/g;
   let result = "";
   let end = 0;
@@ -12,6 +12,9 @@ export function interpolate(text: string, variables: Variables): string {
     result += text.slice(end, match.index);
     end = braced === undefined ? start.lastIndex : closingBrace(text, start.lastIndex) + 1;
     const name = bare ?? braced;
+    if (braced !== undefined && operator === "" && end > start.lastIndex + 1)
+      throw new Failure(`Invalid variable: ${text.slice(match.index, end)}.`, "Write $$ for a dollar sign.");
+    if (name !== undefined && operator === "" && variables[name] === undefined) unset?.add(name);
     result +=
       name === undefined ? "$" : valueOfVariable(name, operator, text.slice(start.lastIndex, end - 1), variables);
     start.lastIndex = end;

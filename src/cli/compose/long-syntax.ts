@@ -3,10 +3,11 @@ import { resolve } from "node:path";
 import { isPlainObject } from "../../embedded/options.js";
 import { Failure } from "../../runtime/failure.js";
 import { type Fields, listOf, mappingOf } from "./fields.js";
+import type { Variables } from "./interpolation.js";
 import { splitWords } from "./shell-words.js";
 
 /** Returns a service in the long syntax of Compose, with paths that no longer depend on `folder`. */
-export function inLongSyntax(service: Fields, folder: string): Fields {
+export function inLongSyntax(service: Fields, folder: string, variables: Variables): Fields {
   const path = (given: unknown): string => resolve(folder, String(given).replace(/^~(?=\/|$)/, homedir()));
   const named = (field: string, value: unknown): Fields => (isPlainObject(value) ? value : { [field]: value });
   const words = (value: unknown): unknown => (typeof value === "string" ? splitWords(value) : value);
@@ -16,9 +17,14 @@ export function inLongSyntax(service: Fields, folder: string): Fields {
       return { source, target: String(target).replace(/^(?!\/)/, within) };
     });
   const forms: Record<string, (value: unknown) => unknown> = {
-    environment: mappingOf,
+    // An included file passes on its own variables, but only in a list.
+    environment: (value) =>
+      mappingOf(
+        Array.isArray(value)
+          ? value.map((each) => (variables[each] === undefined ? each : `${each}=${variables[each]}`))
+          : value,
+      ),
     networks: mappingOf,
-    depends_on: mappingOf,
     command: words,
     entrypoint: words,
     configs: granted("/"),

@@ -1,69 +1,180 @@
-// Reads a compose file.
-import { dirname, resolve } from "node:path";
-import { parseEnv } from "node:util";
-import { parse } from "yaml";
+// Reads compose files as `docker compose config` does. project.test.ts compares the two.
+import { existsSync } from "node:fs";
+import { basename, delimiter, dirname, join, resolve } from "node:path";
 import { isPlainObject } from "../../embedded/options.js";
 import { isFile } from "../../embedded/switching/container-files.js";
-import { Failure, messageOf } from "../../runtime/failure.js";
-import { type Fields, fieldsOf, listOf, readText } from "./fields.js";
+import { Failure } from "../../runtime/failure.js";
+import { type ComposeDocument, merge, readDocuments } from "./documents.js";
+import { readEnvFile } from "./env-file.js";
+import { type Fields, fieldsOf, listOf } from "./fields.js";
 import { interpolate, type Variables } from "./interpolation.js";
 import { inLongSyntax } from "./long-syntax.js";
+
+const DEFAULT_FILES = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
+const OVERRIDE_FILES = ["compose", "docker-compose"].flatMap((name) => [
+  `${name}.override.yml`,
+  `${name}.override.yaml`,
+]);
 
 export interface Project {
   /** The services whose profile is active, in the long syntax and with their whole environment. */
   readonly services: Readonly<Record<string, Fields>>;
   /** The names of all services. */
   readonly names: readonly string[];
+  /** Each has a `file` or its `content`, unless it is external. */
   readonly configs: Fields;
   readonly secrets: Fields;
 }
 
-export function readProject(path: string, environment: Variables): Project {
-  const folder = dirname(path);
-  const variables = { ...readVariables({ path: ".env", required: false }, folder), ...environment };
-  const file = readYaml(path, variables);
-  const services = Object.entries(fieldsOf(file.services ?? file));
-  if ("include" in file || services.some(([, service]) => "extends" in fieldsOf(service)))
-    throw new Failure("`include` and `extends` are not supported.", "Use the output of `docker compose config`.");
-  const profiles = variables.COMPOSE_PROFILES?.split(",") ?? [];
-  const active = services.flatMap(([name, value]) => {
-    const service = inLongSyntax(fieldsOf(value), folder);
-    const own = listOf(service.profiles).map(String);
-    const isActive = own.length === 0 || [...own, "*"].some((each) => profiles.includes(each));
-    return isActive ? [[name, { ...service, environment: environmentOf(service, folder, variables) }]] : [];
+interface Scope {
+  /** The folder that relative paths start from. */
+  readonly folder: string;
+  readonly variables: Variables;
+  /** Collects the variables that are used without a value or a default. */
+  readonly unset: Set<string>;
+  /** The files and services that led here through `include` and `extends`. */
+  readonly trail: readonly string[];
+}
+
+/** `given` has files, or one folder. Adds remarks for the user to `notes`. Throws a `Failure` if a file is invalid. */
+export function readProject(given: readonly string[], environment: Variables, notes: string[]): Project {
+  const isFolder = given.length === 1 && existsSync(`${given[0]}/`) && !isFile(given[0]);
+  const folder = isFolder ? given[0] : dirname(given[0]);
+  const variables = withEnvFiles(environment, folder, environment.COMPOSE_ENV_FILES?.match(/[^,]+/g) ?? []);
+  const paths = isFolder ? filesIn(folder, variables) : withOverride(given);
+  if (paths.join() !== given.join())
+    notes.push(`Read ${paths.join(" and ")}, like \`docker compose up\` in that folder.`);
+  const unset = new Set<string>();
+  const model = load(paths, { folder: dirname(paths[0]), variables, unset, trail: [] });
+  if (unset.size > 0) notes.push(`Not set, and therefore empty: ${[...unset].join(", ")}.`);
+  const profiles = variables.COMPOSE_PROFILES?.split(",").map((each) => each.trim()) ?? [];
+  const active = Object.entries(fieldsOf(model.services)).filter(([, service]) => {
+    const own = listOf(fieldsOf(service).profiles).map(String);
+    return own.length === 0 || [...own, "*"].some((each) => profiles.includes(each));
   });
-  return { services: Object.fromEntries(active), names: services.map(([name]) => name), configs: {}, secrets: {} };
-}
-
-function readYaml(path: string, variables: Variables): Fields {
-  const text = readText(path);
-  const resolved = (value: unknown): unknown => {
-    if (Array.isArray(value)) return value.map(resolved);
-    if (isPlainObject(value))
-      return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, resolved(each)]));
-    return typeof value === "string" ? interpolate(value, variables) : value;
+  return {
+    services: mapValues(Object.fromEntries(active), (service) => ({
+      ...service,
+      environment: environmentOf(service, variables),
+    })),
+    names: Object.keys(fieldsOf(model.services)),
+    configs: fieldsOf(model.configs),
+    secrets: fieldsOf(model.secrets),
   };
-  try {
-    return fieldsOf(resolved(parse(text, { merge: true, intAsBigInt: true, uniqueKeys: false, logLevel: "error" })));
-  } catch (error) {
-    throw error instanceof Failure ? error : new Failure(`Invalid YAML: ${messageOf(error).trim()}`);
+}
+
+function filesIn(folder: string, { COMPOSE_FILE }: Variables): readonly string[] {
+  if (COMPOSE_FILE) return COMPOSE_FILE.split(delimiter).map((path) => resolve(folder, path));
+  const found = DEFAULT_FILES.map((name) => join(folder, name)).find(isFile);
+  if (found === undefined) throw new Failure(`The folder has none of ${DEFAULT_FILES.join(", ")}.`);
+  return withOverride([found]);
+}
+
+function withOverride(paths: readonly string[]): readonly string[] {
+  if (paths.length > 1 || !DEFAULT_FILES.includes(basename(paths[0]))) return paths;
+  return [
+    ...paths,
+    ...OVERRIDE_FILES.map((name) => join(dirname(paths[0]), name))
+      .filter(isFile)
+      .slice(0, 1),
+  ];
+}
+
+function withEnvFiles(environment: Variables, folder: string, named: readonly string[]): Variables {
+  const files = named.length > 0 ? named : [join(folder, ".env")].filter(isFile);
+  const defaults: Variables = {
+    COMPOSE_PROJECT_NAME: basename(resolve(folder))
+      .toLowerCase()
+      .replace(/[^\w-]/g, ""),
+  };
+  return { ...files.reduce((earlier, path) => readEnvFile(path, environment, earlier), defaults), ...environment };
+}
+
+function load(paths: readonly string[], scope: Scope): Fields {
+  let model: Fields = {};
+  for (const path of new Set(paths)) {
+    const inner = entering(scope, resolve(path));
+    for (const document of documentsOf(path, inner)) {
+      const { include, services, configs, secrets } = document.fields;
+      const located = ({ file, content, environment }: Fields): Fields => ({
+        file: file && resolve(scope.folder, String(file)),
+        content: content ?? scope.variables[String(environment)],
+      });
+      for (const entry of listOf(include)) model = merge(model, { fields: included(entry, inner), resets: [] });
+      const fields = {
+        services: mapValues(services, (_, name) => extended(name, path, document, inner)),
+        configs: mapValues(configs, located),
+        secrets: mapValues(secrets, located),
+      };
+      model = merge(model, { fields, resets: document.resets });
+    }
   }
+  return model;
 }
 
-function environmentOf(
-  { environment, env_file }: Fields,
-  folder: string,
-  variables: Variables,
-): Record<string, string> {
-  const entries = Array.isArray(environment)
-    ? environment.map((line) => String(line).split(/=(.*)/s, 2))
-    : Object.entries(fieldsOf(environment));
-  const own = entries.map(([name, value]) => [name, String(value ?? variables[name] ?? "")]);
-  const files = listOf(env_file).map((file) => readVariables(isPlainObject(file) ? file : { path: file }, folder));
-  return Object.assign({}, ...files, Object.fromEntries(own));
+function documentsOf(path: string, { variables, unset }: Scope): ComposeDocument[] {
+  return readDocuments(path, (text) => interpolate(text, variables, unset)).map(({ fields, resets }) => {
+    // The first format had its services at the top.
+    const isOld = !["services", "include", "version", "volumes", "networks", "name"].some((name) => name in fields);
+    return { fields: isOld ? { services: fields } : fields, resets };
+  });
 }
 
-function readVariables({ path, required }: Fields, folder: string): Variables {
-  const file = resolve(folder, String(path));
-  return required === false && !isFile(file) ? {} : (parseEnv(readText(file)) as Variables);
+function included(entry: unknown, scope: Scope): Fields {
+  const { path, project_directory, env_file }: Fields = isPlainObject(entry) ? entry : { path: entry };
+  const [paths, folders, envFiles] = [path ?? "", project_directory, env_file].map((list) =>
+    listOf(list).map((each) => resolve(scope.folder, String(each))),
+  );
+  const folder = folders[0] ?? dirname(paths[0] ?? "");
+  return load(paths, { ...scope, folder, variables: withEnvFiles(scope.variables, folder, envFiles) });
+}
+
+/** Returns a service of the document at `path` in the long syntax, merged into the one that it extends. */
+function extended(name: string, path: string, document: ComposeDocument | undefined, scope: Scope): Fields {
+  const given = fieldsOf(document?.fields.services)[name];
+  if (document === undefined || given === undefined)
+    throw new Failure(`\`extends\` names the service ${name}, which ${path} does not have.`);
+  const { extends: parent, ...fields } = inLongSyntax(fieldsOf(given), scope.folder, scope.variables);
+  if (parent === undefined) return fields;
+  const { service, file }: Fields = isPlainObject(parent) ? parent : { service: parent };
+  const inner = entering(scope, `The service ${name} of ${resolve(path)}`);
+  const other = resolve(scope.folder, String(file));
+  const base =
+    file === undefined
+      ? extended(String(service), path, document, inner)
+      : extended(String(service), other, documentsOf(other, scope).at(0), { ...inner, folder: dirname(other) });
+  const resets = document.resets
+    .filter((each) => each[0] === "services" && each[1] === name)
+    .map((each) => each.slice(2));
+  return merge(base, { fields, resets });
+}
+
+function entering(scope: Scope, place: string): Scope {
+  if (scope.trail.includes(place)) throw new Failure(`${place} includes or extends itself.`);
+  return { ...scope, trail: [...scope.trail, place] };
+}
+
+function environmentOf({ environment, env_file }: Fields, variables: Variables): Variables {
+  const own = Object.fromEntries(
+    Object.entries(fieldsOf(environment)).map(([name, value]) => [
+      name,
+      value === null ? variables[name] : String(value),
+    ]),
+  );
+  const files = new Map(listOf(env_file).map((each) => [String(fieldsOf(each).path), fieldsOf(each)]));
+  let fromFiles: Variables = {};
+  for (const [path, { required, format }] of files)
+    if (String(required) !== "false" || isFile(path))
+      fromFiles = readEnvFile(path, { ...defined(own), ...variables }, fromFiles, format === "raw");
+  return defined({ ...fromFiles, ...own });
+}
+
+function defined(variables: Variables): Variables {
+  return Object.fromEntries(Object.entries(variables).filter(([, value]) => value !== undefined));
+}
+
+function mapValues(mapping: unknown, change: (fields: Fields, name: string) => Fields): Record<string, Fields> {
+  return Object.fromEntries(
+    Object.entries(fieldsOf(mapping)).map(([name, value]) => [name, change(fieldsOf(value), name)]),
+  );
 }

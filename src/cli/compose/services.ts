@@ -25,7 +25,6 @@ export interface Service {
   /** `published` is 0 if the host's port is not fixed. */
   readonly ports: readonly { readonly published: number; readonly target: number }[];
   readonly isOnHostNetwork: boolean;
-  readonly dependencies: readonly string[];
   readonly files: ContainerFiles;
   /** Whether it replaces the command of its image. */
   readonly hasCommand: boolean;
@@ -85,7 +84,6 @@ function serviceOf(name: string, fields: Fields, project: Project): Service {
     assigned: Object.fromEntries(Object.entries(script.variables).filter(([key, value]) => environment[key] !== value)),
     ports: listOf(fields.ports) as Service["ports"],
     isOnHostNetwork: fields.network_mode === "host",
-    dependencies: Object.keys(fieldsOf(fields.depends_on)),
     files,
     hasCommand: command.length > 0,
     steps: script.steps.filter(

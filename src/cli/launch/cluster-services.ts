@@ -5,7 +5,7 @@ import { consoleRegistry } from "../../admin/registry/own-registry.js";
 import type { Guardian } from "../../cluster/guardian.js";
 import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
 import type { LocalCluster } from "../../cluster/local-cluster.js";
-import { bootstrapServersOf, type ClusterPlan } from "../../cluster/plan.js";
+import { type ClusterPlan, clientAddressesOf, clientPortOf } from "../../cluster/plan.js";
 import { openRegistryPort } from "../../cluster/registry/registry-port.js";
 import { clientSettings } from "../../cluster/security/cluster-security.js";
 import { replaceFile } from "../../runtime/disk/held-files.js";
@@ -77,12 +77,12 @@ export function readyLine(
   const { plan } = cluster;
   return JSON.stringify({
     clusterId: plan.clusterId,
-    bootstrapServers: bootstrapServersOf(plan),
+    bootstrapServers: clientAddressesOf(plan),
     brokers: cluster.brokers.map((broker) => ({
       id: broker.plan.id,
       pid: broker.pid,
       host: plan.host,
-      port: broker.plan.port,
+      port: clientPortOf(broker.plan),
       ...(broker.plan.httpPort === null ? {} : { httpPort: broker.plan.httpPort }),
       dataDir: broker.plan.dataDir,
     })),

@@ -4,7 +4,7 @@ import { REGISTRY_VARIABLE } from "../../admin/registry/own-registry.js";
 import { Guardian } from "../../cluster/guardian.js";
 import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
 import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.js";
-import { bootstrapServersOf, type ClusterPlan } from "../../cluster/plan.js";
+import { type ClusterPlan, clientAddressesOf, clientPortOf } from "../../cluster/plan.js";
 import { clientPropertiesPath } from "../../cluster/security/cluster-security.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import type { ExecOptions } from "../commands/exec.js";
@@ -32,37 +32,51 @@ interface Shape extends LaunchOptions {
   readonly registryPort?: number | undefined;
 }
 
+interface Launched {
+  readonly cluster: Cluster;
+  readonly guardian: Guardian;
+  readonly registryUrls: readonly string[];
+  readonly consoleUrl: string | null;
+}
+
 export async function runExec(words: readonly string[], options: ExecOptions, isExplicit: IsExplicit): Promise<void> {
   const startMs = performance.now();
   const consolePort = options.consolePort ?? (options.console || options.open ? 0 : null);
   await checkOutputs({ ...options, console: consolePort !== null });
-  const shape = await shapeOf(options, isExplicit);
+  const [shape, ...others] = await shapesOf(options, isExplicit);
   if (options.portsFile !== undefined) await rm(options.portsFile, { force: true });
   const stop = new StopSignals();
   if (options.exitWithParent) stop.starter.watchParent();
   const cleanUp: (() => Promise<void> | void)[] = [];
-  try {
-    const cluster = await startCluster(shape, options.inProcess === true, stop);
+  const launch = async (own: Shape, port: number | null): Promise<Launched> => {
+    const cluster = await startCluster(own, options.inProcess === true, stop);
     const guardian = cluster instanceof LocalCluster ? cluster.guardian : new Guardian();
     cleanUp.push(() => cluster.stopNow().then(() => guardian.close()));
-    const registryUrls = await serveRegistry(cluster, cleanUp, options.registryPort ?? shape.registryPort);
-    await shape.seed?.applyTo(cluster, registryUrls.join(), note);
-    const consoleUrl = await startConsole(cluster, cleanUp, options, registryUrls, consolePort);
+    const registryUrls = await serveRegistry(cluster, cleanUp, own.registryPort);
+    await own.seed?.applyTo(cluster, registryUrls.join(), note);
+    const consoleUrl = await startConsole(cluster, cleanUp, options, registryUrls, port);
     if (consoleUrl !== null) note(`Console: ${consoleUrl}`);
     if (consoleUrl !== null && options.open) await openInBrowser(consoleUrl);
     cleanUp.push(
       await registerCluster(cluster, guardian, { console: consoleUrl, registryUrls, isForCommand: true }, stop),
     );
-    if (shape.compose !== undefined) {
+    if (own.compose !== undefined) {
       const { applyCluster } = await import("../compose/apply-cluster.js");
-      await applyCluster(shape.compose, cluster, registryUrls.join(), shape.topics);
+      await applyCluster(own.compose, cluster, registryUrls.join(), own.topics);
     }
+    return { cluster, guardian, registryUrls, consoleUrl };
+  };
+  try {
+    const { cluster, guardian, registryUrls, consoleUrl } = await launch(shape, consolePort);
+    const variables = { [REGISTRY_VARIABLE]: registryUrls.join(), ...serviceVariables(shape, cluster.plan) };
+    for (const other of others)
+      Object.assign(variables, serviceVariables(other, (await launch(other, null)).cluster.plan));
     if (options.portsFile !== undefined) {
       const line = readyLine(cluster, consoleUrl, registryUrls, Math.round(performance.now() - startMs));
       cleanUp.push(await reportPorts(cluster.plan, guardian, resolve(options.portsFile), line));
     }
     process.exitCode = await withOwnCommand(guardian, (path) =>
-      runWith(cluster.plan, guardian, words, { ...path, [REGISTRY_VARIABLE]: registryUrls.join() }, stop),
+      runWith(cluster.plan, guardian, words, { ...path, ...variables }, stop),
     );
   } catch (error) {
     if (cleanUp.length > 0 || !stop.requested) throw error;
@@ -74,20 +88,45 @@ export async function runExec(words: readonly string[], options: ExecOptions, is
   }
 }
 
-async function shapeOf(options: ExecOptions, isExplicit: IsExplicit): Promise<Shape> {
-  if (options.compose === undefined) return clusterOptionsFrom(options, null, isExplicit);
-  const { readComposeCluster } = await import("../compose/compose-cluster.js");
-  const base = readComposeCluster(options.compose, process.env, options.secure === true);
-  const shape = await clusterOptionsFrom({ ...options, brokers: base.brokerIds.length, base }, null, isExplicit);
-  for (const text of base.notes) note(text);
-  return {
-    ...shape,
-    advertisedHost: base.advertisedHost,
-    brokerIds: base.brokerIds,
-    brokerPorts: shape.anyPort || shape.isPortExplicit ? null : base.brokerPorts,
-    registryPort: shape.anyPort ? undefined : base.registry?.port,
-    compose: base,
-  };
+/** Returns the clusters to start. The options for ports, topics and seeds apply to the first. */
+async function shapesOf(options: ExecOptions, isExplicit: IsExplicit): Promise<Shape[]> {
+  const { compose, registryPort } = options;
+  if (compose === undefined) return [{ ...(await clusterOptionsFrom(options, null, isExplicit)), registryPort }];
+  const { readComposeClusters } = await import("../compose/compose-cluster.js");
+  const { clusters, notes } = readComposeClusters(
+    compose,
+    process.env,
+    Boolean(options.secure || options["secure=oauth"]),
+  );
+  for (const text of notes) note(text);
+  if (clusters.length > 1) note(`Starting ${clusters.length} separate clusters. KAFKA_BROKERS names the first.`);
+  const shapes: Shape[] = [];
+  for (const base of clusters) {
+    const isFirst = shapes.length === 0;
+    const own = { ...options, topic: isFirst ? options.topic : [], brokers: base.brokerIds.length, base };
+    const shape = await clusterOptionsFrom(own, null, isFirst ? isExplicit : () => false);
+    const movesPorts = shape.anyPort || shape.isPortExplicit;
+    shapes.push({
+      ...shape,
+      seed: isFirst ? shape.seed : null,
+      advertisedHost: base.advertisedHost,
+      brokerIds: base.brokerIds,
+      brokerPorts: movesPorts ? null : base.brokerPorts,
+      replaced: base.brokers.map(({ properties, listeners }) => ({
+        properties,
+        listeners: movesPorts ? listeners.map((each) => ({ ...each, port: null })) : listeners,
+      })),
+      registryPort: (isFirst ? registryPort : undefined) ?? (shape.anyPort ? undefined : base.registry?.port),
+      compose: base,
+    });
+  }
+  return shapes;
+}
+
+/** Returns a variable with the address of each broker in a compose file. */
+function serviceVariables({ compose }: Shape, { host, advertisedHost, brokers }: ClusterPlan): Record<string, string> {
+  const names = compose?.names.map((name) => `HOLDFAST_SERVICE_${name.toUpperCase().replace(/\W/g, "_")}`) ?? [];
+  return Object.fromEntries(names.map((name, at) => [name, `${advertisedHost ?? host}:${clientPortOf(brokers[at])}`]));
 }
 
 async function startCluster(shape: LaunchOptions, isInProcess: boolean, stop: StopSignals): Promise<Cluster> {
@@ -115,7 +154,7 @@ async function runWith(
   // On Windows, npm and many other commands are .cmd files, which `cross-spawn` finds and quotes.
   const [{ default: spawn }, { Descendants }] = await Promise.all([import("cross-spawn"), import("./descendants.js")]);
   const [file, ...args] = words;
-  const bootstrapServers = bootstrapServersOf(plan);
+  const bootstrapServers = clientAddressesOf(plan);
   const env = {
     ...process.env,
     ...variables,

@@ -13,6 +13,7 @@ import {
   runtimeFileName,
 } from "../../cluster/runtime-directory.js";
 import { clientPropertiesPath } from "../../cluster/security/cluster-security.js";
+import { formatProperties } from "../../core/config/properties.js";
 import { note } from "../output/output.js";
 import type { StopSignals } from "./stop-signals.js";
 
@@ -32,6 +33,7 @@ export async function registerCluster(
   if (twin !== undefined && details.isForCommand !== true && twin.isForCommand !== true)
     note(`The cluster in ${twin.directory} has the same id, because one data directory is a copy of the other.`);
   const name = runtimeFileName(clusterId, twin);
+  const clientListeners = plan.brokers.flatMap((broker) => broker.clientListeners ?? []);
   const record: ClusterRecord = {
     clusterId,
     engine: cluster.engine.name,
@@ -41,6 +43,8 @@ export async function registerCluster(
     ephemeral: plan.ephemeral,
     directory: plan.directory,
     ...(plan.security ? { clientProperties: clientPropertiesPath(plan.security) } : {}),
+    ...(plan.ownLogin ? { clientProperties: await loginFile(plan.ownLogin) } : {}),
+    ...(clientListeners.length > 0 ? { clientListeners } : {}),
     controlSocket: await controlSocketPath(name),
     ...details,
   };
@@ -51,4 +55,9 @@ export async function registerCluster(
     control.close();
     await forgetCluster(name);
   };
+}
+
+async function loginFile(login: Readonly<Record<string, string>>): Promise<string> {
+  const { temporaryFile } = await import("../../embedded/switching/container-files.js");
+  return temporaryFile(formatProperties(login));
 }

@@ -42,6 +42,7 @@ export async function startInProcess(
       ports: shape.brokerPorts ?? ports,
       advertisedHost: shape.advertisedHost,
       brokerIds: shape.brokerIds,
+      replaced: shape.replaced,
       properties,
       from,
     },
@@ -54,7 +55,7 @@ export async function startInProcess(
         if (state === "died") note(`Broker ${plan.id} exited: ${lastEnd}`);
       });
     const addresses = cluster.plan.brokers.map(({ port }) => ({ host: cluster.plan.host, port }));
-    const watch = { deadline, check: async () => stop.cancel.throwIfAborted() };
+    const watch = { deadline, runtime: cluster.runtime, check: async () => stop.cancel.throwIfAborted() };
     const unready = topics.length === 0 ? null : await waitForTopics(addresses, topics, watch, note);
     if (unready !== null)
       throw new Failure(`The cluster was not ready within ${timeoutMs / 1000} s: ${unready}.`, "", ExitCode.notReady);

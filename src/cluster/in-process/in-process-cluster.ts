@@ -32,9 +32,10 @@ import {
   requirePorts,
 } from "../port-plan.js";
 import { retryOnOtherPorts } from "../port-race.js";
+import { type ReplacedBroker, withReplacedBrokers } from "../replacement.js";
 import { RequestTap } from "../requests/request-tap.js";
 import { type RunningCluster, requireBroker, subscribeToAll } from "../running-cluster.js";
-import { createClusterUser } from "../security/cluster-login.js";
+import { createClusterUser, ownRuntime } from "../security/cluster-login.js";
 import { newSecurity, openSecurity, requireAuthorizedBrokers, wasSecured } from "../security/cluster-security.js";
 import {
   type ClusterSnapshot,
@@ -64,6 +65,8 @@ export interface InProcessOptions {
   /** Ids of the brokers of a new cluster in memory. By default, they count from 1. */
   readonly brokerIds?: readonly number[] | undefined;
   readonly advertisedHost?: ClusterPlan["advertisedHost"];
+  /** The listeners and own configs of the brokers that this cluster replaces. */
+  readonly replaced?: readonly ReplacedBroker[] | undefined;
   /** Data directory; null to keep all data in memory. */
   readonly dataDir: string | null;
   /** Client ports, one per broker; null for any free ports. */
@@ -195,12 +198,14 @@ export class InProcessCluster implements RunningCluster {
       const properties = { ...options.from?.properties, ...options.properties };
       const consolePort = options.reservedPorts?.console ?? null;
       const ids = (options.from ?? options).brokerIds;
-      const layout = {
+      const own = {
         ...buildPlan(clusterId, directory, opened === null, ports, properties, ids),
         ...(await hostNames(options, ports)),
         security,
         consolePort,
       };
+      const layout = options.replaced ? await withReplacedBrokers(own, options.replaced) : own;
+      ports = layout.ports;
       const plan: ClusterPlan =
         options.secure === "oauth" || security?.oauth !== undefined
           ? await (await import("../security/open-issuer.js")).withIssuer(layout, { isDurable: true })
@@ -222,6 +227,7 @@ export class InProcessCluster implements RunningCluster {
               "holdfast.sync": plan.ephemeral ? "false" : "true",
               "holdfast.schema.registry": "true",
               ...plan.properties,
+              ...each.properties,
             },
             disk: disks === null ? new NodeDisk() : disks[index],
             clients,
@@ -265,7 +271,8 @@ export class InProcessCluster implements RunningCluster {
       this.requireAlive();
       await (turns < QUICK_TURNS ? new Promise((resolve) => setImmediate(resolve)) : pause(DUE_WORK_POLL_MS));
     }
-    const { security = null } = this.plan;
+    const { security = null, ownLogin } = this.plan;
+    if (ownLogin) this.runtime ??= await ownRuntime(ownLogin);
     if (security === null) return;
     // The brokers must also know the cluster's user.
     const addresses = this.plan.brokers.map(({ port }) => ({ host: HOST, port }));

@@ -68,6 +68,7 @@ function hasRegistry({ engine, plan }: Cluster): boolean {
   return engine.name === "holdfast" && plan.properties["holdfast.schema.registry"]?.trim().toLowerCase() !== "false";
 }
 
-function urlOf({ host, security }: ClusterPlan, port: number): string {
-  return `${security ? "https" : "http"}://${host}:${port}`;
+function urlOf({ host, security, properties }: ClusterPlan, port: number): string {
+  const hasTls = properties["holdfast.schema.registry.protocol"]?.endsWith("SSL") ?? security;
+  return `${hasTls ? "https" : "http"}://${host}:${port}`;
 }

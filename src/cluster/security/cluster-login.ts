@@ -36,3 +36,9 @@ export async function createClusterUser(
   }
   return securedRuntime(new Map(Object.entries(javaSettings(security))), SETTINGS_SOURCE);
 }
+
+/** Returns a client runtime that logs in with `ClusterPlan.ownLogin`. */
+export async function ownRuntime(login: Readonly<Record<string, string>>): Promise<ClientRuntime> {
+  const { securedRuntime } = await import("../../admin/client/client-security.js");
+  return securedRuntime(new Map(Object.entries(login)), SETTINGS_SOURCE);
+}

@@ -291,7 +291,7 @@ export function requireAuthorizedBrokers(properties: Readonly<Record<string, str
   if (parseSuperUsers(superUsers).includes("User:ANONYMOUS")) return;
   throw new Failure(
     `With authorizer.class.name and super.users=${superUsers}, the brokers would deny each other, because without a login everyone is User:ANONYMOUS.`,
-    "Use --secure, add User:ANONYMOUS to super.users, or set allow.everyone.if.no.acl.found=true.",
+    "Use --secure, add User:ANONYMOUS to super.users, or use one broker with allow.everyone.if.no.acl.found=true.",
     ExitCode.usage,
   );
 }

@@ -5,6 +5,7 @@ import type { Problems, SettingProblem } from "./problems.js";
 import { listenerMechanisms, peerLogin, usesSasl, usesTls } from "./security/login-settings.js";
 import { findMechanism, MECHANISM_NAMES } from "./security/mechanisms/registry.js";
 import { PrincipalMapping } from "./security/principal-mapping.js";
+import { REGISTRY_PROTOCOL, registryListener } from "./security/registry-listener.js";
 import { findSimilarName } from "./similar-name.js";
 import { baseConfigName } from "./synonyms.js";
 import { parseValue } from "./values.js";
@@ -17,6 +18,8 @@ const OVERRIDE = /^listener\.name\.([^.]*)\./;
  */
 export function checkListenerSettings(config: NodeConfig, problems: Problems): void {
   checkOverrides(config, problems);
+  if (config.isBroker && config.optionalText(REGISTRY_PROTOCOL) !== null && registryListener(config) === undefined)
+    problems.error(REGISTRY_PROTOCOL, "no listener for clients has the certificate or the users that it needs");
   const reported = new Set<string>();
   const onProblem = ({ name, reason }: SettingProblem): void => {
     if (reported.has(name)) return;

@@ -50,15 +50,15 @@ export class ClusterSeed {
     return new ClusterSeed(label, seed, readyTimeoutMs || DEFAULT_TIMEOUT_MS);
   }
 
-  /** Returns a seed that creates only these topics. */
-  static ofTopics(label: string, topics: Seed["topics"]): ClusterSeed {
-    return new ClusterSeed(label, { topics, users: new Map(), acls: [], schemas: [], groups: [] }, DEFAULT_TIMEOUT_MS);
+  /** Returns a seed that creates only these topics and users. */
+  static of(label: string, topics: Seed["topics"], users: Seed["users"]): ClusterSeed {
+    return new ClusterSeed(label, { topics, users, acls: [], schemas: [], groups: [] }, DEFAULT_TIMEOUT_MS);
   }
 
   async applyTo(cluster: ReadyCluster, registryUrl: string, warn: (text: string) => void): Promise<void> {
     const { label, seed, timeoutMs } = this;
     const { plan } = cluster;
-    if (!plan.security && seed.users.size + seed.acls.length > 0) {
+    if (!plan.security && !plan.ownLogin && seed.users.size + seed.acls.length > 0) {
       const text = `${label}: users and ACLs require a secured cluster.`;
       throw new Failure(text, "Use --secure, or the option `secure`.", ExitCode.usage);
     }

@@ -60,7 +60,11 @@ export class KafkaConfig {
         .match(/[^\s,"']+/g) ?? [];
     const controllers = ["CONTROLLER", ...list("controller.listener.names")];
     const [advertised, bound] = ["advertised.listeners", "listeners"].map((name) => addressesIn(this.get(name)));
-    const all = [...advertised, ...bound.filter(({ name }) => !advertised.some((each) => each.name === name))];
+    // Testcontainers adds advertised listeners only when it starts a container.
+    const unadvertised = bound
+      .filter(({ name }) => !advertised.some((each) => each.name === name))
+      .map((each) => (advertised.length === 0 ? each : { ...each, host: "unknown" }));
+    const all = [...advertised, ...unadvertised];
     const port = Number(this.get("advertised.port") ?? this.get("port") ?? 9092);
     if (all.length === 0) all.push({ name: "PLAINTEXT", host: this.get("advertised.host.name") ?? "", port });
     const protocols = this.get("listener.security.protocol.map")

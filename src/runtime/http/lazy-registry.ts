@@ -1,8 +1,9 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { isLoopback } from "../../core/base/network-address.js";
-import type { ListenerConfig, NodeConfig } from "../../core/config/node-config.js";
+import type { ListenerConfig } from "../../core/config/node-config.js";
 import { usesTls } from "../../core/config/security/login-settings.js";
+import { registryListener } from "../../core/config/security/registry-listener.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import type { BrokerScope } from "../../core/server/front/scope.js";
 import type { HoldfastNode } from "../../core/server/node.js";
@@ -67,7 +68,7 @@ export class LazyRegistry {
 
   /** If the registry requires TLS, makes `server` accept it next to the plain HTTP of health checks. */
   secure(server: Server): void {
-    const { name, securityProtocol } = strictestListener(this.node.config);
+    const { name, securityProtocol } = registryListener(this.node.config) as ListenerConfig;
     const { tls } = this.options;
     if (tls === undefined || !usesTls(securityProtocol)) return;
     const serveHttp = (server.listeners("connection")[0] as (socket: Socket) => void).bind(server);
@@ -94,24 +95,16 @@ export class LazyRegistry {
       run(() => work(server));
       return;
     }
-    const host = { scope, listener: strictestListener(node.config), isReady: () => node.status.ready, run, issued };
+    const host = {
+      scope,
+      listener: registryListener(node.config) as ListenerConfig,
+      isReady: () => node.status.ready,
+      run,
+      issued,
+    };
     load().then(
       (loaded) => run(() => work((this.server ??= new loaded.RegistryServer(host)))),
       (error: Error) => run(() => onFailed(`The schema registry cannot be loaded: ${error.message}`)),
     );
   }
-}
-
-/**
- * Returns the listener whose security the registry takes over: the one with the strongest protocol,
- * and among those preferably one that brokers do not use themselves.
- */
-function strictestListener({
-  listeners,
-  controllerListenerNames,
-  interBrokerListenerName,
-}: NodeConfig): ListenerConfig {
-  const rank = ({ name, securityProtocol }: ListenerConfig): number =>
-    2 * securityProtocol + Number(name !== interBrokerListenerName);
-  return listeners.filter(({ name }) => !controllerListenerNames.includes(name)).sort((a, b) => rank(b) - rank(a))[0];
 }

@@ -340,6 +340,13 @@ export const brokerNode = [
     "Whether the broker serves the schema registry on `http.listeners`.",
   ),
   text(
+    "holdfast.schema.registry.protocol",
+    null,
+    "low",
+    "Protects the schema registry like a separate server, to which ACLs do not apply: SSL stands for HTTPS, and SASL for a login. A listener must provide the certificate and the users. Default: the protocol of the strictest listener, with ACLs.",
+    { oneOf: ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"] },
+  ),
+  text(
     "holdfast.schema.registry.listener",
     null,
     "medium",

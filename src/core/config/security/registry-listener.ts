@@ -1,0 +1,25 @@
+import type { ListenerConfig, NodeConfig } from "../node-config.js";
+import { usesSasl, usesTls } from "./login-settings.js";
+
+export const REGISTRY_PROTOCOL = "holdfast.schema.registry.protocol";
+const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
+
+/**
+ * Returns the listener whose security the schema registry takes over: the one with the strongest protocol, and among
+ * those preferably one that brokers do not use themselves. Undefined if none provides the registry's own protocol.
+ */
+export function registryListener(config: NodeConfig): ListenerConfig | undefined {
+  const { listeners, controllerListenerNames, interBrokerListenerName } = config;
+  const rank = ({ name, securityProtocol }: ListenerConfig): number =>
+    2 * securityProtocol + Number(name !== interBrokerListenerName);
+  const ranked = listeners
+    .filter(({ name }) => !controllerListenerNames.includes(name))
+    .sort((a, b) => rank(b) - rank(a));
+  const own = config.optionalText(REGISTRY_PROTOCOL);
+  if (own === null) return ranked[0];
+  const securityProtocol = PROTOCOLS.indexOf(own) as ListenerConfig["securityProtocol"];
+  const suitable = ranked.find((each) =>
+    [usesTls, usesSasl].every((uses) => uses(each.securityProtocol) || !uses(securityProtocol)),
+  );
+  return suitable && { ...suitable, securityProtocol };
+}
