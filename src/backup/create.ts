@@ -114,7 +114,16 @@ async function addBackup(
     const policy = cut.image.configs.of(ConfigResource.topic, topic).get("cleanup.policy") ?? "";
     if (log.cleanedOffset <= 0 && !policy.includes("compact"))
       for (const id of copies[at].moreCompleteBackups()) addLost(id, `records that ${nameOf(log)} has given up`);
-    return { topic, topicId, partition, start: copies[at].start, end, chunks: copies[at].chunks, ...retention };
+    return {
+      topic,
+      topicId,
+      partition,
+      start: copies[at].start,
+      end,
+      chunks: copies[at].chunks,
+      ...retention,
+      ...(log.batches && { isGenerated: true }),
+    };
   });
   for (const name of cut.offline) logs.push(carriedForward(name, earlier.get(keyOf(name))?.[0]));
   const manifest = {

@@ -150,7 +150,7 @@ function lostBetween(older: State, newer: State): string[] {
   const topicIds = new Set(newer.logs.map(({ topicId }) => topicId));
   const lost = new Set<string>();
   for (const log of older.logs) {
-    if (log.start === log.end || log.topic === REMOTE_METADATA_TOPIC) continue;
+    if (log.start === log.end || log.isGenerated || log.topic === REMOTE_METADATA_TOPIC) continue;
     const from = Math.max(ends.get(keyOf(log)) ?? 0, log.start);
     if (!topicIds.has(log.topicId)) {
       if (!isContinuous) lost.add(`the topic ${log.topic}`);

@@ -6,6 +6,7 @@ import { MAX_LOCAL_BROKERS } from "../cluster/local-cluster-options.js";
 import { asFailure } from "../cluster/system-failure.js";
 import type { NodeConfig } from "../core/config/node-config.js";
 import { DiskError, type DiskLock, type Ports } from "../core/ports/index.js";
+import type { MetadataRecord } from "../core/protocol/metadata-records.js";
 import type { InitialVoters } from "../core/server/format.js";
 import { STAGING } from "../core/storage/directories/unfinished-restore.js";
 import { StorageError } from "../core/storage/storage-error.js";
@@ -70,6 +71,7 @@ export async function restoreNode(
   backup: SavedCluster,
   config: NodeConfig,
   initialVoters: InitialVoters | null,
+  users: readonly MetadataRecord[] = [],
 ): Promise<Restored> {
   const [layout, ports] = [layoutOf(config), filePorts()];
   requireSavedRole(
@@ -82,7 +84,7 @@ export async function restoreNode(
   await fillDirectories(directories, async () => {
     const node = await StagedNode.open(ports, layout);
     await node.advance(backup);
-    await node.finish(backup, [...restoredRecords(backup.image)], initialVoters);
+    await node.finish(backup, [...restoredRecords(backup.image), ...users], initialVoters);
     const logs = await node.sync();
     await backup.commit();
     await publish(ports.disk, layout, logs, restrict);

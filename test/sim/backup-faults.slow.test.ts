@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { reportBackup } from "../../src/admin/backup/backup-report.js";
 import { Cutter } from "../../src/admin/backup/cut.js";
+import { KafkaSource } from "../../src/admin/backup/kafka-source.js";
 import { alterConfigs, parseResource } from "../../src/admin/configs.js";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
 import { clusterStatus } from "../../src/admin/status.js";
 import { Backup } from "../../src/backup/backup.js";
 import { createBackup } from "../../src/backup/create.js";
@@ -113,4 +115,33 @@ test("frequent backups merge their small chunks", async () => {
     assert.ok((await scene.backUp()).manifest.logs[0].chunks.length <= 8);
   }
   assert.deepEqual(await scene.intact(), [12]);
+});
+
+test("through public APIs, a cut is complete only while nothing is open or written, and producer ids continue", async (context) => {
+  const scene = await Scene.start();
+  await scene.simulated.admin(async (admin) => {
+    const source = new KafkaSource(admin, [7]);
+    const transaction = new ProducerTransaction(admin, "payer");
+    await scene.write(admin, "orders", "k", "v", transaction);
+    assert.match((await source.take()).flaw ?? "", /a transaction was open/);
+    await transaction.end(true);
+    await admin.runtime.pause(500);
+    const { manifest } = await createBackup(admin, scene.store, { source });
+    assert.equal(manifest.flaw, undefined);
+    const link = await admin.broker(1);
+    const call = link.call.bind(link) as (...args: unknown[]) => Promise<unknown>;
+    context.mock.method(
+      link,
+      "call",
+      async (api: unknown, request: { isolationLevel?: number }, ...rest: unknown[]) => {
+        const response = await call(api, request, ...rest);
+        if (request.isolationLevel === 1) await scene.write(admin, "orders", "k", "v");
+        return response;
+      },
+    );
+    assert.match((await source.take()).flaw ?? "", /clients were writing/);
+  });
+  const { image } = await Backup.open(scene.store);
+  assert.deepEqual(image.topics.byName.get("orders")?.partitions[0].replicas, [7]);
+  assert.ok(image.producerIds.nextProducerId > 0);
 });

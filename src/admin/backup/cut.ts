@@ -30,6 +30,10 @@ export interface CutLog extends LeaderState {
   readonly topic: string;
   readonly leader: number;
   readonly isTiered: boolean;
+  /** Present if the log is another Kafka's, which may not know its topic by id. */
+  readonly isForeign?: true;
+  /** The whole log, if the source has generated it and no broker has it. */
+  readonly batches?: Uint8Array;
 }
 
 /**
@@ -58,6 +62,8 @@ const HOLD_SHARE = 0.05;
 const SAVED_HOLD_MS = 2 * MAX_HOLD_MS;
 
 export interface CutSource {
+  /** Present if the cluster is another Kafka, in which nothing is changed. */
+  readonly isForeign?: true;
   /** Takes a cut. Throws a `Failure` if the cluster gives not even an incomplete one. */
   take(): Promise<Cut>;
 }
@@ -212,7 +218,7 @@ async function queryState(link: BrokerLink, order: Order): Promise<BrokerState> 
     if (backup !== null) return { ...backup, clusterId };
   }
   throw new Failure(
-    `Broker ${link.name} does not support backups: it runs Apache Kafka or an earlier release of Holdfast.`,
-    "Stop the cluster and copy its directories instead.",
+    `Broker ${link.name} runs Apache Kafka or an earlier release of Holdfast.`,
+    "To back it up through Kafka's public APIs, name the brokers of the new cluster, as in --new-brokers 1,2,3.",
   );
 }

@@ -82,6 +82,11 @@ export class LogCopy {
    * why a later cut is needed.
    */
   async advance(log: CutLog, buffer: Uint8Array): Promise<string | null> {
+    if (log.batches !== undefined) {
+      const last = { end: log.highWatermark, lastEpoch: 0, lastCrc: 0 };
+      [this.start, this.chunks] = [0, last.end === 0 ? [] : [{ ...(await this.context.write(log.batches)), ...last }]];
+      return null;
+    }
     try {
       this.localStart = await this.context.reader.localStartOf(log);
       this.moveStart(log);

@@ -7,11 +7,10 @@ import { producerId } from "../../core/protocol/records/batch.js";
 import { onTopic } from "../access/rights.js";
 import { type Admin, throwIfError } from "../admin.js";
 import type { BrokerLink } from "../client/broker-link.js";
-import { callFetch } from "../records/fetch-records.js";
+import { callFetch, LAST_FETCH_WITH_NAMES } from "../records/fetch-records.js";
 import { EARLIEST_LOCAL, listOffsets } from "../records/partition-offsets.js";
 import { checkedBatches } from "./batches.js";
 import type { CutLog } from "./cut.js";
-import { keyOf } from "./manifest.js";
 
 const FETCH_TIMEOUT_MS = 15_000;
 const SHARED_FETCH_BYTES = 4 * 1024 * 1024;
@@ -119,9 +118,10 @@ async function request(
   positions: readonly Position[],
   maxBytes: number,
 ): Promise<(log: CutLog) => { errorCode: number; records: Uint8Array }> {
+  const { isForeign } = positions[0].log;
   const partitionMaxBytes = Math.min(maxBytes, PARTITION_BYTES);
   const topics = [...groupBy(positions, ({ log }) => log.topicId)].map(([topicId, own]) => ({
-    topicId,
+    ...(isForeign ? { topic: own[0].log.topic } : { topicId }),
     partitions: own.map(({ log, offset: fetchOffset }) => ({
       partition: log.partition,
       currentLeaderEpoch: log.leaderEpoch,
@@ -131,14 +131,15 @@ async function request(
   }));
   // With a minimum of 0, the leader would not wait for remote records.
   const body = { replicaId: -1, minBytes: 1, maxBytes, sessionEpoch: -1, topics };
-  const { responses, errorCode } = await callFetch(link, body, FETCH_TIMEOUT_MS, Apis.Fetch.maxVersion);
+  const version = isForeign ? LAST_FETCH_WITH_NAMES : Apis.Fetch.maxVersion;
+  const keyOf = ({ topic, topicId }: Pick<CutLog, "topic" | "topicId">, partition: number): string =>
+    `${isForeign ? topic : topicId} ${partition}`;
+  const { responses, errorCode } = await callFetch(link, body, FETCH_TIMEOUT_MS, version);
   const byKey = new Map(
-    responses.flatMap(({ topicId, partitions }) =>
-      partitions.map((each) => [keyOf({ topicId, partition: each.partitionIndex }), each]),
-    ),
+    responses.flatMap(({ partitions, ...name }) => partitions.map((each) => [keyOf(name, each.partitionIndex), each])),
   );
   return (log) => {
-    const fetched = byKey.get(keyOf(log));
+    const fetched = byKey.get(keyOf(log, log.partition));
     return { errorCode: fetched?.errorCode ?? errorCode, records: fetched?.records ?? new Uint8Array(0) };
   };
 }

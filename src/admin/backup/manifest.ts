@@ -31,6 +31,8 @@ export interface SavedLog extends LogName {
   readonly start: number;
   readonly end: number;
   readonly chunks: readonly Chunk[];
+  /** Present if the log was generated from the positions of another Kafka, so that it does not continue an earlier one. */
+  readonly isGenerated?: true;
   /** The leader's limits; −1 for none, and absent in the backups of earlier releases. */
   readonly retention?: { readonly ms: number; readonly bytes: number; readonly isHeld?: true };
 }

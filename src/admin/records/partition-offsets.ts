@@ -105,7 +105,7 @@ export async function listOffsetsByLeader(
   admin: Admin,
   partitions: readonly PartitionWithLeader[],
   timestamp: number,
-  options: { readonly minVersion?: number; readonly timeoutMs?: number } = {},
+  options: { readonly minVersion?: number; readonly timeoutMs?: number; readonly isolation?: Isolation } = {},
 ): Promise<Map<string, ListedOffset>> {
   const byLeader = new Map<number, TopicPartition[]>();
   for (const each of partitions) {

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { compareLastBatch, hasDeleteHorizon } from "../../admin/backup/batches.js";
 import type { CutLog } from "../../admin/backup/cut.js";
 import { mayLackTombstones, type Origin } from "../../admin/backup/log-copy.js";
-import type { Chunk, LogName, SavedLog } from "../../admin/backup/manifest.js";
+import { type Chunk, type LogName, type SavedLog, sha256Of } from "../../admin/backup/manifest.js";
 import { baseOffset, crc, lastOffset, partitionLeaderEpoch, recordCount } from "../../core/protocol/records/batch.js";
 import type { Parts, Placement } from "./parts.js";
 import type { RoundLog } from "./round.js";
@@ -70,6 +70,15 @@ export class LogTail {
     // Comparing before each read also notices a cluster that has gone back in time within a leader epoch.
     this.mustCompare = entry.end > entry.start && (!this.isAtCut || isDoubted || entry.leaderEpoch !== log.leaderEpoch);
     if (entry.end === entry.start) [this.origin, entry.leaderEpoch] = [{ log, atMs: nowMs }, log.leaderEpoch];
+  }
+
+  /** Takes the whole of a generated log, unless it is unchanged. */
+  replace(log: CutLog, batches: Uint8Array, parts: Parts): void {
+    const copy = sha256Of(batches).slice(0, 32);
+    this.isAtCut = true;
+    if (copy === this.entry.copy) return;
+    this.entry = { ...newEntry(log, 0, [], this.round), end: log.highWatermark, copy };
+    this.pieces = batches.length === 0 ? [] : [parts.add(batches)];
   }
 
   /** Takes the batches that were fetched from `fetchOffset`. Returns false if they brought no progress. */

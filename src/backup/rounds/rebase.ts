@@ -42,7 +42,7 @@ export async function rebase(
     const entry = entries.get(key);
     const leaderEpoch = copied.get(key)?.leaderEpoch ?? -1;
     result.set(key, { ...newEntry(saved, start, chunks, next), leaderEpoch, retentionMs: saved.retention?.ms ?? -1 });
-    if (entry === undefined) continue;
+    if (entry === undefined || saved.isGenerated) continue;
     const used = older.get(key)?.chunks.slice(0, entry.chunks) ?? [];
     if (!copied.has(key)) {
       // The partition was offline, so the rounds have more of it than the base.

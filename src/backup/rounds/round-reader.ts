@@ -51,7 +51,9 @@ export class RoundReader {
       const cut = await this.takeCut();
       const jobs = cut.logs.map((log) => ({ log, tail: tailOf(log) }));
       for (const { log, tail } of jobs)
-        tail.aim(log, runtime.wallMs(), this.isInDoubt || tail.problem !== null || this.unreadable.has(keyOf(log)));
+        if (log.batches !== undefined) tail.replace(log, log.batches, parts);
+        else
+          tail.aim(log, runtime.wallMs(), this.isInDoubt || tail.problem !== null || this.unreadable.has(keyOf(log)));
       this.isInDoubt = false;
       const byLeader = [...groupBy(jobs, ({ log }) => log.leader).values()];
       await inParallel(byLeader, PARALLEL_LEADERS, (own) => this.readFromLeader(own, parts));

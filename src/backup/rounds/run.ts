@@ -136,7 +136,7 @@ class Run {
       return;
     }
     service.resolve("round", `The moments are complete from ${momentText(round.takenAt)} on.`);
-    if (service.monotonicMs() < this.reportDueMs || this.jobs.has("report")) return;
+    if (this.options.source.isForeign || service.monotonicMs() < this.reportDueMs || this.jobs.has("report")) return;
     this.reportDueMs = service.monotonicMs() + REPORT_MS;
     void this.start("report", async () => {
       const warning = await reportBackup(baseAdmin, round.takenAt, intervalMs);

@@ -1,5 +1,6 @@
 import { newUuid } from "../../cluster/engines/meta-properties.js";
 import { DiskError, type DiskLock } from "../../core/ports/index.js";
+import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 import type { InitialVoters } from "../../core/server/format.js";
 import { readMetaProperties } from "../../core/storage/directories/meta-properties.js";
 import { Failure } from "../../runtime/failure.js";
@@ -21,6 +22,8 @@ export interface PromoteOptions extends Pick<Choice, "at" | "allowIncomplete"> {
   /** Whether to promote although rounds may still arrive. */
   readonly force?: boolean;
   readonly initialVoters: InitialVoters | null;
+  /** SCRAM credentials to add or replace. */
+  readonly users?: readonly MetadataRecord[];
 }
 
 /** Turns a standby into a node. The first node chooses the moment for all. It can be repeated after a crash. */
@@ -61,7 +64,7 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
       const text = `Another node has promoted the moment ${momentText(agreed.takenAt)}, which is after --at.`;
       throw new Failure(text, "Leave out --at, or use `holdfast backup restore --at` on all nodes.");
     }
-    await standby.promote(agreed, options.initialVoters);
+    await standby.promote(agreed, options.initialVoters, options.users);
     return agreed;
   } catch (error) {
     throw await timeline.explain(error);

@@ -1,4 +1,5 @@
 import type { Disk, Ports } from "../../core/ports/index.js";
+import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 import type { InitialVoters } from "../../core/server/format.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { requireSavedRole, standbyFileOf } from "../restore.js";
@@ -122,10 +123,14 @@ export class Standby {
   }
 
   /** Turns the logs into a node of the cluster that an end mark names. */
-  async promote({ round, restoredClusterId }: EndMark, initialVoters: InitialVoters | null): Promise<void> {
+  async promote(
+    { round, restoredClusterId }: EndMark,
+    initialVoters: InitialVoters | null,
+    users: readonly MetadataRecord[] = [],
+  ): Promise<void> {
     const { rounds, layout, restrict } = this.site;
     const moment = await this.advance({ ...(await rounds.read(round)), restoredClusterId });
-    await this.node.finish(moment, [...restoredRecords(moment.image)], initialVoters);
+    await this.node.finish(moment, [...restoredRecords(moment.image), ...users], initialVoters);
     await publish(this.disk, layout, await this.save(true), restrict);
   }
 }

@@ -18,9 +18,10 @@ import { type CommonOptions, withAdmin } from "../with-admin.js";
 import { openStore } from "./open-store.js";
 import { progress } from "./progress.js";
 import { describe, incompleteText, removalText, summaryOf, timeText, warnOfGaps } from "./report.js";
+import { chooseSource, type SourceOptions } from "./source.js";
 import { chooseTarget, type TargetOptions } from "./target.js";
 
-export interface CreateOptions extends CommonOptions {
+export interface CreateOptions extends CommonOptions, SourceOptions {
   readonly keep?: number;
   readonly full?: boolean;
   readonly localOnly?: boolean;
@@ -43,8 +44,12 @@ export async function create(directory: string, options: CreateOptions): Promise
   const store = await openStore(directory);
   const onProgress = progress("Copied");
   const { manifest, copiedBytes, removals } = await withAdmin(options, async (admin) => {
-    const created = await createBackup(admin, store, { ...options, onProgress });
-    const warning = flawOf(created.manifest) === null ? await reportBackup(admin, created.manifest.takenAt) : null;
+    const source = await chooseSource(admin, options);
+    const created = await createBackup(admin, store, { ...options, source, onProgress });
+    const warning =
+      flawOf(created.manifest) === null && !source.isForeign
+        ? await reportBackup(admin, created.manifest.takenAt)
+        : null;
     if (warning !== null) note(warning);
     return created;
   });

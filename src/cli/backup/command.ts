@@ -18,7 +18,7 @@ import type { FollowOptions, PromoteOptions, RunOptions } from "./continuous.js"
 import { addFormatOptions } from "./node-options.js";
 
 const MAX_ID = 2147483647;
-const NODE_OPTIONS = ["config", "set", "standalone", "initialControllers"];
+const NODE_OPTIONS = ["config", "set", "standalone", "initialControllers", "addScram"];
 
 export function define(): Command {
   const backup = new Command("backup").description(
@@ -40,6 +40,16 @@ export function define(): Command {
     new Option("--at <time>", "the last complete moment up to this time, such as 2026-01-31T12:00:00Z").argParser(
       timeParser("--at"),
     );
+  const brokersOption = (): Option =>
+    new Option(
+      "--new-brokers <ids>",
+      "back up any Kafka through its public APIs, for a new cluster with these brokers, such as 1,2,3",
+    ).argParser((text) => [...new Set(text.split(",").map(wholeNumber("--new-brokers", 0, MAX_ID)))]);
+  const scramOption = (): Option =>
+    new Option(
+      "--add-scram <mechanism=[…]>",
+      "add a user, as in `format`; the same on all nodes; repeatable",
+    ).argParser(each(nonEmpty("--add-scram")));
   const incompleteOption = (): Option =>
     new Option("--allow-incomplete", "accept a moment that may lack records and split transactions");
 
@@ -61,6 +71,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
         "afterwards, remove the backups that this many newer ones replace",
         wholeNumber("--keep", 1, MAX_ID),
       )
+      .addOption(brokersOption())
       .option("--full", "copy all records again")
       .option("--local-only", "leave out the records of tiered topics that are only in the remote store"),
   ).action(async (directory: string, options: CreateOptions) => (await actions()).create(directory, options));
@@ -72,6 +83,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
       "Example:\n  holdfast backup run s3://my-bucket/kafka --every 5s --keep-for 2d\n\nIt needs the same rights and variables as `create`. SIGTERM or Ctrl+C writes a last moment.",
     )
       .addOption(durationOption("--every", "time between two moments", "1d").default(5000, "5s"))
+      .addOption(brokersOption())
       .addOption(durationOption("--keep-for", "remove the moments that are older (default: none)", "36500d"))
       .addOption(
         durationOption("--base-every", "time between the backups on which the moments build", "7d").default(
@@ -131,6 +143,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
     )
     .option("--config <file>", "restore the node of this server.properties", nonEmpty("--config"));
   addFormatOptions(restore)
+    .addOption(scramOption())
     .addOption(jsonOption())
     .action(async (directory: string, options: RestoreOptions) => (await actions()).restore(directory, options));
 
@@ -155,6 +168,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
     .addOption(incompleteOption())
     .option("--force", "promote even if the old cluster is still being backed up");
   addFormatOptions(promote)
+    .addOption(scramOption())
     .addOption(jsonOption())
     .action(async (directory: string, options: PromoteOptions) => (await continuous()).promote(directory, options));
   return backup;

@@ -1,6 +1,5 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import { Cutter } from "../../admin/backup/cut.js";
 import { parseBootstrapServers } from "../../admin/client/addresses.js";
 import { THIS_PROCESS } from "../../admin/client/this-process.js";
 import { Repository } from "../../backup/repository.js";
@@ -18,6 +17,7 @@ import type { NodeConfig } from "../../core/config/node-config.js";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
 import { resolveInitialVoters } from "../../runtime/process/initial-voters.js";
 import { loadConfig } from "../../runtime/process/properties-file.js";
+import { parseScramArguments } from "../../runtime/process/scram-arguments.js";
 import { wallMs } from "../../runtime/time/real-time.js";
 import { note, print, printJson } from "../output/output.js";
 import { HOLD_SET } from "../retention/notices.js";
@@ -25,9 +25,10 @@ import { type CommonOptions, withAdmin } from "../with-admin.js";
 import { openStore } from "./open-store.js";
 import { progress } from "./progress.js";
 import { warnOfGaps } from "./report.js";
+import { chooseSource, type SourceOptions } from "./source.js";
 import { asUsage, namesNode, type TargetOptions } from "./target.js";
 
-export interface RunOptions extends CommonOptions {
+export interface RunOptions extends CommonOptions, SourceOptions {
   readonly every: number;
   readonly baseEvery: number;
   readonly keepFor?: number;
@@ -63,7 +64,7 @@ export async function run(place: string, options: RunOptions): Promise<void> {
   };
   const { takenAt, flaw } = await withAdmin(options, (admin) =>
     withAdmin(options, async (baseAdmin) => {
-      const source = new Cutter(admin, ROUND_PATIENCE_MS);
+      const source = await chooseSource(admin, options, ROUND_PATIENCE_MS);
       return runBackup({ admin, baseAdmin, source, store, service, ...times, onRound, onProgress: copied });
     }),
   );
@@ -101,9 +102,10 @@ export async function follow(place: string, options: FollowOptions): Promise<voi
 export async function promote(place: string, options: PromoteOptions): Promise<void> {
   const node = nodeOf(options);
   const initialVoters = asUsage(() => resolveInitialVoters(node, options));
+  const users = asUsage(() => parseScramArguments(options.addScram ?? []));
   const site = await siteOf(place, node, progress("Copied"));
   const directories = directoriesOf(site.layout);
-  const mark = await promoteStandby(site, new Service(THIS_PROCESS, note), { ...options, initialVoters }).catch(
+  const mark = await promoteStandby(site, new Service(THIS_PROCESS, note), { ...options, initialVoters, users }).catch(
     (error: unknown) => Promise.reject(asDiskFailure(error, directories[0])),
   );
   const round = await site.rounds.read(mark.round);

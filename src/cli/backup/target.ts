@@ -4,10 +4,12 @@ import type { NodeConfig } from "../../core/config/node-config.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import type { InitialControllers } from "../../runtime/process/initial-voters.js";
 import type { ConfigOptions } from "../../runtime/process/properties-file.js";
+import { parseScramArguments } from "../../runtime/process/scram-arguments.js";
 import { StartFailure } from "../../runtime/process/start-failure.js";
 
 export interface TargetOptions extends ConfigOptions, InitialControllers {
   readonly dataDir?: string;
+  readonly addScram?: readonly string[];
 }
 
 /** The directories into which a saved cluster is written. */
@@ -35,8 +37,9 @@ export async function chooseTarget(options: TargetOptions, action: string): Prom
     return { node: null, check: () => requireEmpty([dataDir]), write: (saved) => restoreCluster(saved, dataDir) };
   const node = asUsage(() => loadConfig(options).config);
   const voters = asUsage(() => resolveInitialVoters(node, options));
+  const users = asUsage(() => parseScramArguments(options.addScram ?? []));
   const check = (): Promise<void> => requireEmpty([...node.logDirs, node.metadataLogDir]);
-  return { node, check, write: (saved) => restoreNode(saved, node, voters) };
+  return { node, check, write: (saved) => restoreNode(saved, node, voters, users) };
 }
 
 /** Returns whether a file, the options or the environment configure a node. */

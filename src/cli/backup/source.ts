@@ -1,0 +1,20 @@
+import type { Admin } from "../../admin/admin.js";
+import { type CutSource, Cutter } from "../../admin/backup/cut.js";
+import { printable } from "../output/damage-text.js";
+import { note } from "../output/output.js";
+
+export interface SourceOptions {
+  readonly newBrokers?: readonly number[];
+}
+
+/** Returns the source of cuts that the options select. For another Kafka, prints what does not carry over. */
+export async function chooseSource(
+  admin: Admin,
+  { newBrokers }: SourceOptions,
+  patienceMs?: number,
+): Promise<CutSource> {
+  if (newBrokers === undefined) return new Cutter(admin, patienceMs);
+  const source = new (await import("../../admin/backup/kafka-source.js")).KafkaSource(admin, newBrokers);
+  for (const text of await source.describe()) note(printable(text));
+  return source;
+}
