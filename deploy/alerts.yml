@@ -335,7 +335,7 @@ groups:
         expr: holdfast_health{job="holdfast", cause="heap-full"} > 0
         labels: { severity: critical, wake: "yes" }
         annotations:
-          summary: "The heap of node {{ $labels.node_id }} is nearly full, so it rejects new producers."
+          summary: "The heap of node {{ $labels.node_id }} is nearly full, so it rejects new groups, producers or other state."
           runbook: docs/guide/three-machines.md#heapfull
       - alert: FilesAndConnections
         expr: holdfast_health{job="holdfast", cause="descriptors-low"} > 0

@@ -1,3 +1,4 @@
+import { AGED } from "./aged.js";
 import { CONSOLE } from "./console.js";
 import { COORDINATORS } from "./coordinators.js";
 import { CROWDS } from "./crowds.js";
@@ -19,6 +20,7 @@ export const ROWS: Rows = {
   ...FEATURES,
   ...CONSOLE,
   ...CROWDS,
+  ...AGED,
   ...SPRING,
   // These come last, because their clusters keep running.
   ...WARM,

@@ -1,4 +1,5 @@
 import { sleep, type Task, wait } from "../core/base/tasks.js";
+import { heapPart } from "../core/config/memory/budget.js";
 import type { BrokerScope } from "../core/server/front/scope.js";
 import { SchemaError } from "../schemas/limits.js";
 import { Call, type Rights, type RoutedRequest } from "./api/call.js";
@@ -7,6 +8,7 @@ import { Code, RegistryError, type RegistryResponse, Unavailable } from "./error
 import type { IssuedSchemas } from "./issued-schemas.js";
 import { Mutex, Scheduler } from "./scheduling.js";
 import { type Change, SchemaLog } from "./schema-log.js";
+import { recordBytes } from "./state.js";
 
 /** Time for which a request retries while the topic is unavailable, in ms. */
 const RETRY_LIMIT_MS = 15_000;
@@ -25,7 +27,7 @@ export interface RegistryRequest {
 /** A response, and whether the request changed the registry. */
 export type Outcome = RegistryResponse & { readonly isChange?: boolean };
 
-type Request = Route & RoutedRequest & { readonly deadlineMs: number };
+type Request = Route & RoutedRequest & { readonly method: string; readonly deadlineMs: number };
 type Decision = Change & Pick<Call, "warnings"> & { readonly response: RegistryResponse };
 
 /** The schema registry of one broker; see docs/decisions/0045-append-schemas-conditionally.md. */
@@ -39,12 +41,13 @@ export class Registry {
     this.scope = scope;
     this.scheduler = new Scheduler(scope.ports);
     this.log = new SchemaLog(scope, issued);
+    if (scope.state) scope.state.accounts.schemas.source = { weigh: (tally) => this.log.state.weigh(tally) };
   }
 
   /** Returns the task that handles a request of Confluent's REST API. Run it with `start`. */
   *handle({ method, url, body, rights }: RegistryRequest): Task<Outcome> {
     const deadlineMs = this.scope.ports.clock.monotonicMs() + RETRY_LIMIT_MS;
-    const request = { ...route(method, url), body, rights, deadlineMs };
+    const request = { ...route(method, url), method, body, rights, deadlineMs };
     const isLookup = "id" in request.params || "guid" in request.params;
     return yield* isLookup ? this.lookUp(request) : this.execute(request);
   }
@@ -73,6 +76,10 @@ export class Registry {
   private *execute(request: Request): Task<Outcome> {
     yield* this.catchUp(request.deadlineMs);
     const decision = yield* this.decide(request);
+    const added = request.method === "DELETE" ? 0 : decision.records.reduce((sum, each) => sum + recordBytes(each), 0);
+    // A change of a mode or config may be needed to delete schemas.
+    const noRoom = this.scope.state?.admit("schemas", added, request.method === "PUT");
+    if (noRoom) throw new RegistryError(Code.notPermitted, noRoom);
     return decision.records.length === 0 ? decision.response : yield* this.writing.run(this.commit(request, decision));
   }
 
@@ -124,7 +131,12 @@ export class Registry {
   }
 
   private callFor(request: Request): Call {
-    return new Call(request, this.log.state, this.scope);
+    const { ports, clusterId, config } = this.scope;
+    return new Call(request, this.log.state, {
+      ports,
+      clusterId,
+      maxResponseBytes: heapPart("registryRequests", config.memory),
+    });
   }
 
   /** Returns the error to report to a client. Logs an unexpected one. */

@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { TLSSocket } from "node:tls";
 import { javaAddress } from "../core/base/network-address.js";
 import { sleep, type Task, wait } from "../core/base/tasks.js";
+import { heapPart } from "../core/config/memory/budget.js";
 import type { ListenerConfig } from "../core/config/node-config.js";
 import { usesTls } from "../core/config/security/login-settings.js";
 import type { BrokerScope } from "../core/server/front/scope.js";
@@ -16,8 +17,7 @@ import { type Outcome, Registry } from "./registry.js";
 const MEDIA_TYPE = "application/vnd.schemaregistry.v1+json";
 const ACCEPTED_TYPES = /^application\/(json|octet-stream|vnd\.schemaregistry(\.v1)?\+json)\s*(;|$)/i;
 const MAX_BODY_BYTES = 4 * 1024 * 1024;
-/** Limit on the memory of all unanswered requests, and the part of it that each counts for at least. */
-const MAX_PENDING_BYTES = 64 * 1024 * 1024;
+/** Memory that each unanswered request counts for at least. */
 const REQUEST_BYTES = 16 * 1024;
 const START_POLL_MS = 25;
 const START_POLLS = 400;
@@ -51,9 +51,13 @@ export class RegistryServer {
   }
 
   handle(request: IncomingMessage, response: ServerResponse): void {
+    const maxBytes = Math.max(
+      heapPart("registryRequests", this.host.scope.config.memory),
+      MAX_BODY_BYTES + REQUEST_BYTES,
+    );
     let reserved = 0;
     const reserve = (bytes: number): void => {
-      if (this.pendingBytes + bytes > MAX_PENDING_BYTES)
+      if (this.pendingBytes + bytes > maxBytes)
         throw new RegistryError(Code.busy, "Too many requests are pending. Try again.");
       this.pendingBytes += bytes;
       reserved += bytes;

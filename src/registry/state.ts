@@ -1,3 +1,4 @@
+import { ENTRY_BYTES, type Tally, textSize } from "../core/config/memory/state-kinds.js";
 import { BY_ID_SUBJECT, type IssuedSchemas } from "./issued-schemas.js";
 import { JsonFields } from "./json-fields.js";
 import { MultiMap } from "./multi-map.js";
@@ -35,9 +36,18 @@ export class RegistryState {
   /** Versions by the `versionKey` of each version that they reference. */
   private readonly byReference = new MultiMap<string, StoredVersion>();
   private readonly highestIds = new Map<string, number>();
+  /** Memory of each version and config, in bytes. */
+  private readonly sizes = new WeakMap<object, number>();
 
   constructor(issued?: IssuedSchemas) {
     this.issued = issued;
+  }
+
+  weigh(tally: Tally): void {
+    for (const [subject, versions] of this.subjects)
+      for (const version of versions.values()) tally(subject, this.sizes.get(version) ?? 0);
+    for (const [subject, config] of this.configs) tally(subject, this.sizes.get(config) ?? 0);
+    for (const key of [...this.modes.keys(), ...this.associations.keys()]) tally(key, recordBytes({ key, value: "" }));
   }
 
   subjectNames(): string[] {
@@ -123,6 +133,7 @@ export class RegistryState {
     switch (key.text("keytype")) {
       case "SCHEMA":
         this.applyVersion(subject, key.requiredInteger("version"), value, ts);
+        this.noteSize(this.subjects.get(subject)?.get(key.requiredInteger("version")), record);
         break;
       case "DELETE_SUBJECT":
         for (const each of this.versions(subject)) each.deleted = each.version <= (value?.integer("version") ?? 0);
@@ -132,6 +143,7 @@ export class RegistryState {
         break;
       case "CONFIG":
         setOrDelete(this.configs, subject, value && readConfig(value));
+        this.noteSize(this.configs.get(subject), record);
         break;
       case "MODE":
         setOrDelete(this.modes, subject, value?.text("mode"));
@@ -179,6 +191,10 @@ export class RegistryState {
     this.noteId(subject, stored.id);
   }
 
+  private noteSize(stored: object | undefined, record: StoreRecord): void {
+    if (stored !== undefined) this.sizes.set(stored, recordBytes(record));
+  }
+
   private remember(stored: StoredVersion): void {
     this.issued?.add(stored, this.referencesById(stored.subject, stored));
   }
@@ -208,6 +224,11 @@ export class RegistryState {
     const context = contextOf(subject);
     this.highestIds.set(context, Math.max(id, this.highestId(context)));
   }
+}
+
+/** Returns the memory of a record's contents, in bytes. While the topic's leader changes, a broker has them twice. */
+export function recordBytes({ key, value }: StoreRecord): number {
+  return value === null ? 0 : ENTRY_BYTES.schema + textSize(key) + textSize(value);
 }
 
 function readVersion(subject: string, version: number, value: JsonFields, ts: number): StoredVersion {

@@ -99,6 +99,12 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
   },
   {
     message: "DescribeCluster",
+    fields: ["Request.listIdleGroups", "Request.listIdleTransactions", "Request.pruneTransactions", "Response.idle"],
+    purpose: "finding and deleting idle groups and transactional ids",
+    decision: 94,
+  },
+  {
+    message: "DescribeCluster",
     fields: ["Request.probeDisks", "Response.diskLatencyMs"],
     purpose: "comparing disks",
     decision: 59,

@@ -8,9 +8,9 @@ import { engine, makeTopic, until, untilServing, withAdmin } from "../support/cl
 import { freePorts, NodeGroup } from "../support/node-group.js";
 import { readAll } from "../support/workload.js";
 
-const HEAP_MB = 32;
+const HEAP_MB = 40;
 const PARTITIONS = 100;
-/** These producers would need seven times the heap. */
+/** These producers would need five times the heap. */
 const MAX_PRODUCERS = 5000;
 const TIMEOUT_MS = 120_000;
 
@@ -65,14 +65,14 @@ test("a node with a full heap rejects new producers, serves the others, and reco
     while ((await produce(id, 0)) !== "NOT_ENOUGH_REPLICAS") assert.ok(++id < MAX_PRODUCERS, "nothing is rejected");
   };
   await fill();
-  assert.match(await group.logOf(1), /The heap is filling up.*The heap is nearly full/s);
+  assert.match(await group.logOf(1), /The heap is filling up.*no room for another .* of producers/s);
   assert.equal(await produce(0, 1), "NONE");
   assert.equal(await produce(-1, -1, quiet), "NONE");
   assert.equal((await readAll(group, quiet)).length, 1);
   assert.equal(await init("known"), ErrorCode.NONE);
+  assert.equal(await init("new"), ErrorCode.NONE);
   // A garbage collection may have found room for a few more.
   await fill();
-  assert.equal(await init("new"), ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   const text = await metrics();
   assert.match(text, /^holdfast_health\{cause="heap-full",level="problem",node_id="1"\} 1$/m);
   assert.match(text, new RegExp(`^holdfast_heap_limit_bytes ${HEAP_MB * 2 ** 20}$`, "m"));

@@ -191,6 +191,11 @@ export async function commitOffsets(admin: Admin, group: string, resets: readonl
     for (const { partitionIndex, errorCode } of topic.partitions) {
       if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.NON_EMPTY_GROUP)
         throw groupNotEmptyFailure(group);
+      if (errorCode === ErrorCode.INVALID_COMMIT_OFFSET_SIZE)
+        throw new Failure(
+          `The coordinator of group ${group} has no room for these offsets.`,
+          "`holdfast status` shows whether groups fill its memory.",
+        ).withCode("INVALID_COMMIT_OFFSET_SIZE");
       throwIfError(
         errorCode,
         null,
@@ -352,7 +357,9 @@ interface CoordinatorReply<R> {
  * Calls `send`, and returns COORDINATOR_NOT_AVAILABLE if the coordinator does not respond. Another
  * broker will soon replace that coordinator, so callers retry.
  */
-async function treatSilenceAsUnavailable<R>(send: () => Promise<CoordinatorReply<R>>): Promise<CoordinatorReply<R>> {
+export async function treatSilenceAsUnavailable<R>(
+  send: () => Promise<CoordinatorReply<R>>,
+): Promise<CoordinatorReply<R>> {
   try {
     return await send();
   } catch (error) {

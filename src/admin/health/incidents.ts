@@ -75,7 +75,7 @@ const TEXTS: Partial<Record<Cause, readonly [headline: string, next: string]>> =
   ],
   "heap-full": [
     "WHO [is|are] out of memory",
-    "Look for a program that keeps creating producers, or give WHO more heap.",
+    "Stop the program that keeps adding this state, and clean up, or give WHO more memory.",
   ],
   "no-controller": ["There is no controller", "Start a majority of the controllers, and let them reach each other."],
   "no-leader": [

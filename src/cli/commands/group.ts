@@ -8,6 +8,7 @@ import { formatOffsets, type SavedOffset } from "../../admin/groups/offsets-file
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
 import { formatTime, timeParser } from "../instant.js";
 import { assignment, each, integer, nonEmpty, nonEmptyName } from "../options.js";
+import { addPrune } from "../prune/command.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
 
 interface ResetOptions extends CommonOptions {
@@ -116,6 +117,7 @@ Examples:
       "\nBrokers hide the offsets of topics that you may not describe.\n\nExample:\n  holdfast group export billing > billing.csv",
     )
     .action(printOffsets);
+  addPrune(group, "group");
   return group;
 }
 

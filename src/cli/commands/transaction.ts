@@ -4,6 +4,7 @@ import type { OpenTransaction } from "../../admin/transactions.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { formatTime } from "../instant.js";
 import { each } from "../options.js";
+import { addPrune } from "../prune/command.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
 
 export function define(): Command {
@@ -34,6 +35,7 @@ Consumers with read_committed wait at its first record until the transaction is 
   )
     .addHelpText("after", "\nExample:\n  holdfast transaction abort orders:0@42")
     .action(abort);
+  addPrune(transaction, "transaction");
   return transaction;
 }
 

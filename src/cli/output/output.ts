@@ -35,7 +35,7 @@ export function note(line: string): void {
 /** Formats a table. Each column is as wide as its widest cell, and numbers are right-aligned. */
 export function table(header: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
   const cells = [header, ...rows.map((row) => row.map(cellText))];
-  const widths = header.map((_, column) => Math.max(...cells.map((row) => row[column].length)));
+  const widths = header.map((_, column) => cells.reduce((width, row) => Math.max(width, row[column].length), 0));
   const isNumber = header.map((_, column) => rows.length > 0 && rows.every((row) => typeof row[column] === "number"));
   return cells
     .map((row) =>

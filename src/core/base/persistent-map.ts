@@ -60,7 +60,12 @@ export class PersistentMap<K extends string | number, V> implements ReadonlyMap<
   }
 
   forEach(visit: (value: V, key: K, map: ReadonlyMap<K, V>) => void, self?: unknown): void {
-    for (const [key, value] of this) visit.call(self, value, key, this);
+    // This is several times faster than the iterator.
+    const walk = ({ children, keys, values }: Node<K, V>): void => {
+      if (children !== null) for (const child of children) walk(child);
+      else for (let i = 0; i < keys.length; i++) visit.call(self, values[i], keys[i], this);
+    };
+    if (this.root !== null) walk(this.root);
   }
 
   *entries(): MapIterator<[K, V]> {

@@ -1,6 +1,7 @@
 import { EventFeed } from "../base/events.js";
 import { randomUuid } from "../base/uuid.js";
 import { parseSkippedRecords, SKIP_RECORDS } from "../config/emergency/skipped-records.js";
+import { ADMIT_ALL, type StateAdmission } from "../config/memory/state-kinds.js";
 import type { NodeConfig } from "../config/node-config.js";
 import type { Coordinator } from "../coordinator/coordinator.js";
 import {
@@ -12,7 +13,7 @@ import {
 import { CoordinatorRuntime } from "../coordinator/runtime.js";
 import type { ShardOperation } from "../coordinator/shard.js";
 import type { TransactionalWriter, TransactionEnd } from "../coordinator/shard-host.js";
-import { GROUP_COORDINATOR } from "../metadata/coordinator-types.js";
+import { GROUP_COORDINATOR, shardIndex } from "../metadata/coordinator-types.js";
 import type { MetadataDelta } from "../metadata/delta.js";
 import type { MetadataImage } from "../metadata/image.js";
 import type { Ports } from "../ports/index.js";
@@ -94,6 +95,7 @@ export class GroupCoordinator implements Coordinator {
     logs: CoordinatorPort,
     events: EventFeed = new EventFeed(),
     types: readonly GroupType[] = GROUP_TYPES,
+    admission: StateAdmission = ADMIT_ALL,
   ) {
     const settings = coordinatorSettings(config);
     const configs = new GroupConfigs(config);
@@ -104,7 +106,7 @@ export class GroupCoordinator implements Coordinator {
     this.runtime = new CoordinatorRuntime(ports, logs, {
       topic: GROUP_COORDINATOR.topic,
       skipped: parseSkippedRecords(config.list(SKIP_RECORDS)),
-      newShard: (context) => new GroupShard(context, settings, configs, events, this.memberTimeouts, types),
+      newShard: (context) => new GroupShard(context, settings, configs, events, this.memberTimeouts, types, admission),
       commitTimeoutMs: settings.commitTimeoutMs,
       codec: settings.offsetsCodec,
     });
@@ -127,8 +129,7 @@ export class GroupCoordinator implements Coordinator {
    * is the group's coordinator.
    */
   partitionFor(groupId: string): number {
-    const topic = this.runtime.image.topics.byName.get(GROUP_COORDINATOR.topic);
-    return GROUP_COORDINATOR.partitionOf(groupId, topic?.partitions.length ?? this.settings.offsetsTopicPartitions);
+    return shardIndex(GROUP_COORDINATOR, groupId, this.runtime.image, this.settings.offsetsTopicPartitions);
   }
 
   join(client: GroupClient, request: JoinRequest, reply: Reply<JoinResponse>): void {
@@ -213,7 +214,7 @@ export class GroupCoordinator implements Coordinator {
     this.write(
       request.groupId,
       (shard) => {
-        requestError = shard.commitError(request, version);
+        requestError = shard.commitError(request, version) || shard.admitCommit(request);
         return requestError === 0 ? shard.commit(request, results) : EMPTY_RESULT;
       },
       () => reply(requestError, results),
@@ -238,7 +239,7 @@ export class GroupCoordinator implements Coordinator {
     let requestError = 0;
     this.runtime.writeTransactional(this.partitionFor(request.groupId), writer, {
       decide: (shard) => {
-        requestError = shard.transactionalCommitError(request);
+        requestError = shard.transactionalCommitError(request) || shard.admitCommit(request);
         return requestError === 0 ? shard.commit(request, results) : EMPTY_RESULT;
       },
       onCommitted: () => reply(requestError, results),
@@ -341,10 +342,15 @@ export class GroupCoordinator implements Coordinator {
     let response: ConsumerHeartbeatResponse = {};
     this.writeIfCurrent(
       request.groupId,
-      (shard) =>
-        shard.manager(ConsumerGroups).heartbeat(client, identified, (result) => {
-          response = result;
-        }),
+      (shard) => {
+        const noRoom = request.memberEpoch === 0 ? shard.admitMember(request.groupId, identified.memberId) : null;
+        if (noRoom === null)
+          return shard.manager(ConsumerGroups).heartbeat(client, identified, (result) => {
+            response = result;
+          });
+        response = noRoom;
+        return EMPTY_RESULT;
+      },
       () => reply(response),
       (errorCode) => reply({ errorCode }),
     );

@@ -7,6 +7,7 @@ import type { Group } from "./group.js";
 import type { GroupConfigs } from "./group-configs.js";
 import type { GroupSettings } from "./group-settings.js";
 import type { MemberTimeouts } from "./member-timeouts.js";
+import type { Rejection } from "./modern/rejection.js";
 
 /** Manages the groups of one type in one shard. Methods that take a group receive only groups of that type. */
 export interface GroupManager<G extends Group = Group> {
@@ -39,6 +40,10 @@ export interface GroupHost {
   readonly memberTimeouts: MemberTimeouts;
   /** Groups of all types, keyed by id. */
   readonly groups: Map<string, Group>;
+  /** Returns null if the heap has room for the group, which may be new, to grow by `bytes`. */
+  admitGroup(groupId: string, bytes: number): Rejection | null;
+  /** Returns null if the member exists, or the heap has room for it and its group. */
+  admitMember(groupId: string, memberId: string): Rejection | null;
   /** Returns the shard's manager for a group type. */
   manager<M extends GroupManager>(type: GroupType<M>): M;
 }

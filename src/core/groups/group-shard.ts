@@ -1,6 +1,7 @@
 import { assert } from "../base/assert.js";
 import type { EventFeed } from "../base/events.js";
 import { type Uuid, ZERO_UUID } from "../base/uuid.js";
+import { ENTRY_BYTES, type StateAdmission, type Tally, textSize } from "../config/memory/state-kinds.js";
 import {
   type CoordinatorRecord,
   type CoordinatorResult,
@@ -9,13 +10,14 @@ import {
 } from "../coordinator/coordinator-result.js";
 import type { CoordinatorShard, ReplayedRecord, ShardContext } from "../coordinator/shard.js";
 import type { MetadataDelta } from "../metadata/delta.js";
-import { changesNotes } from "../metadata/undo-notes.js";
+import { changedNotes } from "../metadata/undo-notes.js";
 import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../protocol/coordinator-record.js";
 import { ErrorCode } from "../protocol/errors.js";
 import { KeptOffset } from "../protocol/group-records/kept-offset.js";
 import { GroupRecords } from "../protocol/group-records.js";
 import { ClassicGroups } from "./classic/classic-groups.js";
 import type { LeaveResult } from "./classic/leave.js";
+import { memberBytes } from "./classic/member.js";
 import { joinErrorResponse } from "./classic/rebalance.js";
 import type { Group } from "./group.js";
 import type { GroupConfigs } from "./group-configs.js";
@@ -36,8 +38,9 @@ import type {
 } from "./group-request.js";
 import type { GroupSettings } from "./group-settings.js";
 import type { MemberTimeouts } from "./member-timeouts.js";
-import { commitOffsets, deleteAllOffsets } from "./offsets/commit.js";
-import { deleteOffsetsOfTopics, expireOffsets } from "./offsets/expiry.js";
+import { Rejection } from "./modern/rejection.js";
+import { addedBytes, commitOffsets, deleteAllOffsets } from "./offsets/commit.js";
+import { expireOffsets } from "./offsets/expiry.js";
 import { GroupOffsets } from "./offsets/group-offsets.js";
 import { KeptOffsets } from "./offsets/kept-offsets.js";
 import { replacingTopics } from "./offsets/replacing-topics.js";
@@ -47,6 +50,7 @@ const GROUP_NOT_FOUND_VERSION = 9;
 const EXPIRY_KEY = "expiry";
 /** Number of groups to check for expired offsets per turn of the event loop. */
 const GROUPS_PER_SLICE = 500;
+const RECORDS_PER_SLICE = 2000;
 
 /**
  * The groups that are stored in one partition of `__consumer_offsets`, with their offsets (Kafka:
@@ -55,7 +59,8 @@ const GROUPS_PER_SLICE = 500;
 export class GroupShard implements CoordinatorShard, GroupHost {
   readonly groups = new Map<string, Group>();
   readonly offsets = new GroupOffsets();
-  private readonly keptOffsets = new KeptOffsets(this.offsets.committed);
+  private readonly keptOffsets: KeptOffsets;
+  private readonly admission: StateAdmission;
   readonly context: ShardContext;
   readonly settings: GroupSettings;
   readonly configs: GroupConfigs;
@@ -74,7 +79,10 @@ export class GroupShard implements CoordinatorShard, GroupHost {
     events: EventFeed,
     memberTimeouts: MemberTimeouts,
     types: readonly GroupType[],
+    admission: StateAdmission,
   ) {
+    this.admission = admission;
+    this.keptOffsets = new KeptOffsets(this.offsets, context);
     this.context = context;
     this.settings = settings;
     this.configs = configs;
@@ -133,24 +141,19 @@ export class GroupShard implements CoordinatorShard, GroupHost {
     this.scheduleExpiry();
     // A topic may have been deleted or restored while no broker had this shard.
     for (const topic of replacingTopics(this.context.image).values()) this.removeConsumersOf(topic);
-    this.commitAny(this.keptOffsets.keep(this.context.image, new Map()));
-    this.commitAny(this.keptOffsets.follow(this.context.image, this.nowMs));
+    this.keptOffsets.catchUp();
   }
 
   /** Notifies the managers, and deletes the offsets of deleted topics, or keeps them for an undo. */
   onMetadata(delta: MetadataDelta): void {
     for (const manager of this.byType.values()) manager.onMetadata?.(delta);
     const { context, keptOffsets } = this;
-    if (delta.topics.deleted.size > 0) {
-      const deleted = new Map<string, Uuid>();
-      for (const [id, name] of delta.topics.deleted) deleted.set(name, id);
-      this.commitAny(keptOffsets.keep(context.image, deleted));
-      context.commit(resultOf(deleteOffsetsOfTopics(deleted, this.offsets), false));
-    }
-    if (!changesNotes(delta)) return;
+    keptOffsets.followTopics(delta);
+    const notes = changedNotes(delta);
+    if (notes.length === 0) return;
     for (const [topicId, topic] of replacingTopics(context.image))
       if (delta.topics.changed.get(topicId)?.isNew) this.removeConsumersOf(topic);
-    this.commitAny(keptOffsets.follow(context.image, this.nowMs));
+    keptOffsets.followNotes(notes.map(({ subject }) => subject));
   }
 
   /** Makes the members of a topic's groups join again, so that they fetch the committed offsets instead of committing theirs. */
@@ -164,11 +167,34 @@ export class GroupShard implements CoordinatorShard, GroupHost {
 
   /** Returns the records for the kept offsets that a topic that is being restored lacks. Adds its groups to `groups`. */
   restoreOffsets(topicId: Uuid, groups: Set<string>): CoordinatorResult {
-    return resultOf(this.keptOffsets.restore(this.context.image, topicId, this.nowMs, groups), false);
+    return resultOf(this.keptOffsets.restore(topicId, groups), false);
   }
 
-  private commitAny(records: readonly CoordinatorRecord[]): void {
-    if (records.length > 0) this.context.commit(resultOf(records, false));
+  weighGroups(tally: Tally): void {
+    for (const { groupId, storedBytes = 0 } of this.groups.values()) tally(groupId, groupBytes(groupId) + storedBytes);
+    this.offsets.weigh(tally);
+    this.keptOffsets.weigh(tally);
+  }
+
+  weighMembers(tally: Tally): void {
+    for (const { groupId, members, membersBytes } of this.groups.values())
+      tally(groupId, membersBytes ?? members.size * ENTRY_BYTES.member);
+  }
+
+  admitGroup(groupId: string, bytes: number): Rejection | null {
+    const exists = this.groups.has(groupId);
+    return rejectionFor(this.admission.admit("groups", bytes + (exists ? 0 : groupBytes(groupId)), exists));
+  }
+
+  admitMember(groupId: string, memberId: string, bytes: number = ENTRY_BYTES.member): Rejection | null {
+    if (this.groups.get(groupId)?.members.has(memberId)) return null;
+    return this.admitGroup(groupId, 0) ?? rejectionFor(this.admission.admit("members", bytes));
+  }
+
+  /** Returns an ErrorCode for a whole commit, which is 0 if the heap has room for it. */
+  admitCommit(request: CommitRequest): number {
+    const bytes = addedBytes(request, this.settings.maxOffsetMetadataLength, this.offsets);
+    return this.admitGroup(request.groupId, bytes) === null ? 0 : ErrorCode.INVALID_COMMIT_OFFSET_SIZE;
   }
 
   onUnloaded(): void {
@@ -176,6 +202,15 @@ export class GroupShard implements CoordinatorShard, GroupHost {
   }
 
   join(client: GroupClient, request: JoinRequest, reply: Reply<JoinResponse>): CoordinatorResult {
+    const rejection = this.admitMember(
+      request.groupId,
+      request.memberId,
+      memberBytes(client.clientId, request.protocols),
+    );
+    if (rejection !== null) {
+      reply(joinErrorResponse("", rejection.errorCode));
+      return EMPTY_RESULT;
+    }
     const group = this.groups.get(request.groupId);
     if (group === undefined || group.isReplaceable) return this.classic.join(group, client, request, reply);
     const protocol = this.managerOf(group)?.classicProtocol;
@@ -321,21 +356,29 @@ export class GroupShard implements CoordinatorShard, GroupHost {
   private *deleteExpired(): Generator<CoordinatorResult, void> {
     const limits = this.context.retention;
     if (limits === null) return;
+    this.keptOffsets.catchUp();
     const retentionMs = Math.max(this.settings.offsetsRetentionMs, limits.offsetsRetentionMs);
     let records: CoordinatorRecord[] = [];
     let groupsLeft = GROUPS_PER_SLICE;
     for (const group of this.groups.values()) {
-      if (groupsLeft-- === 0) {
-        yield resultOf(records, false);
-        records = [];
-        groupsLeft = GROUPS_PER_SLICE;
-      }
       const hasNoOffsets = expireOffsets(group, this.offsets, limits.nowMs, retentionMs, records);
       if (hasNoOffsets && group.isRemovable) {
         for (const manager of this.byType.values()) manager.onDelete?.(group.groupId);
         records.push(...group.tombstones());
       }
+      if (--groupsLeft > 0 && records.length < RECORDS_PER_SLICE) continue;
+      yield resultOf(records, false);
+      records = [];
+      groupsLeft = GROUPS_PER_SLICE;
     }
     yield resultOf(records, false);
   }
+}
+
+function groupBytes(groupId: string): number {
+  return ENTRY_BYTES.group + textSize(groupId);
+}
+
+function rejectionFor(reason: string | null): Rejection | null {
+  return reason === null ? null : new Rejection(ErrorCode.GROUP_MAX_SIZE_REACHED, reason);
 }

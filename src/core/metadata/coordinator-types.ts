@@ -1,5 +1,6 @@
 import type { NodeConfig } from "../config/node-config.js";
 import { REMOTE_METADATA_TOPIC, remoteMetadataSpec } from "../config/tiered-storage.js";
+import type { MetadataImage } from "./image.js";
 
 /** Name, size and configs of an internal topic, for CreateTopics. */
 export interface InternalTopicSpec {
@@ -97,6 +98,11 @@ export function internalTopicSpec(name: string, config: NodeConfig): InternalTop
   if (name === REMOTE_METADATA_TOPIC) return remoteMetadataSpec(config);
   const type = BY_TOPIC.get(name);
   return type === undefined ? null : { name, ...type.topicSpec(config) };
+}
+
+/** Returns the partition that stores a key's state. While the topic does not exist, it counts as having `plannedCount`. */
+export function shardIndex(type: CoordinatorType, key: string, image: MetadataImage, plannedCount = 1): number {
+  return type.partitionOf(key, image.topics.byName.get(type.topic)?.partitions.length ?? plannedCount);
 }
 
 /** Returns the absolute value of Java's String.hashCode modulo `partitionCount`. */

@@ -5,7 +5,7 @@ import { NewerReleaseError } from "../protocol/protocol-error.js";
 import { changedQuotas, clientQuotaKey } from "./client-quotas.js";
 import { ClusterDelta } from "./cluster-delta.js";
 import { KRAFT_VERSION, unknownLevel } from "./feature-levels.js";
-import { ConfigsImage, configKey, type FeaturesImage, type MetadataImage } from "./image.js";
+import { type ConfigsImage, configKey, type FeaturesImage, type MetadataImage } from "./image.js";
 import type { ClientQuotaRecord } from "./records.js";
 import { TopicsDelta } from "./topics-delta.js";
 
@@ -206,16 +206,16 @@ export class MetadataDelta {
 
   private applyConfigs(): ConfigsImage {
     if (this.configEdits.size === 0) return this.image.configs;
-    let all = this.image.configs.byResource;
+    const changes = new Map<string, ReadonlyMap<string, string>>();
     for (const [key, edits] of this.configEdits) {
-      const values = new Map(all.get(key) ?? []);
+      const values = new Map(this.image.configs.byResource.get(key) ?? []);
       for (const [name, value] of edits) {
         if (value === null) values.delete(name);
         else values.set(name, value);
       }
-      all = values.size === 0 ? all.delete(key) : all.set(key, values);
+      changes.set(key, values);
     }
-    return new ConfigsImage(all, this.image.configs.forced);
+    return this.image.configs.with(changes);
   }
 
   private setFeature(name: string, level: number): void {

@@ -152,16 +152,21 @@ export const ConfigResource = { topic: 2, broker: 4, brokerLogger: 8, clientMetr
 
 const NO_CONFIGS: ReadonlyMap<string, string> = new Map();
 
+type Resources = PersistentMap<string, ReadonlyMap<string, string>>;
+
+/** The results of `withPrefix`. They are not a field, so that images with the same contents are equal. */
+const selections = new WeakMap<ConfigsImage, Map<string, Resources>>();
+
 /** Config overrides by resource. The broker with an empty name represents the whole cluster. */
 export class ConfigsImage {
   /** Overrides by `configKey(type, name)`. Resources without overrides are omitted. */
-  readonly byResource: PersistentMap<string, ReadonlyMap<string, string>>;
+  readonly byResource: Resources;
   /** This node's `holdfast.force.configs`. Only `of` applies them, so they never reach a snapshot or the controller. */
   readonly forced: readonly ForcedConfig[];
   /** The resources that have a forced value, by key. */
   private readonly changed = new Map<string, ReadonlyMap<string, string>>();
 
-  constructor(byResource: PersistentMap<string, ReadonlyMap<string, string>>, forced: readonly ForcedConfig[] = []) {
+  constructor(byResource: Resources, forced: readonly ForcedConfig[] = []) {
     this.byResource = byResource;
     this.forced = forced;
     for (const { kind, resource, name, value } of forced) {
@@ -180,6 +185,33 @@ export class ConfigsImage {
   /** Returns the value that a forced one hides; null if there is none. */
   storedValueOf({ kind, resource, name }: ForcedConfig): string | null {
     return this.stored(ConfigResource[kind], resource).get(name) ?? null;
+  }
+
+  /**
+   * Returns the resources whose keys begin with `prefix`. Only the first call searches for them, because later images
+   * inherit the selection. It stays the same object until one of these resources changes.
+   */
+  withPrefix(prefix: string): Resources {
+    const known = selections.get(this) ?? new Map<string, Resources>();
+    const found = known.get(prefix) ?? PersistentMap.of([...this.byResource].filter(([key]) => key.startsWith(prefix)));
+    selections.set(this, known.set(prefix, found));
+    return found;
+  }
+
+  /** Returns the image in which these resources have new overrides. */
+  with(changes: ReadonlyMap<string, ReadonlyMap<string, string>>): ConfigsImage {
+    const apply = (before: Resources, prefix: string): Resources => {
+      let all = before;
+      for (const [key, values] of changes)
+        if (key.startsWith(prefix)) all = values.size === 0 ? all.delete(key) : all.set(key, values);
+      return all;
+    };
+    const next = new ConfigsImage(apply(this.byResource, ""), this.forced);
+    selections.set(
+      next,
+      new Map(Array.from(selections.get(this) ?? [], ([prefix, each]) => [prefix, apply(each, prefix)])),
+    );
+    return next;
   }
 
   stored(type: number, name: string): ReadonlyMap<string, string> {

@@ -95,8 +95,13 @@ export function readNote<K extends NoteKind>(configs: ConfigsByResource, kind: K
   return parsed.get(parts) as Notes[K];
 }
 
+export interface NoteName {
+  readonly kind: NoteKind;
+  readonly subject: string;
+}
+
 /** Returns the kinds and subjects of all notes. It visits every resource that has configs. */
-export function noteNames(configs: ConfigsByResource): { readonly kind: NoteKind; readonly subject: string }[] {
+export function noteNames(configs: Pick<ConfigsByResource, "keys">): NoteName[] {
   const names = [];
   for (const key of configs.keys()) {
     if (!key.startsWith(KEY_PREFIX)) continue;
@@ -112,18 +117,22 @@ export function readNotes<K extends NoteKind>(configs: ConfigsByResource, kind: 
   return new Map(names.map(({ subject }) => [subject, readNote(configs, kind, subject) as Notes[K]]));
 }
 
-const restoringByImage = new WeakMap<object, ReadonlyMap<Uuid, RestorePlan>>();
+const notesBySelection = new WeakMap<object, ReadonlyMap<string, unknown>>();
 
-/** Returns the unfinished restores by topic id. They are read once for each image, because every group shard needs them. */
-export function restoresIn({ configs: { byResource } }: MetadataImage): ReadonlyMap<Uuid, RestorePlan> {
-  const plans = restoringByImage.get(byResource) ?? readNotes(byResource, "restoring");
-  restoringByImage.set(byResource, plans);
-  return plans;
+/** Like `readNotes`, but visits only the notes of this kind, and only if one of them has changed. */
+export function notesIn<K extends NoteKind>({ configs }: MetadataImage, kind: K): ReadonlyMap<string, Notes[K]> {
+  const selection = configs.withPrefix(`${KEY_PREFIX}${kind}:`);
+  if (!notesBySelection.has(selection)) notesBySelection.set(selection, readNotes(selection, kind));
+  return notesBySelection.get(selection) as ReadonlyMap<string, Notes[K]>;
 }
 
-export function changesNotes({ configsChanged }: MetadataDelta): boolean {
-  for (const key of configsChanged) if (key.startsWith(KEY_PREFIX)) return true;
-  return false;
+/** Returns the unfinished restores by topic id. */
+export function restoresIn(image: MetadataImage): ReadonlyMap<Uuid, RestorePlan> {
+  return notesIn(image, "restoring");
+}
+
+export function changedNotes({ configsChanged }: MetadataDelta): NoteName[] {
+  return noteNames(configsChanged);
 }
 
 /** Returns the records that set a note, or remove it if `note` is null. They must be written as one batch. */

@@ -4,6 +4,14 @@
 import { array, bool, bytes, float64, int16, int32, int64, string, struct, uuid } from "./schema.js";
 import { UNDO_REQUEST_FIELDS, UNDO_RESPONSE_FIELDS } from "./undo-fields.js";
 
+/** Selects the groups or transactional ids of one partition of their topic. */
+const IDLE_FILTER = {
+  partition: int32("2+"),
+  prefix: string("2+"),
+  /** Time for which they must have been unused; with 0, they must only be unused now. */
+  idleMs: int64("2+"),
+};
+
 export const OWN_REQUEST_FIELDS = {
   ...UNDO_REQUEST_FIELDS,
   backup: struct("2+", { nullable: "2+", default: null, tag: 10_000 }).of({
@@ -20,10 +28,20 @@ export const OWN_REQUEST_FIELDS = {
   includeAccess: bool("2+", { tag: 10_040 }),
   /** Whether the node times a write, a sync and a read in each of its directories. */
   probeDisks: bool("2+", { tag: 10_010 }),
+  listIdleGroups: struct("2+", { nullable: "2+", default: null, tag: 10_070 }).of(IDLE_FILTER),
+  listIdleTransactions: struct("2+", { nullable: "2+", default: null, tag: 10_071 }).of(IDLE_FILTER),
+  pruneTransactions: struct("2+", { nullable: "2+", default: null, tag: 10_072 }).of(IDLE_FILTER),
 };
 
 export const OWN_RESPONSE_FIELDS = {
   ...UNDO_RESPONSE_FIELDS,
+  /** The ids that an idle filter has selected, and the number of partitions of their topic. */
+  idle: struct("2+", { nullable: "2+", default: null, tag: 10_070 }).of({
+    partitionCount: int32("2+"),
+    /** Leader of the partition. Other brokers return no ids. */
+    coordinator: int32("2+"),
+    ids: array("2+").of("string"),
+  }),
   /** The result of `probeDisks`; −1 if the probe failed. */
   diskLatencyMs: int32("2+", { default: -1, tag: 10_010 }),
   backup: struct("2+", { nullable: "2+", default: null, tag: 10_000 }).of({

@@ -1,4 +1,4 @@
-import { type Api, Apis } from "./apis.js";
+import { type Api, Apis, type RequestOf } from "./apis.js";
 import { errorMessage } from "./errors.js";
 import { type Field, type Fields, hasVersion } from "./schema.js";
 
@@ -52,6 +52,17 @@ export function errorResponse(
   code: number,
   message: string | null = errorMessage(code),
 ): object {
+  const error = { errorCode: code, errorMessage: message };
+  // These two do not mirror one array of named elements, and clients would miss the error.
+  if (api.key === Apis.AlterUserScramCredentials.key) {
+    const { deletions = [], upsertions = [] } = body as RequestOf<typeof Apis.AlterUserScramCredentials>;
+    const users = new Set([...deletions, ...upsertions].map(({ name }) => name));
+    return { results: Array.from(users, (user) => ({ user, ...error })) };
+  }
+  if (api.key === Apis.AlterClientQuotas.key) {
+    const { entries = [] } = body as RequestOf<typeof Apis.AlterClientQuotas>;
+    return { entries: entries.map(({ entity }) => ({ entity, ...error })) };
+  }
   const response = fillFields(api.response.fields, version, api.request.fields, body as Struct, { code, message });
   // In a Fetch response, the top-level error code applies to the fetch session. The partitions
   // already contain the error.

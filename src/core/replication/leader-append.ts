@@ -83,11 +83,9 @@ export function appendAsLeader(partition: Partition, batch: BatchToAppend, optio
     return reject(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER, message);
   }
   const isNewProducer = origin === "client" && batch.producerId >= 0 && !log.producers.lastEntry(batch.producerId);
+  const noRoom = isNewProducer ? manager.options.admitProducer?.() : null;
   // All clients retry after this error, and know that nothing was appended.
-  if (isNewProducer && manager.options.admitProducer?.() === false) {
-    const message = `The heap of broker ${manager.nodeId} is nearly full, so it rejects new producers.`;
-    return reject(partition, ErrorCode.NOT_ENOUGH_REPLICAS, message);
-  }
+  if (noRoom) return reject(partition, ErrorCode.NOT_ENOUGH_REPLICAS, noRoom);
   const { records, guard, checked } = batch;
   if (!admitOrHandOver(partition, log, origin === "client" ? "producer" : "coordinator", records.length))
     return reject(partition, ErrorCode.KAFKA_STORAGE_ERROR, `The disk of broker ${manager.nodeId} is nearly full.`);

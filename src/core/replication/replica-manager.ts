@@ -14,7 +14,7 @@ import {
 } from "../metadata/image.js";
 import type { MetadataPublisher } from "../metadata/loader.js";
 import { directoryOf } from "../metadata/partition.js";
-import { changesNotes, readNote } from "../metadata/undo-notes.js";
+import { changedNotes, readNote } from "../metadata/undo-notes.js";
 import type { Ports, Timer, TimerTask, TurnTask } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
 import type { Log } from "../storage/log.js";
@@ -175,7 +175,8 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   /** Applies changed configs, and returns the partitions that they affect. */
   private onConfigsChanged(delta: MetadataDelta): Partition[] {
     this.throttles.updateRates(this.image);
-    if (changesNotes(delta)) for (const each of this.partitionSet.all()) if (each.isRestoring) this.configure(each);
+    if (changedNotes(delta).length > 0)
+      for (const each of this.partitionSet.all()) if (each.isRestoring) this.configure(each);
     const affected = [...delta.configsChanged].flatMap((key) => {
       const { type, name } = parseConfigKey(key);
       if (type === ConfigResource.topic) return this.partitionSet.ofTopic(name).filter((each) => each !== undefined);

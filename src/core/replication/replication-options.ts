@@ -68,6 +68,6 @@ export interface ReplicationOptions {
   mayBeOutdated?(): boolean;
   /** Returns whether this broker is finding out if it was replaced during a stall. By default, it is not. */
   isInDoubt?(): boolean;
-  /** Returns whether the heap has room for the state of another producer. By default, it has. */
-  admitProducer?(): boolean;
+  /** Returns why the heap has no room for the state of another producer, or null. By default, it has room. */
+  admitProducer?(): string | null;
 }

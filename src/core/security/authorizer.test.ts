@@ -126,7 +126,7 @@ test("decisions stay correct when there are more resources than the cache can ho
 });
 
 test("the cache of decisions is limited by the length of the names", () => {
-  const authorizer = authorizerWith([acl({})]);
+  const authorizer = authorizerWith([acl({})], { maxCacheBytes: 12 << 20 });
   const alice = client("alice");
   for (let i = 0; i < 1000; i++) assert.ok(!authorizer.allows(alice, read, topic, `${i}`.padEnd(30_000)));
   const [[, byType]] = Reflect.get(authorizer, "decisions") as Map<string, Map<string, number>[]>;

@@ -1,4 +1,5 @@
 import { isInRange, parseAddressRange } from "../base/network-address.js";
+import { heapPart } from "../config/memory/budget.js";
 import type { NodeConfig } from "../config/node-config.js";
 import { parseSuperUsers } from "../config/security/super-users.js";
 import { ACL_WILDCARD } from "../metadata/acls.js";
@@ -15,8 +16,6 @@ const EVERY_USER = "User:*";
  * to every resource without its own ACLs.
  */
 const PROBED_NAME = "hardcode";
-/** Approximate memory of the cached decisions at which the cache is cleared. Clients choose the names. */
-const MAX_CACHE_BYTES = 12 * 1024 * 1024;
 const ENTRY_BYTES = 64;
 
 /** The client that requests an operation. */
@@ -31,6 +30,8 @@ export interface AuthorizerOptions {
   readonly superUsers: readonly string[];
   /** Value of `allow.everyone.if.no.acl.found`. */
   readonly allowEveryoneIfNoAclFound: boolean;
+  /** Approximate memory of the cached decisions at which the cache is cleared. Clients choose the names. */
+  readonly maxCacheBytes?: number;
   /**
    * Returns whether the image contains all committed ACLs. Until it does, only super users are
    * allowed, because a deny ACL could be missing.
@@ -50,6 +51,7 @@ export function createAuthorizer(
   return new StandardAuthorizer({
     superUsers: parseSuperUsers(config.text("super.users")),
     allowEveryoneIfNoAclFound: config.boolean("allow.everyone.if.no.acl.found"),
+    maxCacheBytes: heapPart("authorizer", config.memory),
     isComplete,
   });
 }
@@ -116,7 +118,7 @@ export class StandardAuthorizer implements MetadataPublisher {
     let decisions = this.decisionsFor(client);
     const known = decisions[resourceType]?.get(name);
     if (known !== undefined) return known;
-    if (this.cacheBytes >= MAX_CACHE_BYTES) {
+    if (this.cacheBytes >= (this.options.maxCacheBytes ?? Number.POSITIVE_INFINITY)) {
       this.clearCache();
       decisions = this.decisionsFor(client);
     }

@@ -1,4 +1,5 @@
 import type { ControllerChannel } from "../client/controller-channel.js";
+import { heapPart } from "../config/memory/budget.js";
 import type { NodeConfig } from "../config/node-config.js";
 import type { AuditSink, Ports } from "../ports/index.js";
 import { AuditLog } from "./audit/audit-log.js";
@@ -24,7 +25,7 @@ export class FrontServices {
   readonly streamsTopics: StreamsTopics;
   readonly producerIds: ProducerIdPool;
   readonly loggers: LogLevels;
-  readonly encodedTopics = new EncodedTopics();
+  readonly encodedTopics: EncodedTopics;
   readonly schemaChecks = new SchemaChecks();
   readonly connectedSettings = new ConnectedSettings();
   readonly quotas: ClientQuotas;
@@ -47,6 +48,7 @@ export class FrontServices {
     this.bufferedResponses = new BufferedResponses(config.memory.shares.responses, ports);
     this.topicCreation = new TopicCreation(ports, config, channel, this.metrics);
     this.streamsTopics = new StreamsTopics(ports.clock, this.topicCreation);
+    this.encodedTopics = new EncodedTopics(heapPart("topicLists", config.memory));
     this.producerIds = producerIds;
     this.loggers = loggers;
     this.stopChecks = new StopChecks(ports, config, channel);

@@ -2,9 +2,9 @@ import type { EventFeed } from "../base/events.js";
 import type { NodeConfig } from "../config/node-config.js";
 import type { AuditSink, TlsStores } from "../ports/index.js";
 import type { RequestInterceptor } from "./front/request-faults.js";
-import type { HeapMeter } from "./health/heap-guard.js";
 import type { ProcessUsage } from "./health/resource-findings.js";
 import type { LogLevelName } from "./log-levels.js";
+import type { HeapMeter } from "./state/heap-gauge.js";
 
 export interface NodeOptions {
   readonly config: NodeConfig;

@@ -27,7 +27,6 @@ import type { BrokerScope, ControllerScope, NodeScopes, ServerScope } from "./fr
 import { ServerFront } from "./front/server-front.js";
 import { FrontServices } from "./front-services.js";
 import { HANDLERS } from "./handlers/registry.js";
-import { HeapGuard } from "./health/heap-guard.js";
 import { NodeHealth, type WatchedNode } from "./health/node-health.js";
 import { LinkWatch } from "./links/link-watch.js";
 import { WrongAddresses } from "./links/wrong-addresses.js";
@@ -37,6 +36,8 @@ import type { NodeListeners } from "./node-listeners.js";
 import type { NodeOptions } from "./node-options.js";
 import { metadataLogConfig, storageConfig } from "./node-storage.js";
 import { PeerNames } from "./peer-names.js";
+import { connectSources } from "./state/sources.js";
+import { StateGuard } from "./state/state-guard.js";
 import { StorageSettings } from "./storage-settings.js";
 import { TlsStoreSettings } from "./tls-store-settings.js";
 import { withUndoWindow } from "./undo-window.js";
@@ -79,8 +80,7 @@ export interface NodeParts {
   readonly services: FrontServices;
   readonly electionCounter: ElectionCounter;
   readonly health: NodeHealth;
-  /** Null if the node has no process of its own. */
-  readonly heap: HeapGuard | null;
+  readonly state: StateGuard;
 }
 
 /** Throws StorageError. */
@@ -151,15 +151,16 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
   loader.addPublisher(new StorageSettings(config, logs));
   if (tlsStores !== null) loader.addPublisher(new TlsStoreSettings(config, tlsStores, ports.logger));
   const producerIds = new ProducerIdPool(ports, config, channel);
-  const heap = heapMeter === undefined ? null : new HeapGuard(ports, heapMeter, () => countProducers(logs));
+  const state = new StateGuard(ports, config.nodeId, heapMeter ?? config.memory.shares.heap);
   let broker: BrokerService | null = null;
   if (config.isBroker) {
     const parts = { config, clusterId, events, incarnationId, logs, loader, raft, diskWatch, channel, producerIds };
     const createInternalTopic: CreateTopic = (name, configs) =>
       scope.services.topicCreation.createInternal(name, configs);
-    broker = new BrokerService(portsToBrokers(ports, config), { ...parts, links, heap, createInternalTopic }, node);
+    broker = new BrokerService(portsToBrokers(ports, config), { ...parts, links, state, createInternalTopic }, node);
     loader.addPublisher(broker);
   }
+  connectSources(state, { nodeId: config.nodeId, loader, logs, broker });
   loader.addPublisher(new MetadataEvents(events, { nodeId: config.nodeId, incarnationId }));
   const electionCounter = new ElectionCounter(
     raft,
@@ -169,7 +170,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
   let controllerService: ControllerService | null = null;
   if (config.isController) {
     const controllerListeners = (): ListenerConfig[] => listeners.controllerListeners();
-    const parts = { config, clusterId, events, incarnationId, bootstrap, controllerListeners };
+    const parts = { config, clusterId, events, incarnationId, bootstrap, controllerListeners, state };
     controllerService = new ControllerService(ports, parts, raft, loader, channel);
     loader.addPublisher(controllerService);
   }
@@ -183,7 +184,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
     wrongAddresses,
     tlsStores,
     processUsage,
-    heap,
+    state,
     clients: services.connectedSettings,
   };
   const health = new NodeHealth(ports.clock, node, sources);
@@ -202,6 +203,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
     tlsStores,
     raft,
     health,
+    state,
     diskWatch,
     links,
     channel,
@@ -232,14 +234,8 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
     services,
     electionCounter,
     health,
-    heap,
+    state,
   };
-}
-
-function countProducers(logs: LogManager): number {
-  let count = 0;
-  for (const log of logs.logs()) count += log.producers.size;
-  return count;
 }
 
 /** Adds the parts of each role to `server`. The scopes are one object, so shared code stays monomorphic. */

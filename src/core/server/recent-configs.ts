@@ -35,7 +35,10 @@ function entriesOf({ configs }: MetadataImage, keys: readonly string[]): string[
     const kind = RESOURCE_KINDS.find((each) => ConfigResource[each] === type);
     if (kind === undefined) return [];
     return Array.from(configs.of(type, resource), ([name, value]) =>
-      formatConfigEntry({ kind, resource, name, value }).slice(0, MAX_ENTRY_LENGTH),
+      formatConfigEntry({ kind, resource: resource.slice(0, MAX_ENTRY_LENGTH), name, value }).slice(
+        0,
+        MAX_ENTRY_LENGTH,
+      ),
     );
   });
 }

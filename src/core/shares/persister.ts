@@ -1,6 +1,6 @@
 import { awakeMs } from "../base/awake-time.js";
 import { areCurrent, leadershipsOf } from "../coordinator/leaderships.js";
-import { GROUP_COORDINATOR, SHARE_COORDINATOR } from "../metadata/coordinator-types.js";
+import { GROUP_COORDINATOR, SHARE_COORDINATOR, shardIndex } from "../metadata/coordinator-types.js";
 import { NO_LEADER } from "../metadata/image.js";
 import type { Ports, Timer, TurnTask } from "../ports/index.js";
 import { Apis } from "../protocol/apis.js";
@@ -84,17 +84,13 @@ export class Persister implements StateStore, TurnTask {
       return;
     }
     const deadlineMs = awakeMs(this.ports) + GIVE_UP_MS;
-    const authority = operation.kind === "delete" ? this.coordinatorOf(key.groupId) : [];
+    const { image } = this.coordinator;
+    const shards = operation.kind === "delete" ? [shardIndex(GROUP_COORDINATOR, key.groupId, image)] : [];
+    const authority = leadershipsOf(image, GROUP_COORDINATOR.topic, shards);
     const call = { key, operation, callbacks: [done], authority, deadlineMs, retryMs: FIRST_RETRY_MS };
     if (queue.push(call) > 1) return;
     this.queues.set(id, queue);
     this.sendSoon(call);
-  }
-
-  private coordinatorOf(groupId: string): Leadership[] {
-    const { image } = this.coordinator;
-    const count = image.topics.byName.get(GROUP_COORDINATOR.topic)?.partitions.length ?? 1;
-    return leadershipsOf(image, GROUP_COORDINATOR.topic, [GROUP_COORDINATOR.partitionOf(groupId, count)]);
   }
 
   /** Abandons all operations, because their clients' connections close with the broker. */

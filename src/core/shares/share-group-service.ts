@@ -1,6 +1,7 @@
 import { type Uuid, ZERO_UUID } from "../base/uuid.js";
 import { type CoordinatorResult, EMPTY_RESULT, resultOf } from "../coordinator/coordinator-result.js";
 import type { GroupCoordinator } from "../groups/group-coordinator.js";
+import type { GroupHost } from "../groups/group-manager.js";
 import type { GroupClient, Reply } from "../groups/group-request.js";
 import { Rejection } from "../groups/modern/rejection.js";
 import { ShareGroup } from "../groups/share/group.js";
@@ -99,7 +100,10 @@ export class ShareGroupService {
     this.decideIfEmpty(
       groupId,
       true,
-      (group) => planAlteration(group, requested, this.metadata.image.topics),
+      (group, host) => {
+        const plan = planAlteration(group, requested, this.metadata.image.topics);
+        return host.admitGroup(groupId, group.addedBytes(plan.topics)) ?? plan;
+      },
       (initialization) => {
         this.initialize(groupId, initialization, true, (errors) => {
           const byName = new Map(
@@ -231,7 +235,7 @@ export class ShareGroupService {
   private decideIfEmpty<Plan extends { readonly result: CoordinatorResult }>(
     groupId: string,
     creates: boolean,
-    plan: (group: ShareGroup) => Plan,
+    plan: (group: ShareGroup, host: GroupHost) => Plan | Rejection,
     onCommitted: (plan: Plan) => void,
     onRejected: (rejection: Rejection) => void,
   ): void {
@@ -239,16 +243,16 @@ export class ShareGroupService {
       onRejected(rejectionOf(ErrorCode.INVALID_GROUP_ID));
       return;
     }
-    const decide = (manager: ShareGroups): Plan | Rejection => {
-      const group = manager.find(groupId, creates);
+    const decide = (host: GroupHost): Plan | Rejection => {
+      const group = host.manager(ShareGroups).find(groupId, creates);
       if (group instanceof Rejection) return group;
-      return group.isEmpty ? plan(group) : new Rejection(ErrorCode.NON_EMPTY_GROUP, "The group is not empty.");
+      return group.isEmpty ? plan(group, host) : new Rejection(ErrorCode.NON_EMPTY_GROUP, "The group is not empty.");
     };
     let decided: Plan | Rejection;
     this.groups.write(
       groupId,
       (shard) => {
-        decided = decide(shard.manager(ShareGroups));
+        decided = decide(shard);
         return decided instanceof Rejection ? EMPTY_RESULT : decided.result;
       },
       () => (decided instanceof Rejection ? onRejected(decided) : onCommitted(decided)),

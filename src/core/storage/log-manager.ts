@@ -160,7 +160,7 @@ export class LogManager implements CheckpointerOwner {
 
   /** The records that this broker has set aside, oldest first. */
   get setAsideData(): readonly RetainedCopy[] {
-    return this.context.retained.list().filter((copy) => hasSetAsideRecords(copy) && copy.kind !== "unassigned");
+    return this.context.retained.list((copy) => hasSetAsideRecords(copy) && copy.kind !== "unassigned");
   }
 
   /**
@@ -268,7 +268,9 @@ export class LogManager implements CheckpointerOwner {
 
   /** Applies configs that changed while the broker is running. */
   reconfigure(changes: DynamicStorageConfig): void {
+    const { producerIdExpirationMs } = this.config;
     this.context.config = { ...this.config, ...changes };
+    if (this.config.producerIdExpirationMs < producerIdExpirationMs) this.retention.producerExpiry.hasten();
     this.updateCordoned();
     this.cleaner.onReconfigured();
   }

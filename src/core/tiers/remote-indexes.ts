@@ -1,11 +1,11 @@
 import type { Task } from "../base/tasks.js";
+import { heapPart } from "../config/memory/budget.js";
 import { REMOTE_INDEXES, type RemoteIndex } from "../ports/remote-store.js";
 import type { RemoteSegment } from "./remote-segments.js";
 import { inStore, TierError } from "./store-tasks.js";
 import type { TierContext } from "./tier-context.js";
 
 /** Memory for indexes, in bytes. The offset index of a 1 GiB segment has up to 2 MiB. */
-const CACHE_BYTES = 16777216;
 /** Approximate memory of an entry without its contents, in bytes. */
 const ENTRY_BYTES = 256;
 
@@ -38,7 +38,7 @@ export class RemoteIndexCache {
     this.entries.set(key, contents);
     this.bytes += ENTRY_BYTES + (contents?.length ?? 0);
     for (const oldest of this.entries.keys()) {
-      if (this.bytes <= CACHE_BYTES) break;
+      if (this.bytes <= heapPart("remoteIndexes", this.context.host.replicas.options.config.memory)) break;
       this.remove(oldest);
     }
     return contents;

@@ -2,10 +2,10 @@ import type { EventFeed } from "../base/events.js";
 import { parseSkippedRecords, SKIP_RECORDS } from "../config/emergency/skipped-records.js";
 import type { NodeConfig } from "../config/node-config.js";
 import type { Coordinator } from "../coordinator/coordinator.js";
-import { EMPTY_RESULT } from "../coordinator/coordinator-result.js";
+import { EMPTY_RESULT, resultOf } from "../coordinator/coordinator-result.js";
 import { CoordinatorRuntime } from "../coordinator/runtime.js";
 import type { ShardOperation } from "../coordinator/shard.js";
-import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
+import { shardIndex, TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
 import type { MetadataDelta } from "../metadata/delta.js";
 import { TRANSACTION_VERSION } from "../metadata/feature-levels.js";
 import type { MetadataImage } from "../metadata/image.js";
@@ -27,7 +27,7 @@ import {
   type ProducerIdentity,
   verificationError,
 } from "./rules.js";
-import type { PartitionSets, Transaction } from "./transaction.js";
+import { type PartitionSets, type Transaction, transactionTombstone } from "./transaction.js";
 import { type TransactionSettings, transactionSettings } from "./transaction-settings.js";
 import { type TransactionHost, TransactionShard } from "./transaction-shard.js";
 
@@ -127,11 +127,7 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
 
   /** Returns the `__transaction_state` partition for a transactional id. */
   partitionFor(transactionalId: string): number {
-    const topic = this.image.topics.byName.get(TRANSACTION_COORDINATOR.topic);
-    return TRANSACTION_COORDINATOR.partitionOf(
-      transactionalId,
-      topic?.partitions.length ?? this.settings.topicPartitions,
-    );
+    return shardIndex(TRANSACTION_COORDINATOR, transactionalId, this.image, this.settings.topicPartitions);
   }
 
   initProducerId(
@@ -282,6 +278,15 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
    */
   expireNow(): boolean {
     return this.runtime.runCheck((shard) => shard.expireNow());
+  }
+
+  /** Deletes transactional ids of one shard, which must be unused. Replies with an ErrorCode. */
+  deleteIds(partition: number, ids: readonly string[], reply: (errorCode: number) => void): void {
+    this.runtime.write(partition, {
+      decide: () => resultOf(ids.map(transactionTombstone), false),
+      onCommitted: () => reply(ErrorCode.NONE),
+      onFailed: (error) => reply(error),
+    });
   }
 
   schedule(delayMs: number, task: TimerTask): { cancel(): void } {

@@ -48,7 +48,7 @@ export interface TransactionHost {
  */
 export class TransactionShard implements CoordinatorShard, TurnTask {
   readonly transactions = new Map<string, Transaction>();
-  private readonly context: ShardContext;
+  readonly context: ShardContext;
   private readonly host: TransactionHost;
   private readonly endings = new Map<string, Ending>();
   /** Callbacks of requests that are waiting for a transaction to end, by transactional id. */
@@ -310,12 +310,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
     const limits = this.context.retention;
     if (limits === null) return resultOf([], false);
     const dueMs = limits.nowMs - Math.max(this.host.settings.idExpirationMs, limits.transactionalIdExpirationMs);
-    const unused = [...this.transactions.values()].filter(
-      (transaction) =>
-        (transaction.fields.state === "Empty" || transaction.isComplete) &&
-        !transaction.isInitializing &&
-        transaction.fields.updatedMs <= dueMs,
-    );
+    const unused = [...this.transactions.values()].filter((transaction) => transaction.isUnusedSince(dueMs));
     return resultOf(
       unused.map(({ id }) => transactionTombstone(id)),
       false,

@@ -1,3 +1,4 @@
+import { ENTRY_BYTES, textSize } from "../config/memory/state-kinds.js";
 import { type CoordinatorRecord, record, tombstone } from "../coordinator/coordinator-result.js";
 import { ProtocolError } from "../protocol/protocol-error.js";
 import type { TransactionLogValue } from "../protocol/transaction-records/00-transaction-log.js";
@@ -97,6 +98,13 @@ export class Transaction {
     return state === "CompleteCommit" || state === "CompleteAbort";
   }
 
+  /** Returns whether the id has no open transaction, and has not changed after `sinceMs`. */
+  isUnusedSince(sinceMs: number): boolean {
+    return (
+      (this.fields.state === "Empty" || this.isComplete) && !this.isInitializing && this.fields.updatedMs <= sinceMs
+    );
+  }
+
   has(topic: string, partition: number): boolean {
     return this.fields.partitions.get(topic)?.has(partition) ?? false;
   }
@@ -122,6 +130,11 @@ export function transactionRecord(id: string, fields: TransactionFields, level: 
   const { previousProducerId, nextProducerId, clientVersion } = fields;
   const tagged = { previousProducerId, nextProducerId, clientTransactionVersion: clientVersion };
   return record(TransactionLog, { transactionalId: id }, 1, { ...value, ...tagged });
+}
+
+/** Returns the memory of a transactional id, in bytes. */
+export function transactionBytes(id: string): number {
+  return ENTRY_BYTES.transactionalId + textSize(id);
 }
 
 export function transactionTombstone(id: string): CoordinatorRecord {

@@ -5,7 +5,7 @@ import { type OffsetRange, subtractRanges } from "../base/offset-ranges.js";
 import { type Uuid, uuidToBytes } from "../base/uuid.js";
 import { ConfigResource, type MetadataImage } from "../metadata/image.js";
 import { PROTECTED } from "../metadata/protection.js";
-import { type DeletedTopic, type FinalState, readNote, readNotes } from "../metadata/undo-notes.js";
+import { type DeletedTopic, type FinalState, notesIn, readNote } from "../metadata/undo-notes.js";
 import type { UndoResponse } from "./context.js";
 import type { MissingRecords } from "./missing.js";
 
@@ -63,7 +63,7 @@ const KEEPS_ALL = { "retention.ms": "-1", "retention.bytes": "-1", "cleanup.poli
 export function catalogue(image: MetadataImage, { copies, lacking, missingBrokers }: Reports): Entry[] {
   const keyOf = ({ topicId, kind }: LackReport): string => `${topicId} ${kind}`;
   const [grouped, lacks] = [groupBy(copies, keyOf), groupBy(lacking, keyOf)];
-  const entries = [...readNotes(image.configs.byResource, "deleted")]
+  const entries = [...notesIn(image, "deleted")]
     .filter(([topicId]) => !image.topics.byId.has(topicId))
     // A deleted topic's note outlasts copies that have given way.
     .filter(([topicId]) => missingBrokers.length > 0 || grouped.has(`${topicId} deleted`))

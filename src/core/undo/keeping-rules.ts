@@ -9,8 +9,8 @@ import {
   type Deed,
   defaultsSubject,
   LIMIT_CONFIGS,
+  notesIn,
   readNote,
-  readNotes,
   restoresIn,
   UNDO_WINDOW,
 } from "../metadata/undo-notes.js";
@@ -88,10 +88,10 @@ export class NotedRules implements KeepingRules {
 
   /** Returns the topic of a copy that has only its name. A live one comes first, because it may need the copy. */
   private idByName({ topic, purgedMs }: StoredCopy): Uuid {
-    const { configs, topics } = this.source.image;
+    const { image } = this.source;
     const later = (kind: "deleted" | "purged"): Uuid | undefined =>
-      [...readNotes(configs.byResource, kind)].find(([, note]) => note.topic === topic && note.timeMs > purgedMs)?.[0];
-    return topics.byName.get(topic)?.id ?? later("purged") ?? later("deleted") ?? ZERO_UUID;
+      [...notesIn(image, kind)].find(([, note]) => note.topic === topic && note.timeMs > purgedMs)?.[0];
+    return image.topics.byName.get(topic)?.id ?? later("purged") ?? later("deleted") ?? ZERO_UUID;
   }
 
   private standingOf(topicId: Uuid, index: number): TopicStanding {

@@ -1,5 +1,5 @@
 import type { Uuid } from "../base/uuid.js";
-import { type DeletedTopic, outcomeSubject, readNote, readNotes } from "../metadata/undo-notes.js";
+import { type DeletedTopic, outcomeSubject, readNote } from "../metadata/undo-notes.js";
 import type { TransactionFields } from "../transactions/transaction.js";
 import type { UndoContext, UndoRequest } from "./context.js";
 import { UndoError } from "./errors.js";
@@ -14,7 +14,9 @@ const RETRY_MS = 500;
  */
 export class LateOutcomes {
   private readonly context: UndoContext;
-  private deleted = new Map<Uuid, DeletedTopic>();
+  private readonly deleted = new Map<Uuid, DeletedTopic>();
+  /** The same notes by the name of their topic, because the end of every transaction looks for them. */
+  private readonly byName = new Map<string, Map<Uuid, DeletedTopic>>();
   /** The topic ids of the outcomes that are not noted yet, by subject. */
   private readonly pending = new Map<string, Uuid>();
 
@@ -22,13 +24,25 @@ export class LateOutcomes {
     this.context = context;
   }
 
-  onNotesChanged(): void {
-    this.deleted = readNotes(this.context.notes, "deleted");
+  /** Called when the note of a deleted topic may have appeared or ended. */
+  onNoteChanged(topicId: Uuid): void {
+    const note = readNote(this.context.notes, "deleted", topicId);
+    const topic = (note ?? this.deleted.get(topicId))?.topic;
+    if (topic === undefined) return;
+    const namesakes = this.byName.get(topic) ?? new Map<Uuid, DeletedTopic>();
+    for (const notes of [this.deleted, namesakes]) {
+      if (note === null) notes.delete(topicId);
+      else notes.set(topicId, note);
+    }
+    if (namesakes.size === 0) this.byName.delete(topic);
+    else this.byName.set(topic, namesakes);
   }
 
   /** Called with a transaction whose commit or abort is durable. */
   onDecided(fields: TransactionFields): void {
-    for (const [topicId, note] of this.deleted) {
+    if (this.deleted.size === 0) return;
+    const notes = [...fields.partitions.keys()].flatMap((topic) => [...(this.byName.get(topic) ?? [])]);
+    for (const [topicId, note] of notes) {
       const { producerId, producerEpoch: markerEpoch, clientVersion, state } = fields;
       if (!this.lacksOutcome(topicId, note, fields) || this.pending.has(outcomeSubject(topicId, producerId))) continue;
       const recordEpoch = clientVersion >= 2 ? markerEpoch - 1 : markerEpoch;

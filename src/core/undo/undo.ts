@@ -7,7 +7,7 @@ import type { GroupCoordinator } from "../groups/group-coordinator.js";
 import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
 import type { MetadataDelta } from "../metadata/delta.js";
 import { ConfigResource, configKey } from "../metadata/image.js";
-import { changesNotes, readNote } from "../metadata/undo-notes.js";
+import { changedNotes, notesIn, readNote } from "../metadata/undo-notes.js";
 import type { Ports, Work } from "../ports/index.js";
 import { errorName } from "../protocol/errors.js";
 import type { Partition } from "../replication/partition.js";
@@ -66,7 +66,7 @@ export class Undo implements Coordinator {
   }
 
   start(): void {
-    this.outcomes.onNotesChanged();
+    for (const topicId of notesIn(this.context.image, "deleted").keys()) this.outcomes.onNoteChanged(topicId);
     this.applyRules();
   }
 
@@ -77,15 +77,16 @@ export class Undo implements Coordinator {
   onMetadata(delta: MetadataDelta): void {
     const { context } = this;
     context.onBrokersChanged(delta.brokersChanged);
-    const hasNewNotes = changesNotes(delta);
-    if (hasNewNotes) this.outcomes.onNotesChanged();
-    if (hasNewNotes || delta.configsChanged.has(CLUSTER) || delta.topics.deleted.size > 0) this.applyRules();
+    const topicIds = new Set([...changedNotes(delta).map(({ subject }) => subject), ...delta.topics.deleted.keys()]);
+    for (const topicId of topicIds) this.outcomes.onNoteChanged(topicId);
+    if (delta.configsChanged.has(CLUSTER)) this.applyRules();
+    else if (topicIds.size > 0) this.applyRules(topicIds);
   }
 
   /** The changes may first turn logs into copies. */
-  private applyRules(): void {
+  private applyRules(topicIds?: ReadonlySet<Uuid>): void {
     const { replicas } = this.parts;
-    replicas.whenMetadataApplied(() => replicas.options.logs.context.retained.applyRules());
+    replicas.whenMetadataApplied(() => replicas.options.logs.context.retained.applyRules(topicIds));
   }
 
   /** Starts a restore, or returns the one that `attempt` has started. */

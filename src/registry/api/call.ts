@@ -33,6 +33,8 @@ export interface RoutedRequest {
 export interface Environment {
   readonly ports: Pick<Ports, "patterns" | "random">;
   readonly clusterId: string;
+  /** Memory that one response may take; unlimited by default. */
+  readonly maxResponseBytes?: number;
 }
 
 /** One attempt to handle a request. A handler changes nothing itself, but adds to `records`. */

@@ -56,15 +56,16 @@ export function* listSchemas(call: Call): Task<string> {
     .page(versions, MAX_LISTED_SCHEMAS)
     .map((each) => ({ ...each, aliases: aliases.get(each.subject) }));
   const texts: string[] = [];
+  const maxLength = Math.min(MAX_LIST_LENGTH, call.environment.maxResponseBytes ?? MAX_LIST_LENGTH);
   let length = 0;
   for (const each of listed) {
     yield* giveWay();
     const text = JSON.stringify(each);
     length += text.length;
-    if (length > MAX_LIST_LENGTH)
+    if (length > maxLength)
       throw new RegistryError(
         Code.badRequest,
-        `The list has more than ${MAX_LIST_LENGTH} characters. Request it in parts, with offset and limit=${texts.length}.`,
+        `The list has more than ${maxLength} characters. Request it in parts, with offset and limit=${texts.length}.`,
       );
     texts.push(text);
   }

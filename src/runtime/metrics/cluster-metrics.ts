@@ -6,7 +6,7 @@ import type { Tiers } from "../../core/tiers/tiers.js";
 import type { Exposition } from "./exposition.js";
 import { chooseGroups } from "./group-choice.js";
 import { exposeMembers, exposeOffsets, fetchCommittedOffsets, findEnds } from "./group-metrics.js";
-import { exposeShares } from "./share-metrics.js";
+import { describeShareGroups, exposeShares } from "./share-metrics.js";
 import { exposeTiers } from "./tier-metrics.js";
 
 // Metric names match those of kafka_exporter. Each broker reports only the partitions that it leads
@@ -22,7 +22,7 @@ export async function exposeCluster(
   into: Exposition,
   expose: (steps: Iterable<void>) => Promise<void>,
 ): Promise<void> {
-  const { image, replicas, groups } = node;
+  const { image, replicas, groups, shares } = node;
   if (image === null || replicas === null) return;
   const { chosen, omitted } = await chooseGroups(groups?.shards() ?? [], node.config.memory);
   // Read committed offsets before end offsets, so that a committed offset never exceeds its end
@@ -31,11 +31,16 @@ export async function exposeCluster(
   exposeBrokers(image, into);
   await expose(exposePartitions(image, replicas, into));
   if (replicas.tiers !== null) await expose(exposeTiers(replicas.tiers as Tiers, into));
-  if (groups === null) return;
+  if (groups === null || shares === null) return;
   await expose(exposeOffsets(fetched, await findEnds(replicas, node.config, ports, fetched), into));
   await expose(exposeMembers(groups, fetched, into));
-  into.gauge("holdfast_metrics_omitted_groups", "Groups that have no series, because there are too many.", omitted);
-  if (node.shares !== null) await exposeShares(node.shares, chosen, ports.timers, into);
+  const { described, skipped } = await describeShareGroups(shares, chosen, ports.timers);
+  into.gauge(
+    "holdfast_metrics_omitted_groups",
+    "Groups that have no series, because there are too many.",
+    omitted + skipped,
+  );
+  await expose(exposeShares(shares, described, node.config.memory, into));
 }
 
 function exposeBrokers(image: MetadataImage, into: Exposition): void {

@@ -2,6 +2,7 @@ import { heapPart, type MemoryBudget } from "../../core/config/memory/budget.js"
 import type { Group } from "../../core/groups/group.js";
 import type { GroupShard } from "../../core/groups/group-shard.js";
 import { ShareGroup } from "../../core/groups/share/group.js";
+import type { SharePartition } from "../../core/shares/share-partition.js";
 import { forEachInSlices } from "./slices.js";
 
 /** Approximate memory that a scrape needs for a group, topic or partition, apart from the names in its two series. */
@@ -33,6 +34,21 @@ export async function chooseGroups(
   return { chosen, omitted: candidates.length - chosen.length };
 }
 
+/** Returns the share partitions with the most records in flight whose series fit into a quarter of a scrape's memory. */
+export function chooseSharePartitions(all: readonly SharePartition[], budget: MemoryBudget): SharePartition[] {
+  let freeBytes = heapPart("scrape", budget) / 4;
+  return all
+    .toSorted((a, b) => recordsInFlight(b) - recordsInFlight(a))
+    .filter(({ key, partition }) => {
+      freeBytes -= (ENTRY_BYTES + NAME_COPIES * (key.groupId.length + partition.topic.length)) / 2;
+      return freeBytes >= 0;
+    });
+}
+
+export function recordsInFlight({ records }: SharePartition): number {
+  return records === null ? 0 : records.endOffset - records.startOffset;
+}
+
 function* candidatesIn(shards: readonly (GroupShard | null)[]): Iterable<Candidate> {
   for (const shard of shards)
     if (shard !== null) for (const group of [...shard.groups.values()]) yield weigh(group, shard);
@@ -45,7 +61,7 @@ function weigh(group: Group, { offsets }: GroupShard): Candidate {
   let activeMs = group.members.size > 0 ? Number.MAX_SAFE_INTEGER : 0;
   for (const [topic, partitions] of offsets.committed.topicsOf(group.groupId) ?? []) {
     bytes += bytesOf(topic, partitions.size);
-    for (const { commitTimestampMs } of partitions.values()) activeMs = Math.max(activeMs, commitTimestampMs);
+    activeMs = Math.max(activeMs, partitions.latest().commitTimestampMs);
   }
   if (group instanceof ShareGroup)
     for (const { topicName, partitions } of group.stateTopics.initialized.values())

@@ -3,7 +3,7 @@ import type { HoldfastNode } from "../../core/server/node.js";
 import type { Exposition } from "./exposition.js";
 
 /** Adds the findings of the health model, on which the alerts are based. */
-export function exposeHealth({ health, parts }: HoldfastNode, into: Exposition): void {
+export function exposeHealth({ health }: HoldfastNode, into: Exposition): void {
   if (health === null) return;
   const findings = [...health.findings(), ...health.clusterFindings()];
   into.family("holdfast_health", "gauge", "1 for each cause that this node reports, with the node at fault.");
@@ -26,15 +26,5 @@ export function exposeHealth({ health, parts }: HoldfastNode, into: Exposition):
     "holdfast_backup_age_seconds",
     "Age of the last complete backup, or -1 if none has been reported.",
     backupAgeMs === null ? -1 : backupAgeMs / 1000,
-  );
-  const heap = parts?.heap ?? null;
-  if (heap === null) return;
-  const { used, limit } = heap.update();
-  into.gauge("holdfast_heap_limit_bytes", "The heap's share of the memory, or V8's limit if that is lower.", limit);
-  into.gauge("holdfast_heap_live_bytes", "Estimate of the heap in use, without garbage.", used);
-  into.counter(
-    "holdfast_heap_rejections_total",
-    "Batches and transactional ids of new producers that were rejected because the heap is nearly full.",
-    heap.rejections,
   );
 }

@@ -1,14 +1,23 @@
 import { MEMORY_SHARES, type MemoryShares } from "../../core/config/memory/budget.js";
+import { STATE_KINDS } from "../../core/config/memory/state-kinds.js";
 import type { HoldfastNode } from "../../core/server/node.js";
+import type { StateGuard } from "../../core/server/state/state-guard.js";
 import type { NodePorts } from "../process/ports.js";
 import type { Exposition } from "./exposition.js";
 
 /** Adds the memory budget, and how much of each share is in use. */
 export function exposeMemory({ config, parts }: HoldfastNode, ports: NodePorts, into: Exposition): void {
   // Brokers in a test's process share its memory.
-  if (!parts?.heap) return;
+  if (!parts?.state.heap) return;
   const { front, logs } = parts;
-  const heap = parts.heap.update();
+  exposeState(parts.state, into);
+  const heap = parts.state.heap.usage;
+  into.gauge(
+    "holdfast_heap_limit_bytes",
+    "The heap's share of the memory, or V8's limit if that is lower.",
+    heap.limit,
+  );
+  into.gauge("holdfast_heap_live_bytes", "Estimate of the heap in use, without garbage.", heap.used);
   const sizes: MemoryShares = { ...config.memory.shares, heap: heap.limit };
   const used: MemoryShares = {
     heap: heap.used,
@@ -28,4 +37,24 @@ export function exposeMemory({ config, parts }: HoldfastNode, ports: NodePorts, 
   into.family("holdfast_memory_waiting_requests", "gauge", "Requests that wait for room in a share.");
   into.sample(front.memory.waitingCount, { share: "requests" });
   into.sample(front.bufferedResponses.waiting.size, { share: "responses" });
+}
+
+function exposeState(state: StateGuard, into: Exposition): void {
+  const { accounts } = state;
+  state.refresh();
+  into.family("holdfast_state_bytes", "gauge", "Memory of a kind of state, including what the node may take over.");
+  for (const kind of STATE_KINDS) into.sample(Math.round(accounts[kind].bytes), { kind });
+  into.family("holdfast_state_limit_bytes", "gauge", "Memory that a kind of state may take beside the other kinds.");
+  for (const kind of STATE_KINDS) into.sample(Math.round(state.limitOf(kind)), { kind });
+  into.family(
+    "holdfast_state_rejections_total",
+    "counter",
+    "Requests that were rejected because their kind of state is full.",
+  );
+  for (const kind of STATE_KINDS) into.sample(accounts[kind].rejections, { kind });
+  into.counter(
+    "holdfast_heap_rejections_total",
+    "Batches and transactional ids of new producers that were rejected because the heap is nearly full.",
+    accounts.producers.rejections + accounts.transactions.rejections,
+  );
 }

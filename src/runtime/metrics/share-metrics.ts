@@ -1,3 +1,4 @@
+import type { MemoryBudget } from "../../core/config/memory/budget.js";
 import type { Group } from "../../core/groups/group.js";
 import { ShareGroup } from "../../core/groups/share/group.js";
 import type { Timers } from "../../core/ports/index.js";
@@ -5,18 +6,44 @@ import { AcknowledgeType } from "../../core/shares/acknowledgements.js";
 import type { DescribedTopic } from "../../core/shares/share-offsets.js";
 import type { Shares } from "../../core/shares/shares.js";
 import type { Exposition } from "./exposition.js";
-import { forEachInSlices } from "./slices.js";
+import { chooseSharePartitions, recordsInFlight } from "./group-choice.js";
 
 /** Maximum time to wait for share coordinators and leaders during a scrape, in ms. */
 const RESPONSE_TIMEOUT_MS = 1_000;
+/** Number of groups whose state is requested at a time. */
+const GROUPS_PER_ROUND = 50;
 
-/** Adds the metrics about the share partitions that this broker leads, and the share groups among `groups`. */
-export async function exposeShares(
+interface DescribedGroup {
+  readonly sharegroup: string;
+  /** Null if there was no response in time. */
+  readonly topics: readonly DescribedTopic[] | null;
+}
+
+/** Returns the progress of the share groups among `groups`. The scrape of a sick cluster must not wait for all of them. */
+export async function describeShareGroups(
   shares: Shares,
   groups: readonly Group[],
   timers: Timers,
+): Promise<{ described: DescribedGroup[]; skipped: number }> {
+  const wanted = groups.filter((group) => group instanceof ShareGroup);
+  const described: DescribedGroup[] = [];
+  for (let at = 0; at < wanted.length; at += GROUPS_PER_ROUND) {
+    const round = await Promise.all(
+      wanted.slice(at, at + GROUPS_PER_ROUND).map((group) => describe(shares, group, timers)),
+    );
+    described.push(...round);
+    if (round.some(({ topics }) => topics === null)) break;
+  }
+  return { described, skipped: wanted.length - described.length };
+}
+
+/** Adds the metrics about the share partitions that this broker leads, and the lag of the described groups. */
+export function* exposeShares(
+  shares: Shares,
+  described: readonly DescribedGroup[],
+  budget: MemoryBudget,
   into: Exposition,
-): Promise<void> {
+): Iterable<void> {
   const { leader } = shares;
   into.gauge("holdfast_share_sessions", "Share sessions on this broker.", leader.sessionCount);
   into.family(
@@ -35,26 +62,32 @@ export async function exposeShares(
     "gauge",
     "Records from the oldest unfinished one to the newest delivered one.",
   );
-  for (const { key, partition, records } of leader.sharePartitions()) {
-    const labels = { sharegroup: key.groupId, topic: partition.topic, partition: partition.index };
-    if (records !== null) into.sample(records.endOffset - records.startOffset, labels);
+  const loaded = leader.sharePartitions().filter(({ records }) => records !== null);
+  const chosen = chooseSharePartitions(loaded, budget);
+  for (const share of chosen) {
+    const { topic, index: partition } = share.partition;
+    into.sample(recordsInFlight(share), { sharegroup: share.key.groupId, topic, partition });
+    yield;
   }
-
-  const pending: ReturnType<typeof describe>[] = [];
-  await forEachInSlices(groups, (group) => {
-    if (group instanceof ShareGroup) pending.push(describe(shares, group, timers));
-  });
-  const described = await Promise.all(pending);
+  into.gauge(
+    "holdfast_metrics_omitted_share_partitions",
+    "Share partitions that have no series, because there are too many.",
+    loaded.length - chosen.length,
+  );
   into.family("holdfast_share_lag", "gauge", "Records that the share group has not finished.");
-  for (const { sharegroup, topics } of described)
-    for (const { topicName: topic = "", partitions = [] } of topics)
+  for (const { sharegroup, topics } of described) {
+    for (const { topicName: topic = "", partitions = [] } of topics ?? [])
       for (const { partitionIndex: partition = 0, lag = -1 } of partitions)
         if (lag >= 0) into.sample(lag, { sharegroup, topic, partition });
+    yield;
+  }
 }
 
-function describe({ offsets }: Shares, { groupId, stateTopics }: ShareGroup, timers: Timers) {
-  return new Promise<{ sharegroup: string; topics: readonly DescribedTopic[] }>((resolve) => {
-    const timer = timers.schedule(RESPONSE_TIMEOUT_MS, { onTimer: () => resolve({ sharegroup: groupId, topics: [] }) });
+function describe({ offsets }: Shares, { groupId, stateTopics }: ShareGroup, timers: Timers): Promise<DescribedGroup> {
+  return new Promise((resolve) => {
+    const timer = timers.schedule(RESPONSE_TIMEOUT_MS, {
+      onTimer: () => resolve({ sharegroup: groupId, topics: null }),
+    });
     offsets.describe(groupId, [...stateTopics.initialized.values()], (topics) => {
       timer.cancel();
       resolve({ sharegroup: groupId, topics });

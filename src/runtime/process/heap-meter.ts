@@ -1,4 +1,4 @@
-import type { HeapMeter } from "../../core/server/health/heap-guard.js";
+import type { HeapMeter } from "../../core/server/state/heap-gauge.js";
 
 const MB = 2 ** 20;
 /** Unless a flag sets the limit, the young generation has at most this share of it, and at most this size. */
@@ -15,7 +15,15 @@ const collections = new FinalizationRegistry<() => void>((listener) => {
 
 /** Measures this process's heap against its share. `node:v8` is loaded on first use, because that takes milliseconds. */
 export function heapMeter(shareBytes: number): HeapMeter {
+  let limit: number | null = null;
   return {
+    limitBytes() {
+      limit ??= Math.min(
+        shareBytes,
+        oldGenerationLimit(process.getBuiltinModule("node:v8").getHeapStatistics().heap_size_limit),
+      );
+      return limit;
+    },
     measure() {
       const v8 = process.getBuiltinModule("node:v8");
       const spaces = v8.getHeapSpaceStatistics().filter(({ space_name: name }) => !name.startsWith("new_"));

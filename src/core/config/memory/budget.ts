@@ -9,7 +9,7 @@ export const MIN_MEMORY_LIMIT_BYTES: number = 256 * MIB;
 export type MemoryShare = "heap" | "requests" | "responses" | "tls" | "tails" | "indexes" | "cleaner" | "workers";
 export type MemoryShares = Readonly<Record<MemoryShare, number>>;
 
-interface ShareRule {
+export interface ShareRule {
   readonly percent: number;
   /** Size beyond which more memory is of no use. It also applies to a node without a limit. */
   readonly maxMib: number;
@@ -33,12 +33,26 @@ const RULES: Readonly<Record<MemoryShare, ShareRule>> = {
   workers: { percent: 5, maxMib: 256 },
 };
 
-type HeapPart = "fetchSessions" | "scrape";
+export type HeapPart =
+  | "fetchSessions"
+  | "scrape"
+  | "registryRequests"
+  | "telemetry"
+  | "quotas"
+  | "authorizer"
+  | "topicLists"
+  | "remoteIndexes";
 
 /** The parts of the heap's share for what a node can do without. */
-const HEAP_PARTS: Readonly<Record<HeapPart, ShareRule>> = {
+export const HEAP_PARTS: Readonly<Record<HeapPart, ShareRule>> = {
   fetchSessions: { percent: 10, maxMib: 128 },
   scrape: { percent: 10, maxMib: 128 },
+  registryRequests: { percent: 10, maxMib: 64 },
+  telemetry: { percent: 8, maxMib: UNLIMITED },
+  quotas: { percent: 2, maxMib: 128 },
+  authorizer: { percent: 2, maxMib: 12 },
+  topicLists: { percent: 2, maxMib: 16 },
+  remoteIndexes: { percent: 5, maxMib: 16 },
 };
 
 export const MEMORY_SHARES = Object.keys(RULES) as readonly MemoryShare[];
@@ -83,7 +97,7 @@ function defaultShare(share: MemoryShare, limitBytes: number): number {
 /** Returns the size of a part of the heap, in bytes. */
 export function heapPart(part: HeapPart, { shares }: MemoryBudget): number {
   const { percent, maxMib } = HEAP_PARTS[part];
-  return Math.min(maxMib * MIB, (shares.heap * percent) / 100);
+  return Math.min(maxMib * MIB, Math.floor((shares.heap * percent) / 100));
 }
 
 /** Returns the default of a config that sets a share; null for any other config. */

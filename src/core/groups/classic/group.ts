@@ -8,7 +8,7 @@ import { ProtocolError } from "../../protocol/protocol-error.js";
 import type { Group } from "../group.js";
 import type { CommitRequest, JoinResponse, Reply } from "../group-request.js";
 import type { CommittedOffset } from "../offsets/table.js";
-import { ClassicMember, type MemberProtocol } from "./member.js";
+import { ClassicMember, type MemberProtocol, memberBytes } from "./member.js";
 
 /**
  * The states of a classic group (Kafka: ClassicGroupState).
@@ -321,6 +321,14 @@ export class ClassicGroup implements Group {
     if (this.state === "Empty") return this.stateTimestampMs < 0 ? commitTimestampMs : this.stateTimestampMs;
     const knowsTopics = this.isConsumerGroup && this.subscribedTopics !== null && this.state === "Stable";
     return knowsTopics ? commitTimestampMs : null;
+  }
+
+  get membersBytes(): number {
+    let bytes = 0;
+    for (const memberId of this.pendingJoins) bytes += memberBytes(memberId, []);
+    for (const { clientId, protocols, assignment } of this.members.values())
+      bytes += memberBytes(clientId, protocols) + assignment.length;
+    return bytes;
   }
 
   tombstones(): CoordinatorRecord[] {

@@ -1,4 +1,5 @@
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.js";
+import { ENTRY_BYTES, textSize } from "../../config/memory/state-kinds.js";
 import type { JoinResponse, Reply, SyncResponse } from "../group-request.js";
 
 /**
@@ -8,6 +9,12 @@ import type { JoinResponse, Reply, SyncResponse } from "../group-request.js";
 export interface MemberProtocol {
   readonly name: string;
   readonly metadata: Uint8Array;
+}
+
+/** Returns the memory of a member, in bytes. Its id contains the client's id. */
+export function memberBytes(clientId: string, protocols: readonly MemberProtocol[]): number {
+  const bytes = ENTRY_BYTES.member + 2 * textSize(clientId);
+  return protocols.reduce((sum, { name, metadata }) => sum + textSize(name) + metadata.length, bytes);
 }
 
 /** A member of a classic group (Kafka: ClassicGroupMember). */

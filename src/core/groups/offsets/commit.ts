@@ -1,4 +1,5 @@
 import { isRoundedInt64 } from "../../base/bytes.js";
+import { ENTRY_BYTES, textSize } from "../../config/memory/state-kinds.js";
 import { type CoordinatorRecord, type CoordinatorResult, resultOf } from "../../coordinator/coordinator-result.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { offsetRecord, offsetTombstone } from "../group-records.js";
@@ -51,12 +52,28 @@ export function commitOffsets(
  */
 export function deleteAllOffsets(groupId: string, offsets: GroupOffsets, records: CoordinatorRecord[]): void {
   for (const [topic, partitions] of offsets.committed.topicsOf(groupId) ?? []) {
-    for (const partition of partitions.keys()) records.push(offsetTombstone(groupId, topic, partition));
+    for (const [partition] of partitions) records.push(offsetTombstone(groupId, topic, partition));
   }
   for (const [topic, partitions] of offsets.openTopicsOf(groupId) ?? []) {
-    for (const partition of partitions.keys()) {
+    for (const [partition] of partitions) {
       if (offsets.committed.get(groupId, topic, partition) !== undefined) continue;
       records.push(offsetTombstone(groupId, topic, partition));
     }
   }
+}
+
+/** Returns the memory that a commit adds to the group's offsets, in bytes. */
+export function addedBytes({ groupId, topics }: CommitRequest, metadataMax: number, offsets: GroupOffsets): number {
+  const byTopic = offsets.committed.topicsOf(groupId);
+  let bytes = byTopic === undefined ? textSize(groupId) : 0;
+  for (const { name, partitions } of topics) {
+    const known = byTopic?.get(name);
+    if (known === undefined) bytes += ENTRY_BYTES.groupTopic + textSize(name);
+    for (const { partitionIndex, committedMetadata } of partitions) {
+      if ((committedMetadata?.length ?? 0) > metadataMax) continue;
+      const before = known?.get(partitionIndex);
+      bytes += textSize(committedMetadata) + (before === undefined ? ENTRY_BYTES.offset : -textSize(before.metadata));
+    }
+  }
+  return bytes;
 }

@@ -1,5 +1,3 @@
-import type { Uuid } from "../../base/uuid.js";
-import { ZERO_UUID } from "../../base/uuid.js";
 import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
 import type { Group } from "../group.js";
 import { offsetTombstone } from "../group-records.js";
@@ -42,17 +40,16 @@ export function expireOffsets(
 }
 
 /**
- * Returns tombstones for the offsets of deleted topics. `deleted` maps the topics' names to their
- * ids.
+ * Returns the time since which a group has had neither members nor commits, in ms since 1970. It is infinite if the
+ * group is in use, or is a share group, which stores no such time.
  */
-export function deleteOffsetsOfTopics(deleted: ReadonlyMap<string, Uuid>, offsets: GroupOffsets): CoordinatorRecord[] {
-  const records: CoordinatorRecord[] = [];
-  const visit = (group: string, topic: string, partition: number, committed: CommittedOffset) => {
-    const id = deleted.get(topic);
-    if (id === undefined || (committed.topicId !== ZERO_UUID && committed.topicId !== id)) return;
-    records.push(offsetTombstone(group, topic, partition));
-  };
-  offsets.committed.forEach(visit);
-  offsets.forEachPending(visit);
-  return records;
+export function idleSinceMs(group: Group, offsets: GroupOffsets): number {
+  if (!group.isEmpty || group.type === "share" || offsets.hasOpenTransactions(group.groupId))
+    return Number.POSITIVE_INFINITY;
+  let sinceMs = 0;
+  for (const partitions of offsets.committed.topicsOf(group.groupId)?.values() ?? []) {
+    const latest = partitions.latest();
+    sinceMs = Math.max(sinceMs, latest.commitTimestampMs, group.retentionStartMs(latest) ?? Number.POSITIVE_INFINITY);
+  }
+  return sinceMs;
 }

@@ -1,4 +1,6 @@
+import type { Tally } from "../../config/memory/state-kinds.js";
 import type { OffsetCommitKey, OffsetCommitValue } from "../../protocol/group-records/01-offset-commit.js";
+import { PackedTable } from "./packed-offsets.js";
 import { type CommittedOffset, OffsetTable } from "./table.js";
 
 /**
@@ -6,13 +8,13 @@ import { type CommittedOffset, OffsetTable } from "./table.js";
  * OffsetMetadataManager). They change only when records are replayed.
  */
 export class GroupOffsets {
-  readonly committed = new OffsetTable<CommittedOffset>();
+  readonly committed = new PackedTable();
   /** Offsets in open transactions, by producer id. */
-  private readonly pending = new Map<number, OffsetTable<CommittedOffset>>();
+  private readonly pending = new Map<number, PackedTable>();
   /**
    * Ids of the producers whose open transactions contain an offset, by group, topic and partition.
    */
-  private readonly openProducers = new OffsetTable<Set<number>>();
+  private readonly openProducers = new OffsetTable<Set<number>>(() => new Map());
 
   /** Returns whether an open transaction may change the offset. */
   isUnstable(group: string, topic: string, partition: number): boolean {
@@ -24,12 +26,17 @@ export class GroupOffsets {
   }
 
   /** Returns the topics and partitions for which the group has offsets in open transactions. */
-  openTopicsOf(group: string): ReadonlyMap<string, ReadonlyMap<number, unknown>> | undefined {
+  openTopicsOf(group: string): ReadonlyMap<string, Iterable<[number, unknown]>> | undefined {
     return this.openProducers.topicsOf(group);
   }
 
   forEachPending(visit: (group: string, topic: string, partition: number, value: CommittedOffset) => void): void {
     for (const offsets of this.pending.values()) offsets.forEach(visit);
+  }
+
+  weigh(tally: Tally): void {
+    this.committed.weigh(tally);
+    for (const offsets of this.pending.values()) offsets.weigh(tally);
   }
 
   replay(recordOffset: number, producerId: number, key: OffsetCommitKey, value: OffsetCommitValue | null): void {
@@ -82,7 +89,7 @@ export class GroupOffsets {
     offset: CommittedOffset,
   ): void {
     let offsets = this.pending.get(producerId);
-    if (offsets === undefined) this.pending.set(producerId, (offsets = new OffsetTable()));
+    if (offsets === undefined) this.pending.set(producerId, (offsets = new PackedTable()));
     offsets.set(group, topic, partition, offset);
     let producers = this.openProducers.get(group, topic, partition);
     if (producers === undefined) this.openProducers.set(group, topic, partition, (producers = new Set()));

@@ -1,17 +1,17 @@
 import type { Uuid } from "../../base/uuid.js";
 import type { MetadataImage } from "../../metadata/image.js";
-import { readNotes, restoresIn } from "../../metadata/undo-notes.js";
+import { notesIn, restoresIn } from "../../metadata/undo-notes.js";
 
 /**
  * Returns the names of the topics that `holdfast undo` is restoring in the place of another one, by id. The positions
  * that running consumers have under these names belong to the other topic.
  */
 export function replacingTopics(image: MetadataImage): Map<Uuid, string> {
-  const { configs, topics } = image;
+  const { topics } = image;
   const names = new Map<Uuid, string>();
   const restoring = restoresIn(image);
   if (restoring.size === 0) return names;
-  const deleted = [...readNotes(configs.byResource, "deleted")];
+  const deleted = [...notesIn(image, "deleted")];
   for (const [topicId, { sourceId }] of restoring) {
     const name = topics.byId.get(topicId)?.name;
     if (name !== undefined && deleted.some(([id, { topic }]) => topic === name && id !== sourceId))

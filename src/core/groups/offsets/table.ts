@@ -18,28 +18,50 @@ export interface CommittedOffset {
   readonly topicId: Uuid;
 }
 
-type ByPartition<T> = Map<number, T>;
-type ByTopic<T> = Map<string, ByPartition<T>>;
+/** The part of `Map` that a table needs for the values of one group in one topic. */
+export interface ByPartition<T> extends Iterable<[number, T]> {
+  readonly size: number;
+  get(partition: number): T | undefined;
+  set(partition: number, value: T): void;
+  delete(partition: number): boolean;
+}
 
 /** Stores values by group, topic and partition. Removes maps that become empty. */
-export class OffsetTable<T> {
-  private readonly byGroup = new Map<string, ByTopic<T>>();
-  private count = 0;
+export class OffsetTable<T, P extends ByPartition<T> = ByPartition<T>> {
+  private readonly byGroup = new Map<string, Map<string, P>>();
+  /** Number of groups in each topic, so that a topic without any costs no search. */
+  private readonly groupCounts = new Map<string, number>();
+  private readonly create: () => P;
 
-  get size(): number {
-    return this.count;
+  constructor(create: () => P) {
+    this.create = create;
   }
 
   get(group: string, topic: string, partition: number): T | undefined {
     return this.byGroup.get(group)?.get(topic)?.get(partition);
   }
 
-  topicsOf(group: string): ReadonlyMap<string, ReadonlyMap<number, T>> | undefined {
+  topicsOf(group: string): ReadonlyMap<string, P> | undefined {
     return this.byGroup.get(group);
   }
 
   groups(): IterableIterator<string> {
     return this.byGroup.keys();
+  }
+
+  topics(): IterableIterator<string> {
+    return this.groupCounts.keys();
+  }
+
+  hasTopic(topic: string): boolean {
+    return this.groupCounts.has(topic);
+  }
+
+  /** Yields the values of each group in each of the topics. The table may change in between. */
+  *within(topics: ReadonlySet<string>): Generator<[group: string, topic: string, partitions: P], void> {
+    if (![...topics].some((topic) => this.hasTopic(topic))) return;
+    for (const [group, byTopic] of this.byGroup)
+      for (const [topic, partitions] of byTopic) if (topics.has(topic)) yield [group, topic, partitions];
   }
 
   hasGroup(group: string): boolean {
@@ -50,8 +72,10 @@ export class OffsetTable<T> {
     let topics = this.byGroup.get(group);
     if (topics === undefined) this.byGroup.set(group, (topics = new Map()));
     let partitions = topics.get(topic);
-    if (partitions === undefined) topics.set(topic, (partitions = new Map()));
-    if (!partitions.has(partition)) this.count++;
+    if (partitions === undefined) {
+      topics.set(topic, (partitions = this.create()));
+      this.groupCounts.set(topic, (this.groupCounts.get(topic) ?? 0) + 1);
+    }
     partitions.set(partition, value);
   }
 
@@ -59,8 +83,11 @@ export class OffsetTable<T> {
     const topics = this.byGroup.get(group);
     const partitions = topics?.get(topic);
     if (topics === undefined || partitions === undefined || !partitions.delete(partition)) return;
-    this.count--;
-    if (partitions.size === 0) topics.delete(topic);
+    if (partitions.size > 0) return;
+    topics.delete(topic);
+    const others = (this.groupCounts.get(topic) as number) - 1;
+    if (others === 0) this.groupCounts.delete(topic);
+    else this.groupCounts.set(topic, others);
     if (topics.size === 0) this.byGroup.delete(group);
   }
 

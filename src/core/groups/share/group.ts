@@ -1,4 +1,5 @@
 import type { Uuid } from "../../base/uuid.js";
+import { ENTRY_BYTES, textSize } from "../../config/memory/state-kinds.js";
 import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { Group } from "../group.js";
@@ -6,7 +7,7 @@ import { ModernGroup } from "../modern/group.js";
 import { NO_PARTITIONS, type Partitions } from "../modern/partitions.js";
 import type { ShareMember } from "./member.js";
 import { groupTombstones } from "./records.js";
-import { NO_STATE, type StateTopics } from "./state-topics.js";
+import { NO_STATE, type StateTopic, type StateTopics } from "./state-topics.js";
 
 /**
  * A share group (Kafka: ShareGroup). Several members can have the same partition, so none has to
@@ -28,6 +29,27 @@ export class ShareGroup extends ModernGroup<ShareMember> implements Group {
 
   override get isReplaceable(): boolean {
     return false;
+  }
+
+  /** The share coordinators hold this state. It counts here, where it is accepted. */
+  get storedBytes(): number {
+    const { initializing, initialized } = this.stateTopics;
+    const topics = [...initializing.values(), ...initialized.values()];
+    return topics.reduce((sum, { partitions }) => sum + partitions.length, 0) * this.partitionBytes;
+  }
+
+  /** Returns the memory that state for these partitions would add, in bytes. */
+  addedBytes(topics: readonly StateTopic[]): number {
+    const { initializing, initialized } = this.stateTopics;
+    const added = topics.flatMap(({ topicId, partitions }) => {
+      const listed = new Set([initializing, initialized].flatMap((each) => each.get(topicId)?.partitions ?? []));
+      return partitions.filter((index) => !listed.has(index));
+    });
+    return added.length * this.partitionBytes;
+  }
+
+  private get partitionBytes(): number {
+    return ENTRY_BYTES.sharePartition + textSize(this.groupId);
   }
 
   targetOf(memberId: string): Partitions {

@@ -74,6 +74,9 @@ export class ShareGroups implements GroupManager<ShareGroup>, ShareGroupStore {
 
     const plan = planHeartbeat(group, client, request, config, image.topics, ports.clock.wallMs());
     const { member, uninitialized } = plan;
+    const noRoom =
+      this.host.admitGroup(groupId, group.addedBytes(uninitialized)) ?? this.host.admitMember(groupId, memberId);
+    if (noRoom !== null) return rejected(noRoom);
     this.restartSessionTimeout(groupId, memberId, config.sessionTimeoutMs);
     const includesAssignment = plan.hasNewAssignment || request.subscribedTopicNames !== null;
     const response = {

@@ -79,6 +79,8 @@ export class StreamsGroups implements GroupManager<StreamsGroup>, StreamsGroupSt
     const { config, isInitialDelay } = circumstances;
     const plan = planHeartbeat(group, client, request, circumstances);
     if (plan instanceof Rejection) return rejected(plan);
+    const noRoom = this.host.admitMember(groupId, memberId);
+    if (noRoom !== null) return rejected(noRoom);
     this.timeouts.restartSessionTimeout(groupId, memberId, config.sessionTimeoutMs);
     if (isInitialDelay && !this.context.timers.has(delayKey(groupId)))
       this.context.timers.schedule(delayKey(groupId), config.initialDelayMs, () => this.endInitialDelay(groupId));

@@ -131,7 +131,7 @@ export class Controller implements TimerTask {
   /**
    * Handles a request and calls `reply` exactly once. The response is sent when the records are
    * committed. The request can also fail with NOT_CONTROLLER, with REQUEST_TIMED_OUT, or with
-   * POLICY_VIOLATION if it generates too many records.
+   * POLICY_VIOLATION if it generates too many records, or the heap has no room for them.
    */
   handle(request: ControllerRequest, reply: (response: unknown) => void): void {
     this.startWork(this.process(request, reply));
@@ -149,10 +149,11 @@ export class Controller implements TimerTask {
       decision = "next" in decided ? yield* decided : decided;
       const notes = request.by === undefined ? [] : notesFor(scope, decision.records, request.by);
       const isLarge = decision.records.length > MAX_RECORDS_PER_REQUEST || sizeOfNotes(notes) > MAX_NOTE_BYTES;
-      const exceedsLimit = isLarge && handler.isSplittable === true;
-      isWritten = exceedsLimit || (yield* this.write([...notes, ...decision.records]));
-      if (exceedsLimit) {
-        reply(errorResponse(handler.api, version, body, ErrorCode.POLICY_VIOLATION, TOO_MANY_CHANGES));
+      let refusal = isLarge && handler.isSplittable === true ? TOO_MANY_CHANGES : null;
+      if (request.by !== undefined) refusal ??= this.options.admit?.(decision.records) ?? null;
+      isWritten = refusal !== null || (yield* this.write([...notes, ...decision.records]));
+      if (refusal !== null) {
+        reply(errorResponse(handler.api, version, body, ErrorCode.POLICY_VIOLATION, refusal));
         return;
       }
     } catch (error) {

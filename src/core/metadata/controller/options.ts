@@ -73,6 +73,8 @@ export interface ControllerOptions {
   isFetching(brokerId: number): boolean;
   readonly configs: ControllerConfigs;
   readonly events: EventFeed;
+  /** Returns why this node's heap has no room for the records of a client's request, or null. */
+  admit?(records: readonly MetadataRecord[]): string | null;
   /** This node's `holdfast.undo.window.ms`, and the time for new notes, which is late if the clocks differ. */
   readonly undo?: { readonly windowMs: number; timeMs(): number };
 }

@@ -2,9 +2,11 @@ import { awakeMs } from "../../base/awake-time.js";
 import type { EventFeed } from "../../base/events.js";
 import type { Uuid } from "../../base/uuid.js";
 import type { ControllerChannel } from "../../client/controller-channel.js";
+import { ENTRY_BYTES, type StateAdmission } from "../../config/memory/state-kinds.js";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
 import type { Coordinator } from "../../coordinator/coordinator.js";
 import { GroupCoordinator } from "../../groups/group-coordinator.js";
+import { GROUP_TYPES } from "../../groups/group-types.js";
 import type { ReplicaReport } from "../../metadata/controller/replica-evidence.js";
 import type { MetadataDelta } from "../../metadata/delta.js";
 import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
@@ -63,7 +65,7 @@ export interface BrokerServiceDependencies {
   readonly raft: RaftNode;
   readonly diskWatch: { readonly isAside: boolean };
   readonly links: { suspect(nodeId: number): void; hurry(): void };
-  readonly heap: { admitProducer(): boolean } | null;
+  readonly state: StateAdmission;
   readonly channel: ControllerChannel;
   readonly producerIds: ProducerIdPool;
   readonly createInternalTopic: CreateTopic;
@@ -128,12 +130,19 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
       controllerSilentMs: () => raft.contact.silentMs,
       mayBeOutdated: () => raft.contact.mayBeOutdated,
       isInDoubt: () => raft.contact.isInDoubt,
-      admitProducer: () => parts.heap?.admitProducer() ?? true,
+      admitProducer: () => parts.state.admit("producers", ENTRY_BYTES.producer),
     });
     this.adoption = new Adoption(ports, this.replicas, channel);
     this.retention = new RetentionAgreement(ports, config, parts.loader, this.adoption);
     const stampingPorts = { ...ports, clock: this.retention.clock };
-    this.groups = new GroupCoordinator(stampingPorts, config, this.replicas.coordinatorPort, events);
+    this.groups = new GroupCoordinator(
+      stampingPorts,
+      config,
+      this.replicas.coordinatorPort,
+      events,
+      GROUP_TYPES,
+      parts.state,
+    );
     const takeProducerId = (receive: (producerId: number) => void) =>
       parts.producerIds.take({ onProducerId: receive, onNoProducerId: () => receive(-1) });
     const timingPorts = { ...ports, clock: this.retention.majorityClock };

@@ -4,13 +4,14 @@ import type { MajorityView } from "../../base/majority.js";
 import type { Uuid } from "../../base/uuid.js";
 import type { ControllerChannel } from "../../client/controller-channel.js";
 import { ConfigRules } from "../../config/config-rules.js";
+import type { StateAdmission } from "../../config/memory/state-kinds.js";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
 import { Controller } from "../../metadata/controller.js";
 import type { MetadataDelta } from "../../metadata/delta.js";
 import { SUPPORTED_FEATURES, supportsControllerRegistration } from "../../metadata/feature-levels.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import type { MetadataLoader, MetadataPublisher } from "../../metadata/loader.js";
-import { changesNotes, UNDO_WINDOW } from "../../metadata/undo-notes.js";
+import { changedNotes, UNDO_WINDOW } from "../../metadata/undo-notes.js";
 import type { Ports, Timer, TimerTask, TurnTask } from "../../ports/index.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode, errorName } from "../../protocol/errors.js";
@@ -19,6 +20,7 @@ import { livenessTimes } from "../../raft/liveness-times.js";
 import type { RaftNode } from "../../raft/raft-node.js";
 import { portsToBrokers } from "../../security/login/peer-ports.js";
 import { META_PROPERTIES } from "../../storage/directories/meta-properties.js";
+import { admitRecords } from "../state/metadata-weights.js";
 import { FailureDetector } from "./failure-detector.js";
 import { MetadataPropagation } from "./metadata-propagation.js";
 import { RetentionWitnesses } from "./retention-witnesses.js";
@@ -39,6 +41,7 @@ export interface ControllerServiceOptions {
   readonly clusterId: string;
   readonly events: EventFeed;
   readonly incarnationId: Uuid;
+  readonly state: StateAdmission;
   /** Initial records to write if the metadata log is empty. */
   readonly bootstrap: readonly MetadataRecord[];
   /** Returns the addresses of this controller, with the ports that were actually bound. */
@@ -105,6 +108,8 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
         isFetching: (brokerId) => this.silenceDetector.isFetching(brokerId),
         configs: new ConfigRules(config, ports.patterns),
         events: options.events,
+        admit: (records) =>
+          this.controller.state && admitRecords(options.state, config.nodeId, this.controller.state, records),
         undo: {
           windowMs: config.number(UNDO_WINDOW),
           timeMs: () => Math.floor(this.witnesses.time(config.nodeId, loader.image).upper),
@@ -188,7 +193,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
       this.silenceDetector.onMetadata(image);
       this.propagation.onBrokersChanged(image);
     }
-    this.undoExpiry.mayHaveNotes ||= changesNotes(delta);
+    this.undoExpiry.mayHaveNotes ||= changedNotes(delta).length > 0;
     const { config, incarnationId } = this.options;
     const [before, now] = [delta.image, image].map(({ cluster }) => cluster.controllers.get(config.nodeId));
     // A running controller registers again if an operator has unregistered it, or a request of its previous run was late.

@@ -22,6 +22,7 @@ import type { DiskWatch } from "../disks/disk-watch.js";
 import type { FrontServices } from "../front-services.js";
 import type { Finding } from "../health/findings.js";
 import type { LinkWatch } from "../links/link-watch.js";
+import type { StateGuard } from "../state/state-guard.js";
 
 /** The parts of one node that handlers on any listener may use. */
 export interface ServerScope {
@@ -45,6 +46,8 @@ export interface ServerScope {
   readonly tlsStores: TlsStores | null;
   readonly raft: RaftNode;
   readonly health: { findings(): readonly Finding[]; backupAgeMs(): number | null };
+  /** Limits on the state that clients add; absent if there are none. */
+  readonly state?: StateGuard;
   readonly diskWatch: Pick<DiskWatch, "measure">;
   readonly links: Pick<LinkWatch, "onReport" | "ownReport" | "broken">;
   /** Channel for this broker's requests to the active controller. */

@@ -191,6 +191,8 @@ const CASES: { readonly [A in ApiName]?: { readonly [R in keyof (typeof API_RULE
     clients: { body: { includeClients: true } },
     retention: { body: { includeRetention: true } },
     access: { body: { includeAccess: true } },
+    idle: { body: { listIdleGroups: {} } },
+    prune: { body: { pruneTransactions: {} } },
     restoreFrom: replaceOrders,
     restoreAs: replaceOrders,
     purge: replaceOrders,
@@ -341,6 +343,8 @@ for (const api of Object.values(Apis) as Api[]) {
     const granted = others
       .map(({ rights }) => rights[rights.length - 1])
       .filter((right) => !rule.rights.some((own) => own.name === right.name))
+      // Alter implies Describe.
+      .filter((right) => right.name !== "Alter Cluster" || rule.rights[0].name !== "Describe Cluster")
       .map((right) => grant(right));
     const isDeniedWith = (...rights: readonly Right[]): boolean => {
       const bench = preparedBroker();

@@ -5,11 +5,6 @@ import { elementSchema } from "../../protocol/schema.js";
 import { EncodedElements, grow, Writer } from "../../protocol/wire.js";
 import { isError, type MetadataTopic, type TopicView } from "./topic-view.js";
 
-/**
- * Maximum total size of the cached lists, in bytes. This is enough for about 400,000 partitions.
- */
-const MAX_CACHE_BYTES = 16 * 1024 * 1024;
-
 /** Initial buffer size for a selection of topics. */
 const INITIAL_BYTES = 64 * 1024;
 
@@ -49,7 +44,8 @@ export class EncodedTopics {
   private readonly lists = new Map<string, TopicList>();
   private bytes = 0;
 
-  constructor(maxBytes = MAX_CACHE_BYTES) {
+  /** `maxBytes` limits the cached lists. A megabyte is enough for about 25,000 partitions. */
+  constructor(maxBytes: number = Number.POSITIVE_INFINITY) {
     this.maxBytes = maxBytes;
   }
 

@@ -5,6 +5,7 @@ import { ErrorCode } from "../../protocol/errors.js";
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from "../../protocol/records/batch.js";
 import type { StandardAuthorizer } from "../../security/authorizer.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
+import { transactionBytes } from "../../transactions/transaction.js";
 import type { ProducerIdReceiver } from "../broker/producer-id-pool.js";
 import { authorize, logDenial } from "../front/access.js";
 import { handler } from "../front/handler.js";
@@ -65,7 +66,7 @@ function initTransactional(request: Request<InitProducerIdApi>, id: string, scop
   const { producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = request.body;
   const producer = { producerId, producerEpoch, timeoutMs };
   const begin = request.wrapCallback(() => {
-    if (transactions.coordinator.isNew(id) && scope.replicas.options.admitProducer?.() === false) {
+    if (transactions.coordinator.isNew(id) && scope.state?.admit("transactions", transactionBytes(id))) {
       respondWithError(request, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
       return;
     }

@@ -29,6 +29,9 @@ const CASES: Readonly<Record<string, Case>> = {
   includeRetention: { order: true, rights: [["describe"]], answer: /"isHeld"/ },
   includeAccess: { order: true, rights: [["describe"]], answer: /"superUsers"/ },
   backup: { rights: NODE, answer: /"isCommitting"/ },
+  listIdleGroups: { rights: [["describe"]], answer: /"partitionCount"/ },
+  listIdleTransactions: { rights: [["describe"]], answer: /"partitionCount"/ },
+  pruneTransactions: { rights: [["alter"]], answer: /"partitionCount"/ },
   "undo list": { rights: [], answer: /"entries"/ },
   "undo restore": {
     order: { id: "x", name: "copy", replaces: true },

@@ -20,6 +20,7 @@ import type {
 import type { BrokerScope, ControllerScope, ServerScope } from "../front/scope.js";
 import { respondToBackup } from "./backup-state.js";
 import { respondWithClients } from "./connected-clients.js";
+import { listIdleGroups, listIdleTransactions, pruneTransactions } from "./idle-state.js";
 import { respondWithRetention } from "./retention-preview.js";
 import {
   copyKept,
@@ -73,6 +74,18 @@ export const PRIVATE_OPERATIONS: {
       handle: ({ request, scope }) => request.respond({ access: configuredAccess(scope.config) }),
     },
     { field: "backup", needs: RULES.backup, handle: respondToBackup },
+    { field: "listIdleGroups", needs: RULES.idle, handle: listIdleGroups },
+    { field: "listIdleTransactions", needs: RULES.idle, handle: listIdleTransactions },
+    {
+      field: "pruneTransactions",
+      needs: RULES.prune,
+      audit: ({ order: { prefix, idleMs } }) => ({
+        type: "transactional-id",
+        resource: `${prefix}*`,
+        detail: `ids that were idle for ${idleMs} ms`,
+      }),
+      handle: pruneTransactions,
+    },
     // The list omits the topics that the client may not describe.
     { field: "undo", action: "list", needs: () => [], handle: asTask(list) },
     {

@@ -1,6 +1,6 @@
 import type { Task } from "../../base/tasks.js";
 import { internalTopicSpec } from "../../metadata/coordinator-types.js";
-import { readNotes } from "../../metadata/undo-notes.js";
+import { notesIn } from "../../metadata/undo-notes.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import { isSetAside } from "../../storage/retained/retained-copy.js";
@@ -21,12 +21,12 @@ export function sourceOf({ order, scope }: BrokerCall<"undo">): string {
 
 export function* list({ request, scope }: BrokerCall<"undo">): Task<PrivateResponse> {
   const { entries, missingBrokers } = yield* survey(scope.undo.context);
-  const { topics, configs } = scope.image;
+  const { topics } = scope.image;
   const { windowMs } = scope.undo.rules;
   const mayDescribe = (topic: string): boolean => isAuthorized(request, scope, RULES.undoable, topic);
   const [restoring, restored] = (["restoring", "restored"] as const).map((kind) => {
     const names = new Map<string, string>();
-    for (const [topicId, { id }] of readNotes(configs.byResource, kind)) {
+    for (const [topicId, { id }] of notesIn(scope.image, kind)) {
       const name = topics.byId.get(topicId)?.name;
       if (name !== undefined && mayDescribe(name)) names.set(id, name);
     }

@@ -27,7 +27,6 @@ import { assessCluster, laggingVoters, type PartitionFacts } from "./cluster-fin
 import { emergencyFindings } from "./emergency-findings.js";
 import type { FailedJobs } from "./failed-jobs.js";
 import { durationText, type Finding, finding, ruleOf } from "./findings.js";
-import type { HeapGuard } from "./heap-guard.js";
 import { historyFinding, linkFindings, linkText } from "./link-findings.js";
 import {
   certificateFindings,
@@ -64,7 +63,7 @@ export interface HealthSources {
   readonly clients: { uses(): readonly ClientUse[] };
   /** Absent if the node has no process of its own. */
   readonly processUsage: (() => ProcessUsage) | undefined;
-  readonly heap: HeapGuard | null;
+  readonly state: { findings(): Iterable<Finding> };
 }
 
 /**
@@ -87,7 +86,7 @@ export class NodeHealth {
   /** Returns what this node knows at first hand. */
   findings(): Finding[] {
     const { config, image, serverMetrics } = this.node;
-    const { logs, links, broker, tlsStores, processUsage, heap } = this.sources;
+    const { logs, links, broker, tlsStores, processUsage, state } = this.sources;
     const id = config.nodeId;
     const tiers = broker?.replicas.tiers ?? null;
     const isKept = config.boolean("holdfast.sync");
@@ -105,7 +104,7 @@ export class NodeHealth {
       ...(tiers === null ? [] : tierFindings(id, tiers)),
       ...(tlsStores === null ? [] : certificateFindings(id, tlsStores, comparableTimeMs(this.clock))),
       ...(processUsage === undefined ? [] : processFindings(id, processUsage(), serverMetrics?.connections ?? 0)),
-      ...(heap?.findings(id) ?? []),
+      ...state.findings(),
       // A developer's disk is often this full, and a temporary cluster needs little of it.
       ...(isKept ? spaceFindings(id, logs, new Set([...config.logDirs, config.metadataLogDir])) : []),
       ...scrubberFindings(id, logs, this.clock.monotonicMs()),

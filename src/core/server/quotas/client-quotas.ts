@@ -1,4 +1,6 @@
 import { javaAddress } from "../../base/network-address.js";
+import { heapPart } from "../../config/memory/budget.js";
+import { ENTRY_BYTES } from "../../config/memory/state-kinds.js";
 import type { NodeConfig } from "../../config/node-config.js";
 import { type ClientQuota, findClientQuota, type QuotaName } from "../../metadata/client-quotas.js";
 import type { MetadataImage } from "../../metadata/image.js";
@@ -53,8 +55,9 @@ export class ClientQuotas {
       config.number("controller.quota.window.num"),
       config.number("controller.quota.window.size.seconds"),
     );
-    this.rates = new UsageTable(() => new Rate(this.windows));
-    this.buckets = new UsageTable(() => new TokenBucket(this.mutationWindows));
+    const capacity = heapPart("quotas", config.memory) / ENTRY_BYTES.quotaClient;
+    this.rates = new UsageTable(() => new Rate(this.windows), capacity);
+    this.buckets = new UsageTable(() => new TokenBucket(this.mutationWindows), capacity);
   }
 
   /** Records produced bytes. Returns the client's throttle time, in ms. */
@@ -183,13 +186,15 @@ interface Usage {
   isIdle(nowMs: number): boolean;
 }
 
-/** Recent usage per client. Idle clients are evicted when the table grows large. */
+/** Recent usage per client. Idle clients are evicted when the table grows large, and others when it is full. */
 class UsageTable<U extends Usage> {
   private readonly create: () => U;
   private readonly byClient = new Map<string, U>();
+  private readonly capacity: number;
   private maxSize: number = CLIENT_EVICTION_THRESHOLD;
 
-  constructor(create: () => U) {
+  constructor(create: () => U, capacity: number) {
+    this.capacity = capacity;
     this.create = create;
   }
 
@@ -198,14 +203,17 @@ class UsageTable<U extends Usage> {
     const client = key.length > MAX_KEY_CHARS ? [...key.slice(0, MAX_KEY_CHARS)].join("") : key;
     let usage = this.byClient.get(client);
     if (usage !== undefined) return usage;
-    if (this.byClient.size >= this.maxSize) this.evictIdle(nowMs);
+    if (this.byClient.size >= this.maxSize) this.evict(nowMs);
     usage = this.create();
     this.byClient.set(client, usage);
     return usage;
   }
 
-  private evictIdle(nowMs: number): void {
-    for (const [client, usage] of this.byClient) if (usage.isIdle(nowMs)) this.byClient.delete(client);
+  private evict(nowMs: number): void {
+    // The newest go first, so that a flood of ids does not reset the usage of established clients.
+    let kept = 0;
+    for (const [client, usage] of this.byClient)
+      if (usage.isIdle(nowMs) || ++kept > this.capacity / 2) this.byClient.delete(client);
     this.maxSize = Math.max(CLIENT_EVICTION_THRESHOLD, 2 * this.byClient.size);
   }
 }

@@ -1,6 +1,8 @@
 import { randomUuid, type Uuid, ZERO_UUID } from "../../base/uuid.js";
+import { heapPart } from "../../config/memory/budget.js";
+import { ENTRY_BYTES } from "../../config/memory/state-kinds.js";
 import type { NodeConfig } from "../../config/node-config.js";
-import type { MetadataImage } from "../../metadata/image.js";
+import { ConfigResource, configKey, type MetadataImage } from "../../metadata/image.js";
 import { type CodecId, CompressionError, type Ports } from "../../ports/index.js";
 import type { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
@@ -62,6 +64,7 @@ export class ClientTelemetry {
   truncatedPushes = 0;
   private readonly ports: Ports;
   private readonly maxBytes: number;
+  private readonly maxInstances: number;
   private readonly maxSeries: number;
   /** The clients by instance id, in the order of their last requests. */
   private readonly instances = new Map<Uuid, Instance>();
@@ -71,7 +74,11 @@ export class ClientTelemetry {
   constructor(ports: Ports, config: NodeConfig) {
     this.ports = ports;
     this.maxBytes = config.number("telemetry.max.bytes");
-    this.maxSeries = config.number("holdfast.telemetry.max.series");
+    const halfBytes = heapPart("telemetry", config.memory) / 2;
+    this.maxInstances = Math.min(MAX_INSTANCES, halfBytes / ENTRY_BYTES.telemetryClient);
+    const series = config.number("holdfast.telemetry.max.series");
+    const isSet = config.properties.has("holdfast.telemetry.max.series");
+    this.maxSeries = isSet ? series : Math.min(series, Math.floor(halfBytes / ENTRY_BYTES.telemetrySeries));
   }
 
   /** Returns whether any subscription exists. */
@@ -159,7 +166,7 @@ export class ClientTelemetry {
       known?.subscriptions === subscriptions ? known : this.newInstance(instanceId, request, subscriptions);
     if (known?.subscriptionId === instance.subscriptionId) instance = known;
     if (known !== undefined) this.remove(known);
-    else if (this.instances.size >= MAX_INSTANCES) this.remove(this.instances.values().next().value as Instance);
+    else if (this.instances.size >= this.maxInstances) this.remove(this.instances.values().next().value as Instance);
     instance.subscriptions = subscriptions;
     instance.connection = request.connection;
     instance.seenMs = nowMs;
@@ -192,8 +199,8 @@ export class ClientTelemetry {
   }
 
   private subscriptionsIn({ configs }: MetadataImage): Subscriptions {
-    if (this.subscriptions?.configs !== configs.byResource)
-      this.subscriptions = new Subscriptions(configs.byResource, this.ports);
+    const resources = configs.withPrefix(configKey(ConfigResource.clientMetrics, ""));
+    if (this.subscriptions?.configs !== resources) this.subscriptions = new Subscriptions(resources, this.ports);
     return this.subscriptions;
   }
 

@@ -1,5 +1,5 @@
 import { clientMetricsDefinitions } from "../../config/catalogue.js";
-import { ConfigResource, type ConfigsImage, parseConfigKey } from "../../metadata/image.js";
+import { type ConfigsImage, parseConfigKey } from "../../metadata/image.js";
 import type { Pattern, Ports } from "../../ports/index.js";
 
 const DEFAULT_INTERVAL_MS = Number(clientMetricsDefinitions.get("interval.ms")?.defaultValue);
@@ -20,14 +20,10 @@ export class Subscriptions {
   readonly configs: ConfigsImage["byResource"];
   private readonly all: readonly Subscription[];
 
+  /** `configs` has only the resources of subscriptions. */
   constructor(configs: ConfigsImage["byResource"], ports: Pick<Ports, "patterns" | "logger">) {
     this.configs = configs;
-    const all: Subscription[] = [];
-    for (const [key, values] of configs) {
-      const { type, name } = parseConfigKey(key);
-      if (type === ConfigResource.clientMetrics) all.push(parseSubscription(name, values, ports));
-    }
-    this.all = all;
+    this.all = Array.from(configs, ([key, values]) => parseSubscription(parseConfigKey(key).name, values, ports));
   }
 
   get isEmpty(): boolean {

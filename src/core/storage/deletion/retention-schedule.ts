@@ -11,7 +11,7 @@ const URGENT_RETENTION_MS = 5000;
 export class RetentionSchedule implements TimerTask {
   private readonly context: LogContext;
   private readonly logs: () => Iterable<Log>;
-  private readonly producerExpiry: ProducerExpiry;
+  readonly producerExpiry: ProducerExpiry;
   private timer: Timer | null = null;
   private queue: Log[] = [];
   /** The next steps of large removals, of which one runs in each turn. */

@@ -67,11 +67,17 @@ export class TransactionIndex extends IndexFile {
    */
   collect(from: number, to: number, into: AbortedTransaction[]): boolean {
     const bytes = this.load();
-    for (let i = 0; i < this.count; i++) {
+    // The entries are in the order of their markers.
+    let start = 0;
+    for (let end = this.count; start < end; ) {
+      const middle = (start + end) >>> 1;
+      if (readInt64(bytes, middle * 34 + 18) < from) start = middle + 1;
+      else end = middle;
+    }
+    for (let i = start; i < this.count; i++) {
       const at = i * 34;
       const first = readInt64(bytes, at + 10);
-      const last = readInt64(bytes, at + 18);
-      if (last >= from && first < to) into.push({ producerId: readInt64(bytes, at + 2), firstOffset: first });
+      if (first < to) into.push({ producerId: readInt64(bytes, at + 2), firstOffset: first });
       if (readInt64(bytes, at + 26) >= to) return true;
     }
     return false;

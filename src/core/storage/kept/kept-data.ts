@@ -1,6 +1,6 @@
 import { assert } from "../../base/assert.js";
 import { TaskRunner } from "../../base/tasks.js";
-import type { Uuid } from "../../base/uuid.js";
+import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
 import { DiskError, type Ports } from "../../ports/index.js";
 import type { DiskReserve } from "../directories/disk-reserve.js";
 import { setAsideName } from "../files/file-names.js";
@@ -31,8 +31,8 @@ export class KeptData {
   /** Null until the broker has caught up with the metadata. Until then, nothing is kept or expires. */
   rules: KeepingRules | null = null;
   private readonly ports: Ports;
-  /** The copies of each partition, oldest first. */
-  private readonly byPartition = new Map<string, KeptCopy[]>();
+  /** The copies by topic id and partition, oldest first. */
+  private readonly byTopic = new Map<Uuid, Map<number, KeptCopy[]>>();
   private readonly tasks = new TaskRunner(DiskError);
   private readonly unsaved = new Set<KeptCopy>();
   private saving = 0;
@@ -43,11 +43,13 @@ export class KeptData {
   }
 
   get isEmpty(): boolean {
-    return this.byPartition.size === 0;
+    return this.byTopic.size === 0;
   }
 
   get copies(): KeptCopy[] {
-    return [...this.byPartition.values()].flat();
+    const all: KeptCopy[] = [];
+    for (const partitions of this.byTopic.values()) for (const copies of partitions.values()) all.push(...copies);
+    return all;
   }
 
   get bytes(): number {
@@ -55,7 +57,12 @@ export class KeptData {
   }
 
   copiesOf({ topicId, partition }: { readonly topicId: Uuid; readonly partition: number }): readonly KeptCopy[] {
-    return this.isEmpty ? NONE : (this.byPartition.get(`${topicId}-${partition}`) ?? NONE);
+    return this.byTopic.get(topicId)?.get(partition) ?? NONE;
+  }
+
+  /** Returns the copies of these topics, and those that know their topic only by name. */
+  copiesOfTopics(topicIds: ReadonlySet<Uuid>): KeptCopy[] {
+    return [...new Set([ZERO_UUID, ...topicIds])].flatMap((id) => [...(this.byTopic.get(id)?.values() ?? [])].flat());
   }
 
   stop(): void {
@@ -181,10 +188,10 @@ export class KeptData {
     copy.isErased = true;
     copy.segments = [];
     this.unsaved.delete(copy);
-    const key = `${copy.topicId}-${copy.partition}`;
-    const others = this.copiesOf(copy).filter((each) => each !== copy);
-    if (others.length > 0) this.byPartition.set(key, others);
-    else this.byPartition.delete(key);
+    this.setCopies(
+      copy,
+      this.copiesOf(copy).filter((each) => each !== copy),
+    );
     if (copy.isSaving) this.afterNextSave.push(() => this.forget(copy, done));
     else done();
   }
@@ -260,9 +267,18 @@ export class KeptData {
   }
 
   add(copy: KeptCopy): void {
-    const { topicId, partition } = copy.state;
-    const copies = [...this.copiesOf(copy.state), copy].sort((a, b) => a.to - b.to);
-    this.byPartition.set(`${topicId}-${partition}`, copies);
+    this.setCopies(
+      copy,
+      [...this.copiesOf(copy), copy].sort((a, b) => a.to - b.to),
+    );
+  }
+
+  private setCopies({ topicId, partition }: KeptCopy, copies: KeptCopy[]): void {
+    const partitions = this.byTopic.get(topicId) ?? new Map<number, KeptCopy[]>();
+    if (copies.length > 0) partitions.set(partition, copies);
+    else partitions.delete(partition);
+    if (partitions.size > 0) this.byTopic.set(topicId, partitions);
+    else this.byTopic.delete(topicId);
   }
 
   private save(copy: KeptCopy): void {

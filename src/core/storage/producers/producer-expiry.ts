@@ -20,6 +20,14 @@ export class ProducerExpiry implements TimerTask {
 
   stop(): void {
     this.timer?.cancel();
+    this.timer = null;
+  }
+
+  /** Brings the next check forward, because an operator who lowers the expiration time may be waiting for memory. */
+  hasten(): void {
+    if (this.timer === null) return;
+    this.timer.cancel();
+    this.timer = this.context.ports.timers.schedule(0, this);
   }
 
   /** Checks all logs, spread over several turns. */

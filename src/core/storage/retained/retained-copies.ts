@@ -89,13 +89,14 @@ export class RetainedCopies {
   }
 
   /** Returns the copies, oldest first, with the time at which their first records expire; −1 if they do not. */
-  list(): (RetainedCopy & { readonly untilMs: number })[] {
+  list(isWanted: (copy: RetainedCopy) => boolean = () => true): (RetainedCopy & { readonly untilMs: number })[] {
     // There may be thousands of cut tails, which the next check of retention looks for.
     this.forgetRemoved(({ kind }) => kind !== "cut-tail");
     const { isHeld } = this.context.retention;
     const onlyRemembersRemoval = (copy: StoredCopy): boolean =>
       copy instanceof KeptCopy && copy.kind !== "deleted" && copy.bytes === 0 && copy.fromOffset >= copy.toOffset;
     return [...this.stored().filter((copy) => !onlyRemembersRemoval(copy)), ...this.unassigned()]
+      .filter(isWanted)
       .map((copy) => {
         const untilMs = copy.timeMs + this.lifetimeOf(copy);
         return { ...summaryOf(copy), untilMs: isHeld || untilMs > Number.MAX_SAFE_INTEGER ? -1 : untilMs };
@@ -110,15 +111,15 @@ export class RetainedCopies {
     return copy !== undefined;
   }
 
-  /** Erases what was purged, has lost its topic, or exceeds its limits. */
-  applyRules(): void {
+  /** Erases what was purged, has lost its topic, or exceeds its limits. `topicIds` skips the undo's copies of other topics. */
+  applyRules(topicIds?: ReadonlySet<Uuid>): void {
     for (const path of this.unread.splice(0)) this.add(path);
     if (this.isEmpty) return;
     this.forgetRemoved(() => true);
     const { kept, ports, isClockTrusted } = this.context;
     const nowMs = kept.rules === null && isClockTrusted ? ports.clock.wallMs() : (kept.rules?.expiryTimeMs() ?? null);
     const excess = this.excess();
-    for (const copy of this.stored()) {
+    for (const copy of this.stored(topicIds && kept.copiesOfTopics(topicIds))) {
       const steps = copy instanceof KeptCopy ? copy.state.steps : [{ to: copy.toOffset, lastMs: copy.timeMs }];
       const expired = steps.findLast(({ lastMs }) => nowMs !== null && lastMs + this.lifetimeOf(copy) <= nowMs);
       const fate = this.fateOf(copy, expired !== undefined || excess.has(copy), "enough");
@@ -183,8 +184,8 @@ export class RetainedCopies {
     return erasure;
   }
 
-  private stored(): StoredCopy[] {
-    return [...this.folders.values(), ...this.context.kept.copies];
+  private stored(kept: readonly KeptCopy[] = this.context.kept.copies): StoredCopy[] {
+    return [...this.folders.values(), ...kept];
   }
 
   /** An operator may remove a folder after exporting it. */

@@ -1,0 +1,191 @@
+import { formatBytes } from "../../base/text.js";
+import {
+  type HeapKind,
+  STATE_KINDS,
+  STATE_RULES,
+  type StateAdmission,
+  type StateKind,
+  type Tally,
+} from "../../config/memory/state-kinds.js";
+import type { Logger, MonotonicClock } from "../../ports/index.js";
+import { type Finding, finding } from "../health/findings.js";
+import { HeapGauge, type HeapMeter } from "./heap-gauge.js";
+import { largestPrefixes } from "./prefixes.js";
+
+/** Heap of a node without any state. */
+const BASE_BYTES = 16 * 2 ** 20;
+/** Share of the remaining heap for all state together, the pool. */
+const POOL_SHARE = 0.75;
+/** Share that a kind may take of what the other kinds leave of the pool. */
+const KIND_SHARE = 0.8;
+/** Share of the pool that a kind always gets, and by which what exists may grow once the kind is full. */
+const RESERVE_SHARE = 0.04;
+/** Share of the pool that a kind gets at most while the measured heap is full. */
+const TIGHT_SHARE = 0.1;
+/** Share of the heap's size that aborted transactions should stay below. */
+const ABORTED_SHARE = 0.25;
+const WARNING_SHARE = 0.7;
+/** A count takes time in proportion to the state. So it is valid for a second, and longer above this size. */
+const COUNTED_BYTES_PER_MS = 2 ** 16;
+const MIN_COUNT_MS = 1000;
+/** Share of the pool that may be admitted between two counts. */
+const UNCOUNTED_SHARE = 0.02;
+const LOG_MS = 60_000;
+
+export interface StateSource {
+  /** Reports what the node holds now. */
+  weigh(tally: Tally): void;
+  /** Returns the factor by which that grows if the node takes over all that it has replicas of. */
+  inheritance?(): number;
+}
+
+export class Account {
+  source: StateSource | null = null;
+  /** Size of the state, including what the node may inherit. */
+  bytes = 0;
+  inheritance = 1;
+  /** Growth of what exists since the kind became full. */
+  reserveBytes = 0;
+  rejections = 0;
+  loggedMs: number = Number.NEGATIVE_INFINITY;
+}
+
+/** Keeps each kind of state within its limit; see docs/decisions/0094-limit-state-by-kind.md. */
+export class StateGuard implements StateAdmission {
+  readonly accounts = Object.fromEntries(STATE_KINDS.map((kind) => [kind, new Account()])) as Record<
+    StateKind,
+    Account
+  >;
+  /** Null if the node has no process of its own. */
+  readonly heap: HeapGauge | null;
+  private readonly ports: { readonly clock: MonotonicClock; readonly logger: Logger };
+  private readonly nodeId: number;
+  private readonly heapBytes: () => number;
+  private nextCountMs = 0;
+  private uncountedBytes = 0;
+
+  /** `heap` is the process's heap, or only its size if the node shares the process. */
+  constructor(ports: StateGuard["ports"], nodeId: number, heap: HeapMeter | number) {
+    this.ports = ports;
+    this.nodeId = nodeId;
+    this.heap = typeof heap === "number" ? null : new HeapGauge(ports.logger, heap);
+    this.heapBytes = typeof heap === "number" ? () => heap : heap.limitBytes;
+    if (typeof heap !== "number") heap.onCollected(() => this.count(true));
+  }
+
+  get isLimited(): boolean {
+    return Number.isFinite(this.heapBytes());
+  }
+
+  admit(kind: HeapKind, bytes: number, extendsExisting = false): string | null {
+    if (bytes <= 0 || !this.isLimited) return null;
+    this.refresh();
+    const account = this.accounts[kind];
+    const added = bytes * account.inheritance;
+    const [limit, reserve] = [this.limitOf(kind), RESERVE_SHARE * this.poolBytes];
+    if (account.bytes < limit && account.bytes + added <= limit + reserve) account.reserveBytes = 0;
+    else if (extendsExisting && account.reserveBytes + added <= reserve) account.reserveBytes += added;
+    else return this.reject(kind, added);
+    account.bytes += added;
+    this.uncountedBytes += added;
+    return null;
+  }
+
+  /** Counts the state, unless the last count is still valid. */
+  refresh(): void {
+    if (this.ports.clock.monotonicMs() >= this.nextCountMs || this.uncountedBytes > UNCOUNTED_SHARE * this.poolBytes)
+      this.count(false);
+  }
+
+  /** Returns the size from which a kind is rejected, in bytes. */
+  limitOf(kind: StateKind): number {
+    if (kind === "aborted") return ABORTED_SHARE * this.heapBytes();
+    const { accounts, poolBytes } = this;
+    let free = poolBytes;
+    let largest = 0;
+    for (const other of STATE_KINDS) {
+      if (other === kind || other === "aborted") continue;
+      // A kind that has outgrown a lowered limit must not take the others' room.
+      free -= Math.min(accounts[other].bytes, KIND_SHARE * poolBytes);
+      largest = Math.max(largest, accounts[other].bytes);
+    }
+    const tight = accounts[kind].bytes > largest ? 0 : TIGHT_SHARE * poolBytes;
+    const limit = Math.min(KIND_SHARE * free, this.heap?.level === "full" ? tight : poolBytes);
+    return Math.max(RESERVE_SHARE * poolBytes, limit);
+  }
+
+  *findings(): Iterable<Finding> {
+    if (!this.isLimited) return;
+    this.refresh();
+    const { nodeId, heap, accounts } = this;
+    const fullness = (kind: StateKind): number => accounts[kind].bytes / this.limitOf(kind);
+    const [fullest, ...others] = STATE_KINDS.toSorted((a, b) => fullness(b) - fullness(a));
+    const level = heap?.level ?? "enough";
+    for (const kind of [fullest, ...others]) {
+      const explainsHeap = kind === fullest && level !== "enough";
+      if (fullness(kind) < WARNING_SHARE && !explainsHeap) return;
+      const { source } = accounts[kind];
+      const { subject, names, cleanUp } = STATE_RULES[kind];
+      const isRejected = kind !== "aborted" && fullness(kind) >= 1;
+      const prefixes = source === null ? "" : largestPrefixes((tally) => source.weigh(tally));
+      const sentences = [
+        isRejected
+          ? `Node ${nodeId} rejects new ${subject}.`
+          : `Node ${nodeId} is running out of memory for ${subject}.`,
+        this.usageText(kind),
+        prefixes && `The largest ${names}: ${prefixes}.`,
+        `Give the node more memory, or clean up with \`${cleanUp}\`.`,
+      ];
+      const isFull = isRejected || (explainsHeap && level === "full");
+      yield finding(isFull ? "heap-full" : "memory-low", nodeId, sentences.filter(Boolean).join(" "));
+    }
+  }
+
+  private get poolBytes(): number {
+    return POOL_SHARE * Math.max(this.heapBytes() - BASE_BYTES, BASE_BYTES);
+  }
+
+  private usageText(kind: StateKind): string {
+    const { heap } = this;
+    const { bytes, inheritance } = this.accounts[kind];
+    const limit = heap?.level === "full" ? "" : ` of ${sizeText(this.limitOf(kind))}`;
+    const own = `They take ${sizeText(bytes)}${limit}${inheritance > 1 ? ", with those that it may take over" : ""}.`;
+    if (heap === null || heap.level === "enough") return own;
+    return `${own} It uses ${sizeText(heap.usage.used)} of its ${sizeText(heap.usage.limit)} of heap.`;
+  }
+
+  /** The reason names no prefixes, because the client may not be allowed to see them. */
+  private reject(kind: HeapKind, bytes: number): string {
+    const { clock, logger } = this.ports;
+    const account = this.accounts[kind];
+    const { subject, cleanUp } = STATE_RULES[kind];
+    const reason = `The heap of node ${this.nodeId} has no room for another ${sizeText(bytes)} of ${subject}. ${this.usageText(kind)}`;
+    account.rejections++;
+    if (clock.monotonicMs() - account.loggedMs >= LOG_MS) {
+      account.loggedMs = clock.monotonicMs();
+      logger.warn("Rejecting new state.", { kind, reason, cleanUp });
+    }
+    return reason;
+  }
+
+  private count(isCollected: boolean): void {
+    let heldBytes = 0;
+    for (const kind of STATE_KINDS) {
+      const account = this.accounts[kind];
+      let held = 0;
+      account.source?.weigh((_name, bytes) => {
+        held += bytes;
+      });
+      account.inheritance = account.source?.inheritance?.() ?? 1;
+      account.bytes = held * account.inheritance;
+      if (kind !== "aborted") heldBytes += held;
+    }
+    this.uncountedBytes = 0;
+    this.nextCountMs = this.ports.clock.monotonicMs() + Math.max(MIN_COUNT_MS, heldBytes / COUNTED_BYTES_PER_MS);
+    this.heap?.update(heldBytes, isCollected);
+  }
+}
+
+function sizeText(bytes: number): string {
+  return formatBytes(Math.round(bytes));
+}

@@ -1,0 +1,206 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { alterConfigs } from "../../../src/admin/configs.js";
+import { committedOffsets, listGroups } from "../../../src/admin/groups/groups.js";
+import { pruneGroups, pruneTransactionalIds } from "../../../src/admin/groups/prune.js";
+import { listUndoable, restoreKept } from "../../../src/admin/undo.js";
+import { STATE_RULES } from "../../../src/core/config/memory/state-kinds.js";
+import { TRANSACTION_COORDINATOR } from "../../../src/core/metadata/coordinator-types.js";
+import { Apis } from "../../../src/core/protocol/apis.js";
+import { ErrorCode } from "../../../src/core/protocol/errors.js";
+import { SimulatedRegistry } from "../../support/simulated-registry.js";
+import { FILLER_CONFIGS, FILLERS, fill, PARTITIONS, range, StateClient, TOPIC } from "../../support/state/fillers.js";
+import { unlessAllVariants } from "../../support/variants.js";
+
+const LIMIT = "holdfast.memory.limit.bytes";
+const SMALL = String(256 << 20);
+const LONG_NAME = 30_000;
+/** Each broker admits a little between two counts, unaware of the others. */
+const OVERSHOOT_BYTES = 3 << 20;
+const IN_GATE = ["groups", "members", "producers", "transactional ids", "topics", "users"];
+const HOUR_MS = 3_600_000;
+const JOBS = { prefix: "job-", idleMs: 0, dryRun: false };
+
+class SmallCluster extends SimulatedRegistry {
+  constructor(limit = SMALL) {
+    const shards = ["offsets.topic", "transaction.state.log", "share.coordinator.state.topic"].map((name) => [
+      `${name}.num.partitions`,
+      "3",
+    ]);
+    super({
+      properties: { ...FILLER_CONFIGS, ...Object.fromEntries(shards), "holdfast.ack.after": "write", [LIMIT]: limit },
+    });
+    const topics = [{ name: TOPIC, numPartitions: PARTITIONS, replicationFactor: 3 }];
+    this.request(1, Apis.CreateTopics, 7, { topics, timeoutMs: 5000 });
+  }
+
+  /** Runs `work` once the brokers have counted their state again. */
+  use<R>(work: (client: StateClient) => Promise<R>): Promise<R> {
+    this.run(2500);
+    return this.admin(async (admin) => work(await StateClient.open(admin)));
+  }
+
+  /** Checks that a known producer, group and transactional id work. `turn` counts the earlier checks. */
+  async serves(turn: number): Promise<void> {
+    await this.use(async (client) => {
+      assert.deepEqual(
+        [await client.produce(7, turn), await client.commit("billing", turn), await client.initProducer("billing")],
+        ["", "", ""],
+      );
+      assert.equal((await committedOffsets(client.admin, "billing")).get(`${TOPIC}-0`), turn);
+      assert.ok((await client.read()) > 0);
+    });
+  }
+
+  get findings(): string {
+    this.run(2500);
+    const all = this.running().flatMap((id) => [...(this.node(id).parts?.state.findings() ?? [])]);
+    return all.map(({ cause, message }) => `${cause}: ${message}`).join("\n");
+  }
+}
+
+const setConfig = ({ admin }: StateClient, name: string, value: string): Promise<unknown> =>
+  alterConfigs(admin, { type: "broker", name: "" }, [{ name, value }]);
+
+const CLEAN_UPS: Readonly<Record<string, (client: StateClient) => Promise<unknown>>> = {
+  groups: ({ admin }) => pruneGroups(admin, JOBS),
+  offsets: ({ admin }) => pruneGroups(admin, JOBS),
+  "share groups": ({ admin }) => pruneGroups(admin, JOBS),
+  producers: (client) => setConfig(client, "producer.id.expiration.ms", "1000"),
+  "transactional ids": ({ admin }) => pruneTransactionalIds(admin, JOBS),
+  topics: (client) => client.deleteTopics(range(20).map((number) => `job-${number}`)),
+  "deleted topics": (client) => setConfig(client, "holdfast.undo.window.ms", "0"),
+  ACLs: (client) => {
+    const any = { resourceNameFilter: null, principalFilter: null, hostFilter: null };
+    const filters = [{ ...any, resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 }];
+    return client.leader().call(Apis.DeleteAcls, { filters });
+  },
+};
+
+for (const [name, filler] of Object.entries(FILLERS)) {
+  const skip = !IN_GATE.includes(name) && unlessAllVariants;
+  test(`a cluster that is full of ${name} rejects more, and still serves after a broker has stopped`, {
+    skip,
+  }, async () => {
+    const cluster = new SmallCluster();
+    await cluster.serves(0);
+    // Small entries are slow to simulate, so large ones take most of their room.
+    if (name === "producers" || name.endsWith("topics"))
+      await cluster.use((client) => fill(client, FILLERS.quotas, 1000, LONG_NAME));
+    const { accepted, errors } = await cluster.use((client) => fill(client, filler, 2000, LONG_NAME));
+    assert.deepEqual(errors, [filler.error]);
+    assert.ok(accepted > 10);
+    assert.match(
+      cluster.findings,
+      new RegExp(`${STATE_RULES[filler.kind].subject}\\..*(job-\\*|${TOPIC})" \\(\\d\\d+%\\)`),
+    );
+
+    cluster.shutdown(1);
+    await cluster.serves(1);
+    const other = filler.kind === "producers" ? FILLERS.groups : FILLERS.producers;
+    assert.equal(await cluster.use((client) => other.add(client, "new", 0)), "");
+    for (const id of cluster.running()) {
+      const state = cluster.node(id).parts?.state ?? assert.fail();
+      assert.ok(state.accounts[filler.kind].bytes < state.limitOf(filler.kind) + OVERSHOOT_BYTES);
+    }
+
+    if (!(name in CLEAN_UPS)) return;
+    await cluster.use(CLEAN_UPS[name]);
+    cluster.run(2000);
+    assert.equal(await cluster.use((client) => filler.add(client, "new", 9999)), "");
+  });
+}
+
+test("a registry that is full rejects new schemas, and still serves and deletes after a broker has stopped", async () => {
+  const cluster = new SmallCluster();
+  const schemaOf = (number: number) => ({
+    schema: JSON.stringify({ type: "fixed", name: `N${number}`, size: 1, doc: "x".repeat(500_000) }),
+  });
+  const register = (number: number) => cluster.ask(2, `POST /subjects/job-${number}/versions`, schemaOf(number));
+  const count = range(100).findIndex((number) => register(number).status !== 200);
+  assert.match(register(count).json.message, /no room for another .* of schemas/);
+  assert.match(cluster.findings, /^heap-full: Node 2 rejects new schemas.*"job-\*"/);
+  cluster.shutdown(1);
+  await cluster.serves(0);
+  assert.equal(register(0).json.id, 1);
+  for (const path of ["0", "0?permanent=true", "1", "1?permanent=true"]) cluster.ok(3, `DELETE /subjects/job-${path}`);
+  cluster.run(2000);
+  assert.equal(register(count).status, 200);
+});
+
+test("a cluster whose groups exceed a lowered limit starts, serves them, and rejects only new ones", async () => {
+  const cluster = new SmallCluster(String(2 ** 30));
+  await cluster.use((client) => client.commit("billing", 0, 1));
+  await cluster.use((client) => fill(client, FILLERS.groups, 400, LONG_NAME));
+  cluster.properties = { ...cluster.properties, [LIMIT]: SMALL };
+  for (const id of cluster.ids) {
+    cluster.shutdown(id);
+    cluster.start(id);
+    cluster.untilReady();
+    cluster.run(2000);
+  }
+  await cluster.serves(0);
+  assert.match(cluster.findings, /^heap-full: .* rejects new groups/);
+  await cluster.use(async (client) => {
+    assert.equal((await listGroups(client.admin)).length, 401);
+    assert.equal(await client.join("billing", "member"), "");
+    assert.equal(await client.join("new", "member"), "GROUP_MAX_SIZE_REACHED");
+    const link = client.coordinator("new");
+    const member = { groupId: "new", memberId: "member", memberEpoch: 0 };
+    const tasks = { activeTasks: [], standbyTasks: [], warmupTasks: [], rebalanceTimeoutMs: 1000, processId: "p" };
+    const topology = { subtopologies: [{ subtopologyId: "0", sourceTopics: [TOPIC] }] };
+    for (const { errorMessage } of [
+      await link.call(Apis.ShareGroupHeartbeat, { ...member, subscribedTopicNames: [TOPIC] }),
+      await link.call(Apis.StreamsGroupHeartbeat, { ...member, ...tasks, topology }),
+    ])
+      assert.match(errorMessage ?? "", /no room for another .* of groups and offsets/);
+  });
+});
+
+test("pruning spares what is recent, in use, or has another prefix", async () => {
+  const cluster = new SmallCluster();
+  const touch = (...ids: string[]) =>
+    cluster.use((client) => Promise.all(ids.flatMap((id) => [client.commit(id), client.initProducer(id)])));
+  await touch("job-old", "job-recent", "job-busy", "other");
+  await cluster.use((client) => FILLERS["share groups"].add(client, "job-share", 0));
+  cluster.skipTime(2 * HOUR_MS);
+  await touch("job-recent");
+  await cluster.use(async (client) => {
+    const transactionalId = "job-busy";
+    await client.join(transactionalId, "member");
+    const link = client.coordinator(transactionalId, TRANSACTION_COORDINATOR);
+    const { producerId, producerEpoch } = await link.call(Apis.InitProducerId, {
+      transactionalId,
+      transactionTimeoutMs: 60_000,
+    });
+    const added = await link.call(Apis.AddOffsetsToTxn, {
+      transactionalId,
+      producerId,
+      producerEpoch,
+      groupId: "other",
+    });
+    assert.equal(added.errorCode, ErrorCode.NONE);
+    const prune = (idleMs: number, dryRun = false) =>
+      Promise.all([pruneGroups, pruneTransactionalIds].map((each) => each(client.admin, { ...JOBS, idleMs, dryRun })));
+    for (const dryRun of [true, false]) assert.deepEqual(await prune(HOUR_MS, dryRun), [["job-old"], ["job-old"]]);
+    await setConfig(client, "holdfast.retention.hold", "true");
+    await assert.rejects(prune(HOUR_MS), /Retention is held/);
+    assert.deepEqual(await prune(0), [["job-recent", "job-share"], ["job-recent"]]);
+  });
+});
+
+test("the offsets of many groups come back with a topic that was recreated at once", async () => {
+  const cluster = new SmallCluster();
+  await cluster.serves(0);
+  const groups = range(60).map((number) => `job-${number}`);
+  await cluster.use(async (client) => {
+    const { admin } = client;
+    await Promise.all(groups.map((group) => client.commit(group, 1)));
+    await client.deleteTopics([TOPIC]);
+    await client.createTopics([TOPIC], PARTITIONS);
+    await Promise.all(groups.map((group) => client.commit(group, 0)));
+    await restoreKept(admin, (await listUndoable(admin)).entries[0], { name: TOPIC, replace: true });
+    for (const group of groups)
+      assert.deepEqual([...(await committedOffsets(admin, group)).values()], Array(PARTITIONS).fill(1));
+  });
+});
