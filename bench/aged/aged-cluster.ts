@@ -22,8 +22,8 @@ export class AgedCluster {
   readonly group: NodeGroup;
   readonly metricsOf: SmallNodes["metricsOf"];
   private peakMib = 0;
-  /** Number of logged fencings that the benchmark has caused by killing brokers. */
-  private causedFencings = 0;
+  /** The fencings that the benchmark has caused by killing all brokers. */
+  private caused: string[] = [];
 
   private constructor({ group, metricsOf }: SmallNodes) {
     this.group = group;
@@ -81,7 +81,7 @@ export class AgedCluster {
     await Promise.all(this.group.nodes.map((node) => node.kill()));
     await work();
     await this.start();
-    this.causedFencings += (await this.fencings()) - before;
+    this.caused = (await this.fencings()).filter((line) => !before.includes(line));
   }
 
   /** Returns the highest resident memory of any broker so far, in MiB. Throws if one has exited. */
@@ -93,12 +93,15 @@ export class AgedCluster {
     return this.peakMib;
   }
 
-  /** Counts the fencings of brokers that were running. */
-  async fencings(): Promise<number> {
+  /** Returns the logged fencings of brokers that were running. */
+  async fencings(): Promise<string[]> {
     const logs = await Promise.all(this.group.nodes.map(({ plan }) => this.group.logOf(plan.id)));
-    const lines = logs.join("\n").match(/Fencing a broker\..*/g) ?? [];
-    return (
-      lines.filter((line) => !/shutting down|process is dead|has restarted/.test(line)).length - this.causedFencings
+    const lines = logs
+      .join("\n")
+      .split("\n")
+      .filter((line) => line.includes("Fencing a broker."));
+    return lines.filter(
+      (line) => !/shutting down|process is dead|has restarted/.test(line) && !this.caused.includes(line),
     );
   }
 }

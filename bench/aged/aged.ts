@@ -78,11 +78,13 @@ export async function runAged(percent: number, report: Report): Promise<AgedOutc
     const [peakMib, fencings] = [cluster.peak(), await cluster.fencings()];
     await Promise.all(cluster.group.nodes.map((node) => node.kill()));
     await restore(restored, backups, size);
+    fencings.push(...(await restored.fencings()));
+    for (const line of fencings) report(line);
     return {
       ...looks,
       costs: { fresh, aged },
       peakMib: Math.max(peakMib, restored.peak()),
-      fencings: fencings + (await restored.fencings()),
+      fencings: fencings.length,
     };
   } finally {
     await Promise.all([cluster.group.end(), restored.group.end()]);
@@ -137,9 +139,9 @@ function measureCosts(cluster: AgedCluster, lastOffset: number): Promise<Costs> 
     return Math.min(...rounds.slice(1));
   };
   return cluster.use(async (client) => ({
-    commit: await cost(400, async () => assert.equal(await client.commit("billing"), "")),
+    commit: await cost(200, async () => assert.equal(await client.commit("billing"), "")),
     fetch: await cost(2000, async () => assert.ok((await client.read(lastOffset, ABORTS)) > 0)),
-    topic: await cost(30, async () =>
+    topic: await cost(20, async () =>
       assert.equal((await client.createTopics(["brief"])) || (await client.deleteTopics(["brief"])), ""),
     ),
   }));
@@ -165,6 +167,7 @@ async function measureLooks(
     return result;
   };
   const scrapes = await look("scrapes", () => Promise.all(nodes.map(({ plan }) => cluster.metricsOf(plan.id))));
+  await look("further scrapes", () => Promise.all(nodes.map(({ plan }) => cluster.metricsOf(plan.id))));
   for (const route of ROUTES) await look(`console's ${route}`, () => get(route));
   for (const line of ["status", "group list", "transaction list", "undo list", "undo copies"])
     await look(line, () => cluster.run(...line.split(" ")));

@@ -59,11 +59,19 @@ const NOTHING: KeptRange = { from: 0, to: 0, isComplete: false, missing: [], byt
 /** The limits that removed records would remove them again. */
 const KEEPS_ALL = { "retention.ms": "-1", "retention.bytes": "-1", "cleanup.policy": "delete" };
 
-/** Returns the entries, newest first. */
-export function catalogue(image: MetadataImage, { copies, lacking, missingBrokers }: Reports): Entry[] {
+/** Returns the entries, newest first. If the reports cover only some topics, `topicIds` names them. */
+export function catalogue(
+  image: MetadataImage,
+  { copies, lacking, missingBrokers }: Reports,
+  topicIds: Iterable<Uuid> = notesIn(image, "deleted").keys(),
+): Entry[] {
   const keyOf = ({ topicId, kind }: LackReport): string => `${topicId} ${kind}`;
   const [grouped, lacks] = [groupBy(copies, keyOf), groupBy(lacking, keyOf)];
-  const entries = [...notesIn(image, "deleted")]
+  const entries = [...topicIds]
+    .flatMap((topicId) => {
+      const note = readNote(image.configs.byResource, "deleted", topicId);
+      return note === null ? [] : [[topicId, note] as const];
+    })
     .filter(([topicId]) => !image.topics.byId.has(topicId))
     // A deleted topic's note outlasts copies that have given way.
     .filter(([topicId]) => missingBrokers.length > 0 || grouped.has(`${topicId} deleted`))

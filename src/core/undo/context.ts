@@ -20,6 +20,7 @@ type Answer = "kept" | "keptRecords" | "copied" | "positions" | "noted";
 const CALL_TIMEOUT_MS = 5000;
 const READ_TIMEOUT_MS = 30_000;
 const PAUSE_MS = 20;
+const ITEMS_PER_SLICE = 250;
 
 /** State and services that all parts of the undo share. Its tasks throw UndoError. */
 export class UndoContext {
@@ -64,6 +65,16 @@ export class UndoContext {
 
   pause(ms: number = PAUSE_MS): Task {
     return sleep(this.ports.timers, ms);
+  }
+
+  /** Maps one slice of `items` in each turn of the event loop, and joins the results. */
+  *inSlices<T, R>(items: readonly T[], map: (slice: readonly T[]) => readonly R[]): Task<R[]> {
+    const results: R[] = [];
+    for (let at = 0; at < items.length; at += ITEMS_PER_SLICE) {
+      for (const result of map(items.slice(at, at + ITEMS_PER_SLICE))) results.push(result);
+      if (items.length > ITEMS_PER_SLICE) yield* this.pause(0);
+    }
+    return results;
   }
 
   /** Sends a request to a broker, which may be this one, and returns one field of its response. */

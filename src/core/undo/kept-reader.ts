@@ -44,9 +44,10 @@ export class KeptReader {
   }
 
   /** Returns the copies, with the offsets that this broker can serve, and the removed offsets that it cannot. */
-  reports(): { copies: CopyReport[]; lacking: LackReport[] } {
+  *reports(): Task<{ copies: CopyReport[]; lacking: LackReport[] }> {
     const lacking: LackReport[] = [];
-    const copies = this.context.kept.copies.flatMap((copy) => {
+    const reportOf = (copy: KeptCopy): CopyReport | [] => {
+      if (copy.isErased) return [];
       const { state, to } = copy;
       const isWhole = state.kind === "deleted" || state.isTiered;
       const floor = Math.max(state.from, state.ownFrom);
@@ -57,7 +58,8 @@ export class KeptReader {
       const bytes = Math.round(bytesBetween(files, from, to));
       const lastEpoch = state.epochs.at(-1)?.epoch ?? -1;
       return { ...state, timeMs: state.steps[0].firstMs, from, to, bytes, lastEpoch };
-    });
+    };
+    const copies = yield* this.context.inSlices(this.context.kept.copies, (some) => some.flatMap(reportOf));
     return { copies, lacking };
   }
 

@@ -1,6 +1,7 @@
 import type { Task } from "../base/tasks.js";
 import { type Uuid, ZERO_UUID } from "../base/uuid.js";
 import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
+import { notesIn } from "../metadata/undo-notes.js";
 import { type BrokerCopy, catalogue, type Entry, type LackReport } from "./catalogue.js";
 import type { UndoContext } from "./context.js";
 import { UndoError } from "./errors.js";
@@ -29,8 +30,13 @@ export function* survey(context: UndoContext, topicId: Uuid = ZERO_UUID): Task<S
   }
   const ids = [...image.cluster.brokers.keys()].sort((a, b) => a - b);
   const answers = yield* context.all(ids.map(ask));
-  const copies: BrokerCopy[] = [];
-  const lacking: LackReport[] = [];
+  const byTopic = new Map<Uuid, { copies: BrokerCopy[]; lacking: LackReport[] }>();
+  const reportsOf = (id: Uuid) => {
+    const reports = byTopic.get(id) ?? { copies: [], lacking: [] };
+    byTopic.set(id, reports);
+    return reports;
+  };
+  for (const id of notesIn(image, "deleted").keys()) reportsOf(id);
   const missingBrokers: number[] = [];
   const coordinated = new Set<number>();
   let open = 0;
@@ -40,12 +46,18 @@ export function* survey(context: UndoContext, topicId: Uuid = ZERO_UUID): Task<S
       missingBrokers.push(brokerId);
       continue;
     }
-    for (const copy of answer.copies) copies.push({ ...copy, brokerId });
-    for (const range of answer.lacking) lacking.push(range);
+    const copies = yield* context.inSlices(answer.copies, (some) => some.map((copy) => ({ ...copy, brokerId })));
+    for (const copy of copies) reportsOf(copy.topicId).copies.push(copy);
+    for (const range of answer.lacking) reportsOf(range.topicId).lacking.push(range);
     for (const partition of answer.transactionPartitions) coordinated.add(partition);
     open += answer.openTransactions;
   }
   const coordinators = image.topics.byName.get(TRANSACTION_COORDINATOR.topic)?.partitions.length ?? 0;
-  const entries = catalogue(image, { copies, lacking, missingBrokers });
+  const entries = yield* context.inSlices([...byTopic.keys()], (topicIds) => {
+    const copies = topicIds.flatMap((id) => reportsOf(id).copies);
+    const lacking = topicIds.flatMap((id) => reportsOf(id).lacking);
+    return catalogue(image, { copies, lacking, missingBrokers }, topicIds);
+  });
+  entries.sort((a, b) => b.timeMs - a.timeMs);
   return { entries, missingBrokers, openTransactions: coordinated.size < coordinators ? null : open };
 }

@@ -123,6 +123,7 @@ export class Undo implements Coordinator {
     const { replicas, transactions } = this.parts;
     const metadataOffset = replicas.image.offset;
     yield* wait((done) => replicas.whenMetadataApplied(done));
+    const reports = yield* this.reader.reports();
     const led = topicId === ZERO_UUID ? [] : replicas.partitionsOf(TRANSACTION_COORDINATOR.topic);
     const loaded = led.flatMap((each) => {
       const shard = each?.isLeader ? transactions.shardAt(each.index) : null;
@@ -130,7 +131,7 @@ export class Undo implements Coordinator {
     });
     return {
       metadataOffset,
-      ...this.reader.reports(),
+      ...reports,
       transactionPartitions: loaded.map(({ index }) => index),
       openTransactions: this.outcomes.countOpen(
         topicId,

@@ -8,7 +8,7 @@ import { exposeClients } from "./client-metrics.js";
 import { exposeCluster } from "./cluster-metrics.js";
 import { Exposition } from "./exposition.js";
 import { exposeMemory } from "./memory-metrics.js";
-import { runInSlices } from "./slices.js";
+import { forEachInSlices, runInSlices } from "./slices.js";
 import { exposeTurns } from "./turn-metrics.js";
 
 const require = createRequire(import.meta.url);
@@ -20,15 +20,12 @@ export class NodeMetrics {
   /**
    * Registry of the nodejs_* and process_* metrics, which the library collects from the runtime.
    */
-  private readonly registry: Registry;
+  private registry: Registry | null = null;
   private utilization: ReturnType<typeof performance.eventLoopUtilization>;
 
   constructor(node: HoldfastNode, ports: NodePorts) {
     this.node = node;
     this.ports = ports;
-    const library = require("prom-client") as typeof import("prom-client");
-    this.registry = new library.Registry();
-    library.collectDefaultMetrics({ register: this.registry });
     this.utilization = performance.eventLoopUtilization();
   }
 
@@ -37,6 +34,7 @@ export class NodeMetrics {
    * clients in between.
    */
   async gather(): Promise<Uint8Array> {
+    this.registry ??= await loadRegistry();
     const exposition = new Exposition();
     const chunks: Buffer[] = [];
     const expose = (steps: Iterable<void>) => runInSlices(encodeSteps(steps, exposition, chunks));
@@ -52,6 +50,16 @@ export class NodeMetrics {
     chunks.push(Buffer.from(exposition.take()), Buffer.from(await this.registry.metrics()));
     return Buffer.concat(chunks);
   }
+}
+
+async function loadRegistry(): Promise<Registry> {
+  // Loading the whole library at once would be the longest turn of a scrape.
+  const parts = ["/lib/registry", "/lib/counter", "/lib/metrics/processCpuTotal", "/lib/defaultMetrics", ""];
+  await forEachInSlices(parts, (part) => require(`prom-client${part}`));
+  const library = require("prom-client") as typeof import("prom-client");
+  const register = new library.Registry();
+  library.collectDefaultMetrics({ register });
+  return register;
 }
 
 function* encodeSteps(steps: Iterable<void>, exposition: Exposition, chunks: Buffer[]): Iterable<void> {

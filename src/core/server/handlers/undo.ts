@@ -32,17 +32,19 @@ export function* list({ request, scope }: BrokerCall<"undo">): Task<PrivateRespo
     }
     return names;
   });
-  const listed = entries
-    .filter(({ topic }) => mayDescribe(topic))
-    .map((entry) => ({
-      ...entry,
-      missing: missingOf(entry),
-      untilMs: entry.timeMs + windowMs,
-      bytes: entry.partitions.reduce((sum, { bytes }) => sum + bytes, 0),
-      isNameTaken: topics.byName.has(entry.topic) && restoring.get(entry.id) !== entry.topic,
-      restoringAs: restoring.get(entry.id) ?? null,
-      restoredAs: restored.get(entry.id) ?? null,
-    }));
+  const listed = yield* scope.undo.context.inSlices(entries, (some) =>
+    some
+      .filter(({ topic }) => mayDescribe(topic))
+      .map((entry) => ({
+        ...entry,
+        missing: missingOf(entry),
+        untilMs: entry.timeMs + windowMs,
+        bytes: entry.partitions.reduce((sum, { bytes }) => sum + bytes, 0),
+        isNameTaken: topics.byName.has(entry.topic) && restoring.get(entry.id) !== entry.topic,
+        restoringAs: restoring.get(entry.id) ?? null,
+        restoredAs: restored.get(entry.id) ?? null,
+      })),
+  );
   return { undo: { windowMs, missingBrokers, entries: listed } };
 }
 

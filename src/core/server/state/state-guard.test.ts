@@ -89,6 +89,13 @@ test("a heap that is fuller than counted causes one warning, and then stops its 
   assert.deepEqual([fill("groups"), fill("producers")], [100, 30]);
 });
 
+test("a filling heap is not blamed on a small kind", () => {
+  const { held, collect, found } = openGuard();
+  held.topics = 1;
+  collect(61);
+  assert.equal(found(), "memory-low: Node 2 uses 254 MB of its 416 MB of heap.");
+});
+
 test("garbage does not count as heap in use", () => {
   const { world, collect, found } = openGuard();
   collect(50);

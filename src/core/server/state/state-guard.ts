@@ -119,11 +119,14 @@ export class StateGuard implements StateAdmission {
     this.refresh();
     const { nodeId, heap, accounts } = this;
     const fullness = (kind: StateKind): number => accounts[kind].bytes / this.limitOf(kind);
-    const [fullest, ...others] = STATE_KINDS.toSorted((a, b) => fullness(b) - fullness(a));
     const level = heap?.level ?? "enough";
-    for (const kind of [fullest, ...others]) {
-      const explainsHeap = kind === fullest && level !== "enough";
-      if (fullness(kind) < WARNING_SHARE && !explainsHeap) return;
+    // A kind that is small does not explain a full heap.
+    const isSuspect = (kind: StateKind): boolean =>
+      level !== "enough" && kind !== "aborted" && accounts[kind].bytes >= TIGHT_SHARE * this.poolBytes;
+    const kinds = STATE_KINDS.filter((kind) => fullness(kind) >= WARNING_SHARE || isSuspect(kind));
+    if (level !== "enough" && !kinds.some(isSuspect))
+      yield finding(level === "full" ? "heap-full" : "memory-low", nodeId, `Node ${nodeId} ${this.heapText}.`);
+    for (const kind of kinds.sort((a, b) => fullness(b) - fullness(a))) {
       const { source } = accounts[kind];
       const { subject, names, cleanUp } = STATE_RULES[kind];
       const isRejected = kind !== "aborted" && fullness(kind) >= 1;
@@ -136,13 +139,17 @@ export class StateGuard implements StateAdmission {
         prefixes && `The largest ${names}: ${prefixes}.`,
         `Give the node more memory, or clean up with \`${cleanUp}\`.`,
       ];
-      const isFull = isRejected || (explainsHeap && level === "full");
-      yield finding(isFull ? "heap-full" : "memory-low", nodeId, sentences.filter(Boolean).join(" "));
+      yield finding(isRejected ? "heap-full" : "memory-low", nodeId, sentences.filter(Boolean).join(" "));
     }
   }
 
   private get poolBytes(): number {
     return POOL_SHARE * Math.max(this.heapBytes() - BASE_BYTES, BASE_BYTES);
+  }
+
+  private get heapText(): string {
+    const { used = 0, limit = 0 } = this.heap?.usage ?? {};
+    return `uses ${sizeText(used)} of its ${sizeText(limit)} of heap`;
   }
 
   private usageText(kind: StateKind): string {
@@ -151,7 +158,7 @@ export class StateGuard implements StateAdmission {
     const limit = heap?.level === "full" ? "" : ` of ${sizeText(this.limitOf(kind))}`;
     const own = `They take ${sizeText(bytes)}${limit}${inheritance > 1 ? ", with those that it may take over" : ""}.`;
     if (heap === null || heap.level === "enough") return own;
-    return `${own} It uses ${sizeText(heap.usage.used)} of its ${sizeText(heap.usage.limit)} of heap.`;
+    return `${own} It ${this.heapText}.`;
   }
 
   /** The reason names no prefixes, because the client may not be allowed to see them. */
