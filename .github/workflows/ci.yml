@@ -26,6 +26,7 @@ jobs:
           - { os: windows-latest, node: "24" }
           - { os: windows-latest, node: "26" }
           - { os: ubuntu-latest, node: "22" }
+          - { os: ubuntu-latest, node: "24" }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     env:

@@ -139,7 +139,7 @@ jobs:
       contents: write
     uses: ./.github/workflows/site.yml
 
-  # `.ci/full release` rehearses this job.
+  # `.ci/full release` rehearses this job. If it fails, "Re-run failed jobs" continues it.
   publish:
     needs: draft
     runs-on: ubuntu-24.04
@@ -147,6 +147,8 @@ jobs:
     environment: release
     permissions:
       contents: write
+      # npm and PyPI trust this workflow, so they need no stored token.
+      id-token: write
     steps:
       - uses: actions/checkout@v4
         with:
@@ -177,8 +179,7 @@ jobs:
           HOLDFAST_PUBLISH_IMAGE: ${{ vars.HOLDFAST_PUBLISH_IMAGE }}
           HOLDFAST_PUBLISH_CHART: ${{ vars.HOLDFAST_PUBLISH_CHART }}
           HOLDFAST_PUBLISH_GO: ${{ vars.HOLDFAST_PUBLISH_GO }}
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
-          TWINE_PASSWORD: ${{ secrets.TWINE_PASSWORD }}
+          MAVEN_ALLOWANCE_MB: ${{ vars.MAVEN_ALLOWANCE_MB }}
           MAVEN_TOKEN: ${{ secrets.MAVEN_TOKEN }}
           SIGNING_KEY: ${{ secrets.SIGNING_KEY }}
           OCI_AUTH: ${{ secrets.OCI_AUTH }}

@@ -9,7 +9,8 @@ import { buildForm, nodeLicence } from "./form.mjs";
 import { NAMES } from "./names.mjs";
 import { filesBelow, VERSION, writePayload } from "./payload.mjs";
 
-const PLATFORM = `${process.platform}-${process.arch}`;
+const IS_MUSL = process.platform === "linux" && readFileSync("/proc/self/maps", "latin1").includes("/ld-musl-");
+const PLATFORM = `${IS_MUSL ? "musl" : process.platform}-${process.arch}`;
 
 const SOURCE = join(root, "bindings", "java");
 const POM = readFileSync(join(SOURCE, "pom.xml"), "utf8");

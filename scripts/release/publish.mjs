@@ -9,8 +9,13 @@ import { npm } from "./registries/npm.mjs";
 import { chart, image } from "./registries/oci.mjs";
 import { pypi } from "./registries/pypi.mjs";
 
-/** The chart comes after its image, and the Go module after the command that it runs. */
-const REGISTRIES = { npm, pypi, maven, image, chart, go };
+const REGISTRIES = { npm, pypi, image, chart, go, maven };
+/**
+ * The forms that must be published before a form. The chart needs its image, and the Go module the command that it runs.
+ * Maven's bundle is last, because it is the only upload that a second run would duplicate.
+ * @type {Record<string, string[]>}
+ */
+const AFTER = { chart: ["image"], go: ["npm"], maven: ["npm", "pypi", "image", "chart", "go"] };
 
 /** @type {(directory: string, scratch: string) => Promise<string>} */
 async function publish(directory, scratch) {
@@ -28,18 +33,25 @@ async function publish(directory, scratch) {
     throw new Error(`Nothing was published, because .ci/full has not passed on this code:\n${obstacles.join("\n")}`);
   // A registry never takes a version back, so everything is checked before anything is sent.
   const uploads = chosen.map(({ prepare, address }) => prepare(directory, address, scratch));
-  for (const [index, upload] of uploads.entries()) {
+  /** @type {Map<string, string>} */
+  const problems = new Map();
+  for (const [index, { name }] of chosen.entries()) {
+    const awaited = AFTER[name]?.find((each) => problems.has(each));
     try {
-      await upload();
+      if (awaited === undefined) await uploads[index]();
+      else problems.set(name, `waits for ${awaited}`);
     } catch (error) {
-      const done = chosen.slice(0, index).map(({ variable }) => variable);
-      const advice = done.length === 0 ? "" : `\nThe earlier forms are published. To go on, unset ${done.join(", ")}.`;
-      throw new Error(`${chosen[index].name} failed: ${error instanceof Error ? error.message : error}${advice}`);
+      problems.set(name, `failed: ${error instanceof Error ? error.message : error}`);
     }
   }
-  return targets
-    .map(({ name, variable, address }) => `${name}: ${address ? "published" : `${variable} is not set`}`)
+  const report = targets
+    .map(
+      ({ name, variable, address }) =>
+        `${name}: ${problems.get(name) ?? (address ? "published" : `${variable} is not set`)}`,
+    )
     .join("\n");
+  if (problems.size > 0) throw new Error(`${report}\nTo continue, run this command again with the same files.`);
+  return report;
 }
 
 await buildForm(publish);

@@ -4,6 +4,7 @@ import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
@@ -81,9 +82,10 @@ export class Registries {
   /** Unpacks an uploaded bundle into `maven`. */
   private async startPortal(port: number): Promise<void> {
     this.server = createServer(async (request, response) => {
+      const body = await buffer(request);
       if (request.headers.authorization !== `Bearer ${TOKEN}`) return void response.writeHead(401).end();
       const headers = { "Content-Type": String(request.headers["content-type"]) };
-      const bundle = (await new Response(await buffer(request), { headers }).formData()).get("bundle") as Blob;
+      const bundle = (await new Response(body, { headers }).formData()).get("bundle") as Blob;
       writeFileSync(join(this.folder, "bundle.zip"), Buffer.from(await bundle.arrayBuffer()));
       await execute("jar", ["--extract", "--file", join(this.folder, "bundle.zip")], { cwd: this.maven });
       response.writeHead(201).end();
@@ -111,4 +113,21 @@ export class Registries {
     this.programs.push(program);
     await until(`${url} responds`, 120_000, async () => (await fetch(url).catch(() => assert.fail(program.log))).ok);
   }
+}
+
+/** Starts a mock that gives a workflow its identity, and exchanges that for a token of npm. `logins` has those of uploads. */
+export async function trustingRegistry(): Promise<{ server: Server; url: string; logins: unknown[] }> {
+  // For a public repository, npm would also send the package's provenance to Sigstore.
+  const identity = `e30.${Buffer.from('{"repository_visibility":"private"}').toString("base64url")}.unsigned`;
+  const logins: unknown[] = [];
+  const server = createServer(async (request, response) => {
+    await buffer(request);
+    const { method, url, headers } = request;
+    if (method === "PUT") logins.push(headers.authorization);
+    if (url?.startsWith("/identity")) response.end(JSON.stringify({ value: identity }));
+    else if (headers.authorization === `Bearer ${identity}`) response.end('{"token":"short-lived"}');
+    else response.writeHead(method === "PUT" ? 200 : 404).end("{}");
+  });
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  return { server, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, logins };
 }

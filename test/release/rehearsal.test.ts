@@ -11,8 +11,8 @@ import { Podman, unlessPodman } from "../image/podman.js";
 import { KubernetesNode } from "../kubernetes/node.js";
 import { TIMEOUT } from "../kubernetes/release.js";
 import { withRegistryAccess } from "../support/registry-access.js";
-import { CACHE } from "../support/tools.js";
-import { Registries, TOKEN } from "./registries.js";
+import { CACHE, npmPackage } from "../support/tools.js";
+import { Registries, TOKEN, trustingRegistry } from "./registries.js";
 
 const { version } = JSON.parse(read("package.json"));
 /** Go asks any other host where its repositories are. Git is told to use a folder instead of this one. */
@@ -51,7 +51,7 @@ describe("a release", { skip: unlessPodman }, () => {
     }
     // The variables of the running npm and test runner would reach those of the project.
     const own = Object.entries(process.env).filter(
-      ([name]) => !/^(HOLDFAST_|NODE_TEST_|npm_(?!config_registry))/.test(name),
+      ([name]) => !/^(ACTIONS_|HOLDFAST_|NODE_TEST_|npm_(?!config_registry))/.test(name),
     );
     const env = withRegistryAccess({ ...Object.fromEntries(own), ...variables });
     const { stdout } = await promisify(execFile)("sh", ["-ec", `exec 2>&1\n${script}`], {
@@ -79,7 +79,7 @@ describe("a release", { skip: unlessPodman }, () => {
       HOLDFAST_PUBLISH_GO: registries.git,
       HOLDFAST_PUBLISH_IMAGE: names.image,
       HOLDFAST_PUBLISH_CHART: `oci://${registries.oci}/charts`,
-      ...{ NPM_TOKEN: TOKEN, TWINE_PASSWORD: TOKEN, MAVEN_TOKEN: TOKEN },
+      ...{ NPM_TOKEN: TOKEN, TWINE_PASSWORD: TOKEN, MAVEN_TOKEN: TOKEN, MAVEN_ALLOWANCE_MB: "300" },
     };
     await run("clone", `git clone --quiet "${root}" .`);
     await run("clone", BUILD, { "scripts/release/names.json": JSON.stringify(names) }, { GNUPGHOME: owner.GNUPGHOME });
@@ -111,10 +111,40 @@ describe("a release", { skip: unlessPodman }, () => {
       run("clone", PUBLISH, {}, { ...owner, HOLDFAST_PUBLISH_CHART: "charts" }),
       /must begin with oci/,
     );
+    await assert.rejects(run("clone", PUBLISH, {}, { ...owner, NPM_TOKEN: "" }), /id-token: write/);
+    await assert.rejects(run("clone", PUBLISH, {}, { ...owner, MAVEN_ALLOWANCE_MB: "15" }), /is 15\..* exemption/);
     assert.equal((await fetch(registries.npm + NAMES.npm)).status, 404);
   });
 
-  test("one command publishes every form, with a signature for each file of Maven", async () => {
+  test("in a workflow, npm gets the package without a stored token", async () => {
+    const { server, url, logins } = await trustingRegistry();
+    const workflow = {
+      PATH: `${join(await npmPackage("npm@11.5.1"), "node_modules", ".bin")}:${process.env.PATH}`,
+      ...{
+        GITHUB_ACTIONS: "true",
+        ACTIONS_ID_TOKEN_REQUEST_URL: `${url}identity`,
+        ACTIONS_ID_TOKEN_REQUEST_TOKEN: "job",
+      },
+      HOLDFAST_PUBLISH_NPM: url,
+    };
+    await run("clone", PUBLISH, {}, workflow).finally(() => server.close());
+    assert.deepEqual(logins, ["Bearer short-lived"]);
+  });
+
+  test("a failed upload holds back only the forms that must follow it", async () => {
+    await assert.rejects(
+      run("clone", PUBLISH, {}, { ...owner, HOLDFAST_PUBLISH_PYPI: registries.portal }),
+      /npm: published\npypi: failed: .*\nimage: published\nchart: published\ngo: published\nmaven: waits for pypi\n/s,
+    );
+  });
+
+  test("another archive of a published version is rejected", async () => {
+    const script = `mkdir ../other\ncp ../out/*.tgz ../other\ntruncate -s +1 ../other/*\n${PUBLISH.replace("../out", "../other")}`;
+    const variables = { HOLDFAST_PUBLISH_NPM: registries.npm, NPM_TOKEN: TOKEN };
+    await assert.rejects(run("clone", script, {}, variables), /already published, with other contents/);
+  });
+
+  test("the same command then publishes every form, with a signature for each file of Maven", async () => {
     assert.equal((await run("clone", PUBLISH, {}, owner)).match(/: published$/gm)?.length, 6);
     rmSync(join(scratch, "clone"), { recursive: true });
     isPublished = true;

@@ -1,7 +1,7 @@
 // @ts-check
 // Maven Central's portal takes one archive in the layout of a repository, with a signature and checksums for each file.
 import { createHash } from "node:crypto";
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { NAMES } from "../names.mjs";
 import { VERSION } from "../payload.mjs";
@@ -23,13 +23,27 @@ export function maven(directory, address, scratch) {
       join(repository, ...NAMES.mavenGroup.split("."), artifact, VERSION),
     );
   run("jar", "--create", "--no-manifest", "--no-compress", "--file", bundle, "-C", repository, ".");
-  requireFile(bundle, 1000);
+  requireAllowance(requireFile(bundle, 1000));
   return async () => {
     const body = new FormData();
     body.set("bundle", new Blob([readFileSync(bundle)]), `holdfast-${VERSION}.zip`);
     const response = await fetch(address, { method: "POST", headers: { Authorization: `Bearer ${token}` }, body });
     if (!response.ok) throw new Error(`${address} responded with ${response.status}: ${await response.text()}`);
   };
+}
+
+/**
+ * The monthly limit depends on the account, and the runtime jars exceed a free one.
+ * @type {(bundle: string) => void}
+ */
+function requireAllowance(bundle) {
+  const megabytes = Math.ceil(statSync(bundle).size / 1e6);
+  const allowed = process.env.MAVEN_ALLOWANCE_MB;
+  if (megabytes <= Number(allowed)) return;
+  throw new Error(
+    `Maven's bundle has ${megabytes} MB, but MAVEN_ALLOWANCE_MB is ${allowed || "not set"}. ` +
+      "Set it to the megabytes that the portal's Usage Center allows this month. If those are too few, ask Sonatype for an exemption.",
+  );
 }
 
 /** @type {(directory: string, prefix: string, folder: string) => void} */

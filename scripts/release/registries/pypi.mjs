@@ -2,14 +2,15 @@
 import { join } from "node:path";
 import { NAMES, wheelOf } from "../names.mjs";
 import { VERSION } from "../payload.mjs";
-import { requireFile, requireVariable, run } from "./registry.mjs";
+import { requireFile, run, tokenUnlessTrusted } from "./registry.mjs";
 
 const TWINE = ["-m", "twine"];
 
 /** @type {import("./registry.mjs").Registry} */
 export function pypi(directory, address) {
   const wheel = requireFile(join(directory, `${wheelOf(NAMES.pypi)}-${VERSION}-py3-none-any.whl`), 100);
-  requireVariable("TWINE_PASSWORD");
+  // twine would take an empty variable for the password.
+  if (tokenUnlessTrusted("TWINE_PASSWORD") === null) delete process.env.TWINE_PASSWORD;
   run("python3", ...TWINE, "check", "--strict", wheel);
   const options = [
     "--non-interactive",
@@ -17,5 +18,6 @@ export function pypi(directory, address) {
     "--username=__token__",
     `--repository-url=${address}`,
   ];
+  // PyPI accepts the same file again, and rejects another one with its name.
   return () => void run("python3", ...TWINE, "upload", ...options, wheel);
 }

@@ -30,3 +30,14 @@ export function requireVariable(name) {
   if (!value) throw new Error(`${name} is not set, but its registry needs it.`);
   return value;
 }
+
+/**
+ * Returns the token in a variable, or null if the registry's client can log in with the workflow's identity instead.
+ * @type {(name: string) => string | null}
+ */
+export function tokenUnlessTrusted(name) {
+  const token = process.env[name] || null;
+  if (token === null && !process.env.ACTIONS_ID_TOKEN_REQUEST_URL)
+    throw new Error(`${name} is not set, and trusted publishing needs a workflow with "id-token: write".`);
+  return token;
+}

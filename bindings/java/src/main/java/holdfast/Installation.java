@@ -44,9 +44,23 @@ final class Installation {
 
   /** Returns Node's name for this platform, such as "darwin-arm64". */
   private static String platform() {
-    String os = System.getProperty("os.name").toLowerCase(Locale.ROOT);
-    String arch = System.getProperty("os.arch").replaceAll("amd64|x86_64", "x64").replace("aarch64", "arm64");
+    return platform(System.getProperty("os.name"), System.getProperty("os.arch"), Path.of("/proc/self/maps"));
+  }
+
+  /** Alpine is "musl" and not "linux", because it cannot run a Node that needs glibc. */
+  static String platform(String system, String processor, Path mappedFiles) {
+    String os = usesMusl(mappedFiles) ? "musl" : system.toLowerCase(Locale.ROOT);
+    String arch = processor.replaceAll("amd64|x86_64", "x64").replace("aarch64", "arm64");
     return (os.startsWith("mac") ? "darwin" : os.startsWith("windows") ? "win32" : os) + "-" + arch;
+  }
+
+  private static boolean usesMusl(Path mappedFiles) {
+    try {
+      return new String(Files.readAllBytes(mappedFiles), UTF_8).contains("/ld-musl-");
+    } catch (IOException error) {
+      // Only Linux has this file.
+      return false;
+    }
   }
 
   private static Path cache() {

@@ -16,8 +16,17 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ControlProcessTest {
+  @Test
+  void alpineIsNotTakenForLinuxWithGlibc(@TempDir Path folder) throws IOException {
+    Path maps = folder.resolve("maps");
+    assertEquals("darwin-arm64", Installation.platform("Mac OS X", "aarch64", maps));
+    assertEquals("linux-x64", Installation.platform("Linux", "amd64", Files.writeString(maps, "/usr/lib/libc.so.6")));
+    assertEquals("musl-x64", Installation.platform("Linux", "amd64", Files.writeString(maps, "/lib/ld-musl-x86_64.so.1")));
+  }
+
   @Test
   void exampleExchangesGetTheirResponses() throws IOException {
     try (var process = new ControlProcess(Installation.controlCommand())) {
