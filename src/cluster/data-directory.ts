@@ -177,7 +177,9 @@ function inUseFailure(directory: string, owner: ProcessIdentity | null): Failure
   );
 }
 
-/** Returns the saved state, or the reason why there is none, such as "is empty". */
+const EMPTY = "is empty";
+
+/** Returns the saved state, or the reason why there is none, such as `EMPTY`. */
 async function readClusterState(directory: string): Promise<SavedClusterState | string> {
   const path = join(directory, STATE_FILE);
   if (!existsSync(path)) return "is missing";
@@ -185,7 +187,7 @@ async function readClusterState(directory: string): Promise<SavedClusterState | 
   try {
     // Users edit the ports in this file, and some editors save it in another encoding.
     const text = decodeTextFile(await readFile(path));
-    if (/^[\s\0]*$/.test(text)) return "is empty";
+    if (/^[\s\0]*$/.test(text)) return EMPTY;
     saved = JSON.parse(text) as Partial<SavedClusterState> | null;
   } catch (error) {
     if (error instanceof SyntaxError) return "is not valid JSON";
@@ -239,7 +241,7 @@ async function rebuildClusterState(directory: string, problem: string): Promise<
   // The first start ended before any broker had data, so there is nothing to lose.
   const hasData = names.some((name) => name.startsWith("broker-"));
   const isOwn = names.every((name) => OWN_NAMES.test(name));
-  const isUnused = problem === "is empty" || (!hasStateFile && !names.includes("config") && !names.includes("logs"));
+  const isUnused = problem === EMPTY || (!hasStateFile && !names.includes("config") && !names.includes("logs"));
   if (!hasData && isOwn && isUnused) return { saved: null, warning: null };
   if (!hasData && !hasStateFile) throw foreign;
   const reason =
