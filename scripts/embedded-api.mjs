@@ -44,7 +44,7 @@ const SHARED =
 const SECTIONS = [
   { title: "Clusters", module: "holdfast", names: ["Holdfast"] },
   { title: "Clusters in other programs", module: "connected-cluster", names: ["ConnectedCluster", "ConnectOptions"] },
-  { title: "Options", module: "options", names: ["ClusterOptions", "TopicSpec"] },
+  { title: "Options", module: "options", names: ["ClusterOptions", "TopicSpec", "ReplacedContainer"] },
   { title: "Security", module: "../cluster/security/cluster-security", names: ["ClientSettings"] },
   { title: "Users and rights", module: "secure-options", names: ["SecureOptions", "AclSpec", "AclOperation"] },
   {

@@ -55,7 +55,7 @@ export { Holdfast } from "./embedded/holdfast.js";
 export type { HeldRequest, Hold, HoldSpec, InspectedRequest } from "./embedded/holds.js";
 export type { Login, LoginOptions, LoginProblem, TokenOptions } from "./embedded/logins.js";
 export { Namespace } from "./embedded/namespace.js";
-export type { ClusterOptions, TopicSpec } from "./embedded/options.js";
+export type { ClusterOptions, ReplacedContainer, TopicSpec } from "./embedded/options.js";
 export type {
   CaughtUpGroup,
   CaughtUpMatch,

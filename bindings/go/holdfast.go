@@ -24,6 +24,8 @@ type Cluster struct {
 	ClusterID string
 	// RegistryURL is the address of the built-in schema registry.
 	RegistryURL string
+	// MappedPorts has the first broker's ports, by the ports that the listeners in the option "kafkaConfig" name.
+	MappedPorts map[int]int
 	// ConsoleURL is empty without the option "console".
 	ConsoleURL string
 }
@@ -116,6 +118,12 @@ func (c *Cluster) broker(method string, params Fields) Broker {
 func (c *Cluster) Namespace() Namespace {
 	c.t.Helper()
 	return Namespace{Client{c.open("namespace", nil)}}
+}
+
+// CreateUser creates a user for SCRAM in a cluster with logins, or changes the user's password.
+func (c *Cluster) CreateUser(name, password string) {
+	c.t.Helper()
+	c.check(c.Call("createUser", Fields{"name": name, "password": password}, nil))
 }
 
 // Login returns librdkafka's settings for a user of a secured cluster, such as "admin".

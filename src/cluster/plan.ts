@@ -61,7 +61,7 @@ export interface BrokerPlan {
 }
 
 /** Returns the port that the user's clients are given. */
-export function clientPortOf({ port, clientListeners }: BrokerPlan): number {
+export function clientPortOf({ port, clientListeners }: Pick<BrokerPlan, "port" | "clientListeners">): number {
   return clientListeners?.[0].port ?? port;
 }
 

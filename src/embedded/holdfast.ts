@@ -7,6 +7,7 @@ import type { ChaosReport } from "../chaos/report.js";
 import { awakeRuntime } from "../cluster/awake-runtime.js";
 import type { Corruption, CorruptionSpec } from "../cluster/faults/corruption.js";
 import type { PowerLoss } from "../cluster/faults/power-losses.js";
+import { clientPortOf } from "../cluster/plan.js";
 import { openRegistryPort, type RegistryPort } from "../cluster/registry/registry-port.js";
 import type { RunningBroker } from "../cluster/running-cluster.js";
 import { type ClientSettings, clientSettings } from "../cluster/security/cluster-security.js";
@@ -36,7 +37,7 @@ import {
 import { type Login, type LoginOptions, Logins, requireIssuer, type TokenOptions } from "./logins.js";
 import { Namespace } from "./namespace.js";
 import type { TopicSpec } from "./options.js";
-import { type ClusterOptions, checkOptionNames, invalidValue, type ResolvedOptions } from "./options.js";
+import { type ClusterOptions, checkOptionNames, checkStrings, invalidValue, type ResolvedOptions } from "./options.js";
 import type { NewRecord, ProducedRecord, ProduceOptions, RecordsOptions, TopicRecord } from "./records.js";
 import { type AclSpec, type ResolvedSecureOptions, resolveAcl, resolveSecureOptions } from "./secure-options.js";
 import { readSnapshot, type Snapshot, unwrapSnapshot, usersOf, wrapSnapshot } from "./snapshot.js";
@@ -55,6 +56,8 @@ export class Holdfast implements AsyncDisposable {
   readonly brokerList: string[];
   /** The brokers' ids, in the same order. */
   readonly brokerIds: readonly number[];
+  /** The first broker's ports, by the ports that the listeners in `kafkaConfig` name. */
+  readonly mappedPorts?: Readonly<Record<string, number>>;
   /** Address of the web console, if the `console` option is set. */
   readonly consoleUrl?: string;
   /** Address of the built-in schema registry, which outlasts any single broker; "" if there is none. */
@@ -68,7 +71,7 @@ export class Holdfast implements AsyncDisposable {
   readonly #handles: ReadonlyMap<number, BrokerHandle>;
   readonly #options: ResolvedOptions;
   /** Passwords of the users in the `secure`, `seedFile` and `from` options, by username. */
-  readonly #users: ReadonlyMap<string, string>;
+  readonly #users: Map<string, string>;
   /** Factory for client settings; null if the cluster is not secured. */
   readonly #logins: Logins | null;
   readonly #log: EventLog;
@@ -77,6 +80,7 @@ export class Holdfast implements AsyncDisposable {
   readonly #client: ClusterClient;
   readonly #console: ConsoleHandle | null;
   readonly #registry: RegistryPort | null;
+  readonly #registryPorts = new Set<RegistryPort>();
   readonly #restores = new RestoreQueue();
   readonly #holds = new Set<Hold>();
   readonly #admin: LazyAdmin;
@@ -97,7 +101,7 @@ export class Holdfast implements AsyncDisposable {
     constructor(holdfast: Holdfast, broker: RunningBroker) {
       this.id = broker.plan.id;
       this.host = holdfast.#cluster.plan.advertisedHost ?? holdfast.#cluster.plan.host;
-      this.port = broker.plan.port;
+      this.port = clientPortOf(broker.plan);
       this.#holdfast = holdfast;
       this.#broker = broker;
     }
@@ -151,7 +155,12 @@ export class Holdfast implements AsyncDisposable {
     registry: RegistryPort | null,
   ) {
     const { host, advertisedHost = host, brokers, clusterId, security } = cluster.plan;
-    this.brokerList = brokers.map(({ port }) => `${advertisedHost}:${port}`);
+    this.brokerList = brokers.map((broker) => `${advertisedHost}:${clientPortOf(broker)}`);
+    const mapped = brokers[0].clientListeners?.map(({ name, port }) => [
+      options.replaced?.containerPorts.get(name),
+      port,
+    ]);
+    if (mapped !== undefined) this.mappedPorts = Object.fromEntries(mapped);
     this.brokerIds = brokers.map(({ id }) => id);
     this.bootstrapServers = this.brokerList.join(",");
     if (console !== null) this.consoleUrl = console.url;
@@ -169,7 +178,8 @@ export class Holdfast implements AsyncDisposable {
     this.#views = new BrokerViews({ host, brokers, isUp, runtime: this.#runtime });
     const isMajorityRunning = (): boolean =>
       this.#stopping === null && 2 * this.#views.runningBrokers().length > brokers.length;
-    this.#admin = new LazyAdmin(this.bootstrapServers, this.#runtime, isMajorityRunning);
+    const ownAddresses = brokers.map(({ port }) => `${advertisedHost}:${port}`).join();
+    this.#admin = new LazyAdmin(ownAddresses, this.#runtime, isMajorityRunning);
     this.#waits = new ClusterWaits(this.#views, this.#restores, isMajorityRunning);
     this.#client = new ClusterClient({
       size: brokers.length,
@@ -225,6 +235,8 @@ export class Holdfast implements AsyncDisposable {
         await Promise.all(topics.map((topic) => cluster.#client.createInSync(topic, true, readyTimeoutMs)));
         await seed?.applyTo(running, cluster.registryUrl, (text) => cluster.#warn(text));
         if (secure !== null) await cluster.#createUsersAndAcls(secure);
+        for (const text of resolved.replaced?.warnings ?? []) cluster.#warn(text);
+        if (running.plan.ownLogin) for (const user of resolved.replaced?.users ?? []) await cluster.createUser(...user);
       } catch (error) {
         cluster.#views.close();
         await cluster.#admin.close();
@@ -350,6 +362,38 @@ export class Holdfast implements AsyncDisposable {
     const { retire = false } = checkOptionNames(options, "retire");
     if (typeof retire !== "boolean") throw invalidValue("`retire`", retire, "true or false", "INVALID_ARGUMENT");
     await this.#run(async () => requireIssuer(this.#cluster.plan.issuer, "`rotateIssuerKey()`").rotateKey(retire));
+  }
+
+  /** Creates a user for SCRAM in a cluster with logins, or changes the user's password. All brokers must be up. */
+  async createUser(name: string, password: string): Promise<void> {
+    if (!this.#cluster.plan.ownLogin) this.#requireSecured("createUser");
+    if (![name, password].every((each) => typeof each === "string" && each !== ""))
+      throw new HoldfastError("INVALID_ARGUMENT", "The user's name and password must be strings that are not empty.");
+    if (this.#logins !== null) resolveSecureOptions({ users: { [name]: password } });
+    await this.#run(() => this.#createUsersAndAcls({ users: new Map([[name, password]]), acls: [] }));
+    this.#users.set(name, password);
+  }
+
+  /**
+   * Serves the schema registry on a further port (default: any), in place of a container with these
+   * `SCHEMA_REGISTRY_*` variables. `warnings` names the variables that have no effect.
+   */
+  async openRegistry(
+    options: { port?: number; variables?: Readonly<Record<string, string>> } = {},
+  ): Promise<{ readonly url: string; readonly warnings: readonly string[]; close(): Promise<void> }> {
+    const { port = 0, variables = {} } = checkOptionNames(options, "port", "variables");
+    if (!Number.isInteger(port) || port < 0 || port > 65_535)
+      throw invalidValue("`port`", port, "0 to 65535", "INVALID_ARGUMENT");
+    checkStrings("`variables`", variables, "INVALID_ARGUMENT");
+    return this.#run(async () => {
+      const { applyRegistryVariables } = await import("./switching/registry-variables.js");
+      const warning = await applyRegistryVariables(this.registryUrl, variables);
+      const opened = await openRegistryPort(this.#cluster, port);
+      if (opened === null) throw new HoldfastError("UNSUPPORTED", "This cluster has no schema registry.");
+      this.#registryPorts.add(opened);
+      const close = async (): Promise<void> => (this.#registryPorts.delete(opened) ? opened.close() : undefined);
+      return { url: opened.url, warnings: warning === null ? [] : [warning], close };
+    }, "INVALID_ARGUMENT");
   }
 
   /**
@@ -595,6 +639,7 @@ export class Holdfast implements AsyncDisposable {
     await this.#logins?.close();
     await this.#console?.close();
     await this.#registry?.close();
+    for (const each of this.#registryPorts) if (this.#registryPorts.delete(each)) await each.close();
     await (dataDir !== null && keepData !== false ? this.#cluster.stop() : this.#cluster.stopNow());
     if (dataDir !== null && keepData === false) {
       const { rm } = await import("node:fs/promises");
@@ -617,7 +662,7 @@ export class Holdfast implements AsyncDisposable {
     await this.#restores.repeating(() => this.#waits.waitUntilServing(broker, "after its restart", readyTimeoutMs));
   }
 
-  async #createUsersAndAcls({ users, acls }: ResolvedSecureOptions): Promise<void> {
+  async #createUsersAndAcls({ users, acls }: Pick<ResolvedSecureOptions, "users" | "acls">): Promise<void> {
     const access = await this.#accessControl(this.#options.readyTimeoutMs);
     const retry = (work: () => Promise<void>) => this.#client.retry(work, this.#options.readyTimeoutMs);
     await Promise.all([...users].map(([name, password]) => retry(() => access.createUser(name, password))));

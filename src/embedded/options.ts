@@ -1,5 +1,6 @@
 import { type TopicSpec as ParsedTopic, parseTopicSpec } from "../admin/topics/topic-spec.js";
 import { MAX_LOCAL_BROKERS } from "../cluster/local-cluster-options.js";
+import type { ReplacedBroker } from "../cluster/replacement.js";
 import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.js";
 import { Failure, messageOf } from "../runtime/failure.js";
 import { asHoldfastError, formatValue, HoldfastError, type HoldfastErrorCode } from "./error.js";
@@ -16,6 +17,18 @@ export interface TopicSpec {
   readonly replicationFactor?: number;
   /** Topic configs, using Kafka's names, such as `retention.ms`. */
   readonly configs?: Readonly<Record<string, string>>;
+}
+
+/** The container of a broker that a cluster replaces. */
+export interface ReplacedContainer {
+  /** The image, whose version chooses Kafka's defaults. */
+  readonly image?: string;
+  /** The exposed ports, the one for `bootstrapServers` first. Without `host`, a port is mapped to a free one. */
+  readonly ports?: readonly { readonly container: number; readonly host?: number }[];
+  /** The files and folders at `target`: a `source` on this machine, or content. Default: the files of this machine. */
+  readonly files?: readonly { readonly target: string; readonly source?: string; readonly base64?: string }[];
+  /** Passwords of the users to create for SCRAM, by username. */
+  readonly users?: Readonly<Record<string, string>>;
 }
 
 /** Options of `Holdfast.start`. */
@@ -47,10 +60,12 @@ export interface ClusterOptions {
   readonly properties?: Readonly<Record<string, string>>;
   /**
    * The configs or `KAFKA_*` variables of a broker that this cluster replaces. Its id becomes the first
-   * id, the host is "localhost", and topics have one replica by default. Its listeners, directories and
-   * quorum are ignored, as are unknown configs. The other options take precedence.
+   * id, the host is "localhost", and topics have one replica by default. Its logins and certificates apply.
+   * Its directories and quorum are ignored, as are unknown configs. The other options take precedence.
    */
   readonly kafkaConfig?: Readonly<Record<string, string>>;
+  /** The container to which the ports and paths in `kafkaConfig` refer. */
+  readonly container?: ReplacedContainer;
   /**
    * Topics to create before `start` resolves: "orders", "orders:3" (3 partitions), "orders:3:2" (3
    * partitions, 2 replicas), or objects.
@@ -91,6 +106,14 @@ export interface ResolvedOptions {
   readonly brokers: number | null;
   readonly brokerIds?: readonly number[];
   readonly advertisedHost?: "localhost";
+  /** What carries over from `kafkaConfig` besides the properties. */
+  readonly replaced?: {
+    readonly brokers: readonly ReplacedBroker[];
+    readonly users: ReadonlyMap<string, string>;
+    /** The listeners' original ports, by name. */
+    readonly containerPorts: ReadonlyMap<string, number>;
+    readonly warnings: readonly string[];
+  };
   readonly ports: readonly number[] | null;
   readonly from: ClusterSnapshot | null;
   readonly dataDir: string | null;
@@ -119,6 +142,7 @@ const OPTION_NAMES: readonly (keyof ClusterOptions)[] = [
   "readyTimeoutMs",
   "brokerIds",
   "kafkaConfig",
+  "container",
 ];
 /**
  * Properties that users cannot set, because the cluster sets them for each broker. Each value gives

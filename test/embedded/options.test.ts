@@ -81,6 +81,7 @@ const VALID_VALUES: Readonly<Record<keyof ClusterOptions, readonly unknown[]>> =
   brokers: [],
   brokerIds: [],
   kafkaConfig: ["{}"],
+  container: ["{}"],
   ports: [],
   from: [],
   dataDir: ["x y"],

@@ -3,6 +3,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import kafkajs, { type KafkaConfig } from "kafkajs";
+import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
 import { KafkaContainer } from "../../src/embedded/switching/testcontainers.js";
 import { Holdfast } from "../../src/index.js";
 import { consume } from "../support/embedded-cluster.js";
@@ -35,6 +37,57 @@ test("KafkaContainer is one broker with the container's variables", async (conte
 test("a config with a login does not silently become an open broker", async () => {
   const kafkaConfig = { listeners: "CLIENT://:9092", "listener.security.protocol.map": "CLIENT:SASL_PLAINTEXT" };
   await assert.rejects(Holdfast.start({ kafkaConfig }), /listener with SASL_PLAINTEXT.*`secure`/);
+});
+
+async function topicsAt(address: string, config: Partial<KafkaConfig> = {}): Promise<string[]> {
+  const admin = new kafkajs.Kafka({
+    brokers: [address],
+    logLevel: 0,
+    connectionTimeout: 30_000,
+    retry: { retries: 0 },
+    ...config,
+  }).admin();
+  return admin
+    .connect()
+    .then(() => admin.listTopics())
+    .finally(() => admin.disconnect());
+}
+
+test("a container's own certificate, users and authorizer apply to clients, but not to its cluster", async (context) => {
+  const authority = new CertificateAuthority("Shop");
+  const { key, certificate } = authority.issue("kafka", ["localhost"]);
+  const user = { name: "shop", password: "example" };
+  const container = await new KafkaContainer("confluentinc/cp-kafka:7.8.0")
+    .withSaslSslListener({
+      port: 9096,
+      sasl: { mechanism: "SCRAM-SHA-512", user },
+      keystore: { content: key + certificate, passphrase: "" },
+    })
+    .withEnvironment({
+      "ssl.keystore.type": "PEM",
+      KAFKA_AUTHORIZER_CLASS_NAME: "kafka.security.authorizer.AclAuthorizer",
+      KAFKA_SUPER_USERS: "User:shop",
+    })
+    .start();
+  context.after(() => container.stop());
+  const { cluster } = container;
+  await cluster.createTopic("orders");
+  await cluster.restore(await cluster.snapshot());
+  const withPassword = (password: string): Promise<string[]> =>
+    topicsAt(`localhost:${container.getMappedPort(9096)}`, {
+      ssl: { ca: authority.certificate },
+      sasl: { mechanism: "scram-sha-512", username: "shop", password },
+    });
+  assert.deepEqual(await withPassword("example"), ["orders"]);
+  await assert.rejects(withPassword("other"), /authentication failed/i);
+  assert.deepEqual(await topicsAt(cluster.bootstrapServers), []);
+  assert.equal((await fetch(`${cluster.registryUrl}/config`)).status, 200);
+  assert.deepEqual(cluster.warnings, []);
+});
+
+test("a registry that asks for a login does not silently stay open", async () => {
+  const properties = { "holdfast.schema.registry.protocol": "SASL_PLAINTEXT" };
+  await assert.rejects(Holdfast.start({ brokers: 1, properties }), /registry.protocol.*no listener for clients has/);
 });
 
 test("chosen broker ids survive a failover, a restore and a snapshot file", async (context) => {

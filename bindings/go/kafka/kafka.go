@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"reflect"
 	"strconv"
 	"strings"
 	"testing"
@@ -33,58 +32,31 @@ type Env map[string]string
 // WithClusterID sets the field ClusterID.
 func WithClusterID(id string) Env { return Env{"CLUSTER_ID": id} }
 
-// Run starts a broker; the image is not used. An option is an [Env], a [holdfast.Option], or an option of
-// Testcontainers, of which only the variables have an effect.
+// Run starts a broker; the image is not pulled. An option is an [Env], a [holdfast.Option], or an option of
+// Testcontainers, of which the variables, files and ports have an effect.
 func Run(ctx context.Context, image string, options ...any) (*KafkaContainer, error) {
-	env := Env{"KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS": "1"}
-	own := []holdfast.Option{holdfast.Brokers(1), holdfast.With("kafkaConfig", env)}
-	for _, option := range options {
-		switch option := option.(type) {
-		case holdfast.Option:
-			own = append(own, option)
-		case Env:
-			for name, value := range option {
-				env[name] = value
-			}
-		default:
-			if err := customize(env, option); err != nil {
-				return nil, fmt.Errorf("holdfast: option %T: %w", option, err)
-			}
+	s := settings{image: image, env: Env{"KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS": "1", "KAFKA_LISTENERS": "PLAINTEXT://:9093"}}
+	if err := s.apply(options); err != nil {
+		return nil, err
+	}
+	ports := []exposedPort{{9093, max(s.fixedPort(9093), s.fixedPort(9092))}}
+	for _, port := range s.ports {
+		if port.Container != 9092 && port.Container != 9093 {
+			ports = append(ports, port)
 		}
 	}
-	cluster, err := holdfast.Open(ctx, own...)
+	container := holdfast.Fields{"image": s.image, "ports": ports, "files": append([]holdfast.Fields{}, s.files...)}
+	own := []holdfast.Option{holdfast.Brokers(1), holdfast.With("kafkaConfig", s.env), holdfast.With("container", container)}
+	cluster, err := holdfast.Open(ctx, append(own, s.options...)...)
 	if err != nil {
 		return nil, err
 	}
-	return &KafkaContainer{cluster, env["CLUSTER_ID"]}, nil
+	return &KafkaContainer{cluster, s.env["CLUSTER_ID"]}, nil
 }
 
 // RunContainer is like Run, without an image.
 func RunContainer(ctx context.Context, options ...any) (*KafkaContainer, error) {
 	return Run(ctx, "", options...)
-}
-
-// customize applies an option of Testcontainers. Reflection keeps Docker's client out of this module's dependencies.
-func customize(env Env, option any) error {
-	if option == nil || !reflect.ValueOf(option).MethodByName("Customize").IsValid() {
-		return errors.New("it must be a kafka.Env, a holdfast.Option or an option of Testcontainers")
-	}
-	method := reflect.ValueOf(option).MethodByName("Customize")
-	request := reflect.New(method.Type().In(0).Elem())
-	for _, result := range method.Call([]reflect.Value{request}) {
-		if err, failed := result.Interface().(error); failed {
-			return err
-		}
-	}
-	for _, name := range []string{"Networks", "Files", "Mounts", "LifecycleHooks"} {
-		if field := request.Elem().FieldByName(name); field.IsValid() && field.Len() > 0 {
-			return fmt.Errorf("%s: %w", name, ErrNeedsContainer)
-		}
-	}
-	for name, value := range request.Elem().FieldByName("Env").Interface().(map[string]string) {
-		env[name] = value
-	}
-	return nil
 }
 
 // Brokers returns the broker's address.
@@ -110,6 +82,9 @@ func (p Port) Int() int {
 
 // MappedPort returns the broker's port, for Kafka's port in the container.
 func (c *KafkaContainer) MappedPort(_ context.Context, port Port) (Port, error) {
+	if mapped, found := c.Cluster.MappedPorts[port.Int()]; found {
+		return Port(strconv.Itoa(mapped) + "/tcp"), nil
+	}
 	if port.Int() != 9092 && port.Int() != 9093 {
 		return "", fmt.Errorf("holdfast: port %s is not mapped; use 9092 or 9093", port)
 	}

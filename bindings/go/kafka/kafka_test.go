@@ -3,6 +3,8 @@ package kafka
 import (
 	"context"
 	"errors"
+	"io"
+	"strings"
 	"testing"
 
 	"holdfast"
@@ -10,8 +12,15 @@ import (
 
 // request and customizer have the shapes of their namesakes in Testcontainers.
 type request struct {
-	Env      map[string]string
-	Networks []string
+	Env          map[string]string
+	Networks     []string
+	Files        []file
+	ExposedPorts []string
+}
+
+type file struct {
+	Reader            io.Reader
+	ContainerFilePath string
 }
 
 type customizer request
@@ -39,6 +48,26 @@ func TestContainerKeepsItsRecordsAcrossAStop(t *testing.T) {
 	}
 	if brokers, err := container.Brokers(ctx); err != nil || len(brokers) != 1 || container.ClusterID != "shop" {
 		t.Fatalf("got %v in %q and %v, want one broker in shop", brokers, container.ClusterID, err)
+	}
+}
+
+func TestCopiedJaasFileOpensAFurtherListener(t *testing.T) {
+	jaas := "KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_shop=example; };"
+	container, err := Run(context.Background(), "", customizer{
+		Env: Env{
+			"KAFKA_LISTENERS":               "PLAINTEXT://:9093,SASL_PLAINTEXT://:9095",
+			"KAFKA_SASL_ENABLED_MECHANISMS": "PLAIN",
+			"KAFKA_OPTS":                    "-Djava.security.auth.login.config=/jaas.conf",
+		},
+		Files:        []file{{strings.NewReader(jaas), "/jaas.conf"}},
+		ExposedPorts: []string{"9095/tcp"},
+	})
+	CleanupContainer(t, container)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if port, err := container.MappedPort(context.Background(), "9095/tcp"); err != nil || port.Int() == container.Cluster.Broker(1).Port {
+		t.Fatalf("got %s and %v, want a further port", port, err)
 	}
 }
 

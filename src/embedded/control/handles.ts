@@ -15,6 +15,7 @@ export interface Targets {
   namespace: Namespace;
   broker: BrokerHandle;
   fault: Fault;
+  registry: Awaited<ReturnType<Holdfast["openRegistry"]>>;
   hold: Hold;
   request: HeldRequest;
   snapshot: Snapshot;
@@ -50,12 +51,12 @@ export class Handles {
     throw invalidValue(subject, handle, "a handle that a call returned, and that was not released", "INVALID_ARGUMENT");
   }
 
-  /** Forgets a handle. Stops a cluster, ends a hold, and closes a connection or an event reader. */
+  /** Forgets a handle. Stops a cluster, ends a hold, and closes a connection, a registry's port or an event reader. */
   async release(handle: unknown): Promise<void> {
     const { kind, value } = this.get("`handle`", handle);
     if (kind === "cluster") await value.stop();
     else if (kind === "hold") await value.end();
-    else if (kind === "connection" || kind === "events") await value.close();
+    else if (kind === "connection" || kind === "events" || kind === "registry") await value.close();
     this.entries.delete(handle);
   }
 

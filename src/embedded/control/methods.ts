@@ -81,6 +81,11 @@ export const METHODS: { readonly [K in Kind]: Methods<Targets[K]> } = {
     login: (cluster, options) => cluster.login(options),
     token: (cluster, options) => cluster.token(options),
     rotateIssuerKey: (cluster, options) => cluster.rotateIssuerKey(options),
+    createUser: taking(["name", "password"], (cluster, { name, password }) => cluster.createUser(name, password)),
+    async openRegistry(cluster, options, { handles }) {
+      const registry = await cluster.openRegistry(options);
+      return { handle: handles.add("registry", registry), ...registry };
+    },
     createAcl: (cluster, acl) => cluster.createAcl(acl),
     deleteAcl: (cluster, acl) => cluster.deleteAcl(acl),
     fault: (cluster, spec, context) => faultResult(cluster.fault(spec), context),
@@ -124,6 +129,7 @@ export const METHODS: { readonly [K in Kind]: Methods<Targets[K]> } = {
     pause: taking([], (broker, _, context) => faultResult(broker.pause(), context)),
     slowDisk: taking(["msPerWrite"], (broker, options, context) => faultResult(broker.slowDisk(options), context)),
   },
+  registry: { close: taking([], (registry) => registry.close()) },
   fault: { heal: taking([], (fault) => fault.heal()) },
   hold: {
     next: taking(["timeoutMs"], async (hold, { timeoutMs }, { handles }) => {

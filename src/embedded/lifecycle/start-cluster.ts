@@ -18,7 +18,7 @@ export interface ConsoleHandle {
 /** Loads what the options refer to, and validates them. */
 export async function loadOptions(given: ClusterOptions): Promise<ResolvedOptions> {
   const options = await withSnapshot(given);
-  if (options?.kafkaConfig === undefined) return resolveOptions(options);
+  if (options?.kafkaConfig === undefined && options?.container === undefined) return resolveOptions(options);
   const { resolveWithKafkaConfig } = await import("../switching/kafka-options.js");
   return withHoldfastErrors(async () => resolveWithKafkaConfig(options));
 }
@@ -40,6 +40,7 @@ export async function startCluster(
       brokers,
       brokerIds,
       advertisedHost,
+      replaced: options.replaced?.brokers,
       dataDir,
       from,
       ports,
@@ -58,6 +59,7 @@ export async function startCluster(
     anyPort: true,
     brokerIds,
     advertisedHost,
+    replaced: options.replaced?.brokers,
     brokerPorts: ports,
     consolePort: null,
     properties,

@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.*;
 
 import holdfast.testcontainers.*;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.*;
 import org.junit.jupiter.api.function.Executable;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -53,6 +56,29 @@ class ContainerTest {
         .run(context -> assertEquals(
             List.of(context.getBean(ConfluentKafkaContainer.class).getBootstrapServers()),
             context.getBean(KafkaTemplate.class).getProducerFactory().getConfigurationProperties().get("bootstrap.servers")));
+  }
+
+  private static void logIn(String address, String mechanism, String password) throws Exception {
+    String module = mechanism.equals("PLAIN") ? "plain.Plain" : "scram.Scram";
+    String jaas = "org.apache.kafka.common.security.%sLoginModule required username=shop password=%s;".formatted(module, password);
+    try (Admin admin = Admin.create(Map.of(
+        "bootstrap.servers", address, "security.protocol", "SASL_PLAINTEXT", "sasl.mechanism", mechanism, "sasl.jaas.config", jaas))) {
+      admin.listTopics().names().get();
+    }
+  }
+
+  @Test
+  void aCopiedJaasFileHasTheLogins() throws Exception {
+    String jaas = "KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_shop=example; };";
+    try (var secured = new KafkaContainer("confluentinc/cp-kafka:7.8.0")
+        .withEnv("KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "PLAINTEXT:SASL_PLAINTEXT,BROKER:PLAINTEXT")
+        .withEnv("KAFKA_SASL_ENABLED_MECHANISMS", "PLAIN")
+        .withEnv("KAFKA_OPTS", "-Djava.security.auth.login.config=/etc/jaas.conf")
+        .withCopyToContainer(Transferable.of(jaas), "/etc/jaas.conf")) {
+      secured.start();
+      logIn(secured.getBootstrapServers(), "PLAIN", "example");
+      assertThrows(ExecutionException.class, () -> logIn(secured.getBootstrapServers(), "PLAIN", "other"));
+    }
   }
 
   @Test

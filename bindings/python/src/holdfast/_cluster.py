@@ -200,6 +200,10 @@ class Cluster(_Owner):
         """Makes the issuer sign with a new key. With `retire`, it stops publishing its earlier keys."""
         self._call("rotateIssuerKey", retire=retire)
 
+    def create_user(self, name: str, password: str) -> None:
+        """Creates a user for SCRAM in a cluster with logins, or changes the user's password."""
+        self._call("createUser", name=name, password=password)
+
     def create_acl(self, user: str, operation: str, **resource: str | bool) -> None:
         """Adds an ACL entry, as in `create_acl("alice", "read", topic="orders")`."""
         self._call("createAcl", user=user, operation=operation, **resource)

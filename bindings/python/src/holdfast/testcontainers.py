@@ -1,77 +1,99 @@
-"""The `KafkaContainer` of Testcontainers, without a container."""
+"""The classes of Testcontainers for Kafka, without a container."""
 
 from __future__ import annotations
 
-from typing import NoReturn
+import base64
+import os
+from abc import ABC, abstractmethod
+from collections.abc import Iterable, Mapping
+from typing import Any, NoReturn, TypeVar
 
-from ._cluster import Cluster
+from ._cluster import Cluster, StrPath
 from ._errors import HoldfastError, HoldfastValueError
 
+_Self = TypeVar("_Self", bound="_StandIn")
+_Broker = TypeVar("_Broker", bound="KafkaContainer")
 
-class KafkaContainer:
-    """One broker. The image and Docker's arguments are not used."""
 
-    def __init__(self, image: str = "", port: int = 9093, *, security_protocol: str = "PLAINTEXT", **_: object) -> None:
+def _number(port: int | str) -> int:
+    """Returns the port in a text such as "9093/tcp" or "localhost:9093"."""
+    return int(str(port).split(":")[-1].split("/")[0])
+
+
+class _StandIn(ABC):
+    def __init__(
+        self,
+        image: str,
+        *,
+        env: Mapping[str, object] | None = None,
+        ports: Iterable[int] | None = None,
+        volumes: Iterable[tuple[str, str, str]] | None = None,
+        **_: object,
+    ) -> None:
         self.image = image
-        self.port = port
-        self.env = {"KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS": "1", "KAFKA_LISTENERS": f"{security_protocol}://:{port}"}
-        self._ports: list[int] | None = None
-        self._cluster: Cluster | None = None
+        self.env = {key: str(value) for key, value in (env or {}).items()}
+        # The host's ports by the container's. Until the start, 0 stands for any.
+        self._exposed = dict.fromkeys(ports or (), 0)
+        self._mapped: dict[int, int] = {}
+        self._files: list[dict[str, str]] = []
+        for volume in volumes or ():
+            self.with_volume_mapping(*volume)
 
-    @property
-    def cluster(self) -> Cluster:
-        """The running cluster."""
-        if self._cluster is None:
-            raise HoldfastError("The broker is not running. Call start() first.", "STOPPED")
-        return self._cluster
-
-    def with_env(self, key: str, value: object) -> KafkaContainer:
-        """Sets a broker config through a variable such as KAFKA_NUM_PARTITIONS."""
+    def with_env(self: _Self, key: str, value: object) -> _Self:
+        """Sets a config through a variable such as KAFKA_NUM_PARTITIONS."""
         self.env[key] = str(value)
         return self
 
-    def with_envs(self, **variables: object) -> KafkaContainer:
+    def with_envs(self: _Self, **variables: object) -> _Self:
         for key, value in variables.items():
             self.with_env(key, value)
         return self
 
-    def with_bind_ports(self, container: int | str, host: int | str | None = None) -> KafkaContainer:
-        if host is not None and self._is_own(container):
-            self._ports = [int(host)]
+    def with_bind_ports(self: _Self, container: int | str, host: int | str | None = None) -> _Self:
+        self._exposed[_number(container)] = int(host or 0)
         return self
 
-    def start(self, timeout: float = 30) -> KafkaContainer:
-        if self._cluster is None:
-            timeout_ms = round(1000 * timeout)
-            self._cluster = Cluster(brokers=1, ports=self._ports, kafka_config=self.env, ready_timeout_ms=timeout_ms)
+    def with_exposed_ports(self: _Self, *ports: int | str) -> _Self:
+        for port in ports:
+            self._exposed.setdefault(_number(port), 0)
         return self
 
-    def stop(self, force: bool = True, delete_volume: bool = True) -> None:
-        if self._cluster is not None:
-            self._cluster.close()
-        self._cluster = None
+    def with_volume_mapping(self: _Self, host: StrPath, container: StrPath, mode: str = "ro") -> _Self:
+        """Provides the key stores and JAAS files that the variables name."""
+        self._files.append({"source": os.path.abspath(host), "target": str(container)})
+        return self
 
-    def get_bootstrap_server(self) -> str:
-        return self.cluster.bootstrap_servers
+    def with_copy_into_container(
+        self: _Self, transferable: bytes | StrPath, destination_in_container: str, mode: int = 0o644
+    ) -> _Self:
+        if not isinstance(transferable, bytes):
+            return self.with_volume_mapping(transferable, destination_in_container)
+        self._files.append({"base64": base64.b64encode(transferable).decode(), "target": destination_in_container})
+        return self
+
+    @abstractmethod
+    def start(self: _Self) -> _Self: ...
+
+    @abstractmethod
+    def stop(self, force: bool = True, delete_volume: bool = True) -> None: ...
 
     def get_container_host_ip(self) -> str:
         return "localhost"
 
     def get_exposed_port(self, port: int | str) -> int:
-        if not self._is_own(port):
-            raise HoldfastValueError(f"Port {port} is not mapped. Use {self.port}.", "INVALID_ARGUMENT")
-        return int(self.get_bootstrap_server().split(":")[1])
+        if not self._mapped:
+            raise HoldfastError("The container is not running. Call start() first.", "STOPPED")
+        if _number(port) not in self._mapped:
+            raise HoldfastValueError(f"Port {port} is not mapped. Use one of {list(self._mapped)}.", "INVALID_ARGUMENT")
+        return self._mapped[_number(port)]
 
-    def __enter__(self) -> KafkaContainer:
+    def __enter__(self: _Self) -> _Self:
         return self.start()
 
     def __exit__(self, *_: object) -> None:
         self.stop()
 
-    def _is_own(self, port: int | str) -> bool:
-        return str(port).removesuffix("/tcp") in (str(self.port), "9092")
-
-    def _ignore(self, *_: object, **__: object) -> KafkaContainer:
+    def _ignore(self: _Self, *_: object, **__: object) -> _Self:
         """Makes no difference without a container."""
         return self
 
@@ -82,7 +104,60 @@ class KafkaContainer:
             "UNSUPPORTED",
         )
 
-    with_kraft = with_cluster_id = with_name = with_exposed_ports = with_kwargs = _ignore
-    with_network_aliases = waiting_for = maybe_emulate_amd64 = _ignore
-    exec = get_logs = get_wrapped_container = get_docker_client = create_file = _refuse
-    with_network = with_volume_mapping = with_command = _refuse
+    with_kraft = with_cluster_id = with_kwargs = waiting_for = maybe_emulate_amd64 = _ignore
+    with_name = with_network_aliases = _ignore
+    exec = get_logs = get_wrapped_container = get_docker_client = create_file = with_command = _refuse
+    with_network = _refuse
+
+
+class KafkaContainer(_StandIn):
+    """One broker. The image is not pulled, and Docker's arguments are not used."""
+
+    def __init__(
+        self,
+        image: str = "confluentinc/cp-kafka:7.6.0",
+        port: int = 9093,
+        *,
+        listener_name: str = "PLAINTEXT",
+        security_protocol: str = "PLAINTEXT",
+        **options: Any,
+    ) -> None:
+        super().__init__(image, **options)
+        self.port = port
+        # Suites extend these two, as they can in Testcontainers.
+        self.listeners = f"{listener_name}://0.0.0.0:{port},BROKER://0.0.0.0:9092"
+        self.security_protocol_map = f"BROKER:PLAINTEXT,{listener_name}:{security_protocol}"
+        self.env.setdefault("KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS", "1")
+        self._cluster: Cluster | None = None
+
+    @property
+    def cluster(self) -> Cluster:
+        """The running cluster."""
+        if self._cluster is None:
+            raise HoldfastError("The broker is not running. Call start() first.", "STOPPED")
+        return self._cluster
+
+    def start(self: _Broker, timeout: float = 30) -> _Broker:
+        if self._cluster is not None:
+            return self
+        main = (self.port, 9092)
+        ports = [{"container": self.port, "host": self._exposed.get(self.port) or self._exposed.get(9092, 0)}]
+        ports += [{"container": port, "host": host} for port, host in self._exposed.items() if port not in main]
+        own = {"KAFKA_LISTENERS": self.listeners, "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": self.security_protocol_map}
+        self._cluster = cluster = Cluster(
+            brokers=1,
+            kafka_config=own | self.env,
+            container={"image": self.image, "ports": ports, "files": self._files},
+            ready_timeout_ms=round(1000 * timeout),
+        )
+        self._mapped = {int(port): host for port, host in cluster._fields["mappedPorts"].items()}
+        self._mapped |= dict.fromkeys(main, _number(cluster.bootstrap_servers))
+        return self
+
+    def stop(self, force: bool = True, delete_volume: bool = True) -> None:
+        if self._cluster is not None:
+            self._cluster.close()
+        self._cluster, self._mapped = None, {}
+
+    def get_bootstrap_server(self) -> str:
+        return self.cluster.bootstrap_servers

@@ -2,11 +2,13 @@ package holdfast;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** A running cluster, which stops when it is closed or this JVM ends. It is thread-safe. */
@@ -45,6 +47,20 @@ public final class Cluster extends Client implements AutoCloseable {
   /** Returns the address of the built-in schema registry. */
   public String registryUrl() {
     return remote.text("registryUrl");
+  }
+
+  /** Returns the first broker's ports, by the ports that the listeners in the option "kafkaConfig" name. */
+  public Map<Integer, Integer> mappedPorts() {
+    var ports = new TreeMap<Integer, Integer>();
+    if (remote.fields().getAsJsonObject().get("mappedPorts") instanceof JsonObject mapped) {
+      mapped.entrySet().forEach(each -> ports.put(Integer.valueOf(each.getKey()), each.getValue().getAsInt()));
+    }
+    return ports;
+  }
+
+  /** Creates a user for SCRAM in a cluster with logins, or changes the user's password. */
+  public void createUser(String name, String password) {
+    remote.call("createUser", Map.of("name", name, "password", password));
   }
 
   /** Returns the cluster's id. */

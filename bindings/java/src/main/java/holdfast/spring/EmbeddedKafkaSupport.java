@@ -25,6 +25,7 @@ import org.springframework.util.ClassUtils;
 /** Starts the cluster of an {@link EmbeddedKafka}. Spring finds this class through spring.factories. */
 final class EmbeddedKafkaSupport implements ContextCustomizerFactory {
   private static final String BROKERS = "spring.embedded.kafka.brokers";
+  private static final String JAAS_FILE = "java.security.auth.login.config";
   private static final Pattern CLIENT_PORT = Pattern.compile("\\b(?!CONTROLLER)\\w+://[^,]*:(\\d+)");
 
   @Override
@@ -73,6 +74,10 @@ final class EmbeddedKafkaSupport implements ContextCustomizerFactory {
     var config = new Properties();
     config.setProperty("broker.id", "0");
     config.setProperty("num.partitions", String.valueOf(kafka.partitions()));
+    // Spring's broker runs in this JVM, and so uses its JAAS file.
+    if (System.getProperty(JAAS_FILE) != null) {
+      config.setProperty("KAFKA_OPTS", "-D" + JAAS_FILE + "=\"" + System.getProperty(JAAS_FILE) + "\"");
+    }
     String location = resolve.apply(kafka.brokerPropertiesLocation());
     try {
       if (!location.isBlank()) {

@@ -26,7 +26,7 @@ final class Boot3Connection extends ContainerConnectionDetailsFactory<HoldfastCo
 
     @Override
     public String getSecurityProtocol() {
-      return "PLAINTEXT";
+      return getContainer().securityProtocol();
     }
 
     @Override

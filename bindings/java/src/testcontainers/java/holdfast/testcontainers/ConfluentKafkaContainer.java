@@ -9,6 +9,6 @@ public class ConfluentKafkaContainer extends HoldfastContainer<ConfluentKafkaCon
   }
 
   public ConfluentKafkaContainer(DockerImageName image) {
-    super(image);
+    super(image, 9092);
   }
 }

@@ -5,8 +5,13 @@ import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.PortBinding;
 import holdfast.Cluster;
 import holdfast.Options;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.Network;
 import org.testcontainers.images.builder.Transferable;
@@ -20,12 +25,16 @@ public abstract class HoldfastContainer<S extends HoldfastContainer<S>> extends 
   private static final List<Integer> PORTS = List.of(9092, 9093);
 
   private final String imageName;
+  private final int mainPort;
+  private final List<Map<String, String>> copiedFiles = new ArrayList<>();
   private volatile Cluster cluster;
 
-  HoldfastContainer(DockerImageName image) {
+  HoldfastContainer(DockerImageName image, int mainPort) {
     super(image);
     imageName = image.asCanonicalNameString();
+    this.mainPort = mainPort;
     setExposedPorts(PORTS);
+    addEnv("KAFKA_LISTENERS", "PLAINTEXT://:" + mainPort);
     addEnv("KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS", "1");
   }
 
@@ -45,14 +54,22 @@ public abstract class HoldfastContainer<S extends HoldfastContainer<S>> extends 
     if (cluster != null) return;
     Startables.deepStart(getDependencies()).join();
     configure();
-    List<Integer> fixedPort = getPortBindings().stream()
-        .map(PortBinding::parse)
-        .filter(each -> PORTS.contains(each.getExposedPort().getPort()) && each.getBinding().getHostPortSpec() != null)
-        .map(each -> Integer.valueOf(each.getBinding().getHostPortSpec()))
-        .limit(1)
-        .toList();
-    cluster = Cluster.start(
-        Options.defaults().brokers(1).with("kafkaConfig", getEnvMap()).with("ports", fixedPort.isEmpty() ? null : fixedPort));
+    var ports = new ArrayList<>(List.of(Map.of("container", mainPort, "host", fixedPort(PORTS))));
+    var others = new ArrayList<>(getExposedPorts());
+    getPortBindings().forEach(each -> others.add(PortBinding.parse(each).getExposedPort().getPort()));
+    others.removeAll(PORTS);
+    others.forEach(port -> ports.add(Map.of("container", port, "host", fixedPort(List.of(port)))));
+    var files = new ArrayList<>(copiedFiles);
+    getBinds().forEach(bind -> files.add(Map.of("source", bind.getPath(), "target", bind.getVolume().getPath())));
+    var container = Map.of("image", getDockerImageName(), "ports", ports, "files", files);
+    cluster = Cluster.start(Options.defaults().brokers(1).with("kafkaConfig", getEnvMap()).with("container", container));
+  }
+
+  /** Returns the protocol of the main listener, which Testcontainers always names PLAINTEXT. */
+  String securityProtocol() {
+    String protocols = getEnvMap().getOrDefault("KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "");
+    var entry = Pattern.compile("\\bPLAINTEXT:(\\w+)").matcher(protocols);
+    return entry.find() ? entry.group(1) : "PLAINTEXT";
   }
 
   @Override
@@ -63,8 +80,10 @@ public abstract class HoldfastContainer<S extends HoldfastContainer<S>> extends 
 
   @Override
   public Integer getMappedPort(int port) {
-    if (!PORTS.contains(port)) throw new IllegalArgumentException("Port " + port + " is not mapped. Use one of " + PORTS + ".");
-    return Integer.valueOf(cluster().bootstrapServers().split(":")[1]);
+    Map<Integer, Integer> ports = cluster().mappedPorts();
+    PORTS.forEach(each -> ports.put(each, Integer.valueOf(cluster().bootstrapServers().split(":")[1])));
+    if (ports.containsKey(port)) return ports.get(port);
+    throw new IllegalArgumentException("Port " + port + " is not mapped. Use one of " + ports.keySet() + ".");
   }
 
   @Override
@@ -119,12 +138,17 @@ public abstract class HoldfastContainer<S extends HoldfastContainer<S>> extends 
 
   @Override
   public S withCopyFileToContainer(MountableFile file, String path) {
-    throw needsContainer("withCopyFileToContainer()");
+    Path source = Path.of(file.getResolvedPath());
+    boolean isIntoFolder = path.endsWith("/") && source.toFile().isFile();
+    copiedFiles.add(Map.of("source", source.toString(), "target", isIntoFolder ? path + source.getFileName() : path));
+    return self();
   }
 
   @Override
   public S withCopyToContainer(Transferable content, String path) {
-    throw needsContainer("withCopyToContainer()");
+    if (content instanceof MountableFile file) return withCopyFileToContainer(file, path);
+    copiedFiles.add(Map.of("base64", Base64.getEncoder().encodeToString(content.getBytes()), "target", path));
+    return self();
   }
 
   public S withListener(String listener) {
@@ -137,6 +161,16 @@ public abstract class HoldfastContainer<S extends HoldfastContainer<S>> extends 
 
   public S withListener(String listener, Supplier<String> advertised) {
     throw needsContainer("withListener()");
+  }
+
+  /** Returns the host's port that is bound to one of the container's, or 0 if there is none. */
+  int fixedPort(List<Integer> ports) {
+    return getPortBindings().stream()
+        .map(PortBinding::parse)
+        .filter(each -> ports.contains(each.getExposedPort().getPort()) && each.getBinding().getHostPortSpec() != null)
+        .map(each -> Integer.valueOf(each.getBinding().getHostPortSpec()))
+        .findFirst()
+        .orElse(0);
   }
 
   private static UnsupportedOperationException needsContainer(String action) {

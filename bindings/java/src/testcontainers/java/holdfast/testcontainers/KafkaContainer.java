@@ -15,7 +15,7 @@ public class KafkaContainer extends HoldfastContainer<KafkaContainer> {
   }
 
   public KafkaContainer(DockerImageName image) {
-    super(image);
+    super(image, image.getRepository().contains("cp-kafka") ? KAFKA_PORT : 9092);
   }
 
   /** Returns the address. With Confluent's image it has a scheme, as in the older of the two classes. */

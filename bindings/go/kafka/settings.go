@@ -1,0 +1,110 @@
+package kafka
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"reflect"
+	"strings"
+
+	"holdfast"
+)
+
+// settings are the parts of a container's request that have an effect without Docker.
+type settings struct {
+	image   string
+	env     Env
+	ports   []exposedPort
+	files   []holdfast.Fields
+	options []holdfast.Option
+}
+
+// exposedPort has the Host 0 for any free port.
+type exposedPort struct {
+	Container int `json:"container"`
+	Host      int `json:"host"`
+}
+
+func (s *settings) apply(options []any) error {
+	for _, option := range options {
+		switch option := option.(type) {
+		case holdfast.Option:
+			s.options = append(s.options, option)
+		case Env:
+			maps.Copy(s.env, option)
+		default:
+			if err := s.customize(option); err != nil {
+				return fmt.Errorf("holdfast: option %T: %w", option, err)
+			}
+		}
+	}
+	return nil
+}
+
+// customize applies an option of Testcontainers. Reflection keeps Docker's client out of this module's dependencies.
+func (s *settings) customize(option any) error {
+	if option == nil || !reflect.ValueOf(option).MethodByName("Customize").IsValid() {
+		return errors.New("it must be a kafka.Env, a holdfast.Option or an option of Testcontainers")
+	}
+	method := reflect.ValueOf(option).MethodByName("Customize")
+	request := reflect.New(method.Type().In(0).Elem())
+	// A suite's own options change the variables in place.
+	if env := request.Elem().FieldByName("Env"); env.IsValid() {
+		env.Set(reflect.ValueOf(map[string]string(s.env)))
+	}
+	for _, result := range method.Call([]reflect.Value{request}) {
+		if err, failed := result.Interface().(error); failed {
+			return err
+		}
+	}
+	return s.read(request.Elem())
+}
+
+// read adds the fields of a request of Testcontainers.
+func (s *settings) read(request reflect.Value) error {
+	for _, name := range []string{"Networks", "Mounts", "LifecycleHooks"} {
+		if list := request.FieldByName(name); list.IsValid() && list.Len() > 0 {
+			return fmt.Errorf("%s: %w", name, ErrNeedsContainer)
+		}
+	}
+	if image := field[string](request, "Image"); image != "" {
+		s.image = image
+	}
+	maps.Copy(s.env, field[map[string]string](request, "Env"))
+	for _, port := range field[[]string](request, "ExposedPorts") {
+		parts := strings.Split(":"+port, ":")
+		s.ports = append(s.ports, exposedPort{Port(parts[len(parts)-1]).Int(), Port(parts[len(parts)-2]).Int()})
+	}
+	files := request.FieldByName("Files")
+	for i := 0; files.IsValid() && i < files.Len(); i++ {
+		copied := holdfast.Fields{"target": field[string](files.Index(i), "ContainerFilePath")}
+		if reader := field[io.Reader](files.Index(i), "Reader"); reader == nil {
+			copied["source"] = field[string](files.Index(i), "HostFilePath")
+		} else if content, err := io.ReadAll(reader); err == nil {
+			copied["base64"] = content
+		} else {
+			return err
+		}
+		s.files = append(s.files, copied)
+	}
+	return nil
+}
+
+// fixedPort returns the host's port that is bound to the container's, or 0 if there is none.
+func (s *settings) fixedPort(container int) int {
+	for _, port := range s.ports {
+		if port.Container == container && port.Host != 0 {
+			return port.Host
+		}
+	}
+	return 0
+}
+
+// field returns a field of a struct, or the zero value if there is none of that name and type.
+func field[T any](of reflect.Value, name string) (value T) {
+	if found := of.FieldByName(name); found.IsValid() {
+		value, _ = found.Interface().(T)
+	}
+	return value
+}

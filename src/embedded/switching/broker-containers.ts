@@ -1,0 +1,117 @@
+import { buffer } from "node:stream/consumers";
+import { Holdfast } from "../holdfast.js";
+import { type Ignored, portOf, StandIn, StartedStandIn } from "./stand-in.js";
+
+/** The ports of Kafka in the containers that these classes replace. Both lead to the main listener. */
+const PORTS = [9092, 9093];
+const LISTENERS = "PLAINTEXT://:9093,BROKER://:9092";
+
+type Content = string | Uint8Array | AsyncIterable<string | Uint8Array>;
+
+interface CopiedPath {
+  readonly source: string;
+  readonly target: string;
+  readonly mode?: number | string;
+}
+
+export interface SaslSslListenerOptions {
+  readonly port: number;
+  readonly sasl: {
+    readonly mechanism: "SCRAM-SHA-256" | "SCRAM-SHA-512";
+    readonly user: { readonly name: string; readonly password: string };
+  };
+  readonly keystore: { readonly content: Content; readonly passphrase: string };
+  readonly truststore?: { readonly content: Content; readonly passphrase: string };
+}
+
+abstract class BrokerContainer extends StandIn {
+  readonly #files: (CopiedPath | { readonly content: Content; readonly target: string })[] = [];
+  protected readonly users: Record<string, string> = {};
+
+  /** Provides the key stores and JAAS files that the variables name. */
+  withCopyFilesToContainer(files: readonly CopiedPath[]): this {
+    this.#files.push(...files);
+    return this;
+  }
+
+  withCopyDirectoriesToContainer(directories: readonly CopiedPath[]): this {
+    return this.withCopyFilesToContainer(directories);
+  }
+
+  withBindMounts(mounts: readonly CopiedPath[]): this {
+    return this.withCopyFilesToContainer(mounts);
+  }
+
+  withCopyContentToContainer(contents: readonly { content: Content; target: string; mode?: number }[]): this {
+    this.#files.push(...contents);
+    return this;
+  }
+
+  protected async startBroker(port: number, listeners: string): Promise<Holdfast> {
+    const files = await Promise.all(
+      this.#files.map(async ({ target, ...file }) =>
+        "source" in file ? { target, source: file.source } : { target, base64: await encode(file.content) },
+      ),
+    );
+    const others = this.exposedPorts.filter(({ container }) => !PORTS.includes(container));
+    const ports = [{ container: port, host: this.fixedPort(...PORTS) }, ...others];
+    return Holdfast.start({
+      brokers: 1,
+      kafkaConfig: { KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS: "1", KAFKA_LISTENERS: listeners, ...this.environment },
+      container: { image: this.image, ports, files, users: this.users },
+    });
+  }
+}
+
+/** Starts one broker. */
+export class KafkaContainer extends BrokerContainer {
+  readonly withKraft: Ignored<this> = () => this;
+  readonly withZooKeeper: Ignored<this> = () => this;
+
+  withSaslSslListener({ port, sasl, keystore, truststore }: SaslSslListenerOptions): this {
+    this.users[sasl.user.name] = sasl.user.password;
+    for (const [name, store] of Object.entries({ keystore, truststore })) {
+      if (store === undefined) continue;
+      const target = `/etc/kafka/secrets/server.${name}.pfx`;
+      this.withCopyContentToContainer([{ content: store.content, target }]).withEnvironment({
+        [`ssl.${name}.location`]: target,
+        [`ssl.${name}.password`]: store.passphrase,
+        [`ssl.${name}.type`]: "PKCS12",
+      });
+    }
+    return this.withExposedPorts(port).withEnvironment({
+      listeners: `${LISTENERS},SECURE://:${port}`,
+      "listener.security.protocol.map": "SECURE:SASL_SSL",
+      "sasl.enabled.mechanisms": sasl.mechanism,
+    });
+  }
+
+  async start(): Promise<StartedKafkaContainer> {
+    return new StartedKafkaContainer(await this.startBroker(9093, LISTENERS));
+  }
+}
+
+export class StartedKafkaContainer extends StartedStandIn {
+  readonly cluster: Holdfast;
+
+  constructor(cluster: Holdfast) {
+    const main = PORTS.map((port) => [port, portOf(cluster.brokerList[0])] as const);
+    const others = Object.entries({ ...cluster.mappedPorts }).map(([port, mapped]) => [Number(port), mapped] as const);
+    super(new Map([...main, ...others]));
+    this.cluster = cluster;
+  }
+
+  /** Restarts the broker with its data and ports. */
+  async restart(_options?: object): Promise<void> {
+    await this.cluster.broker(this.cluster.brokerIds[0]).restart();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.cluster.stop();
+  }
+}
+
+async function encode(content: Content): Promise<string> {
+  const isStream = typeof content === "object" && Symbol.asyncIterator in content;
+  return Buffer.from(isStream ? await buffer(content) : content).toString("base64");
+}

@@ -1,0 +1,114 @@
+// What the stand-ins for the containers of Testcontainers share.
+import { HoldfastError } from "../error.js";
+
+export type Ignored<T> = (...ignored: unknown[]) => T;
+type Port = number | `${number}/${string}`;
+
+export abstract class StandIn {
+  /** The image that is replaced. It is not pulled. */
+  readonly image: string;
+  protected readonly environment: Record<string, string> = {};
+  protected readonly exposedPorts: { container: number; host?: number }[] = [];
+
+  // These settings make no difference without a container.
+  readonly withName: Ignored<this> = () => this;
+  readonly withHostname: Ignored<this> = () => this;
+  readonly withNetworkAliases: Ignored<this> = () => this;
+  readonly withLabels: Ignored<this> = () => this;
+  readonly withReuse: Ignored<this> = () => this;
+  readonly withPullPolicy: Ignored<this> = () => this;
+  readonly withStartupTimeout: Ignored<this> = () => this;
+  readonly withWaitStrategy: Ignored<this> = () => this;
+  readonly withHealthCheck: Ignored<this> = () => this;
+  readonly withLogConsumer: Ignored<this> = () => this;
+  readonly withPlatform: Ignored<this> = () => this;
+  readonly withUser: Ignored<this> = () => this;
+  readonly withTmpFs: Ignored<this> = () => this;
+  readonly withExtraHosts: Ignored<this> = () => this;
+  readonly withAutoRemove: Ignored<this> = () => this;
+  readonly withResourcesQuota: Ignored<this> = () => this;
+
+  readonly withNetwork: Ignored<this> = needsContainer("withNetwork");
+  readonly withCommand: Ignored<this> = needsContainer("withCommand");
+  readonly withEntrypoint: Ignored<this> = needsContainer("withEntrypoint");
+
+  constructor(image = "") {
+    this.image = image;
+  }
+
+  /** Sets configs through variables such as `KAFKA_NUM_PARTITIONS`. */
+  withEnvironment(variables: Readonly<Record<string, string>>): this {
+    for (const [name, value] of Object.entries(variables)) this.environment[name] = String(value);
+    return this;
+  }
+
+  /** Opens further listeners, or fixes a port, as in `{ container: 9093, host: 19093 }`. */
+  withExposedPorts(...ports: (Port | { container: number; host: number })[]): this {
+    this.exposedPorts.push(...ports.map((port) => (typeof port === "object" ? port : { container: numberOf(port) })));
+    return this;
+  }
+
+  /** Returns the host's port that is bound to one of the container's, or 0 if there is none. */
+  protected fixedPort(...ports: number[]): number {
+    return this.exposedPorts.findLast(({ container, host }) => host && ports.includes(container))?.host ?? 0;
+  }
+}
+
+export abstract class StartedStandIn implements AsyncDisposable {
+  readonly #ports: ReadonlyMap<number, number>;
+
+  readonly exec: Ignored<never> = needsContainer("exec");
+  readonly logs: Ignored<never> = needsContainer("logs");
+  readonly getId: Ignored<never> = needsContainer("getId");
+  readonly getName: Ignored<never> = needsContainer("getName");
+  readonly getIpAddress: Ignored<never> = needsContainer("getIpAddress");
+  readonly getNetworkNames: Ignored<never> = needsContainer("getNetworkNames");
+  readonly copyFilesToContainer: Ignored<never> = needsContainer("copyFilesToContainer");
+  readonly copyContentToContainer: Ignored<never> = needsContainer("copyContentToContainer");
+
+  /** `ports` has the host's ports by the container's, the main one first. */
+  constructor(ports: ReadonlyMap<number, number>) {
+    this.#ports = ports;
+  }
+
+  getHost(): string {
+    return "localhost";
+  }
+
+  getFirstMappedPort(): number {
+    return [...this.#ports.values()][0];
+  }
+
+  getMappedPort(port: Port, _protocol?: string): number {
+    const mapped = this.#ports.get(numberOf(port));
+    if (mapped !== undefined) return mapped;
+    throw new HoldfastError(
+      "INVALID_ARGUMENT",
+      `Port ${port} is not mapped. Use ${[...this.#ports.keys()].join(" or ")}.`,
+    );
+  }
+
+  abstract restart(options?: object): Promise<void>;
+
+  stop(_options?: object): Promise<void> {
+    return this[Symbol.asyncDispose]();
+  }
+
+  abstract [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** Returns the port at the end of an address. */
+export function portOf(address: string): number {
+  return Number(address.split(":").pop());
+}
+
+function numberOf(port: Port): number {
+  return Number.parseInt(String(port), 10);
+}
+
+export function needsContainer(method: string): Ignored<never> {
+  return () => {
+    const text = `${method}() needs a container, but Holdfast runs without one. Use \`cluster\` for topics, faults and the schema registry, or run Holdfast's image with @testcontainers/kafka.`;
+    throw new HoldfastError("UNSUPPORTED", text);
+  };
+}
