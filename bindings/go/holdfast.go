@@ -126,6 +126,22 @@ func (c *Cluster) CreateUser(name, password string) {
 	c.check(c.Call("createUser", Fields{"name": name, "password": password}, nil))
 }
 
+// OpenRegistry serves the schema registry on a further port (0 for any), in place of a container with these
+// variables. It returns the URL, and a function that closes the port.
+func (c *Cluster) OpenRegistry(ctx context.Context, port int, variables map[string]string) (string, func() error, error) {
+	var opened struct {
+		Handle, URL string
+		Warnings    []string
+	}
+	if err := c.CallContext(ctx, "openRegistry", Fields{"port": port, "variables": variables}, &opened); err != nil {
+		return "", nil, err
+	}
+	for _, warning := range opened.Warnings {
+		log.Print("holdfast: " + warning)
+	}
+	return opened.URL, func() error { return c.other(opened.Handle).Call("close", nil, nil) }, nil
+}
+
 // Login returns librdkafka's settings for a user of a secured cluster, such as "admin".
 // Other clients can use "sasl.username", "sasl.password" and "ssl.ca.pem" with SCRAM-SHA-512.
 func (c *Cluster) Login(user string) map[string]string {

@@ -50,7 +50,7 @@ function rulesFor({ repository, npm, pypi, mavenGroup, image }) {
       "[@=`]|$",
       module,
     ),
-    swap(/\.go$|\/go\.(md|test\.ts)$/, '^\\+?\\t"|import \\("', oldModule, '(/kafka)?"', module),
+    swap(/\.go$|\/go\.(md|test\.ts)$/, '^\\+?\\t"|import \\("', oldModule, '(/kafka|/network|/redpanda)?"', module),
   ];
   if (repository === null) return rules;
   const scm = `  <url>${repository}</url>\n  <scm>\n    <url>${repository}</url>\n    <connection>scm:git:${repository}.git</connection>\n  </scm>\n`;

@@ -4,6 +4,7 @@ import { formatJaas } from "../core/config/security/jaas.js";
 import { type BrokerPlan, bracketIpv6, type ClusterPlan } from "./plan.js";
 import { reserveFurtherPorts } from "./port-plan.js";
 
+const REGISTRY_PROTOCOL = "holdfast.schema.registry.protocol";
 const OWN_LISTENER = "HOLDFAST";
 const CONTROLLER = "CONTROLLER";
 
@@ -27,7 +28,9 @@ export async function withReplacedBrokers(plan: ClusterPlan, given: readonly Rep
   const replaced = plan.brokers.map((_, index) => given[index] ?? given[0]);
   const isGuarded = replaced.some(
     ({ properties, listeners }) =>
-      properties["authorizer.class.name"] || listeners.some(({ protocol }) => protocol !== "PLAINTEXT"),
+      properties["authorizer.class.name"] ||
+      properties[REGISTRY_PROTOCOL]?.startsWith("SASL") ||
+      listeners.some(({ protocol }) => protocol !== "PLAINTEXT"),
   );
   const login = isGuarded && !plan.security ? newLogin() : null;
   // The first listener has the port that the plan has chosen, so the cluster's own listener needs another.
@@ -82,7 +85,7 @@ function loginProperties({ username, jaas }: Login, given: Readonly<Record<strin
     [`${own}plain.sasl.jaas.config`]: jaas,
     [`${own}scram-sha-512.sasl.jaas.config`]: formatJaas({ module: "scram", options: new Map() }),
     // A suite's registry is a separate server, which does not know the brokers' users.
-    "holdfast.schema.registry.protocol": given["holdfast.schema.registry.protocol"] ?? "PLAINTEXT",
+    [REGISTRY_PROTOCOL]: given[REGISTRY_PROTOCOL] ?? "PLAINTEXT",
   };
 }
 

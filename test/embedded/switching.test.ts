@@ -5,7 +5,12 @@ import { join } from "node:path";
 import { test } from "node:test";
 import kafkajs, { type KafkaConfig } from "kafkajs";
 import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
-import { KafkaContainer } from "../../src/embedded/switching/testcontainers.js";
+import {
+  GenericContainer,
+  KafkaContainer,
+  Network,
+  RedpandaContainer,
+} from "../../src/embedded/switching/testcontainers.js";
 import { Holdfast } from "../../src/index.js";
 import { consume } from "../support/embedded-cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
@@ -83,6 +88,27 @@ test("a container's own certificate, users and authorizer apply to clients, but 
   assert.deepEqual(await topicsAt(cluster.bootstrapServers), []);
   assert.equal((await fetch(`${cluster.registryUrl}/config`)).status, 200);
   assert.deepEqual(cluster.warnings, []);
+});
+
+test("a registry container joins the broker that its variables name", async (context) => {
+  const network = await new Network().start();
+  const kafka = await new KafkaContainer().withNetwork(network).withNetworkAliases("kafka").start();
+  context.after(() => kafka.stop());
+  const redpanda = await new RedpandaContainer().withNetwork(network).start();
+  context.after(() => redpanda.stop());
+  const container = new GenericContainer("confluentinc/cp-schema-registry:7.8.0").withNetwork(network);
+  await assert.rejects(container.start(), /one running broker .* but there are 2/);
+  const variables = {
+    SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: "PLAINTEXT://kafka:9092",
+    SCHEMA_REGISTRY_SCHEMA_COMPATIBILITY_LEVEL: "full",
+  };
+  const registry = await container.withEnvironment(variables).start();
+  const configAt = async (url: string): Promise<string> => (await fetch(`${url}/config`)).text();
+  assert.match(await configAt(`http://${registry.getHost()}:${registry.getMappedPort(8081)}`), /FULL/);
+  assert.match(await configAt(redpanda.getSchemaRegistryAddress()), /BACKWARD/);
+  await registry.stop();
+  await assert.rejects(configAt(registry.getUrl()));
+  assert.throws(() => new GenericContainer("postgres"), /only a schema registry, not postgres/);
 });
 
 test("a registry that asks for a login does not silently stay open", async () => {

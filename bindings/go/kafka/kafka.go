@@ -51,6 +51,7 @@ func Run(ctx context.Context, image string, options ...any) (*KafkaContainer, er
 	if err != nil {
 		return nil, err
 	}
+	running.Store(cluster, &s)
 	return &KafkaContainer{cluster, s.env["CLUSTER_ID"]}, nil
 }
 
@@ -88,8 +89,12 @@ func (c *KafkaContainer) MappedPort(_ context.Context, port Port) (Port, error) 
 	if port.Int() != 9092 && port.Int() != 9093 {
 		return "", fmt.Errorf("holdfast: port %s is not mapped; use 9092 or 9093", port)
 	}
-	_, number, _ := strings.Cut(c.Cluster.BrokerList[0], ":")
-	return Port(number + "/tcp"), nil
+	return portOf(c.Cluster.BrokerList[0]), nil
+}
+
+// portOf returns the port at the end of an address.
+func portOf(address string) Port {
+	return Port(strings.TrimSuffix(address[strings.LastIndex(address, ":")+1:], "/") + "/tcp")
 }
 
 // Stop shuts the broker down, and keeps its data and port for Start.
@@ -108,7 +113,13 @@ func (c *KafkaContainer) Start(ctx context.Context) error {
 }
 
 // Terminate stops the broker and deletes its data. The container may be nil.
-func (c *KafkaContainer) Terminate(context.Context, ...any) error { return TerminateContainer(c) }
+func (c *KafkaContainer) Terminate(context.Context, ...any) error {
+	if c != nil {
+		running.Delete(c.Cluster)
+		c.Cluster.Close()
+	}
+	return nil
+}
 
 // Exec returns ErrNeedsContainer.
 func (c *KafkaContainer) Exec(context.Context, []string, ...any) (int, io.Reader, error) {
@@ -120,17 +131,26 @@ func (c *KafkaContainer) Logs(context.Context) (io.ReadCloser, error) {
 	return nil, fmt.Errorf("holdfast: Logs: %w", ErrNeedsContainer)
 }
 
-// TerminateContainer replaces testcontainers.TerminateContainer. It never fails.
-func TerminateContainer(c *KafkaContainer, _ ...any) error {
-	if c != nil {
-		c.Cluster.Close()
+// Container is a broker or a registry.
+type Container interface {
+	Host(context.Context) (string, error)
+	MappedPort(context.Context, Port) (Port, error)
+	Terminate(context.Context, ...any) error
+}
+
+// TerminateContainer replaces testcontainers.TerminateContainer.
+func TerminateContainer(c Container, _ ...any) error {
+	if c == nil {
+		return nil
 	}
-	return nil
+	return c.Terminate(context.Background())
 }
 
 // CleanupContainer replaces testcontainers.CleanupContainer.
-func CleanupContainer(t testing.TB, c *KafkaContainer, _ ...any) {
-	if c != nil {
-		t.Cleanup(c.Cluster.Close)
-	}
+func CleanupContainer(t testing.TB, c Container, _ ...any) {
+	t.Cleanup(func() {
+		if err := TerminateContainer(c); err != nil {
+			t.Error(err)
+		}
+	})
 }

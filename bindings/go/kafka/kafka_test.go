@@ -4,14 +4,17 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/http"
 	"strings"
 	"testing"
 
 	"holdfast"
+	"holdfast/network"
 )
 
 // request and customizer have the shapes of their namesakes in Testcontainers.
 type request struct {
+	Image        string
 	Env          map[string]string
 	Networks     []string
 	Files        []file
@@ -71,8 +74,32 @@ func TestCopiedJaasFileOpensAFurtherListener(t *testing.T) {
 	}
 }
 
-func TestNetworkNeedsAContainer(t *testing.T) {
-	if _, err := Run(context.Background(), "", customizer{Networks: []string{"shop"}}); !errors.Is(err, ErrNeedsContainer) {
+func TestRegistryJoinsTheBrokerInItsNetwork(t *testing.T) {
+	ctx := context.Background()
+	shared, _ := network.New(ctx)
+	broker, err := Run(ctx, "", network.WithNetwork([]string{"kafka"}, shared))
+	CleanupContainer(t, broker)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := RunSchemaRegistry(ctx, "", customizer{Networks: []string{"other"}}); err == nil {
+		t.Fatal("a registry started in a network without a broker")
+	}
+	registry, err := GenericContainer(ctx, request{Image: "confluentinc/cp-schema-registry", Networks: []string{shared.Name}})
+	CleanupContainer(t, registry)
+	if err != nil {
+		t.Fatal(err)
+	}
+	url, _ := registry.PortEndpoint(ctx, "8081/tcp", "http")
+	response, err := http.Get(url + "/subjects")
+	if err != nil || response.StatusCode != http.StatusOK {
+		t.Fatalf("got %v and %v, want the subjects", response, err)
+	}
+	response.Body.Close()
+}
+
+func TestOtherImagesNeedAContainer(t *testing.T) {
+	if _, err := GenericContainer(context.Background(), request{Image: "postgres"}); !errors.Is(err, ErrNeedsContainer) {
 		t.Fatalf("got %v, want ErrNeedsContainer", err)
 	}
 }

@@ -9,15 +9,18 @@ import (
 	"strings"
 
 	"holdfast"
+	"holdfast/network"
 )
 
 // settings are the parts of a container's request that have an effect without Docker.
 type settings struct {
-	image   string
-	env     Env
-	ports   []exposedPort
-	files   []holdfast.Fields
-	options []holdfast.Option
+	image    string
+	env      Env
+	ports    []exposedPort
+	files    []holdfast.Fields
+	options  []holdfast.Option
+	networks []string
+	aliases  []string
 }
 
 // exposedPort has the Host 0 for any free port.
@@ -33,6 +36,9 @@ func (s *settings) apply(options []any) error {
 			s.options = append(s.options, option)
 		case Env:
 			maps.Copy(s.env, option)
+		case network.Option:
+			s.networks = append(s.networks, option.Name)
+			s.aliases = append(s.aliases, option.Aliases...)
 		default:
 			if err := s.customize(option); err != nil {
 				return fmt.Errorf("holdfast: option %T: %w", option, err)
@@ -63,7 +69,7 @@ func (s *settings) customize(option any) error {
 
 // read adds the fields of a request of Testcontainers.
 func (s *settings) read(request reflect.Value) error {
-	for _, name := range []string{"Networks", "Mounts", "LifecycleHooks"} {
+	for _, name := range []string{"Mounts", "LifecycleHooks"} {
 		if list := request.FieldByName(name); list.IsValid() && list.Len() > 0 {
 			return fmt.Errorf("%s: %w", name, ErrNeedsContainer)
 		}
@@ -72,6 +78,10 @@ func (s *settings) read(request reflect.Value) error {
 		s.image = image
 	}
 	maps.Copy(s.env, field[map[string]string](request, "Env"))
+	s.networks = append(s.networks, field[[]string](request, "Networks")...)
+	for _, aliases := range field[map[string][]string](request, "NetworkAliases") {
+		s.aliases = append(s.aliases, aliases...)
+	}
 	for _, port := range field[[]string](request, "ExposedPorts") {
 		parts := strings.Split(":"+port, ":")
 		s.ports = append(s.ports, exposedPort{Port(parts[len(parts)-1]).Int(), Port(parts[len(parts)-2]).Int()})

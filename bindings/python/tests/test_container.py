@@ -1,9 +1,10 @@
 from pathlib import Path
+from urllib.request import urlopen
 
 import pytest
 
 from holdfast import Connection, HoldfastError
-from holdfast.testcontainers import KafkaContainer
+from holdfast.testcontainers import DockerContainer, KafkaContainer, Network, RedpandaContainer
 
 
 def test_the_container_is_one_broker_with_its_variables() -> None:
@@ -32,3 +33,15 @@ def test_a_mounted_jaas_file_has_the_logins(tmp_path: Path) -> None:
         log_in("example")
         with pytest.raises(HoldfastError, match="password"):
             log_in("other")
+
+
+def test_a_registry_joins_the_broker_in_its_network() -> None:
+    registry = DockerContainer("confluentinc/cp-schema-registry:7.6.0").with_exposed_ports(8081)
+    registry.with_env("SCHEMA_REGISTRY_SCHEMA_COMPATIBILITY_LEVEL", "full")
+    with Network() as network, RedpandaContainer().with_network(network) as redpanda:
+        with pytest.raises(HoldfastError, match="there are 0"):
+            registry.with_network(Network()).start()
+        with registry.with_network(network):
+            for url in registry.get_url(), redpanda.get_schema_registry_address():
+                with urlopen(f"{url}/config") as response:
+                    assert b"FULL" in response.read()

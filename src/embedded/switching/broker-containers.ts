@@ -1,10 +1,17 @@
 import { buffer } from "node:stream/consumers";
 import { Holdfast } from "../holdfast.js";
-import { type Ignored, portOf, StandIn, StartedStandIn } from "./stand-in.js";
+import { type Ignored, needsContainer, portOf, StandIn, StartedStandIn } from "./stand-in.js";
 
 /** The ports of Kafka in the containers that these classes replace. Both lead to the main listener. */
 const PORTS = [9092, 9093];
+export const REGISTRY_PORT = 8081;
 const LISTENERS = "PLAINTEXT://:9093,BROKER://:9092";
+
+/** The brokers that a registry can join. */
+export const RUNNING_BROKERS: Map<
+  Holdfast,
+  { readonly network: string | undefined; readonly names: readonly string[] }
+> = new Map();
 
 type Content = string | Uint8Array | AsyncIterable<string | Uint8Array>;
 
@@ -55,11 +62,13 @@ abstract class BrokerContainer extends StandIn {
     );
     const others = this.exposedPorts.filter(({ container }) => !PORTS.includes(container));
     const ports = [{ container: port, host: this.fixedPort(...PORTS) }, ...others];
-    return Holdfast.start({
+    const cluster = await Holdfast.start({
       brokers: 1,
       kafkaConfig: { KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS: "1", KAFKA_LISTENERS: listeners, ...this.environment },
       container: { image: this.image, ports, files, users: this.users },
     });
+    RUNNING_BROKERS.set(cluster, { network: this.network, names: this.names });
+    return cluster;
   }
 }
 
@@ -94,9 +103,11 @@ export class KafkaContainer extends BrokerContainer {
 export class StartedKafkaContainer extends StartedStandIn {
   readonly cluster: Holdfast;
 
-  constructor(cluster: Holdfast) {
+  constructor(cluster: Holdfast, furtherPorts: Readonly<Record<number, number>> = {}) {
     const main = PORTS.map((port) => [port, portOf(cluster.brokerList[0])] as const);
-    const others = Object.entries({ ...cluster.mappedPorts }).map(([port, mapped]) => [Number(port), mapped] as const);
+    const others = Object.entries<number>({ ...cluster.mappedPorts, ...furtherPorts }).map(
+      ([port, mapped]) => [Number(port), mapped] as const,
+    );
     super(new Map([...main, ...others]));
     this.cluster = cluster;
   }
@@ -107,7 +118,35 @@ export class StartedKafkaContainer extends StartedStandIn {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    RUNNING_BROKERS.delete(this.cluster);
     return this.cluster.stop();
+  }
+}
+
+/** Starts one broker with its schema registry. */
+export class RedpandaContainer extends BrokerContainer {
+  constructor(image = "redpandadata/redpanda") {
+    super(image);
+    this.environment.KAFKA_NODE_ID = "0";
+  }
+
+  async start(): Promise<StartedRedpandaContainer> {
+    const cluster = await this.startBroker(9092, "PLAINTEXT://:9092");
+    const { url } = await cluster.openRegistry({ port: this.fixedPort(REGISTRY_PORT) });
+    return new StartedRedpandaContainer(cluster, { [REGISTRY_PORT]: portOf(url) });
+  }
+}
+
+export class StartedRedpandaContainer extends StartedKafkaContainer {
+  readonly getAdminAddress: Ignored<never> = needsContainer("getAdminAddress");
+  readonly getRestProxyAddress: Ignored<never> = needsContainer("getRestProxyAddress");
+
+  getBootstrapServers(): string {
+    return this.cluster.bootstrapServers;
+  }
+
+  getSchemaRegistryAddress(): string {
+    return `http://${this.getHost()}:${this.getMappedPort(REGISTRY_PORT)}`;
   }
 }
 

@@ -9,11 +9,11 @@ export abstract class StandIn {
   readonly image: string;
   protected readonly environment: Record<string, string> = {};
   protected readonly exposedPorts: { container: number; host?: number }[] = [];
+  protected network: string | undefined;
+  /** The names by which a registry can refer to this container. */
+  protected readonly names: string[] = [];
 
   // These settings make no difference without a container.
-  readonly withName: Ignored<this> = () => this;
-  readonly withHostname: Ignored<this> = () => this;
-  readonly withNetworkAliases: Ignored<this> = () => this;
   readonly withLabels: Ignored<this> = () => this;
   readonly withReuse: Ignored<this> = () => this;
   readonly withPullPolicy: Ignored<this> = () => this;
@@ -28,7 +28,6 @@ export abstract class StandIn {
   readonly withAutoRemove: Ignored<this> = () => this;
   readonly withResourcesQuota: Ignored<this> = () => this;
 
-  readonly withNetwork: Ignored<this> = needsContainer("withNetwork");
   readonly withCommand: Ignored<this> = needsContainer("withCommand");
   readonly withEntrypoint: Ignored<this> = needsContainer("withEntrypoint");
 
@@ -40,6 +39,29 @@ export abstract class StandIn {
   withEnvironment(variables: Readonly<Record<string, string>>): this {
     for (const [name, value] of Object.entries(variables)) this.environment[name] = String(value);
     return this;
+  }
+
+  /** Joins a registry to its broker. Real containers in the network cannot reach either. */
+  withNetwork(network: { getName(): string }): this {
+    return this.withNetworkMode(network.getName());
+  }
+
+  withNetworkMode(name: string): this {
+    this.network = name;
+    return this;
+  }
+
+  withNetworkAliases(...names: string[]): this {
+    this.names.push(...names);
+    return this;
+  }
+
+  withName(name: string): this {
+    return this.withNetworkAliases(name);
+  }
+
+  withHostname(name: string): this {
+    return this.withNetworkAliases(name);
   }
 
   /** Opens further listeners, or fixes a port, as in `{ container: 9093, host: 19093 }`. */
@@ -60,8 +82,6 @@ export abstract class StartedStandIn implements AsyncDisposable {
   readonly exec: Ignored<never> = needsContainer("exec");
   readonly logs: Ignored<never> = needsContainer("logs");
   readonly getId: Ignored<never> = needsContainer("getId");
-  readonly getName: Ignored<never> = needsContainer("getName");
-  readonly getIpAddress: Ignored<never> = needsContainer("getIpAddress");
   readonly getNetworkNames: Ignored<never> = needsContainer("getNetworkNames");
   readonly copyFilesToContainer: Ignored<never> = needsContainer("copyFilesToContainer");
   readonly copyContentToContainer: Ignored<never> = needsContainer("copyContentToContainer");
@@ -73,6 +93,15 @@ export abstract class StartedStandIn implements AsyncDisposable {
 
   getHost(): string {
     return "localhost";
+  }
+
+  /** Returns a name for logs and for a registry's variables, which Docker does not know. */
+  getName(): string {
+    return `/holdfast-${this.getFirstMappedPort()}`;
+  }
+
+  getIpAddress(_network: string): string {
+    return "127.0.0.1";
   }
 
   getFirstMappedPort(): number {
@@ -99,7 +128,7 @@ export abstract class StartedStandIn implements AsyncDisposable {
 
 /** Returns the port at the end of an address. */
 export function portOf(address: string): number {
-  return Number(address.split(":").pop());
+  return Number.parseInt(address.replace(/.*:/, ""), 10);
 }
 
 function numberOf(port: Port): number {

@@ -3,6 +3,8 @@ package switched;
 import static org.junit.jupiter.api.Assertions.*;
 
 import holdfast.testcontainers.*;
+import java.net.URI;
+import java.net.http.*;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -18,6 +20,7 @@ import org.springframework.boot.testcontainers.service.connection.ServiceConnect
 import org.springframework.context.annotation.*;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.test.annotation.DirtiesContext;
+import org.testcontainers.containers.Network;
 import org.testcontainers.images.builder.Transferable;
 import org.testcontainers.junit.jupiter.*;
 
@@ -78,6 +81,25 @@ class ContainerTest {
       secured.start();
       logIn(secured.getBootstrapServers(), "PLAIN", "example");
       assertThrows(ExecutionException.class, () -> logIn(secured.getBootstrapServers(), "PLAIN", "other"));
+    }
+  }
+
+  private static int post(String url, String body) throws Exception {
+    var request = HttpRequest.newBuilder(URI.create(url)).header("Content-Type", "application/json").POST(HttpRequest.BodyPublishers.ofString(body));
+    return HttpClient.newHttpClient().send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
+  }
+
+  @Test
+  void redpandaHasUsersAndARegistryJoinsItsNetwork() throws Exception {
+    try (Network network = Network.newNetwork();
+        var redpanda = new RedpandaContainer("redpandadata/redpanda:v24.1.2").enableSasl().enableAuthorization().withSuperuser("shop").withNetwork(network);
+        var registry = new GenericContainer<>("confluentinc/cp-schema-registry:7.8.0").withNetwork(network).withExposedPorts(8081).dependsOn(redpanda)) {
+      registry.start();
+      assertEquals(200, post(redpanda.getAdminAddress() + "/v1/security/users", "{\"username\":\"shop\",\"password\":\"example\"}"));
+      logIn(redpanda.getBootstrapServers(), "SCRAM-SHA-256", "example");
+      String schema = "{\"schema\":\"\\\"string\\\"\"}";
+      assertEquals(200, post("http://localhost:" + registry.getMappedPort(8081) + "/subjects/orders/versions", schema));
+      assertEquals(200, post(redpanda.getSchemaRegistryAddress() + "/subjects/orders", schema));
     }
   }
 

@@ -4,20 +4,45 @@ from __future__ import annotations
 
 import base64
 import os
+import re
+import uuid
+import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping
 from typing import Any, NoReturn, TypeVar
 
 from ._cluster import Cluster, StrPath
 from ._errors import HoldfastError, HoldfastValueError
+from ._process import Remote
 
 _Self = TypeVar("_Self", bound="_StandIn")
 _Broker = TypeVar("_Broker", bound="KafkaContainer")
+_Registry = TypeVar("_Registry", bound="SchemaRegistryContainer")
+_Redpanda = TypeVar("_Redpanda", bound="RedpandaContainer")
+_STORE = "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS"
+# The brokers that a registry can join.
+_running: dict[Cluster, KafkaContainer] = {}
 
 
 def _number(port: int | str) -> int:
     """Returns the port in a text such as "9093/tcp" or "localhost:9093"."""
     return int(str(port).split(":")[-1].split("/")[0])
+
+
+class Network:
+    """A network that only joins a registry to its broker. Docker does not know it."""
+
+    def __init__(self, *_: object, **__: object) -> None:
+        self.id = self.name = f"holdfast-without-docker-{uuid.uuid4()}"
+
+    def create(self) -> Network:
+        return self
+
+    def remove(self, *_: object) -> None:
+        """Has no effect."""
+
+    __enter__ = create
+    __exit__ = remove
 
 
 class _StandIn(ABC):
@@ -28,8 +53,12 @@ class _StandIn(ABC):
         env: Mapping[str, object] | None = None,
         ports: Iterable[int] | None = None,
         volumes: Iterable[tuple[str, str, str]] | None = None,
+        network: object = None,
+        network_aliases: Iterable[str] | None = None,
         **_: object,
     ) -> None:
+        self._network = network
+        self._aliases = list(network_aliases or ())
         self.image = image
         self.env = {key: str(value) for key, value in (env or {}).items()}
         # The host's ports by the container's. Until the start, 0 stands for any.
@@ -57,6 +86,18 @@ class _StandIn(ABC):
         for port in ports:
             self._exposed.setdefault(_number(port), 0)
         return self
+
+    def with_network(self: _Self, network: object) -> _Self:
+        """Joins a registry to its broker. Real containers in the network cannot reach either."""
+        self._network = network
+        return self
+
+    def with_network_aliases(self: _Self, *aliases: str) -> _Self:
+        self._aliases += aliases
+        return self
+
+    def with_name(self: _Self, name: str) -> _Self:
+        return self.with_network_aliases(name)
 
     def with_volume_mapping(self: _Self, host: StrPath, container: StrPath, mode: str = "ro") -> _Self:
         """Provides the key stores and JAAS files that the variables name."""
@@ -105,9 +146,7 @@ class _StandIn(ABC):
         )
 
     with_kraft = with_cluster_id = with_kwargs = waiting_for = maybe_emulate_amd64 = _ignore
-    with_name = with_network_aliases = _ignore
     exec = get_logs = get_wrapped_container = get_docker_client = create_file = with_command = _refuse
-    with_network = _refuse
 
 
 class KafkaContainer(_StandIn):
@@ -150,14 +189,87 @@ class KafkaContainer(_StandIn):
             container={"image": self.image, "ports": ports, "files": self._files},
             ready_timeout_ms=round(1000 * timeout),
         )
+        _running[cluster] = self
         self._mapped = {int(port): host for port, host in cluster._fields["mappedPorts"].items()}
         self._mapped |= dict.fromkeys(main, _number(cluster.bootstrap_servers))
         return self
 
     def stop(self, force: bool = True, delete_volume: bool = True) -> None:
         if self._cluster is not None:
+            del _running[self._cluster]
             self._cluster.close()
         self._cluster, self._mapped = None, {}
 
     def get_bootstrap_server(self) -> str:
         return self.cluster.bootstrap_servers
+
+
+class RedpandaContainer(KafkaContainer):
+    """One broker with its schema registry."""
+
+    redpanda_port = 9092
+    schema_registry_port = 8081
+
+    def __init__(self, image: str = "redpandadata/redpanda", **options: Any) -> None:
+        super().__init__(image, self.redpanda_port, **options)
+        self.listeners = f"PLAINTEXT://:{self.port}"
+        self.env.setdefault("KAFKA_NODE_ID", "0")
+
+    def start(self: _Redpanda, timeout: float = 30) -> _Redpanda:
+        if self._cluster is None:
+            super().start(timeout)
+            opened = self.cluster._call("openRegistry", port=self._exposed.get(self.schema_registry_port))
+            self._mapped[self.schema_registry_port] = _number(opened["url"])
+        return self
+
+    def get_schema_registry_address(self) -> str:
+        return f"http://localhost:{self.get_exposed_port(self.schema_registry_port)}"
+
+
+class SchemaRegistryContainer(_StandIn):
+    """Serves the built-in registry of a running broker, in place of Confluent's image."""
+
+    def __init__(self, image: str = "confluentinc/cp-schema-registry", **options: Any) -> None:
+        if "schema-registry" not in image:
+            raise HoldfastError(
+                f"This class replaces only a schema registry, not {image}. Use the class of Testcontainers for that.",
+                "UNSUPPORTED",
+            )
+        super().__init__(image, **options)
+        self._opened: tuple[Cluster, Remote] | None = None
+
+    def start(self: _Registry) -> _Registry:
+        if self._opened is None:
+            cluster = self._find_cluster()
+            opened = cluster._call("openRegistry", port=self._exposed.get(self._own_port()), variables=self.env)
+            self._opened = cluster, Remote(cluster._process, opened)
+            self._mapped = {self._own_port(): _number(opened["url"])}
+            for warning in opened["warnings"]:
+                warnings.warn(warning, stacklevel=2)
+        return self
+
+    def stop(self, force: bool = True, delete_volume: bool = True) -> None:
+        if self._opened is not None and self._opened[0] in _running:
+            self._opened[1]._call("close")
+        self._opened, self._mapped = None, {}
+
+    def get_url(self) -> str:
+        return f"http://localhost:{self.get_exposed_port(self._own_port())}"
+
+    def _own_port(self) -> int:
+        return _number(self.env.get("SCHEMA_REGISTRY_LISTENERS", 8081))
+
+    def _find_cluster(self) -> Cluster:
+        words = set(re.split("[,:/]+", self.env.get(_STORE, "")))
+        joined = [each for each in _running.values() if self._network in (None, each._network)]
+        found = [each for each in joined if words.intersection(each._aliases)] or joined
+        if len(found) == 1:
+            return found[0].cluster
+        raise HoldfastValueError(
+            f"The registry needs one running broker of Holdfast in its network, but there are {len(found)}. "
+            f"Start that first, and name its alias in {_STORE}.",
+            "INVALID_ARGUMENT",
+        )
+
+
+DockerContainer = SchemaRegistryContainer

@@ -63,6 +63,13 @@ public final class Cluster extends Client implements AutoCloseable {
     remote.call("createUser", Map.of("name", name, "password", password));
   }
 
+  /** Serves the schema registry on a further port (0 for any), in place of a container with these variables. */
+  public RegistryPort openRegistry(int port, Map<String, String> variables) {
+    Remote opened = remote.open("openRegistry", Map.of("port", port, "variables", variables));
+    Json.items(opened.fields().getAsJsonObject().get("warnings")).forEach(warning -> warn(warning.getAsString()));
+    return new RegistryPort(opened);
+  }
+
   /** Returns the cluster's id. */
   public String clusterId() {
     return remote.text("clusterId");

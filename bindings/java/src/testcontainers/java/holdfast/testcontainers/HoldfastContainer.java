@@ -1,7 +1,5 @@
 package holdfast.testcontainers;
 
-import com.github.dockerjava.api.DockerClient;
-import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.PortBinding;
 import holdfast.Cluster;
 import holdfast.Options;
@@ -10,28 +8,27 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import org.testcontainers.containers.GenericContainer;
-import org.testcontainers.containers.Network;
 import org.testcontainers.images.builder.Transferable;
 import org.testcontainers.lifecycle.Startables;
 import org.testcontainers.utility.DockerImageName;
 import org.testcontainers.utility.MountableFile;
 
 /** One broker behind the interface of a container. It uses neither Docker nor the image. */
-public abstract class HoldfastContainer<S extends HoldfastContainer<S>> extends GenericContainer<S> {
+public abstract class HoldfastContainer<S extends HoldfastContainer<S>> extends StandIn<S> {
+  /** The brokers that a registry can join. */
+  static final Map<Cluster, HoldfastContainer<?>> RUNNING = new ConcurrentHashMap<>();
   /** The ports for clients in the containers of Testcontainers. */
   private static final List<Integer> PORTS = List.of(9092, 9093);
 
-  private final String imageName;
   private final int mainPort;
   private final List<Map<String, String>> copiedFiles = new ArrayList<>();
   private volatile Cluster cluster;
 
   HoldfastContainer(DockerImageName image, int mainPort) {
     super(image);
-    imageName = image.asCanonicalNameString();
     this.mainPort = mainPort;
     setExposedPorts(PORTS);
     addEnv("KAFKA_LISTENERS", "PLAINTEXT://:" + mainPort);
@@ -63,6 +60,7 @@ public abstract class HoldfastContainer<S extends HoldfastContainer<S>> extends 
     getBinds().forEach(bind -> files.add(Map.of("source", bind.getPath(), "target", bind.getVolume().getPath())));
     var container = Map.of("image", getDockerImageName(), "ports", ports, "files", files);
     cluster = Cluster.start(Options.defaults().brokers(1).with("kafkaConfig", getEnvMap()).with("container", container));
+    RUNNING.put(cluster, this);
   }
 
   /** Returns the protocol of the main listener, which Testcontainers always names PLAINTEXT. */
@@ -74,7 +72,9 @@ public abstract class HoldfastContainer<S extends HoldfastContainer<S>> extends 
 
   @Override
   public synchronized void stop() {
-    if (cluster != null) cluster.close();
+    if (cluster == null) return;
+    RUNNING.remove(cluster);
+    cluster.close();
     cluster = null;
   }
 
@@ -87,53 +87,8 @@ public abstract class HoldfastContainer<S extends HoldfastContainer<S>> extends 
   }
 
   @Override
-  public String getHost() {
-    return "localhost";
-  }
-
-  @Override
   public boolean isRunning() {
     return cluster != null;
-  }
-
-  @Override
-  public boolean isCreated() {
-    return isRunning();
-  }
-
-  @Override
-  public boolean isHealthy() {
-    return isRunning();
-  }
-
-  @Override
-  public String getDockerImageName() {
-    return imageName;
-  }
-
-  @Override
-  public String toString() {
-    return "Holdfast in place of " + imageName;
-  }
-
-  @Override
-  public DockerClient getDockerClient() {
-    throw needsContainer("Running commands, reading logs or calling Docker");
-  }
-
-  @Override
-  public String getContainerId() {
-    throw needsContainer("Copying files or using the container's id");
-  }
-
-  @Override
-  public InspectContainerResponse getContainerInfo() {
-    throw needsContainer("Inspecting the container");
-  }
-
-  @Override
-  public S withNetwork(Network network) {
-    throw needsContainer("withNetwork()");
   }
 
   @Override
@@ -151,30 +106,16 @@ public abstract class HoldfastContainer<S extends HoldfastContainer<S>> extends 
     return self();
   }
 
+  /** Adds a name by which a registry can refer to this broker. Real containers cannot reach it. */
   public S withListener(String listener) {
-    throw needsContainer("withListener()");
+    return withNetworkAliases(listener.split(":")[0]);
   }
 
   public S withListener(Supplier<String> listener) {
-    throw needsContainer("withListener()");
+    return withListener(listener.get());
   }
 
   public S withListener(String listener, Supplier<String> advertised) {
     throw needsContainer("withListener()");
-  }
-
-  /** Returns the host's port that is bound to one of the container's, or 0 if there is none. */
-  int fixedPort(List<Integer> ports) {
-    return getPortBindings().stream()
-        .map(PortBinding::parse)
-        .filter(each -> ports.contains(each.getExposedPort().getPort()) && each.getBinding().getHostPortSpec() != null)
-        .map(each -> Integer.valueOf(each.getBinding().getHostPortSpec()))
-        .findFirst()
-        .orElse(0);
-  }
-
-  private static UnsupportedOperationException needsContainer(String action) {
-    return new UnsupportedOperationException(action + " needs a container, but Holdfast runs without one. Use cluster()"
-        + " for topics, faults and the schema registry, or run Holdfast's image with the class of Testcontainers.");
   }
 }
