@@ -77,7 +77,8 @@ export class LagHistory {
    * commit only every 30 or 60 s, so the pause must be clearly longer than the one before.
    */
   ratesIfOverdue(group: string, partition: Offsets): Rates | null {
-    if (this.shared !== null && !this.groups.has(group)) return this.shared.ratesIfOverdue(group, partition);
+    if (this.shared !== null && !this.groups.has(group) && partition.end >= 0)
+      return this.shared.ratesIfOverdue(group, partition);
     const { samples = [], pauseMs = 0 } = this.groups.get(group)?.partitions.get(partitionName(partition)) ?? {};
     const rates = measureRates(samples);
     return rates !== null && rates.stuckMs > Math.min(1.5 * pauseMs, MAX_COMMIT_PAUSE_MS) ? rates : null;
@@ -90,7 +91,10 @@ export class LagHistory {
 
   private hasExactly(group: string, partitions: readonly Offsets[]): boolean {
     const known = this.groups.get(group)?.partitions;
-    return known?.size === partitions.length && partitions.every((each) => known.has(partitionName(each)));
+    // A member's assignment also names the topics that the caller may not describe, but without their ends.
+    return (
+      known?.size === partitions.length && partitions.every((each) => each.end >= 0 && known.has(partitionName(each)))
+    );
   }
 
   private store(group: string, history: GroupHistory): void {

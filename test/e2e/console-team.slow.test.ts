@@ -284,6 +284,7 @@ test("polling repeats no denied request, and a new right applies when the page i
   await cluster.run("acl create --principal User:ann --operation describe-configs --topic orders");
   await ask(ann, "/topics");
   assert.match(await text(ann, "/api/topics/orders"), /"configsProblem":null/);
+  assert.doesNotMatch((await denialsAfterPolls("mark-3")).slice(first.length).join(), /LogDirs|Quorum/);
 });
 
 test("only administrators borrow the console's login to a registry, and each cluster needs its own sign-in", async (context) => {

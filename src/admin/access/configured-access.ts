@@ -27,7 +27,7 @@ export async function ineffectiveAclNotes(admin: Admin, principals: readonly (st
   const knowsGroups = reports.length > 0 && reports.every(({ hasGroupsClaim }) => hasGroupsClaim);
   return [...new Set(principals)].flatMap((principal) => {
     if (principal?.startsWith("Group:") && !knowsGroups)
-      return `ACLs for ${principal} allow and deny nothing, unless all brokers are Holdfast's and set holdfast.oauth.groups.claim.name.`;
+      return `ACLs for ${principal} allow and deny nothing, unless all brokers are Holdfast's, offer OAUTHBEARER, and set holdfast.oauth.groups.claim.name.`;
     if (principal === null || !reports.some(({ superUsers }) => superUsers.includes(principal))) return [];
     return `${principal} may do everything, whatever the ACLs say. To change that, edit super.users on all nodes.`;
   });

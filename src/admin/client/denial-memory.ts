@@ -6,6 +6,7 @@ const KEPT_MS = 600_000;
 const MAX_ENTRIES = 200;
 const MAX_REQUEST_CHARS = 20_000;
 const READS = /Describe|^List|^(Fetch|OffsetFetch|FindCoordinator|Metadata)$/;
+const NEED_CLUSTER = /^(DescribeLogDirs|DescribeQuorum|DescribeAcls|ListPartitionReassignments)/;
 
 type Send = <A extends Api>(api: A, request: RequestOf<A>) => Promise<ResponseOf<A>>;
 
@@ -17,6 +18,11 @@ export class DenialMemory {
   clear(): void {
     this.responses.clear();
     this.sinceMs = wallMs();
+  }
+
+  /** Like `clear`, for a user who is known to still lack Describe on the cluster. */
+  clearExceptCluster(): void {
+    for (const key of this.responses.keys()) if (!NEED_CLUSTER.test(key)) this.responses.delete(key);
   }
 
   async call<A extends Api>(api: A, request: RequestOf<A>, send: Send): Promise<ResponseOf<A>> {

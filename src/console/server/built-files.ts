@@ -10,8 +10,8 @@ import { contentSecurityPolicy } from "./guard.js";
 
 declare module "hono" {
   interface ContextVariableMap {
-    /** Name of the person who has signed in. */
-    user?: string;
+    /** The person who has signed in. */
+    person?: { readonly name: string; readonly principal?: string };
   }
 }
 
@@ -62,9 +62,13 @@ export function addPages(app: Hono, tab = TAB): void {
     return response;
   });
   app.get("*", (context) => {
-    const user = context.get("user");
+    const person = context.get("person");
     return sendPage(context, (page) =>
-      user === undefined ? page : page.replace("<html", () => String(html`<html data-user="${user}"`)),
+      person === undefined
+        ? page
+        : page.replace("<html", () =>
+            String(html`<html data-user="${person.name}" data-principal="${person.principal}"`),
+          ),
     );
   });
 }

@@ -29,7 +29,7 @@ async function startIssuer(context: TestContext, origin: string): Promise<Issuer
   const [clientId, resource, claims] = [
     "holdfast-console",
     "urn:example:kafka",
-    { preferred_username: "ann", groups: ["billing"] },
+    { preferred_username: "ann", groups: ["/billing"] },
   ];
   const provider = new Provider(url, {
     jwks: { keys: [generateKeyPairSync("rsa", { modulusLength: 2048 }).privateKey.export({ format: "jwk" })] },
@@ -99,7 +99,7 @@ test("behind a TLS proxy", async (context) => {
       await produce.waitFor();
       await checkEachLook(page, "signed-in", LOOKS);
       await produce.press("Enter");
-      await page.getByRole("dialog").getByText("--operation write --topic orders").waitFor();
+      await page.getByRole("dialog").getByText("User:filed --operation write --topic orders").waitFor();
       await checkEachLook(page, "forbidden", LOOKS);
       let polls = 0;
       await page.goto("/topics?topic=payroll");
@@ -110,7 +110,7 @@ test("behind a TLS proxy", async (context) => {
       await page.getByRole("link", { name: "Course" }).click();
       await page.waitForURL(/\/tab\/#/);
       await page.goto("/");
-      await page.getByText("Throughput").first().waitFor();
+      await page.getByText("no consumer groups that you may describe").first().waitFor();
       await checkEachLook(page, "own-overview", LOOKS);
       await signOut(page, "filed");
       assert.deepEqual(pageErrors, []);

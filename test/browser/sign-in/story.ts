@@ -19,7 +19,7 @@ import { HANG_MS, pageErrors, watchPage } from "../pages.js";
 export const CLIENT_SECRET = "secret+of/the:console";
 export const TOKEN_SECONDS = 10;
 
-/** An issuer on loopback with the client `holdfast-console`, and the user `ann` in the group `billing`. */
+/** An issuer on loopback with the client `holdfast-console`, and the user `ann` in the group `/billing`. */
 export interface Issuer {
   readonly url: string;
   readonly jwksUrl: string;
@@ -53,7 +53,7 @@ export async function openTeam(
     process.env.JDK_JAVA_OPTIONS = `${process.env.JDK_JAVA_OPTIONS ?? ""} -D${ALLOWED_URLS}=${issuer.jwksUrl}`;
   const cluster = await TeamCluster.start({ issuer, engine });
   context.after(() => cluster.nodes.end());
-  const grant = `acl create --principal ${engine === "kafka" ? "User:ann" : "Group:billing"} --operation read --topic orders`;
+  const grant = `acl create --principal ${engine === "kafka" ? "User:ann" : "Group:/billing"} --operation read --topic orders`;
   await cluster.run("topic create orders", "topic create payroll", "produce orders green-tea", grant);
   const { key, certificate: cert } = new CertificateAuthority("Test").issue("console", ["localhost"]);
   const pem = join(cluster.nodes.directory, "console.pem");

@@ -14,3 +14,10 @@ test("parallel guesses are limited for one name from many addresses, and for man
   );
   assert.equal(admitted(null, "office", 1_000_000), 20);
 });
+
+test("a right password does not start another delay", () => {
+  const [throttle, ann] = [new LoginThrottle(), { user: "ann", address: "office" }];
+  for (const ms of [0, 0, 0, 1000]) throttle.admit(ann, ms);
+  throttle.forgive(ann);
+  assert.equal(throttle.admit(ann, 1001), 0);
+});

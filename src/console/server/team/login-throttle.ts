@@ -13,7 +13,7 @@ const KINDS: readonly Kind[] = ["user", "address"];
 
 /** Slows down the guessing of passwords, both for one user and from one address. */
 export class LoginThrottle {
-  private readonly failures = new Map<string, { count: number; readonly atMs: number }>();
+  private readonly failures = new Map<string, { count: number; atMs: number; readonly previousMs: number }>();
 
   /**
    * Returns how long the attempt must wait, in ms. If it need not, it counts as a failure until `forgive` is called,
@@ -28,14 +28,15 @@ export class LoginThrottle {
       return {
         key,
         count,
+        atMs,
         waitMs: excess < 0 ? 0 : atMs + Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** excess) - nowMs,
       };
     });
     const waitMs = Math.max(...entries.map((each) => each.waitMs));
     if (waitMs > 0) return waitMs;
-    for (const { key, count } of entries) {
+    for (const { key, count, atMs } of entries) {
       this.failures.delete(key);
-      this.failures.set(key, { count: count + 1, atMs: nowMs });
+      this.failures.set(key, { count: count + 1, atMs: nowMs, previousMs: atMs });
       dropOldest(this.failures, MAX_ENTRIES);
     }
     return 0;
@@ -45,7 +46,9 @@ export class LoginThrottle {
   forgive(source: Source): void {
     for (const kind of KINDS) {
       const known = this.failures.get(`${kind} ${source[kind]}`);
-      if (known !== undefined) known.count--;
+      if (known === undefined) continue;
+      known.count--;
+      known.atMs = known.previousMs;
     }
   }
 }

@@ -12,6 +12,8 @@ export interface Login {
   readonly name: string;
   /** Unlike the name, this differs between any two people. */
   readonly id: string;
+  /** The name in ACLs; absent if the brokers derive it from a token. */
+  readonly principal?: string;
   readonly runtime: ClientRuntime;
   /** Throws a `Failure`, with the code SIGNED_OUT if the login is no longer valid. */
   verify(): Promise<unknown>;
@@ -50,7 +52,7 @@ export async function passwordLogin(target: Target, username: string, password: 
     const verify = async (): Promise<void> => {
       if ((await rejectionOf(target, runtime)) !== null) throw signedOut();
     };
-    return { name: username, id: `password:${username}`, runtime, verify };
+    return { name: username, id: `password:${username}`, principal: `User:${username}`, runtime, verify };
   }
   return null;
 }

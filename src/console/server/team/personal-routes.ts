@@ -51,13 +51,14 @@ export interface RecordedCluster extends ClusterTarget {
 /** The console's routes for one session. Their connections and caches are not shared with any other. */
 export class PersonalRoutes {
   readonly app = new Hono({ getPath: pathWithinCluster });
-  readonly denials = new DenialMemory();
+  private readonly denials = new DenialMemory();
   /** A function that ends each open event stream. */
   readonly streams = new Set<() => void>();
   private readonly target: Target;
   private readonly rights: KnownRights;
   private readonly lastKnown: LastKnown;
   private readonly lags: LagHistory;
+  private renewal = Promise.resolve();
 
   constructor(shared: RecordedCluster, login: Login, onAction: (action: string) => void) {
     const { app, denials, streams } = this;
@@ -85,6 +86,7 @@ export class PersonalRoutes {
       registry: schemaRegistry === undefined ? null : new SchemaRegistry(this.registryAccess(schemaRegistry)),
       connect: connect === undefined ? null : new ConnectClient(connect, this.permitFor("Kafka Connect")),
     };
+    app.use((_, next) => this.renewal.then(next));
     app.post("*", limitBody, (context, next) => {
       // A change must not fail because of a denial that an administrator has lifted since.
       if (!READ_ONLY_POSTS.has(context.req.path)) denials.clear();
@@ -110,6 +112,14 @@ export class PersonalRoutes {
     this.lags.expire(this.target.runtime.wallMs() - HISTORY_MS);
     await this.rights.confirm([TOPICS, GROUPS]);
     await this.lastKnown.refresh();
+  }
+
+  /** Lets a page that is loaded again try what was denied, unless that is certain to fail. */
+  renew(): void {
+    const { rights, denials } = this;
+    this.renewal = rights
+      .learn([])
+      .then(() => (rights.has(onCluster("describe")) ? denials.clear() : denials.clearExceptCluster()));
   }
 
   /** Makes the next request log in again, and confirm the person's rights. */

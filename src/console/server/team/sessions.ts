@@ -20,6 +20,8 @@ export interface Session {
   readonly key: string;
   readonly login: Login;
   readonly routes: PersonalRoutes;
+  /** The browser's address at the sign-in. */
+  readonly address: string;
   readonly startMs: number;
   usedMs: number;
   timer?: ScheduledCall;
@@ -50,11 +52,12 @@ export class Sessions {
         `The console has reached its limit of ${maxSessions} sessions.`,
         "Try again later, or raise --max-sessions.",
       );
-    const routes = new PersonalRoutes(this.cluster, login, (detail) => this.log("change", login, { detail }));
+    const routes = new PersonalRoutes(this.cluster, login, (detail) => this.log("change", login, { address, detail }));
     const session = {
       key: randomBytes(32).toString("base64url"),
       login,
       routes,
+      address,
       startMs: this.nowMs,
       usedMs: this.nowMs,
     };
@@ -130,10 +133,10 @@ export class Sessions {
     return isExpired;
   }
 
-  private end({ key, timer, routes, login }: Session, reason: string): void {
+  private end({ key, timer, routes, login, address }: Session, reason: string): void {
     if (!this.byKey.delete(key)) return;
     timer?.cancel();
     routes.close();
-    this.log("sign-out", login, { reason });
+    this.log("sign-out", login, { address, reason });
   }
 }

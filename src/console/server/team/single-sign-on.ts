@@ -65,7 +65,7 @@ export class SingleSignOn {
     if (rejection !== null)
       throw new Failure(
         `The issuer has signed you in, but the brokers reject its access token. ${rejection}`,
-        "The broker's log has the reason. The token must be a JWT with the issuer, audience and subject claim that the brokers expect.",
+        "Their listener needs OAUTHBEARER in its sasl.enabled.mechanisms. If it has that, their log says what is wrong with the token.",
       );
     const claims = first.claims();
     return {

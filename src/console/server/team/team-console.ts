@@ -93,8 +93,8 @@ export class TeamConsole {
       const response = await session.routes.app.fetch(context.req.raw);
       return context.newResponse(response.body, response);
     }
-    session.routes.denials.clear();
-    context.set("user", session.login.name);
+    session.routes.renew();
+    context.set("person", session.login);
     await next();
     return undefined;
   }
@@ -129,7 +129,6 @@ export class TeamConsole {
         if (login !== null) this.throttle.forgive(source);
       }
       if (login !== null) return this.admit(context, to, login);
-      sessions.log("sign-in-failed", { name: source.user, id: "" }, { address: source.address });
       throw new Failure("The user name or password is wrong.");
     });
   }
@@ -194,11 +193,20 @@ export class TeamConsole {
     return context.json({ next: atIssuer ?? prefixOf(cluster) + SIGN_IN_PATH });
   }
 
-  private async reportingFailure(context: Context, to: Destination, work: () => Promise<Response>): Promise<Response> {
+  private async reportingFailure(
+    context: Context,
+    to: Destination & Pick<SignInPage, "username">,
+    work: () => Promise<Response>,
+  ): Promise<Response> {
     try {
       return await work();
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
+      const claimed = { name: to.username?.slice(0, MAX_NAME_CHARS) ?? "", id: "" };
+      this.sessionsOf(to.cluster).log("sign-in-failed", claimed, {
+        address: this.addressOf(context),
+        reason: error.message,
+      });
       context.status(error.code === "NO_RESPONSE" ? 503 : 403);
       return this.sendPage(context, { ...to, problem: `${error.message} ${error.advice}` });
     }

@@ -6,7 +6,7 @@ import { grantCommand, type Right, rightText } from "../../../admin/access/right
 import type { PersonalRights } from "../../shapes";
 import { ask } from "../ui/api";
 import { Copy, Dialog } from "../ui/parts";
-import { SIGNED_IN_USER } from "../ui/signed-in";
+import { SIGNED_IN_USER, withOwnPrincipal } from "../ui/signed-in";
 
 /** Renders a button that needs a right on a topic or the cluster. If the person lacks it, the button says so. */
 export function ActionButton({ needs, ...props }: ComponentProps<"button"> & { readonly needs: Right }) {
@@ -27,7 +27,7 @@ export function ActionButton({ needs, ...props }: ComponentProps<"button"> & { r
             <Dialog title={title} onClose={() => setIsOpen(false)}>
               <div className="form">
                 <p>An administrator can grant it with this command. Then load the page again.</p>
-                <Copy text={grantCommand(needs)} />
+                <Copy text={withOwnPrincipal(grantCommand(needs))} />
               </div>
             </Dialog>,
             document.body,

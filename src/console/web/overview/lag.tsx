@@ -4,6 +4,7 @@ import type { ClusterLag, GroupStanding } from "../../shapes";
 import { BehindFigure, LagFigure } from "../groups/lag-figure";
 import { ask } from "../ui/api";
 import { count, counted, ErrorNote, Loading } from "../ui/parts";
+import { THAT_YOU_MAY_SEE } from "../ui/signed-in";
 import { type Column, Table } from "../ui/table";
 
 const MAX_SHOWN = 5;
@@ -59,7 +60,11 @@ export function LargestLags({ lags }: { lags: UseQueryResult<ClusterLag> }) {
           rowKey={({ group }) => group}
         />
       ) : lags.data === undefined || unlisted.length > 0 ? null : (
-        <p className="muted">{groups.length === 0 ? "There are no consumer groups." : "No group lags."}</p>
+        <p className="muted">
+          {groups.length === 0
+            ? `There are no consumer groups${THAT_YOU_MAY_SEE}.`
+            : `No group${THAT_YOU_MAY_SEE} lags.`}
+        </p>
       )}
       {unlisted.length === 0 ? null : (
         <p className="small warn">The groups of {counted(unlisted.length, "broker")} are unknown.</p>

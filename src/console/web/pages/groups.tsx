@@ -18,6 +18,7 @@ import { ask } from "../ui/api";
 import { DeleteDialog } from "../ui/delete-dialog";
 import { ItemName } from "../ui/item-name";
 import { BrokerTag, count, counted, Empty, ErrorNote, Loading, SearchField } from "../ui/parts";
+import { THAT_YOU_MAY_SEE } from "../ui/signed-in";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 import { formatTime } from "../ui/time";
@@ -161,8 +162,11 @@ function List() {
         </p>
       ))}
       {groups?.length === 0 && unlisted.length === 0 ? (
-        <Empty title="No groups yet">
-          <p>A group appears when a consumer subscribes, or when you press “Read it” in the course.</p>
+        <Empty title={`No groups${THAT_YOU_MAY_SEE || " yet"}`}>
+          <p>
+            A group appears when a consumer subscribes
+            {THAT_YOU_MAY_SEE ? "" : ", or when you press “Read it” in the course"}.
+          </p>
         </Empty>
       ) : null}
       {groups === undefined || groups.length === 0 ? null : shown.length === 0 ? (

@@ -8,6 +8,7 @@ import { ActionButton } from "../access/action-button";
 import { ask, command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
 import { BrokerTag, count, counted, DialogForm, ErrorNote, Loading } from "../ui/parts";
+import { THAT_YOU_MAY_SEE } from "../ui/signed-in";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 
@@ -40,7 +41,7 @@ export function Page() {
           {report.data === undefined ? null : (
             <p className="lede">
               {held.length === 0
-                ? "No read_committed consumer is blocked."
+                ? `No read_committed consumer is blocked${THAT_YOU_MAY_SEE && ` by a transaction${THAT_YOU_MAY_SEE}`}.`
                 : `read_committed consumers wait in ${count(held.length)} partition${held.length === 1 ? "" : "s"}, at the start of the oldest transaction.`}
             </p>
           )}

@@ -9,6 +9,7 @@ import { configQuantity } from "../../units";
 import { ask, command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
 import { count, counted, Empty, ErrorNote, Loading, SearchField } from "../ui/parts";
+import { THAT_YOU_MAY_SEE } from "../ui/signed-in";
 import { useStatus } from "../ui/status";
 import { EntryCard } from "../undo/entry-card";
 import { PurgeDialog } from "../undo/purge-dialog";
@@ -165,7 +166,7 @@ export function Page() {
 function heading(report: UndoReport | undefined): string {
   if (report === undefined) return "Undo";
   if (report.entries.length > 0) return `${counted(report.entries.length, "deletion")} can be undone`;
-  return report.windowMs > 0 ? "Nothing to undo" : "The undo is off";
+  return report.windowMs > 0 ? `Nothing to undo${THAT_YOU_MAY_SEE}` : "The undo is off";
 }
 
 function brokersText(ids: readonly number[]): string {

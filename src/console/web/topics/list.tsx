@@ -7,6 +7,7 @@ import { useThroughput } from "../overview/rates";
 import { ask } from "../ui/api";
 import { loadPreference, savePreference } from "../ui/keep";
 import { count, counted, Empty, ErrorNote, formatBytes, Loading, SearchField } from "../ui/parts";
+import { THAT_YOU_MAY_SEE } from "../ui/signed-in";
 import { type Column, Table } from "../ui/table";
 import { UndoOffer } from "../undo/undo-notes";
 import { CreateDialog } from "./create-dialog";
@@ -107,7 +108,7 @@ export function TopicList({ readOnly }: { readOnly: boolean }) {
       {topics.isPending ? <Loading what="topics" /> : null}
       <ErrorNote error={topics.error ?? figures.error} />
       {topics.data === undefined ? null : shown.length === 0 ? (
-        <Empty title={total === 0 ? "No topics yet" : "No matching topics"}>
+        <Empty title={total === 0 ? `No topics${THAT_YOU_MAY_SEE || " yet"}` : "No matching topics"}>
           <p>{total === 0 ? "Create one here, or let a producer create it." : ""}</p>
         </Empty>
       ) : (

@@ -1,6 +1,6 @@
 import type { Dated } from "../../shapes";
 import { backend } from "./backend";
-import { signInAgain } from "./signed-in";
+import { signInAgain, withOwnPrincipal } from "./signed-in";
 
 export interface ErrorBody {
   readonly error: string;
@@ -31,7 +31,7 @@ export class ApiError extends Error {
   constructor({ error, code = "FAILED", advice, field, similar, lastKnown }: ErrorBody) {
     super(error);
     this.code = code;
-    this.advice = advice;
+    this.advice = advice && withOwnPrincipal(advice);
     this.field = field ?? null;
     this.similar = similar;
     this.lastKnown = lastKnown;

@@ -2,10 +2,15 @@ import { COMMAND_CONFIG_PLACEHOLDER, formatShellCommand, type HoldfastCommand } 
 import type { Status } from "../../shapes";
 import { backend } from "./backend";
 import { Copy } from "./parts";
+import { SIGNED_IN_USER } from "./signed-in";
 import { useStatus } from "./status";
 
 /** Maximum displayed length of a command, in characters. The whole command is still copied. */
 const SHOWN_CHARS = 400;
+const PROPERTIES =
+  SIGNED_IN_USER === undefined
+    ? "this cluster's lines of the clusters file, without the cluster's name in front"
+    : "your own login";
 
 /**
  * Returns a function that builds commands for this cluster. By default, commands use the local
@@ -26,7 +31,7 @@ export function EquivalentLine({ line, title = "Equivalent command" }: { line: s
     <p className="small muted">
       {title}: <Copy text={line} label={line.length > SHOWN_CHARS ? `${line.slice(0, SHOWN_CHARS)} …` : line} />
       {line.endsWith(COMMAND_CONFIG_PLACEHOLDER)
-        ? ` Replace ${COMMAND_CONFIG_PLACEHOLDER} with a file that contains this cluster's lines of the clusters file, without the cluster's name in front.`
+        ? ` Replace ${COMMAND_CONFIG_PLACEHOLDER} with a file that contains ${PROPERTIES}.`
         : null}
     </p>
   );

@@ -19,3 +19,12 @@ export function signInAgain(): void {
   if (!isLeaving) location.reload();
   isLeaving = true;
 }
+
+/** Completes a command that grants a right, if the person's principal is known and needs no quotes in a shell. */
+export function withOwnPrincipal(text: string): string {
+  const { principal = "" } = document.documentElement.dataset;
+  return /^[\w:.@-]+$/.test(principal) ? text.replace("--principal User:NAME", `--principal ${principal}`) : text;
+}
+
+/** Words that keep an empty list from claiming that nothing exists. */
+export const THAT_YOU_MAY_SEE = SIGNED_IN_USER === undefined ? "" : " that you may describe";
