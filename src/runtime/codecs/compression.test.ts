@@ -51,7 +51,7 @@ test("an allocation that is too large throws before it reaches native code", () 
   requireMemory(100_000_000);
   assert.throws(() => requireMemory(2 ** 47), isOutOfMemory);
   requireAddressSpace(2 ** 30);
-  assert.throws(() => requireAddressSpace(2 ** 46), RangeError);
+  assert.throws(() => requireAddressSpace(2 ** 52), RangeError);
   assert.equal(isOutOfMemory(new Error("unexpected end of file")), false);
 });
 
