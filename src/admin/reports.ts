@@ -30,6 +30,8 @@ export interface ClusterStatus {
    */
   readonly underMinIsr: readonly string[];
   readonly offline: readonly string[];
+  /** Numbers of partitions whose leader responds, and of the others that have a replica on a responding broker. */
+  readonly readable: { readonly fromLeader: number; readonly fromReplica: number };
   /**
    * Registered brokers that are fenced or not running. `end` is the reason why the broker's process
    * exited; "" if unknown.

@@ -1,6 +1,6 @@
 import { nameOf } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
-import { assessCluster, laggingVoters } from "../core/server/health/cluster-findings.js";
+import { assessCluster, laggingVoters, type PartitionFacts } from "../core/server/health/cluster-findings.js";
 import { abbreviate, type Finding, finding, unstartableNodes } from "../core/server/health/findings.js";
 import { controllerWait } from "../core/server/health/waits.js";
 import { onCluster, rightText } from "./access/rights.js";
@@ -44,7 +44,14 @@ export async function clusterStatus(
   const { topics, partitions } = survey;
   const lagging = await confirmLaggingVoters(admin, controller, absent);
   const unstartable = unstartableNodes(reports.findings);
-  const assessed = assessCluster({ ...survey, present: known, absent, unstartable, laggingVoters: lagging });
+  const assessed = assessCluster({
+    ...survey,
+    isFrozen: !controller.exists,
+    present: known,
+    absent,
+    unstartable,
+    laggingVoters: lagging,
+  });
   const topicIds = new Set(topics.map(({ topicId }) => topicId));
   const lost = [...new Set(losses.filter(({ topicId }) => topicIds.has(topicId)).map(nameOf))].sort();
   const findings = ordered([
@@ -67,6 +74,7 @@ export async function clusterStatus(
     underReplicated: assessed.underReplicated,
     underMinIsr: assessed.underMinIsr,
     offline: assessed.offline,
+    readable: countReadable(partitions, new Set(reports.health.keys())),
     missingBrokers: assessed.missing.map((id) => ({
       id,
       end: down.get(id) ?? "",
@@ -98,7 +106,7 @@ function lossFinding(lost: readonly string[]): Finding {
 
 function noControllerFinding({ hasQuorum }: ControllerView, unstartable: readonly number[]): Finding {
   const what = hasQuorum ? "a majority of the voters" : "ZooKeeper";
-  const message = `No controller: ${what} is not reachable. Replicated records stay readable.`;
+  const message = `No controller: ${what} is not reachable.`;
   return finding("no-controller", null, hasQuorum ? `${message} ${controllerWait(unstartable)}` : message);
 }
 
@@ -117,6 +125,15 @@ async function confirmLaggingVoters(
   if (suspects.length === 0) return [];
   await admin.runtime.pause(VOTER_FETCH_MS);
   return laggingIn(await findController(admin)).filter((id) => suspects.includes(id));
+}
+
+function countReadable(
+  partitions: readonly PartitionFacts[],
+  responding: ReadonlySet<number>,
+): ClusterStatus["readable"] {
+  const unled = partitions.filter(({ leader }) => leader === null || !responding.has(leader));
+  const fromReplica = unled.filter(({ replicas }) => replicas.some((id) => responding.has(id))).length;
+  return { fromLeader: partitions.length - unled.length, fromReplica };
 }
 
 function countReplicas(topics: readonly TopicReport[], id: number): { leaders: number; replicas: number } {

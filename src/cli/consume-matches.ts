@@ -1,6 +1,6 @@
-import type { Admin } from "../admin/admin.js";
 import { recordPorts } from "../admin/client/record-ports.js";
 import { type ReadRecord, RecordReader } from "../admin/records/record-reader.js";
+import type { RecordSource } from "../admin/records/record-source.js";
 import type { RecordDecoder } from "../admin/registry/record-decoder.js";
 import { Matcher, type RecordFilter } from "../admin/search/record-filter.js";
 import {
@@ -31,7 +31,12 @@ type Show = (record: ReadRecord) => boolean;
 type Offsets = ReadonlyMap<number, number>;
 
 /** Runs `consume` with a filter. */
-export async function consumeMatches(admin: Admin, topic: string, options: MatchOptions, show: Show): Promise<void> {
+export async function consumeMatches(
+  admin: RecordSource,
+  topic: string,
+  options: MatchOptions,
+  show: Show,
+): Promise<void> {
   const { existing, follow, filter, decoder } = options;
   const matcher = new Matcher(filter, decoder?.decodeForFilter);
   const search = { ...options, matches: matcher.matches, since: filter.since, prepare: decoder?.prepare };
@@ -53,7 +58,12 @@ export async function consumeMatches(admin: Admin, topic: string, options: Match
 }
 
 /** Prints matches while it shows the progress. Returns the end offsets; null if no more records are wanted. */
-async function showExisting(admin: Admin, topic: string, options: MatchOptions, show: Show): Promise<Offsets | null> {
+async function showExisting(
+  admin: RecordSource,
+  topic: string,
+  options: MatchOptions,
+  show: Show,
+): Promise<Offsets | null> {
   const line = new ProgressLine();
   let searched = 0;
   let found = 0;
@@ -84,7 +94,7 @@ async function showExisting(admin: Admin, topic: string, options: MatchOptions, 
 }
 
 async function showNewest(
-  admin: Admin,
+  admin: RecordSource,
   topic: string,
   options: SearchOptions,
   limit: number,

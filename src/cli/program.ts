@@ -14,7 +14,7 @@ Examples:
   holdfast trace orders:0@0                 which replicas have the first record, and which groups have read it
   holdfast fault kill 1                     kill broker 1 and see what happens
 
-Exit codes: 0 done, 1 failure, 2 usage, 3 not ready in time, 4 port taken.`;
+Exit codes: 0 done, 1 failure, 2 usage, 3 not ready in time, 4 port taken, 5 incomplete read.`;
 
 /**
  * Parses and runs a command line. Throws errors that `describeError` converts to a message and an

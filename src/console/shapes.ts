@@ -282,7 +282,7 @@ export interface Message {
   readonly crc: number;
 }
 
-export interface Slice {
+export interface Slice extends ReplicaNotes {
   /**
    * Id of the topic. A new id means that the topic was recreated and its offsets have restarted.
    */
@@ -293,6 +293,13 @@ export interface Slice {
   /** Offset at which the next request continues. */
   readonly next: number;
   readonly batchError: string | null;
+}
+
+/** The fields that a result gets if replicas were read in place of leaders. */
+export interface ReplicaNotes {
+  /** The partitions that may have newer records. */
+  readonly incomplete?: readonly number[];
+  readonly problems?: readonly string[];
 }
 
 /** Maximum number of records that a page sends in one request. */
@@ -330,7 +337,7 @@ export type InputFormat = "text" | "json" | SchemaChoice;
 export type PartitionOffset = readonly [partition: number, offset: number];
 
 /** Records from several partitions of a topic, merged by timestamp. */
-export interface MergedSlice {
+export interface MergedSlice extends ReplicaNotes {
   /** Id of the topic, as in `Slice`. */
   readonly topicId: string;
   /** Merged records, oldest first. */
@@ -359,7 +366,7 @@ export interface MergedSlice {
 }
 
 /** The offsets that a search has to cover in each partition. `to` is exclusive. */
-export interface SearchRange {
+export interface SearchRange extends ReplicaNotes {
   readonly ranges: readonly (readonly [partition: number, from: number, to: number])[];
   readonly problems: readonly string[];
 }

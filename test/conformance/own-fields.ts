@@ -194,6 +194,12 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     purpose: "the disk that a voter joined with",
     decision: 66,
   },
+  {
+    message: "ListOffsets",
+    fields: ["Response.mayHideCommitted"],
+    purpose: "whether a read from the last survivor is complete",
+    decision: 102,
+  },
   { message: "RequestHeader", fields: [".stamp"], purpose: "recognizing a late or repeated request", decision: 91 },
   { message: "Vote", fields: ["Response.voterLog"], purpose: "the end of the responding voter's log", decision: 37 },
   {

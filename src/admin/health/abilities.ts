@@ -9,7 +9,10 @@ export interface Ability {
   readonly text: string;
 }
 
-type Facts = Pick<ClusterStatus, "findings" | "hasController" | "partitions" | "offline" | "underMinIsr" | "brokers">;
+type Facts = Pick<
+  ClusterStatus,
+  "findings" | "hasController" | "partitions" | "offline" | "underMinIsr" | "brokers" | "readable"
+>;
 
 /** Problems that affect clients only through partitions that the status counts. Any other may affect more. */
 const COUNTED: readonly string[] = [
@@ -28,14 +31,26 @@ export function clientAbilities(facts: Facts): Ability[] {
   // The metadata is frozen then, so its leaders and ISRs prove nothing.
   if (!facts.hasController)
     return [
-      { works: "partly", text: "Consumers can read only what the remaining brokers serve." },
+      readingWithoutController(facts),
+      ...readingReplicas(facts),
       { works: "no", text: "Writes with acks=all and commits fail if they need a missing broker." },
       { works: "no", text: "Topics and leaders cannot change." },
     ];
   const others = facts.findings
     .filter(({ level, cause }) => level === "problem" && !COUNTED.includes(cause))
     .map(({ cause }) => cause);
-  return [reading(facts, others), writing(facts, others)];
+  return [reading(facts, others), ...(facts.offline.length > 0 ? readingReplicas(facts) : []), writing(facts, others)];
+}
+
+function readingWithoutController({ readable: { fromLeader }, partitions }: Facts): Ability {
+  if (fromLeader === 0) return { works: "no", text: "Consumers cannot read." };
+  const text = `Consumers can read only what the remaining brokers serve: ${fromLeader} of ${counted(partitions, "partition")}.`;
+  return { works: "partly", text };
+}
+
+function readingReplicas({ readable: { fromReplica } }: Facts): Ability[] {
+  const text = `\`holdfast consume\` and the console can read replicas of ${counted(fromReplica, "partition")}, perhaps without the newest records.`;
+  return fromReplica === 0 ? [] : [{ works: "partly", text }];
 }
 
 function reading({ offline, partitions }: Facts, others: readonly string[]): Ability {

@@ -33,7 +33,14 @@ test("of any two problems, each is told exactly once, and every incident has a c
 });
 
 test("clients are not promised anything if a problem's effects are unknown", () => {
-  const facts = { hasController: true, partitions: 4, offline: [], underMinIsr: [], brokers: [] };
+  const facts = {
+    hasController: true,
+    partitions: 4,
+    offline: [],
+    underMinIsr: [],
+    brokers: [],
+    readable: { fromLeader: 4, fromReplica: 0 },
+  };
   const works = (cause: Cause): string =>
     clientAbilities({ ...facts, findings: [finding(cause, 1, "")] })
       .map((each) => each.works)

@@ -9,11 +9,11 @@ import { RecordCursor } from "../../core/protocol/records/cursor.js";
 import type { Input } from "../../core/protocol/schema.js";
 import { Failure } from "../../runtime/failure.js";
 import { onTopic } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
+import { throwIfError } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import { DamagedBatchFailure } from "./damaged-batch.js";
 import { type Isolation, isolationLevel } from "./isolation.js";
+import type { ReadLink, RecordSource } from "./record-source.js";
 
 /**
  * Last version of Fetch that identifies topics by name. From version 11 on, followers also serve
@@ -66,7 +66,7 @@ export interface FetchedPartition {
 
 /** Sends a fetch, and again as long as the response is empty because the client is over its quota. */
 export async function callFetch(
-  link: BrokerLink,
+  link: ReadLink,
   request: Input<typeof Apis.Fetch.request>,
   timeoutMs: number,
   version: number,
@@ -83,7 +83,7 @@ export async function callFetch(
  * per-partition errors.
  */
 export async function fetchFrom(
-  link: BrokerLink,
+  link: ReadLink,
   topic: string,
   places: readonly FetchPosition[],
   { bytes, waitMs, timeoutMs = waitMs + RESPONSE_TIMEOUT_MS, isolation, topicId = ZERO_UUID }: FetchLimits,
@@ -125,7 +125,7 @@ export async function fetchFrom(
  * partition has an error.
  */
 export async function fetchPartition(
-  admin: Admin,
+  admin: RecordSource,
   broker: number,
   { topic, partition, offset }: TopicPartition & { readonly offset: number },
   { bytes, waitMs, isolation }: Pick<FetchLimits, "bytes" | "waitMs" | "isolation">,
@@ -193,7 +193,7 @@ export function recordsIn(
  * record.
  */
 export async function fetchRecord(
-  admin: Admin,
+  admin: RecordSource,
   broker: number,
   at: TopicPartition & { readonly offset: number },
   ports: RecordPorts,

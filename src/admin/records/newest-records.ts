@@ -1,11 +1,11 @@
 import { nameOf } from "../../core/base/topic-partition.js";
 import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import { describeTopics } from "../topics/topics.js";
 import type { Isolation } from "./isolation.js";
 import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
 import { type ReadRecord, RecordReader } from "./record-reader.js";
+import type { RecordSource } from "./record-source.js";
 
 export interface NewestRecords {
   /** Records, oldest first: ordered by timestamp, and within a partition by offset. */
@@ -31,7 +31,7 @@ interface BackwardCursor {
 
 /** Returns the newest records of a topic or of some of its partitions. */
 export async function newestRecords(
-  admin: Admin,
+  admin: RecordSource,
   topic: string,
   ports: RecordPorts,
   options: { readonly partitions: readonly number[] | null; readonly count: number; readonly isolation?: Isolation },

@@ -3,10 +3,9 @@ import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode, errorMessage, isRetriable } from "../../core/protocol/errors.js";
 import { Failure } from "../../runtime/failure.js";
 import { DeniedFailure, onTopic } from "../access/rights.js";
-import type { Admin } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
 import { errorFailure, topicNotFound } from "../error-failure.js";
 import { type Isolation, isolationLevel } from "./isolation.js";
+import type { ReadLink, RecordSource } from "./record-source.js";
 
 /** Special timestamps in ListOffsets requests. */
 export const EARLIEST = -2;
@@ -27,7 +26,7 @@ const RESPONSE_TIMEOUT_MS = 4_000;
  * stable offset. Waits while a partition has no leader.
  */
 export async function offsetsAt(
-  admin: Admin,
+  admin: RecordSource,
   partitions: readonly TopicPartition[],
   timestamp: number,
   isolation?: Isolation,
@@ -71,7 +70,7 @@ export interface ListedOffset {
  * same meaning as in `offsetsAt`.
  */
 export async function listOffsets(
-  link: BrokerLink,
+  link: ReadLink,
   partitions: readonly TopicPartition[],
   timestamp: number,
   options: { readonly replicaId?: number; readonly timeoutMs?: number; readonly isolation?: Isolation } = {},
@@ -102,7 +101,7 @@ export interface PartitionWithLeader extends TopicPartition {
  * whose leader does not support `minVersion` of ListOffsets.
  */
 export async function listOffsetsByLeader(
-  admin: Admin,
+  admin: RecordSource,
   partitions: readonly PartitionWithLeader[],
   timestamp: number,
   options: { readonly minVersion?: number; readonly timeoutMs?: number; readonly isolation?: Isolation } = {},
@@ -141,7 +140,7 @@ export interface LogOffsets {
  * If `withStarts` is false, all start offsets are −1.
  */
 export async function logOffsets(
-  admin: Admin,
+  admin: RecordSource,
   partitions: readonly PartitionWithLeader[],
   withStarts = true,
 ): Promise<Map<string, LogOffsets>> {
@@ -162,7 +161,7 @@ export async function logOffsets(
  * `Failure` if a topic does not exist.
  */
 async function groupByLeader(
-  admin: Admin,
+  admin: RecordSource,
   partitions: readonly TopicPartition[],
 ): Promise<Map<number, TopicPartition[]>> {
   const { topics } = await admin.metadata([...new Set(partitions.map(({ topic }) => topic))]);

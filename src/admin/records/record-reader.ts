@@ -12,7 +12,6 @@ import {
 import { RecordCursor } from "../../core/protocol/records/cursor.js";
 import { Failure } from "../../runtime/failure.js";
 import { DeniedFailure, onTopic } from "../access/rights.js";
-import type { Admin } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import { METADATA_REFRESH_MS } from "../client/metadata-refresh.js";
 import { ThrottledFailure } from "../client/throttle.js";
@@ -22,6 +21,7 @@ import { DamagedBatchFailure } from "./damaged-batch.js";
 import { type FetchedPartition, fetchFrom } from "./fetch-records.js";
 import type { Isolation } from "./isolation.js";
 import { EARLIEST, LATEST, listOffsets } from "./partition-offsets.js";
+import type { RecordSource } from "./record-source.js";
 
 export interface ReadRecord {
   readonly topic: string;
@@ -102,7 +102,7 @@ const RETRY_LIMIT_MS = 60_000;
 const ERROR_SERIES_GAP_MS = 30_000;
 
 /** Returns the metadata of a topic. Throws a `Failure` if it does not exist. */
-export async function requireTopic(admin: Admin, name: string) {
+export async function requireTopic(admin: RecordSource, name: string) {
   const [topic] = (await admin.metadata([name])).topics;
   if (topic.errorCode === ErrorCode.NONE) return topic;
   throw errorFailure(topic.errorCode, null, `Topic ${name}`, onTopic("read", name));
@@ -116,7 +116,7 @@ export async function requireTopic(admin: Admin, name: string) {
 export class RecordReader {
   /** Whether the first fetch from each leader has ended. */
   hasFetched = false;
-  private readonly admin: Admin;
+  private readonly admin: RecordSource;
   private readonly topic: string;
   private readonly cursor: RecordCursor;
   private readonly options: ReadOptions;
@@ -135,7 +135,7 @@ export class RecordReader {
   /** Retriable error of a partition in the latest round of fetches; null if there was none. */
   private lastError: { readonly partition: number; readonly offset: number; readonly errorCode: number } | null = null;
 
-  constructor(admin: Admin, topic: string, ports: RecordPorts, options: ReadOptions) {
+  constructor(admin: RecordSource, topic: string, ports: RecordPorts, options: ReadOptions) {
     this.admin = admin;
     this.topic = topic;
     this.cursor = new RecordCursor(ports.compression);
@@ -397,7 +397,7 @@ export class RecordReader {
       const { topics } = await this.admin.metadata([this.topic]);
       return topics[0];
     } catch (error) {
-      if (!(error instanceof Failure)) throw error;
+      if (!(error instanceof Failure) || error instanceof DeniedFailure) throw error;
       return null;
     }
   }

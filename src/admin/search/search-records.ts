@@ -1,9 +1,9 @@
 import { nameOf } from "../../core/base/topic-partition.js";
 import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.js";
 import { type ReadOptions, requireTopic } from "../records/record-reader.js";
+import type { RecordSource } from "../records/record-source.js";
 import { type StepOptions, searchStep } from "./search-step.js";
 import { MAX_STEP_PARTITIONS, type SearchCursor } from "./stepped-search.js";
 
@@ -34,7 +34,7 @@ export interface SearchBounds {
  * returns false. Pass the result as `from` and `to` to continue.
  */
 export async function searchRecords(
-  admin: Admin,
+  admin: RecordSource,
   topic: string,
   ports: RecordPorts,
   options: SearchOptions,
@@ -91,7 +91,7 @@ export async function searchRecords(
  * record may have an earlier timestamp.
  */
 export async function searchBounds(
-  admin: Admin,
+  admin: RecordSource,
   topic: string,
   { since = 0, partitions, from, to, isolation }: SearchOptions,
 ): Promise<SearchBounds> {
@@ -113,7 +113,7 @@ export async function searchBounds(
 
 /** Returns a sentence for each partition in which an open transaction hides records from `read_committed`. */
 export async function openTransactionNotes(
-  admin: Admin,
+  admin: RecordSource,
   topic: string,
   partitions?: readonly number[] | null,
 ): Promise<string[]> {

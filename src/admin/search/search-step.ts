@@ -14,7 +14,6 @@ import {
 import { RecordCursor } from "../../core/protocol/records/cursor.js";
 import { Failure } from "../../runtime/failure.js";
 import { DeniedFailure, onTopic } from "../access/rights.js";
-import type { Admin } from "../admin.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import { ThrottledFailure } from "../client/throttle.js";
 import { errorFailure } from "../error-failure.js";
@@ -22,6 +21,7 @@ import { DamagedBatchFailure } from "../records/damaged-batch.js";
 import { type FetchedPartition, fetchFrom } from "../records/fetch-records.js";
 import { logOffsets } from "../records/partition-offsets.js";
 import { type ReadOptions, type ReadRecord, requireTopic } from "../records/record-reader.js";
+import type { RecordSource } from "../records/record-source.js";
 import { firstMatches, type SearchCursor, type StepRequest, type StepResult } from "./stepped-search.js";
 
 const FETCH_BYTES = 4 * 1024 * 1024;
@@ -49,7 +49,7 @@ export interface StepOptions
 
 /** Runs one step of `steppedSearch`. Throws a `Failure` if the topic is gone or may not be read. */
 export function searchStep(
-  admin: Admin,
+  admin: RecordSource,
   topic: string,
   ports: RecordPorts,
   options: StepOptions,
@@ -58,7 +58,7 @@ export function searchStep(
 }
 
 class SearchStep {
-  private readonly admin: Admin;
+  private readonly admin: RecordSource;
   private readonly topic: string;
   private readonly options: StepOptions;
   private readonly batch: RecordCursor;
@@ -69,7 +69,7 @@ class SearchStep {
   private turnBytes = 0;
   private wantsMore = true;
 
-  constructor(admin: Admin, topic: string, ports: RecordPorts, options: StepOptions) {
+  constructor(admin: RecordSource, topic: string, ports: RecordPorts, options: StepOptions) {
     this.admin = admin;
     this.topic = topic;
     this.options = options;

@@ -1,5 +1,6 @@
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
+import { DEBUGGING_REPLICA } from "../../core/protocol/messages/02-list-offsets.js";
 import type {
   DescribeTopicPartitionsRequest,
   DescribeTopicPartitionsResponse,
@@ -8,11 +9,6 @@ import type { Admin } from "../admin.js";
 import type { BrokerLink } from "../client/broker-link.js";
 import { LATEST, listOffsets } from "../records/partition-offsets.js";
 
-/**
- * Special replica id in ListOffsets that makes followers respond too. Brokers then return their log
- * end offset instead of the high watermark.
- */
-const DEBUGGING_REPLICA = -2;
 const TIMEOUT_MS = 2_000;
 
 /**

@@ -6,6 +6,7 @@ import { type Admin, throwIfError } from "../admin.js";
 import type { BrokerLink } from "../client/broker-link.js";
 import { topicNotFound } from "../error-failure.js";
 import { isDeleted, waitOnEveryBroker } from "../every-broker.js";
+import type { RecordSource } from "../records/record-source.js";
 import type { TopicReport } from "../reports.js";
 import { internalContents } from "./internal-contents.js";
 import type { TopicSpec } from "./topic-spec.js";
@@ -21,7 +22,7 @@ const RESPONSE_TIMEOUT_MS = CONTROLLER_TIMEOUT_MS + 5_000;
  * Describes the named topics, or all topics if `names` is null. Throws a `Failure` if a topic does
  * not exist.
  */
-export async function describeTopics(admin: Admin, names: readonly string[] | null): Promise<TopicReport[]> {
+export async function describeTopics(admin: RecordSource, names: readonly string[] | null): Promise<TopicReport[]> {
   return reportTopics((await admin.metadata(names)).topics);
 }
 

@@ -3,6 +3,7 @@ import { onTopic } from "../../admin/access/rights.js";
 import type { Admin } from "../../admin/admin.js";
 import { ISOLATIONS, type Isolation } from "../../admin/records/isolation.js";
 import type { ReadOptions, ReadRecord } from "../../admin/records/record-reader.js";
+import type { RecordSource } from "../../admin/records/record-source.js";
 import { RecordDecoder } from "../../admin/registry/record-decoder.js";
 import { hasFilter, type RecordFilter } from "../../admin/search/record-filter.js";
 import { counted } from "../../core/base/text.js";
@@ -22,6 +23,8 @@ import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.j
 
 /** Time for which failed requests to the registry are retried, in ms. */
 const REGISTRY_PATIENCE_MS = 5_000;
+/** Exit code after a read from a replica, which may lack the newest records. */
+const INCOMPLETE_EXIT_CODE = 5;
 
 interface ConsumeOptions extends CommonOptions, Omit<RecordFormat, "keyFormat">, RegistryChoice, RecordFilter {
   readonly keyFormat: string;
@@ -117,6 +120,8 @@ with a constant. It has == != < <= > >=, .includes() .startsWith() .endsWith(), 
 and != is the opposite of ==, so it holds if no item is equal.
 Times are written like "2026-01-31T12:00:00Z". A note counts the records for which a filter cannot tell; they are left out.
 
+A partition without a leader is read from a replica. Newer records may then exist, so the exit code is ${INCOMPLETE_EXIT_CODE}.
+
 Examples:
   holdfast consume orders --from-beginning          all existing records, then exit
   holdfast consume orders -f --json | jq .value     new records from now on
@@ -163,12 +168,16 @@ async function run(topic: string, options: ConsumeOptions): Promise<void> {
         onGap: (partition, range) => gaps.add(partition, range),
         prepare: decoder?.prepare,
       };
-      if (hasFilter(filter)) await readMatches(admin, topic, options, { filter, decoder }, output);
-      else if (options.last !== undefined) await readNewest(admin, topic, options, options.last, output);
+      const { ReplicaReads } = await import("../../admin/records/replica-reads.js");
+      const chosen = partitions.length === 0 ? null : partitions;
+      const source = new ReplicaReads(admin, topic, { partitions: chosen, waits: true, onNote: note });
+      if (hasFilter(filter)) await readMatches(source, topic, options, { filter, decoder }, output);
+      else if (options.last !== undefined) await readNewest(source, topic, options, options.last, output);
       else if (options.group !== undefined) await readAsGroup(admin, options.group, topic, options, output);
       else if (options.share !== undefined) await readShared(admin, options.share, topic, options, output);
-      else await read(admin, topic, partitions, options, output);
+      else await read(source, topic, partitions, options, output);
       await gaps.flush();
+      if (source.incomplete.length > 0) process.exitCode = INCOMPLETE_EXIT_CODE;
     },
     [onTopic("read", topic)],
   );
@@ -222,7 +231,7 @@ function checkCombinations(options: ConsumeOptions): void {
 }
 
 async function read(
-  admin: Admin,
+  admin: RecordSource,
   topic: string,
   partitions: readonly number[],
   { offset, fromBeginning, follow, isolation }: ConsumeOptions,
@@ -232,6 +241,8 @@ async function read(
     import("../../admin/records/record-reader.js"),
     import("../../admin/client/record-ports.js"),
   ]);
+  if (!fromBeginning && !follow && offset === undefined && process.stderr.isTTY)
+    note("Waiting for new records. To read the existing ones, add --from-beginning.");
   const reader = new RecordReader(admin, topic, await recordPorts(), {
     partitions: partitions.length === 0 ? null : partitions,
     fromBeginning: fromBeginning === true,
@@ -246,7 +257,7 @@ async function read(
 }
 
 async function readMatches(
-  admin: Admin,
+  admin: RecordSource,
   topic: string,
   { partition, offset, fromBeginning, since, until, last, follow, isolation }: ConsumeOptions,
   search: Pick<MatchOptions, "filter" | "decoder">,
@@ -264,7 +275,7 @@ async function readMatches(
 
 /** Reads the newest records and, with --follow, all later ones. */
 async function readNewest(
-  admin: Admin,
+  admin: RecordSource,
   topic: string,
   { partition, follow, isolation }: ConsumeOptions,
   count: number,

@@ -1,7 +1,7 @@
-import type { Admin } from "../../../admin/admin.js";
 import { DamagedBatchFailure } from "../../../admin/records/damaged-batch.js";
 import { fetchFrom, recordsIn } from "../../../admin/records/fetch-records.js";
 import { listOffsetsByLeader, logOffsets, type PartitionWithLeader } from "../../../admin/records/partition-offsets.js";
+import type { RecordSource } from "../../../admin/records/record-source.js";
 import { describeTopics } from "../../../admin/topics/topics.js";
 import { nameOf } from "../../../core/base/topic-partition.js";
 import { ErrorCode, errorMessage, errorName } from "../../../core/protocol/errors.js";
@@ -66,7 +66,7 @@ interface MergePlan {
  * Throws a `Failure` if the topic does not exist or has no records at or after the requested time.
  */
 export async function fetchMergedSlice(
-  admin: Admin,
+  admin: RecordSource,
   request: MergedRequest,
   displayOptions: DisplayOptions,
 ): Promise<MergedSlice> {
@@ -115,14 +115,14 @@ export async function fetchMergedSlice(
 }
 
 /** Returns the offsets that a search has to read in each partition. */
-export async function fetchSearchRange(admin: Admin, request: MergedRequest): Promise<SearchRange> {
+export async function fetchSearchRange(admin: RecordSource, request: MergedRequest): Promise<SearchRange> {
   const hasStart = request.from === "time" || request.from === "after";
   const { all, unread } = await planMerge(admin, request);
   const ranges = all.map((each) => [each.partition, hasStart ? each.from : each.start, each.end] as const);
   return { ranges: ranges.filter(([, first, end]) => first < end), problems: unread.sentences() };
 }
 
-async function planMerge(admin: Admin, request: MergedRequest): Promise<MergePlan> {
+async function planMerge(admin: RecordSource, request: MergedRequest): Promise<MergePlan> {
   const { topic, from, time = 0, follow = false } = request;
   const [report] = await describeTopics(admin, [topic]);
   const partitions = report.partitions.map(({ partition, leader }) => ({ topic, partition, leader }));
@@ -168,7 +168,7 @@ async function planMerge(admin: Admin, request: MergedRequest): Promise<MergePla
  * in the result.
  */
 async function choosePartitions(
-  admin: Admin,
+  admin: RecordSource,
   topic: string,
   holding: readonly ReadablePartition[],
   { from, time = 0 }: MergedRequest,
@@ -192,14 +192,14 @@ async function choosePartitions(
  */
 class RoundReader {
   readonly batchErrors: string[] = [];
-  private readonly admin: Admin;
+  private readonly admin: RecordSource;
   private readonly topic: string;
   private readonly leaders: ReadonlyMap<number, number>;
   private readonly displayOptions: DisplayOptions;
   private readonly unread: UnreadPartitions;
 
   constructor(
-    admin: Admin,
+    admin: RecordSource,
     topic: string,
     merged: readonly ReadablePartition[],
     displayOptions: DisplayOptions,

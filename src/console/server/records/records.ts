@@ -1,4 +1,3 @@
-import type { Admin } from "../../../admin/admin.js";
 import type { RecordPorts } from "../../../admin/client/client-runtime.js";
 import { type Header, numberInHeader } from "../../../admin/dead-letters/context.js";
 import {
@@ -7,6 +6,7 @@ import {
   fetchPartition,
   recordsIn,
 } from "../../../admin/records/fetch-records.js";
+import type { RecordSource } from "../../../admin/records/record-source.js";
 import type { SchemaKey, SchemaRegistry } from "../../../admin/registry/schema-registry.js";
 import type { PartReader, PartReaders } from "../../../admin/search/part-readers.js";
 import { describeTopics } from "../../../admin/topics/topics.js";
@@ -29,13 +29,13 @@ const STRICT = { fatal: true, ignoreBOM: true };
 const DECODER = new TextDecoder("utf-8", STRICT);
 
 /** Returns the leader of a partition. */
-export async function findLeader(admin: Admin, topic: string, partition: number): Promise<number> {
+export async function findLeader(admin: RecordSource, topic: string, partition: number): Promise<number> {
   return (await findPartition(admin, topic, partition)).leader;
 }
 
 /** Finds a partition. Throws a `Failure` if it does not exist or has no leader. */
 export async function findPartition(
-  admin: Admin,
+  admin: RecordSource,
   topic: string,
   partition: number,
 ): Promise<{ readonly leader: number; readonly topicId: string }> {
@@ -55,7 +55,7 @@ export async function findPartition(
  * that contains the Kafka error name.
  */
 export async function fetchSlice(
-  admin: Admin,
+  admin: RecordSource,
   broker: number,
   at: TopicPartition & { readonly offset: number },
   limits: Pick<FetchLimits, "bytes" | "waitMs" | "isolation"> & {

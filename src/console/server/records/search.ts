@@ -1,5 +1,6 @@
 import type { Admin } from "../../../admin/admin.js";
 import type { ReadRecord } from "../../../admin/records/record-reader.js";
+import { ReplicaReads } from "../../../admin/records/replica-reads.js";
 import { RecordDecoder } from "../../../admin/registry/record-decoder.js";
 import { readParts } from "../../../admin/search/part-readers.js";
 import { Matcher, parseFilter } from "../../../admin/search/record-filter.js";
@@ -24,7 +25,8 @@ export async function searchMessages(
   const { matches, undecided } = new Matcher({ ...filter, where }, (record: ReadRecord) =>
     readParts(readers, record, decoder?.decodeForFilter(record)),
   );
-  const result = await searchStep(admin, topic, ports, { ...step, matches, prepare: decoder?.prepare });
+  const source = new ReplicaReads(admin, topic, { partitions: step.cursors.map(({ partition }) => partition) });
+  const result = await searchStep(source, topic, ports, { ...step, matches, prepare: decoder?.prepare });
   const records: Message[] = [];
   for (const { partition } of step.cursors) {
     const found = result.records.filter((each) => each.partition === partition);

@@ -3,6 +3,8 @@ import type { Admin } from "../../../admin/admin.js";
 import { fetchRecord } from "../../../admin/records/fetch-records.js";
 import { type LogOffsets, logOffsets, offsetsAt } from "../../../admin/records/partition-offsets.js";
 import { RecordSender } from "../../../admin/records/record-sender.js";
+import type { RecordSource } from "../../../admin/records/record-source.js";
+import { ReplicaReads } from "../../../admin/records/replica-reads.js";
 import type { SchemaRegistry } from "../../../admin/registry/schema-registry.js";
 import type { PartReaders } from "../../../admin/search/part-readers.js";
 import { nameOf } from "../../../core/base/topic-partition.js";
@@ -10,7 +12,14 @@ import type { CodecId } from "../../../core/ports/compression.js";
 import type { RecordInput } from "../../../core/protocol/records/builder.js";
 import { Failure, type FailureCode } from "../../../runtime/failure.js";
 import { keepMatches } from "../../record-search.js";
-import { MAX_SEARCH_RECORDS, type MergedFrom, type MergedRequest, type Slice } from "../../shapes.js";
+import {
+  MAX_SEARCH_RECORDS,
+  type MergedFrom,
+  type MergedRequest,
+  type MergedSlice,
+  type ReplicaNotes,
+  type Slice,
+} from "../../shapes.js";
 import { fetchMergedSlice, fetchSearchRange } from "../records/merged-slice.js";
 import { fetchNewestSlice } from "../records/newest-slice.js";
 import { encodeProduceRequest } from "../records/produced-records.js";
@@ -39,7 +48,7 @@ export function addMessageRoutes(
     const readers = await readersOf(context);
     const { topic = "", from = "newest", limit = "50", whole = "", contains = "" } = context.req.query();
     const partition = wholeNumberParam(context, "partition", 0);
-    const slice = await target.ask(async (admin) => {
+    const slice = await readTopic(target, topic, [partition], async (admin) => {
       const { leader, topicId } = await findPartition(admin, topic, partition);
       const offsets = await fetchLogOffsets(admin, leader, topic, partition);
       if (offsets === null)
@@ -49,6 +58,8 @@ export function addMessageRoutes(
       let offset = start;
       if (from.startsWith("time:")) offset = await offsetAt(admin, topic, partition, Number(from.slice(5)));
       else if (/^\d+$/.test(from)) offset = Number(from);
+      if (offset > end && admin.incomplete.length > 0)
+        throw new Failure(`${topic}-${partition} has no leader, and its replica ends before offset ${offset}.`);
       if (offset < start || offset > end) throw outOfRange(`${topic}-${partition}`, start, end, offset);
       if (offset === end || start === end)
         return { topicId, records: [], highWatermark: end, start, next: end, batchError: null };
@@ -68,14 +79,15 @@ export function addMessageRoutes(
     const ports = await target.recordPorts();
     const readers = await readersOf(context);
     const shownBytes = request.whole ? WHOLE_SHOWN_BYTES : SHOWN_BYTES;
-    const slice = await target.ask((admin) =>
-      fetchMergedSlice(admin, request, { ports, registry, shownBytes, readers }),
-    );
+    const read = (admin: RecordSource): Promise<MergedSlice> =>
+      fetchMergedSlice(admin, request, { ports, registry, shownBytes, readers });
+    // A live tail would go back to the end of a replica, and show records twice.
+    const slice = await (request.follow ? target.ask(read) : readTopic(target, request.topic, null, read));
     return context.json(keepMatches(slice, request.contains ?? ""));
   });
   app.post("/api/messages/range", async (context) => {
     const request = parseMergedRequest(await context.req.json());
-    return context.json(await target.ask((admin) => fetchSearchRange(admin, request)));
+    return context.json(await readTopic(target, request.topic, null, (admin) => fetchSearchRange(admin, request)));
   });
   app.post("/api/messages/search", async (context) => {
     const body: unknown = await context.req.json();
@@ -135,6 +147,23 @@ export function addMessageRoutes(
     const sent = await send(target, String(to.topic), partition, [record], 0);
     audit(`sent ${from.topic}-${from.partition}@${from.offset} again, to ${to.topic}-${sent.partition}@${sent.offset}`);
     return context.json(sent);
+  });
+}
+
+/** Runs `read`, with replicas in place of missing leaders, and says so in its result. */
+function readTopic<R extends object>(
+  target: Target,
+  topic: string,
+  partitions: readonly number[] | null,
+  read: (source: ReplicaReads) => Promise<R & ReplicaNotes>,
+): Promise<R & ReplicaNotes> {
+  return target.ask(async (admin) => {
+    const source = new ReplicaReads(admin, topic, { partitions });
+    const result = await read(source);
+    const { incomplete, notes } = source;
+    return incomplete.length === 0
+      ? result
+      : { ...result, incomplete, problems: [...notes, ...(result.problems ?? [])] };
   });
 }
 
@@ -203,10 +232,11 @@ function throwIfOutage(problem: string, code?: FailureCode): void {
 
 async function recordAt(
   target: Target,
-  admin: Admin,
+  cluster: Admin,
   place: { topic: string; partition: number; offset: number },
 ): Promise<RecordInput> {
   const { topic, partition, offset } = place;
+  const admin = new ReplicaReads(cluster, topic, { partitions: [partition] });
   const leader = await findLeader(admin, topic, partition);
   const known = await fetchLogOffsets(admin, leader, topic, partition);
   if (known !== null && (offset < known.start || offset >= known.end))
@@ -216,7 +246,7 @@ async function recordAt(
 
 /** Returns the start and end of a partition's log, or null if the leader does not respond. */
 async function fetchLogOffsets(
-  admin: Admin,
+  admin: RecordSource,
   leader: number,
   topic: string,
   partition: number,
@@ -225,7 +255,7 @@ async function fetchLogOffsets(
   return found.get(nameOf({ topic, partition })) ?? null;
 }
 
-async function offsetAt(admin: Admin, topic: string, partition: number, ms: number): Promise<number> {
+async function offsetAt(admin: RecordSource, topic: string, partition: number, ms: number): Promise<number> {
   const place = { topic, partition };
   const offset = (await offsetsAt(admin, [place], ms)).get(nameOf(place)) ?? -1;
   if (offset < 0) throw new FieldFailure("time", `${topic}-${partition} has no records at or after this time.`);

@@ -50,7 +50,7 @@ export function usePageOfRecords(
         : fetchSlice(messagesPath(topic, partition, from, RECORDS_PER_PAGE, isWhole), formats),
     enabled: isEnabled,
     // A topic that was just created, or has lost its leader, becomes readable by itself.
-    refetchInterval: ({ state }) => state.error !== null && RETRY_MS,
+    refetchInterval: ({ state }) => (state.error !== null || state.data?.incomplete !== undefined) && RETRY_MS,
     // Keep showing the records while they are reloaded with longer fields for a filter.
     placeholderData: (old, previous) => (previous?.queryKey[1] === place ? old : undefined),
   });
@@ -75,7 +75,10 @@ function describeMerged(slice: MergedSlice): Description {
   };
 }
 
-function describeSlice({ records, start, next, highWatermark, batchError }: Slice, from: string): Description {
+function describeSlice(
+  { records, start, next, highWatermark, batchError, problems = [] }: Slice,
+  from: string,
+): Description {
   const first = records[0]?.offset ?? next;
   const hasOlder = first > start && from !== "oldest";
   const hasNewer = next < highWatermark;
@@ -85,11 +88,11 @@ function describeSlice({ records, start, next, highWatermark, batchError }: Slic
       held: highWatermark - start,
       hasOlder,
       hasNewer,
-      isPartial: batchError !== null,
+      isPartial: batchError !== null || problems.length > 0,
     },
     older: hasOlder ? String(Math.max(start, first - RECORDS_PER_PAGE)) : null,
     newer: hasNewer ? String(next) : null,
-    problems: batchError === null ? [] : [`A batch cannot be read: ${batchError}`],
+    problems: batchError === null ? problems : [...problems, `A batch cannot be read: ${batchError}`],
     merged: undefined,
   };
 }

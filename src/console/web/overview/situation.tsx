@@ -103,7 +103,7 @@ export function Situation({ report, troubles }: { report: Status; troubles: read
         {(status === null ? NOTHING_WORKS : clientAbilities(status)).map(({ works, text }) => (
           <li key={text} data-works={works}>
             <b aria-hidden="true">{MARKS[works]}</b>
-            {text}
+            <span>{withCode(text)}</span>
           </li>
         ))}
       </Answer>

@@ -14,7 +14,10 @@
  * - 10: request adds timeoutMs for slow remote storage (KIP-1075)
  * - 11: timestamp −6, the earliest offset not yet tiered (KIP-1023)
  */
-import { array, int8, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, bool, int8, int16, int32, int64, message, string, type Value } from "../schema.js";
+
+/** The `replicaId` of a tool that wants the state of this replica, even if it does not lead. Fetch has it too. */
+export const DEBUGGING_REPLICA = -2;
 
 export const ListOffsetsRequest = message("ListOffsetsRequest", "1-11", "6+", {
   replicaId: int32("0+"),
@@ -41,6 +44,8 @@ export const ListOffsetsResponse = message("ListOffsetsResponse", "1-11", "6+", 
       timestamp: int64("1+", { default: -1 }),
       offset: int64("1+", { default: -1 }),
       leaderEpoch: int32("4+", { default: -1 }),
+      /** Holdfast's extension for tools: whether this replica serves for a dead leader, and has records that it cannot confirm. */
+      mayHideCommitted: bool("6+", { tag: 10_000, ignorable: true }),
     }),
   }),
 });

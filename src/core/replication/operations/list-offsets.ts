@@ -27,6 +27,8 @@ export type OffsetReader = "uncommitted" | "committed" | "follower" | "debug";
  * complete when `begin` returns true or `onListed` is called.
  */
 export abstract class ListOffsetsQuery extends OffsetLookup {
+  /** See the field of the response. */
+  mayHideCommitted = false;
   private manager: ReplicaManager | null = null;
   private limit = 0;
   private offsetUnavailableError: number = ErrorCode.NONE;
@@ -62,6 +64,8 @@ export abstract class ListOffsetsQuery extends OffsetLookup {
     this.partition = partition;
     this.initialEpoch = partition.leaderEpoch;
     this.limit = readLimit(log, reader);
+    this.mayHideCommitted =
+      reader === "debug" && log.highWatermark < this.limit && manager.servesInsteadOfLeader(partition);
     // Until a new leader has committed all records from earlier epochs, its high watermark may be
     // lower than one that clients have already seen. Open transactions do not matter here, although
     // they hold back the last stable offset.

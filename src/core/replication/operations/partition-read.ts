@@ -1,5 +1,6 @@
 import type { Uuid } from "../../base/uuid.js";
 import { ErrorCode } from "../../protocol/errors.js";
+import { DEBUGGING_REPLICA } from "../../protocol/messages/02-list-offsets.js";
 import { NOTHING_RELEASED } from "../../storage/compaction/tombstone-waits.js";
 import type { Log } from "../../storage/log.js";
 import type { Partition } from "../partition.js";
@@ -165,7 +166,8 @@ function prepareConsumer(
     part.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     return null;
   }
-  const servesForLeader = !partition.isLeader && manager.servesInsteadOfLeader(partition);
+  const isChosen = operation.replicaId === DEBUGGING_REPLICA && log.damage === null;
+  const servesForLeader = !partition.isLeader && (isChosen || manager.servesInsteadOfLeader(partition));
   if (!partition.isLeader && !servesForLeader) {
     const isFollowing = partition.fetchState !== null && log.damage === null;
     if (operation.version < FOLLOWER_READS_FROM || !isFollowing) return failAsNotLeader(partition, part);

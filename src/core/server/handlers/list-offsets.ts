@@ -1,6 +1,6 @@
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
-import type { ListOffsetsResponse } from "../../protocol/messages/02-list-offsets.js";
+import { DEBUGGING_REPLICA, type ListOffsetsResponse } from "../../protocol/messages/02-list-offsets.js";
 import type { Input } from "../../protocol/schema.js";
 import { ListOffsetsQuery, type OffsetReader, OffsetSpec } from "../../replication/operations/list-offsets.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
@@ -15,7 +15,6 @@ type TopicResponse = NonNullable<Input<typeof ListOffsetsResponse>["topics"]>[nu
 /** Number of partitions that one request searches at a time. Each search holds at least a batch in memory. */
 const MAX_SEARCHES = 32;
 const READ_COMMITTED = 1;
-const DEBUGGING_REPLICA = -2;
 /** First version in which a response contains the leader epoch of the record's batch. */
 const LEADER_EPOCH_VERSION = 4;
 
@@ -120,8 +119,8 @@ class OffsetListing implements ConnectionObserver {
       topics.push({
         name,
         partitions: partitions.map(({ partitionIndex }) => {
-          const { error, offset, foundTimestamp, leaderEpoch } = this.queries[at++];
-          const result = { partitionIndex, errorCode: error, timestamp: foundTimestamp, offset };
+          const { error, offset, foundTimestamp, leaderEpoch, mayHideCommitted } = this.queries[at++];
+          const result = { partitionIndex, errorCode: error, timestamp: foundTimestamp, offset, mayHideCommitted };
           return this.request.version >= LEADER_EPOCH_VERSION ? { ...result, leaderEpoch } : result;
         }),
       });

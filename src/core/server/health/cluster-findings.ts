@@ -23,6 +23,8 @@ export interface ClusterFacts {
   readonly absent: ReadonlyMap<number, string>;
   /** Ids of the nodes that exit at every start. */
   readonly unstartable?: readonly number[];
+  /** Whether there is no controller. No leader can be elected then, whatever loss an operator accepts. */
+  readonly isFrozen?: boolean;
   readonly partitions: Iterable<PartitionFacts>;
   /** Result of `laggingVoters`. */
   readonly laggingVoters: readonly number[];
@@ -82,7 +84,7 @@ export function assessCluster(facts: ClusterFacts): ClusterAssessment {
       offline,
       ["has", "have"],
       "no leader",
-      ` ${leaderWait(sorted(awaited), facts.unstartable ?? [])}`,
+      facts.isFrozen ? "" : ` ${leaderWait(sorted(awaited), facts.unstartable ?? [])}`,
     ),
     ...ofPartitions("under-min-isr", underMinIsr, ["rejects", "reject"], tooFew),
     ...ofPartitions("under-replicated", underReplicated, ["is", "are"], "under-replicated"),
