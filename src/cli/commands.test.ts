@@ -47,6 +47,8 @@ test("an unknown command is answered with the command that does its job", async 
     ["search", "consume"],
     ["kill", "fault kill"],
     ["lag", "group list"],
+    ["ui", "console"],
+    ["create", "topic create"],
     ["statsu", "status"],
   ]) {
     const { program, args } = await programFor([word, "1"]);

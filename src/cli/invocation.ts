@@ -4,5 +4,5 @@
  */
 export function withCommandPrefix(text: string): string {
   if (process.env.npm_command !== "exec") return text;
-  return text.replace(/(`|^ +|\| |&& )holdfast /gm, "$1npx holdfast ");
+  return text.replace(/(`|^ +|\| |&& )holdfast /gm, "$1npx --no-install holdfast ");
 }

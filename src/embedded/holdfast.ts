@@ -34,6 +34,7 @@ import {
   startCluster,
   startConsole,
 } from "./lifecycle/start-cluster.js";
+import { remindToStop } from "./lifecycle/stop-reminder.js";
 import { type Login, type LoginOptions, Logins, requireIssuer, type TokenOptions } from "./logins.js";
 import { Namespace } from "./namespace.js";
 import type { TopicSpec } from "./options.js";
@@ -85,6 +86,7 @@ export class Holdfast implements AsyncDisposable {
   readonly #holds = new Set<Hold>();
   readonly #admin: LazyAdmin;
   readonly #waits: ClusterWaits;
+  #cancelReminder = (): void => undefined;
   #stopping: Promise<void> | null = null;
 
   /**
@@ -242,6 +244,7 @@ export class Holdfast implements AsyncDisposable {
         await cluster.#admin.close();
         throw error;
       }
+      cluster.#cancelReminder = remindToStop(cluster.bootstrapServers);
       return cluster;
     } catch (error) {
       await console?.close();
@@ -632,6 +635,7 @@ export class Holdfast implements AsyncDisposable {
 
   async #stop({ keepData }: { keepData?: boolean }): Promise<void> {
     const { dataDir } = this.#options;
+    this.#cancelReminder();
     await this.#endHolds();
     await this.#log.close();
     this.#views.close();

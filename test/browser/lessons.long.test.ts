@@ -89,7 +89,7 @@ test("the coding lesson runs the learner's code and reports its errors", async (
 
 test("the “Build a proof” lesson detects a topic that is created outside the lesson", async () => {
   await open("Build a proof");
-  await page.getByText(/^(npx )?holdfast topic create proof:1:3$/).waitFor();
+  await page.getByText(/^(npx --no-install )?holdfast topic create proof:1:3$/).waitFor();
   await checkPage("prove");
   const headers = { "Content-Type": "application/json" };
   const body = JSON.stringify({ name: "proof", partitions: 1, replicas: 3, configs: {} });
@@ -97,7 +97,7 @@ test("the “Build a proof” lesson detects a topic that is created outside the
   await untilProved("It exists, with 3 replicas.");
   await go().focus();
   await page.keyboard.press("Enter");
-  await page.getByText(/\| (npx )?holdfast produce proof$/).waitFor();
+  await page.getByText(/\| (npx --no-install )?holdfast produce proof$/).waitFor();
 });
 
 test("the “Look inside” lesson shows that all replicas of a message have the same checksum", async () => {

@@ -55,7 +55,7 @@ export function openTopicTab(page: Page, name: string): Promise<void> {
 /** Runs the command shown in `form` against the stage's cluster, using a shell. */
 export async function runShownCommand(stage: Stage, form: Locator, cwd = repositoryRoot()): Promise<void> {
   const shown = (await form.locator(".copy code").textContent()) ?? "";
-  const line = shown.replaceAll("npx holdfast", "holdfast");
+  const line = shown.replaceAll("npx --no-install holdfast", "holdfast");
   const program = formatShellCommand([process.execPath, join(repositoryRoot(), "bin", "holdfast.js")]);
   const env = { ...process.env, KAFKA_BROKERS: stage.cluster.bootstrapServers };
   await promisify(execFile)("sh", ["-c", `holdfast() { ${program} "$@"; }; ${line}`], { cwd, env });

@@ -118,6 +118,14 @@ test("the story can be completed by pressing only the suggested button", async (
   await expect(page.locator("[data-station][data-light=lit]")).toHaveCount(7);
   await expect(page.locator("[data-row][data-light=lit]")).toHaveCount(5);
   await expect(page.getByRole("button", { name: "Next: A whole cluster, alive" })).toBeVisible();
+  await expect(page.locator(".recap h2")).toContainText(["Why distributed", "Key moments", "Concept snapshot"]);
+  await expect(page.locator("#quiz a")).toHaveCount(0);
+  await checkEachLook(page, "recap", LOOKS, async () => {
+    await page
+      .locator(".tracker")
+      .evaluate((element) => element.scrollIntoView({ block: "center", behavior: "instant" }));
+    await expect(page.locator(".tracker td").last()).toBeInViewport({ ratio: 0.9 });
+  });
   await next(page).press("Enter");
   await page.keyboard.press("Enter");
   await expect(page.locator("#quiz .is-right")).toBeInViewport();

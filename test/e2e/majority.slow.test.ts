@@ -53,11 +53,20 @@ test("without a majority, `status` and `describe` report that there is no contro
   assert.match(await cli.out("topic", "describe", "orders"), /^There is no controller, so the leaders above/m);
 });
 
-test("under npx, suggested commands begin with `npx holdfast`", async () => {
+test("under npx, suggested commands begin with `npx --no-install holdfast`", async () => {
   const viaNpx = { npm_command: "exec" };
-  assert.match((await cli.run(["status"], "", viaNpx)).stdout, /^Repair them with `npx holdfast fault heal all`\.$/m);
-  assert.match((await cli.run(["topic", "describe", "lost"], "", viaNpx)).stderr, /^`npx holdfast topic list` shows/m);
-  assert.match((await cli.run(["fault", "--help"], "", viaNpx)).stdout, /^ {2}npx holdfast fault kill 1 /m);
+  assert.match(
+    (await cli.run(["status"], "", viaNpx)).stdout,
+    /^Repair them with `npx --no-install holdfast fault heal all`\.$/m,
+  );
+  assert.match(
+    (await cli.run(["topic", "describe", "lost"], "", viaNpx)).stderr,
+    /^`npx --no-install holdfast topic list` shows/m,
+  );
+  assert.match(
+    (await cli.run(["fault", "--help"], "", viaNpx)).stdout,
+    /^ {2}npx --no-install holdfast fault kill 1 /m,
+  );
 });
 
 test("`produce` immediately reports why it is waiting, and succeeds once the brokers return", async () => {

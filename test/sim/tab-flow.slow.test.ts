@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../src/core/base/random.js";
 import { challengeHint, tellChallenge } from "../../src/learn/flow/challenge.js";
-import { tellFrame } from "../../src/learn/flow/election.js";
+import { messagesOf, tellFrame } from "../../src/learn/flow/election.js";
 import { type Move, readRunLink, SAFE_SETTINGS, type Settings, writeRunLink } from "../../src/learn/flow/run.js";
 import { stallReason } from "../../src/learn/flow/stall.js";
 import { FIRST_SETTINGS, STEPS } from "../../src/learn/flow/steps.js";
@@ -126,7 +126,11 @@ test("a stalled partition says what it waits for", () => {
 
 test("each recorded election tells its story, and only a majority raises the epoch", () => {
   for (const [kind, story, epochs] of [
-    ["failure", /loses power.*run down.*times out.*votes for itself.*its only vote.*two of three.*follows/, 1],
+    [
+      "failure",
+      /loses power.*run down.*times out.*refuses 3: .*timer was still running.*votes for itself.*its only vote.*two of three.*follows/,
+      1,
+    ],
     ["isolation", /cut off.*times out.*two of three.*connected again.*follows controller \d\.$/, 1],
     ["minority", /loses power.*loses power.*times out.*gives up/, 0],
   ] as const) {
@@ -135,4 +139,15 @@ test("each recorded election tells its story, and only a majority raises the epo
     const seen = frames.flatMap(({ voters }) => voters.map(({ epoch }) => epoch));
     assert.equal(Math.max(...seen) - seen[0], epochs, kind);
   }
+});
+
+test("an election shows who asks whom, the answers, and which messages are lost", () => {
+  const frames = recordElection("failure", 1);
+  const messages = frames.flatMap((frame, at) => messagesOf(frame, frames[at - 1]));
+  assert.deepEqual(
+    messages.filter(({ isLost }) => isLost),
+    messages.filter(({ to }) => to === 1),
+  );
+  const arrived = messages.filter(({ isLost }) => !isLost).map(({ from, text }) => `${from} ${text}`);
+  assert.match(arrived.join(), /^3 pre-vote\?,.*2 no.*3 yes,2 vote\?,3 yes,2 I lead$/);
 });

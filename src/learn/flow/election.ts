@@ -20,6 +20,8 @@ export interface VoterView {
   readonly leader: number | null;
   /** The candidate that has this voter's vote in its epoch. */
   readonly vote: number | null;
+  /** The voters that have refused its current pre-vote. */
+  readonly refusedBy: readonly number[];
   /** Time until the voter's timer expires, in ms; null if it has none. */
   readonly timerMs: number | null;
 }
@@ -35,7 +37,53 @@ export function tellFrame({ voters }: ElectionFrame, before: ElectionFrame | und
   if (before === undefined)
     return `Controller ${voters[0].leader} leads epoch ${voters[0].epoch}. Each answer from it resets a follower's timer.`;
   const changes = voters.flatMap((voter, at) => tellChange(voter, before.voters[at]) ?? []);
-  return changes.join(" ") || "No answer arrives, so the timers run down.";
+  const refusals = messagesOf({ voters }, before)
+    .filter(({ text }) => text === "no")
+    .map(({ from, to }) => `Controller ${from} refuses ${to}: when it was asked, its own timer was still running.`);
+  return [...refusals, ...changes].join(" ") || "No answer arrives, so the timers run down.";
+}
+
+export interface ElectionMessage {
+  readonly from: number;
+  readonly to: number;
+  readonly text: string;
+  readonly isLost: boolean;
+}
+
+const REQUESTS: Partial<Record<VoterView["role"], string>> = {
+  prospective: "pre-vote?",
+  candidate: "vote?",
+  leader: "I lead",
+};
+
+/** Returns the messages that go with the changes since the frame before. */
+export function messagesOf(
+  { voters }: Pick<ElectionFrame, "voters">,
+  before: ElectionFrame | undefined,
+): ElectionMessage[] {
+  const isAway = ({ role, isCutOff }: VoterView): boolean => role === "down" || isCutOff;
+  return voters.flatMap((voter, at) => {
+    const old = before?.voters[at] ?? voter;
+    const others = voters.filter((each) => each !== voter);
+    const send = (from: VoterView, to: VoterView, text: string): ElectionMessage => ({
+      from: from.id,
+      to: to.id,
+      text,
+      isLost: isAway(from) || isAway(to),
+    });
+    const request = voter.role === old.role ? undefined : REQUESTS[voter.role];
+    const hasVoted = voter.epoch > old.epoch || voter.vote !== old.vote;
+    return [
+      ...others
+        .filter(({ id }) => voter.refusedBy.includes(id) && !old.refusedBy.includes(id))
+        .map((each) => send(each, voter, "no")),
+      ...others
+        .filter((each) => request === REQUESTS.candidate && !isAway(each))
+        .map((each) => send(each, voter, "yes")),
+      ...others.filter(({ id }) => hasVoted && id === voter.vote).map((each) => send(voter, each, "yes")),
+      ...(request === undefined ? [] : others.map((each) => send(voter, each, request))),
+    ];
+  });
 }
 
 function tellChange({ id, role, isCutOff, epoch, leader, vote }: VoterView, old: VoterView): string | null {

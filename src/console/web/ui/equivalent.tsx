@@ -21,7 +21,7 @@ export function useHoldfastCommand(connects = true): HoldfastCommand {
   const isOfUp = backend.isInPage || status === undefined || status.processes.length > 0;
   const cluster = isOfUp ? [] : ["--bootstrap-server", status.bootstrapServers];
   const login = status?.commandConfig ? ["--command-config", status.commandConfig] : [];
-  const program = status?.usesNpx === true ? ["npx", "holdfast"] : ["holdfast"];
+  const program = status?.usesNpx === true ? ["npx", "--no-install", "holdfast"] : ["holdfast"];
   return (words) => formatShellCommand([...program, ...words, ...(connects ? [...cluster, ...login] : [])]);
 }
 

@@ -71,6 +71,7 @@ class ElectionCluster extends SimCluster {
     if (raft === undefined) throw new Error(`Node ${node.id} has not started.`);
     const { state, deadlineMs } = raft.quorum;
     const hasTimer = node.running && state.name !== "leader" && Number.isFinite(deadlineMs);
+    const round = node.running && state.name === "prospective" ? state.election : null;
     return {
       id: node.id,
       role: node.running ? state.name : "down",
@@ -78,6 +79,8 @@ class ElectionCluster extends SimCluster {
       epoch: state.epoch,
       leader: state.leaderId,
       vote: state.voted?.id ?? null,
+      refusedBy:
+        round?.voters.ids.filter((id) => ![...round.pendingVoters(), ...round.grantingIds()].includes(id)) ?? [],
       timerMs: hasTimer ? Math.max(0, Math.round(deadlineMs - raft.clock.nowMs())) : null,
     };
   }
@@ -101,5 +104,5 @@ function isAsking(voters: readonly VoterView[]): boolean {
 }
 
 function statesOf(voters: readonly VoterView[]): string {
-  return voters.map(({ role, isCutOff, epoch, vote }) => [role, isCutOff, epoch, vote]).join();
+  return voters.map(({ role, isCutOff, epoch, vote, refusedBy }) => [role, isCutOff, epoch, vote, refusedBy]).join();
 }

@@ -297,7 +297,7 @@ export function Breakdown() {
           onMessage={setValue}
           busy={sending ? "send" : isReading ? "read" : null}
           problem={Object.values(errors).map(describeError).join(" ")}
-          recap={<Recap story={story} />}
+          recap={<Recap story={story} base={base} />}
           onAction={(next) => void act(next)}
         />
       )}

@@ -45,7 +45,11 @@ export function Sample({ story }: LearnProps) {
 }
 
 /** Answers three important questions about replication with numbers from this cluster. */
-export function KeyMoments({ story, base }: LearnProps & { readonly base: StoryBase }) {
+export function KeyMoments({
+  story,
+  base,
+  hasLab = true,
+}: LearnProps & { readonly base: StoryBase; readonly hasLab?: boolean }) {
   const isNarrow = useMedia("(max-width: 640px)");
   const { run, fault } = story;
   const where = run === null || run.offset === null ? null : `${story.topic}-${story.partition}, offset ${run.offset}`;
@@ -71,7 +75,7 @@ export function KeyMoments({ story, base }: LearnProps & { readonly base: StoryB
           {base.fsync
             ? "Here, each replica is synced to disk before the acknowledgement."
             : "A power cut is worse than a killed process: here, replicas may still be in the operating system's cache."}{" "}
-          {base.noFaults === null ? (
+          {hasLab && base.noFaults === null ? (
             <>
               Try it: <a href="#all-at-once">kill all brokers</a>.
             </>
@@ -94,17 +98,23 @@ export function KeyMoments({ story, base }: LearnProps & { readonly base: StoryB
   );
 }
 
-export function Snapshot({ story }: { story: Pick<Story, "rows"> }) {
+/** Sums the story up. Below the quiz, links to the steps would give an answer away. */
+export function Snapshot({ story, hasLinks = true }: { story: Pick<Story, "rows">; hasLinks?: boolean }) {
   const proof = (step: number) =>
-    story.rows[step - 1].light === "dark" ? <span className="muted">not seen yet</span> : <RowLink step={step} />;
+    hasLinks && (
+      <>
+        :{" "}
+        {story.rows[step - 1].light === "dark" ? <span className="muted">not seen yet</span> : <RowLink step={step} />}
+      </>
+    );
   return (
     <Card title="Concept snapshot">
       <ol className="snapshot">
-        <li>Several brokers store a replica of a partition: {proof(2)}.</li>
-        <li>If one fails, the others still have every committed message: {proof(3)}.</li>
-        <li>With acks=all, replication comes before the acknowledgement: {proof(2)}.</li>
-        <li>Consumers read from the leader, up to the high watermark: {proof(4)}.</li>
-        <li>A returning broker catches up before it counts as in sync: {proof(5)}.</li>
+        <li>Several brokers store a replica of a partition{proof(2)}.</li>
+        <li>If one fails, the others still have every committed message{proof(3)}.</li>
+        <li>With acks=all, replication comes before the acknowledgement{proof(2)}.</li>
+        <li>Consumers read from the leader, up to the high watermark{proof(4)}.</li>
+        <li>A returning broker catches up before it counts as in sync{proof(5)}.</li>
       </ol>
     </Card>
   );

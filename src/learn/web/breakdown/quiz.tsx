@@ -7,8 +7,10 @@ import { Card } from "./card";
 import type { LoadedControls } from "./controls";
 import { Outcome } from "./predictions";
 
-/** Returns the questions, each with a hint and the row of the process table that answers it. */
-const questionsAbout = (story: BoardView): readonly (Question & { hint: string; row: number })[] => [
+/** A question with a hint, and the row of the process table that answers it. */
+type QuizQuestion = Question & { hint: string; row: number };
+
+const questionsAbout = (story: BoardView): readonly QuizQuestion[] => [
   {
     ask: "What is the broker status at step 3?",
     answers: choices(
@@ -54,34 +56,39 @@ const questionsAbout = (story: BoardView): readonly (Question & { hint: string; 
 export function Quiz({ story, children }: { story: BoardView; children?: ReactNode }) {
   return (
     <Card title="Test your understanding" id="quiz">
-      {questionsAbout(story).map(({ hint, row, ...question }, index) => (
-        <div key={question.ask} className="question" data-question={index + 1}>
-          <SavedQuestion name={`quiz-${index + 1}`} question={question} />
-          <p className="small">
-            Hint: {hint} <a href={`#row-${row}`}>Show step {row}</a>
-          </p>
-        </div>
+      {questionsAbout(story).map((question, index) => (
+        <SavedQuestion key={question.ask} number={index + 1} question={question} />
       ))}
       {children}
     </Card>
   );
 }
 
-function SavedQuestion({ name, question }: { name: string; question: Question }) {
+function SavedQuestion({ number, question }: { number: number; question: QuizQuestion }) {
+  const name = `quiz-${number}`;
+  const { hint, row } = question;
   const [said, setSaid] = useState(() => loadPreference(name));
   const guess = question.answers.find(({ say }) => say === said) ?? null;
   return (
-    <QuestionPrompt
-      question={question}
-      guess={guess}
-      onGuess={({ say }) => {
-        setSaid(say);
-        savePreference(name, say);
-      }}
-      reply={
-        guess && <span className={guess.right ? "is-right" : "is-wrong"}>{`${grade(guess.right)} ${guess.reply}`}</span>
-      }
-    />
+    <div className="question" data-question={number}>
+      <QuestionPrompt
+        question={question}
+        guess={guess}
+        onGuess={({ say }) => {
+          setSaid(say);
+          savePreference(name, say);
+        }}
+        reply={
+          guess && (
+            <span className={guess.right ? "is-right" : "is-wrong"}>{`${grade(guess.right)} ${guess.reply}`}</span>
+          )
+        }
+      />
+      <p className="small">
+        {/* The step's number is the answer to one of the questions. */}
+        Hint: {hint} {guess === null ? null : <a href={`#row-${row}`}>Show step {row}</a>}
+      </p>
+    </div>
   );
 }
 

@@ -1,11 +1,14 @@
 import { type MouseEvent, useEffect, useState } from "react";
-import { type BoardView, saveBoard, withoutEvents } from "../engine/saved-board";
+import type { StoryBase } from "../../../console/event";
+import type { Story } from "../../story/story";
+import { saveBoard, withoutEvents } from "../engine/saved-board";
+import { KeyMoments, Snapshot } from "./learn";
 import { ProcessTable, StatusTracker } from "./process-table";
 import { Quiz } from "./quiz";
 import { Stepper } from "./stepper";
 
 /** Ends the first story with the learner's own run, and keeps that for later visits. */
-export function Recap({ story }: { story: BoardView }) {
+export function Recap({ story, base }: { story: Story; base: StoryBase }) {
   const board = withoutEvents(story);
   const [row, setRow] = useState<number | null>(null);
   useEffect(() => saveBoard(board));
@@ -19,10 +22,13 @@ export function Recap({ story }: { story: BoardView }) {
   };
   return (
     <div className="breakdown recap" onClickCapture={follow}>
+      <h2>Why distributed architecture ensures reliability</h2>
       <Stepper story={board} />
       <ProcessTable story={board} highlighted={row} />
       <StatusTracker story={board} />
+      <KeyMoments story={story} base={base} hasLab={false} />
       <Quiz story={board} />
+      <Snapshot story={board} hasLinks={false} />
     </div>
   );
 }

@@ -5,5 +5,5 @@ import { useStatus } from "../../../console/web/ui/status";
  * started the console, because elsewhere npx would fetch whichever package has this name.
  */
 export function useProgramName(): string {
-  return useStatus().data?.usesNpx === true ? "npx holdfast" : "holdfast";
+  return useStatus().data?.usesNpx === true ? "npx --no-install holdfast" : "holdfast";
 }

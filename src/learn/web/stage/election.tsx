@@ -9,6 +9,7 @@ import {
   type ElectionFrame,
   type ElectionKind,
   FETCH_TIMEOUT_MS,
+  messagesOf,
   tellFrame,
   type VoterView,
 } from "../../flow/election";
@@ -72,6 +73,20 @@ function Election({ kind }: { kind: ElectionKind }) {
       <div className="voters">
         {voters.map((voter) => (
           <Voter key={voter.id} voter={voter} voters={voters} />
+        ))}
+      </div>
+      <div className="election-messages" aria-hidden="true">
+        {messagesOf(frames[at], frames[at - 1]).map(({ from, to, text, isLost }) => (
+          <span
+            key={`${from} ${to} ${text}`}
+            className={colourClass(from)}
+            style={{ gridColumn: `${2 * Math.min(from, to)} / ${2 * Math.max(from, to)}` }}
+            data-back={to < from}
+            data-lost={isLost}
+          >
+            {text}
+            {isLost ? " lost" : ""}
+          </span>
         ))}
       </div>
       <p className="election-text" role="status">
