@@ -365,6 +365,13 @@ groups:
         annotations:
           summary: "Members of consumer groups keep timing out."
           runbook: docs/guide/three-machines.md#memberstimingout
+      - alert: ApplicationFailing
+        expr: max by (cause) (holdfast_health{job="holdfast", cause="application-failing"}) > 0
+        for: 5m
+        labels: { severity: info, wake: "no" }
+        annotations:
+          summary: "The requests of an application keep failing, or a group stands still."
+          runbook: docs/guide/three-machines.md#applicationfailing
       - alert: ConsumerLag
         expr: sum by (consumergroup, topic) (kafka_consumergroup_lag_sum{job="holdfast"}) > 100000
         for: 10m

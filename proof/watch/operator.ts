@@ -1,6 +1,7 @@
 import { statfsSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Admin } from "../../src/admin/admin.js";
+import { reportApplications } from "../../src/admin/applications/applications.js";
 import { clusterStatus } from "../../src/admin/status.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { messageOf, NoResponseFailure } from "../../src/runtime/failure.js";
@@ -30,6 +31,8 @@ export class Operator {
   private readonly prometheus: Prometheus | null;
   /** Names of the findings and alerts that this machine causes. */
   private readonly tolerated: readonly string[];
+  /** Incidents of applications since the cluster was last known to be healthy. A fault may cause some. */
+  private readonly incidents = new Map<string, string>();
   private looking: Promise<unknown> | null = null;
   private isStopped = false;
   /** Names of the findings and alerts that the proof itself causes from now on. */
@@ -52,6 +55,7 @@ export class Operator {
   async beginCalm(): Promise<void> {
     await this.untilClear();
     this.calmMark = this.seen.length;
+    this.incidents.clear();
     this.looking ??= Promise.all([this.keepLooking(() => this.findings()), this.keepLooking(() => this.alerts())]);
   }
 
@@ -84,10 +88,11 @@ export class Operator {
     await this.untilClear();
   }
 
-  /** Records a problem for each alert that has fired. */
+  /** Records a problem for each alert that has fired, and each incident of an application. */
   checkSilence(): void {
     const fired = this.seen.slice(this.calmMark).filter(({ source }) => source === "alerts");
     this.complain(fired, "the cluster was healthy");
+    for (const message of this.incidents.values()) this.bed.problems.push(`Status blamed a correct client: ${message}`);
   }
 
   /** Waits until `status` has no finding, and no alert is firing or about to. */
@@ -124,7 +129,9 @@ export class Operator {
     let admin: Admin | null = null;
     try {
       admin = await this.bed.connectAdmin("proof-status");
-      const { findings } = await clusterStatus(admin);
+      const { findings, healthy } = await clusterStatus(admin);
+      for (const { id, message } of healthy ? (await reportApplications(admin)).incidents : [])
+        this.incidents.set(id, message);
       return findings
         .filter(({ cause }) => !this.tolerated.includes(cause))
         .map(({ cause: name, node }) => ({ source: "status", name, node }));

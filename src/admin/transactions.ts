@@ -178,6 +178,21 @@ export function formatTransactionStart({
   return `${topic}:${partition}@${startOffset}`;
 }
 
+/**
+ * Returns the open transaction that starts at `offset`: its coordinator's description, or the leader's if it is
+ * hanging. Returns null if this user can see none.
+ */
+export async function findTransactionAt(
+  admin: Admin,
+  place: TopicPartition,
+  offset: number,
+): Promise<TransactionDescription | OpenTransaction | null> {
+  const found = (await openTransactions(admin, [place])).open.find(({ startOffset }) => startOffset === offset);
+  if (found === undefined) return null;
+  const owner = (await findOwners(admin, [found])).get(ownerKey(found));
+  return owner ?? ((await olderThanMaxTimeout(admin))(found) ? found : null);
+}
+
 async function findOpenTransaction(
   admin: Admin,
   place: TopicPartition & { readonly startOffset: number },

@@ -29,6 +29,8 @@ export class EventHistory {
   add(event: ConsoleEvent): void {
     const { kind, cause } = event;
     if (RECORD_KINDS.has(kind) || OMITTED_KINDS.has(kind) || this.repeatsCreation(event)) return;
+    // The committed change follows, and names the client that requested it.
+    if (kind === "config" && event.detail?.proposed === true) return;
     if (kind === "topic" && cause === "created") this.lastCreated = event;
     const events = this.byKind.get(kind) ?? [];
     this.byKind.set(kind, events);

@@ -1,11 +1,14 @@
 // The words in which the Events page describes an event.
 
 import type { ConsoleEvent } from "./event.js";
-import { count, counted, formatOffsets } from "./units.js";
+import { count, counted, formatDuration, formatOffsets } from "./units.js";
 
 const RESOURCE_TYPES: Readonly<Record<number, string>> = { 2: "topic", 4: "broker", 16: "client metrics", 32: "group" };
+const ACCESS_KINDS: readonly string[] = ["acl", "quota", "user"];
 
 export function describeSubject({ kind, topic, partition, peer, broker, detail = {} }: ConsoleEvent): string {
+  if (ACCESS_KINDS.includes(kind)) return String(detail.name);
+  if (kind === "finding" && (topic ?? peer) === undefined) return String(detail.user ?? "cluster");
   if (kind === "group") return `group ${detail.group}`;
   if (kind === "transaction") return `transaction ${detail.transactionalId}`;
   if (topic !== undefined) return partition === undefined ? topic : `${topic}-${partition}`;
@@ -18,7 +21,12 @@ export function describeChange(event: ConsoleEvent): string {
   const { kind, broker, leader = -1, epoch, isr = [], detail = {}, offset, cause = "" } = event;
   switch (kind) {
     case "action":
+    case "acl":
+    case "quota":
+    case "user":
       return cause;
+    case "finding":
+      return `${detail.lastedMs === undefined ? "began" : `ended after ${formatDuration(Number(detail.lastedMs))}`}: ${detail.headline}`;
     case "leader":
       return `leader ${leader < 0 ? "none" : leader}, epoch ${epoch}`;
     case "isr":
@@ -38,7 +46,7 @@ export function describeChange(event: ConsoleEvent): string {
         ? cause
         : `${cause} with ${counted(Number(detail.partitions), "partition")}`;
     case "config":
-      return detail.proposed === true ? `requested: ${detail.names}` : "configs changed";
+      return "configs changed";
     case "transaction":
       return `aborted in ${String(detail.partitions).replaceAll(",", ", ")}`;
     case "group":
@@ -54,7 +62,7 @@ export function describeChange(event: ConsoleEvent): string {
 
 export function describeCause({ kind, cause = "", detail = {} }: ConsoleEvent): string {
   if (kind === "action") return "done in this console";
-  if (kind === "topic" || kind === "move") return "";
+  if (kind === "topic" || kind === "move" || ACCESS_KINDS.includes(kind)) return "";
   return kind === "repaired" && detail.damage !== undefined ? `${detail.damage}; ${cause}` : cause;
 }
 

@@ -36,7 +36,8 @@ export interface Hello {
  * program handled a record), `gap` (events were missed), `action` (a person changed something),
  * `fault` (a fault took effect), `violation` (a simulated run violated an invariant), `clock` (a
  * reading of a broker's clock, with the console's own time before and after it; only if brokers
- * read several clocks), `store` (what a chapter's remote store has, after an upload or a recovery).
+ * read several clocks), `store` (what a chapter's remote store has, after an upload or a recovery),
+ * `finding` (a finding or an application's incident began, or ended after `lastedMs`).
  */
 export type ConsoleEventKind =
   | BrokerEventKind
@@ -51,7 +52,8 @@ export type ConsoleEventKind =
   | "fault"
   | "violation"
   | "clock"
-  | "store";
+  | "store"
+  | "finding";
 
 /** Returns whether a broker rejected a write because too few replicas are in sync. */
 export function isNotEnoughReplicas({ kind, detail }: ConsoleEvent): boolean {

@@ -37,6 +37,9 @@ export type {
   TransactionReport,
   TransactionsReport,
 } from "../admin/reports.js";
+
+import type { ApplicationReport } from "../admin/applications/incident.js";
+
 export type { CopyList, ListedCopy, UndoProgress, UndoResult } from "../admin/undo-reports.js";
 
 export interface TopicThrottle {
@@ -175,6 +178,7 @@ export interface GroupStanding extends GroupLag {
 
 /** The lag of all groups, largest first. */
 export interface ClusterLag {
+  readonly applications: ApplicationReport;
   readonly groups: readonly GroupStanding[];
   /** Sentences about brokers whose groups are missing. */
   readonly unlisted: readonly string[];

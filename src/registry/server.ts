@@ -7,18 +7,26 @@ import { sleep, type Task, wait } from "../core/base/tasks.js";
 import { heapPart } from "../core/config/memory/budget.js";
 import type { ListenerConfig } from "../core/config/node-config.js";
 import { usesTls } from "../core/config/security/login-settings.js";
+import type { AuthorizedClient } from "../core/security/authorizer.js";
 import type { BrokerScope } from "../core/server/front/scope.js";
+import { route } from "./api/routes.js";
 import { BatchValidator } from "./batch-validator.js";
 import { Code, RegistryError, Unavailable } from "./errors.js";
 import type { IssuedSchemas } from "./issued-schemas.js";
 import { AUDITED_API, Logins } from "./logins.js";
 import { type Outcome, Registry } from "./registry.js";
+import { topicOf } from "./subject-names.js";
 
 const MEDIA_TYPE = "application/vnd.schemaregistry.v1+json";
 const ACCEPTED_TYPES = /^application\/(json|octet-stream|vnd\.schemaregistry(\.v1)?\+json)\s*(;|$)/i;
 const MAX_BODY_BYTES = 4 * 1024 * 1024;
 /** Memory that each unanswered request counts for at least. */
 const REQUEST_BYTES = 16 * 1024;
+const REGISTRATION = /^(\/contexts\/[^/]+)?\/subjects\/[^/]+\/versions\/?(\?|$)/;
+const FLAWS: Readonly<Record<number, string>> = {
+  [Code.incompatible]: "incompatible",
+  [Code.invalidSchema]: "invalid",
+};
 const START_POLL_MS = 25;
 const START_POLLS = 400;
 
@@ -93,13 +101,27 @@ export class RegistryServer {
     yield* this.waitForStart();
     const caller = yield* this.logins.identify(credentials);
     const body = method === "POST" || method === "PUT" ? yield* this.readBody(request, reserve) : "";
-    const outcome = yield* this.registry.handle({ method, url, body, rights: this.logins.rightsOf(caller) });
+    const outcome = yield* this.handleFor(caller, method, url, body);
     if (outcome.isChange)
       this.host.scope.services.audit?.change(
         { api: AUDITED_API, caller },
         { type: "schema", resource: url, detail: method, errorCode: 0 },
       );
     return outcome;
+  }
+
+  /** Counts the rejected registrations, because a producer whose serializer fails never reaches a broker. */
+  private *handleFor(caller: AuthorizedClient, method: string, url: string, body: string): Task<Outcome> {
+    try {
+      return yield* this.registry.handle({ method, url, body, rights: this.logins.rightsOf(caller) });
+    } catch (error) {
+      const flaw = error instanceof RegistryError && REGISTRATION.test(url) ? FLAWS[error.code] : undefined;
+      if (flaw !== undefined) {
+        const topic = topicOf(route(method, url).params.subject ?? "");
+        this.host.scope.services.clientFailures.onTopicFailure({ caller }, "schema-rejected", topic, flaw);
+      }
+      throw error;
+    }
   }
 
   /** Waits until the broker knows the cluster's users, ACLs and topics. */

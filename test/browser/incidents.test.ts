@@ -8,6 +8,7 @@ import { produceRecords } from "../../src/embedded/records.js";
 import { startCluster, untilInSync, withAdmin } from "../support/cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
 import { holdfast } from "../support/node-group.js";
+import { unlessAllVariants } from "../support/variants.js";
 import { navigate, Stage } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { checkEachLook, type Look } from "./looks.js";
@@ -85,7 +86,7 @@ test("a stuck group is on Overview, and comes before abandoned groups with its l
   const page = await stage.visit("overview");
   await checkAnswers(page, "Group billing is stuck", [
     /Partition 0 of orders is stuck: .* beyond offset 1/,
-    /can read every.*can write to every/,
+    /brokers are healthy/,
     /Open group billing/,
   ]);
   await page.getByRole("link", { name: "Open group billing" }).press("Enter");
@@ -173,6 +174,25 @@ test("with no broker, a new page shows the last known state and its age, and can
   await page.getByRole("button", { name: "Start 3 brokers" }).press("Enter");
   await expect(page.locator("h1")).toHaveText("The cluster is healthy");
   await untilInSync(stage.cluster, "orders");
+});
+
+test("with two silent brokers, records come from the third, and pages say so", {
+  skip: unlessAllVariants,
+}, async () => {
+  for (const id of [2, 3]) stage.cluster.broker(id).pause();
+  const page = await stage.visit("overview");
+  await checkAnswers(page, "Brokers 2 and 3 are down", [
+    /No controller/,
+    /Consumers cannot read\..*can read replicas/,
+    /Resume 2 brokers/,
+  ]);
+  await navigate(page, "topics?topic=orders");
+  await expect(page.locator("main")).toHaveText(/Newer records may exist.*poison/);
+  await checkEachLook(page, "read-from-replica", LOOKS);
+  await page.goto(`${stage.server.url}groups?group=abandoned`);
+  await expect(page.locator("main").getByRole("alert").first()).toBeVisible();
+  await checkEachLook(page, "group-without-coordinator", LOOKS);
+  for (const id of [2, 3]) stage.cluster.broker(id).resume();
 });
 
 test("a full disk is named with what still works, and how to free space", async (t) => {

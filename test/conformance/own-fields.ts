@@ -134,6 +134,17 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     decision: 70,
   },
   {
+    message: "DescribeCluster",
+    fields: ["Request.includeApplications", "Response.applications"],
+    purpose: "requests that keep failing, and groups that stand still",
+    decision: 103,
+  },
+  {
+    message: "DescribeCluster",
+    fields: ["Request.includeHttpPort", "Response.httpPort"],
+    purpose: "where the console finds a broker's events",
+  },
+  {
     message: "DescribeLogDirs",
     fields: [
       "Request.includeHealth",

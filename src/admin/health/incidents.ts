@@ -50,7 +50,7 @@ export function findIncidents(findings: readonly Finding[]): Incident[] {
 }
 
 /** A broker that dies while there is no controller is never fenced, but is just as absent. */
-function kindOf({ cause }: Finding): string {
+export function kindOf({ cause }: Finding): string {
   return ABSENCES.includes(cause) ? ABSENCES[0] : cause;
 }
 
@@ -119,4 +119,11 @@ export function describeIncident({ causes }: Incident): { headline: string; next
       .replace(/^./, (first) => first.toUpperCase()),
   );
   return { headline, next };
+}
+
+/** Returns a short text for any finding that names no topic. Without a headline, it is the alert's name in words. */
+export function headlineOf(finding: Finding): string {
+  if (Object.hasOwn(TEXTS, finding.cause)) return describeIncident({ causes: [finding], effects: [] }).headline;
+  const name = ruleOf(finding.cause)?.alert ?? finding.cause;
+  return name.replace(/\B[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 }

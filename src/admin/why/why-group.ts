@@ -161,7 +161,7 @@ export class GroupInquiry {
     const offsets =
       committed === null
         ? "the group has committed nothing there"
-        : `the committed offset, ${committed}, has not advanced in ${watchMs / 1000} s`;
+        : `the committed offset, ${committed}, has not advanced${watchMs === 0 ? "" : ` in ${watchMs / 1000} s`}`;
     // Without a committed offset inside the log, auto.offset.reset decides where a consumer starts.
     const isReset = committed === null || committed < this.log.start;
     const causes: Cause[] = isReset ? [...NO_PROGRESS, "skipped-by-latest"] : [...NO_PROGRESS];

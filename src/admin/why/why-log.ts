@@ -18,9 +18,9 @@ import type { Isolation } from "../records/isolation.js";
 import { EARLIEST, LATEST, listOffsets } from "../records/partition-offsets.js";
 import { fetchReplicaEndOffset } from "../topics/replica-state.js";
 import { describeTopics } from "../topics/topics.js";
-import { reportTransactions } from "../transaction-report.js";
+import { findTransactionAt } from "../transactions.js";
 import type { Cause } from "./why-causes.js";
-import type { Evidence, Finding, WhyQuestion } from "./why-report.js";
+import type { BlockingTransaction, Evidence, Finding, WhyQuestion } from "./why-report.js";
 
 const FETCH_BYTES = 1024 * 1024;
 const NO_BYTES = new Uint8Array(0);
@@ -98,28 +98,33 @@ export class LogInquiry {
   }
 
   /** Describes the open transaction that starts at `stable`. */
-  async describeOpenTransaction(): Promise<string> {
+  async describeOpenTransaction(): Promise<BlockingTransaction> {
     const { stable } = this;
-    const { topic, partition } = this.question;
+    const { topic, partition, mayRead = true } = this.question;
     this.evidence.add("ListOffsets", `consumers with read_committed read up to offset ${stable}`);
     let problem = "no transaction that this user may describe starts at that offset";
-    const report = await reportTransactions(this.admin).catch((error: unknown) => {
-      if (!(error instanceof Failure)) throw error;
-      problem = error.message.replace(/\.$/, "");
-      return null;
-    });
-    const first = report?.transactions.find(({ partitions }) =>
-      partitions.some((each) => each.topic === topic && each.partition === partition && each.startOffset === stable),
-    );
+    const found = mayRead
+      ? await findTransactionAt(this.admin, { topic, partition }, stable).catch((error: unknown) => {
+          if (!(error instanceof Failure)) throw error;
+          problem = error.message.replace(/\.$/, "");
+          return null;
+        })
+      : null;
     const waiting = `Consumers with read_committed wait at offset ${stable} until`;
-    if (first === undefined) {
+    if (found === null) {
       this.evidence.addUnavailable("DescribeTransactions", problem);
-      return `${waiting} a transaction ends.`;
+      return { message: `${waiting} a transaction ends.` };
     }
-    if (first.transactionalId === null)
-      return `${waiting} a hanging transaction of producer ${first.producerId} ends. \`holdfast transaction abort ${topic}:${partition}@${stable}\` ends it.`;
-    const limit = first.endsBy === null ? null : new Date(first.endsBy).toISOString();
-    return `${waiting} the transaction of ${first.transactionalId} ends.${limit === null ? "" : ` Its coordinator aborts it at ${limit} at the latest.`}`;
+    if (!("transactionalId" in found)) {
+      const command = `holdfast transaction abort ${topic}:${partition}@${stable}`;
+      return {
+        message: `${waiting} a hanging transaction of producer ${found.producerId} ends. \`${command}\` ends it.`,
+      };
+    }
+    const { transactionalId, state, startedAt, timeoutMs } = found;
+    const limit = state === "Ongoing" && startedAt !== null ? new Date(startedAt + timeoutMs).toISOString() : null;
+    const abort = limit === null ? "" : ` Its coordinator aborts it at ${limit} at the latest.`;
+    return { transactionalId, message: `${waiting} the transaction of ${transactionalId} ends.${abort}` };
   }
 
   /**
@@ -200,7 +205,8 @@ export class LogInquiry {
 
   /** Fetches from `offset`. Returns null if this user may not read the topic. */
   private async fetch(offset: number, isolation?: Isolation): Promise<FetchedPartition | null> {
-    const { topic, partition } = this.question;
+    const { topic, partition, mayRead = true } = this.question;
+    if (!mayRead) return null;
     const limits = { bytes: FETCH_BYTES, waitMs: 0, isolation };
     const [found] = await this.atLeader((link) =>
       fetchFrom(link, topic, [{ partition, offset, bytes: FETCH_BYTES }], limits),

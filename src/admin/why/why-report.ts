@@ -4,6 +4,8 @@ import type { Cause } from "./why-causes.js";
 export interface WhyQuestion extends TopicPartition {
   readonly offset: number;
   readonly group: string;
+  /** False if this user is known to lack Read on the topic. The requests that need it are then not sent. */
+  readonly mayRead?: boolean;
 }
 
 /** What the brokers show about a record that a consumer group has not received. */
@@ -48,6 +50,14 @@ export interface Finding {
   readonly message: string;
   /** Causes that fit the evidence; absent if `reason` is the cause. */
   readonly causes?: readonly Cause[];
+  readonly transaction?: BlockingTransaction;
+}
+
+/** The open transaction for which consumers with read_committed wait. */
+export interface BlockingTransaction {
+  /** Absent if the transaction hangs, or this user may not see it. */
+  readonly transactionalId?: string;
+  readonly message: string;
 }
 
 /** The evidence that the steps of `why` have collected. */

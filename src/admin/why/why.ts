@@ -1,4 +1,5 @@
 import type { Admin } from "../admin.js";
+import { failureIncidents, fetchApplicationReports } from "../applications/failed-requests.js";
 import type { RecordPorts } from "../client/client-runtime.js";
 import { CAUSES, type Cause } from "./why-causes.js";
 import { GroupInquiry } from "./why-group.js";
@@ -13,6 +14,17 @@ const WATCH_MS = 6_000;
 /** Time allowed for a new leader to take over, and the pause between attempts, in ms. */
 const FAILOVER_MS = 5_000;
 const RETRY_PAUSE_MS = 100;
+/** The findings that a rejected producer or consumer can explain. */
+const MAY_BE_FAILING: readonly Finding["reason"][] = [
+  "not-written",
+  "no-group",
+  "no-members",
+  "not-assigned",
+  "nothing-committed",
+  "rebalancing",
+  "stuck",
+];
+const MAX_FAILURES = 3;
 
 /**
  * Reports what the brokers show about a record that a consumer group has not received. Kafka's
@@ -30,7 +42,8 @@ export async function why(
   for (let deadline: number | null = null; ; await runtime.pause(RETRY_PAUSE_MS)) {
     const evidence = new Evidence();
     try {
-      return explanationOf(await investigate(admin, ports, question, evidence, watchMs), evidence);
+      const finding = await investigate(admin, ports, question, evidence, watchMs);
+      return explanationOf(await withFailures(admin, question, finding, evidence), evidence);
     } catch (error) {
       if (!(error instanceof LeaderFailure)) throw error;
       deadline ??= runtime.wallMs() + FAILOVER_MS;
@@ -39,7 +52,8 @@ export async function why(
   }
 }
 
-async function investigate(
+/** Examines the log and the group once. Throws a `LeaderFailure` if the leader does not serve the partition. */
+export async function investigate(
   admin: Admin,
   ports: RecordPorts,
   question: WhyQuestion,
@@ -60,7 +74,23 @@ async function investigate(
   if ((group.committed ?? 0) > log.stable || (group.committed ?? 0) > question.offset) return { ...inGroup, causes };
   causes.unshift("transaction-open");
   if (log.stable > question.offset) return { ...inGroup, causes };
-  return { reason: "transaction-open", message: `${await log.describeOpenTransaction()} ${inGroup.message}`, causes };
+  const transaction = await log.describeOpenTransaction();
+  return { reason: "transaction-open", message: `${transaction.message} ${inGroup.message}`, causes, transaction };
+}
+
+/** Adds the requests for this topic or group that keep failing, as `status` reports them. */
+async function withFailures(
+  admin: Admin,
+  { topic, group }: WhyQuestion,
+  finding: Finding,
+  evidence: Evidence,
+): Promise<Finding> {
+  if (!MAY_BE_FAILING.includes(finding.reason)) return finding;
+  const failures = failureIncidents((await fetchApplicationReports(admin)).values(), admin.runtime.wallMs())
+    .filter((each) => each.topic === topic || each.group === group)
+    .slice(0, MAX_FAILURES);
+  for (const { headline } of failures) evidence.add("DescribeCluster", headline);
+  return { ...finding, message: [finding, ...failures].map(({ message }) => message).join(" ") };
 }
 
 function explanationOf({ reason, message, causes = [] }: Finding, { found, unavailable }: Evidence): Explanation {

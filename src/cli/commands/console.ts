@@ -1,7 +1,9 @@
 import { resolve } from "node:path";
 import { Command, Option } from "commander";
+import { NotAcceptedFailure } from "../../admin/client/connection-advice.js";
 import { consoleRegistry } from "../../admin/registry/own-registry.js";
 import type { NamedCluster } from "../../console/server/serve.js";
+import { NoResponseFailure } from "../../runtime/failure.js";
 import { type AccessOptions, accessOptions, consoleAccess } from "../launch/console-access.js";
 import {
   addresses,
@@ -12,6 +14,7 @@ import {
   schemaRegistryOption,
   wholeNumber,
 } from "../options.js";
+import { note } from "../output/output.js";
 
 interface ConsoleCommandOptions extends ClusterChoice, AccessOptions {
   readonly port: number;
@@ -51,7 +54,7 @@ export function define(): Command {
     .addOption(connectOption())
     .option(
       "--http <host:port,…>",
-      "the brokers' http.listeners, which report events, so that the console can follow a record",
+      "the brokers' http.listeners, which report events (default: the brokers are asked)",
       addresses("--http"),
     )
     .addOption(
@@ -83,7 +86,7 @@ Examples:
     const clusters =
       options.clusters === undefined ? [await singleCluster(options)] : await loadClusters(options.clusters);
     const { host, port, readOnly = false } = options;
-    const served = clusters.map((each) => (readOnly ? { ...each, readOnly } : each));
+    const served = clusters.map((each) => ({ ...each, discoversEvents: true, ...(readOnly && { readOnly }) }));
     const server = await serveConsoleForClusters(served, host, port, access);
     output.print(`Console ${server.url}`);
     await new Promise<void>((stop) => {
@@ -93,7 +96,7 @@ Examples:
   });
 }
 
-/** Returns the cluster selected by the options. Throws a `Failure` if no broker responds. */
+/** Returns the cluster selected by the options. Throws a `Failure` if the brokers reject the console. */
 async function singleCluster(options: ConsoleCommandOptions): Promise<NamedCluster> {
   const [{ Admin }, { chosenAccess }, { brokerListeners }, { chosenRegistry }] = await Promise.all([
     import("../../admin/admin.js"),
@@ -102,7 +105,12 @@ async function singleCluster(options: ConsoleCommandOptions): Promise<NamedClust
     import("../which-registry.js"),
   ]);
   const { bootstrapServers, runtime } = await chosenAccess(options);
-  (await Admin.connect(bootstrapServers, undefined, undefined, runtime)).close();
+  try {
+    (await Admin.connect(bootstrapServers, undefined, undefined, runtime)).close();
+  } catch (error) {
+    if (!(error instanceof NoResponseFailure) || error instanceof NotAcceptedFailure) throw error;
+    note(`${error.message} The console keeps trying.\n${error.advice}`);
+  }
   const { connect, commandConfig: file } = options;
   const registry = await chosenRegistry(options, consoleRegistry);
   const schemaRegistry = registry && options.forwardLogin ? { ...registry, takesClusterLogin: true } : registry;

@@ -1,5 +1,7 @@
 import { Command } from "commander";
 import type { Admin } from "../../admin/admin.js";
+import { type ApplicationReport, blocksCommits } from "../../admin/applications/incident.js";
+import type { ClusterStatus } from "../../admin/reports.js";
 import type { ProcessReport } from "../../cluster/faults/faults.js";
 import { formatBytes } from "../../core/base/text.js";
 import { CAUSE_NAMES, durationText, ruleOf, unstartableNodes } from "../../core/server/health/findings.js";
@@ -51,14 +53,19 @@ export function define(): Command {
       );
     }
     if (options.clients) return printClients(options);
-    const [{ clusterStatus }, { connectToChosen }, { damageSections, printable }, { healthLines }, output] =
-      await Promise.all([
-        import("../../admin/status.js"),
-        import("../which-cluster.js"),
-        import("../output/damage-text.js"),
-        import("../output/health-text.js"),
-        import("../output/output.js"),
-      ]);
+    const [
+      { clusterStatus },
+      { connectToChosen },
+      { damageSections, printable },
+      { applicationLines, healthLines },
+      output,
+    ] = await Promise.all([
+      import("../../admin/status.js"),
+      import("../which-cluster.js"),
+      import("../output/damage-text.js"),
+      import("../output/health-text.js"),
+      import("../output/output.js"),
+    ]);
     const admin = await connectToChosen(options);
     try {
       const processes = await fetchProcessStates(admin);
@@ -71,7 +78,8 @@ export function define(): Command {
       );
       const isBlind = status.missingRights.length > 0 && !options.ignore.includes(MISSING_RIGHTS);
       if (options.check && (failing.length > 0 || isBlind)) process.exitCode = ExitCode.failure;
-      if (options.json) return output.printJson(status);
+      const applications = await checkApplications(admin, status);
+      if (options.json) return output.printJson({ ...status, applications });
       const curable = down.filter(({ broker }) => !unstartableNodes(status.findings).includes(broker));
       const notes = [
         ...(options.wait ? ["You can stop one node."] : []),
@@ -85,6 +93,8 @@ export function define(): Command {
         output.print(
           `The quorum and the brokers' own findings are not shown, because this user lacks ${right}. [${MISSING_RIGHTS}]`,
         );
+      for (const line of applicationLines(applications.incidents, admin.runtime.wallMs()))
+        output.print(printable(withCommandPrefix(line)));
       const controller = status.controller ?? (status.hasController ? "active" : "none");
       output.print(`\nCluster ${status.clusterId}, controller ${controller}\n`);
       output.print(
@@ -112,9 +122,21 @@ export function define(): Command {
       const kept = status.kept.map(({ broker, bytes }) => `${formatBytes(bytes)} on broker ${broker}`);
       if (kept.length > 0) output.print(withCommandPrefix(`\nKept for \`holdfast undo\`: ${kept.join(", ")}`));
       for (const section of damageSections(status)) output.print(`\n${section}`);
+      if (status.healthy && applications.unchecked.length > 0)
+        output.print(printable(applications.unchecked.join(" ")));
     } finally {
       admin.close();
     }
+  });
+}
+
+/** Whatever happens here must not change the exit code. */
+async function checkApplications(admin: Admin, status: ClusterStatus): Promise<ApplicationReport> {
+  if (blocksCommits(status)) return { incidents: [], unchecked: ["Applications are not checked during this outage."] };
+  const { reportApplications } = await import("../../admin/applications/applications.js");
+  return reportApplications(admin).catch((error: unknown) => {
+    if (!(error instanceof Failure)) throw error;
+    return { incidents: [], unchecked: [`Applications were not checked. ${error.message}`] };
   });
 }
 

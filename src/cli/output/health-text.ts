@@ -1,7 +1,10 @@
+import type { ApplicationIncident } from "../../admin/applications/incident.js";
 import { clientAbilities } from "../../admin/health/abilities.js";
 import { describeIncident, findIncidents } from "../../admin/health/incidents.js";
 import { beyondSummary, mergeBrokers } from "../../admin/health/summary.js";
 import type { ClusterStatus } from "../../admin/reports.js";
+import { counted } from "../../core/base/text.js";
+import { durationText } from "../../core/server/health/findings.js";
 
 /**
  * Returns the first lines of `status`: each cause with its effects, what clients can do, and the next steps.
@@ -30,4 +33,20 @@ export function healthLines(status: ClusterStatus, remedy: string | null, notes:
     ...notes,
     ...others.map(({ level, cause, message }) => `${message} [${level}: ${cause}]`),
   ];
+}
+
+const MAX_INCIDENTS = 10;
+
+/** Returns the lines of `status` about applications: whose traffic fails, since when, why, and what to do. */
+export function applicationLines(incidents: readonly ApplicationIncident[], nowMs: number): string[] {
+  const lines = incidents
+    .slice(0, MAX_INCIDENTS)
+    .flatMap(({ headline, since, cause, message, advice }) => [
+      "",
+      `${headline}. It began ${durationText(nowMs - since)} ago. [application: ${cause}]`,
+      `  ${message}`,
+      `  ${advice}`,
+    ]);
+  const more = incidents.length - MAX_INCIDENTS;
+  return more > 0 ? [...lines, "", `--json lists ${counted(more, "more incident")}.`] : lines;
 }

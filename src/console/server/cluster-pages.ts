@@ -29,6 +29,8 @@ export interface ClusterOptions {
   readonly connect?: URL | undefined;
   /** HTTP addresses at which the brokers publish events, if the cluster is remote. */
   readonly http?: readonly HttpAddress[];
+  /** Whether the console asks the brokers for these addresses, if there are none. */
+  readonly discoversEvents?: boolean;
   /** Runtime used to connect to the brokers of a remote cluster if they require a login. */
   readonly runtime?: ClientRuntime | undefined;
 }
@@ -75,12 +77,17 @@ export class ClusterPages {
       recorder: new HistoryRecorder(target),
       clusters,
     };
+    const startWatching = (): void => {
+      cluster.recorder.start();
+      feed.recordFindings();
+    };
     // Brokers within a test's process get no background requests until somebody opens the console,
     // because those requests would use up the faults that the test injects.
-    if ((target.local?.subscribe ?? null) === null) cluster.recorder.start();
+    if ((target.local?.subscribe ?? null) === null) startWatching();
     feed.startRecording();
+    if (options.discoversEvents) feed.discoverEvents();
     app.get("/api/status", (_context, next) => {
-      cluster.recorder.start();
+      startWatching();
       return next();
     });
     const overview = `${options.name ? `${CLUSTERS_PATH}/${options.name}` : ""}/overview`;

@@ -1,4 +1,6 @@
 import type { Admin } from "../../admin/admin.js";
+import { reportApplications } from "../../admin/applications/applications.js";
+import type { Suspect } from "../../admin/applications/stuck-groups.js";
 import {
   fetchGroupStates,
   type GroupProgress,
@@ -9,6 +11,7 @@ import {
 } from "../../admin/groups/group-lags.js";
 import { fetchNextUnread, type NextUnread, timeBehind } from "../../admin/groups/next-unread.js";
 import { nameOf } from "../../core/base/topic-partition.js";
+import { MIN_PATIENCE_MS, type OverduePartition } from "../../core/server/applications/group-watch.js";
 import { Failure } from "../../runtime/failure.js";
 import { LagHistory } from "../lag-history.js";
 import { MAX_GROUPS_PER_ROUND } from "../lag-rounds.js";
@@ -39,11 +42,19 @@ export class GroupStandings {
 
   async ofAll(admin: Admin): Promise<ClusterLag> {
     const { groups: listed, unlisted } = await listKnownGroups(admin);
-    const groups = await this.of(admin, groupsToMeasure(listed));
-    return { groups: groups.sort((a, b) => b.lag - a.lag), omitted: listed.length - groups.length, unlisted };
+    const suspects: Suspect[] = [];
+    const groups = await this.of(admin, groupsToMeasure(listed), suspects);
+    const applications = await reportApplications(admin, suspects);
+    return {
+      groups: groups.sort((a, b) => b.lag - a.lag),
+      omitted: listed.length - groups.length,
+      unlisted,
+      applications,
+    };
   }
 
-  async of(admin: Admin, wanted: readonly RequestedGroup[]): Promise<GroupStanding[]> {
+  /** Adds the stuck groups to `found`. */
+  async of(admin: Admin, wanted: readonly RequestedGroup[], found: Suspect[] = []): Promise<GroupStanding[]> {
     await admin.metadata([]);
     const states = await fetchGroupStates(admin, wanted);
     const groups = await measureProgress(admin, states, {});
@@ -56,7 +67,9 @@ export class GroupStandings {
       const next = this.nextOf(each);
       // A lag may consist of transaction markers, which only the log shows.
       const stuck = next === undefined ? null : this.whereStuck(each, states.get(each.group), next);
-      return { ...sumLags(each), behindMs: timeBehind(each.partitions, next, at), stuck };
+      if (stuck !== null)
+        found.push({ groupId: each.group, partitions: [{ ...stuck.place, mayRead: next?.problem === null }] });
+      return { ...sumLags(each), behindMs: timeBehind(each.partitions, next, at), stuck: stuck?.text ?? null };
     });
   }
 
@@ -82,14 +95,16 @@ export class GroupStandings {
     { group, partitions }: GroupProgress,
     state?: GroupState | Failure,
     next?: NextUnread,
-  ): string | null {
+  ): { text: string; place: OverduePartition } | null {
     if (state === undefined || state instanceof Failure) return null;
     const owned = new Set(state.members.flatMap((member) => member.partitions.map(nameOf)));
     for (const each of partitions.toSorted((a, b) => b.unread - a.unread)) {
       if (!owned.has(nameOf(each)) || next?.exhausted.has(nameOf(each))) continue;
       const reading = { ...each, lag: each.unread, owners: ["its consumer"], next: null };
       const rates = this.history.ratesIfOverdue(group, each);
-      if (classifyLag(reading, rates) === "stuck") return describeState("stuck", reading, rates, String);
+      if (rates === null || classifyLag(reading, rates) !== "stuck") continue;
+      const place = { ...each, waitedMs: rates.stuckMs, patienceMs: MIN_PATIENCE_MS };
+      return { text: describeState("stuck", reading, rates, String), place };
     }
     return null;
   }

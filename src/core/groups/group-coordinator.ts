@@ -397,6 +397,11 @@ export class GroupCoordinator implements Coordinator {
     return this.runtime.activeHosts();
   }
 
+  /** Returns a group's offsets in memory, by topic and partition. Some may not be replicated yet. */
+  committedOffsets(groupId: string): Iterable<[string, Iterable<[number, { readonly offset: number }]>]> {
+    return this.runtime.shard(this.partitionFor(groupId))?.offsets.committed.topicsOf(groupId) ?? [];
+  }
+
   /** Returns the member ids of each group that this broker coordinates. */
   memberIds(): Map<string, string[]> {
     const ids = new Map<string, string[]>();

@@ -22,6 +22,9 @@ export class MetadataDelta {
   featuresChanged = false;
   /** Ids of the ACLs that were added or removed. */
   readonly aclsChanged = new Set<Uuid>();
+  /** Keys of the quotas and SCRAM credentials that records have changed. A snapshot's changes are not listed. */
+  readonly quotasChanged = new Set<string>();
+  readonly credentialsChanged = new Set<string>();
 
   private readonly configEdits = new Map<string, Map<string, string | null>>();
   private metadataVersion: number;
@@ -119,9 +122,11 @@ export class MetadataDelta {
         break;
       case "UserScramCredentialRecord":
         this.scram = this.scram.set(`${record.value.mechanism}:${record.value.name}`, record.value);
+        this.credentialsChanged.add(`${record.value.mechanism}:${record.value.name}`);
         break;
       case "RemoveUserScramCredentialRecord":
         this.scram = this.scram.delete(`${record.value.mechanism}:${record.value.name}`);
+        this.credentialsChanged.add(`${record.value.mechanism}:${record.value.name}`);
         break;
       case "AccessControlEntryRecord":
         this.acls = this.acls.set(record.value.id, record.value);
@@ -238,6 +243,7 @@ export class MetadataDelta {
 
   private setQuota(record: ClientQuotaRecord): void {
     const key = clientQuotaKey(record.entity);
+    this.quotasChanged.add(key);
     const quotas = changedQuotas(this.clientQuotas.get(key), record);
     this.clientQuotas = quotas === null ? this.clientQuotas.delete(key) : this.clientQuotas.set(key, quotas);
   }

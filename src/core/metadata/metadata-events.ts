@@ -1,6 +1,7 @@
 import { isBackupReport } from "../base/backup-time.js";
 import type { EventFeed } from "../base/events.js";
 import type { Uuid } from "../base/uuid.js";
+import { aclText } from "./acls.js";
 import type { MetadataDelta } from "./delta.js";
 import { ConfigResource, type MetadataImage, type PartitionImage, parseConfigKey } from "./image.js";
 import type { MetadataPublisher } from "./loader.js";
@@ -15,8 +16,8 @@ export interface NodeIncarnation {
 }
 
 /**
- * Publishes committed metadata changes to the event feed: topics, leaders, ISRs, ELRs, moves, configs
- * and unfenced brokers. The controller publishes fenced brokers, because only it knows the cause.
+ * Publishes committed metadata changes to the event feed: topics, leaders, ISRs, ELRs, moves, configs,
+ * access and unfenced brokers. The controller publishes fenced brokers, because only it knows the cause.
  *
  * A node replays the whole log when it starts. It does not publish changes from before its own
  * registration, because other brokers have already published these changes, and publishing them
@@ -56,6 +57,34 @@ export class MetadataEvents implements MetadataPublisher {
       }
     }
     for (const key of delta.configsChanged) this.emitConfig(key, delta, image);
+    this.emitAccess(delta, image);
+  }
+
+  private emitAccess(
+    { aclsChanged, quotasChanged, credentialsChanged, image: before }: MetadataDelta,
+    image: MetadataImage,
+  ): void {
+    for (const id of aclsChanged) {
+      const acl = image.acls.get(id) ?? before.acls.get(id);
+      if (acl === undefined) continue;
+      const cause = `${image.acls.has(id) ? "created" : "deleted"}: ${aclText(acl)}`;
+      this.events.emit({ kind: "acl", cause, detail: { name: acl.principal } });
+    }
+    for (const key of quotasChanged) {
+      const quota = image.clientQuotas.get(key);
+      const entity = (quota ?? before.clientQuotas.get(key))?.entity;
+      if (entity === undefined) continue;
+      const name = entity.map(({ entityType, entityName }) => `${entityType} ${entityName ?? "(default)"}`).join(", ");
+      const cause =
+        quota === undefined ? "removed" : `set: ${Array.from(quota.quotas, (each) => each.join("=")).join(", ")}`;
+      this.events.emit({ kind: "quota", cause, detail: { name } });
+    }
+    for (const key of credentialsChanged) {
+      const credential = image.scram.get(key) ?? before.scram.get(key);
+      if (credential === undefined) continue;
+      const cause = `SCRAM-SHA-${256 * credential.mechanism} password ${image.scram.has(key) ? "set" : "deleted"}`;
+      this.events.emit({ kind: "user", cause, detail: { name: `User:${credential.name}` } });
+    }
   }
 
   private isRegistered({ cluster }: MetadataImage): boolean {

@@ -31,6 +31,8 @@ export const OWN_REQUEST_FIELDS = {
   listIdleGroups: struct("2+", { nullable: "2+", default: null, tag: 10_070 }).of(IDLE_FILTER),
   listIdleTransactions: struct("2+", { nullable: "2+", default: null, tag: 10_071 }).of(IDLE_FILTER),
   pruneTransactions: struct("2+", { nullable: "2+", default: null, tag: 10_072 }).of(IDLE_FILTER),
+  includeApplications: bool("2+", { tag: 10_090 }),
+  includeHttpPort: bool("2+", { tag: 10_091 }),
 };
 
 export const OWN_RESPONSE_FIELDS = {
@@ -104,6 +106,36 @@ export const OWN_RESPONSE_FIELDS = {
     isLoadingGroups: bool("2+"),
     /** The groups that would lose committed offsets, with the number of these. */
     groups: array("2+").of({ groupId: string("2+"), offsets: int32("2+") }),
+  }),
+  /** Port of `http.listeners`; 0 if there is no fixed one, or the client may not describe everything. */
+  httpPort: int32("2+", { tag: 10_091 }),
+  applications: struct("2+", { nullable: "2+", default: null, tag: 10_090 }).of({
+    /** See `ClientFailure`. What the caller may not see is "". */
+    failures: array("2+").of({
+      cause: string("2+"),
+      user: string("2+"),
+      host: string("2+"),
+      clientId: string("2+"),
+      resourceType: int16("2+"),
+      resource: string("2+"),
+      subject: string("2+"),
+      detail: string("2+"),
+      count: int64("2+"),
+      lastedMs: int64("2+"),
+    }),
+    /** The groups whose commits are overdue. */
+    groups: array("2+").of({
+      groupId: string("2+"),
+      partitions: array("2+").of({
+        topic: string("2+"),
+        partition: int32("2+"),
+        committed: int64("2+"),
+        waitedMs: int64("2+"),
+        patienceMs: int32("2+"),
+        mayRead: bool("2+"),
+      }),
+    }),
+    omitsGroups: bool("2+"),
   }),
   clients: struct("2+", { nullable: "2+", default: null, tag: 10_001 }).of({
     /** The fields after `user` are those of `ObservedSettings`. */

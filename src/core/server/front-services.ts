@@ -2,6 +2,8 @@ import type { ControllerChannel } from "../client/controller-channel.js";
 import { heapPart } from "../config/memory/budget.js";
 import type { NodeConfig } from "../config/node-config.js";
 import type { AuditSink, Ports } from "../ports/index.js";
+import { ClientFailures } from "./applications/client-failures.js";
+import { GroupWatch } from "./applications/group-watch.js";
 import { AuditLog } from "./audit/audit-log.js";
 import { ProducerIdPool } from "./broker/producer-id-pool.js";
 import { SchemaChecks } from "./broker/schema-checks.js";
@@ -30,6 +32,8 @@ export class FrontServices {
   readonly connectedSettings = new ConnectedSettings();
   readonly quotas: ClientQuotas;
   readonly telemetry: ClientTelemetry;
+  readonly clientFailures: ClientFailures;
+  readonly groupWatch: GroupWatch;
   readonly stopChecks: StopChecks;
   /** Rate-limited log for denied requests. */
   readonly denials: RateLimitedLogger;
@@ -51,6 +55,8 @@ export class FrontServices {
     this.encodedTopics = new EncodedTopics(heapPart("topicLists", config.memory));
     this.producerIds = producerIds;
     this.loggers = loggers;
+    this.clientFailures = new ClientFailures(ports.clock, config.number("holdfast.health.event.ms"));
+    this.groupWatch = new GroupWatch(ports.clock, config.number("holdfast.health.event.ms"));
     this.stopChecks = new StopChecks(ports, config, channel);
     this.quotas = new ClientQuotas(ports.clock, config);
     this.telemetry = new ClientTelemetry(ports, config);

@@ -186,6 +186,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
     processUsage,
     state,
     clients: services.connectedSettings,
+    applications: services,
   };
   const health = new NodeHealth(ports.clock, node, sources);
   const scope: ServerScope = {

@@ -5,7 +5,7 @@ import type { Exposition } from "./exposition.js";
 /** Adds the findings of the health model, on which the alerts are based. */
 export function exposeHealth({ health }: HoldfastNode, into: Exposition): void {
   if (health === null) return;
-  const findings = [...health.findings(), ...health.clusterFindings()];
+  const findings = [...health.findings(), ...health.clusterFindings(), ...health.applicationFindings()];
   into.family("holdfast_health", "gauge", "1 for each cause that this node reports, with the node at fault.");
   for (const cause of CAUSE_NAMES) {
     const { level, alert } = CAUSES[cause];

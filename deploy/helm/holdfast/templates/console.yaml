@@ -20,14 +20,7 @@ spec:
       containers:
         - name: console
           {{- include "holdfast.container" . | nindent 10 }}
-          command:
-            - bash
-            - -c
-            # The console would exit if no broker responded yet.
-            - |
-              until holdfast topic list > /dev/null; do sleep 5; done
-              exec holdfast console "$@"
-            - console
+          command: [holdfast, console]
           args:
             - --host=0.0.0.0
             - --port=9081

@@ -1,3 +1,4 @@
+import type { HttpAddress } from "../../../admin/client/broker-link.js";
 import type { ClientRuntime, ScheduledCall } from "../../../admin/client/client-runtime.js";
 import { type ClockReading, probeClock } from "../../../admin/clock-probe.js";
 import type { Rebalance } from "../../../admin/groups/group-rebalance-report.js";
@@ -10,7 +11,9 @@ import { EventHistory } from "../../event-history.js";
 import type { Target } from "../target.js";
 import { BrokerStream, type StreamedBroker } from "./broker-stream.js";
 import { CommittedChanges, dropOldest } from "./committed-changes.js";
+import { EventDiscovery } from "./event-discovery.js";
 import { EventOrder } from "./event-order.js";
+import { FindingWatch } from "./finding-watch.js";
 import { ProtocolWatch } from "./protocol-watch.js";
 
 export type ReportedEvent = Omit<ConsoleEvent, "seq" | "tNs"> & { readonly tNs?: number };
@@ -26,6 +29,7 @@ const MAX_STORED_CAUSES = 2000;
  * left, in ms. Afterwards it receives only changes, which cost the brokers nothing per record.
  */
 const TRAFFIC_LINGER_MS = 30_000;
+const POLLED_KINDS: readonly string[] = ["fenced", "unfenced", "topic", "move", "leader", "isr"];
 
 export interface Watcher {
   /** Topic whose record events the watcher needs; null if it needs none. */
@@ -66,6 +70,10 @@ export class ConsoleFeed {
   private lastSeq = 0;
   private idleTimer: ScheduledCall | null = null;
   private protocol: ProtocolWatch | null = null;
+  /** Period in which polling has reported changes, in ns. Brokers that are found later would repeat them. */
+  private polled: { readonly fromNs: number; readonly toNs: number } | null = null;
+  private discovery: EventDiscovery | null = null;
+  private findings: FindingWatch | null = null;
   private isOpen = false;
   private unsubscribe: (() => void) | null = null;
 
@@ -88,13 +96,46 @@ export class ConsoleFeed {
   /** "events" if the brokers publish events, "protocol" if the console polls them. */
   get source(): "events" | "protocol" {
     const { local, http } = this.target;
-    if (local === null) return http.length > 0 ? "events" : "protocol";
+    if (local === null) return http.length + this.streams.length > 0 ? "events" : "protocol";
     return local.subscribe !== null || local.brokers.some(({ plan }) => plan.httpPort !== null) ? "events" : "protocol";
   }
 
   /** Records changes from now on, beginning with those that the brokers have kept. */
   startRecording(): void {
     this.connect(true);
+  }
+
+  /** Records when findings begin and end, which takes requests in the background. */
+  recordFindings(): void {
+    this.findings ??= new FindingWatch(this.target, (event) => this.add(event));
+  }
+
+  /** Looks for the events of remote brokers, and stops polling once it has found them. */
+  discoverEvents(): void {
+    if (this.source === "protocol")
+      this.discovery ??= new EventDiscovery(this.target, (found) => this.addStream(found));
+  }
+
+  private addStream({ broker: id, ...address }: HttpAddress): void {
+    this.protocol?.close();
+    this.protocol = null;
+    const moved = this.streams.findIndex(({ broker }) => broker.id === id);
+    if (moved >= 0) this.streams.splice(moved, 1)[0].close();
+    const { fromNs = 0, toNs = 0 } = this.polled ?? {};
+    const emit = (event: ReportedEvent): void => {
+      const { kind, tNs = toNs } = event;
+      if (!POLLED_KINDS.includes(kind) || tNs < fromNs || tNs >= toNs) this.add(event);
+    };
+    const broker = { id, address, isUp: () => true, pid: () => null };
+    this.streams.push(new BrokerStream(broker, this.clockShifts, emit, { scope: this.scope, fromBeginning: true }));
+  }
+
+  private startPolling(): void {
+    const fromNs = this.runtime.monotonicNs();
+    this.protocol = new ProtocolWatch(this.target, (event) => {
+      this.polled = { fromNs, toNs: this.runtime.monotonicNs() };
+      this.add(event);
+    });
   }
 
   get newest(): number {
@@ -259,6 +300,8 @@ export class ConsoleFeed {
     this.order.flush();
     this.idleTimer?.cancel();
     this.protocol?.close();
+    this.discovery?.close();
+    this.findings?.close();
     this.unsubscribe?.();
     for (const stream of this.streams) stream.close();
     this.streams.length = 0;
@@ -276,7 +319,7 @@ export class ConsoleFeed {
     if (this.isOpen) return;
     this.isOpen = true;
     this.openSince = this.runtime.wallMs();
-    if (this.source === "protocol") this.protocol = new ProtocolWatch(this.target, (event) => this.add(event));
+    if (this.source === "protocol") this.startPolling();
     this.updatePolling();
     this.subscribe();
     // Brokers on this machine share this process's clock. For other brokers, measure the

@@ -41,6 +41,8 @@ export function rightsForEvent({ kind, topic, detail = {} }: ConsoleEvent): Righ
   if (typeof partitions === "string" && partitions !== "")
     for (const each of new Set(partitions.split(",").map(topicOf))) rights.push(onTopic("describe", each));
   if (kind === "config") rights.push(configRight(Number(type), String(name)));
+  // The reason for a rejection may quote the record.
+  if (kind === "finding" && name === "invalid-records") rights.push(onTopic("read", topic ?? null));
   const isPublic = kind === "gap" || kind === "fenced" || kind === "unfenced";
   return rights.length > 0 || isPublic ? rights : null;
 }

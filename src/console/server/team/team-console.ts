@@ -50,6 +50,8 @@ export class TeamConsole {
     for (const each of served) {
       const [feed, recorder] = [new ConsoleFeed(each.target), new HistoryRecorder(each.target)];
       feed.startRecording();
+      feed.recordFindings();
+      if (each.discoversEvents) feed.discoverEvents();
       recorder.start();
       this.sessions.set(each.name, new Sessions({ ...each, feed, recorder, clusters }, options));
     }

@@ -3,7 +3,8 @@ import { useMemo } from "react";
 import type { Point, Rates, Reading } from "../../shapes";
 import { formatDuration } from "../../units";
 import { explainLag, formatRate, type LagState, partitionName } from "../../why-lag";
-import { count, counted } from "../ui/parts";
+import { useClusterLag } from "../overview/lag";
+import { count, counted, withCode } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 import { TimeChart } from "../ui/time-chart";
 import { useDeliveries } from "./deliveries";
@@ -103,14 +104,18 @@ export function WhyLag({ group }: { group: WatchedGroup }) {
     return { answer: explainLag(partitions, trends.partitions, nameOf), lines: found };
   }, [at, partitions, members, trends]);
   const archived = useDeliveries(group).data?.archived ?? 0;
+  const isBroken = BROKEN.has(answer.kind);
+  const incidents = useClusterLag(isBroken).data?.applications.incidents ?? [];
+  // The offsets alone would blame the consumer.
+  const blocked = incidents.find((each) => isBroken && each.group === group.group && each.cause === "transaction-open");
   const isNotReady = group.state === "NotReady";
   return (
     <section className="card" aria-label="Why it lags">
       <header>
         <h2>Lag</h2>
       </header>
-      <p className={isNotReady || BROKEN.has(answer.kind) ? "why is-broken" : "why"} data-why={answer.kind}>
-        {isNotReady ? explainNotReady(group) : answer.text}
+      <p className={isNotReady || isBroken ? "why is-broken" : "why"} data-why={answer.kind}>
+        {isNotReady ? explainNotReady(group) : blocked === undefined ? answer.text : withCode(blocked.message)}
       </p>
       {archived === 0 ? null : (
         <p className="why is-broken" data-archived>

@@ -24,11 +24,12 @@ const COLUMNS: readonly Column<GroupStanding>[] = [
   { title: "Behind", isNumber: true, cell: (found) => <BehindFigure found={found} /> },
 ];
 
-export function useClusterLag(): UseQueryResult<ClusterLag> {
+export function useClusterLag(enabled = true): UseQueryResult<ClusterLag> {
   return useQuery({
     queryKey: ["cluster-lag"],
     queryFn: () => ask<ClusterLag>("/api/cluster-lag"),
     refetchInterval: 5000,
+    enabled,
   });
 }
 

@@ -1,16 +1,19 @@
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
+import type { ApplicationIncident } from "../../../admin/applications/incident";
 import { type Ability, clientAbilities } from "../../../admin/health/abilities";
 import { describeIncident, findIncidents, type Incident } from "../../../admin/health/incidents";
 import { mergeBrokers, OUTAGES } from "../../../admin/health/summary";
 import { isOutage } from "../../outage";
-import type { GroupStanding, HealthFinding, Process, Status } from "../../shapes";
+import type { HealthFinding, Process, Status } from "../../shapes";
 import { command } from "../ui/api";
 import { counted, ErrorNote, withCode } from "../ui/parts";
+import { formatTime } from "../ui/time";
 
 /** One thing that is wrong, as Overview tells it. */
 export interface Trouble {
+  readonly id: string;
   readonly headline: string;
   readonly cause: string;
   readonly effects: readonly string[];
@@ -18,20 +21,25 @@ export interface Trouble {
 }
 
 const MARKS = { yes: "✓", partly: "!", no: "✕" } as const;
+const BROKERS_WORK: readonly Ability[] = [
+  { works: "yes", text: "The brokers are healthy, and serve every partition." },
+];
 const NOTHING_WORKS: readonly Ability[] = [{ works: "no", text: "From here, clients can neither read nor write." }];
 
-/** Returns what is wrong with the cluster and its groups, the gravest first. */
-export function findTroubles(report: Status, groups: readonly GroupStanding[]): Trouble[] {
+/** Number of applications beside the three questions. The others follow in a list. */
+const MAX_APPLICATIONS = 2;
+
+/** Returns what is wrong with the cluster and its applications, the gravest first. */
+export function findTroubles(report: Status, applications: readonly ApplicationIncident[]): Trouble[] {
   if (report.status === null) return [silence(report)];
-  const stuck = groups.filter((each) => each.stuck !== null);
   const incidents = findIncidents(report.status.findings).map((each) => ofIncident(each, report));
-  // Without a controller, groups cannot commit, which is not their fault.
-  return stuck.length === 0 || !report.status.hasController ? incidents : [...incidents, ofStuck(stuck)];
+  return [...incidents, ...applications.slice(0, MAX_APPLICATIONS).map(ofApplication)];
 }
 
 function silence({ problem, processes }: Status): Trouble {
   const areStopped = processes.length > 0 && processes.every(({ state }) => state !== "running");
   return {
+    id: "silence",
     headline: areStopped ? "All brokers are down" : "No broker responds",
     cause: problem,
     effects: [],
@@ -49,6 +57,7 @@ function ofIncident(incident: Incident, { processes }: Status): Trouble {
       cause === "broker-missing" && processes.some(({ broker, state }) => broker === node && state !== "running"),
   );
   return {
+    id: causes[0].cause,
     headline,
     cause: mergeBrokers(causes).join(" "),
     // Partitions that merely lack a replica are not worth a line beside worse effects.
@@ -65,20 +74,54 @@ function shortEffect({ cause, message }: HealthFinding): string {
   return OUTAGES.includes(cause) ? message.replace(/(:|, because) .*/, ".") : message;
 }
 
-function ofStuck([{ group, stuck }, ...others]: readonly GroupStanding[]): Trouble {
+function ofApplication({ id, headline, message, since, advice, group, topic, cause }: ApplicationIncident): Trouble {
+  const link =
+    cause === "transaction-open" ? (
+      <Link to="/transactions">Open the transactions</Link>
+    ) : group !== undefined ? (
+      <Link to="/groups" search={{ group }}>
+        Open group {group}
+      </Link>
+    ) : topic !== undefined && cause !== "topic-missing" ? (
+      <Link to="/topics" search={{ topic, tab: cause === "denied" ? "access" : "configs" }}>
+        Open topic {topic}
+      </Link>
+    ) : null;
   return {
-    headline: others.length === 0 ? `Group ${group} is stuck` : `${others.length + 1} groups are stuck`,
-    cause: `Group ${group}${others.length === 0 ? " makes" : ` and ${counted(others.length, "other")} make`} no progress.`,
-    effects: [stuck ?? ""],
+    id,
+    headline,
+    cause: `${headline}.`,
+    effects: [`${message} Since ${formatTime(since)}.`],
     next: (
       <>
-        <Link to="/groups" search={{ group }}>
-          Open group {group}
-        </Link>{" "}
-        to see the record that it stops at, and read its consumer's log.
+        {withCode(advice)} {link}
       </>
     ),
   };
+}
+
+/** Lists the applications for which the three questions have no room. */
+export function MoreApplications({ applications }: { applications: readonly ApplicationIncident[] }) {
+  const more = applications.slice(MAX_APPLICATIONS).map(ofApplication);
+  if (more.length === 0) return null;
+  return (
+    <details className="affected">
+      <summary>{counted(more.length, "more incident")} of applications</summary>
+      <ul className="findings">
+        {more.map(({ id, cause, effects, next }) => (
+          <li key={id} className="note is-amber">
+            <strong>{cause}</strong> {withCode(effects.join(" "))} {next}
+          </li>
+        ))}
+      </ul>
+    </details>
+  );
+}
+
+function abilitiesOf({ status }: Status): readonly Ability[] {
+  if (status === null) return NOTHING_WORKS;
+  // Only applications are in trouble then, and they cannot do what the cluster could.
+  return status.healthy ? BROKERS_WORK : clientAbilities(status);
 }
 
 /** Answers the three questions of an incident. */
@@ -88,8 +131,8 @@ export function Situation({ report, troubles }: { report: Status; troubles: read
   return (
     <div className={isOutage(status) ? "situation is-outage" : "situation"}>
       <Answer question="What broke">
-        {troubles.map(({ cause, effects }) => (
-          <li key={cause}>
+        {troubles.map(({ id, cause, effects }) => (
+          <li key={id}>
             <strong>{withCode(cause)}</strong>
             {effects.map((effect) => (
               <p key={effect} className="effect">
@@ -100,7 +143,7 @@ export function Situation({ report, troubles }: { report: Status; troubles: read
         ))}
       </Answer>
       <Answer question="What clients can do">
-        {(status === null ? NOTHING_WORKS : clientAbilities(status)).map(({ works, text }) => (
+        {abilitiesOf(report).map(({ works, text }) => (
           <li key={text} data-works={works}>
             <b aria-hidden="true">{MARKS[works]}</b>
             <span>{withCode(text)}</span>
@@ -108,8 +151,8 @@ export function Situation({ report, troubles }: { report: Status; troubles: read
         ))}
       </Answer>
       <Answer question="What to do next">
-        {troubles.map(({ cause, next }) => (
-          <li key={cause}>{next}</li>
+        {troubles.map(({ id, next }) => (
+          <li key={id}>{next}</li>
         ))}
         {noFaults === null && stopped.length > 0 ? <StartBrokers stopped={stopped} /> : null}
       </Answer>

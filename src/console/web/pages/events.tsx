@@ -35,8 +35,8 @@ export function Page() {
           <h1>What changed, and why</h1>
           <p className="lede">
             {hello.source === "protocol"
-              ? "These brokers publish no events, so the console polls them, and may miss a change that lasts only seconds. Actions taken in this console are also listed."
-              : "Changes to leaders, in-sync replicas, brokers, topics and configs, moves and repairs, plus actions taken in this console. They are recorded whichever page is open."}
+              ? "These brokers publish no events that reach this console, so it polls them. It misses configs, ACLs and changes that last only seconds. Findings and actions taken here are also listed."
+              : "When findings began and ended, beside the changes to brokers, partitions, configs and access, and the actions taken in this console. They are recorded whichever page is open."}
           </p>
         </div>
         <div className="page-do">

@@ -1,4 +1,5 @@
 import { Link } from "@tanstack/react-router";
+import { blocksCommits } from "../../../admin/applications/incident";
 import { groupByTopic } from "../../partition-ranges";
 import type { Status } from "../../shapes";
 import { formatDuration } from "../../units";
@@ -7,7 +8,7 @@ import { Findings } from "../overview/findings";
 import { LargestLags, useClusterLag } from "../overview/lag";
 import { CordonBadge, PlannedWork } from "../overview/planned-work";
 import { CurrentRates, useThroughput } from "../overview/rates";
-import { findTroubles, Situation } from "../overview/situation";
+import { findTroubles, MoreApplications, Situation } from "../overview/situation";
 import { backend } from "../ui/backend";
 import { BrokerTag, count, counted, ErrorNote, LastKnownAge, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
@@ -36,7 +37,9 @@ export function Page() {
   }
   const { lastKnown, processes } = status.data;
   const found = status.data.status ?? lastKnown?.value ?? null;
-  const troubles = findTroubles(status.data, lags.data?.groups ?? []);
+  const isChecked = status.data.status !== null && !blocksCommits(status.data.status);
+  const { incidents = [], unchecked = [] } = (isChecked && lags.data?.applications) || {};
+  const troubles = findTroubles(status.data, incidents);
   const silent =
     found?.findings.flatMap(({ cause, node }) => (cause === "broker-unreachable" ? (node ?? []) : [])) ?? [];
   return (
@@ -45,11 +48,17 @@ export function Page() {
         <div>
           <p className="eyebrow">Overview</p>
           <h1>{status.isError ? "No response" : (troubles[0]?.headline ?? "The cluster is healthy")}</h1>
-          {troubles.length > 0 || status.isError ? null : <p className="lede">{found?.health}</p>}
+          {troubles.length > 0 || status.isError ? null : (
+            <p className="lede">
+              {found?.health}
+              {lags.isPending ? " Checking applications …" : ""}
+            </p>
+          )}
         </div>
       </header>
       <ErrorNote error={status.error} />
       {troubles.length === 0 ? null : <Situation report={status.data} troubles={troubles} />}
+      <MoreApplications applications={incidents} />
       {lastKnown === undefined ? null : (
         <p className="note is-amber">
           <LastKnownAge at={lastKnown.at + Date.now() - backend.now()} />
@@ -84,6 +93,7 @@ export function Page() {
             <p className="muted">Last complete backup: {formatDuration(found.backupAgeMs)} ago.</p>
           )}
           <Findings findings={found.findings.filter(({ level }) => level !== "problem")} />
+          {unchecked.length === 0 ? null : <p className="small muted">{unchecked.join(" ")}</p>}
           <PartitionProblems found={found} />
           <PlannedWork found={found} />
           <Damage found={found} />

@@ -62,6 +62,7 @@ export class FetchOffsetReset implements CallHandler<ListOffsets> {
       this.giveUp(result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
       return;
     }
+    const endBefore = log.appendEndOffset;
     if (this.leaderEndOffset < 0) {
       this.leaderEndOffset = result.offset;
       if (this.leaderEndOffset >= log.appendEndOffset) {
@@ -76,7 +77,7 @@ export class FetchOffsetReset implements CallHandler<ListOffsets> {
     } else if (result.offset > log.logStartOffset) {
       log.advanceStart(result.offset, "leader-start");
     }
-    this.fetcher.manager.onTruncated(partition, log);
+    if (log.appendEndOffset !== endBefore) this.fetcher.manager.onTruncated(partition, log);
     this.fetcher.onReset(this.fetchState);
   }
 

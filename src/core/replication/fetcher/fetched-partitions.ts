@@ -155,8 +155,10 @@ export class FetchedPartitions {
     assert(!fetchState.partition.isLeader, "a leader must not truncate its log");
     fetchState.errors = 0;
     fetchState.witnessOffset = -1;
+    const hasRecords = offset < log.appendEndOffset;
     log.truncateTo(offset, this.manager.uncleanElections.has(fetchState.partition) ? "unclean-election" : "diverged");
-    this.manager.onTruncated(fetchState.partition, log);
+    // A former leader that got no record drops only its epoch.
+    if (hasRecords) this.manager.onTruncated(fetchState.partition, log);
     if (hasUnwrittenData(log)) this.fetcher.startWriting(fetchState);
   }
 

@@ -38,7 +38,9 @@ export function callerText({ caller }: AuthorizedRequest): string {
   return `${principalText(caller.principal).slice(0, 1000)} at ${caller.host}`;
 }
 
-export function logDenial({ api, caller }: AuthorizedRequest, scope: ServerScope, rule: Rule, name: string): void {
+export function logDenial(request: AuthorizedRequest, scope: ServerScope, rule: Rule, name: string): void {
+  const { api, caller } = request;
+  scope.services.clientFailures.onDenied(request, rule, name);
   const needs = rule.rights.map((right) => right.name).join(" or ");
   scope.services.audit?.denial({ api, caller }, needs, name);
   scope.services.denials.info("A request was denied.", {

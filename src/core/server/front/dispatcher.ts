@@ -91,6 +91,7 @@ export class Dispatcher {
   private callOnBroker({ onBroker, coordinator }: Handler, request: Request): void {
     const scope = this.scopes.broker;
     assert(scope !== null && onBroker !== undefined, "only a broker handles requests on a broker's listener");
+    scope.services.groupWatch.onRequest(request, scope);
     if (coordinator !== undefined) {
       const handle = request.wrapCallback(() => {
         if (this.admit(request)) onBroker(request, scope);
@@ -144,6 +145,11 @@ export class Dispatcher {
       `version ${version}, from ${connection.remoteAddress}, client ${clientId}`,
     );
     request.abort("the request handler failed");
+  }
+
+  /** Called when a request is complete. `response` is null if it has none. */
+  onCompleted(request: Request, response: unknown): void {
+    this.scope.services.clientFailures.onResponse(request, response);
   }
 
   /** Reports a bug that affects one connection, which the caller must close. */

@@ -225,12 +225,14 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     if (!this.isOpen) return;
     const chunks = encodeOrFail(request, response, this);
     if (chunks === null) return;
+    this.front.dispatcher.onCompleted(request, response);
     this.mute(request.throttleMs);
     this.completeRequest(request, chunks);
   }
 
   finish(request: Request): void {
     if (!this.isOpen) return;
+    this.front.dispatcher.onCompleted(request, null);
     this.mute(request.throttleMs);
     this.completeRequest(request, NO_RESPONSE);
   }

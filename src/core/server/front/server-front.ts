@@ -351,6 +351,8 @@ export class ServerFront implements ConnectionFront, TimerTask {
     failure: string | null,
   ): void {
     this.metrics.authentications[failure === null ? "successful" : "failed"]++;
+    if (failure !== null)
+      this.scope.services.clientFailures.onLoginFailed("tls-failed", "", javaAddress(address), name, failure);
     this.scope.services.audit?.login({
       principal,
       address: javaAddress(address),

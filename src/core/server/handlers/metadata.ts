@@ -139,6 +139,7 @@ function describeTopics(
     } else if (denied.has(name)) {
       hidden.push(topicError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, name, ZERO_UUID));
     } else {
+      scope.services.clientFailures.onTopicFailure(request, "topic-missing", name);
       const isValid = topicNameError(name) === null;
       const error = isValid ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION;
       errors.push({ ...topicError(error, name, ZERO_UUID), topicAuthorizedOperations: operationsOf(name) });

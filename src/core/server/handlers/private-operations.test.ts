@@ -33,6 +33,8 @@ const CASES: Readonly<Record<string, Case>> = {
   listIdleTransactions: { rights: [["describe"]], answer: /"partitionCount"/ },
   pruneTransactions: { rights: [["alter"]], answer: /"partitionCount"/ },
   "undo list": { rights: [], answer: /"entries"/ },
+  includeApplications: { order: true, rights: [], answer: /"failures"/ },
+  includeHttpPort: { order: true, rights: [], answer: /"brokers":\[\]/ },
   "undo restore": {
     order: { id: "x", name: "copy", replaces: true },
     rights: [

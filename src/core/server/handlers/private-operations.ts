@@ -18,8 +18,10 @@ import type {
   PrivateResponse,
 } from "../front/private-call.js";
 import type { BrokerScope, ControllerScope, ServerScope } from "../front/scope.js";
+import { respondWithApplications } from "./applications.js";
 import { respondToBackup } from "./backup-state.js";
 import { respondWithClients } from "./connected-clients.js";
+import { respondWithHttpPort } from "./http-port.js";
 import { listIdleGroups, listIdleTransactions, pruneTransactions } from "./idle-state.js";
 import { respondWithRetention } from "./retention-preview.js";
 import {
@@ -123,6 +125,8 @@ export const PRIVATE_OPERATIONS: {
     { field: "copyKept", needs: RULES.kept, handle: copyKept },
     { field: "restorePositions", needs: RULES.kept, handle: asTask(restorePositions) },
     { field: "listKept", needs: RULES.kept, handle: asTask(listKept) },
+    { field: "includeApplications", needs: () => [], handle: respondWithApplications },
+    { field: "includeHttpPort", needs: () => [], handle: respondWithHttpPort },
     PROBE_DISKS,
   ],
   controller: [

@@ -151,6 +151,14 @@ class ProduceOperation extends AppendOperation {
   private respond(): void {
     const { request, scope } = this;
     if (scope.events.wantsTraffic) this.emitResults();
+    for (const part of this.allParts)
+      if (part.error !== ErrorCode.NONE)
+        scope.services.clientFailures.onError(
+          request,
+          part.error,
+          part.topic,
+          part.recordErrors[0]?.message ?? part.message ?? "",
+        );
     const { clientQuotas } = scope.image;
     request.throttle(scope.services.quotas.countProduced(request.size, request, clientQuotas));
     if (this.acks === 0) {

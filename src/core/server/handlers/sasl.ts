@@ -122,9 +122,18 @@ function recordLogin(
   const { authentications, reauthentications } = scope.services.metrics;
   (isRepeated ? reauthentications : authentications)[failure === null ? "successful" : "failed"]++;
   const { mechanism = null, user = "" } = connection.authentication.claim ?? {};
+  const address = javaAddress(connection.remoteAddress);
+  if (failure !== null && !isIssuer)
+    scope.services.clientFailures.onLoginFailed(
+      "login-failed",
+      user && `User:${user}`,
+      address,
+      connection.listener.name,
+      failure,
+    );
   scope.services.audit?.login({
     principal: user === "" ? null : userPrincipal(user),
-    address: javaAddress(connection.remoteAddress),
+    address,
     listener: connection.listener.name,
     mechanism: isIssuer ? ISSUER_CHECK.mechanism : mechanism,
     failure: isIssuer && failure !== null ? ISSUER_CHECK.failure : failure,

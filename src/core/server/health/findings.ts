@@ -69,6 +69,7 @@ const RULES = {
   "connections-abandoned": { level: "notice", alert: "ConnectionsAbandoned" },
   "responses-unread": { level: "notice", alert: "ResponsesUnread" },
   "members-timed-out": { level: "notice", alert: "MembersTimingOut" },
+  "application-failing": { level: "notice", alert: "ApplicationFailing" },
 } as const satisfies Record<string, CauseRule>;
 
 export type Cause = keyof typeof RULES;

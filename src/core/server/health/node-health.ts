@@ -8,6 +8,8 @@ import { setTimeouts, timeoutCosts } from "../../raft/liveness-times.js";
 import type { RaftNode } from "../../raft/raft-node.js";
 import type { LogManager } from "../../storage/log-manager.js";
 import { needsAttention } from "../../storage/retained/retained-copy.js";
+import type { FailureSeries } from "../applications/failure-series.js";
+import type { GroupWatch } from "../applications/group-watch.js";
 import type { BrokerService } from "../broker/broker-service.js";
 import type { DiskTrouble } from "../disks/disk-watch.js";
 import type { LinkWatch } from "../links/link-watch.js";
@@ -61,6 +63,7 @@ export interface HealthSources {
   readonly wrongAddresses: WrongAddresses;
   readonly tlsStores: TlsStores | null;
   readonly clients: { uses(): readonly ClientUse[] };
+  readonly applications: { readonly clientFailures: FailureSeries; readonly groupWatch: GroupWatch };
   /** Absent if the node has no process of its own. */
   readonly processUsage: (() => ProcessUsage) | undefined;
   readonly state: { findings(): Iterable<Finding> };
@@ -122,6 +125,14 @@ export class NodeHealth {
   backupAgeMs(): number | null {
     const { config, image } = this.node;
     return image && backupAgeMs(config, image, comparableTimeMs(this.clock));
+  }
+
+  /** Returns a notice for the metrics. `status` asks for the incidents themselves. */
+  applicationFindings(): Finding[] {
+    const { broker, applications } = this.sources;
+    const groups = broker === null ? [] : applications.groupWatch.overdue(broker);
+    const isFailing = applications.clientFailures.incidents().length > 0 || groups.some(({ isGrowing }) => isGrowing);
+    return isFailing ? [finding("application-failing", null, "The traffic of an application fails or waits.")] : [];
   }
 
   /** Returns the findings that keep this node from being ready. It touches no disk, which may hang. */

@@ -1,0 +1,128 @@
+// Confirms that records wait for groups whose commits are overdue, and asks `why` for the cause.
+
+import { counted } from "../../core/base/text.js";
+import { nameOf } from "../../core/base/topic-partition.js";
+import type { OverduePartition } from "../../core/server/applications/group-watch.js";
+import { Failure } from "../../runtime/failure.js";
+import type { Admin } from "../admin.js";
+import type { RecordPorts } from "../client/client-runtime.js";
+import { measureProgress, type PartitionLag } from "../groups/group-lags.js";
+import { fetchNextUnread } from "../groups/next-unread.js";
+import { investigate } from "../why/why.js";
+import { Evidence, type Finding } from "../why/why-report.js";
+import { type ApplicationIncident, type ApplicationReport, plain } from "./incident.js";
+
+/** Confirming a group costs a fetch from each leader, and explaining it about a dozen requests. */
+const MAX_CONFIRMED = 20;
+const MAX_EXPLAINED = 5;
+/** Largest lag that is taken for transaction markers if the records are not read. */
+const MARKER_LAG = 2;
+
+/** A group whose commits a coordinator or the console finds overdue. */
+export interface Suspect {
+  readonly groupId: string;
+  readonly partitions: readonly (OverduePartition & { readonly mayRead: boolean })[];
+}
+
+type Lagging = PartitionLag & Suspect["partitions"][number] & { readonly group: string };
+type Stuck = Lagging & { readonly offset: number };
+
+export async function findStuckGroups(admin: Admin, suspects: readonly Suspect[]): Promise<ApplicationReport> {
+  if (suspects.length === 0) return { incidents: [], unchecked: [] };
+  const nowMs = admin.runtime.wallMs();
+  const [lagging, ports] = await Promise.all([measure(admin, suspects), admin.runtime.recordPorts()]);
+  const confirmed = await Promise.all(
+    lagging.slice(0, MAX_CONFIRMED).map((each) => confirm(admin, ports, each, nowMs)),
+  );
+  const incidents = await Promise.all(
+    confirmed.flat().map(async (stuck, at) => {
+      const finding = at < MAX_EXPLAINED ? await explain(admin, ports, stuck) : null;
+      return finding !== null && NO_INCIDENT.includes(finding.reason) ? [] : describe(stuck, finding, nowMs);
+    }),
+  );
+  const more = lagging.slice(MAX_CONFIRMED).filter(([{ unread }]) => unread > MARKER_LAG).length;
+  return { incidents: incidents.flat(), unchecked: more === 0 ? [] : [`${counted(more, "more group")} may be stuck.`] };
+}
+
+/** Returns the lagging partitions of each group, with the largest lags first. */
+async function measure(admin: Admin, suspects: readonly Suspect[]): Promise<Lagging[][]> {
+  const states = new Map(suspects.map(({ groupId, partitions }) => [groupId, { committed: partitions, members: [] }]));
+  return (await measureProgress(admin, states, { withStarts: true }))
+    .map(({ group, partitions }) => {
+      const lags = new Map(partitions.map((each) => [nameOf(each), each]));
+      return (states.get(group)?.committed ?? [])
+        .map((each) => ({ ...each, ...(lags.get(nameOf(each)) as PartitionLag), group }))
+        .filter(({ unread, start, end }) => unread > 0 && start < end)
+        .sort((a, b) => b.unread - a.unread);
+    })
+    .filter((partitions) => partitions.length > 0)
+    .sort(([a], [b]) => b.unread - a.unread || a.group.localeCompare(b.group));
+}
+
+/** Returns the first of a group's partitions in which a record has waited too long, if there is one. */
+async function confirm(
+  admin: Admin,
+  ports: RecordPorts,
+  partitions: readonly Lagging[],
+  nowMs: number,
+): Promise<Stuck[]> {
+  const readable = partitions.filter(({ mayRead }) => mayRead);
+  const { records, exhausted } = await fetchNextUnread(admin, readable, ports, 0);
+  for (const each of partitions) {
+    const next = records.get(nameOf(each));
+    if (exhausted.has(nameOf(each)) || (!next && each.unread <= MARKER_LAG)) continue;
+    // The partition may have been idle for most of the time. A timestamp far in the future says nothing.
+    const waitedMs = Math.min(each.waitedMs, Math.abs(nowMs - (next?.timestamp ?? 0)));
+    if (waitedMs >= each.patienceMs)
+      return [{ ...each, waitedMs, offset: next?.offset ?? Math.max(each.committed, each.start) }];
+  }
+  return [];
+}
+
+/** Returns null if the brokers give no evidence, which leaves the group stuck for an unknown reason. */
+async function explain(admin: Admin, ports: RecordPorts, stuck: Stuck): Promise<Finding | null> {
+  try {
+    return await investigate(admin, ports, stuck, new Evidence(), 0);
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return null;
+  }
+}
+
+/** The group has moved on in the meantime, or the cluster is at fault. */
+const NO_INCIDENT: readonly Finding["reason"][] = ["already-read", "no-group", "no-topic", "no-leader"];
+
+const TEXTS: Partial<Record<Finding["reason"], readonly [state: string, advice: string]>> = {
+  "transaction-open": [
+    "waits for a transaction",
+    "Let the producer commit or abort, or restart it. `holdfast transaction list` shows the open transactions.",
+  ],
+  "no-members": ["has lost its consumers", "Start the consumers, and read in their logs why they stopped."],
+  rebalancing: [
+    "is stuck in a rebalance",
+    "Look for a member that keeps restarting, or exceeds `max.poll.interval.ms`.",
+  ],
+  "not-assigned": ["leaves a partition unread", "Check what the group's members subscribe to."],
+  "empty-batch": ["is stuck at an empty batch", "Move the group past that batch with `holdfast group reset`."],
+};
+
+function describe(stuck: Stuck, finding: Finding | null, nowMs: number): ApplicationIncident {
+  const { group, topic, partition, committed, offset, unread, waitedMs } = stuck;
+  const known = finding === null ? undefined : TEXTS[finding.reason];
+  const [state, advice] = known ?? [
+    "is stuck",
+    `Read the consumer's log. \`holdfast consume ${topic} --partition ${partition} --offset ${offset}\` begins with the record that it stops at.`,
+  ];
+  const commits = `group ${plain(group)} has committed nothing${committed < 0 ? "" : ` beyond offset ${committed}`}`;
+  const waiting = `about ${counted(unread)} ${unread === 1 ? "is" : "are"} waiting`;
+  const fact = `Partition ${partition} of ${topic} is stuck: ${commits}, and ${waiting}.`;
+  const { transactionalId, message = finding?.message } = finding?.transaction ?? {};
+  const isExplained = known !== undefined || finding?.causes?.includes("different-subscriptions") === true;
+  return {
+    ...{ id: `group ${group}`, group, topic, advice, since: Math.round(nowMs - waitedMs) },
+    cause: finding !== null && known !== undefined ? finding.reason : "stuck",
+    headline: `Group ${plain(group)} ${state}`,
+    message: isExplained ? `${message} ${fact}` : fact,
+    ...(transactionalId === undefined ? {} : { transactionalId }),
+  };
+}

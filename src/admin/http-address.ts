@@ -1,0 +1,15 @@
+import { Apis } from "../core/protocol/apis.js";
+import type { Admin } from "./admin.js";
+import type { HttpAddress } from "./client/broker-link.js";
+import { probeClock } from "./clock-probe.js";
+
+const TIMEOUT_MS = 3_000;
+const FIRST_VERSION = 2;
+
+/** Returns the broker's HTTP address, if it has one that leads to it from here. */
+export async function findHttpAddress(admin: Admin, broker: number, host: string): Promise<HttpAddress[]> {
+  const link = await admin.broker(broker);
+  if ((link.versionOf(Apis.DescribeCluster) ?? 0) < FIRST_VERSION) return [];
+  const { httpPort: port } = await link.call(Apis.DescribeCluster, { includeHttpPort: true }, TIMEOUT_MS);
+  return port > 0 && (await probeClock({ host, port }, 1))?.broker === broker ? [{ broker, host, port }] : [];
+}

@@ -1,0 +1,175 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { onCluster, onGroup, onTopic } from "../../src/admin/access/rights.js";
+import { Admin } from "../../src/admin/admin.js";
+import { reportApplications } from "../../src/admin/applications/applications.js";
+import { callCoordinator } from "../../src/admin/groups/groups.js";
+import { produceBatch } from "../../src/admin/records/produce-batch.js";
+import { clusterStatus } from "../../src/admin/status.js";
+import { why } from "../../src/admin/why/why.js";
+import type { ConsoleEvent } from "../../src/console/event.js";
+import { describeChange } from "../../src/console/event-text.js";
+import { brokerAddresses } from "../../src/console/server/target.js";
+import { rightsForEvent } from "../../src/console/server/team/event-rights.js";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { produceRecords } from "../../src/embedded/records.js";
+import { ScriptedConsumer } from "../support/scripted-consumer.js";
+import { SimulatedConsole } from "../support/simulated-console.js";
+import { deny, WITH_AUTHORIZER } from "../support/simulated-rights.js";
+
+/** Returns a cluster with a record in "orders", and an application's client. */
+async function start(replicas = 3): Promise<{ simulated: SimulatedConsole; app: Admin }> {
+  const simulated = await SimulatedConsole.start(WITH_AUTHORIZER, false);
+  await simulated.route("/api/topics", { name: "orders", partitions: 1, replicas });
+  await send(simulated);
+  const servers = brokerAddresses(simulated.cluster);
+  return { simulated, app: await simulated.admin(({ runtime }) => Admin.connect(servers, "app", undefined, runtime)) };
+}
+
+function send(simulated: SimulatedConsole, values = ["tea"]): Promise<unknown> {
+  return simulated.admin((admin) =>
+    produceRecords(
+      admin,
+      "orders",
+      values.map((value) => ({ value, timestamp: admin.runtime.wallMs() })),
+      { transaction: "commit" },
+    ),
+  );
+}
+
+async function headlines(simulated: SimulatedConsole): Promise<string[]> {
+  return (await simulated.admin(reportApplications)).incidents.map(({ headline }) => headline).sort();
+}
+
+async function keepTrying(simulated: SimulatedConsole, attempt: () => Promise<unknown>): Promise<void> {
+  for (let round = 0; round < 7; round++) {
+    await simulated.admin(attempt);
+    await simulated.pass(2000);
+  }
+}
+
+function events({ feed }: SimulatedConsole): ConsoleEvent[] {
+  const found: ConsoleEvent[] = [];
+  feed.watch(0, { topic: null, partition: 0, onEvent: (event) => found.push(event) })();
+  return found;
+}
+
+function story(simulated: SimulatedConsole, ...kinds: string[]): string[] {
+  return events(simulated)
+    .filter(({ kind }) => kinds.includes(kind))
+    .map((event) => describeChange(event).replace(/ after .*?:/, ":"));
+}
+
+for (const replicas of [3, 1]) {
+  test(`with ${replicas} of 3 replicas, stuck and crashed groups are incidents for those who may describe them`, async () => {
+    const { simulated, app } = await start(replicas);
+    for (const [group, protocol] of [
+      ["stuck", "classic"],
+      ["crashed", "consumer"],
+      ["batch", "classic"],
+    ] as const) {
+      const consumer = new ScriptedConsumer(app, protocol, group, "member");
+      await simulated.admin(async () => {
+        await consumer.join("orders");
+        await consumer.commit("orders", 1);
+        if (group === "batch") await consumer.close();
+      });
+    }
+    await simulated.pass(40_000);
+    assert.deepEqual(await headlines(simulated), [], "only a marker is waiting");
+    await send(simulated, ["a", "b", "c"]);
+    assert.deepEqual(await headlines(simulated), [], "the records have only just arrived");
+    await simulated.pass(20_000);
+    assert.deepEqual(await headlines(simulated), ["Group crashed has lost its consumers", "Group stuck is stuck"]);
+    simulated.feed.recordFindings();
+    await simulated.pass(6000);
+    const began = events(simulated).find(({ kind, detail }) => kind === "finding" && detail?.group === "stuck");
+    assert.deepEqual(began && rightsForEvent(began), [
+      onCluster("describe"),
+      onTopic("describe", "orders"),
+      onGroup("describe", "stuck"),
+    ]);
+    await deny(simulated, "describe", "group", "crashed");
+    await deny(simulated, "read", "topic", "orders");
+    assert.deepEqual(await headlines(simulated), ["Group stuck is stuck"]);
+    await deny(simulated, "describe", "topic", "orders");
+    assert.deepEqual(await headlines(simulated), []);
+  });
+}
+
+test("denied writes are one incident for all brokers, which why and Events tell, while the cluster stays healthy", async () => {
+  const { simulated, app } = await start();
+  const place = { topic: "orders", partition: 0 };
+  simulated.feed.recordFindings();
+  await deny(simulated, "write", "topic", "orders");
+  await keepTrying(simulated, () =>
+    Promise.all([1, 2].map(async (id) => produceBatch(await app.broker(id), place, new Uint8Array(0)))),
+  );
+  const { incidents } = await simulated.admin(reportApplications);
+  assert.match(
+    incidents.map(({ message }) => message).join(),
+    /^Client app lacks the right Write on topic orders\. Seen 14 times/,
+  );
+  const question = { ...place, offset: 9, group: "billing" };
+  const { message } = await simulated.admin(async (admin) => why(admin, await admin.runtime.recordPorts(), question));
+  assert.ok(message.includes(incidents[0].message), message);
+  assert.equal((await simulated.admin(clusterStatus)).healthy, true);
+  const configs = story(simulated, "config").length;
+  await simulated.route("/api/topics/orders/config", { key: "max.message.bytes", value: "500" });
+  await simulated.pass(25_000);
+  assert.deepEqual(story(simulated, "config").slice(configs), ["configs changed"]);
+  assert.deepEqual(
+    story(simulated, "acl", "finding").filter((row) => /denied|deny/.test(row)),
+    [
+      "created: deny User:* write topic orders from *",
+      "began: Client app is denied access",
+      "ended: Client app is denied access",
+    ],
+  );
+});
+
+test("a member that cannot join is an incident, but a person who keeps looking for a missing topic is not", async () => {
+  const { simulated, app } = await start();
+  const request = { groupId: "billing", sessionTimeoutMs: 1, protocolType: "consumer" };
+  const person = await simulated.admin(async (admin) => admin);
+  await keepTrying(simulated, async () => {
+    await person.metadata(["gone"]);
+    await callCoordinator(app, "billing", async (link) => ({
+      errorCode: 0,
+      result: await link.call(Apis.JoinGroup, request),
+    }));
+  });
+  assert.deepEqual(await headlines(simulated), ["Client app cannot join its group"]);
+});
+
+test("Events has the start and end of an outage, and each join once", async () => {
+  const { simulated } = await start();
+  simulated.feed.recordFindings();
+  const joins = story(simulated, "unfenced").length;
+  for (const id of [3, 2]) {
+    simulated.cluster.broker(id).pause();
+    await simulated.pass(20_000);
+  }
+  for (const id of [3, 2]) {
+    simulated.cluster.broker(id).resume();
+    await simulated.pass(40_000);
+  }
+  const about = (text: string): string[] => story(simulated, "finding").filter((row) => row.includes(text));
+  assert.deepEqual(about("no controller"), ["began: There is no controller", "ended: There is no controller"]);
+  assert.deepEqual(about("Broker 2 does"), ["began: Broker 2 does not respond", "ended: Broker 2 does not respond"]);
+  assert.doesNotMatch(JSON.stringify(events(simulated).filter(({ kind }) => kind === "finding")), /orders/);
+  assert.equal(story(simulated, "unfenced").length - joins, 2);
+});
+
+test("a log that has lost no record is not listed as truncated", async () => {
+  const { simulated } = await start();
+  for (let round = 0; round < 3; round++) {
+    const [{ partitions }] = (await simulated.admin((admin) => admin.metadata(["orders"]))).topics;
+    await simulated.pass(1000);
+    const resume = simulated.cluster.broker(partitions[0].leaderId).pause();
+    await simulated.pass(8000);
+    resume();
+    await simulated.pass(3000);
+  }
+  assert.deepEqual(story(simulated, "truncated"), []);
+});
