@@ -22,6 +22,7 @@ export const ENTRIES = {
 const LIB_ENTRIES = {
   ...ENTRIES,
   cli: "cli/main",
+  "cluster-host": "embedded/switching/cluster-host",
   "kafka-tools": "cli/kafka-tools/main",
   // The Helm chart's hook loads this one from the image, so its name must not change.
   certificates: "cluster/security/certificates",

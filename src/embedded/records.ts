@@ -284,7 +284,7 @@ export async function readRecords(
 }
 
 /** Converts a fetched record. Copies its bytes, because their buffer is reused. */
-export function topicRecord(fetched: ReadRecord, decoder?: RecordDecoder): TopicRecord {
+export function topicRecord(fetched: ReadRecord, decoder?: Pick<RecordDecoder, "decode">): TopicRecord {
   const { topic, partition, offset, timestamp } = fetched;
   const decoded = decoder?.decode(fetched) ?? {};
   const [key, value] = [fetched.key?.slice() ?? null, fetched.value?.slice() ?? null];

@@ -55,9 +55,9 @@ func Run(ctx context.Context, image string, options ...any) (*KafkaContainer, er
 	return &KafkaContainer{cluster, s.env["CLUSTER_ID"]}, nil
 }
 
-// RunContainer is like Run, without an image.
+// RunContainer is like Run, with the default image of Testcontainers.
 func RunContainer(ctx context.Context, options ...any) (*KafkaContainer, error) {
-	return Run(ctx, "", options...)
+	return Run(ctx, "confluentinc/confluent-local:7.5.0", options...)
 }
 
 // Brokers returns the broker's address.

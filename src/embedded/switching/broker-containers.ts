@@ -1,5 +1,7 @@
+import { resolve } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { Holdfast } from "../holdfast.js";
+import type { Holdfast } from "../holdfast.js";
+import { startHosted } from "./hosted-cluster.js";
 import { type Ignored, needsContainer, portOf, StandIn, StartedStandIn } from "./stand-in.js";
 
 /** The ports of Kafka in the containers that these classes replace. Both lead to the main listener. */
@@ -57,12 +59,12 @@ abstract class BrokerContainer extends StandIn {
   protected async startBroker(port: number, listeners: string): Promise<Holdfast> {
     const files = await Promise.all(
       this.#files.map(async ({ target, ...file }) =>
-        "source" in file ? { target, source: file.source } : { target, base64: await encode(file.content) },
+        "source" in file ? { target, source: resolve(file.source) } : { target, base64: await encode(file.content) },
       ),
     );
     const others = this.exposedPorts.filter(({ container }) => !PORTS.includes(container));
     const ports = [{ container: port, host: this.fixedPort(...PORTS) }, ...others];
-    const cluster = await Holdfast.start({
+    const cluster = await startHosted({
       brokers: 1,
       kafkaConfig: { KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS: "1", KAFKA_LISTENERS: listeners, ...this.environment },
       container: { image: this.image, ports, files, users: this.users },

@@ -26,6 +26,11 @@ export abstract class StandIn {
   readonly withTmpFs: Ignored<this> = () => this;
   readonly withExtraHosts: Ignored<this> = () => this;
   readonly withAutoRemove: Ignored<this> = () => this;
+  readonly withAutoCleanup: Ignored<this> = () => this;
+  readonly withDefaultLogDriver: Ignored<this> = () => this;
+  readonly withPrivilegedMode: Ignored<this> = () => this;
+  readonly withSharedMemorySize: Ignored<this> = () => this;
+  readonly withUlimits: Ignored<this> = () => this;
   readonly withResourcesQuota: Ignored<this> = () => this;
 
   readonly withCommand: Ignored<this> = needsContainer("withCommand");
@@ -82,6 +87,11 @@ export abstract class StartedStandIn implements AsyncDisposable {
   readonly exec: Ignored<never> = needsContainer("exec");
   readonly logs: Ignored<never> = needsContainer("logs");
   readonly getId: Ignored<never> = needsContainer("getId");
+  readonly commit: Ignored<never> = needsContainer("commit");
+  readonly copyArchiveFromContainer: Ignored<never> = needsContainer("copyArchiveFromContainer");
+  readonly copyArchiveToContainer: Ignored<never> = needsContainer("copyArchiveToContainer");
+  readonly copyDirectoriesToContainer: Ignored<never> = needsContainer("copyDirectoriesToContainer");
+  readonly getNetworkId: Ignored<never> = needsContainer("getNetworkId");
   readonly getNetworkNames: Ignored<never> = needsContainer("getNetworkNames");
   readonly copyFilesToContainer: Ignored<never> = needsContainer("copyFilesToContainer");
   readonly copyContentToContainer: Ignored<never> = needsContainer("copyContentToContainer");
@@ -98,6 +108,14 @@ export abstract class StartedStandIn implements AsyncDisposable {
   /** Returns a name for logs and for a registry's variables, which Docker does not know. */
   getName(): string {
     return `/holdfast-${this.getFirstMappedPort()}`;
+  }
+
+  getHostname(): string {
+    return this.getHost();
+  }
+
+  getLabels(): Record<string, string> {
+    return {};
   }
 
   getIpAddress(_network: string): string {
@@ -119,8 +137,9 @@ export abstract class StartedStandIn implements AsyncDisposable {
 
   abstract restart(options?: object): Promise<void>;
 
-  stop(_options?: object): Promise<void> {
-    return this[Symbol.asyncDispose]();
+  /** The result has the type of a stopped container, and still fits where a `Promise<void>` is expected. */
+  stop(_options?: object): Promise<Pick<StartedStandIn, "getId" | "copyArchiveFromContainer">> & Promise<void> {
+    return this[Symbol.asyncDispose]().then(() => this) as Promise<never>;
   }
 
   abstract [Symbol.asyncDispose](): Promise<void>;

@@ -1,17 +1,20 @@
 import assert from "node:assert/strict";
+import { execFile, execFileSync } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { promisify } from "node:util";
 import kafkajs, { type KafkaConfig } from "kafkajs";
 import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
+import { imageDefaults } from "../../src/embedded/switching/kafka-defaults.js";
 import {
   GenericContainer,
   KafkaContainer,
   Network,
   RedpandaContainer,
 } from "../../src/embedded/switching/testcontainers.js";
-import { Holdfast } from "../../src/index.js";
+import { Holdfast, HoldfastError } from "../../src/index.js";
 import { consume } from "../support/embedded-cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
 
@@ -37,6 +40,73 @@ test("KafkaContainer is one broker with the container's variables", async (conte
   ]);
   assert.deepEqual(container.cluster.warnings, []);
   assert.throws(() => container.exec(["ls"]), /exec\(\) needs a container.*Use `cluster`/);
+});
+
+test("the container's cluster has the whole API, and answers while the test is blocked", async (context) => {
+  const container = await new KafkaContainer().start();
+  context.after(() => container.stop());
+  const { cluster } = container;
+  const stopEvents = new AbortController();
+  const events = cluster.events({ signal: stopEvents.signal });
+  await cluster.createTopic("orders");
+  for await (const _ of events) stopEvents.abort();
+  assert.ok(cluster instanceof Holdfast);
+  assert.equal(await cluster.leader("orders"), cluster.broker(1));
+  assert.throws(
+    () => cluster.broker(2),
+    (error) => error instanceof HoldfastError && error.code === "UNKNOWN_BROKER",
+  );
+
+  const found = cluster.waitFor("record", { topic: "orders", where: (record) => record.headerText("a") === "b" });
+  execFileSync(process.execPath, ["-e", "fetch(process.argv[1])", `${cluster.registryUrl}/config`], {
+    timeout: 60_000,
+  });
+  const hold = await cluster.hold({
+    api: "Produce",
+    where: ({ records }) => cluster.now() > 0 && records[0].text() === "7",
+  });
+  const producer = kafkaJs(cluster.bootstrapServers).producer();
+  context.after(() => producer.disconnect());
+  await producer.connect();
+  const sent = producer.send({ topic: "orders", messages: [{ value: "7", headers: { a: "b" } }] });
+  const request = await hold.next();
+  await Promise.all([request.release(), sent]);
+  assert.deepEqual([request.state, (await found).json()], ["released", 7]);
+  const own = new RangeError("own");
+  await assert.rejects(cluster.waitFor("record", { topic: "orders", where: () => Promise.reject(own) }), own);
+
+  assert.match((await cluster.namespace("own")).topic("orders"), /^own.*orders$/);
+  await cluster.advance({ days: 2 });
+  assert.ok(cluster.now() > Date.now() + 86_400_000);
+  await container.stop();
+  assert.equal(cluster.broker(1).isUp, false);
+});
+
+test("a process ends without stop(), and its broker with it", async () => {
+  const module = new URL("../../src/embedded/switching/testcontainers.js", import.meta.url);
+  const program = `const { KafkaContainer } = await import("${module}");
+    console.log((await new KafkaContainer().start()).cluster.bootstrapServers);`;
+  // The broker's process shares the standard error, so this waits for its end too.
+  const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
+  await assert.rejects(Holdfast.connect(stdout.trim()), HoldfastError);
+});
+
+test("only images of Kafka 4 limit timestamps", () => {
+  const older = [
+    "confluentinc/cp-kafka:7.6.0",
+    "host:5000/bitnami/kafka:3",
+    "wurstmeister/kafka:2.13-2.8.1",
+    "strimzi/kafka:latest-kafka-3.9.0",
+  ];
+  const newer = [
+    "confluentinc/cp-server:8.0.0",
+    "apache/kafka@sha256:12",
+    "strimzi/kafka:0.47.0-kafka-4.0.0",
+    "holdfast:0.1.0",
+    "",
+  ];
+  const isUnlimited = (image: string): boolean => imageDefaults(image, false).has("log.message.timestamp.after.max.ms");
+  assert.deepEqual([...older, ...newer].filter(isUnlimited), older);
 });
 
 test("a config with a login does not silently become an open broker", async () => {
