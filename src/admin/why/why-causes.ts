@@ -39,3 +39,7 @@ export const CAUSES = {
 } as const;
 
 export type Cause = keyof typeof CAUSES;
+
+export function possibleReasonsText(possible: readonly { readonly description: string }[]): string {
+  return `Possible reasons: ${possible.map(({ description }) => description).join("; ")}.`;
+}

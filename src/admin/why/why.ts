@@ -1,7 +1,7 @@
 import type { Admin } from "../admin.js";
 import { failureIncidents, fetchApplicationReports } from "../applications/failed-requests.js";
 import type { RecordPorts } from "../client/client-runtime.js";
-import { CAUSES, type Cause } from "./why-causes.js";
+import { CAUSES, type Cause, possibleReasonsText } from "./why-causes.js";
 import { GroupInquiry } from "./why-group.js";
 import { LeaderFailure, LogInquiry } from "./why-log.js";
 import { Evidence, type Explanation, type Finding, type WhyQuestion } from "./why-report.js";
@@ -97,9 +97,7 @@ function explanationOf({ reason, message, causes = [] }: Finding, { found, unava
   const possible = causes.map((cause) => ({ cause, description: CAUSES[cause] }));
   const sentences = [
     message,
-    ...(possible.length === 0
-      ? []
-      : [`Possible reasons: ${possible.map(({ description }) => description).join("; ")}.`]),
+    ...(possible.length === 0 ? [] : [possibleReasonsText(possible)]),
     ...unavailable.map(({ request, problem }) => `No evidence from ${request}: ${problem}.`),
   ];
   return { reason, message: sentences.join(" "), possible, evidence: found, unavailable };

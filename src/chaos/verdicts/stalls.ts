@@ -1,3 +1,4 @@
+import { possibleReasonsText } from "../../admin/why/why-causes.js";
 import type { Settled } from "../trial/settle.js";
 import { MAX_EXITS, type Trial } from "../trial/trial.js";
 import type { Remedy } from "./advice.js";
@@ -34,7 +35,8 @@ export async function explainStall(
   const group = traffic.subscriptions.get(waiting?.topic ?? "") ?? traffic.settings.groupId;
   if (group === "" || waiting === undefined) return stall(because, remedy);
   const { topic, partition, offset } = waiting;
-  const { reason, message } = await stage.client.why({ topic, partition, offset, group });
+  const { reason, message, possible } = await stage.client.why({ topic, partition, offset, group });
   if (reason === "no-leader") return { doubt: `The cluster was unhealthy. ${message}` };
-  return stall(`${because} ${message.replace(/ Possible reasons: .*/s, "")}`, remedy);
+  const [certain] = message.split(` ${possibleReasonsText(possible)}`);
+  return stall(`${because} ${certain}`, remedy);
 }

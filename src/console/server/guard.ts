@@ -67,26 +67,31 @@ export function isCanonicalLoopbackHost(host: string): boolean {
  */
 export function guard({ host, token, publicUrl, isSecure }: GuardOptions): MiddlewareHandler {
   return async (context, next) => {
+    // People see these responses instead of a page, so they are plain text.
+    const refuse = (status: 401 | 403 | 415, code: string, text: string): Response =>
+      context.text(`${text}\n`, status, { "Holdfast-Error-Code": code });
     const authority = context.req.header("host") ?? "";
     if (
       isCanonicalLoopbackHost(host) &&
       authority !== publicUrl?.host &&
       !CANONICAL_LOOPBACK_HOSTS.has(authority.replace(/:\d+$/, ""))
     )
-      return context.text(
-        "The console accepts only requests to localhost, 127.0.0.1 or [::1]. Behind a proxy, start it with --public-url.\n",
+      return refuse(
         403,
+        "WRONG_HOST",
+        "The console accepts only requests to localhost, 127.0.0.1 or [::1]. Behind a proxy, start it with --public-url.",
       );
     const origin = context.req.header("origin");
     if (origin !== undefined && ![`http://${authority}`, `https://${authority}`, publicUrl?.origin].includes(origin))
-      return context.text(
-        "Requests from other sites are rejected. Behind a proxy, start the console with --public-url.\n",
+      return refuse(
         403,
+        "CROSS_SITE",
+        "Requests from other sites are rejected. Behind a proxy, start the console with --public-url.",
       );
     const site = context.req.header("sec-fetch-site");
     const isNavigation = context.req.header("sec-fetch-mode") === "navigate" && context.req.method === "GET";
     if ((site === "cross-site" || site === "same-site") && !isNavigation)
-      return context.text("Requests from other sites are rejected.\n", 403);
+      return refuse(403, "CROSS_SITE", "Requests from other sites are rejected.");
     if (token !== null) {
       if (context.req.path === "/login" && matchesToken(context.req.query("token"), token)) {
         // Cookies ignore the port, so each console of a host needs its own name.
@@ -96,11 +101,15 @@ export function guard({ host, token, publicUrl, isSecure }: GuardOptions): Middl
       }
       const offered = offeredTokens(context.req.header("authorization"), context.req.header("cookie"));
       if (!offered.some((each) => matchesToken(each, token)))
-        return context.text("A token is required: open the address that the console printed at startup.\n", 401);
+        return refuse(
+          401,
+          "TOKEN_REQUIRED",
+          "A token is required: open the address that the console printed at startup.",
+        );
     }
     const needsJson = context.req.method === "POST" && context.req.path !== SIGN_IN_PATH;
     if (needsJson && !(context.req.header("content-type") ?? "").startsWith("application/json"))
-      return context.text("The request's Content-Type must be application/json.\n", 415);
+      return refuse(415, "INVALID_REQUEST", "The request's Content-Type must be application/json.");
     context.header("Content-Security-Policy", THREAD_FILE.test(context.req.path) ? THREAD_POLICY : POLICY);
     context.header("X-Content-Type-Options", "nosniff");
     context.header("Referrer-Policy", "no-referrer");

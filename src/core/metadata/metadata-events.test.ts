@@ -14,7 +14,7 @@ function createWatchedCluster(): { c: TestCluster; seen: string[] } {
   events.subscribe({
     onEvent: ({ kind, topic, partition, leader, isr, peer, cause, detail }: BrokerEvent) =>
       seen.push(
-        `${[kind, topic, partition, leader, isr?.join("/"), peer, detail?.elr]
+        `${[kind, topic, partition, leader, isr?.join("/"), peer, detail?.elr, detail?.minInsync]
           .filter((x) => x !== undefined)
           .join(" ")}: ${cause}`,
       ),
@@ -86,7 +86,7 @@ test("events report lagging followers and unclean elections", () => {
   kill(c, 1);
   c.send(43, 2, { electionType: 1, topicPartitions: [{ topic: "t", partitions: [0] }], timeoutMs: 1000 });
   assert.deepEqual(seen, [
-    "config t: min.insync.replicas was set to 1",
+    "config t 1: min.insync.replicas was set to 1",
     "isr t 0 1 1: broker 2 fell behind",
     "fenced 1: its process is dead",
     "leader t 0 -1 : broker 1 was fenced, and no other replica is eligible",

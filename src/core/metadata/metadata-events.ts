@@ -109,7 +109,9 @@ export class MetadataEvents implements MetadataPublisher {
     for (const each of before.keys()) if (!after.has(each)) changes.push(`${each} was reset`);
     if (changes.length === 0) return;
     const topic = isTopic ? { topic: name } : {};
-    this.events.emit({ kind: "config", ...topic, cause: changes.join(", "), detail: { type, name } });
+    const minInsync = isTopic ? after.get("min.insync.replicas") : undefined;
+    const detail = { type, name, ...(minInsync !== undefined && { minInsync: Number(minInsync) }) };
+    this.events.emit({ kind: "config", ...topic, cause: changes.join(", "), detail });
   }
 
   private emitPartition(

@@ -244,7 +244,7 @@ test("a record's path shows its validation between the request and the append", 
 
 test("with too few in-sync replicas, step 2 turns from amber to red when the producer gives up", () => {
   const driver = new StoryDriver();
-  driver.emit(1, "config", { partition: undefined, cause: "min.insync.replicas was set to 2", detail: { type: 2 } });
+  driver.emit(1, "config", { partition: undefined, cause: "any words", detail: { type: 2, minInsync: 2 } });
   assert.equal(driver.story.minInsync, 2);
   driver.run();
   const rejection = { cause: "too few replicas", detail: { client: "me", error: "NOT_ENOUGH_REPLICAS" } };

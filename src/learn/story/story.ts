@@ -355,9 +355,8 @@ export class Story {
     this.progress.updateTracker(1);
   }
 
-  private onConfig({ cause = "" }: ConsoleEvent): void {
-    const found = /min\.insync\.replicas was set to (\d+)/.exec(cause);
-    if (found !== null) this.minInsync = Number(found[1]);
+  private onConfig({ detail }: ConsoleEvent): void {
+    if (typeof detail?.minInsync === "number") this.minInsync = detail.minInsync;
   }
 
   private onCopied(event: ConsoleEvent, lane: Lane): void {
