@@ -97,7 +97,7 @@ function formatAlerts(results: readonly Result[]): string {
 
 /** Returns the line that `.ci/full` records. */
 function formatSoak(figures: SoakFigures, { records, transactions }: Result): string {
-  const { minutes, rounds, peakMegabytes, expiredRecords, backups, interruptedBackups } = figures;
+  const { minutes, rounds, peakMegabytes, expiredRecords, backups, interruptedBackups, moments } = figures;
   const parts = [
     `${rounds} rounds of faults in ${minutes} minutes`,
     `${records} records in the history`,
@@ -105,6 +105,7 @@ function formatSoak(figures: SoakFigures, { records, transactions }: Result): st
     `${expiredRecords} records expired`,
     ...(peakMegabytes > 0 ? [`at most ${peakMegabytes} MB per broker`] : []),
     ...(backups > 0 ? [`${backups} backups complete and ${interruptedBackups} interrupted`] : []),
+    ...(moments > 0 ? [`a promotion and ${moments} earlier moments checked`] : []),
   ];
   return `Soak: ${parts.join(", ")}`;
 }

@@ -1,5 +1,6 @@
 import { registryStartCost } from "../startup.js";
 import type { Rows } from "./row.js";
+import { STANDBY } from "./standby.js";
 
 /** Backups, tiers, the registry, the event feed and the simulator. */
 export const FEATURES: Rows = {
@@ -18,6 +19,7 @@ export const FEATURES: Rows = {
       };
     },
   },
+  ...STANDBY,
   tiered: {
     isOnDemand: true,
     figures: {

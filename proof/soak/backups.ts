@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { DEFAULT_OPTIONS, LocalCluster } from "../../src/cluster/local-cluster.js";
@@ -51,14 +51,18 @@ export class Backups {
   }
 
   private create(): Promise<Outcome> {
-    const { site, cluster } = this.bed;
-    const settings = join(cluster.plan.directory, "admin.properties");
-    writeFileSync(settings, formatProperties(site.adminSettings), { mode: 0o600 });
-    const access = ["--bootstrap-server", site.adminServers, "--command-config", settings];
+    const access = accessOptions(this.bed);
     return startMain(["backup", "create", this.folder, "--keep", String(KEPT_BACKUPS), ...access]).ended;
   }
 }
 
-function requireSuccess(command: string, { code, stdout, stderr }: Outcome): void {
+/** Returns the options with which a command logs in as the administrator. */
+export function accessOptions({ site, cluster }: Testbed): string[] {
+  const settings = join(cluster.plan.directory, "admin.properties");
+  if (!existsSync(settings)) writeFileSync(settings, formatProperties(site.adminSettings), { mode: 0o600 });
+  return ["--bootstrap-server", site.adminServers, "--command-config", settings];
+}
+
+export function requireSuccess(command: string, { code, stdout, stderr }: Outcome): void {
   if (code !== 0) throw new Error(`backup ${command} exited with code ${code}:\n${stdout}${stderr}`);
 }

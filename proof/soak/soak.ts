@@ -12,6 +12,7 @@ import { BROKER_IDS, type Testbed } from "../testbed.js";
 import { Backups } from "./backups.js";
 import { ExpiringTopic } from "./expiring-topic.js";
 import { findLeaks, peakMegabytes, type Sample, sampleProcess } from "./resources.js";
+import { StandbySite } from "./standby-site.js";
 
 /** The broker that is never a victim, so that it shows leaks. */
 export const SPARED = 1;
@@ -19,9 +20,10 @@ export const SPARED = 1;
 const DAMAGED = 3;
 const INTACT = 2;
 const MEMORY_LIMIT_MEGABYTES = 384;
-/** Shares of the soak's duration: the calm after each round, and the retention of the expiring topic. */
+/** Shares of the soak's duration: the calm after each round, the retention of the expiring topic, a backup's base. */
 const CALM_SHARE = 1 / 120;
 const RETENTION_SHARE = 1 / 12;
+const BASE_SHARE = 1 / 6;
 
 export interface SoakFigures {
   minutes: number;
@@ -31,6 +33,8 @@ export interface SoakFigures {
   expiredRecords: number;
   backups: number;
   interruptedBackups: number;
+  /** Number of moments that were checked after the promotion; 0 without one. */
+  moments: number;
 }
 
 /** Returns whether a scenario is the upgrade, or else spares one broker and works on plain logs of any size. */
@@ -58,6 +62,7 @@ export class Soak implements Experiment {
     expiredRecords: 0,
     backups: 0,
     interruptedBackups: 0,
+    moments: 0,
   };
   private readonly scenarios: readonly Scenario[];
   private readonly hasUpgrade: boolean;
@@ -66,6 +71,7 @@ export class Soak implements Experiment {
   private readonly onProgress: (text: string) => void;
   /** Null with Apache Kafka. */
   private backups: Backups | null = null;
+  private standby: StandbySite | null = null;
 
   constructor(scenarios: readonly Scenario[], minutes: number, seed: number, onProgress: (text: string) => void) {
     this.scenarios = scenarios.filter((scenario) => !isUpgrade(scenario));
@@ -104,6 +110,7 @@ export class Soak implements Experiment {
       const knownProblems = bed.problems.length;
       await expiring.write();
       await Promise.all([this.injectAndCalm(bed, faults), this.backups?.attempt()]);
+      await this.standby?.killOne();
       figures.minutes = Math.floor(minute());
       figures.rounds++;
       figures.expiredRecords = await expiring.countExpired();
@@ -111,6 +118,9 @@ export class Soak implements Experiment {
       for (const problem of bed.problems.slice(knownProblems)) this.onProgress(`  ${problem}`);
     };
     if (this.hasUpgrade) await runRound({ name: ROLLING_UPGRADE.name, faults: [ROLLING_UPGRADE] });
+    if (this.backups !== null)
+      this.standby = new StandbySite(bed, random.fork(), Math.ceil(this.shareMs(BASE_SHARE) / 1000));
+    await this.standby?.follow();
     const order = random.shuffle([...this.scenarios]);
     for (let round = 0; order.length > 0 && (round === 0 || minute() < this.minutes); round++)
       await runRound(order[round % order.length]);
@@ -123,6 +133,7 @@ export class Soak implements Experiment {
     if (this.backups === null) return;
     await this.backups.restoreLast();
     Object.assign(this.figures, { backups: this.backups.made, interruptedBackups: this.backups.failed });
+    this.figures.moments = (await this.standby?.promote()) ?? 0;
   }
 
   /** Runs a scenario, waits until all its signs have ended, and then requires that no alert fires. */

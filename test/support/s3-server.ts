@@ -33,7 +33,7 @@ export async function startS3Server(): Promise<S3Server> {
   const args = [
     ...["server", "-s3", `-s3.config=${join(directory, "s3.json")}`, `-dir=${directory}`],
     ...["-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3.ip.bind=127.0.0.1", "-s3.port.iceberg=0"],
-    ...["-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=100", "-volume.minFreeSpace=0"],
+    ...["-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=400", "-volume.minFreeSpace=0"],
     ...["s3", "filer"].map((part) => `-${part}.localSocket=${join(directory, `${part}.sock`)}`),
     ...["s3", "master", "volume", "filer"].flatMap((part, index) => [
       `-${part}.port=${ports[index]}`,

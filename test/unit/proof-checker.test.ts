@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AnomalyKind } from "../../proof/checker/anomaly.js";
 import { check } from "../../proof/checker/check.js";
+import { checkMoment } from "../../proof/checker/moment.js";
 import type { History, Step } from "../../proof/history.js";
 
 const partition = "t-0";
@@ -136,4 +137,24 @@ test("the proof's checker rejects a history that it cannot judge", () => {
   assert.throws(() => check(history([a, a], "a")), /sent twice/);
   assert.throws(() => check(history([a[1]], "a")), /not sent/);
   assert.throws(() => check(history([confirmed(1)], "")), /did not try/);
+});
+
+test("a restored moment may lack only what was promised after it, and has nothing from later", () => {
+  const kindsAt = (takenAt: number, steps: (Step | Step[])[], logs: string, offset?: number): string => {
+    const {
+      events,
+      offsets,
+      logs: [original, { records }],
+    } = history(steps, logs, offset);
+    return checkMoment(events, original.records, { takenAt, records, offsets })
+      .map(({ kind }) => kind)
+      .join();
+  };
+  assert.equal(kindsAt(2, [a, b], "ab|a"), "");
+  assert.equal(kindsAt(4, [a, b], "ab|a"), "lost-record");
+  assert.equal(kindsAt(2, [a, b], "ab|a.b"), "diverged-replica");
+  assert.equal(kindsAt(-60_000, [a], "a|a"), "phantom-record");
+  assert.equal(kindsAt(0, [aInFirst, bInFirst, committed(1)], "ab|a"), "torn-transaction");
+  assert.equal(kindsAt(2, [stored(1), stored(2)], "|", 1), "");
+  assert.equal(kindsAt(4, [stored(1), stored(2)], "|", 1), "wrong-offset");
 });

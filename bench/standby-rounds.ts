@@ -1,0 +1,58 @@
+import { join } from "node:path";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { Cutter } from "../src/admin/backup/cut.js";
+import { recordPorts } from "../src/admin/client/record-ports.js";
+import { RecordSender } from "../src/admin/records/record-sender.js";
+import { createBackup } from "../src/backup/create.js";
+import { DirectoryStore } from "../src/backup/directory-store.js";
+import { Repository } from "../src/backup/repository.js";
+import { filePorts, restrict } from "../src/backup/restore.js";
+import { RoundWriter } from "../src/backup/rounds/round-writer.js";
+import { Timeline } from "../src/backup/rounds/timeline.js";
+import { Standby } from "../src/backup/standby/standby.js";
+import { makeTopic, withAdmin } from "../test/support/cluster.js";
+import { onCluster } from "./instruments.js";
+
+const ROUNDS = 10_000;
+const WINDOW = 500;
+
+/** Writes and follows 10,000 rounds of one record without a pause or a second base, and compares the last with the first. */
+export function roundGrowth(): Promise<{ timeRatio: number; heapGrowthMb: number }> {
+  setFlagsFromString("--expose-gc");
+  const collectGarbage = runInNewContext("globalThis.gc") as () => void;
+  return onCluster("holdfast", { brokers: 1 }, (cluster) =>
+    withAdmin(cluster, async (admin) => {
+      const sender = new RecordSender(admin, await makeTopic(cluster, "busy:3:1"), await recordPorts(), 0);
+      await sender.open();
+      const [place, directory] = ["backup", "standby"].map((name) => join(cluster.plan.directory, name));
+      const [store, source] = [new DirectoryStore(place), new Cutter(admin)];
+      const base = await createBackup(admin, store, { source, isBase: true });
+      const timeline = await Timeline.read(await Repository.open(store));
+      const { rounds } = timeline;
+      const writer = await RoundWriter.resume(
+        { admin, source, intervalMs: 0, persist: (work) => work(), warn: console.error },
+        timeline,
+      );
+      await writer.adopt({ ...base, fromRound: 1 });
+      const layout = { nodeId: 1, savedId: 1, logDirs: [directory], metadataLogDir: directory };
+      const standby = await Standby.open({ ports: filePorts(), layout, isBroker: true, rounds, restrict });
+      const costUpTo = async (last: number): Promise<{ us: number; heapMb: number }> => {
+        const before = process.cpuUsage();
+        while (writer.next <= last) {
+          await sender.send([{ key: null, value: Buffer.alloc(100) }]);
+          await writer.write(false);
+          await standby.advance(await rounds.read(writer.next - 1));
+        }
+        const { user, system } = process.cpuUsage(before);
+        collectGarbage();
+        return { us: user + system, heapMb: process.memoryUsage().heapUsed / 2 ** 20 };
+      };
+      await costUpTo(9);
+      const first = await costUpTo(9 + WINDOW);
+      await costUpTo(ROUNDS - WINDOW);
+      const last = await costUpTo(ROUNDS);
+      return { timeRatio: last.us / first.us, heapGrowthMb: last.heapMb - first.heapMb };
+    }),
+  );
+}
