@@ -152,6 +152,7 @@ test("a wrong value is refused by name", () => {
     [{ skipChecks: ["all"] }, /skipChecks.*availability/],
     [{ seed: { acls: [{ user: "shop" }] } }, /shop, who must be in auth.users/],
     [{ backup: { enabled: true } }, /either backup.url or backup.existingClaim/],
+    [{ restore: { id: 1, at: "2026-01-31T12:00:00Z", existingClaim: "backups" } }, /restore.id or restore.at/],
     [{ restore: { existingClaim: "backups" } }, /needs restore.id/],
     [{ restore: { id: 1, url: "s3://backups" } }, /needs s3.existingSecret/],
   ];
@@ -244,4 +245,15 @@ test("the values in the team's guide give a valid broker, and an Ingress to a co
   assert.deepEqual([host, http.paths[0].backend.service.name], ["kafka.example.com", "a-holdfast-console"]);
   const own = render({ console: { enabled: true, tlsSecret: "web", oidc: null, ingress: null, extraArgs: null } });
   assert.match(JSON.stringify(own["Deployment/a-holdfast-console"]), /--tls-cert=.*"secretName":"web"/);
+});
+
+test("a continuous backup replaces the nightly one, and is off while a moment is restored", () => {
+  const backup = { enabled: true, continuous: true, existingClaim: "backups" };
+  const running = render({ backup });
+  const { strategy, template } = running["Deployment/a-holdfast-backup"].spec;
+  assert.equal(template.spec.containers[0].command.join(" "), "holdfast backup run /backup --every=5s --keep-for=2d");
+  assert.deepEqual([strategy.type, running["CronJob/a-holdfast-backup"]], ["Recreate", undefined]);
+  const restoring = render({ backup, restore: { at: "2026-01-31T12:00:00.250Z", existingClaim: "backups" } });
+  assert.match(JSON.stringify(podOf(restoring)), /"--at=2026-01-31T12:00:00.250Z"/);
+  assert.equal(restoring["Deployment/a-holdfast-backup"], undefined);
 });

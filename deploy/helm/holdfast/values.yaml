@@ -135,6 +135,10 @@ backup:
   enabled: false
   schedule: "0 3 * * *"
   keep: 7
+  # Backs up all the time. `every` and `keepFor` then replace `schedule` and `keep`.
+  continuous: false
+  every: 5s
+  keepFor: 2d
   # Either s3://BUCKET/PREFIX or a PersistentVolumeClaim.
   url: ""
   existingClaim: ""
@@ -143,6 +147,8 @@ backup:
 restore:
   # The backup's number.
   id: 0
+  # Or a time that `holdfast backup list` shows, such as "2026-01-31T12:00:00.250Z".
+  at: ""
   # Either s3://BUCKET/PREFIX or a PersistentVolumeClaim that all pods can mount at once.
   url: ""
   existingClaim: ""

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Starts the node of this pod, or with RESTORE_ID only fills its volume.
+# Starts the node of this pod, or with RESTORE_CHOICE only fills its volume.
 set -euo pipefail
 config=/etc/holdfast/config
 run=/run/holdfast
@@ -33,8 +33,8 @@ rm -f "$HOLDFAST_READY_FILE"
 node "$config/seed.mjs" > "$run/seed.json"
 
 # A pod that both restored and served would restore again on a replaced volume, and two restores must never meet.
-if [ -n "${RESTORE_ID-}" ]; then
-  holdfast backup restore "$RESTORE_FROM" --id "$RESTORE_ID" --config "$config/server.properties"
+if [ -n "${RESTORE_CHOICE-}" ]; then
+  holdfast backup restore "$RESTORE_FROM" "$RESTORE_CHOICE" --config "$config/server.properties"
   touch "$HOLDFAST_READY_FILE"
   trap 'exit 0' TERM
   sleep infinity &

@@ -108,8 +108,8 @@ spec:
         {{- if .Values.externalAccess.enabled }}
         - { name: EXTERNAL_ADDRESSES, value: {{ join " " .Values.externalAccess.addresses | quote }} }
         {{- end }}
-        {{- if .Values.restore.id }}
-        - { name: RESTORE_ID, value: {{ int .Values.restore.id | quote }} }
+        {{- if or .Values.restore.id .Values.restore.at }}
+        - { name: RESTORE_CHOICE, value: {{ empty .Values.restore.at | ternary (print "--id=" (int .Values.restore.id)) (print "--at=" .Values.restore.at) | quote }} }
         - { name: RESTORE_FROM, value: {{ .Values.restore.url | default "/backup" | quote }} }
         {{- end }}
         {{- if or .Values.tieredStorage.enabled .Values.restore.url }}
@@ -136,7 +136,7 @@ spec:
         periodSeconds: 3
         timeoutSeconds: 5
         failureThreshold: 28800
-      {{- if not .Values.restore.id }}
+      {{- if not (or .Values.restore.id .Values.restore.at) }}
       readinessProbe:
         httpGet: { path: /caught-up, port: http }
         periodSeconds: 3

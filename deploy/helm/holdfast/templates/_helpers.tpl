@@ -57,7 +57,7 @@ labels:
 
 {{/* Pods in different modes cannot form a cluster. */}}
 {{- define "holdfast.mode" -}}
-{{ if .Values.restore.id }}restore{{ else }}{{ include "holdfast.protocol" . }}{{ end }}
+{{ if or .Values.restore.id .Values.restore.at }}restore{{ else }}{{ include "holdfast.protocol" . }}{{ end }}
 {{- end }}
 
 {{- define "holdfast.authSecret" -}}

@@ -1,4 +1,4 @@
-{{- if and .Values.console.enabled (not .Values.restore.id) }}
+{{- if and .Values.console.enabled (not (or .Values.restore.id .Values.restore.at)) }}
 {{- $selector := include "holdfast.selector" (list . "console") }}
 {{- $console := .Values.console }}
 {{- $oidc := $console.oidc | default dict }}

@@ -63,8 +63,8 @@
   {{- fail "backup.enabled needs either backup.url or backup.existingClaim." }}
 {{- end }}
 {{- with .restore }}
-  {{- if and (or .id .url .existingClaim) (or (not .id) (eq (empty .url) (empty .existingClaim))) }}
-    {{- fail "A restore needs restore.id, and either restore.url or restore.existingClaim." }}
+  {{- if and (or .id .at .url .existingClaim) (or (eq (empty .id) (empty .at)) (eq (empty .url) (empty .existingClaim))) }}
+    {{- fail "A restore needs restore.id or restore.at, and either restore.url or restore.existingClaim." }}
   {{- end }}
 {{- end }}
 {{- end }}
