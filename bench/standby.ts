@@ -85,7 +85,7 @@ export async function siteLoss(bulkBytes: number): Promise<Record<StandbyFigure,
     );
     cleanUps.push(() => run.child.kill("SIGKILL"));
     const rounds = momentsOf(run);
-    await run.lines(4);
+    await until("the rounds have caught up", PATIENCE_MS, async () => rounds.length > 3);
     const [firstRound, startMs] = [rounds.length, Date.now()];
     Object.assign(writing.counts, { requests: 0, bytes: 0 });
     const addedCommitMs = (await commitTime(main, PHASE_MS)) - commitMs;

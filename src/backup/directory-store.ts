@@ -17,6 +17,8 @@ const NETWORK_NAMESPACE = "/proc/self/ns/net";
 
 /** Keeps backups in a directory. Only the owner can read them, because they hold records and credentials. */
 export class DirectoryStore extends ObjectBackups<DirectoryObjects> {
+  private hasSeenStamp = false;
+
   constructor(path: string) {
     // Instead of each write, a rotation verifies the objects that replace those which it removes.
     super(new DirectoryObjects(resolve(path), { verifiesWrites: false, mayBeShared: false }));
@@ -69,6 +71,15 @@ export class DirectoryStore extends ObjectBackups<DirectoryObjects> {
       throw error;
     }
     return release;
+  }
+
+  /** A mount point without its volume would seem to have no new rounds, and would take them onto another disk. */
+  protected override async at<R>(name: string, operation: () => Promise<R>): Promise<R> {
+    const hasStamp = existsSync(join(this.location, STAMP));
+    if (this.hasSeenStamp && !hasStamp)
+      throw new Failure(`${STAMP} has disappeared from ${this.location}.`, "Check that its volume is mounted.");
+    this.hasSeenStamp = hasStamp;
+    return super.at(name, operation);
   }
 
   private busyFailure(advice: string): Failure {

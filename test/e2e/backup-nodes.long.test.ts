@@ -128,8 +128,10 @@ test("an exactly-once application resumes on restored nodes, with the same users
   assert.match((await cli.run(create)).stderr, /lacks ClusterAction on the cluster/);
   await original.run("acl create --principal User:backup --operation cluster-action --on-cluster");
   assert.match((await cli.run(create)).stderr, /lacks Read on all topics/);
+  assert.match((await cli.start(create.with(1, "run")).ended).stderr, /lacks Read on all topics/);
   await original.run("acl create --principal User:backup --operation read --topic *");
   await copyInputs(original.kafka, async (value) => (value === "10" || value === "20") && cli.out(...create));
+  assert.equal(JSON.parse(await original.run("status --json")).backupAgeMs, null, "this user may not report");
   await Promise.all(original.group.nodes.map((node) => node.kill()));
 
   const restored = await makeNodes(context, true);

@@ -301,3 +301,18 @@ test("a restore spreads the leaders, keeps cordons, and ends moves with their th
   assert.deepEqual([...(await throttledTopics(restored.admin, null)), ...(await fetchRates(restored.admin))], []);
   assert.deepEqual(await contents(restored.cluster, "orders"), ["0@0 null=tea"]);
 });
+
+test("--at takes the time that list prints, and a folder that loses its volume takes no writes", async (context) => {
+  const { create } = await start(context, {});
+  const directory = newDirectory();
+  await cli.out(...create(directory));
+  const [time] = /\d\S+Z/.exec(await cli.out("backup", "list", directory)) ?? assert.fail();
+  const restoreAt = async (at: string) =>
+    (await cli.run(["backup", "restore", directory, "--at", at, "--data-dir", newDirectory()])).stderr;
+  assert.match(await restoreAt(time), /Restoring backup 1/);
+  assert.match(await restoreAt("2999-01-01"), /in the future/);
+  const store = new DirectoryStore(directory);
+  await store.list("objects");
+  for (const name of readdirSync(directory)) rmSync(join(directory, name), { recursive: true });
+  await assert.rejects(store.putNew("rounds/1", new Uint8Array(1)), /has disappeared from/);
+});

@@ -209,3 +209,31 @@ test("follow stops at a missing round and says so, and the next base bridges it"
   await promote(rounds, machine);
   assert.deepEqual(machine.contents(), await freshRestore(rounds, mark));
 });
+
+test("a standby that is ahead of its place is not rolled back unasked, and skips nothing when the numbers return", async () => {
+  const rounds = await RoundsScene.start();
+  await rounds.base();
+  const machine = await newMachine(rounds);
+  await rounds.write("a=1");
+  await followUpTo(machine, (await rounds.round()).number);
+  rounds.store.objects.delete(roundName(2));
+  await assert.rejects(
+    promote(rounds, machine, { force: true }),
+    /This standby is at .*, but memory lacks the rounds after/,
+  );
+  await rounds.resume();
+  for (const record of ["b=2", "c=3"]) await rounds.write(record).then(() => rounds.round(true));
+  const mark = await promote(rounds, machine);
+  assert.deepEqual(machine.contents(), await freshRestore(rounds, mark));
+});
+
+test("a promotion needs none of the earlier rounds that it has applied, and a writer without a cluster notices it", async (context) => {
+  const rounds = await RoundsScene.start();
+  await rounds.base(() => rounds.write("a=1"));
+  const machine = await newMachine(rounds);
+  await followUpTo(machine, (await rounds.round(true)).number);
+  rounds.store.objects.delete(roundName(1));
+  assert.equal((await promote(rounds, machine)).round, 2);
+  context.mock.method(rounds.source, "take", () => Promise.reject(new Error("no cluster")));
+  await assert.rejects(rounds.round(), /has ended/);
+});

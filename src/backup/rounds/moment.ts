@@ -14,6 +14,8 @@ export interface Foundation {
   readonly round: Stored<Round>;
   readonly base: Manifest;
   readonly image: MetadataImage;
+  /** The encoded metadata. */
+  readonly base64: string;
 }
 
 /** Reads a round's base and metadata, unless they are those of `known`. Throws a `Damage`. */
@@ -23,10 +25,11 @@ export async function foundationOf(rounds: RoundStore, round: Stored<Round>, kno
     known?.base.restoredClusterId === chain.baseToken ? known.base : await rounds.repository.manifest(chain.base);
   if (base?.restoredClusterId !== chain.baseToken)
     throw new Damage(manifestName(chain.base), base === null ? "damaged or missing" : "foreign");
-  if (known?.round.metadata.sha256 === metadata.sha256) return { round, base, image: known.image };
-  const bytes = Buffer.from(metadata.base64 ?? (await rounds.read(metadata.round)).metadata.base64 ?? "", "base64");
+  if (known?.round.metadata.sha256 === metadata.sha256) return { ...known, round, base };
+  const base64 = metadata.base64 ?? (await rounds.read(metadata.round)).metadata.base64 ?? "";
+  const bytes = Buffer.from(base64, "base64");
   if (sha256Of(bytes) !== metadata.sha256) throw new Damage(roundName(metadata.round), "foreign");
-  return { round, base, image: decodeImage(bytes, base) };
+  return { round, base, base64, image: decodeImage(bytes, base) };
 }
 
 /** The cluster at one round: a base, and the rounds after it. */

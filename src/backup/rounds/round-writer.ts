@@ -44,6 +44,9 @@ export interface WriterContext {
   onProgress?(bytes: number): void;
 }
 
+/** Thrown if a standby has been promoted. */
+export class BackupEnded extends Failure {}
+
 interface State {
   readonly base: Manifest;
   readonly chain: Chain;
@@ -164,7 +167,7 @@ export class RoundWriter {
       pieces: tails.flatMap(({ pieces }, log) => pieces.map((placement): Piece => [log, ...placement])),
     };
     const bytes = seal(round, body);
-    if (!(await persist(() => rounds.append(number, bytes)))) throw await this.displacedFailure();
+    if (!(await persist(() => rounds.append(number, bytes)))) throw (await this.findEnd()) ?? this.displacedFailure();
     this.state = { base: state.base, chain, image, logs };
     [this.last, this.next, this.wasIdle] = [{ ...round, hash: hashOf(bytes) }, number + 1, isIdle];
     return round;
@@ -183,19 +186,22 @@ export class RoundWriter {
       return cut;
     } catch (error) {
       this.reader.isInDoubt = true;
-      throw error;
+      throw (await this.findEnd()) ?? error;
     }
   }
 
-  private async displacedFailure(): Promise<Failure> {
+  private async findEnd(): Promise<Failure | null> {
     const found = await this.rounds.find(this.next);
-    if (!(found instanceof Damage) && found.kind === "end") return this.endedFailure(found);
+    return found instanceof Damage || found.kind !== "end" ? null : this.endedFailure(found);
+  }
+
+  private displacedFailure(): Failure {
     const { location } = this.rounds.repository.store;
     return new Failure(`Another \`holdfast backup run\` is writing to ${location}.`, "Run only one for each place.");
   }
 
   private endedFailure({ takenAt, restoredClusterId }: EndMark): Failure {
-    return new Failure(
+    return new BackupEnded(
       `The backup in ${this.rounds.repository.store.location} has ended: its moment ${momentText(takenAt)} was promoted to the cluster ${restoredClusterId}.`,
       "Keep clients away from the old cluster. Back up the new one into another directory or prefix.",
     );

@@ -1,3 +1,4 @@
+import { DeniedFailure } from "../../admin/access/rights.js";
 import type { Admin } from "../../admin/admin.js";
 import { reportBackup } from "../../admin/backup/backup-report.js";
 import type { CutSource } from "../../admin/backup/cut.js";
@@ -12,7 +13,7 @@ import type { Service } from "../service.js";
 import { type BackupStore, STAMP } from "../store.js";
 import type { NewBase } from "./rebase.js";
 import { momentText, type Round } from "./round.js";
-import { RoundWriter } from "./round-writer.js";
+import { BackupEnded, RoundWriter } from "./round-writer.js";
 import { Timeline } from "./timeline.js";
 
 const RETRY_MS = 1000;
@@ -51,7 +52,7 @@ export async function runBackup(options: RunOptions): Promise<Round> {
       try {
         return await operation();
       } catch (error) {
-        if (!(error instanceof Failure) || service.isStopping) throw error;
+        if (!(error instanceof Failure) || error instanceof BackupEnded || service.isStopping) throw error;
         service.warn("round", error);
       }
     }
@@ -65,7 +66,8 @@ class Run {
   private readonly writer: RoundWriter;
   /** The base or removal, and the report, that are running next to the rounds. */
   private readonly jobs = new Map<"base" | "report", Promise<void>>();
-  private readonly bugs: unknown[] = [];
+  /** The errors of jobs that end the run. */
+  private readonly fatal: unknown[] = [];
   private fresh: NewBase | null = null;
   private baseDueMs: number;
   private baseRetryMs = FIRST_BASE_RETRY_MS;
@@ -95,7 +97,7 @@ class Run {
       await service.pause(this.baseDueMs - service.monotonicMs());
       if (service.isStopping) throw new Failure("The backup was stopped before its base was complete.");
       await this.start("base", () => this.makeBase());
-      if (this.bugs.length > 0) throw this.bugs[0];
+      if (this.fatal.length > 0) throw this.fatal[0];
       await this.adopt(this.fresh);
     }
   }
@@ -108,7 +110,7 @@ class Run {
       const [startMs, isLast, fresh] = [service.monotonicMs(), service.isStopping, this.fresh];
       const round = await writer.write(isLast);
       if (round !== null) this.onRound(round);
-      if (this.bugs.length > 0) throw this.bugs[0];
+      if (this.fatal.length > 0) throw this.fatal[0];
       if (round !== null && isLast) return round;
       if (!this.jobs.has("base") && this.fresh === null) {
         if (isRemovalDue) void this.start("base", () => this.removeExpired());
@@ -148,7 +150,8 @@ class Run {
     const { service } = this.options;
     const job = work()
       .catch((error: unknown) => {
-        if (!(error instanceof Failure)) this.bugs.push(error);
+        const isMisconfigured = error instanceof DeniedFailure && this.writer.base === null;
+        if (!(error instanceof Failure) || isMisconfigured) this.fatal.push(error);
         else if (!service.isStopping) service.warn(kind, error);
       })
       .finally(() => this.jobs.delete(kind));

@@ -117,6 +117,11 @@ export class StagedNode {
     }
   }
 
+  /** Makes the next `advance` look for the missing offsets in all rounds. */
+  forgetRounds(): void {
+    for (const { state } of this.logs.values()) state.round = 0;
+  }
+
   /** Syncs the files, lets `save` store their state, and then removes what only the previous state needed. */
   async sync(save: (logs: LogState[]) => void = () => undefined): Promise<LogState[]> {
     const { disk, obsolete } = this;

@@ -49,7 +49,7 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
   const locks: DiskLock[] = [];
   try {
     // A promotion that is refused leaves `follow` running.
-    if (mark === null) await chooseMoment(timeline, options);
+    if (mark === null) await chooseMoment(timeline, options, savedStateOf(site)?.reached ?? null);
     if (mark === null && options.force !== true) await requireSilence(timeline, service);
     for (const directory of directories) locks.push(await takeOver(site, directory, service));
     const state = savedStateOf(site);
@@ -64,6 +64,9 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
       const text = `Another node has promoted the moment ${momentText(agreed.takenAt)}, which is after --at.`;
       throw new Failure(text, "Leave out --at, or use `holdfast backup restore --at` on all nodes.");
     }
+    const reachedMs = standby.reached?.takenAt ?? 0;
+    if (reachedMs > agreed.takenAt)
+      service.say(`This standby goes back from ${momentText(reachedMs)} to the moment that was promoted.`);
     await standby.promote(agreed, options.initialVoters, options.users);
     return agreed;
   } catch (error) {
@@ -73,9 +76,19 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
   }
 }
 
-async function chooseMoment(timeline: Timeline, options: PromoteOptions): Promise<Stored<Round>> {
+async function chooseMoment(
+  timeline: Timeline,
+  options: PromoteOptions,
+  reached: Standby["reached"],
+): Promise<Stored<Round>> {
   const round = await chosenRound(timeline, options);
   if (round === null) throw noMoment(timeline, options);
+  if (options.at === undefined && reached !== null && reached.takenAt > round.takenAt) {
+    throw new Failure(
+      `This standby is at ${momentText(reached.takenAt)}, but ${timeline.rounds.repository.store.location} lacks the rounds after ${momentText(round.takenAt)}.`,
+      `Use a place that has them. --at ${momentText(round.takenAt)} discards the standby's later records, so copy its directories first.`,
+    );
+  }
   if (round.flaw !== null && options.allowIncomplete !== true)
     throw incompleteMoment(timeline, round.takenAt, round.flaw);
   return round;
@@ -122,7 +135,7 @@ async function endBackup(standby: Standby, first: Timeline, options: PromoteOpti
   const { rounds } = first;
   const timeline = await Timeline.read(rounds.repository);
   if (timeline.head.mark !== null) return timeline.head.mark;
-  const round = await chooseMoment(timeline, options);
+  const round = await chooseMoment(timeline, options, standby.reached);
   // The mark is final, so it must name a moment that can be read.
   await standby.advance(round);
   const { clusterId, takenAt } = round;

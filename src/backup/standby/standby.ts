@@ -2,6 +2,7 @@ import type { Disk, Ports } from "../../core/ports/index.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 import type { InitialVoters } from "../../core/server/format.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
+import { Damage } from "../repository.js";
 import { requireSavedRole, standbyFileOf } from "../restore.js";
 import { restoredRecords } from "../restored-records.js";
 import { type Foundation, foundationOf, Moment } from "../rounds/moment.js";
@@ -29,8 +30,8 @@ interface SavedState {
   readonly clusterId: string;
   readonly nodeId: number;
   readonly directories: readonly string[];
-  /** The last round that all logs have reached; null before the first. */
-  readonly reached: Pick<Round, "number" | "takenAt" | "flaw"> | null;
+  /** The last round that all logs have reached, with its whole metadata; null before the first. */
+  readonly reached: Pick<Stored<Round>, "number" | "takenAt" | "flaw" | "hash" | "metadata"> | null;
   /** Whether the files are those of a promoted node, and only have to be moved. */
   readonly isFinished: boolean;
   readonly logs: readonly LogState[];
@@ -43,13 +44,15 @@ export function savedStateOf({ ports: { disk }, layout, rounds: { repository } }
   const state = unseal<SavedState>(disk.readFile(path), ({ version }) => version === 1);
   const advice = "To start over, empty the node's directories.";
   if (state === null) throw new Failure(`${path} is damaged, or from a newer release.`, advice);
-  const describe = (nodeId: number, clusterId: string, directories: readonly string[]): string =>
-    `node ${nodeId} of the cluster ${clusterId} in ${directories.join(", ")}`;
-  const [was, is] = [
-    describe(state.nodeId, state.clusterId, state.directories),
-    describe(layout.nodeId, repository.clusterId, directoriesOf(layout)),
-  ];
-  if (was !== is) throw new Failure(`This is the standby for ${was}, not for ${is}.`, advice, ExitCode.usage);
+  if (state.clusterId !== repository.clusterId) {
+    const text = `${repository.store.location} has the backup of the cluster ${repository.clusterId}, but this standby follows ${state.clusterId}.`;
+    throw new Failure(text, "Name the place that it has followed.", ExitCode.usage);
+  }
+  const describe = (nodeId: number, directories: readonly string[]): string =>
+    `node ${nodeId} in ${directories.join(", ")}`;
+  const [was, is] = [describe(state.nodeId, state.directories), describe(layout.nodeId, directoriesOf(layout))];
+  if (was !== is)
+    throw new Failure(`This standby was ${was}, but is now ${is}.`, "Give it its old id and paths.", ExitCode.usage);
   return state;
 }
 
@@ -92,14 +95,26 @@ export class Standby {
   /** Brings the logs to a round, which may also be an earlier one. */
   async advance(round: Stored<Round>): Promise<Moment> {
     const { rounds, layout, isBroker, onProgress = null } = this.site;
-    this.known = await foundationOf(rounds, round, this.known);
+    // Damage to a round that has been applied must not prevent a promotion.
+    const { metadata } = this.reached?.metadata.sha256 === round.metadata.sha256 ? this.reached : round;
+    this.known = await foundationOf(rounds, { ...round, metadata }, this.known);
+    if (await this.isForked(round)) this.node.forgetRounds();
     const moment = await Moment.of(rounds, this.known);
     requireSavedRole(moment, layout.nodeId, isBroker, "after the promotion");
     moment.onProgress = onProgress;
     await this.node.advance(moment);
-    this.reached = { number: round.number, takenAt: round.takenAt, flaw: round.flaw };
+    const { number, takenAt, flaw, hash } = round;
+    this.reached = { number, takenAt, flaw, hash, metadata: { ...metadata, base64: this.known.base64 } };
     this.isSaved = false;
     return moment;
+  }
+
+  /** Returns whether the place may have lost rounds that this standby has applied, and used their numbers again. */
+  private async isForked(round: Stored<Round>): Promise<boolean> {
+    const { reached } = this;
+    if (reached === null || reached.hash === round.hash || reached.hash === round.previous) return false;
+    const next = await this.site.rounds.find(reached.number + 1);
+    return next instanceof Damage || next.kind === "end" || next.previous !== reached.hash;
   }
 
   async saveIfDue(): Promise<void> {

@@ -8,8 +8,9 @@ import { type Choice, incompleteMoment, openChosen } from "../../backup/rounds/c
 import { momentText, type Span } from "../../backup/rounds/round.js";
 import { Timeline, withSpan } from "../../backup/rounds/timeline.js";
 import { verifyTimeline } from "../../backup/rounds/verification.js";
-import { formatBytes } from "../../console/units.js";
+import { formatBytes, formatDuration } from "../../console/units.js";
 import { Failure } from "../../runtime/failure.js";
+import { wallMs } from "../../runtime/time/real-time.js";
 import { confirmPlan } from "../confirm.js";
 import { withCommandPrefix } from "../invocation.js";
 import { counted, note, print, printJson, table } from "../output/output.js";
@@ -17,9 +18,12 @@ import { HOLD_SET } from "../retention/notices.js";
 import { type CommonOptions, withAdmin } from "../with-admin.js";
 import { openStore } from "./open-store.js";
 import { progress } from "./progress.js";
-import { describe, incompleteText, removalText, summaryOf, timeText, warnOfGaps } from "./report.js";
+import { describe, incompleteText, removalText, summaryOf, warnOfGaps } from "./report.js";
 import { chooseSource, type SourceOptions } from "./source.js";
 import { chooseTarget, type TargetOptions } from "./target.js";
+
+/** Distance between --at and the moment that needs no mention, in ms. */
+const NEAR_MS = 10_000;
 
 export interface CreateOptions extends CommonOptions, SourceOptions {
   readonly keep?: number;
@@ -84,7 +88,7 @@ export async function list(directory: string, options: ReadOptions): Promise<voi
   }
   const backups = manifests.map(summaryOf);
   const losses = lossesIn(manifests);
-  const rows = backups.map(({ id, takenAt, topics, bytes }) => [id, timeText(takenAt), topics, formatBytes(bytes)]);
+  const rows = backups.map(({ id, takenAt, topics, bytes }) => [id, momentText(takenAt), topics, formatBytes(bytes)]);
   const { spans, head, live } = await Timeline.read(repository);
   const moments = spans
     .reduce((joined: Span[], span) => withSpan(joined, span, head.round?.intervalMs ?? 0), [])
@@ -99,11 +103,11 @@ export async function list(directory: string, options: ReadOptions): Promise<voi
       isComplete ? "yes" : "no",
     ]);
     print(`\n${table(["MOMENTS FROM", "TO", "COMPLETE"], times)}`);
+    note("This list comes from summaries. `holdfast backup verify` checks the files.");
   }
   if (head.round?.flaw) note(`The newest moment is incomplete, because ${head.round.flaw}.`);
   if (head.damage !== null) note(head.damage.message);
-  if (promoted !== null)
-    note(`The moment ${momentText(promoted.takenAt)} was promoted to the cluster ${promoted.restoredClusterId}.`);
+  if (promoted !== null) note(promotedText(promoted));
   for (const { base, hold } of live)
     if (hold !== null) note(`The moments after backup ${base} are the last with ${hold.what}.`);
   for (const id of damaged) note(`The manifest of backup ${id} is damaged or missing.`);
@@ -169,7 +173,7 @@ export async function restore(directory: string, options: RestoreOptions): Promi
     "Restored",
     async (backup) => {
       if (options.id === undefined && !options.allowIncomplete) requireComplete(timeline, backup);
-      if (backup.round > 0 || options.at !== undefined) note(`Restoring ${describe(backup.manifest, backup.round)}.`);
+      announce(timeline, backup, options);
       return [backup, await target.write(backup)] as const;
     },
   );
@@ -194,6 +198,20 @@ export async function restore(directory: string, options: RestoreOptions): Promi
     note(`${incompleteText(manifest, round)} It may lack records and split transactions.`);
   for (const loss of manifest.losses ?? []) note(`This backup lacks ${loss.what}, which backup ${loss.id} had.`);
   note(HOLD_SET);
+}
+
+/** Says what is being restored, and how that may differ from what the user expects. */
+function announce({ head: { mark } }: Timeline, { manifest, round }: Backup, { at }: Choice): void {
+  if (round > 0 || at !== undefined) note(`Restoring ${describe(manifest, round)}.`);
+  if (at !== undefined && at > wallMs())
+    note(`--at means ${momentText(at)}, which is in the future. Check its time zone.`);
+  else if (at !== undefined && at - manifest.takenAt > NEAR_MS)
+    note(`That is ${formatDuration(at - manifest.takenAt)} before --at, because there is no moment in between.`);
+  if (mark !== null) note(`${promotedText(mark)} A restore makes another cluster, whose nodes cannot join that one.`);
+}
+
+function promotedText({ takenAt, restoredClusterId }: Pick<Manifest, "takenAt" | "restoredClusterId">): string {
+  return `The moment ${momentText(takenAt)} was promoted to the cluster ${restoredClusterId}.`;
 }
 
 function requireComplete(timeline: Timeline, { manifest, round }: Backup): void {

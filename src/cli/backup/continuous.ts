@@ -50,11 +50,13 @@ export async function run(place: string, options: RunOptions): Promise<void> {
   const store = await openStore(place);
   const service = untilSignal();
   let isFirst = true;
+  let completeMs = 0;
   const copied = progress("Copied", () => isFirst);
   const onRound = (round: Round): void => {
     if (options.json) printJson(roundSummary(round));
     else if (isFirst) print(`Backing up into ${store.location}, from ${momentText(round.takenAt)} on.`);
     if (isFirst) warnOfGaps(round);
+    if (round.flaw === null) completeMs = round.takenAt;
     isFirst = false;
   };
   const times = {
@@ -67,7 +69,10 @@ export async function run(place: string, options: RunOptions): Promise<void> {
       const source = await chooseSource(admin, options, ROUND_PATIENCE_MS);
       return runBackup({ admin, baseAdmin, source, store, service, ...times, onRound, onProgress: copied });
     }),
-  );
+  ).catch((error: unknown) => {
+    if (completeMs > 0) note(`The last complete moment is ${momentText(completeMs)}.`);
+    throw error;
+  });
   if (flaw !== null)
     throw new Failure(`Stopped. The last moment, ${momentText(takenAt)}, is incomplete, because ${flaw}.`);
   if (!options.json) print(`Stopped. The last moment, ${momentText(takenAt)}, is complete.`);

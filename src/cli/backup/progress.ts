@@ -1,9 +1,9 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { momentText } from "../../backup/rounds/round.js";
 import { formatBytes } from "../../console/units.js";
 import { wallMs } from "../../runtime/time/real-time.js";
 import { note } from "../output/output.js";
-import { timeText } from "./report.js";
 
 const INTERVAL_MS = 5_000;
 const COLLECTION_BYTES = 2 * 1024 * 1024;
@@ -22,6 +22,6 @@ export function progress(verb: string, isShown = (): boolean => true): (bytes: n
     }
     if (wallMs() < reportedMs + INTERVAL_MS || !isShown()) return;
     reportedMs = wallMs();
-    note(`${verb} ${formatBytes(total)} so far${timeMs === undefined ? "" : `, up to ${timeText(timeMs)}`}.`);
+    note(`${verb} ${formatBytes(total)} so far${timeMs === undefined ? "" : `, up to ${momentText(timeMs)}`}.`);
   };
 }

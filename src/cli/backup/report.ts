@@ -36,11 +36,7 @@ export function summaryOf(manifest: Manifest): Summary {
 export function describe(manifest: Manifest, round = 0): string {
   const { id, takenAt, topics, bytes } = summaryOf(manifest);
   if (round > 0) return `the moment ${momentText(takenAt)} (${counted(topics, "topic")})`;
-  return `backup ${id} of ${timeText(takenAt)} (${counted(topics, "topic")}, ${formatBytes(bytes)})`;
-}
-
-export function timeText(ms: number): string {
-  return new Date(ms).toISOString().replace(/\.\d+/, "");
+  return `backup ${id} of ${momentText(takenAt)} (${counted(topics, "topic")}, ${formatBytes(bytes)})`;
 }
 
 export function incompleteText(manifest: Manifest, round = 0): string {
