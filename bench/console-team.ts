@@ -1,6 +1,5 @@
 // Twenty people with their own logins keep pages open on three brokers with TLS.
 
-import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,6 +24,7 @@ export async function teamFigures(engine: EngineName): Promise<Record<string, nu
   const cluster = await Holdfast.start({
     topics: TOPICS.map((name) => `${name}:3`),
     secure: { users },
+    mode: "processes",
     properties,
     readyTimeoutMs: 180_000,
   });
@@ -36,8 +36,13 @@ export async function teamFigures(engine: EngineName): Promise<Record<string, nu
   const server = startMain(["console", "--port=0", "--sign-in=password", ...options], {});
   try {
     const url = (await server.lines(1))[0].split(" ")[1];
-    await Promise.all(PEOPLE.map((_, at) => browse(url, at)));
-    return { "console: 20 people and 300 topics, peak memory": residentMegabytes(Number(server.child.pid), "VmHWM") };
+    const sessions = [];
+    for (const name of PEOPLE) sessions.push(await signIn(url, name));
+    const results = (await Promise.all(sessions.map((headers, at) => browse(url, headers, at)))).flat();
+    return {
+      "console: 20 people and 300 topics, peak memory": residentMegabytes(Number(server.child.pid), "VmHWM"),
+      "console: 20 people and 300 topics, answered requests": (100 * results.filter(Boolean).length) / results.length,
+    };
   } finally {
     server.child.kill();
     await server.ended;
@@ -46,15 +51,16 @@ export async function teamFigures(engine: EngineName): Promise<Record<string, nu
   }
 }
 
-/** Follows Events in one tab, and goes from page to page in another. */
-async function browse(url: string, person: number): Promise<void> {
-  await sleep((person * 3 * POLL_MS) / PEOPLE.length);
-  const headers = await signIn(url, PEOPLE[person]);
+/** Follows Events in one tab, and goes from page to page in another. Returns which requests succeeded. */
+async function browse(url: string, headers: Record<string, string>, person: number): Promise<boolean[]> {
+  const results: boolean[] = [];
+  await sleep((person * POLL_MS) / PEOPLE.length);
   const topic = TOPICS[person];
   const reset = JSON.stringify({ to: "earliest", dryRun: false, only: { topic } });
   const load = async (path: string, init: RequestInit = {}): Promise<void> => {
     const response = await fetch(`${url}api/${path}`, { headers, ...init });
-    assert.ok(response.ok, await response.text());
+    await response.arrayBuffer();
+    results.push(response.ok);
   };
   await load(`groups/${topic}/reset`, { method: "POST", body: reset });
   const events = await fetch(`${url}api/events?since=0`, { headers });
@@ -68,4 +74,5 @@ async function browse(url: string, person: number): Promise<void> {
   for (let turn = person, endMs = Date.now() + DURATION_MS; Date.now() < endMs; turn++)
     await Promise.all([sleep(POLL_MS), ...["status", ...pages[turn % pages.length]].map((path) => load(path))]);
   await events.body?.cancel();
+  return results;
 }

@@ -56,7 +56,10 @@ export const CONSOLE: Rows = {
   },
   "console-team": {
     isOnDemand: true,
-    figures: { "console: 20 people and 300 topics, peak memory": { unit: "MB", better: "lower", bound: "≤ 300" } },
+    figures: {
+      "console: 20 people and 300 topics, peak memory": { unit: "MB", better: "lower", bound: "≤ 300" },
+      "console: 20 people and 300 topics, answered requests": { unit: "%", better: "higher", bound: "≥ 100" },
+    },
     measure: async (engine) => (await import("../console-team.js")).teamFigures(engine),
   },
   "console-scale": {

@@ -13,6 +13,7 @@ export type FailureCode =
   | "PORT_TAKEN"
   | "NO_CLUSTER"
   | "SIGNED_OUT"
+  | "ISSUER_UNAVAILABLE"
   | "REGISTRY_AUTHORIZATION_FAILED"
   | "NO_RESPONSE"
   | "TIMEOUT";

@@ -348,8 +348,6 @@ test("contradictory options are refused by name", async () => {
     "--sign-in sso": /needs --oidc-issuer/,
     "--oidc-client-id a": /need --sign-in sso/,
     "--max-sessions 3": /need --sign-in/,
-    "--oidc-issuer http://example.com": /only on loopback/,
-    "--public-url https://example.com/kafka": /without a path/,
     "--sign-in password --tls-cert none.pem --tls-key none.pem": /none.pem cannot be used/,
   };
   for (const [options, message] of Object.entries(cases)) {

@@ -40,6 +40,12 @@ test("a group's ACLs allow and deny, on the broker and on the controller", async
     );
   await assert.rejects(create("billing,interns"), { code: "TOPIC_AUTHORIZATION_FAILED" });
   await create("billing");
+  await until("a login names its groups", 30_000, async () =>
+    cluster.audited("login").some(({ groups }) => groups === "billing,interns"),
+  );
+  const token = await memberOf(`billing${`,${"x".repeat(36)}`.repeat(999)}`).currentToken?.();
+  const response = await fetch(`${cluster.registryUrl}/subjects`, { headers: { Authorization: `Bearer ${token}` } });
+  assert.equal(response.status, 200);
 });
 
 test("a group's member gets no delegation token, which would escape the group's denials", async () => {

@@ -39,6 +39,9 @@ const SINGLE_CLUSTER_OPTIONS = [
   "forwardLogin",
 ];
 
+/** The chart's limit. Many pages that poll leave much garbage, which V8 would keep. */
+const TEAM_MEMORY_BYTES = 512 * 1024 * 1024;
+
 export function define(): Command {
   const command = new Command("console")
     .description("start a console for a running Holdfast or Apache Kafka cluster; Ctrl-C stops it")
@@ -88,6 +91,7 @@ Examples:
     const { host, port, readOnly = false } = options;
     const served = clusters.map((each) => ({ ...each, discoversEvents: true, ...(readOnly && { readOnly }) }));
     const server = await serveConsoleForClusters(served, host, port, access);
+    if (access.signIn) (await import("../../runtime/process/garbage-limit.js")).limitGarbage(TEAM_MEMORY_BYTES);
     output.print(`Console ${server.url}`);
     await new Promise<void>((stop) => {
       for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => stop());

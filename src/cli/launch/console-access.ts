@@ -19,7 +19,7 @@ export interface AccessOptions {
   readonly signIn?: "password" | "sso" | "both";
   readonly oidcIssuer?: URL;
   readonly oidcClientId?: string;
-  readonly oidcParam?: Readonly<Record<string, string>>;
+  readonly oidcParam: readonly (readonly [name: string, value: string])[];
   readonly forwardLogin?: boolean;
   readonly sessionMinutes?: number;
   readonly maxSessions?: number;
@@ -38,10 +38,9 @@ export function accessOptions(): Option[] {
     ]),
     new Option("--oidc-issuer <url>", "the OpenID Connect issuer for single sign-on").argParser(parseIssuer),
     text("--oidc-client-id <id>", `the console's client at the issuer; its secret is in ${SECRET_VARIABLE}`),
-    new Option(
-      "--oidc-param <name=value>",
-      "a parameter for the issuer, such as scope or audience; repeatable",
-    ).argParser(addParameter),
+    new Option("--oidc-param <name=value>", "a parameter for the issuer, such as scope or audience; repeatable")
+      .argParser(addParameter)
+      .default([], "none"),
     new Option("--forward-login", "send each person's password or token to the --schema-registry"),
     number(
       "--session-minutes <count>",
@@ -83,7 +82,8 @@ export function consoleAccess(
 function issuerOf(options: AccessOptions): IssuerOptions | undefined {
   const { signIn, oidcIssuer: url, oidcClientId: clientId, oidcParam: parameters } = options;
   if (signIn !== "sso" && signIn !== "both") {
-    if (url || clientId || parameters) throw usage("The --oidc options need --sign-in sso or --sign-in both.");
+    if (url || clientId || parameters.length > 0)
+      throw usage("The --oidc options need --sign-in sso or --sign-in both.");
     return undefined;
   }
   if (!url || !clientId) throw usage(`--sign-in ${signIn} needs --oidc-issuer and --oidc-client-id.`);
@@ -91,7 +91,12 @@ function issuerOf(options: AccessOptions): IssuerOptions | undefined {
     throw usage(
       `With --host ${options.host}, single sign-on needs --public-url, to which the issuer sends people back.`,
     );
-  return { url, clientId, parameters, clientSecret: process.env[SECRET_VARIABLE]?.trim() };
+  return {
+    url,
+    clientId,
+    parameters: Object.fromEntries(parameters),
+    clientSecret: process.env[SECRET_VARIABLE]?.trim(),
+  };
 }
 
 function isProtected({ protocol, hostname }: URL): boolean {
@@ -101,21 +106,21 @@ function isProtected({ protocol, hostname }: URL): boolean {
 function parseIssuer(text: string): URL {
   const url = httpUrl(text);
   if (url !== null && isProtected(url) && url.href === url.origin + url.pathname) return url;
-  throw usage(`Invalid --oidc-issuer: ${text}. It must be https://HOST[/PATH]; http is allowed only on loopback.`);
+  throw usage(`Invalid --oidc-issuer: ${text}. Use https://HOST[/PATH]; http is allowed only on loopback.`);
 }
 
 function parsePublicUrl(text: string): URL {
   const url = httpUrl(text);
   if (url !== null && url.href === `${url.origin}/`) return url;
-  throw usage(`Invalid --public-url: ${text}. It must be like https://kafka.example.com, without a path.`);
+  throw usage(`Invalid --public-url: ${text}. Use an address like https://kafka.example.com, without a path.`);
 }
 
 function addParameter(text: string, previous: AccessOptions["oidcParam"]): AccessOptions["oidcParam"] {
   const [, name, value] = /^(\w+)=(.+)$/.exec(text) ?? [];
-  if (name === undefined) throw usage(`Invalid --oidc-param: ${text}. It must be NAME=VALUE.`);
+  if (name === undefined) throw usage(`Invalid --oidc-param: ${text}. Use NAME=VALUE.`);
   if (name === "scope" && !value.split(" ").includes("openid"))
-    throw usage(`--oidc-param ${text} must include openid.`);
-  return { ...previous, [name]: value };
+    throw usage(`Invalid --oidc-param: ${text}. Use a scope that includes openid.`);
+  return [...previous, [name, value]];
 }
 
 function usage(message: string): Failure {

@@ -61,7 +61,10 @@ export const HeaderEnd = withQueryClient(() => {
   const clusters = status.data?.clusters ?? [];
   const found = status.data?.status;
   const [health, label] = status.isError
-    ? ["lost", "Console lost"]
+    ? [
+        "lost",
+        status.error instanceof ApiError && status.error.code === "ISSUER_UNAVAILABLE" ? "Issuer lost" : "Console lost",
+      ]
     : status.data === undefined
       ? ["unknown", "…"]
       : isOutage(status.data.status)

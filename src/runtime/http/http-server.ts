@@ -13,7 +13,7 @@ import { RELEASE } from "../release.js";
 import { type EventClock, machineClock } from "./event-clock.js";
 import { EventStream, TRAFFIC_CHOICES } from "./event-stream.js";
 import { LOOPBACK_ADVICE, namesLoopback } from "./host-header.js";
-import type { LazyRegistry } from "./lazy-registry.js";
+import { type LazyRegistry, SERVER_OPTIONS } from "./lazy-registry.js";
 
 /** The objects through which a supervisor injects faults, and the token that it must send. */
 interface FaultControl {
@@ -46,7 +46,7 @@ export class HttpServer {
     this.clock = clock;
     this.stream = new EventStream(events, ports.timers, clock);
     this.host = host;
-    this.server = createServer((request, response) => {
+    this.server = createServer(SERVER_OPTIONS, (request, response) => {
       try {
         this.handle(request, response);
       } catch (error) {

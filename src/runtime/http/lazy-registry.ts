@@ -12,6 +12,9 @@ import type { TlsContexts } from "../network/tls-contexts.js";
 import { LOOPBACK_ADVICE, namesLoopback } from "./host-header.js";
 import { nodeHttp } from "./node-http.js";
 
+/** A bearer token that lists many groups exceeds Node's default limit. */
+export const SERVER_OPTIONS = { maxHeaderSize: 128 * 1024 };
+
 const PATHS = /^\/+(schemas|subjects|compatibility|config|mode|contexts|associations|v1|\?|$)/;
 const TLS_HANDSHAKE = 0x16;
 const FIRST_BYTE_TIMEOUT_MS = 60_000;
@@ -58,7 +61,7 @@ export class LazyRegistry {
 
   /** Starts a server that has only the registry's routes. */
   listen(host: string, port: number): Server {
-    const server = nodeHttp().createServer((request, response) => {
+    const server = nodeHttp().createServer(SERVER_OPTIONS, (request, response) => {
       if (isLoopback(host) && !namesLoopback(request)) response.writeHead(403).end(LOOPBACK_ADVICE);
       else this.handle(request, response);
     });

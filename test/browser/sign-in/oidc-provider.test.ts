@@ -3,6 +3,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { createServer } from "node:http";
 import { type TestContext, test } from "node:test";
 import { listen } from "../../support/mock-s3.js";
+import { unlessAllVariants } from "../../support/variants.js";
 import { checkEachLook, type Look } from "../looks.js";
 import { pageErrors } from "../pages.js";
 import {
@@ -20,6 +21,9 @@ const LOOKS = [390, 1280].flatMap((width) =>
 );
 const FORM = '<form method="post"><input name="username"><input name="password"><button>Go</button></form>';
 const CONFIRM = '<button id="yes" form="op.logoutForm" name="logout" value="yes"></button><script>yes.click()</script>';
+
+let isIssuerDown = false;
+let nameAtIssuer = "ann";
 
 /** The library's own pages load fonts from the internet, so this issuer has others. */
 async function startIssuer(context: TestContext, origin: string): Promise<Issuer> {
@@ -43,7 +47,10 @@ async function startIssuer(context: TestContext, origin: string): Promise<Issuer
       },
     ],
     claims: { profile: ["preferred_username"], email: ["email"] },
-    findAccount: (_: unknown, sub: string) => ({ accountId: sub, claims: () => ({ sub, ...claims }) }),
+    findAccount: (_: unknown, sub: string) => ({
+      accountId: sub,
+      claims: () => ({ sub, preferred_username: nameAtIssuer }),
+    }),
     extraTokenClaims: () => claims,
     issueRefreshToken: () => true,
     rotateRefreshToken: true,
@@ -66,6 +73,7 @@ async function startIssuer(context: TestContext, origin: string): Promise<Issuer
   const serve = provider.callback();
   let grantId = "";
   server.on("request", async (request, response) => {
+    if (isIssuerDown) return response.destroy();
     if (!request.url?.startsWith("/interaction/")) return serve(request, response);
     if (request.method === "GET") return response.setHeader("Content-Type", "text/html").end(FORM);
     const grant = new provider.Grant({ accountId: "1", clientId });
@@ -84,6 +92,8 @@ test("behind a TLS proxy", async (context) => {
   await context.test("a response of the issuer counts only in the browser that asked for it", async () => {
     const response = await page.request.get("/sign-in/callback?code=a&state=b");
     assert.match(await response.text(), /began in another browser/);
+    const start = await page.request.get("/sign-in/sso", { maxRedirects: 0 });
+    assert.match(start.headers().location, /scope=openid\+profile&ui_locales=en&.*code_challenge=/);
   });
 
   await context.test(
@@ -114,6 +124,28 @@ test("behind a TLS proxy", async (context) => {
       await checkEachLook(page, "own-overview", LOOKS);
       await signOut(page, "filed");
       assert.deepEqual(pageErrors, []);
+    },
+  );
+
+  await context.test(
+    "a rename ends a session, and an outage of the issuer is named as such",
+    { skip: unlessAllVariants },
+    async () => {
+      const start = page.getByRole("link", { name: "Continue with single sign-on" });
+      await page.context().clearCookies();
+      await start.click();
+      await page.getByRole("button", { name: "Go" }).click();
+      await page.getByText("Throughput").first().waitFor();
+      assert.match((await page.request.get("/sign-in/callback?code=a&state=b")).url(), /overview$/);
+      nameAtIssuer = "anna";
+      await start.click();
+      await page.getByText("Throughput").first().waitFor();
+      isIssuerDown = true;
+      await page.getByText("Issuer lost").waitFor();
+      await page.getByText("Your token cannot be renewed").first().waitFor();
+      assert.equal(await page.getByText(/No broker|Start the brokers/).count(), 0);
+      await signOut(page, "anna");
+      await page.getByText("the issuer did not confirm it").waitFor();
     },
   );
 });

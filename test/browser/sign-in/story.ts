@@ -62,9 +62,19 @@ export async function openTeam(
   const listener = hasCertificate
     ? [`--port=${publicPort}`, "--tls-cert", pem, "--tls-key", pem]
     : [`--port=${innerPort}`];
-  const server = startMain(["console", ...cluster.options, ...options.split(" "), ...listener], {
-    HOLDFAST_OIDC_CLIENT_SECRET: CLIENT_SECRET,
-  });
+  const server = startMain(
+    [
+      "console",
+      ...cluster.options,
+      ...options.split(" "),
+      "--oidc-param=scope=openid profile",
+      "--oidc-param=ui_locales=en",
+      ...listener,
+    ],
+    {
+      HOLDFAST_OIDC_CLIENT_SECRET: CLIENT_SECRET,
+    },
+  );
   context.after(() => server.child.kill() && server.ended);
   assert.deepEqual(await server.lines(1), [`Console ${origin}/`]);
   if (!hasCertificate) {

@@ -86,7 +86,11 @@ export class PersonalRoutes {
       registry: schemaRegistry === undefined ? null : new SchemaRegistry(this.registryAccess(schemaRegistry)),
       connect: connect === undefined ? null : new ConnectClient(connect, this.permitFor("Kafka Connect")),
     };
-    app.use((_, next) => this.renewal.then(next));
+    app.use(async (_, next) => {
+      // Without a token, the routes would blame the brokers.
+      await Promise.all([this.renewal, login.runtime.currentToken?.()]);
+      await next();
+    });
     app.post("*", limitBody, (context, next) => {
       // A change must not fail because of a denial that an administrator has lifted since.
       if (!READ_ONLY_POSTS.has(context.req.path)) denials.clear();

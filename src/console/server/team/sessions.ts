@@ -32,6 +32,7 @@ export class Sessions {
   readonly cluster: RecordedCluster;
   private readonly options: SessionOptions;
   private readonly byKey = new Map<string, Session>();
+  private issuerLoggedMs = 0;
 
   constructor(cluster: RecordedCluster, options: SessionOptions) {
     this.cluster = cluster;
@@ -124,6 +125,10 @@ export class Sessions {
     } catch (error) {
       if (!(error instanceof Failure)) this.end(session, `internal error: ${(error as Error).stack}`);
       else if (error.code === "SIGNED_OUT") this.end(session, "the login is no longer valid");
+      else if (error.code === "ISSUER_UNAVAILABLE" && this.nowMs - this.issuerLoggedMs >= CHECK_MS) {
+        this.issuerLoggedMs = this.nowMs;
+        this.log("issuer-failed", session.login, { reason: error.message });
+      }
     }
   }
 

@@ -4,7 +4,7 @@ import { exchange } from "../../../runtime/http/http-exchange.js";
 import { proxyFor } from "../../../runtime/http/proxy.js";
 import { loadLibrary } from "../../../runtime/libraries/load-library.js";
 import type { Target } from "../target.js";
-import { type Login, rejectionOf, runtimeOf } from "./logins.js";
+import { type Login, rejectionOf, runtimeOf, signedOut } from "./logins.js";
 import { Tokens } from "./tokens.js";
 
 const TIMEOUT_MS = 10_000;
@@ -36,6 +36,11 @@ export class SingleSignOn {
     this.options = options;
   }
 
+  /** Reads the issuer's metadata, so that a wrong address shows before anybody signs in. */
+  check(): Promise<void> {
+    return this.withIssuer(async () => {});
+  }
+
   authorizationUrl(callbackUrl: string, { state, nonce, verifier }: Attempt): Promise<URL> {
     return this.withIssuer(async (config) =>
       this.openid.buildAuthorizationUrl(config, {
@@ -54,10 +59,16 @@ export class SingleSignOn {
     const { resource } = this.options.parameters ?? {};
     const parameters: Record<string, string> = resource === undefined ? {} : { resource };
     const first = await this.withIssuer((config) => openid.authorizationCodeGrant(config, url, checks, parameters));
+    const claims = { ...first.claims() };
     const tokens = new Tokens(
       first,
       () => target.runtime.wallMs(),
-      (token) => this.withIssuer((config) => openid.refreshTokenGrant(config, token, parameters)),
+      async (token) => {
+        const next = await this.withIssuer((config) => openid.refreshTokenGrant(config, token, parameters));
+        // To the brokers, a renamed person may be another user.
+        if (nameIn({ ...claims, ...next.claims() }) !== nameIn(claims)) throw signedOut();
+        return next;
+      },
     );
     const currentToken = (): Promise<string> => tokens.current();
     const runtime = runtimeOf(target, { mechanism: "OAUTHBEARER", currentToken });
@@ -67,10 +78,9 @@ export class SingleSignOn {
         `The issuer has signed you in, but the brokers reject its access token. ${rejection}`,
         "Their listener needs OAUTHBEARER in its sasl.enabled.mechanisms. If it has that, their log says what is wrong with the token.",
       );
-    const claims = first.claims();
     return {
-      name: String(claims?.preferred_username ?? claims?.email ?? claims?.sub),
-      id: `sso:${claims?.sub}`,
+      name: nameIn(claims),
+      id: `sso:${claims.sub}`,
       runtime,
       verify: currentToken,
       signOut: (returnUrl) => this.signOut(tokens.latest, returnUrl),
@@ -123,6 +133,10 @@ export class SingleSignOn {
       [openid.customFetch]: fetchThroughProxy,
     });
   }
+}
+
+function nameIn({ preferred_username, email, sub }: Readonly<Record<string, unknown>>): string {
+  return String(preferred_username ?? email ?? sub);
 }
 
 const fetchThroughProxy: CustomFetch = async (url, { method, headers, body }) => {

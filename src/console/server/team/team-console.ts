@@ -21,6 +21,9 @@ const CALLBACK_PATH = `${SIGN_IN_PATH}/callback`;
 const ATTEMPT_SECONDS = 900;
 const MAX_FORM_BYTES = 8 * 1024;
 const MAX_NAME_CHARS = 255;
+const NOBODY = { name: "", id: "" };
+const STILL_AT_ISSUER =
+  "You are signed out here, but the issuer did not confirm it. Sign out there too, or whoever uses this browser can sign in as you.";
 
 export interface SignInOptions extends SessionOptions {
   readonly takesPasswords: boolean;
@@ -105,7 +108,11 @@ export class TeamConsole {
     const to = this.destinationOf(context);
     const cookie = this.sessionCookie(context, to.cluster);
     const key = getCookie(context, cookie);
-    if (key === undefined) return this.sendPage(context, to);
+    if (key === undefined)
+      return this.sendPage(
+        context,
+        context.req.query("issuer") === "failed" ? { ...to, problem: STILL_AT_ISSUER } : to,
+      );
     if ((await this.sessionsOf(to.cluster).use(key)) !== null) return context.redirect(to.next);
     deleteCookie(context, cookie, this.cookieOptions());
     return this.sendPage(context, { ...to, problem: "Your session has ended." });
@@ -137,6 +144,9 @@ export class TeamConsole {
 
   /** The browser keeps each attempt in a cookie, so that strangers cannot fill the console's memory with them. */
   private addIssuerRoutes(issuer: SingleSignOn): void {
+    issuer.check().catch(({ message: reason }: Failure) => {
+      for (const sessions of this.sessions.values()) sessions.log("issuer-failed", NOBODY, { reason });
+    });
     const cookieFor = (state = ""): string => this.cookieName(`attempt_${state}`);
     this.app.get(`${SIGN_IN_PATH}/sso`, (context) => {
       const attempt = {
@@ -159,6 +169,11 @@ export class TeamConsole {
       const cookie = cookieFor(context.req.query("state"));
       const saved = await getSignedCookie(context, this.cookieSecret, cookie);
       const attempt: (Attempt & Destination) | null = saved ? JSON.parse(saved) : null;
+      // The browser's Back button leads here.
+      if (attempt === null)
+        for (const [name, sessions] of this.sessions)
+          if (await sessions.use(getCookie(context, this.sessionCookie(context, name))))
+            return context.redirect(pageAfterSignIn(undefined, name));
       return this.reportingFailure(context, attempt ?? this.destinationOf(context), async () => {
         if (attempt === null)
           throw new Failure(
@@ -191,7 +206,10 @@ export class TeamConsole {
     }
     const atIssuer = await login
       .signOut?.(this.originOf(context) + SIGN_IN_PATH)
-      .catch(({ message: reason }: Failure) => sessions.log("issuer-failed", login, { reason }));
+      .catch(({ message: reason }: Failure) => {
+        sessions.log("issuer-failed", login, { reason });
+        return `${prefixOf(cluster)}${SIGN_IN_PATH}?issuer=failed`;
+      });
     return context.json({ next: atIssuer ?? prefixOf(cluster) + SIGN_IN_PATH });
   }
 

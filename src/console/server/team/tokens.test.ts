@@ -24,7 +24,7 @@ test("tokens are refreshed once, outlast an outage of the issuer, and end when i
   assert.deepEqual(await Promise.all([after(0), after(80), after(0)]), ["0", "1", "1"]);
   failure = new NoResponseFailure("The issuer is down.");
   assert.equal(await after(80), "1");
-  await assert.rejects(after(80), { code: "NO_RESPONSE" });
+  await assert.rejects(after(80), { code: "ISSUER_UNAVAILABLE" });
   failure = null;
   assert.equal(await after(10), "2");
   failure = signedOut();

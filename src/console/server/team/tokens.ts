@@ -1,5 +1,5 @@
 import type { TokenEndpointResponse } from "openid-client";
-import type { Failure } from "../../../runtime/failure.js";
+import { Failure } from "../../../runtime/failure.js";
 import { signedOut } from "./logins.js";
 
 /** Connections log in again after 85 % of a token's lifetime, and must find a new one then. */
@@ -32,8 +32,12 @@ export class Tokens {
       // After a failure, a valid token is not held up by an issuer that is probably still down.
       if (this.failure === null || this.now() >= this.expiryMs) await this.renewal;
     }
-    if (this.now() >= this.expiryMs) throw this.failure ?? signedOut();
-    return this.latest.access_token;
+    if (this.now() < this.expiryMs) return this.latest.access_token;
+    if (this.failure === null || this.failure.code === "SIGNED_OUT") throw signedOut();
+    throw new Failure(
+      `Your token cannot be renewed, so the cluster's state is unknown. ${this.failure.message}`,
+      "Your session continues when the issuer is back.",
+    ).withCode("ISSUER_UNAVAILABLE");
   }
 
   private async renew(token: string): Promise<void> {

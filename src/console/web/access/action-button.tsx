@@ -26,7 +26,10 @@ export function ActionButton({ needs, ...props }: ComponentProps<"button"> & { r
         ? createPortal(
             <Dialog title={title} onClose={() => setIsOpen(false)}>
               <div className="form">
-                <p>An administrator can grant it with this command. Then load the page again.</p>
+                <p>
+                  An administrator can grant it with this command, unless an ACL denies it to you or one of your groups.
+                  Then load the page again.
+                </p>
                 <Copy text={withOwnPrincipal(grantCommand(needs))} />
               </div>
             </Dialog>,

@@ -52,7 +52,8 @@ export class AuditLog {
   }
 
   login({ principal, address, listener, mechanism, failure }: Login): void {
-    const outcome = failure === null ? {} : { reason: cut(failure) };
+    const groups = principal?.groups && { groups: cut(principal.groups.join()) };
+    const outcome = failure === null ? groups : { reason: cut(failure) };
     this.write(failure === null ? "login" : "login-failed", principal, address, { listener, mechanism, ...outcome });
   }
 

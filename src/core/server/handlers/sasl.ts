@@ -132,7 +132,7 @@ function recordLogin(
       failure,
     );
   scope.services.audit?.login({
-    principal: user === "" ? null : userPrincipal(user),
+    principal: user === "" ? null : userPrincipal(user, connection.authentication.principal.groups),
     address,
     listener: connection.listener.name,
     mechanism: isIssuer ? ISSUER_CHECK.mechanism : mechanism,

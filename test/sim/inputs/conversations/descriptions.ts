@@ -52,6 +52,7 @@ function describeNodes(c: Client): void {
     { includeFencedBrokers: true },
     { includeClients: true },
     { includeRetention: true },
+    { includeAccess: true },
     { backup: { includeMetadata: true } },
     { undo: { action: "list" } },
   ];
