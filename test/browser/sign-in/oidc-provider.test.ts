@@ -143,7 +143,7 @@ test("behind a TLS proxy", async (context) => {
       isIssuerDown = true;
       await page.getByText("Issuer lost").waitFor();
       await page.getByText("Your token cannot be renewed").first().waitFor();
-      assert.equal(await page.getByText(/No broker|Start the brokers/).count(), 0);
+      await page.getByText(/No broker|Start the brokers/).waitFor({ state: "detached" });
       await signOut(page, "anna");
       await page.getByText("the issuer did not confirm it").waitFor();
     },
