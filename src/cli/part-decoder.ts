@@ -1,11 +1,7 @@
-import { existsSync } from "node:fs";
-import { readFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
 import { Option } from "commander";
 import type { DecodedRecord, RecordDecoder } from "../admin/registry/record-decoder.js";
-import { importsOf, isNumberFormat, NUMBER_FORMATS } from "../admin/search/part-formats.js";
+import { isNumberFormat, NUMBER_FORMATS } from "../admin/search/part-formats.js";
 import { numberReader, type PartReader, type PartReaders, readParts } from "../admin/search/part-readers.js";
-import { decodeTextFile } from "../core/config/file-text.js";
 import { ExitCode, Failure, messageOf } from "../runtime/failure.js";
 import type { SchemaPart } from "../schemas/schema-id.js";
 import { note } from "./output/output.js";
@@ -29,21 +25,17 @@ export async function readerFor(part: SchemaPart, format: string): Promise<PartR
   if (isNumberFormat(format)) return numberReader(format);
   const [, path, message] = SCHEMA_FILE.exec(format) ?? [];
   if (path === undefined) return undefined;
-  const texts = new Map([[path, await readText(part, path)]]);
-  for (const text of texts.values()) {
-    for (const name of importsOf(text)) {
-      const found = [join(dirname(path), name), name].find((each) => existsSync(each));
-      if (found !== undefined && !texts.has(name)) texts.set(name, await readText(part, found));
-    }
-  }
+  const { files, missing } = await import("../admin/search/schema-files.js")
+    .then(({ readSchemaFiles }) => readSchemaFiles(path))
+    .catch((error: unknown) => {
+      throw new Failure(`--${part}-format ${path} cannot be read: ${messageOf(error)}`, "", ExitCode.usage);
+    });
+  if (missing.length > 0)
+    note(
+      `--${part}-format: these imports were not found: ${missing.join(", ")}. If the data needs them, run this command in the folder that they start from.`,
+    );
   const { schemaReader } = await import("../admin/search/schema-reader.js");
-  return schemaReader({ files: Array.from(texts, ([name, text]) => ({ name, text })), message });
-}
-
-function readText(part: SchemaPart, path: string): Promise<string> {
-  return readFile(path).then(decodeTextFile, (error: unknown) => {
-    throw new Failure(`--${part}-format ${path} cannot be read: ${messageOf(error)}`, "", ExitCode.usage);
-  });
+  return schemaReader({ files, message });
 }
 
 /** Adds the readers to a registry's decoder. Filters see all their parts, but `decode` returns only those in `printed`. */
@@ -53,15 +45,19 @@ export function withReaders(
   printed: readonly SchemaPart[],
 ): PartDecoder | null {
   if ((readers.key ?? readers.value) === undefined) return decoder;
-  const reported = new Set<SchemaPart>();
+  const reported = new Set<string>();
   return {
     prepare: (record) => decoder?.prepare(record) ?? null,
     decodeForFilter: (record) => readParts(readers, record, decoder?.decodeForFilter(record)),
     decode(record) {
       const decoded: DecodedRecord = decoder?.decode(record) ?? {};
       for (const part of printed) {
-        const { json, problem } = (record[part] && readers[part]?.read(record[part])) ?? {};
+        const { json, problem, doubt } = (record[part] && readers[part]?.read(record[part])) ?? {};
         if (json !== undefined) decoded[part] = json;
+        if (doubt !== undefined && !reported.has(doubt)) {
+          reported.add(doubt);
+          note(`The ${part} at ${record.partition}@${record.offset}: ${doubt}`);
+        }
         if (problem === undefined || reported.has(part)) continue;
         reported.add(part);
         note(

@@ -21,9 +21,10 @@ export interface PartReader {
   read(bytes: Uint8Array): PartContent;
 }
 
-export type PartContent =
+export type PartContent = { /** Why the result may be wrong. */ readonly doubt?: string } & (
   | { readonly json: string; readonly logicalValues?: () => unknown; readonly problem?: undefined }
-  | { readonly json?: undefined; readonly logicalValues?: undefined; readonly problem: string };
+  | { readonly json?: undefined; readonly logicalValues?: undefined; readonly problem: string }
+);
 
 export type PartReaders = { readonly [part in SchemaPart]?: PartReader | undefined };
 

@@ -1,12 +1,14 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { concatBytes } from "../../core/base/bytes.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
+import { ByteSource } from "../../schemas/byte-source.js";
 import { createCodec } from "../../schemas/codec.js";
 import { SchemaError } from "../../schemas/limits.js";
-import { decodeProtobuf } from "../../schemas/protobuf/proto-decoder.js";
+import { decodeProtobuf, readMessageIndexes } from "../../schemas/protobuf/proto-decoder.js";
 import { ProtoLayouts } from "../../schemas/protobuf/proto-layouts.js";
 import { ProtoSchema } from "../../schemas/protobuf/proto-schema.js";
 import { DecodingError } from "../../schemas/shown-value.js";
+import { avroNeighbours } from "./avro-neighbours.js";
 import { importsOf, type SchemaFormat } from "./part-formats.js";
 import type { PartContent, PartReader } from "./part-readers.js";
 
@@ -15,20 +17,21 @@ const FRAME_BYTES = 5;
 
 /** Returns a reader for data of a schema file, with or without a schema id. Throws a `Failure` if the file is invalid. */
 export function schemaReader(format: SchemaFormat): PartReader {
-  const [{ name, text }] = format.files;
+  const [{ name }] = format.files;
   try {
     if (/\.proto$/i.test(name)) return protobufReader(format);
     if (!/\.avsc$/i.test(name)) throw new SchemaError("its name must end in .avsc or .proto");
     if (format.message !== undefined) throw new SchemaError("only a .proto file has messages to choose from");
-    return avroReader(name, text);
+    return avroReader(format);
   } catch (error) {
     if (!(error instanceof SchemaError)) throw error;
     throw new Failure(`The schema file ${name} cannot be used: ${error.message}.`, "", ExitCode.usage);
   }
 }
 
-function avroReader(name: string, text: string): PartReader {
-  const codec = createCodec("AVRO", text);
+function avroReader({ files: [main, ...others] }: SchemaFormat): PartReader {
+  const { name, text } = main;
+  const codec = createCodec("AVRO", text, avroNeighbours(main, others.values()));
   const decode = (bytes: Uint8Array): PartContent =>
     orProblem(name, () => ({
       json: JSON.stringify(codec.decode(bytes).value),
@@ -52,8 +55,11 @@ function protobufReader({ files, message }: SchemaFormat): PartReader {
   });
   const layouts = new ProtoLayouts(new ProtoSchema(files[0].text, references.reverse()));
   const messages = [...layouts.indexesByName().keys()];
-  const name =
-    messages.find((each) => each === (message ?? each)) ?? messages.find((each) => each.endsWith(`.${message}`));
+  const exact = messages.find((each) => each === (message ?? each));
+  const matching = exact === undefined ? messages.filter((each) => each.endsWith(`.${message}`)) : [exact];
+  const name = matching.find((each) => layouts.indexesByName().get(each)?.length === 1) ?? matching.at(0);
+  if (matching.length > 1 && layouts.indexesByName().get(name ?? "")?.length !== 1)
+    throw new SchemaError(`${message} may be ${matching.join(" or ")}`);
   if (name === undefined)
     throw new SchemaError(
       messages.length === 0 ? "it has no message" : `it has no message ${message}, only ${messages.join(", ")}`,
@@ -62,15 +68,23 @@ function protobufReader({ files, message }: SchemaFormat): PartReader {
   const prefix = [indexes.length, ...indexes]
     .reduce((writer, each) => writer.sint32(each), new BinaryWriter())
     .finish();
-  return {
-    name,
-    messages,
-    read(bytes) {
-      // No field has the number 0, so a message never begins with a zero byte.
-      const indexed = mayBeFramed(bytes) ? bytes.subarray(FRAME_BYTES) : concatBytes([prefix, bytes]);
-      return orProblem(name, () => ({ json: JSON.stringify(decodeProtobuf(layouts, indexed).value) }));
-    },
+  const decode = (...parts: Uint8Array[]): PartContent => ({
+    json: JSON.stringify(decodeProtobuf(layouts, concatBytes(parts)).value),
+  });
+  const read = (bytes: Uint8Array): PartContent => {
+    // No field has the number 0, so a message never begins with a zero byte.
+    if (!mayBeFramed(bytes)) return decode(prefix, bytes);
+    if (message === undefined) return decode(bytes.subarray(FRAME_BYTES));
+    const source = new ByteSource(bytes.subarray(FRAME_BYTES));
+    const written = layouts.messagesAt(readMessageIndexes(source)).map((each) => each.name);
+    const content = decode(prefix, source.take(source.left));
+    if (written.includes(name)) return content;
+    return {
+      ...content,
+      doubt: `It is read as ${name}, although its serializer points to ${written[0] ?? "no message"} in this file.`,
+    };
   };
+  return { name, messages, read: (bytes) => orProblem(name, () => read(bytes)) };
 }
 
 function mayBeFramed(bytes: Uint8Array): boolean {

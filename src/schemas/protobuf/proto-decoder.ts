@@ -44,8 +44,7 @@ const UNKNOWN_TYPES: Partial<Record<WireType, ScalarType>> = {
  */
 export function decodeProtobuf(layouts: ProtoLayouts, bytes: Uint8Array, isStrict = false): DecodedValue {
   const source = new ByteSource(bytes);
-  const length = source.checkedLength(source.zigzag());
-  const indexes = length === 0 ? [0] : Array.from({ length }, () => Number(source.zigzag()));
+  const indexes = readMessageIndexes(source);
   const types = layouts.messagesAt(indexes);
   if (types.length === 0)
     throw new DecodingError(
@@ -69,6 +68,12 @@ export function decodeProtobuf(layouts: ProtoLayouts, bytes: Uint8Array, isStric
   }
   if ("value" in outcomes[0]) return { name: types[0].name, value: outcomes[0].value };
   throw outcomes[0];
+}
+
+/** Reads the position of a message in its file, which follows the schema id. */
+export function readMessageIndexes(source: ByteSource): number[] {
+  const length = source.checkedLength(source.zigzag());
+  return length === 0 ? [0] : Array.from({ length }, () => Number(source.zigzag()));
 }
 
 type Outcome = { readonly value: ShownValue; readonly hasUnknownFields: boolean } | DecodingError;
