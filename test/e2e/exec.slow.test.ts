@@ -151,8 +151,9 @@ test("`exec --compose` keeps clusters apart, and applies logins and ACLs", async
     login: broker({ KAFKA_CFG_LISTENERS: "SASL_PLAINTEXT://:9092", KAFKA_CREATE_TOPICS: "copies" }),
     a: broker(guarded),
     b: broker(guarded),
-    init: { command: ["sh", "-c", script] },
   };
+  const second = join(cli.scratch, "init.yaml");
+  writeFileSync(second, JSON.stringify({ services: { init: { command: ["sh", "-c", script] } } }));
   writeFileSync(file, JSON.stringify({ services }));
   const program = `const { Kafka } = require(process.argv[1]);
     const topics = (address, password) => {
@@ -165,7 +166,8 @@ test("`exec --compose` keeps clusters apart, and applies logins and ACLs", async
     Promise.all([topics(KAFKA_BROKERS, "bitnami"), topics(KAFKA_BROKERS, "wrong"), topics(HOLDFAST_SERVICE_B)])
       .then((results) => console.log(results.join(" ")));`;
   const command = [process.execPath, "-e", program, createRequire(import.meta.url).resolve("kafkajs")];
-  const { code, stdout, stderr } = await cli.start(["exec", "--compose", file, "--", ...command]).ended;
+  const { code, stdout, stderr } = await cli.start(["exec", "--compose", file, "--compose", second, "--", ...command])
+    .ended;
   assert.equal(code, 0, stderr);
   assert.match(stdout, /^copies .*\ncopies denied orders\n$/ms);
 });

@@ -102,6 +102,7 @@ test("only images of Kafka 4 limit timestamps", () => {
     "confluentinc/cp-server:8.0.0",
     "apache/kafka@sha256:12",
     "strimzi/kafka:0.47.0-kafka-4.0.0",
+    "shop/own-kafka-4.3.1",
     "holdfast:0.1.0",
     "",
   ];

@@ -44,7 +44,7 @@ func GenericContainer(ctx context.Context, request any) (*SchemaRegistryContaine
 		}
 	}
 	if !strings.Contains(s.image, "schema-registry") {
-		return nil, fmt.Errorf("holdfast: the image %q is not a schema registry: %w", s.image, ErrNeedsContainer)
+		return nil, fmt.Errorf("holdfast: the image %q is not a schema registry, and a broker needs kafka.Run: %w", s.image, ErrNeedsContainer)
 	}
 	return s.openRegistry(ctx)
 }

@@ -3,7 +3,7 @@ import { each, nonEmpty, wholeNumber } from "../options.js";
 import { addClusterShapeOptions, explicitOptionChecker, type UpOptions } from "./up.js";
 
 export interface ExecOptions extends UpOptions {
-  readonly compose?: readonly string[];
+  readonly compose: readonly string[];
 }
 
 export function define(): Command {
@@ -25,6 +25,7 @@ export function define(): Command {
         "take the brokers' ports, ids, configs, logins and topics and the registry's port from this compose file; repeatable",
       )
         .argParser(each(nonEmpty("--compose")))
+        .default([])
         .conflicts(["brokers", "from", "dataDir", "advertise", "listen", "docker"]),
     )
     .option("--console", "also start a console, on any free port")

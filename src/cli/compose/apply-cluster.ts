@@ -35,7 +35,7 @@ export async function applyCluster(
   note(`Topics: ${[...overridden.map(({ name }) => name), ...made].join(", ") || "none"}.`);
   if (setup.users.size > 0)
     note(
-      `Users${hasLogins ? "" : " that no listener needs, and that are left out"}: ${[...setup.users.keys()].join(", ")}.`,
+      `Users for SCRAM${hasLogins ? "" : " that no listener needs, and that are left out"}: ${[...setup.users.keys()].join(", ")}.`,
     );
   if (registry !== undefined && registryUrl !== "") {
     const warning = await applyRegistryVariables(registryUrl, registry.variables);

@@ -16,11 +16,21 @@ export interface KafkaService extends Service {
   readonly dropped: readonly string[];
 }
 
-/** Adds the configs of the mounted file, of the variables and of the command. */
-export function withConfig(service: Service): KafkaService {
+/** Adds the configs of the mounted file, of the variables and of the command, and then `later`. */
+export function withConfig(service: Service, later: Readonly<Record<string, string>> = {}): KafkaService {
   if (service.isRedpanda) {
     const dropped = Object.keys(service.environment).filter((name) => name.startsWith("REDPANDA_"));
-    return { ...service, config: new KafkaConfig(redpandaConfig(service), service.image), dropped };
+    return {
+      ...service,
+      config: new KafkaConfig(
+        redpandaConfig(
+          service,
+          Object.entries(later).map((each) => each.join("=")),
+        ),
+        service.image,
+      ),
+      dropped,
+    };
   }
   const words = [
     ...(service.steps.find(startsServer)?.words ?? []),
@@ -43,7 +53,7 @@ export function withConfig(service: Service): KafkaService {
   );
   return {
     ...service,
-    config: new KafkaConfig(given, service.image),
+    config: new KafkaConfig({ ...given, ...later }, service.image),
     dropped: [...dropped, ...commands, ...computed.filter((name) => /^KAFKA_|\./.test(name))],
   };
 }

@@ -76,7 +76,7 @@ services:
     "kafka.env": "KAFKA_CFG_NUM_PARTITIONS=6",
   });
   assert.equal(`${brokerIds} ${brokerPorts} ${properties["num.partitions"]}`, "0,5 9192,9292 6");
-  assert.deepEqual(notes, ["Not started: c, d."]);
+  assert.deepEqual(notes, ["b: these ports stay closed: 9293.", "Not started: c, d."]);
   assert.deepEqual(
     brokers.map((each) => each.properties["broker.rack"]),
     [undefined, "b"],
@@ -164,6 +164,56 @@ test("a further listener whose key store is missing stays closed, with a note", 
   const { brokers, notes } = clusterIn(JSON.stringify({ services: { kafka: { image: "apache/kafka", environment } } }));
   assert.deepEqual(brokers[0].listeners, [{ name: "PLAINTEXT", protocol: "PLAINTEXT", port: 9092 }]);
   assert.match(notes.join(), /SSL on port 9093 does not carry over: .*secrets\/a.jks, but no mount/);
+});
+
+test("a cluster with Kerberos is left out, and the others keep their logins", () => {
+  const broker = (mechanisms: string) => ({
+    image: "bitnami/kafka",
+    ports: ["9092"],
+    environment: {
+      KAFKA_CFG_LISTENERS: "SASL_PLAINTEXT://:9092",
+      KAFKA_CFG_SASL_ENABLED_MECHANISMS: mechanisms,
+      KAFKA_OTHER: 1,
+    },
+  });
+  const jaas = "KafkaServer {\\norg.apache.kafka.common.security.plain.PlainLoginModule required user_shop=example; };";
+  const command = [
+    "sh",
+    "-c",
+    `echo -e '${jaas}' > /opt/bitnami/kafka/config/kafka_jaas.conf; exec /entrypoint.sh /run.sh`,
+  ];
+  const { brokers, notes, setup } = clusterIn(
+    JSON.stringify({ services: { a: broker("GSSAPI"), b: { ...broker("PLAIN,SCRAM-SHA-256,OAUTHBEARER"), command } } }),
+  );
+  assert.match(JSON.stringify(brokers[0].properties), /UnsecuredValidator.*user_shop/);
+  assert.equal(setup.users.size, 0);
+  assert.match(notes.join("\n"), /^a: .*GSSAPI.* Its cluster is not started\.$[\s\S]*^a, b: .*KAFKA_OTHER\.$/m);
+});
+
+test("a script in place of Redpanda's entry point turns on logins and adds ACLs", () => {
+  const { brokers, setup, notes } = clusterIn(
+    'services: { a: { image: redpandadata/redpanda, volumes: ["./run:/entrypoint.sh"] } }',
+    {
+      run: "rpk redpanda start &\nrpk cluster config set enable_sasl true\nrpk acl create --allow-principal a --operation read,write --topic b -X pass=c",
+    },
+  );
+  assert.deepEqual([brokers[0].listeners[0].protocol, notes], ["SASL_PLAINTEXT", []]);
+  assert.equal(
+    setup.tools[0].words.join(" "),
+    "kafka-acls --add --allow-principal User:a --operation read --operation write --topic b",
+  );
+});
+
+test("KAFKA_CREATE_TOPICS may have several lines and further configs", () => {
+  const environment = {
+    KAFKA_CREATE_TOPICS: "a:1:1\nb:1:1:compact --config=retention.ms=5",
+    KAFKA_CREATE_TOPICS_SEPARATOR: "$$'\n'",
+  };
+  const { setup } = clusterIn(JSON.stringify({ services: { a: { image: "wurstmeister/kafka", environment } } }));
+  assert.deepEqual(
+    setup.topics.map(({ configs }) => configs),
+    [{}, { "cleanup.policy": "compact", "retention.ms": "5" }],
+  );
 });
 
 test("a file that cannot be used is refused with the reason", () => {

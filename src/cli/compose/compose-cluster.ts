@@ -1,6 +1,8 @@
 // Finds the clusters that compose files describe.
+
 import { posix } from "node:path";
 import { MAX_LOCAL_BROKERS } from "../../cluster/local-cluster-options.js";
+import { LISTENER_CONFIG } from "../../embedded/switching/kafka-config.js";
 import { type OriginalBroker, type Replacement, replaceBrokers } from "../../embedded/switching/replaced-brokers.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import {
@@ -17,6 +19,7 @@ import { type Project, readProject } from "./project.js";
 import { redpandaOptions } from "./redpanda-service.js";
 import { type Service, servicesOf } from "./services.js";
 import { readSetup, Setup } from "./setup.js";
+import { effectOf, splitAddresses } from "./step-effects.js";
 
 const REGISTRY_IMAGE = /schema-registry(:|@|$)/;
 const CONFIG_FILE = /\.(properties|conf|config|ya?ml|sh|jar)$/;
@@ -49,20 +52,57 @@ export function readComposeClusters(
   paths: readonly string[],
   environment: Variables,
   isSecure: boolean,
+  overrides: Readonly<Record<string, string>> = {},
 ): ComposeClusters {
   const label = `--compose ${paths.join(", ")}`;
   const notes: string[] = [];
   try {
-    const clusters = clustersIn(readProject(paths, environment, notes), isSecure, notes);
-    return { clusters: clusters.map((each) => ({ label, ...each })), notes };
+    const project = readProject(paths, environment, notes);
+    const clusters = clustersIn(project, configuredServices(project, overrides), isSecure, notes);
+    return { clusters: clusters.map((each) => ({ label, ...each })), notes: withoutRepeats(notes) };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     throw new Failure(`${label}: ${error.message}`, [error.advice, ...notes].join("\n").trim(), ExitCode.usage);
   }
 }
 
-function clustersIn(project: Project, isSecure: boolean, notes: string[]): Omit<ComposeCluster, "label">[] {
-  const services = servicesOf(project).map(withConfig);
+/** Joins the notes that differ only in their service. */
+function withoutRepeats(notes: readonly string[]): string[] {
+  const services = new Map<string, string[]>();
+  for (const note of notes) {
+    const [, name = "", text = note] = /^([\w.-]+)(: .*)$/s.exec(note) ?? [];
+    services.set(text, [...(services.get(text) ?? []), name]);
+  }
+  return [...services].map(([text, names]) => names.join(", ") + text);
+}
+
+/** Adds the settings that decide whether a listener carries over: those of --set, and of `rpk cluster config set`. */
+function configuredServices(project: Project, overrides: Readonly<Record<string, string>>): KafkaService[] {
+  const forListeners = Object.fromEntries(Object.entries(overrides).filter(([name]) => LISTENER_CONFIG.test(name)));
+  const services = servicesOf(project).map((each) => withConfig(each, each.isRedpanda ? {} : forListeners));
+  const groups = clustersOf(brokersAmong(services), services);
+  const settings = services.flatMap((from) =>
+    from.steps.flatMap((step) => {
+      const effect = effectOf(step);
+      if (typeof effect === "string" || effect.setting === undefined) return [];
+      return {
+        setting: effect.setting,
+        members: groups[clusterAt(splitAddresses(step).addresses, from, groups, services)] ?? [],
+      };
+    }),
+  );
+  return services.map((service) => {
+    const own = settings.filter(({ members }) => members.includes(service)).map(({ setting }) => setting);
+    return own.length === 0 ? service : withConfig(service, Object.fromEntries(own));
+  });
+}
+
+function clustersIn(
+  project: Project,
+  services: Members,
+  isSecure: boolean,
+  notes: string[],
+): Omit<ComposeCluster, "label">[] {
   const brokers = brokersAmong(services);
   if (brokers.length === 0 || brokers.length > MAX_LOCAL_BROKERS) {
     throw new Failure(
@@ -72,15 +112,25 @@ function clustersIn(project: Project, isSecure: boolean, notes: string[]): Omit<
   }
   const groups = clustersOf(brokers, services);
   const indexAt = (addresses: string, from: Service): number => clusterAt(addresses, from, groups, services);
-  const clusters = groups.map((members, index) => {
+  const failures: Failure[] = [];
+  const attempts = groups.map((members, index) => {
     const registry =
       services.find((each) => REGISTRY_IMAGE.test(each.image) && indexAt(storeOf(each), each) === index) ??
       members.find(({ isRedpanda }) => isRedpanda);
-    return {
-      ...clusterOf(members, isSecure, notes),
-      registry: registry && { name: registry.name, port: registryPort(registry), variables: registry.environment },
-    };
+    try {
+      return {
+        ...clusterOf(members, isSecure, notes),
+        registry: registry && { name: registry.name, port: registryPort(registry), variables: registry.environment },
+      };
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      failures.push(error);
+      return undefined;
+    }
   });
+  const clusters = attempts.filter((each) => each !== undefined);
+  if (clusters.length === 0) throw failures[0];
+  notes.push(...failures.map(({ message }) => `${message} Its cluster is not started.`));
   distinct(
     "port",
     clusters.flatMap((each) => each.brokers).flatMap(({ listeners }) => listeners.flatMap(({ port }) => port ?? [])),
@@ -96,7 +146,7 @@ function clustersIn(project: Project, isSecure: boolean, notes: string[]): Omit<
       notes.push(
         `${service.name}: has a broker's variables, but neither its image nor its port, so it is not a broker.`,
       );
-    notes.push(...readSetup(service, isBroker, (addresses) => clusters[indexAt(addresses, service)]?.setup));
+    notes.push(...readSetup(service, isBroker, (addresses) => attempts[indexAt(addresses, service)]?.setup));
   }
   return clusters;
 }
@@ -108,6 +158,15 @@ function clusterOf(members: Members, isSecure: boolean, notes: string[]): Omit<C
   const ports = main.flatMap(({ hostPort }) => hostPort ?? []);
   const unfixed = members.find((_, at) => main[at].hostPort === null);
   notes.push(...closed);
+  for (const original of originals) {
+    const served = [
+      0,
+      ...original.listeners.map(({ hostPort }) => hostPort),
+      original.isRedpanda && registryPort(original),
+    ];
+    const others = original.ports.map(({ published }) => published).filter((port) => !served.includes(port));
+    if (others.length > 0) notes.push(`${original.name}: these ports stay closed: ${others.join(", ")}.`);
+  }
   if (unfixed) notes.push(`${unfixed.name} has no fixed port, so the brokers of its cluster use free ports.`);
   const setup = new Setup(members.length);
   setup.add(members[0].name, { users: [...users] });

@@ -10,8 +10,8 @@ const WITH_VALUE = "set node-id seeds kafka-addr advertise-kafka-addr schema-reg
 const SURROUNDINGS =
   /^(smp|(reserve-|lock-)?memory|overprovisioned|check|mode|unsafe-bypass-fsync|.*log-level|v|verbose|.*rpc.*|developer_mode|data_directory|admin|empty_seed_starts_cluster)$/;
 
-/** Returns the listeners and the seeds under Kafka's names, and the other settings as `redpanda.NAME`. */
-export function redpandaConfig(service: Service): Record<string, string> {
+/** Returns the listeners and the seeds under Kafka's names, and the other settings as `redpanda.NAME`. `later` is like --set. */
+export function redpandaConfig(service: Service, later: readonly string[]): Record<string, string> {
   const {
     set = [],
     seeds = [],
@@ -23,7 +23,7 @@ export function redpandaConfig(service: Service): Record<string, string> {
   const all: Fields = {
     ...yamlAt(service, "/etc/redpanda/.bootstrap.yaml"),
     ...fieldsOf(yamlAt(service, config?.[0] ?? "/etc/redpanda/redpanda.yaml").redpanda),
-    ...Object.fromEntries(set.map((entry) => entry.replace(/^redpanda\./, "").split(/=(.*)/s, 2))),
+    ...Object.fromEntries([...set, ...later].map((entry) => entry.replace(/^redpanda\./, "").split(/=(.*)/s, 2))),
     ...Object.fromEntries(
       Object.entries(options).map(([name, value]) => [name === "node-id" ? "node_id" : name, value]),
     ),

@@ -48,6 +48,7 @@ export class ScriptSteps {
     const program = posix.basename(path).replace(/\.sh$/, "");
     const operand = rest.findIndex((word) => !/^[-+]|^pipefail$/.test(word));
     const isWrapper = /^wait-?for/.test(program);
+    if (output !== undefined && /jaas/i.test(output) && this.writeLogins(words, output)) return;
     if (program === "cd") this.folder = posix.resolve(this.folder, rest[0] ?? "/");
     else if (program === "timeout") this.add(rest.slice(operand + 1), output);
     else if (isWrapper) this.add(rest.includes("--") ? rest.slice(rest.indexOf("--") + 1) : []);
@@ -59,6 +60,22 @@ export class ScriptSteps {
       if (script !== null) this.read(splitCommands(script));
       else this.steps.push({ program, words, isConditional: this.blocks > 0, output });
     }
+  }
+
+  /** Returns whether the JAAS file's text is known. If not, the file is empty, so that no default user takes its place. */
+  private writeLogins([program, ...rest]: readonly string[], output: string): boolean {
+    const path = posix.resolve(this.folder, this.expand([output.replace(/^\d?>+/, "")]).join(" "));
+    const file = this.files.read(path);
+    const isKnown = program === "echo" && this.blocks === 0 && !rest.some((word) => /[$`]/.test(word));
+    const text =
+      rest[0] === "-e"
+        ? rest
+            .slice(1)
+            .join(" ")
+            .replace(/\\[nt]/g, "\n")
+        : rest.join(" ");
+    this.files.write(path, `${output.includes(">>") && "text" in file ? file.text : ""}${isKnown ? text : ""}\n`);
+    return isKnown;
   }
 
   /** An image's own working directory is not known, so a relative path is also tried in the usual ones. */
@@ -73,7 +90,8 @@ export class ScriptSteps {
     if (++this.depth > MAX_DEPTH || this.count > MAX_COMMANDS)
       throw new Failure(`its scripts have more than ${MAX_COMMANDS} commands or ${MAX_DEPTH} levels`);
     for (let at = 0; at < commands.length; at++) {
-      const { words } = commands[at];
+      const { words, after } = commands[at];
+      if (words[0] === "exit" && this.blocks === 0 && /^[;\n]?$/.test(after)) break;
       const [first, name, keyword, ...list] = words.slice(leadingWords(words).length);
       const values = first === "for" && keyword === "in" ? this.expand(list) : ["$@"];
       if (values.some((value) => isComputed(value) || value.includes("*"))) {
@@ -91,7 +109,9 @@ export class ScriptSteps {
   }
 
   private readCommand({ words, after, output }: ShellCommand, previous: ShellCommand | undefined): void {
-    const isGuarded = /&&|\|\|/.test(after) && /^(\[+|test)$/.test(previous?.words[0] ?? "");
+    const isGuarded =
+      leadingWords(words).some((word) => word.endsWith("{")) ||
+      (/&&|\|\|/.test(after) && /^(\[+|test)$/.test(previous?.words[0] ?? ""));
     const rest = words.slice(leadingWords(words).length);
     this.blocks += Number(isGuarded);
     while (ASSIGNMENT.test(rest[0] ?? "")) this.assign(rest.shift() as string);

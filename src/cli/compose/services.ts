@@ -11,6 +11,7 @@ import { showCommand } from "./step-effects.js";
 
 /** Bitnami's image runs the scripts in this folder. */
 const INIT_FOLDER = "/docker-entrypoint-initdb.d";
+const REDPANDA_ENTRY = "/entrypoint.sh";
 const REDPANDA_IMAGE = /(^|\/)redpanda(-nightly|-unstable)?(:|@|$)/;
 
 export interface Service {
@@ -60,6 +61,7 @@ function serviceOf(name: string, fields: Fields, project: Project): Service {
     const isForRpk =
       isRedpanda && !fields.entrypoint && /^(redpanda|start|topic|cluster|acl|security)\b/.test(command[0] ?? "");
     script.add(isForRpk ? ["rpk", ...splitWords(command.join(" ").replace(/^start/, "redpanda start"))] : command);
+    if (isRedpanda && !fields.entrypoint && files.has(REDPANDA_ENTRY)) script.add([REDPANDA_ENTRY]);
     for (const hook of hooks) script.add(typeof hook === "string" ? splitWords(hook) : listOf(hook).map(String));
     for (const path of initScripts(files)) script.add([path]);
     ownSteps = script.steps.length;

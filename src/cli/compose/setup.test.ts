@@ -26,6 +26,7 @@ test("plain variables, loops and shells are followed without a note", () => {
     [`until kafka-topics --list; do sleep 1; done; sh -c '${CREATE} a --partitions \${N:-2}' # ${CREATE} b`, "a:2"],
     [`cat <<END\n${CREATE} b\nEND\nOUT=$(${CREATE} a)`, "a:"],
     [`kafka-topics --delete --topic a; (${CREATE} a) & ${CREATE} b; kafka-topics --delete --topic b`, "a:"],
+    [`${CREATE} a || exit 1; ${CREATE} b; exit 0; ${CREATE} c`, "a: b:"],
     ["./wait-for-it.sh a:1 -- timeout 5 rpk topic create a b -p 3 -X brokers=panda:9092", "a:3 b:3"],
   ]) {
     const result = read(script);
@@ -53,7 +54,12 @@ test("whatever is not understood is named, and creates no topic", () => {
 });
 
 test("a command under a condition is applied with a note", () => {
-  for (const script of [`if [ -f x ]; then ${CREATE} a; fi`, `[ -f x ] && ${CREATE} a`, `main() {\n${CREATE} a\n}`])
+  for (const script of [
+    `if [ -f x ]; then ${CREATE} a; fi`,
+    `[ -f x ] && ${CREATE} a`,
+    `main() {\n${CREATE} a\n}`,
+    `f() { ${CREATE} a; }`,
+  ])
     assert.match(read(`${script}\n${CREATE} b`).notes, /^init: applied without checking .* a`\.$/);
 });
 
@@ -64,6 +70,13 @@ rpk security user create e -p f
 kafka-acls --bootstrap-server=kafka:9092 --command-config /admin --add --topic '*'`);
   assert.equal([...setup.users].join(" "), "a,b c,d e,f");
   assert.deepEqual(setup.tools, [{ service: "init", words: ["kafka-acls", "--add", "--topic", "*"] }]);
+});
+
+test("a user keeps a different password for each mechanism", () => {
+  const { setup } = read(
+    "kafka-configs --alter --user a --add-config SCRAM-SHA-256=[password=b],SCRAM-SHA-512=[password=c]",
+  );
+  assert.deepEqual([setup.users.get("a"), setup.tools[0].words.at(-1)], ["b", "SCRAM-SHA-512=[password=c]"]);
 });
 
 test("every short text survives quoting, and is read as a script without an error", () => {

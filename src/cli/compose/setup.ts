@@ -20,7 +20,14 @@ export class Setup {
 
   /** Returns sentences about the parts of the effect that are left out. */
   add(service: string, { topics = [], users = [], tool }: Effect): string[] {
-    for (const user of users) this.users.set(...user);
+    for (const [name, password, mechanism] of users) {
+      if (mechanism === undefined || (this.users.get(name) ?? password) === password) this.users.set(name, password);
+      else
+        this.tools.push({
+          service,
+          words: ["kafka-configs", "--alter", "--user", name, "--add-config", `${mechanism}=[password=${password}]`],
+        });
+    }
     // Scripts delete topics to start from an empty cluster, which this one is.
     if (tool?.[0] === "kafka-topics" && tool.includes("--delete")) {
       const at = this.topics.findIndex(({ name }) => tool.includes(name) || tool.includes(`--topic=${name}`));
@@ -61,7 +68,9 @@ export function readSetup(
     if (typeof effect === "string") notes.push(`not run: ${command}${effect && `, because ${effect}`}`);
     else if (Object.keys(effect).length > 0) {
       const setup = setupAt(splitAddresses(step).addresses);
-      notes.push(...(setup?.add(name, effect) ?? [`not run: ${command}, because its cluster is not clear`]));
+      notes.push(
+        ...(setup?.add(name, effect) ?? [`not run: ${command}, because its cluster is not clear or not started`]),
+      );
       if (setup && step.isConditional) notes.push(`applied without checking whether the script gets there: ${command}`);
     }
   }

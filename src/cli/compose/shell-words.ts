@@ -20,7 +20,7 @@ export interface ShellCommand {
   readonly words: string[];
   /** The operator before the command, such as "&&". */
   readonly after: string;
-  /** The file that the output goes to, if any. */
+  /** The redirection of the output, such as ">>file", if any. */
   output?: string;
 }
 
@@ -36,7 +36,7 @@ export function splitCommands(script: string): ShellCommand[] {
     const last = commands[commands.length - 1];
     if (groups.end !== undefined && last.words.length > 0) commands.push({ words: [], after: groups.end });
     if (groups.word !== undefined && redirect === undefined) last.words.push(groups.word);
-    else if (groups.word !== undefined && redirect?.endsWith(">")) last.output ??= groups.word;
+    else if (groups.word !== undefined && redirect?.endsWith(">")) last.output ??= redirect + groups.word;
     redirect = groups.redirect;
   }
   return commands.filter(({ words }) => words.length > 0);

@@ -7,19 +7,22 @@ import { isComputed } from "./shell-words.js";
 
 /** Programs that wait, print, or do what a local cluster does itself. */
 const HARMLESS =
-  /^(echo|printf|sleep|wait|set|unset|trap|shift|exit|return|break|continue|true|false|:|\[+|test|cat|tail|head|e?grep|awk|cut|tr|wc|sort|seq|expr|date|ls|pwd|hostname|mkdir|touch|chmod|chown|nc|ping|[cd]?ub|(ba)?sh|zookeeper-server-start|kafka-(broker-api-versions|cluster|metadata-quorum|storage))$/;
+  /^(echo|printf|sleep|wait|fg|set|unset|trap|shift|exit|return|break|continue|true|false|:|\[+|test|cat|tail|head|e?grep|awk|cut|tr|wc|sort|seq|expr|date|ls|pwd|hostname|mkdir|touch|chmod|chown|nc|ping|[cd]?ub|(ba)?sh|zookeeper-server-start|kafka-(broker-api-versions|cluster|metadata-quorum|storage))$/;
 const ONLY_READS =
   /^(kafka-\S+ .*--(list|describe|version)|rpk .*\b(list|ls|describe|info|health|status|metadata)|k(afka)?cat .*-L)\b/;
 const STARTS_SERVER =
-  /server-start|\bredpanda start\b|\/(docker|kafka)\/(run|launch)\b|start-kafka|\bkafka\.Kafka\b|^(holdfast )?serve\b/;
+  /server-start|\bredpanda start\b|\/(docker|kafka)\/(run|launch)\b|start-kafka|entrypoint\.sh \/run\.sh|\bkafka\.Kafka\b|^(holdfast )?serve\b/;
 const ADDRESS_OPTION = /^--?(bootstrap-servers?|zookeeper|brokers|broker-list|authorizer-properties|api-urls|X)(=|$)/;
 const LOGIN_OPTION = /^--?(command-config|zk-tls-config-file)(=|$)/;
 const MAX_SHOWN_LENGTH = 200;
 
+type User = readonly [name: string, password: string, mechanism?: string];
+
 export interface Effect {
   readonly topics?: readonly SeedTopic[];
-  /** Names and passwords for SCRAM. */
-  readonly users?: readonly (readonly [string, string])[];
+  /** A property of a Redpanda cluster, which applies from the start. */
+  readonly setting?: readonly [string, string];
+  readonly users?: readonly User[];
   /** A command for the image's version of one of Kafka's tools, without an address. */
   readonly tool?: readonly string[];
 }
@@ -31,14 +34,14 @@ export function effectOf(step: Step): Effect | string {
   const line = [program, ...rest].join(" ");
   const users = usersIn(line);
   const isTool = /^kafka-(topics|configs|acls)$/.test(program);
-  if (users.length > 0 && !users.flat().some(isComputed)) return { users };
-  if (/(server|kafka)\.properties|jaas/.test(output)) return `it writes ${output}`;
+  if (users.length > 0 && !isComputed(users.join(" "))) return { users };
+  if (/(server|kafka)\.properties|jaas/.test(output)) return `it writes ${output.replace(/.*>/, "")}`;
   const isHarmless = HARMLESS.test(program) && !/--(create|add-scram)\b/.test(line);
   if (isHarmless || (ONLY_READS.test(line) && !rest.includes("--create")) || startsServer(step)) return {};
-  if (!isTool && !line.startsWith("rpk topic create ")) return "";
+  if (!isTool && !/^rpk (topic create|(security )?acl create|cluster config set) /.test(line)) return "";
   const computed = rest.find(isComputed);
   if (computed !== undefined) return `only a shell can tell what ${withoutSecrets(computed)} is`;
-  if (!isTool) return topicsOf(rest.slice(2), true);
+  if (!isTool) return rpkEffect(rest);
   const isPlainTopic =
     program === "kafka-topics" && /(^| )--?create\b/.test(line) && !line.includes("--replica-assignment");
   return isPlainTopic
@@ -47,6 +50,23 @@ export function effectOf(step: Step): Effect | string {
         false,
       )
     : { tool: [program, ...rest] };
+}
+
+function rpkEffect(words: readonly string[]): Effect | string {
+  if (words[0] === "topic") return topicsOf(words.slice(2), true);
+  if (words[0] === "cluster") {
+    const [name, value = words[4] ?? ""] = words[3].split(/=(.*)/s, 2);
+    return { setting: [`redpanda.${name}`, value] };
+  }
+  // The options for ACLs are those of kafka-acls, but take lists, and principals without a type.
+  const options = [...words.join(" ").matchAll(/--([\w-]+)(?:[= ](?!--)(\S+))?/g)].flatMap(([, name, list]) => {
+    if (/^(user|password|sasl-mechanism)$/.test(name)) return [];
+    const values = list
+      ?.split(",")
+      .map((each) => (name.endsWith("principal") && !each.includes(":") ? `User:${each}` : each));
+    return values?.flatMap((each) => [`--${name}`, each]) ?? `--${name}`;
+  });
+  return { tool: ["kafka-acls", "--add", ...options] };
 }
 
 export function startsServer({ program, words }: Step): boolean {
@@ -60,7 +80,8 @@ export function splitAddresses({ words }: Step): { addresses: string; rest: stri
     const [address, login] = [ADDRESS_OPTION, LOGIN_OPTION].map((option) => option.test(words[at]));
     if (!address && !login) rest.push(words[at]);
     else if (!words[at].includes("=")) at++;
-    if (address) addresses.push(words[at]?.replace(/.*=/, "") ?? "");
+    if (address && !/^(user|pass|sasl\.\w+|tls\.\w+)=/.test(words[at] ?? ""))
+      addresses.push(words[at]?.replace(/.*=/, "") ?? "");
   }
   return { addresses: addresses.join(), rest: rest.filter((word) => word.trim() !== "") };
 }
@@ -79,17 +100,17 @@ function withoutSecrets(text: string): string {
 }
 
 /** Returns the users of `kafka-storage --add-scram`, of `kafka-configs` and of `rpk`. */
-function usersIn(line: string): [string, string][] {
+function usersIn(line: string): User[] {
   const [, name, options] = /^rpk (?:acl|security) user create (\S+)(.*)/.exec(line) ?? [];
   if (name !== undefined) {
     const password = (/ (?:-p|--new-password)[= ](\S+)/.exec(options) ?? / --password[= ](\S+)/.exec(options))?.[1];
     return password === undefined ? [] : [[name, password]];
   }
   if (!/\bkafka-(storage|configs)\b/.test(line)) return [];
-  return [...line.matchAll(/SCRAM-SHA-\d+=\[([^\]]*)\]/g)].flatMap(([, list]): [string, string][] => {
+  return [...line.matchAll(/(SCRAM-SHA-\d+)=\[([^\]]*)\]/g)].flatMap(([, mechanism, list]): User[] => {
     const field = (key: string): string | undefined => new RegExp(`(?:^|,) *${key}="?([^,"]+)`).exec(list)?.[1];
     const [user, password] = [field("name") ?? /--(?:entity-name|user)[= ](\S+)/.exec(line)?.[1], field("password")];
-    return user === undefined || password === undefined ? [] : [[user, password]];
+    return user === undefined || password === undefined ? [] : [[user, password, mechanism]];
   });
 }
 

@@ -1,6 +1,7 @@
 import { rm } from "node:fs/promises";
 import { resolve } from "node:path";
 import { REGISTRY_VARIABLE } from "../../admin/registry/own-registry.js";
+import { parseAssignments } from "../../admin/topics/assignments.js";
 import { Guardian } from "../../cluster/guardian.js";
 import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
 import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.js";
@@ -91,12 +92,13 @@ export async function runExec(words: readonly string[], options: ExecOptions, is
 /** Returns the clusters to start. The options for ports, topics and seeds apply to the first. */
 async function shapesOf(options: ExecOptions, isExplicit: IsExplicit): Promise<Shape[]> {
   const { compose, registryPort } = options;
-  if (compose === undefined) return [{ ...(await clusterOptionsFrom(options, null, isExplicit)), registryPort }];
+  if (compose.length === 0) return [{ ...(await clusterOptionsFrom(options, null, isExplicit)), registryPort }];
   const { readComposeClusters } = await import("../compose/compose-cluster.js");
   const { clusters, notes } = readComposeClusters(
     compose,
     process.env,
     Boolean(options.secure || options["secure=oauth"]),
+    parseAssignments(options.set, "--set"),
   );
   for (const text of notes) note(text);
   if (clusters.length > 1) note(`Starting ${clusters.length} separate clusters. KAFKA_BROKERS names the first.`);

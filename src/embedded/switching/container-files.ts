@@ -15,7 +15,7 @@ export interface Mount {
 
 /** Finds the files of a container that is never started. */
 export class ContainerFiles {
-  readonly mounts: readonly Mount[];
+  readonly mounts: Mount[];
   /** The paths in the container that were looked up and found. */
   readonly used: Set<string> = new Set();
 
@@ -25,6 +25,11 @@ export class ContainerFiles {
       .map(({ source, target }) => ({ source, target: posix.resolve("/", target) }))
       .reverse()
       .sort((a, b) => b.target.length - a.target.length);
+  }
+
+  /** Adds a file that the container's script would write. */
+  write(target: string, text: string): void {
+    this.mounts.unshift({ source: Buffer.from(text), target });
   }
 
   has(path: string): boolean {

@@ -84,7 +84,7 @@ export class KafkaConfig {
   properties(): Record<string, string> {
     const kept = this.entries().filter(([name]) => hasEffect(name) && !LISTENER_CONFIG.test(name));
     const properties = Object.fromEntries([
-      ...imageDefaults(this.image, this.configs.has("zookeeper.connect")),
+      ...imageDefaults(this.image, this.configs.has("zookeeper.connect") && !this.configs.has("process.roles")),
       ...kept,
     ]);
     // The authorizers of ZooKeeper mode are in this package.
@@ -101,12 +101,16 @@ export class KafkaConfig {
   ignored(): string[] {
     const listeners = ["CONTROLLER", ...this.listeners().map(({ name }) => name)];
     const variables = environmentProperties(this.given);
+    const shadowed = Object.keys(this.given).filter(
+      (name) => (this.given[name.replace("KAFKA_CFG_", "KAFKA_")] ?? this.given[name]) !== this.given[name],
+    );
     return this.entries()
       .filter(
         ([name]) =>
           !hasEffect(name) && !listeners.includes(listenerOf(name) ?? "") && !name.startsWith("config.providers"),
       )
-      .map(([name]) => variables.get(name)?.variable ?? name);
+      .map(([name]) => variables.get(name)?.variable ?? name)
+      .concat(shadowed);
   }
 
   /** Returns the names of the variables that set configs. */

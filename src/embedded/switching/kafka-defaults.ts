@@ -12,7 +12,8 @@ export function kafkaDefaults(metadataVersion: number): Overrides {
 
 /** Returns the defaults of the release that an image contains. An image without a version counts as a current one. */
 export function imageDefaults(image: string, hasZooKeeper: boolean): Overrides {
-  const [, name = "", major] = /([^/:@]+):(?:[\w.]+-kafka-)?v?(\d+)[^/]*$/.exec(image.split("@")[0]) ?? [];
+  const tagged = image.split("@")[0];
+  const [, name = "", major] = /(kafka)-(\d+)\.\d[^/]*$/.exec(tagged) ?? /([^/:]+):v?(\d+)[^/]*$/.exec(tagged) ?? [];
   const firstWithKafka4 = /^(cp-|confluent)/.test(name) ? 8 : name.includes("kafka") ? 4 : 0;
   const isOlder = major === undefined ? hasZooKeeper : Number(major) < firstWithKafka4;
   return kafkaDefaults(isOlder || image.includes("redpanda") ? KAFKA_4 - 1 : KAFKA_4);

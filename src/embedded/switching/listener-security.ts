@@ -1,6 +1,8 @@
 // Reads a replaced listener's certificates and logins with the code that the image starts a node with.
+
 import { nodeConfigFrom } from "../../core/config/node-config-from.js";
 import { JaasFile } from "../../core/config/security/jaas-file.js";
+import { UNSIGNED_VALIDATOR } from "../../core/config/security/mechanisms/oauth-settings.js";
 import { PROCESS_FILES } from "../../runtime/process/config-files.js";
 import type { ContainerFiles } from "./container-files.js";
 import { type KafkaConfig, LISTENER_CONFIG, type Listener } from "./kafka-config.js";
@@ -32,6 +34,13 @@ export function listenerSecurity(
     "listener.security.protocol.map": `${name}:${protocol},HOLDFAST:PLAINTEXT,CONTROLLER:PLAINTEXT`,
   };
   const given = [...config.listenerProperties(name), ...Object.entries(node)];
+  const has = (pattern: RegExp): boolean => given.some((entry) => pattern.test(entry.join("=")));
+  // By default, Apache Kafka accepts unsigned tokens.
+  if (has(/enabled\.mechanisms=.*OAUTHBEARER/) && !has(/(server\.callback\.handler\.class|jwks\.endpoint\.url)=/))
+    given.push([
+      `listener.name.${name.toLowerCase()}.oauthbearer.sasl.server.callback.handler.class`,
+      UNSIGNED_VALIDATOR,
+    ]);
   const result = nodeConfigFrom({
     properties: new Map(given.map(([each, value]) => [each, { value, line: 0 }])),
     environment: {},

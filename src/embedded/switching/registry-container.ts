@@ -34,7 +34,7 @@ export class GenericContainer extends SchemaRegistryContainer {
   constructor(image: string) {
     super(image);
     if (image.includes("schema-registry")) return;
-    const text = `Holdfast's GenericContainer replaces only a schema registry, not ${image}. Import the class of Testcontainers for that, and use SchemaRegistryContainer for the registry.`;
+    const text = `Holdfast's GenericContainer replaces only a schema registry, not ${image}. Use KafkaContainer for a broker. For any other image, import the class of Testcontainers, and use SchemaRegistryContainer for the registry.`;
     throw new HoldfastError("UNSUPPORTED", text);
   }
 }

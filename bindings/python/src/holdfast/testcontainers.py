@@ -232,7 +232,8 @@ class SchemaRegistryContainer(_StandIn):
     def __init__(self, image: str = "confluentinc/cp-schema-registry", **options: Any) -> None:
         if "schema-registry" not in image:
             raise HoldfastError(
-                f"This class replaces only a schema registry, not {image}. Use the class of Testcontainers for that.",
+                f"This class replaces only a schema registry, not {image}. "
+                "Use KafkaContainer for a broker, and the class of Testcontainers for any other image.",
                 "UNSUPPORTED",
             )
         super().__init__(image, **options)

@@ -8,7 +8,7 @@ import type { SaslSettings } from "./mechanism.js";
 export const GROUPS_CLAIM = "holdfast.oauth.groups.claim.name";
 
 const PACKAGE = "org.apache.kafka.common.security.oauthbearer.";
-const UNSIGNED_VALIDATOR = `${PACKAGE}internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler`;
+export const UNSIGNED_VALIDATOR: string = `${PACKAGE}internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler`;
 const KEYS_URL = "sasl.oauthbearer.jwks.endpoint.url";
 const TOKEN_URL = "sasl.oauthbearer.token.endpoint.url";
 const JAAS = "sasl.jaas.config";
