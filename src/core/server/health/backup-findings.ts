@@ -1,4 +1,3 @@
-import { BACKUP_INTERVAL, BACKUP_TIME } from "../../base/backup-time.js";
 import type { NodeConfig } from "../../config/node-config.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
@@ -12,7 +11,7 @@ const CONTINUOUS_MAX_AGE_MS = 300_000;
 
 /** Returns the age of the last complete backup, in ms; null if none has been reported. */
 export function backupAgeMs(config: NodeConfig, image: MetadataImage, nowMs: number): number | null {
-  const timeMs = new ImageConfigs(config).brokerValues(image).number(BACKUP_TIME);
+  const timeMs = new ImageConfigs(config).brokerValues(image).number("holdfast.backup.time.ms");
   return timeMs <= 0 ? null : Math.max(0, nowMs - timeMs);
 }
 
@@ -20,8 +19,8 @@ export function backupAgeMs(config: NodeConfig, image: MetadataImage, nowMs: num
 export function backupFindings(config: NodeConfig, image: MetadataImage, nowMs: number): Finding[] {
   const values = new ImageConfigs(config).brokerValues(image);
   const [timeMs, intervalMs, setMs] = [
-    values.number(BACKUP_TIME),
-    values.number(BACKUP_INTERVAL),
+    values.number("holdfast.backup.time.ms"),
+    values.number("holdfast.backup.interval.ms"),
     values.number(MAX_AGE),
   ];
   const defaultMs = intervalMs > 0 ? Math.max(CONTINUOUS_MAX_AGE_MS, 3 * intervalMs) : NIGHTLY_MAX_AGE_MS;
