@@ -191,6 +191,10 @@ test("with two silent brokers, records come from the third, and pages say so", {
   await checkEachLook(page, "read-from-replica", LOOKS);
   await page.goto(`${stage.server.url}groups?group=abandoned`);
   await expect(page.locator("main").getByRole("alert").first()).toBeVisible();
+  // The error must stay while the next request waits.
+  const held = new Promise((resolve) => void page.route("**/api/groups/abandoned", resolve, { times: 1 }));
+  await held;
+  await expect(page.getByText("Loading abandoned")).toHaveCount(0);
   await checkEachLook(page, "group-without-coordinator", LOOKS);
   for (const id of [2, 3]) stage.cluster.broker(id).resume();
 });

@@ -22,7 +22,7 @@ import { THAT_YOU_MAY_SEE } from "../ui/signed-in";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 import { formatTime } from "../ui/time";
-import { UnknownName, useUnknownName } from "../ui/unknown-name";
+import { UnknownName, useLastError, useUnknownName } from "../ui/unknown-name";
 
 interface GroupRow {
   readonly group: string;
@@ -206,6 +206,7 @@ function Detail({ name }: { name: string }) {
   const readOnly = status.data?.readOnly ?? false;
   const [isDeleting, setIsDeleting] = useState(false);
   const unknown = useUnknownName(group);
+  const error = useLastError(group);
   if (unknown !== null) return <UnknownName kind="group" error={unknown} />;
   return (
     <div className="page topic-page">
@@ -230,8 +231,8 @@ function Detail({ name }: { name: string }) {
           records. All members must have left.
         </DeleteDialog>
       ) : null}
-      {group.isPending ? <Loading what={name} /> : null}
-      <ErrorNote error={group.error} />
+      {group.isPending && error === null ? <Loading what={name} /> : null}
+      <ErrorNote error={error} />
       {group.data === undefined ? null : (
         <>
           <WhyLag group={group.data} />

@@ -14,7 +14,7 @@ import { DeleteDialog } from "../ui/delete-dialog";
 import { ItemName } from "../ui/item-name";
 import { ErrorNote, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
-import { UnknownName, useUnknownName } from "../ui/unknown-name";
+import { UnknownName, useLastError, useUnknownName } from "../ui/unknown-name";
 import { UndoOutlook } from "../undo/undo-notes";
 import { DeleteRecordsDialog } from "./delete-records-dialog";
 import { PartitionsTab } from "./partitions-tab";
@@ -51,6 +51,7 @@ export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean 
   });
   const topic = query.data;
   const unknown = useUnknownName(query);
+  const error = useLastError(query);
   // A live tail continues if its topic is recreated.
   if (unknown !== null && (topic === undefined || tab !== "messages"))
     return <UnknownName kind="topic" error={unknown} />;
@@ -100,8 +101,8 @@ export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean 
           </div>
         )}
       </header>
-      {query.isPending ? <Loading what={name} /> : null}
-      <ErrorNote error={query.error} />
+      {query.isPending && error === null ? <Loading what={name} /> : null}
+      <ErrorNote error={error} />
       {topic === undefined ? null : (
         <>
           <TopicSummary topic={topic} />

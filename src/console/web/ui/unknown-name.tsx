@@ -3,15 +3,17 @@ import { Link } from "@tanstack/react-router";
 import { useRef } from "react";
 import { ApiError } from "./api";
 
-/**
- * Returns a query's error if it says that the requested topic or group does not exist, otherwise null.
- * A query without data drops its error whenever it polls, so the error is kept until the next response.
- */
-export function useUnknownName({ error, isPending, errorUpdateCount }: UseQueryResult): ApiError | null {
-  const last = useRef<ApiError | null>(null);
-  if (!isPending || errorUpdateCount === 0)
-    last.current = error instanceof ApiError && error.similar !== undefined ? error : null;
+/** Returns a query's error until the next response. A query without data drops its error whenever it polls. */
+export function useLastError({ error, isPending, errorUpdateCount }: UseQueryResult): Error | null {
+  const last = useRef<Error | null>(null);
+  if (!isPending || errorUpdateCount === 0) last.current = error;
   return last.current;
+}
+
+/** Returns a query's error if it says that the requested topic or group does not exist, otherwise null. */
+export function useUnknownName(query: UseQueryResult): ApiError | null {
+  const error = useLastError(query);
+  return error instanceof ApiError && error.similar !== undefined ? error : null;
 }
 
 /** Renders the page of a topic or group that does not exist, with the name that was probably meant. */
