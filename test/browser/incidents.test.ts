@@ -77,7 +77,13 @@ async function checkAnswers(page: Page, headline: string, answers: readonly RegE
 
 test("a stuck group is on Overview, and comes before abandoned groups with its lag in records and time", async (t) => {
   const consumer = kafkaJs(stage.cluster.bootstrapServers).consumer({ groupId: "billing" });
-  t.after(() => consumer.disconnect());
+  t.after(async () => {
+    await consumer.disconnect();
+    // A group that has been stuck for a minute stays an incident without its consumer.
+    await withAdmin(stage.cluster, (admin) =>
+      commitOffsets(admin, "billing", [{ topic: "orders", partition: 0, before: null, after: 3 }]),
+    );
+  });
   await withAdmin(stage.cluster, (admin) =>
     commitOffsets(admin, "billing", [{ topic: "orders", partition: 0, before: null, after: 1 }]),
   );
