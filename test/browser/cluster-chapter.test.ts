@@ -155,7 +155,7 @@ test("the chapter about the quorum shows an election's timeout, votes and new ep
   for (const text of [/loses power/, /times out/, /votes for itself/, /gives its only vote/, /has two of three/])
     while (!text.test(String(await dialog.getByRole("status").textContent()))) await next.click();
   await expect(leader.locator("[data-epoch], [data-votes]")).toHaveText([String(epoch + 1), "2 of 3"]);
-  await expect(dialog.locator(".election-messages span")).toHaveText(["I lead lost", "I lead"]);
+  await expect(dialog.locator(".election-messages span")).toHaveText(["I lead (lost)", "I lead"]);
   await checkEachLook(page, "election", LOOKS);
   await page.keyboard.press("Escape");
   await expect(page.getByRole("button", { name: "Watch an election" })).toBeFocused();

@@ -85,7 +85,7 @@ function Election({ kind }: { kind: ElectionKind }) {
             data-lost={isLost}
           >
             {text}
-            {isLost ? " lost" : ""}
+            {isLost ? " (lost)" : ""}
           </span>
         ))}
       </div>
