@@ -184,6 +184,8 @@ export default defineConfig(({ mode }) => ({
   plugins: mode === "site" ? [sitePage()] : [tabPage(), pageFiles()],
   worker: { format: "es" },
   build: {
+    // The first page needs React, the router and the whole story, so splitting its file would not speed it up.
+    chunkSizeWarningLimit: 550,
     outDir: fileURLToPath(new URL("../../../dist/web", import.meta.url)),
     emptyOutDir: true,
     target: "es2022",
