@@ -102,3 +102,15 @@ test("a JoinGroup error response omits the member id, as in Apache Kafka", () =>
   const response = errorResponse(Apis.JoinGroup, 9, body, ErrorCode.GROUP_AUTHORIZATION_FAILED);
   assert.deepEqual(response, { errorCode: 30, members: [] });
 });
+
+test("an error names each user and each entity that the request would have changed", () => {
+  const error = { errorCode: CODE, errorMessage: "no" };
+  const users = { deletions: [{ name: "old" }], upsertions: [{ name: "new" }] };
+  assert.deepEqual(errorResponse(Apis.AlterUserScramCredentials, 0, users, CODE, "no"), {
+    results: ["old", "new"].map((user) => ({ user, ...error })),
+  });
+  const entity = [{ entityType: "user", entityName: "new" }];
+  assert.deepEqual(errorResponse(Apis.AlterClientQuotas, 1, { entries: [{ entity }] }, CODE, "no"), {
+    entries: [{ entity, ...error }],
+  });
+});

@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { listUndoable } from "../../../src/admin/undo.js";
 import { Apis } from "../../../src/core/protocol/apis.js";
+import type { RequestContext } from "../../../src/core/server/front/request-context.js";
+import type { SharePartition } from "../../../src/core/shares/share-partition.js";
 import { batchOf } from "../../../src/core/storage/testing/batches.js";
-import { chooseGroups } from "../../../src/runtime/metrics/group-choice.js";
+import { chooseGroups, chooseSharePartitions } from "../../../src/runtime/metrics/group-choice.js";
 import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
 import { OperatedCluster } from "../operated-cluster.js";
 
@@ -95,4 +98,52 @@ test("a scrape omits the groups that have been idle longest", async () => {
   assert.deepEqual(numbers.slice(0, 3), [0, 39, 38]);
   assert.ok(!numbers.includes(1));
   assert.equal(omitted, 40 - chosen.length);
+});
+
+test("a scrape omits the share partitions with the fewest records in flight", () => {
+  const { memory } = new OperatedCluster({ nodes: 1, properties: SMALL }).open().node(1).config;
+  const place = { key: { groupId: "g".repeat(30_000) }, partition: { topic: "t" } };
+  const all = Array.from({ length: 100 }, (_, endOffset) => ({ ...place, records: { startOffset: 0, endOffset } }));
+  const chosen = chooseSharePartitions(all as unknown as SharePartition[], memory);
+  assert.deepEqual(chosen, all.slice(-24).reverse());
+});
+
+test("a flood of client ids evicts its own usage, but not that of an established client", () => {
+  const cluster = new OperatedCluster({ nodes: 1, properties: SMALL }).open();
+  const entity = [{ entityType: "client-id", entityName: null }];
+  cluster.request(1, Apis.AlterClientQuotas, 1, {
+    entries: [{ entity, ops: [{ key: "producer_byte_rate", value: 100 }] }],
+  });
+  const { services, image } = cluster.node(1).brokerScope ?? assert.fail();
+  const caller = { principal: { name: "ANONYMOUS" } } as RequestContext;
+  const isThrottled = (clientId: string, bytes: number): boolean =>
+    services.quotas.countProduced(bytes, { caller, clientId }, image.clientQuotas) > 0;
+  for (let number = 0; number < 5000; number++) assert.ok(isThrottled(`job-${number}`, 1e6));
+  assert.deepEqual([isThrottled("job-0", 1), isThrottled("job-3000", 1)], [true, false]);
+});
+
+test("a small broker forgets the clients that have pushed no metrics for longest", () => {
+  const cluster = new OperatedCluster({ nodes: 1, properties: SMALL }).open();
+  const resources = [{ resourceType: 16, resourceName: "all", configs: [{ name: "metrics", value: "*" }] }];
+  cluster.request(1, Apis.IncrementalAlterConfigs, 1, { resources });
+  const subscribe = (clientInstanceId?: string) =>
+    cluster.request(1, Apis.GetTelemetrySubscriptions, 0, { clientInstanceId });
+  const ids = Array.from({ length: 1000 }, () => subscribe().clientInstanceId);
+  // A known client may not subscribe again so soon.
+  assert.deepEqual(
+    [ids[0], ids[999]].map((id) => subscribe(id).errorCode === 0),
+    [true, false],
+  );
+  assert.equal(cluster.produce(10), "NONE");
+});
+
+test("the undo lists more deleted topics than fit into one turn", async () => {
+  const cluster = new OperatedCluster({ nodes: 1, properties: { "holdfast.undo.window.ms": "3600000" } }).open();
+  const names = Array.from({ length: 300 }, (_, number) => `job-${number}`);
+  const topics = names.map((name) => ({ name, numPartitions: 1, replicationFactor: 1 }));
+  cluster.request(1, Apis.CreateTopics, 7, { topics, timeoutMs: 5000 });
+  cluster.run(1000);
+  cluster.request(1, Apis.DeleteTopics, 5, { topicNames: names, timeoutMs: 5000 });
+  const { entries } = await cluster.admin(listUndoable);
+  assert.deepEqual(entries.map(({ topic }) => topic).sort(), names.sort());
 });

@@ -28,3 +28,19 @@ test("partial trailing entries left by a power failure are removed", () => {
   index.truncateTo(70);
   assert.equal(index.count, 2);
 });
+
+test("a search finds exactly the transactions that overlap its range", () => {
+  const { log, ports } = openLog();
+  const index = new TransactionIndex(ports.disk, `${log.directory}/00000000000000000050.txnindex`);
+  // Each transaction begins before the previous one has ended.
+  for (let first = 50; first < 90; first += 4) index.append(first, first, first + 5, first + 4);
+  for (let from = 48; from < 95; from++) {
+    const found: { producerId: number; firstOffset: number }[] = [];
+    index.collect(from, from + 3, found);
+    const expected = index.transactions().filter((each) => each.lastOffset >= from && each.firstOffset < from + 3);
+    assert.deepEqual(
+      found,
+      expected.map(({ producerId, firstOffset }) => ({ producerId, firstOffset })),
+    );
+  }
+});
