@@ -1,6 +1,6 @@
 // Everything that accumulates in a node's memory. test/house/state.test.ts compares the guide with these tables.
 
-/** Memory of one entry, in bytes, without its names and other texts. The sizes were measured on Node 26. */
+/** Estimated memory of one entry, in bytes, without its texts. The benchmark's row `state-sizes` checks most of them. */
 export const ENTRY_BYTES = {
   group: 1200,
   /** The offsets of one group in one topic. */
