@@ -102,6 +102,8 @@ const MANDATORY_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   serve: ["--config", "/nowhere/server.properties"],
   format: ["--config", "/nowhere/server.properties", "--cluster-id", "MkU3OEVBNTcwNTJENDM2Qg"],
   "group create": ["--topic", "orders"],
+  "group prune": ["--idle", "1d"],
+  "transaction prune": ["--idle", "1d"],
   "fault partition": [],
   why: ["--group", "billing"],
   "undo erase": ["--broker", "1"],

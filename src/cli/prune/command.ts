@@ -1,5 +1,7 @@
 import type { Command } from "commander";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
 import { parseDuration } from "../commands/time.js";
+import { nonEmpty } from "../options.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
 
 interface PruneOptions extends CommonOptions {
@@ -25,8 +27,8 @@ const KINDS = {
 export function addPrune(parent: Command, kind: keyof typeof KINDS): void {
   const { noun, prune, help } = KINDS[kind];
   addCommonOptions(parent.command("prune").description(`delete the ${noun}s that have been idle for some time`))
-    .requiredOption("--idle <duration>", "minimum time without use, such as 2d or 12h; required", parseDuration)
-    .option("--prefix <prefix>", "only ids that begin like this")
+    .requiredOption("--idle <duration>", "minimum time without use, such as 2d or 12h; required", parseIdle)
+    .option("--prefix <prefix>", "only ids that begin like this", nonEmpty("--prefix"))
     .option("--dry-run", "print the ids without deleting anything")
     .addHelpText("after", `\n${help}\n\nExample:\n  holdfast ${kind} prune --prefix job- --idle 1d --dry-run`)
     .action(async (options: PruneOptions) => {
@@ -47,4 +49,12 @@ export function addPrune(parent: Command, kind: keyof typeof KINDS): void {
         );
       note(`${counted(ids.length, noun)} would be deleted. Nothing was changed (--dry-run).`);
     });
+}
+
+function parseIdle(text: string): number {
+  try {
+    return parseDuration(text);
+  } catch (error) {
+    throw new Failure(`Invalid --idle: ${messageOf(error)}`, "Use a duration such as 2d, 12h or 0s.", ExitCode.usage);
+  }
 }
