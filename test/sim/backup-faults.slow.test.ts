@@ -63,8 +63,10 @@ test("a log that is compacted every few seconds does not starve a backup of many
       for (const topic of [...slow, "state"]) await scene.write(admin, topic, "key", topic.repeat(3));
     };
     await writeAll();
+    let copies = 0;
     scene.store.beforePut = async (_, bytes) => {
       if (!slow.some((topic) => Buffer.from(bytes).includes(topic.repeat(3)))) return;
+      assert.ok(++copies <= slow.length, "the slow logs are copied again");
       await admin.runtime.pause(2000);
       await writeAll();
     };
