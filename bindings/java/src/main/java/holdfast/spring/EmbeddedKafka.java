@@ -45,7 +45,7 @@ public @interface EmbeddedKafka {
   /** System property that gets the brokers' addresses, besides {@code spring.embedded.kafka.brokers}. */
   String bootstrapServersProperty() default "spring.kafka.bootstrap-servers";
 
-  /** If true, free ports are used when the chosen ones are taken, as always with Spring Kafka 4. */
+  /** If true, free ports are used when the chosen ones are taken, as always where KRaft is Spring's default. */
   boolean kraft() default false;
 
   /** Has no effect. */

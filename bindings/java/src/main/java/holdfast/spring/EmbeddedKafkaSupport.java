@@ -8,11 +8,13 @@ import java.io.InputStream;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.utils.AppInfoParser;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.test.context.ContextConfigurationAttributes;
@@ -26,6 +28,7 @@ import org.springframework.util.ClassUtils;
 final class EmbeddedKafkaSupport implements ContextCustomizerFactory {
   private static final String BROKERS = "spring.embedded.kafka.brokers";
   private static final String JAAS_FILE = "java.security.auth.login.config";
+  private static final String ORIGINAL = "org.springframework.kafka.test.context.EmbeddedKafka";
   private static final Pattern CLIENT_PORT = Pattern.compile("\\b(?!CONTROLLER)\\w+://[^,]*:(\\d+)");
 
   @Override
@@ -48,6 +51,7 @@ final class EmbeddedKafkaSupport implements ContextCustomizerFactory {
     Options options = Options.defaults()
         .brokers(kafka.count())
         .with("kafkaConfig", config)
+        .with("container", Map.of("image", "kafka:" + kafkaVersion()))
         .topics(topics.stream().map(name -> name + ":" + kafka.partitions() + ":" + kafka.count()).toArray(String[]::new));
     Cluster cluster = startOnPorts(options, kafka, config.getProperty("listeners", ""));
     Stream.of(BROKERS, kafka.bootstrapServersProperty(), System.getProperty(BROKERS + ".property", ""))
@@ -64,10 +68,21 @@ final class EmbeddedKafkaSupport implements ContextCustomizerFactory {
       return Cluster.start(options.with("ports", ports));
     } catch (HoldfastException error) {
       // Spring's KRaft broker ignores ports, so several cached contexts of a passing suite may name the same one.
-      boolean isKraft = kafka.kraft() || !ClassUtils.isPresent("kafka.server.KafkaServer", null);
+      boolean isKraft = kafka.kraft() || isKraftByDefault();
       if (isKraft && error.code().equals("PORT_TAKEN")) return Cluster.start(options);
       throw error;
     }
+  }
+
+  private static boolean isKraftByDefault() {
+    if (!ClassUtils.isPresent("kafka.server.KafkaServer", null) || !ClassUtils.isPresent(ORIGINAL, null)) return true;
+    var kraft = ClassUtils.getMethodIfAvailable(ClassUtils.resolveClassName(ORIGINAL, null), "kraft");
+    return kraft != null && Boolean.TRUE.equals(kraft.getDefaultValue());
+  }
+
+  /** Spring's broker has the version of the client library. */
+  private static String kafkaVersion() {
+    return ClassUtils.isPresent("org.apache.kafka.common.utils.AppInfoParser", null) ? AppInfoParser.getVersion() : "latest";
   }
 
   private static Properties config(EmbeddedKafka kafka, UnaryOperator<String> resolve) {

@@ -15,6 +15,7 @@ import org.eclipse.microprofile.config.ConfigProvider;
  */
 public class HoldfastResource implements QuarkusTestResourceLifecycleManager {
   private static final String PORT = "quarkus.kafka.devservices.port";
+  private static final String IMAGE = "quarkus.kafka.devservices.image-name";
   private static final String TOPICS = "quarkus.kafka.devservices.topic-partitions.";
 
   private final Map<String, String> brokerConfig = new HashMap<>(Map.of("broker.id", "0"));
@@ -35,7 +36,8 @@ public class HoldfastResource implements QuarkusTestResourceLifecycleManager {
       if (!name.startsWith(TOPICS)) continue;
       options = options.topics(name.substring(TOPICS.length()).replace("\"", "") + ":" + config.getValue(name, String.class));
     }
-    cluster = Cluster.start(options);
+    String image = config.getOptionalValue(IMAGE, String.class).orElse("");
+    cluster = Cluster.start(options.with("container", Map.of("image", image)));
     return Map.of("kafka.bootstrap.servers", cluster.bootstrapServers(), "holdfast.registry-url", cluster.registryUrl());
   }
 

@@ -22,7 +22,8 @@ public class GenericContainer<S extends GenericContainer<S>> extends StandIn<S> 
     super(image);
     if (!image.getRepository().contains("schema-registry")) {
       throw new UnsupportedOperationException("Holdfast's GenericContainer replaces only a schema registry, not " + image
-          + ". Import the class of Testcontainers for that, and use SchemaRegistryContainer for the registry.");
+          + ". Use KafkaContainer for a broker. For any other image, import the class of Testcontainers,"
+          + " and use SchemaRegistryContainer for the registry.");
     }
   }
 

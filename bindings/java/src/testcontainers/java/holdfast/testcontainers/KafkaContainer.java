@@ -7,7 +7,7 @@ public class KafkaContainer extends HoldfastContainer<KafkaContainer> {
   public static final int KAFKA_PORT = 9093;
 
   public KafkaContainer() {
-    this("confluentinc/cp-kafka");
+    this("confluentinc/cp-kafka:5.4.3");
   }
 
   public KafkaContainer(String image) {
