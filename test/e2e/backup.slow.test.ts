@@ -303,9 +303,13 @@ test("a restore spreads the leaders, keeps cordons, and ends moves with their th
 });
 
 test("--at takes the time that list prints, and a folder that loses its volume takes no writes", async (context) => {
-  const { create } = await start(context, {});
+  const { create } = await start(context, { topics: ["a", "b", "c"] });
   const directory = newDirectory();
   await cli.out(...create(directory));
+  assert.match(
+    await cli.out("backup", "restore", directory, "--topic", "a", "--topic", "b", "--data-dir", newDirectory()),
+    /2 topics/,
+  );
   const [time] = /\d\S+Z/.exec(await cli.out("backup", "list", directory)) ?? assert.fail();
   const restoreAt = async (at: string) =>
     (await cli.run(["backup", "restore", directory, "--at", at, "--data-dir", newDirectory()])).stderr;

@@ -46,10 +46,9 @@ export function define(): Command {
       "back up any Kafka through its public APIs, for a new cluster with these brokers, such as 1,2,3",
     ).argParser((text) => [...new Set(text.split(",").map(wholeNumber("--new-brokers", 0, MAX_ID)))]);
   const scramOption = (): Option =>
-    new Option(
-      "--add-scram <mechanism=[…]>",
-      "add a user, as in `format`; the same on all nodes; repeatable",
-    ).argParser(each(nonEmpty("--add-scram")));
+    new Option("--add-scram <mechanism=[…]>", "add a user, as in `format`; the same on all nodes; repeatable")
+      .argParser(each(nonEmpty("--add-scram")))
+      .default([]);
   const incompleteOption = (): Option =>
     new Option("--allow-incomplete", "accept a moment that may lack records and split transactions");
 
@@ -135,6 +134,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
       "--topic <name>",
       "restore only this topic, with its groups' positions; repeatable",
       each(topicNameIn("--topic")),
+      [],
     )
     .addOption(
       new Option("--data-dir <dir>", "restore all brokers into this directory, for `holdfast up`")
