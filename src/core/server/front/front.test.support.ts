@@ -186,7 +186,8 @@ class TestCall {
   }
 }
 
-/** Stub for tests that do not call `startReplicas`. */
+/** Stubs for tests that do not call `startReplicas`. */
+const NO_GROUPS: Partial<GroupCoordinator> = { find: () => undefined, committedOffsets: () => new Map() };
 const NO_REPLICAS: Partial<ReplicaManager> = {
   mayReportOtherLeaders: false,
   effectiveLeader: (_topicId, { leader }) => leader,
@@ -329,7 +330,7 @@ export class FrontBench {
         return bench.replicas ?? NO_REPLICAS;
       },
       get groups() {
-        return bench.groups;
+        return bench.groups ?? NO_GROUPS;
       },
       get transactions() {
         return bench.transactions;
