@@ -161,6 +161,31 @@ test("a container's own certificate, users and authorizer apply to clients, but 
   assert.deepEqual(cluster.warnings, []);
 });
 
+test("a container's cluster exchanges snapshots with clusters in the test's process", async (context) => {
+  const container = await new KafkaContainer("confluentinc/cp-kafka:7.8.0").start();
+  context.after(() => container.stop());
+  await container.cluster.createTopic({ name: "orders", partitions: 1 });
+  await container.cluster.produce("orders", [{ value: "one" }]);
+  const copy = await Holdfast.start({ from: await container.cluster.snapshot() });
+  context.after(() => copy.stop());
+  await copy.produce("orders", [{ value: "two" }]);
+  await container.cluster.restore(await copy.snapshot());
+  const records = await container.cluster.records("orders");
+  assert.deepEqual(
+    records.map((record) => record.text()),
+    ["one", "two"],
+  );
+});
+
+test("a hold of a container's cluster times out before a test of Vitest does", async (context) => {
+  const container = await new KafkaContainer("confluentinc/cp-kafka:7.8.0").start();
+  context.after(() => container.stop());
+  const hold = await container.cluster.hold({ api: "Produce" });
+  Reflect.set(globalThis, "__vitest_worker__", { current: { type: "test", timeout: 100 } });
+  context.after(() => Reflect.deleteProperty(globalThis, "__vitest_worker__"));
+  await assert.rejects(hold.next(), /\b(80 ms|0\.08 s)/);
+});
+
 test("a registry container joins the broker that its variables name", async (context) => {
   const network = await new Network().start();
   const kafka = await new KafkaContainer().withNetwork(network).withNetworkAliases("kafka").start();

@@ -17,8 +17,14 @@ export async function startHosted(options: ClusterOptions): Promise<Holdfast> {
   const cluster: Holdfast = Object.setPrototypeOf(await link.callRoot(options), Holdfast.prototype);
   for (const text of cluster.warnings) process.emitWarning(text);
   // Only this process knows the running test's time limit.
-  const { waitFor } = cluster;
+  const { waitFor, hold } = cluster;
   cluster.waitFor = (event, match, timeoutMs = defaultTimeoutMs()) => waitFor(event, match, timeoutMs);
+  cluster.hold = async (spec) => {
+    const held = await hold(spec);
+    const { next } = held;
+    held.next = (timeoutMs = defaultTimeoutMs()) => next(timeoutMs);
+    return held;
+  };
   return cluster;
 }
 

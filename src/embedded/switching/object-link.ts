@@ -1,8 +1,10 @@
 // Lets two threads use each other's objects: docs/decisions/0105-run-nodes-stand-ins-in-a-child-process.md.
 import { types } from "node:util";
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
+import { fromPlainSnapshot, toPlainSnapshot } from "../../cluster/snapshots/plain-snapshot.js";
 import { HoldfastError } from "../error.js";
 import { decodedFields, type TopicRecord, topicRecord } from "../records.js";
+import { unwrapSnapshot, usersOf, wrapSnapshot } from "../snapshot.js";
 
 /** A port, and a counter that its other end increases after each message. */
 export interface LinkEnd {
@@ -177,6 +179,8 @@ export class ObjectLink {
       value.then(settle(false)).catch(settle(true));
       return ["promise", id];
     }
+    const snapshot = unwrapSnapshot(value);
+    if (snapshot !== null) return ["snapshot", this.lend(value), toPlainSnapshot(snapshot), usersOf(snapshot)];
     // Records are rebuilt, because a test may call the methods of thousands.
     if (this.isHost && typeof value.headerText === "function") {
       const data = Object.entries(value).filter(([, field]) => typeof field !== "function");
@@ -233,6 +237,8 @@ export class ObjectLink {
         void this.decode(second).then(() => controller.abort());
         return first ? AbortSignal.abort() : controller.signal;
       }
+      case "snapshot":
+        return this.borrow(first, wrapSnapshot(fromPlainSnapshot(second), third));
       case "record": {
         const headers = (first as TopicRecord).headerList.map(({ key, value }) => ({ key: Buffer.from(key), value }));
         return topicRecord(
