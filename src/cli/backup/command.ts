@@ -12,6 +12,7 @@ import {
   topicNameIn,
   wholeNumber,
 } from "../options.js";
+import { idParser } from "../reassignments/topic-reassign.js";
 import { addCommonOptions } from "../with-admin.js";
 import type { CreateOptions, ReadOptions, RemoveOptions, RestoreOptions } from "./actions.js";
 import type { FollowOptions, PromoteOptions, RunOptions } from "./continuous.js";
@@ -44,7 +45,7 @@ export function define(): Command {
     new Option(
       "--new-brokers <ids>",
       "back up any Kafka through its public APIs, for a new cluster with these brokers, such as 1,2,3",
-    ).argParser((text) => [...new Set(text.split(",").map(wholeNumber("--new-brokers", 0, MAX_ID)))]);
+    ).argParser(idParser("--new-brokers"));
   const scramOption = (): Option =>
     new Option("--add-scram <mechanism=[…]>", "add a user, as in `format`; the same on all nodes; repeatable")
       .argParser(each(nonEmpty("--add-scram")))

@@ -66,7 +66,8 @@ export function readProject(given: readonly string[], environment: Variables, no
 function filesIn(folder: string, { COMPOSE_FILE }: Variables): readonly string[] {
   if (COMPOSE_FILE) return COMPOSE_FILE.split(delimiter).map((path) => resolve(folder, path));
   const found = DEFAULT_FILES.map((name) => join(folder, name)).find(isFile);
-  if (found === undefined) throw new Failure(`The folder has none of ${DEFAULT_FILES.join(", ")}.`);
+  if (found === undefined)
+    throw new Failure(`The folder has no file with any of these names: ${DEFAULT_FILES.join(", ")}.`);
   return withOverride([found]);
 }
 

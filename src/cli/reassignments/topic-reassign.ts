@@ -183,7 +183,7 @@ function requireEnoughBrokers(topic: string, replicas: number, brokers: number):
   );
 }
 
-function idParser(option: string, what = "broker ids"): (text: string) => number[] {
+export function idParser(option: string, what = "broker ids"): (text: string) => number[] {
   return (text) => {
     const ids = parseIds(text);
     if (ids === null)
