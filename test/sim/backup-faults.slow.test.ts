@@ -60,12 +60,12 @@ test("a log that is compacted every few seconds does not starve a backup of many
   await scene.create("state", { "cleanup.policy": "compact", "segment.ms": "100", "min.insync.replicas": "1" });
   await scene.simulated.admin(async (admin) => {
     const writeAll = async (): Promise<void> => {
-      for (const topic of [...slow, "state"]) await scene.write(admin, topic, "key", topic.repeat(3));
+      for (const topic of [...slow, "state"]) await scene.write(admin, topic, "key", `record of ${topic}`);
     };
     await writeAll();
     let copies = 0;
     scene.store.beforePut = async (_, bytes) => {
-      if (!slow.some((topic) => Buffer.from(bytes).includes(topic.repeat(3)))) return;
+      if (!slow.some((topic) => Buffer.from(bytes).includes(`record of ${topic}`))) return;
       assert.ok(++copies <= slow.length, "the slow logs are copied again");
       await admin.runtime.pause(2000);
       await writeAll();
