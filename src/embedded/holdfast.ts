@@ -374,7 +374,12 @@ export class Holdfast implements AsyncDisposable {
       throw new HoldfastError("INVALID_ARGUMENT", "The user's name and password must be strings that are not empty.");
     if (this.#logins !== null) resolveSecureOptions({ users: { [name]: password } });
     await this.#run(() => this.#createUsersAndAcls({ users: new Map([[name, password]]), acls: [] }));
+    this.#rememberUser(name, password);
+  }
+
+  #rememberUser(name: string, password: string): void {
     this.#users.set(name, password);
+    this.#logins?.addUser(name, password);
   }
 
   /**
@@ -561,7 +566,7 @@ export class Holdfast implements AsyncDisposable {
    * everything that was acknowledged before the call.
    */
   snapshot(): Promise<Snapshot> {
-    return this.#run(async () => wrapSnapshot(await this.#cluster.snapshot(), this.#users), "UNSUPPORTED");
+    return this.#run(async () => wrapSnapshot(await this.#cluster.snapshot(), new Map(this.#users)), "UNSUPPORTED");
   }
 
   /**
@@ -577,6 +582,7 @@ export class Holdfast implements AsyncDisposable {
       const cluster = requireInProcess(this.#cluster, "restore");
       await this.#admin.close();
       await cluster.restore(state);
+      for (const user of usersOf(state)) this.#rememberUser(...user);
     };
     this.#requireRunning();
     await withHoldfastErrors(() => this.#restores.run(restore), "INVALID_ARGUMENT");

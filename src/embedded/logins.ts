@@ -52,7 +52,7 @@ const MAX_LIFETIME_S = 315_360_000;
 /** Creates client settings for a secured cluster, including settings that deliberately fail. */
 export class Logins {
   private readonly security: ClusterSecurity;
-  private readonly passwords: ReadonlyMap<string, string>;
+  private readonly passwords: Map<string, string>;
   private readonly host: string;
   private readonly brokerList: readonly string[];
   private readonly issuer: TokenIssuer | undefined;
@@ -66,11 +66,16 @@ export class Logins {
     issuer: TokenIssuer | undefined,
   ) {
     this.issuer = issuer;
-    for (const [user, password] of users) issuer?.addUser(user, password);
     this.security = security;
-    this.passwords = new Map([[security.username, security.password], ...users]);
+    this.passwords = new Map([[security.username, security.password]]);
     this.host = host;
     this.brokerList = brokerList;
+    for (const [user, password] of users) this.addUser(user, password);
+  }
+
+  addUser(user: string, password: string): void {
+    this.issuer?.addUser(user, password);
+    this.passwords.set(user, password);
   }
 
   /** Returns new settings. Rejects with a `HoldfastError` if an option is invalid. */

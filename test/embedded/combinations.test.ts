@@ -9,6 +9,7 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
   events: "it only reads",
   topic: "it only builds a name",
   group: "it only builds a name",
+  openRegistry: "it only opens a port for the registry, which the model does not have",
 };
 
 test("every method of the embedded API takes part in the generated combinations", () => {

@@ -63,6 +63,9 @@ export const LOGIN_STEPS: StepKinds = {
       await (stored.isGuestAllowed ? cluster.deleteAcl(GUEST_ACL) : cluster.createAcl(GUEST_ACL));
       stored.isGuestAllowed = !stored.isGuestAllowed;
       await checkGuest(cluster, stored);
+      // Another user, who may be new or have another password, gains nothing.
+      await cluster.createUser("visitor", `password-${stored.isGuestAllowed}`);
+      assert.deepEqual(await listTopics(cluster, { user: "visitor" }), []);
     },
   },
 };
