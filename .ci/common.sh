@@ -5,6 +5,7 @@ export CI=true HOLDFAST_PACKAGE_NODES=${HOLDFAST_PACKAGE_NODES-20.19.0,26}
 exec < /dev/null
 
 passed=0 failed=0 skipped=0 failures="" running="" limit=0
+stages=(broker clients ship)
 sudo=$([ "$(id -u)" = 0 ] || echo "sudo -n")
 scratch=$(mktemp -d)
 log=$scratch/step
@@ -62,27 +63,47 @@ step() {
   ((bad == 0)) || { failures+="FAILED: $1 (exit code $code)"$'\n'; return 1; }
 }
 
-# Installs the tools that the tests need, and builds the project.
-set_up() {
-  need javac openjdk-17-jdk-headless || echo "no Java: the interop suite will fail"
-  need chromium chromium || echo "no Chromium: the browser suite will fail"
-  { need runc runc && need /usr/lib/podman/netavark netavark && need /usr/lib/podman/aardvark-dns aardvark-dns &&
-    need iptables iptables && need podman podman; } || echo "no podman: the image's tests will fail"
-  need kcat kcat || echo "no kcat: its part of the interop suite will fail"
+# Returns whether one of these stages is to run.
+runs() {
+  local stage
+  for stage; do [[ " ${stages[*]} " != *" $stage "* ]] || return 0; done
+  return 1
+}
+
+# Installs the packages of the system that the stages need.
+install_tools() {
+  need javac openjdk-17-jdk-headless || echo "no Java: the tests with Java programs will fail"
   python3 -m pip --version > /dev/null 2>&1 || need pip3 python3-pip || echo "no pip: Python's clients will be missing"
-  python3 -m ensurepip --version > /dev/null 2>&1 || need ensurepip python3-venv || echo "no venv: the tests of the wheel will fail"
-  compgen -G '/usr/lib/postgresql/*/bin/initdb' > /dev/null || need initdb postgresql || echo "no PostgreSQL: tests of chaos will fail"
-  need go golang-go || echo "no Go: sarama will be missing"
-  need ip iproute2 || echo "no ip: the tests of the image and of the guide for three machines will fail"
-  need nft nftables || echo "no nft: the proof cannot run in namespaces"
-  need curl curl || echo "no curl: the guide for three machines cannot be followed"
-  need systemd-analyze systemd || echo "no systemd-analyze: the unit cannot be checked"
-  unpack_prometheus || echo "no Prometheus: the proof cannot check the alerts"
-  need promtool promtool || echo "no promtool: the alerts cannot be checked"
-  install_helm || echo "no Helm: the chart's tests will fail"
+  need ip iproute2 || echo "no ip: the tests in network namespaces will fail"
   need mvn maven || echo "no Maven: Apache Kafka's jars must come from KAFKA_HOME"
+  if runs broker; then
+    need nft nftables || echo "no nft: the proof cannot run in namespaces"
+    need curl curl || echo "no curl: the guide for three machines cannot be followed"
+    need systemd-analyze systemd || echo "no systemd-analyze: the unit cannot be checked"
+    unpack_prometheus || echo "no Prometheus: the proof cannot check the alerts"
+    need promtool promtool || echo "no promtool: the alerts cannot be checked"
+  fi
+  if runs clients; then
+    compgen -G '/usr/lib/postgresql/*/bin/initdb' > /dev/null || need initdb postgresql || echo "no PostgreSQL: tests of chaos will fail"
+  fi
+  if runs clients ship; then
+    need chromium chromium || echo "no Chromium: the console's tests will fail"
+    need kcat kcat || echo "no kcat: its part of the interop suite will fail"
+    need go golang-go || echo "no Go: sarama will be missing"
+  fi
+  if runs ship; then
+    { need runc runc && need /usr/lib/podman/netavark netavark && need /usr/lib/podman/aardvark-dns aardvark-dns &&
+      need iptables iptables && need podman podman; } || echo "no podman: the image's tests will fail"
+    python3 -m ensurepip --version > /dev/null 2>&1 || need ensurepip python3-venv || echo "no venv: the tests of the wheel will fail"
+    install_helm || echo "no Helm: the chart's tests will fail"
+  fi
+}
+
+# Installs and downloads what the stages need, and builds the project.
+set_up() {
+  install_tools
   step "install, check types and build" node scripts/run.mjs prepare &&
-    step "download Apache Kafka and the clients" node dist/test/support/download-tools.js
+    step "download Apache Kafka and the clients" node dist/test/support/download-tools.js "${stages[@]}"
 }
 
 # Names the failed steps, prints the counts and exits.

@@ -7,7 +7,8 @@ import { DRAWN_SEED } from "./seeds.mjs";
 import { emulationEnvironment, productsOf, SUITES } from "./suites.mjs";
 import { withoutRunning } from "./test-job.mjs";
 import { changedPaths, filesOf, hasVariants, isNamed, suitesCovering } from "./test-plan.mjs";
-import { longestFirst, runQueue, saveTimes, shortestFirst } from "./test-queue.mjs";
+import { longestFirst, runQueue, shortestFirst } from "./test-queue.mjs";
+import { saveTimes } from "./test-times.mjs";
 import { missingTool } from "./test-tools.mjs";
 
 const FLAGS = ["all", "changed", "variants", "strict", "list", "verbose", "save-times"];
@@ -63,6 +64,8 @@ function parse(args) {
     if (!pattern.test(value)) fail(`--${name} is ${value === true ? "empty" : value}, but must be ${allowed}.`);
   }
   if (values.emulate && process.platform !== "linux") fail("--emulate only works on Linux.");
+  if (values["save-times"] && (values.variants || process.env.HOLDFAST_TEST_VARIANTS === "all"))
+    fail("--save-times records the times of the gate, so it cannot be combined with all variants.");
   if (!Number.isSafeInteger(DRAWN_SEED))
     fail(`HOLDFAST_TEST_SEED is ${process.env.HOLDFAST_TEST_SEED}, but must be a whole number.`);
   const names = positionals.filter((word) => !word.includes("/"));

@@ -39,10 +39,13 @@ const KAFKA_TESTS_SAMPLE = {
   products: ["bundles"],
 };
 
+/** The stages of `.ci/run`, which are together called "gate". `.ci/run broker` also runs the quick suites. */
+export const GATE_STAGES = ["broker", "clients", "ship"];
+
 /**
  * The test suites.
  *
- * - `stage`: `npm test` runs "quick", and `.ci/run` adds "gate". `.ci/full` runs their variants, and "full".
+ * - `stage`: `npm test` runs "quick", and `.ci/run` adds `GATE_STAGES`. `.ci/full` runs their variants, and "full".
  * - `owns` has the beginnings of paths. Each file has one owner: see `ownerOf`.
  * - `repeats` selects files of other suites in the same way, to run them under other conditions. `except` leaves some out.
  * - `commands` has programs that count as one test each, or as `count` tests.
@@ -59,14 +62,17 @@ export const SUITES = [
     { name: "embedded", owns: ["test/embedded/"] },
     { name: "e2e", owns: ["test/e2e/"] },
   ]),
-  ...inStage("gate", 30, [
-    { name: "conformance", owns: ["test/conformance/"], needs: JAVA, optionalNeeds: true },
+  ...inStage("broker", 30, [
     { name: "sim", owns: IN_PROCESS, isBackground: true },
     { name: "seeds", commands: [seedBatch(1, 15)], isBackground: true },
     { name: "embedded-slow", owns: ["test/embedded/"] },
     { name: "e2e-slow", owns: ["test/e2e/"] },
     { name: "platform", owns: ["test/platform/"], repeats: isLinux ? [] : COMMAND_LINE, lane: DEFAULT_PORTS },
     { name: "platform-windows", ...emulating("win32", PLATFORM), lane: DEFAULT_PORTS },
+    { name: "stalls", owns: ["test/stalls/"], needs: [...JAVA, "python"] },
+  ]),
+  ...inStage("clients", 30, [
+    { name: "conformance", owns: ["test/conformance/"], needs: JAVA, optionalNeeds: true },
     { name: "interop-java", owns: ["test/interop/"], needs: JAVA, lane: JAVA_CLIENTS },
     { name: "interop-kcat", owns: ["test/interop/kcat."], needs: ["kcat"] },
     { name: "interop-python", owns: ["test/interop/python-clients."], needs: ["python"] },
@@ -81,12 +87,13 @@ export const SUITES = [
     { name: "kafka-versions", owns: ["test/kafka-versions/"], needs: JAVA, lane: KAFKA_CLUSTERS },
     { name: "moving-in", owns: ["test/kafka-versions/moving-in."], needs: JAVA, lane: KAFKA_CLUSTERS },
     { name: "kafka-tests", needs: ["java", "maven", "namespaces"], commands: [KAFKA_TESTS_SAMPLE] },
+    { name: "chaos", owns: ["test/chaos/"] },
+    { name: "chaos-frameworks", owns: ["test/chaos/frameworks/"] },
+  ]),
+  ...inStage("ship", 30, [
     ...Object.entries({ node: [], python: ["python"], java: ["java", "maven"], go: ["go"] }).map(
       ([language, needs]) => ({ name: `bindings-${language}`, owns: [`test/bindings/${language}.`], needs }),
     ),
-    { name: "chaos", owns: ["test/chaos/"] },
-    { name: "chaos-frameworks", owns: ["test/chaos/frameworks/"] },
-    { name: "stalls", owns: ["test/stalls/"], needs: [...JAVA, "python"] },
     { name: "package", owns: ["test/package/"], lane: DEFAULT_PORTS },
     { name: "image", owns: ["test/image/"] },
     { name: "chart", owns: ["test/chart/"], needs: ["helm"] },

@@ -3,12 +3,12 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { root } from "./build.mjs";
-import { COVERAGE, ownerOf } from "./suites.mjs";
+import { COVERAGE, GATE_STAGES, ownerOf } from "./suites.mjs";
 
 /** Returns whether a suite is selected by its name or stage, or by its family, such as "interop" for "interop-go". */
 export function isNamed({ name, stage, aliases = [] }, names) {
   const family = /^(interop|platform|bindings)-/.exec(name)?.[1];
-  return [name, stage, family, ...aliases].some((each) => names.includes(each));
+  return [name, stage, GATE_STAGES.includes(stage) && "gate", family, ...aliases].some((each) => names.includes(each));
 }
 
 /** Returns those of `files` that a suite runs. */
@@ -33,7 +33,9 @@ export function hasVariants(file) {
 export function changedPaths(cwd = root) {
   const git = (...args) => execFileSync("git", args, { cwd, encoding: "utf8" }).split("\n").filter(Boolean);
   const [main = "main"] = git("for-each-ref", "--format=%(refname)", "refs/remotes/origin/main");
-  const untracked = git("ls-files", "--others", "--exclude-standard");
+  // A stray file outside the project's folders would select the whole gate, although no test reads it.
+  const folders = git("ls-tree", "-d", "--name-only", "HEAD");
+  const untracked = git("ls-files", "--others", "--exclude-standard", "--", ...folders);
   return [...git("diff", "--name-only", "--no-renames", "--merge-base", main), ...untracked];
 }
 

@@ -1,18 +1,12 @@
 // Orders jobs, and runs them from one queue.
-import { readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { digest } from "./build.mjs";
 import { isLong } from "./suites.mjs";
 import { runJob, takeProcessorTime, withoutRunning } from "./test-job.mjs";
+import { secondsOf } from "./test-times.mjs";
 
-/** Seconds that the longer jobs took in an earlier run. They only decide the order. */
-const TIMES = new URL("test-times.json", import.meta.url);
-const times = JSON.parse(readFileSync(TIMES, "utf8"));
-const SHORTEST_SAVED_S = 3;
 /** One job more than there are cores, because tests often wait. Each job can start a cluster. */
 const SLOTS = Math.min(availableParallelism() + 1, 6);
-
-const secondsOf = ({ name }) => times[name] ?? 0;
 
 /** Puts the longest jobs first, so that none runs alone at the end. Long files follow in the order that `seed` gives. */
 export function longestFirst(jobs, seed) {
@@ -60,12 +54,4 @@ export async function runQueue(jobs, onDone, deadline = Infinity) {
     }
   }
   return [...outcomes, ...waiting.map((job) => withoutRunning(job, "skip", "not started before the deadline"))];
-}
-
-/** Saves the durations of the finished jobs for ordering later runs. */
-export function saveTimes(outcomes) {
-  for (const { job, ms, isSkipped } of outcomes) if (!isSkipped) times[job.name] = Math.round(ms / 1000);
-  const saved = Object.entries(times).filter(([, seconds]) => seconds >= SHORTEST_SAVED_S);
-  saved.sort(([a], [b]) => (a < b ? -1 : 1));
-  writeFileSync(TIMES, `${JSON.stringify(Object.fromEntries(saved), null, 2)}\n`);
 }

@@ -8,9 +8,14 @@ permissions:
   contents: read
 jobs:
   gate:
+    name: ${{ matrix.stage }}
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [broker, clients, ship]
     uses: ./.github/workflows/check.yml
     with:
-      command: .ci/run
+      command: .ci/run ${{ matrix.stage }}
 
   test:
     name: ${{ matrix.os }}, Node ${{ matrix.node }}

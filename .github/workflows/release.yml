@@ -11,9 +11,14 @@ defaults:
     shell: bash
 jobs:
   gate:
+    name: ${{ matrix.stage }}
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [broker, clients, ship]
     uses: ./.github/workflows/check.yml
     with:
-      command: .ci/run
+      command: .ci/run ${{ matrix.stage }}
 
   packages:
     runs-on: ubuntu-latest

@@ -6,13 +6,17 @@ import { kafkaJvm } from "./kafka-jvm.js";
 import { previousKafkaHome } from "./previous-kafka.js";
 import { goProgram, pythonClients } from "./tools.js";
 
-// A program that fills the tests' cache. Tests download what they lack themselves, but several files
-// would then download the same tools at the same time.
+// A program that fills the tests' cache for the stages of `.ci/run` in its arguments, or for all. Tests download what
+// they lack themselves, but several files would then download the same tools at the same time.
+
+const stages = process.argv.slice(2);
 
 await kafkaJvm();
 await frameworkJars();
-await previousKafkaHome();
-await jarsOf("3.9");
-await testJars(RELEASES[0]);
 await pythonClients();
-await goProgram();
+if (stages.length === 0 || stages.includes("clients")) {
+  await previousKafkaHome();
+  await jarsOf("3.9");
+  await testJars(RELEASES[0]);
+  await goProgram();
+}
