@@ -8,7 +8,7 @@ import type { Partition } from "../partition.js";
 import { divergenceAction } from "../replica-rules.js";
 import type { FollowerThrottle } from "../throttles/follower-throttle.js";
 import { appendCompacted } from "./compacted-copy.js";
-import { ContentCheck, predatesRebuild } from "./content-check.js";
+import { ContentCheck, needsContentCheck } from "./content-check.js";
 import { FetchOffsetReset } from "./fetch-offset-reset.js";
 import type { FetcherSettings } from "./fetcher-settings.js";
 import {
@@ -86,8 +86,8 @@ export class FetchedPartitions {
           );
         } else if (fetchState.witnessOffset >= 0) {
           this.truncate(fetchState, log, fetchState.witnessOffset);
-        } else if (!fetchState.isCompared && predatesRebuild(fetchState, log)) {
-          new ContentCheck(fetchState, log).start();
+        } else if (!fetchState.isCompared && needsContentCheck(fetchState, log)) {
+          new ContentCheck(fetchState, log, data.logStartOffset).start();
         } else {
           fetchState.isCompared = true;
           fetchState.errors = 0;

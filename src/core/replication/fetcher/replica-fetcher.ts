@@ -94,6 +94,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   /** Whether the current fetch includes new partitions. If so, the leader responds quickly. */
   private includesNewPartition = false;
   private isInterrupting = false;
+  private needsNewSession = false;
   private isScheduled = false;
   private isClosed = false;
   private failures = 0;
@@ -290,6 +291,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
 
   private send(now: number): void {
     const { manager, session, fetched } = this;
+    if (this.needsNewSession) session.end();
+    this.needsNewSession = false;
     const { isFull } = session;
     if (isFull) for (const parts of this.byTopic.values()) for (const each of parts.values()) this.stale.add(each);
     const topics = new Map<string, RequestPartition[]>();
@@ -464,6 +467,12 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     tail.isReceiving = false;
     this.onApplied(this, transferMs);
     this.scheduleFetch();
+  }
+
+  /** A `ContentCheck` drops the response that began it, and within one session the leader would not repeat that. */
+  onCompared(fetchState: PartitionFetchState): void {
+    this.needsNewSession = true;
+    this.onReset(fetchState);
   }
 
   /** Fetches the partition again after `FetchOffsetReset` has finished or failed. */

@@ -31,7 +31,7 @@ const FILES = {
     shape: "file",
     exists: "always",
     holds: "every log and segment that must exist, with checksums",
-    absent: "all batches are checked, and the replicas leave the ISR and ELR",
+    absent: "all batches are checked, the replicas leave the ISR and ELR, and the leaders confirm their segments",
     damaged: "as if absent",
     old: "what contradicts it is damage",
     copied: "the replicas leave the ISR and ELR",

@@ -43,6 +43,8 @@ export interface ListedLog extends StoredGaps {
   readonly isUnverified: boolean;
   /** The end that a damaged log once had, in case its folder is lost with the damage file; absent if it is intact. */
   readonly lostEnd?: number;
+  /** See `LogSegments.mayBeForeign`; absent if false. */
+  readonly mayBeForeign?: boolean;
   readonly epochs: readonly EpochEntry[];
   readonly segments: readonly ListedSegment[];
 }
@@ -75,7 +77,7 @@ export const UNLISTED_GAP = -2;
 const VERSION = "1";
 const SEAL_NUMBERS = 10;
 
-/** Formats the lines of a log: `log …`, `epochs …`, `durable …`, `compaction …`, then `segment …`, `landmark …` and `modified …` for each segment. */
+/** Formats the lines of a log: `log …`, `epochs …`, `durable …`, `unconfirmed`, `compaction …`, then `segment …`, `landmark …` and `modified …` for each segment. */
 export function formatListedLog(log: ListedLog): string {
   // Joining gives one flat string. Thousands of concatenated ones would keep the garbage collector busy.
   const lines = [
@@ -85,6 +87,7 @@ export function formatListedLog(log: ListedLog): string {
     `epochs${log.epochs.map(({ epoch, startOffset }) => ` ${epoch} ${startOffset}`).join("")}`,
   ];
   if (log.durablePoint !== undefined) lines.push(`durable ${log.durablePoint}`);
+  if (log.mayBeForeign === true) lines.push("unconfirmed");
   if (log.compaction !== undefined) {
     const { cleanBelow, forgottenBelow, markersForgottenBelow } = log.compaction;
     lines.push(`compaction ${cleanBelow} ${forgottenBelow} ${markersForgottenBelow}`);
@@ -145,6 +148,8 @@ export function decodeInventory(bytes: Uint8Array): Inventory | null {
       logs.set(name, log);
     } else if (words[0] === "durable") {
       logs.set(name, { ...(logs.get(name) as ListedLog), durablePoint: Number(words[1]) });
+    } else if (words[0] === "unconfirmed") {
+      logs.set(name, { ...(logs.get(name) as ListedLog), mayBeForeign: true });
     } else if (words[0] === "compaction") {
       const [, cleanBelow, forgottenBelow, markersForgottenBelow] = words.map(Number);
       const compaction = { cleanBelow, forgottenBelow, markersForgottenBelow };

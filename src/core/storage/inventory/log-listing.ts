@@ -34,6 +34,7 @@ export function listLog(log: Log, isClosed: boolean): ListedLog {
     ...log.offsets.gaps.toStored(log.appendEndOffset, storedGapsEnd(log)),
     isUnverified: log.isUnverified,
     ...(log.damage !== null && { lostEnd: log.damage.expectedEnd }),
+    ...(log.segments.mayBeForeign && { mayBeForeign: true }),
     // No start can read the epochs of remote records from its segments.
     epochs: log.epochs.entries.filter(({ startOffset }) => startOffset < Math.max(end, log.localLogStartOffset)),
     segments,

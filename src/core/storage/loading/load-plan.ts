@@ -125,6 +125,7 @@ export class LoadPlan {
     if (present.has(TRUNCATION_FILE) || this.damagedFrom >= 0) this.needsSync = true;
     const start = options.inventoryLoss === undefined ? options.logStartOffset : this.confirmedStart(bases);
     log.offsets.restore(start);
+    log.segments.mayBeForeign = options.inventoryLoss === "lost" || options.listed?.mayBeForeign === true;
     log.offsets.gaps.restore(options.listed, options.knownEnd?.gapsEnd ?? 0);
     const mayBeTiered = log.context.hasTiers && options.isMetadata !== true;
     if (mayBeTiered) log.offsets.offloadBelow(options.listed?.segments[0]?.baseOffset ?? 0);

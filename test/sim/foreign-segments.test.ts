@@ -1,0 +1,100 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { buildBatch } from "../../src/core/protocol/records/builder.js";
+import { START_WALL_MS } from "../../src/sim/kernel/simulation.js";
+import { SIM_CODECS } from "../../src/sim/ports.js";
+import { OperatedCluster } from "./operated-cluster.js";
+
+/** Each segment has two batches. */
+const CONFIGS = { "internal.segment.bytes": "500" };
+
+/** Returns a cluster whose topics `t` and `other` have these numbers of batches, all of the same size and epoch. */
+function clusterWith(own: number, other: number): OperatedCluster {
+  const cluster = new OperatedCluster().open([1, 2, 3], CONFIGS);
+  const configs = Object.entries(CONFIGS).map(([name, value]) => ({ name, value }));
+  const assignments = [{ partitionIndex: 0, brokerIds: [1, 2, 3] }];
+  const topics = [{ name: "other", numPartitions: -1, replicationFactor: -1, assignments, configs }];
+  cluster.request(1, Apis.CreateTopics, 7, { topics, timeoutMs: 5000 });
+  cluster.run(100);
+  for (let i = 0; i < own; i++) assert.equal(cluster.produce(150), "NONE");
+  for (let i = 0; i < other; i++) {
+    const records = buildBatch(
+      { timestamp: START_WALL_MS },
+      [{ key: null, value: new Uint8Array(150).fill(7) }],
+      SIM_CODECS,
+    );
+    const topicData = [{ name: "other", partitionData: [{ index: 0, records }] }];
+    const { responses } = cluster.request(1, Apis.Produce, 9, { acks: -1, timeoutMs: 1000, topicData });
+    assert.equal(responses[0].partitionResponses[0].errorCode, 0);
+  }
+  return cluster;
+}
+
+/** Stops node 3, and removes its inventory. The segment of `t` at `baseOffset` becomes that of `other`. */
+function damage(cluster: OperatedCluster, baseOffset: number | null): void {
+  cluster.shutdown(3);
+  cluster.prepare(3, ({ disk }) => {
+    const name = `${String(baseOffset).padStart(20, "0")}.log`;
+    if (baseOffset !== null) disk.writeFileAtomicallySync(`/data/t-0/${name}`, disk.readFile(`/data/other-0/${name}`));
+  });
+  cluster.disk(3).removeTree("/data/holdfast.inventory");
+}
+
+function assertSameRecords(cluster: OperatedCluster): void {
+  cluster.untilReady();
+  cluster.run(3000);
+  cluster.untilInSync();
+  const [leader, follower] = [1, 3].map((id) => {
+    const files = [...cluster.disk(id).filesBelow("/data/t-0")].filter(([path]) => path.endsWith(".log"));
+    return Buffer.concat(files.sort(([a], [b]) => a.localeCompare(b)).map(([, file]) => file.contents()));
+  });
+  assert.ok(leader.length > 0 && leader.equals(follower), "node 3 has the leader's records");
+}
+
+for (const [which, own, other, baseOffset] of [
+  ["a longer file in place of the only segment", 1, 2, 0],
+  ["a shorter file in place of the only segment", 2, 1, 0],
+  ["a file of the same size in place of the first segment", 6, 6, 0],
+  ["a file of the same size in place of a middle segment", 6, 6, 2],
+  ["a shorter file in place of a middle segment", 6, 3, 2],
+] as const) {
+  test(`a follower without its inventory replaces another log's records: ${which}`, () => {
+    const cluster = clusterWith(own, other);
+    damage(cluster, baseOffset);
+    cluster.start(3);
+    assertSameRecords(cluster);
+  });
+}
+
+test("a new inventory does not vouch for segments that no leader has confirmed", () => {
+  const cluster = clusterWith(6, 6);
+  damage(cluster, 2);
+  const unblock = cluster.block(3, 1, "drop", 9092);
+  cluster.start(3);
+  cluster.run(3000);
+  cluster.shutdown(3);
+  assert.ok(cluster.files(3, "/data").includes("holdfast.inventory"));
+  unblock();
+  cluster.start(3);
+  assertSameRecords(cluster);
+});
+
+test("a follower without its inventory learns the start of an idle log that has nothing to compare", () => {
+  const cluster = clusterWith(2, 6);
+  const topics = [{ name: "t", partitions: [{ partitionIndex: 0, offset: 2 }] }];
+  damage(cluster, null);
+  cluster.run(1000);
+  cluster.request(1, Apis.DeleteRecords, 2, { topics, timeoutMs: 5000 });
+  cluster.start(3);
+  const log = () => cluster.node(3).logs?.log("t", 0);
+  cluster.until(() => log()?.logStartOffset === 2, 5000, "node 3 follows the leader's start");
+});
+
+test("a follower that has lost only its inventory fetches nothing again", () => {
+  const cluster = clusterWith(6, 6);
+  damage(cluster, null);
+  cluster.start(3);
+  assertSameRecords(cluster);
+  assert.equal(cluster.node(3).logs?.context.repairStats.logsDamaged, 0);
+});
