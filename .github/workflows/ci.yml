@@ -38,8 +38,8 @@ jobs:
       # Otherwise the tests that need Java and Apache Kafka would fail instead of being skipped.
       CI: ""
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: ${{ matrix.node }}
       - run: npm ci
